@@ -2,7 +2,8 @@
  * Builds librdkafka and some of its own tests, from the sources in the npm package of its
  * JavaScript client. The result stays in the user's cache and not in this repository.
  */
-import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { createHash } from 'node:crypto';
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism, homedir } from 'node:os';
 import { join, parse, resolve } from 'node:path';
 import { isInstalled, run, runWell } from '../support/process';
@@ -14,8 +15,9 @@ const SOURCES_IN_PACKAGE = 'package/deps/librdkafka';
 /** The start of the names of the tests that are built. */
 const TESTS = [
   ...['0001', '0005', '0008', '0011', '0012', '0013', '0015', '0017', '0030', '0031', '0033'],
-  ...['0034', '0041', '0054', '0059', '0061', '0073', '0081', '0090', '0094', '0097', '0099'],
-  ...['0102', '0103', '0109', '0112', '0115', '0119', '0129', '0130', '0135', '0140', '0142'],
+  ...['0034', '0041', '0052', '0054', '0059', '0061', '0073', '0077', '0081', '0090', '0092'],
+  ...['0094', '0097', '0099', '0102', '0103', '0109', '0112', '0115', '0119', '0129', '0130'],
+  ...['0135', '0140', '0142'],
 ];
 /** Files that all tests need. */
 const COMMON = 'test rusage testcpp tinycthread tinycthread_extra rdlist sockem sockem_ctrl';
@@ -26,7 +28,10 @@ const TEST_TIMEOUT_MS = 1_800_000;
 const cache = process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache');
 const home = join(cache, `ottla-librdkafka-tests-${VERSION}`);
 const tests = join(home, 'tests');
-const runner = join(tests, 'ottla-test-runner');
+const overrides = resolve(__dirname, 'overrides.cpp');
+/** The name changes with the contents, so that a runner in the cache never lacks a test. */
+const contents = createHash('sha256').update(`${TESTS}`).update(readFileSync(overrides));
+const runner = join(tests, `ottla-test-runner-${contents.digest('hex').slice(0, 8)}`);
 
 /** Returns why the tests are not available here. Returns undefined when they are built. */
 export async function missingTests(): Promise<string | undefined> {
@@ -43,13 +48,15 @@ export async function missingTests(): Promise<string | undefined> {
     const compiled = await run('g++', ['-fsyntax-only', '-x', 'c++', '-'], source);
     if (compiled.exitCode !== 0) return `the headers of ${library} are not installed`;
   }
+  const hasLibrary = existsSync(join(home, 'src-cpp', 'librdkafka++.a'));
   try {
-    await fetchSources();
+    if (!hasLibrary) await fetchSources();
   } catch (error) {
     return `${PACKAGE} ${VERSION} could not be fetched: ${firstLine(error)}`;
   }
   try {
-    await build();
+    if (!hasLibrary) await buildLibrary();
+    await buildTests();
   } catch (error) {
     return `librdkafka could not be built: ${firstLine(error)}`;
   }
@@ -117,17 +124,21 @@ async function fetchSources(): Promise<void> {
   });
 }
 
-async function build(): Promise<void> {
-  const make = (folder: string, ...targets: string[]) =>
-    runWell('make', [`-j${availableParallelism()}`, '-C', folder, ...targets], {
-      cwd: home,
-      timeoutMs: BUILD_TIMEOUT_MS,
-    });
+const make = (folder: string, ...targets: string[]) =>
+  runWell('make', [`-j${availableParallelism()}`, '-C', folder, ...targets], {
+    cwd: home,
+    timeoutMs: BUILD_TIMEOUT_MS,
+  });
+
+async function buildLibrary(): Promise<void> {
   await runWell('sh', ['-c', 'chmod +x configure lds-gen.py mklove/*'], { cwd: home });
   const flags = WITHOUT.split(' ').map((feature) => `--disable-${feature}`);
   await runWell('./configure', flags, { cwd: home, timeoutMs: BUILD_TIMEOUT_MS });
   await make('src', 'librdkafka.a');
   await make('src-cpp', 'librdkafka++.a');
+}
+
+async function buildTests(): Promise<void> {
   const shared = COMMON.split(' ');
   const sources = readdirSync(tests).filter((name) => /^\d{4}-.*\.c(pp)?$/.test(name));
   const names = sources
@@ -137,7 +148,6 @@ async function build(): Promise<void> {
   // `test.o` needs a plug-in that none of these tests loads.
   await make('tests', '-o', 'interceptor_test', ...objects);
   const include = ['-I../src', '-I../src-cpp', '-I.'];
-  const overrides = resolve(__dirname, 'overrides.cpp');
   await runWell('g++', ['-O0', ...include, '-c', overrides, '-o', 'overrides.o'], {
     cwd: tests,
     timeoutMs: BUILD_TIMEOUT_MS,
