@@ -39,9 +39,10 @@ const SUITES: readonly (ForeignSuite | OwnBrokersSuite | ClientTestsSuite)[] = [
   ...fire,
 ];
 const USAGE = `npm run compat -- [SUITE …] [--checkout DIR] [--only PATTERN] [--oauth] [--rounds N]
-                  [--write-docs]
+                  [--write-docs] [--all]
 
-  SUITE         all by default: ${[...new Set(SUITES.map(({ name }) => name))].join(', ')}
+  SUITE         one of: ${[...new Set(SUITES.map(({ name }) => name))].join(', ')}
+  --all         without SUITE: also runs the long suites
 
 The suite kafkajs also has these options:
   --checkout    a clone of kafkajs; by default, one is created in the cache folder
@@ -69,6 +70,7 @@ function parse(args: readonly string[]): Command | undefined {
       oauth: { type: 'boolean', default: false },
       rounds: { type: 'string', default: '1' },
       'write-docs': { type: 'boolean', default: false },
+      all: { type: 'boolean', default: false },
       help: { type: 'boolean', default: false },
     },
   });
@@ -77,7 +79,9 @@ function parse(args: readonly string[]): Command | undefined {
   const unknown = names.find((name) => !known.includes(name));
   if (unknown !== undefined) throw new Error(`there is no suite '${unknown}'`);
   return {
-    suites: SUITES.filter(({ name }) => names.length === 0 || names.includes(name)),
+    suites: SUITES.filter(({ name, isLong }) =>
+      names.length === 0 ? values.all || isLong !== true : names.includes(name),
+    ),
     options: {
       checkout: values.checkout,
       only: values.only,

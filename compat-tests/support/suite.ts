@@ -3,6 +3,8 @@ import type { OttlaProcess } from './ottla';
 
 interface Suite<Arguments extends readonly unknown[]> {
   readonly name: string;
+  /** Too slow for CI. The suite runs only if it is named, or with `--all`. */
+  readonly isLong?: boolean;
   /** Returns why the suite cannot run here, or undefined. */
   missing(): Promise<string | undefined>;
   readonly cases: readonly Case<Arguments>[];
@@ -28,6 +30,7 @@ export interface OwnBrokersSuite extends Suite<[]> {
 /** Tests that a client's own project has. The suite prints their results. */
 export interface ClientTestsSuite {
   readonly name: string;
+  readonly isLong?: boolean;
   /** Why it cannot run on this machine; undefined if it can. */
   missing(options: SuiteOptions): Promise<string | undefined>;
   runTests(options: SuiteOptions): Promise<Counts>;
