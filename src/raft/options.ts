@@ -24,24 +24,6 @@ export interface QuorumSettings {
   readonly maxRetentionMs: number;
 }
 
-/** Kafka 4.4's defaults. */
-export const DEFAULT_QUORUM_SETTINGS: QuorumSettings = {
-  electionTimeoutMs: 1000,
-  electionBackoffMaxMs: 1000,
-  fetchTimeoutMs: 2000,
-  requestTimeoutMs: 2000,
-  retryBackoffMs: 20,
-  fetchMaxBytes: 1024 * 1024,
-  fetchSnapshotMaxBytes: 1024 * 1024,
-  autoJoinIsEnabled: false,
-  logSegmentBytes: 1024 * 1024 * 1024,
-  logSegmentMs: 7 * 24 * 3_600_000,
-  maxRecordBytesBetweenSnapshots: 20 * 1024 * 1024,
-  maxSnapshotIntervalMs: 3_600_000,
-  maxRetentionBytes: 100 * 1024 * 1024,
-  maxRetentionMs: 7 * 24 * 3_600_000,
-};
-
 /** Sends requests to other nodes. `send` rejects if there is no response. */
 export interface NetworkChannel {
   send(to: Destination, request: OutboundRequest): Promise<InboundResponse>;

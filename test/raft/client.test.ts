@@ -7,8 +7,9 @@ import { BatchTooLargeError, NotLeaderError } from '../../src/raft/listener';
 import { MAX_BATCH_BYTES } from '../../src/raft/log/batches';
 import { decodeQuorumState } from '../../src/raft/log/quorum-state-file';
 import { encodeSnapshot, listSnapshots } from '../../src/raft/log/snapshots';
-import { DEFAULT_QUORUM_SETTINGS, type QuorumSettings } from '../../src/raft/options';
+import type { QuorumSettings } from '../../src/raft/options';
 import { LogFolder } from '../../src/storage/folder/log-folder';
+import { DEFAULT_QUORUM_SETTINGS } from '../support/settings';
 import { type TestMachine, TestWorld } from '../support/world';
 import { TextListener, textSerde } from './text-listener';
 

@@ -5,12 +5,12 @@
 import { silentLogger } from '../../src/platform/logger';
 import type { Platform } from '../../src/platform/platform';
 import { RaftClient } from '../../src/raft/client';
-import { DEFAULT_QUORUM_SETTINGS } from '../../src/raft/options';
 import { LogFolder } from '../../src/storage/folder/log-folder';
 import { Machine } from '../simulation/engine/machine';
 import type { CrashKind } from '../simulation/engine/simulated-disk';
 import { SimulatedNetworks } from '../simulation/engine/simulated-network';
 import { Simulation } from '../simulation/engine/simulation';
+import { DEFAULT_QUORUM_SETTINGS } from '../support/settings';
 import { TextListener, textSerde } from './text-listener';
 
 const KINDS: readonly CrashKind[] = ['process-crash', 'power-loss'];

@@ -6,7 +6,7 @@ import { RaftClient } from '../../src/raft/client';
 import type { FetchRequest } from '../../src/raft/core/messages';
 import { type Destination, type Voter, voterSet } from '../../src/raft/core/voter-set';
 import { encodeSnapshot, RawSnapshotWriter } from '../../src/raft/log/snapshots';
-import { DEFAULT_QUORUM_SETTINGS, type QuorumSettings } from '../../src/raft/options';
+import type { QuorumSettings } from '../../src/raft/options';
 import { PeerNetworkChannel } from '../../src/raft/wire/network-channel';
 import { apiVersions } from '../../src/server/handlers/cluster/api-versions';
 import { addRaftVoter } from '../../src/server/handlers/controller/add-raft-voter';
@@ -23,6 +23,7 @@ import { Server } from '../../src/server/server';
 import type { QuorumAccess, Services } from '../../src/server/services';
 import { LogFolder } from '../../src/storage/folder/log-folder';
 import { FaultyDisk } from '../storage/faulty-disk';
+import { DEFAULT_QUORUM_SETTINGS } from '../support/settings';
 import { type TestMachine, TestWorld } from '../support/world';
 import { TextListener, textSerde } from './text-listener';
 

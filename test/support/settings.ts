@@ -1,4 +1,5 @@
 /** Settings for tests. */
+import { quorumSettings } from '../../src/broker/node-settings';
 import { Settings } from '../../src/settings/settings';
 import { TopicSettings } from '../../src/settings/topic-settings';
 
@@ -14,6 +15,8 @@ export function testSettings(
   };
   return new Settings(new Map(Object.entries(all).map(([name, value]) => [name, String(value)])));
 }
+
+export const DEFAULT_QUORUM_SETTINGS = quorumSettings(testSettings());
 
 /** The settings of a topic for which these were set; all others have their defaults. */
 export const topicSettings = (settings: Readonly<Record<string, string>> = {}): TopicSettings =>

@@ -18,7 +18,7 @@ import { CLIENT_METRICS_SETTINGS } from '../../settings/client-metrics-settings'
 import { isSettingProblem } from '../../settings/definition';
 import type { RequestContext } from '../context';
 
-const DEFAULT_INTERVAL_MS = 300_000;
+const DEFAULT_INTERVAL_MS = Number(CLIENT_METRICS_SETTINGS.get('interval.ms')?.default);
 /** A client is forgotten after this time, or after three push intervals. */
 const MIN_EXPIRY_MS = 60_000;
 const MAX_CLIENTS = 16_384;

@@ -7,8 +7,8 @@ import { LogView, type OffsetAndEpoch } from '../../../src/raft/core/log-view';
 import { dataBatch } from '../../../src/raft/log/batches';
 import { MetadataLog } from '../../../src/raft/log/metadata-log';
 import { encodeSnapshot, RawSnapshotWriter } from '../../../src/raft/log/snapshots';
-import { DEFAULT_QUORUM_SETTINGS } from '../../../src/raft/options';
 import { LogFolder } from '../../../src/storage/folder/log-folder';
+import { DEFAULT_QUORUM_SETTINGS } from '../../support/settings';
 import { textSerde } from '../text-listener';
 
 const SETTINGS = { ...DEFAULT_QUORUM_SETTINGS, logSegmentBytes: 300 };

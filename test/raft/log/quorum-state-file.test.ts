@@ -1,10 +1,10 @@
 import { silentLogger } from '../../../src/platform/logger';
 import { MetadataLog } from '../../../src/raft/log/metadata-log';
-import { DEFAULT_QUORUM_SETTINGS } from '../../../src/raft/options';
 import { StorageError } from '../../../src/storage/errors';
 import { LogFolder } from '../../../src/storage/folder/log-folder';
 import { Machine } from '../../simulation/engine/machine';
 import type { SimulatedDisk } from '../../simulation/engine/simulated-disk';
+import { DEFAULT_QUORUM_SETTINGS } from '../../support/settings';
 import { TestWorld } from '../../support/world';
 
 const VOTE = { epoch: 1, leaderId: undefined, voted: undefined, voters: [1], kraftVersion: 0 };
