@@ -54,6 +54,7 @@ class Node {
     return {
       nodeId: 1,
       clusterId: 'cluster',
+      tls: { problemOf: () => undefined },
       image: () => controller.image,
       settings: testSettings({
         'auto.create.topics.enable': this.autoCreate,
