@@ -15,9 +15,9 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
- * One step of a producer or consumer that stays open between calls, so that a story can be told
- * from outside: {@code producer NAME key=value…}, then {@code begin NAME} and so on. What fails is
- * thrown.
+ * Runs one step of a producer or consumer that stays open between calls. A test calls
+ * {@code producer NAME key=value…}, then {@code begin NAME} and so on. A step that fails
+ * throws.
  */
 public final class TransactionSteps {
     private static final Duration POLL = Duration.ofMillis(100);
@@ -74,7 +74,7 @@ public final class TransactionSteps {
         }
     }
 
-    /** There is none if this process was started anew since: what ended the other one counts. */
+    /** The client is missing if this process was restarted. Then the earlier error matters. */
     private static void close(String name) {
         KafkaProducer<String, String> producer = producers.remove(name);
         if (producer != null) {
@@ -98,7 +98,7 @@ public final class TransactionSteps {
         return properties;
     }
 
-    /** A member of a group; where it is and who it is are known after it has left, too. */
+    /** A group member. Its position and identity stay available after it leaves. */
     private static final class Reader {
         final Consumer<String, String> consumer;
         final Map<TopicPartition, OffsetAndMetadata> positions = new HashMap<>();
@@ -110,7 +110,7 @@ public final class TransactionSteps {
             consumer.subscribe(Collections.singletonList(topic));
         }
 
-        /** Prints the values of so many records, a line each. */
+        /** Prints the values of this number of records, one per line. */
         void print(int count) {
             long endMs = System.currentTimeMillis() + PATIENCE_MS;
             for (int seen = 0; seen < count; ) {

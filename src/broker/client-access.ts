@@ -71,7 +71,7 @@ export function withClientAccess(
   return secured;
 }
 
-/** With an authorizer, the nodes of a cluster must be super users. Clients do not know this user. */
+/** With an authorizer, nodes must be super users. Clients do not know this user. */
 export function withNodesAsSuperUsers(
   properties: Properties,
   access: ClientAccess | undefined,

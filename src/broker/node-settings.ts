@@ -1,4 +1,4 @@
-/** The node's settings as the rooms below ask for them. */
+/** Converts the node's settings into the options of the other modules. */
 import { OperatorError } from '../base/operator-error';
 import type { ControllerSettings } from '../controller/context';
 import type { Destination } from '../raft/core/voter-set';
@@ -10,7 +10,7 @@ import type { Settings } from '../settings/settings';
 import type { LogManagerOptions } from '../storage/log-manager';
 
 const MIB = 1024 * 1024;
-/** What all unfinished requests may hold together where nothing is set. */
+/** The limit for all incomplete requests together, unless `queued.max.request.bytes` is set. */
 const QUEUED_MAX_REQUEST_BYTES = 256 * MIB;
 
 export function controllerSettings(settings: Settings, clusterId: string): ControllerSettings {

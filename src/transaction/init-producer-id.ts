@@ -131,7 +131,7 @@ function withNextEpoch(
   }
   const lastEpoch = update.context.live.lastEpochOf(transactionalId);
   if (expected.producerEpoch === lastEpoch) {
-    // A retry: the response was lost. The same epoch again does not fence this producer.
+    // A retry: the response was lost. Return the same epoch, so the producer is not fenced.
     return initialize(update, transaction, transaction, lastEpoch, request);
   }
   return failed(Errors.PRODUCER_FENCED);

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { createContext, runInContext } from 'node:vm';
 import { asError, errorMessage, systemErrorCode } from '../../src/base/system-error';
 
-test('an error of Node’s own has its code, though jest runs this file in another realm', () => {
+test('the code of a system error is found, although Jest runs this file in another realm', () => {
   let error: unknown;
   try {
     readFileSync('/no/such/file');
@@ -15,13 +15,13 @@ test('an error of Node’s own has its code, though jest runs this file in anoth
   expect(asError(error)).toBe(error);
 });
 
-test('what no call of the system threw has no code', () => {
+test('other errors have no code', () => {
   for (const thrown of [new Error('mine'), 'text', null, undefined, 7, { code: 7 }]) {
     expect(systemErrorCode(thrown)).toBeUndefined();
   }
 });
 
-test('whatever was thrown says something', () => {
+test('every thrown value has a message', () => {
   const foreign: unknown = runInContext("new Error('elsewhere')", createContext({}));
   expect(errorMessage(foreign)).toBe('elsewhere');
   expect(errorMessage('text')).toBe('text');

@@ -7,7 +7,7 @@ import type { KafkaNode } from '../../src/broker/node';
 import { startNode } from '../../src/broker/start-node';
 import { TestWorld } from '../support/world';
 
-/** Messages take 10 µs here, and disks take no time. Whoever takes longer has used a timer. */
+/** Messages take 10 µs here, and disks take no time. A longer step has waited for a timer. */
 const NO_TIME_MS = 2;
 
 /** A cluster whose nodes are all brokers and controllers. */

@@ -383,7 +383,7 @@ export class ModelClient {
     const pending = this.#pending;
     if (pending !== undefined) {
       if (pending.copies < MAX_COPIES) step(`sends ${pending.what}`, () => this.#send(pending));
-      step('starts anew', () => this.#startAnew(), 1);
+      step('restarts', () => this.#restartClient(), 1);
       return steps;
     }
     if (this.#producerId === -1) step('begins', () => this.#init());
@@ -400,7 +400,7 @@ export class ModelClient {
     return steps;
   }
 
-  #startAnew(): void {
+  #restartClient(): void {
     if (this.#current?.outcome === 'open') this.#current.outcome = 'unknown';
     this.#current = undefined;
     this.#pending = undefined;
@@ -564,7 +564,7 @@ export class ModelClient {
       // Clients send no EndTxn for a transaction without partitions.
       current.outcome = isCommit ? 'committed' : 'aborted';
       this.#current = undefined;
-      if (this.#mustAbort) this.#startAnew();
+      if (this.#mustAbort) this.#restartClient();
       return;
     }
     let taken = { producerId: -1, producerEpoch: -1 };
@@ -579,7 +579,7 @@ export class ModelClient {
       if (code !== Errors.NONE) {
         // The client may have been fenced by its own repeated request, so the outcome is unknown.
         current.outcome = 'unknown';
-        this.#startAnew();
+        this.#restartClient();
         return;
       }
       current.outcome = isCommit ? 'committed' : 'aborted';

@@ -1,4 +1,4 @@
-/** What `npm run torture` checks finds each way in which a log can contradict what was told. */
+/** The checks of `npm run torture` find every difference between a log and what clients saw. */
 import { Ledger } from '../../compat-tests/torture/ledger';
 import {
   checkCommits,
@@ -21,7 +21,7 @@ function stored(baseOffset: number, records: readonly RecordIn[], leaderEpoch = 
 const records = (...ids: number[]): RecordIn[] =>
   ids.map((id) => ({ timestamp: 0, value: Buffer.from(`${id} `.padEnd(20)) }));
 
-/** Lane 0 was told of records 0, 1 and 2 at the offsets of that name; 3 was given up. */
+/** In lane 0, records 0, 1 and 2 were acknowledged at these offsets. Record 3 failed. */
 function toldOfThree(violated: (sentence: string) => void): Ledger {
   const ledger = new Ledger(violated);
   for (let id = 0; id < 4; id++) ledger.send(0, PARTITION);
@@ -40,7 +40,7 @@ const foundIn = (log: readonly StoredBatch[]): string[] => {
 test.each([
   ['is as it was told', [stored(0, records(0, 1)), stored(2, records(2))]],
   ['has what was given up too', [stored(0, records(0, 1, 2, 3))]],
-])('nothing is found in a log that %s', (_how, log) => {
+])('a log is accepted if it %s', (_how, log) => {
   expect(foundIn(log)).toEqual([]);
 });
 
@@ -51,7 +51,7 @@ test.each([
   ['changed their order', records(1, 0, 2), 'orders-0@1: 0 is out of order'],
   ['moved one', records(3, 0, 1, 2), 'orders-0@1: 0 was acknowledged at 0'],
   ['has what nobody sent', records(0, 1, 2, 9), 'orders-0@3: nobody sent 9 there'],
-])('a log that %s is told of', (_how, log, sentence) => {
+])('a log is reported if it %s', (_how, log, sentence) => {
   expect(foundIn([stored(0, log)])).toContain(sentence);
 });
 
@@ -59,13 +59,13 @@ test.each([
   ['other records', [stored(0, records(0, 2))], 'orders-0@0 is not the same on all nodes'],
   ['another leader', [stored(0, records(0, 1), 2)], 'orders-0@0 is not the same on all nodes'],
   ['less', [], 'orders-0 ends at 2 and at 0'],
-])('a node that has %s is told of', (_what, other, sentence) => {
+])('a node is reported if it has %s', (_what, other, sentence) => {
   const found: string[] = [];
   checkSame(PARTITION, [[stored(0, records(0, 1))], other], (violation) => found.push(violation));
   expect(found).toContain(sentence);
 });
 
-test('commits that fall, or that were told of and are not there, are told of', () => {
+test('committed offsets that go backwards or get lost are reported', () => {
   const codec = recordCodec(GROUP_RECORDS);
   const commits = [5, 7, 6].map((offset): RecordIn => {
     const encoded = codec.encode({
@@ -93,7 +93,7 @@ test('commits that fall, or that were told of and are not there, are told of', (
   ]);
 });
 
-test('a group that sees two records at one offset, or misses one, is told of', () => {
+test('a group is reported if it sees two records at one offset or misses a record', () => {
   const found: string[] = [];
   const ledger = toldOfThree((sentence) => found.push(sentence));
   const group = ledger.group('billing');

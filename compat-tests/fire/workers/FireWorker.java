@@ -19,8 +19,8 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
- * Reads, transforms and writes exactly once with Kafka's own client: one transactional id a worker,
- * and the generation of its group goes with the offsets (KIP-447). Arguments: see task.ts.
+ * Reads, transforms and writes exactly once with the Java client. Each worker has a transactional
+ * id and sends its group generation with the offsets (KIP-447). Arguments: see task.ts.
  */
 public final class FireWorker {
     private static final Duration POLL = Duration.ofMillis(200);
@@ -91,7 +91,7 @@ public final class FireWorker {
 
     private static void end(int code, RuntimeException failure) {
         say((code == 3 ? "fenced " : "failed ") + oneLine(failure));
-        // What was begun is left to whoever comes next, as if the process had been killed.
+        // Leave the transaction open for the next worker, as if the process had been killed.
         Runtime.getRuntime().halt(code);
     }
 
@@ -117,14 +117,14 @@ public final class FireWorker {
             if (records.isEmpty()) {
                 continue;
             }
-            // As of this generation: that of a member which lost its place would no longer tell.
+            // Remember this generation, so that the commit fails if the member loses its partitions.
             ConsumerGroupMetadata member = consumer.groupMetadata();
             try {
                 transact(records, member);
             } catch (ApplicationRecoverableException fenced) {
                 throw fenced;
             } catch (TimeoutException unknown) {
-                // Whether it was committed is for the next process to find out.
+                // The next process finds out whether the transaction was committed.
                 throw unknown;
             } catch (KafkaException failure) {
                 abort(records, oneLine(failure));
@@ -162,7 +162,7 @@ public final class FireWorker {
         }
     }
 
-    /** Again once where it took too long: that is allowed for the same step. */
+    /** Retries a step once after a timeout. The client allows that for the same step. */
     private static void retried(Runnable step) {
         try {
             step.run();

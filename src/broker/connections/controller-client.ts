@@ -63,7 +63,7 @@ interface Attempt<Response> {
 export class ControllerClient implements ControllerAccess {
   readonly #options: ControllerClientOptions;
   readonly #connections: ControllerConnections;
-  /** End the pauses of the requests that wait for a controller. */
+  /** Each function wakes a request that waits for a controller. */
   readonly #endPauses = new Set<() => void>();
   #isClosed = false;
 

@@ -17,7 +17,7 @@ import type { ControllerClient } from '../connections/controller-client';
 const RETRY_MS = 100;
 /** Log a warning if the first registration takes longer. */
 const REGISTRATION_WARNING_MS = 10_000;
-/** A controlled shutdown ends without a controller if no heartbeat succeeds for so long. */
+/** A controlled shutdown ends without a controller if no heartbeat succeeds within this time. */
 const CONTROLLER_LOST_MS = 5_000;
 
 export interface BrokerLifecycleOptions {

@@ -94,7 +94,7 @@ export function handleBrokerRestart(
 }
 
 /** Removes the broker from its ISRs, then removes its registration. */
-export function unregisterBroker(
+export function removeBroker(
   context: ControllerContext,
   broker: NodeId,
   brokerEpoch: BrokerEpoch,

@@ -25,9 +25,9 @@ import {
   fenceBroker,
   handleBrokerRestart,
   registrationChangeRecord,
+  removeBroker,
   startControlledShutdown,
   unfenceBroker,
-  unregisterBroker as unregister,
   updateLeadersAndIsrs,
 } from '../partitions/leader-and-isr-updates';
 import { reject } from '../rejections';
@@ -118,7 +118,7 @@ export function unregisterBroker(
     reject('BROKER_ID_NOT_REGISTERED', `Broker ID ${broker} is not currently registered`);
   }
   return {
-    records: unregister(context, broker, registered.epoch),
+    records: removeBroker(context, broker, registered.epoch),
     soft: [{ kind: 'unregistered', broker }],
     response: { errorCode: Errors.NONE, errorMessage: null },
   };

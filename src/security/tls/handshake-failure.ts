@@ -43,11 +43,11 @@ export function handshakeFailure(error: Error): string {
 }
 
 const UNTRUSTED_NODE =
-  'ssl.truststore.location of this listener does not trust the certificate of the other node: add ' +
-  'its CA there';
+  'ssl.truststore.location of this listener does not trust the certificate of the other node: ' +
+  'add its CA there';
 const PLAINTEXT_NODE =
-  'the other node does not use TLS on this port: set the same listener.security.protocol.map on all ' +
-  'nodes';
+  'the other node does not use TLS on this port: set the same listener.security.protocol.map ' +
+  'on all nodes';
 const SERVER_PROBLEMS: Readonly<Record<string, string>> = {
   ERR_TLS_CERT_ALTNAME_INVALID:
     'the certificate of the other node does not contain this host name: use another certificate ' +

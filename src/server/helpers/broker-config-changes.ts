@@ -230,7 +230,8 @@ function fixedListenerProblem(
 
 function threadsProblem(name: string, before: number, after: number): string | undefined {
   if (before === after) return undefined;
-  const subject = `Dynamic thread count update validation failed for ${name}=${after}, value should`;
+  const change = `${name}=${after}`;
+  const subject = `Dynamic thread count update validation failed for ${change}, value should`;
   if (after <= 0) return `${subject} be at least 1`;
   if (after < Math.floor(before / 2)) {
     return `${subject} be at least half the current value ${before}`;

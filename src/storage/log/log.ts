@@ -467,7 +467,7 @@ export class Log implements LogFolderListener {
     const now = this.#context.clock.wallMs();
     if (this.#segments.active.shouldRoll(this.#settings, batches.length, info, now)) {
       // The new segment starts at the end offset even if the batch starts later. Otherwise there
-      // would be a gap between the segments, which recovery takes for lost batches.
+      // would be a gap between the segments, and recovery would assume that batches were lost.
       const isFar = lastOffset - this.#endOffset > MAX_RELATIVE_OFFSET;
       this.#roll(isFar ? baseOffset : this.#endOffset);
     }

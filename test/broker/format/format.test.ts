@@ -80,19 +80,19 @@ describe('a folder is formatted', () => {
     ]);
   });
 
-  test('static: nothing is said of voters', async () => {
+  test('for a static quorum: without voter records', async () => {
     const { format, checkpoint } = setUp();
     await format({ hasStaticVoters: true, initial: undefined });
     expect(checkpoint().quorum).toEqual({});
   });
 
-  test('to join later: kraft.version alone', async () => {
+  test('to join a quorum later: only with kraft.version', async () => {
     const { format, checkpoint } = setUp();
     await format({ initial: { kind: 'none' } });
     expect(checkpoint().quorum).toEqual({ kraftVersion: { offset: -1, level: 1 } });
   });
 
-  test('with initial controllers: every node has the directory id that was named for it', async () => {
+  test('with initial controllers: every node gets its directory id from the list', async () => {
     const { machine, format, checkpoint } = setUp();
     const controllers = parseInitialControllers(
       '1@one:9093:JEXY6aqzQY-32P5TStzaFg,2@[::1]:9094:MvDxzVmcRsaTz33bUuRU6A',
@@ -102,14 +102,14 @@ describe('a folder is formatted', () => {
     expect([...(checkpoint().quorum.voters?.set.keys() ?? [])]).toEqual([1, 2]);
   });
 
-  test('for a mere broker: no checkpoint', async () => {
+  test('for a node that is only a broker: without a checkpoint', async () => {
     const { machine, format } = setUp();
     await format({ isController: false, initial: undefined });
     expect(machine.disk.exists(CHECKPOINT)).toBe(false);
     expect(readMetaProperties(machine.disk, '/data')).toBeDefined();
   });
 
-  test('among others, each with an id of its own and only one with metadata', async () => {
+  test('with other folders: each gets its own id, and only one gets metadata', async () => {
     const { machine, format } = setUp();
     const folders = ['/b', '/a', '/data'];
     const { lines } = await format({ folders });
@@ -130,7 +130,7 @@ describe('a folder is formatted', () => {
 });
 
 describe('formatting is refused', () => {
-  test('where it was done before, unless told to pass over that', async () => {
+  test('for a formatted folder, unless formatted folders are ignored', async () => {
     const { format, refusal } = setUp();
     await format();
     expect(await refusal({})).toContain('already formatted');
@@ -171,7 +171,7 @@ describe('formatting is refused', () => {
     (text) => expect(() => parseInitialControllers(text)).toThrow(OperatorError),
   );
 
-  test('for an id that is named twice', () => {
+  test('for a duplicate id', () => {
     const text = '1@a:1:JEXY6aqzQY-32P5TStzaFg,1@b:1:MvDxzVmcRsaTz33bUuRU6A';
     expect(() => parseInitialControllers(text)).toThrow('the id 1 twice');
   });
@@ -182,7 +182,7 @@ describe('formatting is refused', () => {
   });
 });
 
-test('a folder interrupted before its meta.properties counts as empty and is formatted anew', async () => {
+test('a folder is formatted again if formatting ended before it wrote meta.properties', async () => {
   const { machine, format, checkpoint } = setUp();
   await format();
   machine.disk.remove('/data/meta.properties');
@@ -191,7 +191,7 @@ test('a folder interrupted before its meta.properties counts as empty and is for
   expect(checkpoint().quorum.voters?.set.get(1)?.key.directoryId).toBe(id);
 });
 
-test('info names what is formatted, missing, foreign and mismatched', async () => {
+test('info lists folders that are formatted, missing, not log folders or inconsistent', async () => {
   const { machine, format } = setUp();
   await format();
   await format({ folders: ['/other'], metadataFolder: '/other', nodeId: 2 });
@@ -222,7 +222,7 @@ test('info names what is formatted, missing, foreign and mismatched', async () =
   expect(storageInfo(machine.disk, ['/data']).hasProblems).toBe(false);
 });
 
-test('random ids are uuids that no command line takes for a flag', () => {
+test('random ids are UUIDs that do not look like a command-line flag', () => {
   const { machine } = setUp();
   for (let i = 0; i < 200; i++) {
     const id = randomUuid(machine.random);

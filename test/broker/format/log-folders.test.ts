@@ -53,7 +53,7 @@ describe('which folders a node has', () => {
     expect(logFolders(settings)).toEqual({ all: ['/a', '/b'], metadata: '/a' });
   });
 
-  test('metadata.log.dir is one of them, named once', () => {
+  test('metadata.log.dir is included exactly once', () => {
     const elsewhere = settingsWith({ 'log.dirs': '/a,/b', 'metadata.log.dir': '/m' });
     expect(logFolders(elsewhere)).toEqual({ all: ['/a', '/b', '/m'], metadata: '/m' });
     const among = settingsWith({ 'log.dirs': '/a,/b', 'metadata.log.dir': '/b' });
@@ -61,7 +61,7 @@ describe('which folders a node has', () => {
   });
 });
 
-describe('a node that is a cluster of its own', () => {
+describe('a single node', () => {
   test('formats its empty folders, all with one cluster id', async () => {
     const { disk, start } = setUp();
     await start({ 'log.dirs': '/a,/b' });
@@ -79,7 +79,7 @@ describe('a node that is a cluster of its own', () => {
     expect(readMetaProperties(disk, '/data')).toEqual(before);
   });
 
-  test('takes a folder where a file system keeps its lost+found for empty', async () => {
+  test('treats a folder that contains only lost+found as empty', async () => {
     const { disk, start } = setUp();
     disk.makeFolder('/data/lost+found');
     await start();
@@ -102,7 +102,7 @@ describe('a node that is a cluster of its own', () => {
     expect(await refusal()).toMatch(/not formatted, but not empty either/);
   });
 
-  test('gives an empty folder that was added the cluster id of the others', async () => {
+  test('formats a new empty folder with the cluster id of the other folders', async () => {
     const { disk, start } = setUp();
     await start();
     await start({ 'log.dirs': '/data,/added' });
@@ -111,7 +111,7 @@ describe('a node that is a cluster of its own', () => {
     );
   });
 
-  test('is one still when its controller.quorum settings name itself', async () => {
+  test('is recognized if controller.quorum settings name only this node', async () => {
     const { disk, start } = setUp();
     await start({ 'controller.quorum.bootstrap.servers': 'localhost:9093' });
     expect(readMetaProperties(disk, '/data')).toBeDefined();
@@ -120,7 +120,7 @@ describe('a node that is a cluster of its own', () => {
     expect(readMetaProperties(voter.disk, '/data')).toBeDefined();
   });
 
-  test('is one still when they name it as others are told to, as in Kafka’s own file', async () => {
+  test('is recognized by its advertised address, as in Kafka’s own server.properties', async () => {
     const { disk, start } = setUp();
     await start({
       listeners: 'PLAINTEXT://:9092,CONTROLLER://:9093',
@@ -134,13 +134,13 @@ describe('a node that is a cluster of its own', () => {
 test.each([
   ['controller.quorum.voters', '1@localhost:9093,2@elsewhere:9093'],
   ['controller.quorum.bootstrap.servers', 'localhost:9093,elsewhere:9093'],
-])('a node of a cluster with others is told to format its folder (%s)', async (name, value) => {
+])('a node of a larger cluster asks the user to format its folder (%s)', async (name, value) => {
   const { disk, refusal } = setUp();
   expect(await refusal({ [name]: value })).toMatch(/other nodes: run `ottla storage format`/);
   expect(disk.exists('/data')).toBe(false);
 });
 
-/** A first start that ends at some operation of the disk, and the next one. */
+/** Interrupts the first start at a disk operation, then starts again. */
 class TwoStarts {
   readonly #world = new TestWorld();
   readonly #machine = new Machine(this.#world.simulation, this.#world.networks, 'one', 1);

@@ -95,7 +95,7 @@ describe('a broker', () => {
     await cluster.registration.stop();
   });
 
-  test('does not take a previous incarnation that was never fenced for itself', async () => {
+  test('does not confuse itself with a previous incarnation that was never fenced', async () => {
     const former = new ControllerHarness().withBrokers(1);
     former.createTopic('t', [1]);
     const cluster = new Cluster(former.newController());

@@ -40,7 +40,7 @@ interface Options extends Partial<ValidationSettings> {
   readonly produceVersion?: number;
 }
 
-/** Validates a copy like a Produce request, on this thread or as the task would on another. */
+/** Validates a copy of the batch as Produce does, on the event loop or with the worker task. */
 function validate(
   records: Buffer,
   { produceVersion = 9, ...settings }: Options = {},
@@ -75,7 +75,7 @@ const RECORDS: RecordIn[] = [
 ];
 const WHOLE = buildBatch(RECORDS);
 
-/** The batch with its header changed and its CRC right. */
+/** The batch with a changed header and a matching CRC. */
 const withHeader = (fields: Partial<batch.BatchHeaderFields>, base = WHOLE) =>
   rewrite(base, (same) => same, fields);
 
@@ -95,7 +95,7 @@ describe('a batch as clients send it', () => {
     expect(outcome.batch.equals(WHOLE)).toBe(true);
   });
 
-  test('is accepted whatever the builder was told', () => {
+  test('is accepted with any options of the builder', () => {
     const anyTarget = fc.constantFrom(
       ...(['producer', 'uncompressed', 'gzip', 'snappy', 'lz4', 'zstd'] as const),
     );
@@ -125,7 +125,7 @@ describe('a batch as clients send it', () => {
     );
   });
 
-  test('of kafkajs without idempotence keeps epoch 0 and sequence 0 beside no producer id', () => {
+  test('keeps epoch 0 and sequence 0 without a producer id, as kafkajs sends it', () => {
     const whole = buildBatch(RECORDS, { producerId: -1, producerEpoch: 0, baseSequence: 0 });
     for (const compressionType of ['producer', 'gzip'] as const) {
       const { batch: stored } = accepted(whole, { compressionType });
@@ -135,7 +135,7 @@ describe('a batch as clients send it', () => {
     }
   });
 
-  test('has its greatest timestamp put right', () => {
+  test('gets the correct maximum timestamp', () => {
     const wrong = withHeader({ maxTimestamp: 17n });
     const { batch: stored, maxTimestamp } = accepted(wrong);
     expect(maxTimestamp).toBe(NOW);
@@ -143,7 +143,7 @@ describe('a batch as clients send it', () => {
     expect(batch.hasValidCrc(stored, 0)).toBe(true);
   });
 
-  test('has offsets put in order that clients got wrong', () => {
+  test('gets consecutive offsets if the client sent wrong ones', () => {
     // All deltas 0, as some clients send them.
     const inOrder = buildBatch(RECORDS.map((record) => ({ ...record, timestamp: 7 })));
     for (const compression of batch.COMPRESSION_TYPES) {
@@ -162,14 +162,14 @@ describe('a batch as clients send it', () => {
     }
   });
 
-  test('may be followed by the beginning of another, which is cut off', () => {
+  test('may be followed by an incomplete batch, which is dropped', () => {
     for (const length of [1, 11, 16, 17, WHOLE.length - 1]) {
       const outcome = accepted(Buffer.concat([WHOLE, WHOLE.subarray(0, length)]));
       expect(outcome.batch.equals(WHOLE)).toBe(true);
     }
   });
 
-  test('is stamped where the topic says so', () => {
+  test('gets the time of the broker if the topic uses LogAppendTime', () => {
     for (const compressionType of ['producer', 'zstd'] as const) {
       const outcome = accepted(WHOLE, { timestampType: 'LogAppendTime', compressionType });
       expect(outcome).toMatchObject({ logAppendTimeMs: NOW, maxTimestamp: NOW });
@@ -181,15 +181,15 @@ describe('a batch as clients send it', () => {
     }
   });
 
-  test('is stamped however old its records are', () => {
+  test('may have records of any age if the topic uses LogAppendTime', () => {
     const old = buildBatch([{ timestamp: 1, value: 'x' }]);
     const settings = { timestampType: 'LogAppendTime', timestampBeforeMaxMs: 0n } as const;
     expect(accepted(old, settings).maxTimestamp).toBe(NOW);
   });
 });
 
-describe('a batch that is rejected', () => {
-  test('as framing: nothing, a torn one, other bytes, magic 0 and 1', () => {
+describe('a batch is rejected', () => {
+  test('if it is empty, incomplete, not a batch, or has magic 0 or 1', () => {
     expect(codeOf(Buffer.alloc(0))).toBe(Errors.INVALID_RECORD);
     expect(codeOf(WHOLE.subarray(0, WHOLE.length - 1))).toBe(Errors.INVALID_RECORD);
     expect(codeOf(Buffer.alloc(100))).toBe(Errors.CORRUPT_MESSAGE);
@@ -200,12 +200,12 @@ describe('a batch that is rejected', () => {
     expect(codeOf(older)).toBe(Errors.CORRUPT_MESSAGE);
   });
 
-  test('for a second one behind it', () => {
+  test('if a second batch follows it', () => {
     expect(codeOf(Buffer.concat([WHOLE, WHOLE]))).toBe(Errors.INVALID_RECORD);
     expect(codeOf(Buffer.concat([WHOLE, Buffer.alloc(70)]))).toBe(Errors.CORRUPT_MESSAGE);
   });
 
-  test('for any bit that the CRC covers', () => {
+  test('if any bit changes that the CRC covers', () => {
     for (let at = 21; at < WHOLE.length; at++) {
       const changed = Buffer.from(WHOLE);
       changed[at] = (changed[at] as number) ^ 0x10;
@@ -216,7 +216,7 @@ describe('a batch that is rejected', () => {
     expect(codeOf(changed)).toBe(Errors.CORRUPT_MESSAGE);
   });
 
-  test('for its size, as sent and as stored', () => {
+  test('if it is too large, as sent or as stored', () => {
     const small = buildBatch([{ timestamp: NOW, value: 'x'.repeat(500) }], { compression: 'gzip' });
     expect(codeOf(WHOLE, { maxMessageBytes: WHOLE.length - 1 })).toBe(Errors.MESSAGE_TOO_LARGE);
     accepted(WHOLE, { maxMessageBytes: WHOLE.length });
@@ -231,7 +231,7 @@ describe('a batch that is rejected', () => {
     const zstd = buildBatch(RECORDS, { compression: 'zstd' });
     expect(codeOf(zstd, { produceVersion: 6 })).toBe(Errors.UNSUPPORTED_COMPRESSION_TYPE);
     accepted(zstd, { produceVersion: 7 });
-    // The topic may compress as it likes; only what consumers ask for later is checked then.
+    // The topic may use any codec. In that case only the version of Fetch is checked.
     accepted(WHOLE, { produceVersion: 3, compressionType: 'zstd' });
   });
 
@@ -269,7 +269,7 @@ describe('a batch that is rejected', () => {
     }
   });
 
-  test('for records without a key on a compacted topic, named one by one', () => {
+  test('for records without a key on a compacted topic, and the error lists them', () => {
     const records = ['a', null, 'b', '', null].map((key) => ({ timestamp: NOW, key, value: 'x' }));
     for (const compression of batch.COMPRESSION_TYPES) {
       const outcome = rejected(buildBatch(records, { compression }), { isCompacted: true });
@@ -278,7 +278,7 @@ describe('a batch that is rejected', () => {
     }
   });
 
-  test('for timestamps out of range, named one by one; none (-1) is always in range', () => {
+  test('for timestamps out of range, and the error lists them; -1 is always in range', () => {
     const hour = 3_600_000;
     const times = [NOW, NOW + hour, NOW + hour + 1, -1, NOW - 1000, NOW - 1001];
     const whole = buildBatch(times.map((timestamp) => ({ timestamp, value: 'x' })));
@@ -289,7 +289,7 @@ describe('a batch that is rejected', () => {
     expect(accepted(whole, lenient).maxTimestamp).toBe(NOW + hour + 1);
   });
 
-  test('with the timestamp’s code where keys are missing too, each record named once', () => {
+  test('with INVALID_TIMESTAMP if keys are missing too, and each record is listed once', () => {
     const records = [
       { timestamp: NOW, key: null },
       { timestamp: NOW + 9e9, key: 'k' },
@@ -301,7 +301,7 @@ describe('a batch that is rejected', () => {
     expect(new Set(outcome.recordErrors.map((error) => error.message)).size).toBe(2);
   });
 
-  test('naming the first thousand where more are at fault, those without a key or stamped too', () => {
+  test('with a list of at most 1,000 invalid records', () => {
     const first = Array.from({ length: 1000 }, (_, index) => index);
     const indexes = (whole: Buffer, settings: Partial<ValidationSettings>): number[] =>
       rejected(whole, settings).recordErrors.map(({ batchIndex }) => batchIndex);
@@ -316,14 +316,14 @@ describe('a batch that is rejected', () => {
     expect(indexes(stamped, stamping)).toEqual(first);
   });
 
-  test('for claiming LogAppendTime on a topic that stamps', () => {
+  test('if the client sets LogAppendTime itself', () => {
     const stamped = buildBatch(RECORDS, { logAppendTimeMs: NOW });
     const outcome = rejected(stamped, { timestampType: 'LogAppendTime' });
     expect(outcome.errorCode).toBe(Errors.INVALID_TIMESTAMP);
     expect(outcome.recordErrors.map((error) => error.batchIndex)).toEqual([0, 1, 2]);
   });
 
-  test('where the records do not decompress', () => {
+  test('if the records do not decompress', () => {
     for (const compression of ['gzip', 'snappy', 'lz4', 'zstd'] as const) {
       const whole = buildBatch(RECORDS, { compression });
       whole.fill(0x99, batch.BATCH_OVERHEAD);
@@ -332,7 +332,7 @@ describe('a batch that is rejected', () => {
     }
   });
 
-  test('where the records decompress to more than is allowed', () => {
+  test('if the decompressed records are too large', () => {
     const zeros = buildBatch([{ timestamp: NOW, value: Buffer.alloc(3_000_000) }], {
       compression: 'zstd',
     });
@@ -343,7 +343,7 @@ describe('a batch that is rejected', () => {
 });
 
 describe('malformed records', () => {
-  /** A record's body, its size put before it. */
+  /** The body of a record with its size in front. */
   const record = (hex: string) => {
     const body = Buffer.from(hex.replaceAll(' ', ''), 'hex');
     return Buffer.concat([Buffer.from([body.length * 2]), body]);
@@ -389,7 +389,7 @@ describe('malformed records', () => {
     accepted(rewrite(buildBatch([{ timestamp: NOW, value: 'x' }]), () => record(sound)));
   });
 
-  test('give an outcome whatever the bytes, and a sound batch if accepted', () => {
+  test('never throw, and an accepted batch is valid', () => {
     const anyTarget = fc.constantFrom('producer' as const, 'lz4' as const, 'uncompressed' as const);
     fc.assert(
       fc.property(
@@ -421,7 +421,7 @@ describe('malformed records', () => {
     );
   });
 
-  test('give an outcome for any bytes behind a right CRC', () => {
+  test('never throw if the CRC is correct', () => {
     fc.assert(
       fc.property(fc.uint8Array({ minLength: 40, maxLength: 120 }), (bytes) => {
         const whole = Buffer.concat([Buffer.alloc(21), bytes]);
@@ -446,7 +446,7 @@ describe('the walk over records', () => {
       },
     );
 
-  test('sees what reading the records one by one shows', () => {
+  test('has the same result as reading the records one by one', () => {
     fc.assert(
       fc.property(anyRecords, (records) => {
         const whole = buildBatch(records);
@@ -490,10 +490,10 @@ describe('the walk over records', () => {
   });
 });
 
-describe('work that is too long for the loop', () => {
+describe('validation', () => {
   const settings = { ...DEFAULTS, maxDecompressedBytes: 1 << 23 };
 
-  test('is left to another thread when records decompress to more than 1 MiB', () => {
+  test('runs in the worker if records decompress to more than 1 MiB', () => {
     const whole = buildBatch([{ timestamp: NOW, value: Buffer.alloc(1 << 20) }], {
       compression: 'gzip',
     });
@@ -501,7 +501,7 @@ describe('work that is too long for the loop', () => {
     expect(accepted(whole, settings).batch.equals(whole)).toBe(true);
   });
 
-  test('is left to another thread when much has to be compressed anew', () => {
+  test('runs in the worker if many bytes must be recompressed', () => {
     const whole = buildBatch([{ timestamp: NOW, value: Buffer.alloc(300_000) }]);
     const anew = { ...settings, compressionType: 'gzip' } as const;
     expect(validateAppend(Buffer.from(whole), anew, NOW)).toEqual({ outcome: 'offload' });
@@ -510,7 +510,7 @@ describe('work that is too long for the loop', () => {
     expect(outcome.batch.length).toBe(61 + compressGzip(whole.subarray(61)).length);
   });
 
-  test('is left to another thread when the batch itself is large, and allowed', () => {
+  test('runs in the worker if the batch is large', () => {
     const whole = buildBatch([{ timestamp: NOW, value: Buffer.alloc(1 << 21) }]);
     const large = { ...settings, maxMessageBytes: 1 << 22 };
     expect(validateAppend(Buffer.from(whole), large, NOW)).toEqual({ outcome: 'offload' });
@@ -518,7 +518,7 @@ describe('work that is too long for the loop', () => {
     expect(validateAppend(Buffer.from(whole), settings, NOW).outcome).toBe('rejected');
   });
 
-  test('is not what an uncompressed batch of usual size is', () => {
+  test('stays on the event loop for an uncompressed batch of normal size', () => {
     const whole = buildBatch([{ timestamp: NOW, value: Buffer.alloc(1 << 20) }]);
     const large = { ...settings, maxMessageBytes: 1 << 21 };
     expect(validateAppend(Buffer.from(whole), large, NOW).outcome).toBe('accepted');
@@ -526,12 +526,12 @@ describe('work that is too long for the loop', () => {
 });
 
 describe('Kafka 4.4’s own LogValidator', () => {
-  // Each line: settings, what came, what Kafka made of it. Cases are random batches, mutated.
+  // Each line has the settings, a random mutated batch, and the result in Kafka.
   const lines = readFileSync(join(__dirname, 'fixtures', 'kafka-verdicts.txt'), 'utf8')
     .trim()
     .split('\n');
 
-  test('gave verdicts of every kind', () => {
+  test('returned every kind of result for these cases', () => {
     expect(lines.length).toBeGreaterThan(200);
     const kinds = new Set(lines.map((line) => line.split(' ').slice(9, 11).join(' ').slice(0, 11)));
     for (const kind of [
@@ -572,7 +572,7 @@ describe('Kafka 4.4’s own LogValidator', () => {
     if (outcome.outcome !== 'accepted') throw new Error(outcome.message);
     expect(outcome.isRebuilt).toBe(verdict === 'rebuilt');
     if (verdict === 'patched') {
-      // Kafka has set offset and leader epoch 0 by then, which the log does here.
+      // Kafka sets the offset and the leader epoch during validation. ottla does it in the log.
       expect(outcome.batch.subarray(16).equals(stored.subarray(16))).toBe(true);
     } else {
       expect(contents(outcome.batch)).toEqual(contents(stored));

@@ -27,7 +27,7 @@ const REJOIN: ReadonlySet<number> = new Set([
 /** The member must join again. If `isUnknown` is set, it needs a new member id. */
 export class Rejoin extends Error {
   constructor(readonly isUnknown: boolean) {
-    super('the member has to join anew');
+    super('the member has to join again');
   }
 }
 

@@ -21,7 +21,7 @@ test('an order is produced', async () => {
   assert.strictEqual(await produce('one'), '0');
 });
 
-test('another one is produced under mocked timers', async () => {
+test('an order is produced while timers are mocked', async () => {
   mock.timers.enable({ apis: ['setTimeout', 'setInterval', 'setImmediate'] });
   try {
     assert.strictEqual(await produce('two'), '1');
@@ -30,6 +30,6 @@ test('another one is produced under mocked timers', async () => {
   }
 });
 
-test('a broker that nobody stops does not keep the runner waiting', async () => {
+test('a forgotten stop() does not keep the test runner waiting', async () => {
   assert.ok((await startBroker()).port > 0);
 });

@@ -30,7 +30,7 @@ const FIRST_WITH_IDS = 6;
  * committed, so for older clients the response is a success, but nothing is written.
  */
 const FIRST_WITH_UNKNOWN_PRODUCER = 3;
-/** Older producers crash over COORDINATOR_LOAD_IN_PROGRESS (KAFKA-7296). */
+/** Older producers crash if they get COORDINATOR_LOAD_IN_PROGRESS (KAFKA-7296). */
 const FIRST_WITH_LOADING = 2;
 
 export const txnOffsetCommit = serve({

@@ -23,7 +23,7 @@ export const writeTxnMarkers = serve({
     const isAllowed =
       session.isAllowedSilently('alter', CLUSTER) || session.isAllowed('clusterAction', CLUSTER);
     if (!isAllowed) throw new ApiError(Errors.CLUSTER_AUTHORIZATION_FAILED);
-    // What waits for replicas holds up nobody else's markers.
+    // Markers that wait for replicas must not delay the markers of other transactions.
     context.allowNextRequest();
     return { markers: await Promise.all(markers.map((one) => write(one, transactions.markers))) };
   },
