@@ -15,11 +15,13 @@ import type { StandardAuthorizer } from '../security/authorizer/authorizer';
 import { createAuthorizer } from '../security/authorizer/create-authorizer';
 import { SaslListener } from '../security/sasl/sasl-listener';
 import { NodeTls } from '../security/tls/node-tls';
+import type { RequestInterceptor } from '../server/dispatch';
 import { handlers } from '../server/handlers';
 import { ClientQuotas } from '../server/quotas/client-quotas';
 import { ConnectionQuotas } from '../server/quotas/connection-quotas';
 import { Registry } from '../server/registry';
 import { Server } from '../server/server';
+import type { Services } from '../server/services';
 import { type ListenerConfig, usesSasl } from '../settings/listeners';
 import type { Settings } from '../settings/settings';
 import { StorageError } from '../storage/errors';
@@ -46,7 +48,7 @@ import { createServices } from './services';
 /** How long a stopping broker waits for other brokers to take over its partitions. */
 const CONTROLLED_SHUTDOWN_TIMEOUT_MS = 30_000;
 
-const REGISTRY = new Registry(handlers);
+export const REGISTRY = new Registry(handlers);
 
 export interface NewTopic {
   readonly name: string;
@@ -61,6 +63,8 @@ export interface NodeOptions {
   readonly platform: Platform;
   readonly settings: Settings;
   readonly listeners: readonly ListenerConfig[];
+  /** Only brokers with test helpers have one. */
+  readonly interceptor?: RequestInterceptor | undefined;
   /** Overwrites buffers when they are released, so that tests find code that still reads them. */
   readonly overwritesLentBytes?: boolean;
 }
@@ -83,6 +87,7 @@ export class KafkaNode {
   #clusterId = '';
   #quorum: MetadataQuorum | undefined;
   #controller: ControllerClient | undefined;
+  #services: Services | undefined;
   #brokerRole: BrokerRole | undefined;
   #controllerRole: ControllerRole | undefined;
   #controlledShutdown: Promise<void> | undefined;
@@ -137,6 +142,7 @@ export class KafkaNode {
       limits: serverLimits(settings),
       connectionQuotas: this.#connectionQuotas,
       authorizer: this.#authorizer,
+      interceptor: options.interceptor,
       overwritesLentBytes: overwritesLentBytes === true,
     });
   }
@@ -166,6 +172,12 @@ export class KafkaNode {
   get quorum(): MetadataQuorum {
     invariant(this.#quorum !== undefined, 'the node has started');
     return this.#quorum;
+  }
+
+  /** What the handlers of requests use. Test helpers use it too. */
+  get services(): Services {
+    invariant(this.#services !== undefined, 'the node has started');
+    return this.#services;
   }
 
   get replicas(): ReplicaManager {
@@ -277,16 +289,15 @@ export class KafkaNode {
       this.#controllerRole = new ControllerRole({ ...context, listeners: controllerEndpoints });
     }
     quorum.reportAppliedMetadata();
-    this.#server.start(
-      createServices({
-        ...context,
-        registry: REGISTRY,
-        authorizer: this.#authorizer,
-        tls: this.#tls,
-        broker: this.#brokerRole,
-        heartbeats: this.#controllerRole?.heartbeats,
-      }),
-    );
+    this.#services = createServices({
+      ...context,
+      registry: REGISTRY,
+      authorizer: this.#authorizer,
+      tls: this.#tls,
+      broker: this.#brokerRole,
+      heartbeats: this.#controllerRole?.heartbeats,
+    });
+    this.#server.start(this.#services);
 
     await this.#brokerRole?.start();
     await this.#bind(clientListeners.filter(({ port }) => port !== 0));

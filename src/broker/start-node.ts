@@ -1,6 +1,7 @@
 /** Starts a node from its properties. `ottla start`, embedded brokers and tests all use this. */
 import type { Logger, Platform } from '../platform/platform';
 import { prepareZstd } from '../protocol/records/compression/zstd';
+import type { RequestInterceptor } from '../server/dispatch';
 import { closestSetting } from '../settings/closest-setting';
 import { readListeners } from '../settings/listeners';
 import { type Properties, Settings } from '../settings/settings';
@@ -12,6 +13,8 @@ export interface StartNodeOptions {
   readonly properties: Properties;
   /** The address to advertise for a listener that is bound to all interfaces. */
   readonly localHost: () => string;
+  /** Only brokers with test helpers have one. */
+  readonly interceptor?: RequestInterceptor | undefined;
   /** Overwrites buffers when they are released, so that tests find code that still reads them. */
   readonly overwritesLentBytes?: boolean;
 }
@@ -31,6 +34,7 @@ export async function startNode(options: StartNodeOptions): Promise<KafkaNode> {
     platform,
     settings,
     listeners,
+    interceptor: options.interceptor,
     overwritesLentBytes: overwritesLentBytes === true,
   });
 }

@@ -26,6 +26,12 @@ import { ACL_ERRORS } from './helpers/acl-errors';
 import { isServed, type Registry, servedVersions } from './registry';
 import type { Services } from './services';
 
+/** Lets test helpers watch and change the requests that arrive on connections. */
+export interface RequestInterceptor {
+  /** Runs instead of `handleRequest`, and returns and throws the same. */
+  handle(request: InFlightRequest, services: Services): unknown;
+}
+
 export class Dispatcher {
   readonly #reader = new Reader();
   readonly #writer = new Writer();
@@ -33,7 +39,10 @@ export class Dispatcher {
   /** Undefined until the server starts. Connections wait until then. */
   services: Services | undefined;
 
-  constructor(private readonly registry: Registry) {}
+  constructor(
+    private readonly registry: Registry,
+    private readonly interceptor?: RequestInterceptor,
+  ) {}
 
   /**
    * Decodes the request in a frame and runs its handler. Throws MalformedFrameError or
@@ -82,7 +91,10 @@ export class Dispatcher {
     }
     if (!isSupported) request.result = unsupportedVersion(handler);
     else if (isAllowed) {
-      request.result = handleRequest(handler, request.body, request, this.#services);
+      request.result =
+        this.interceptor === undefined
+          ? handleRequest(handler, request.body, request, this.#services)
+          : this.interceptor.handle(request, this.#services);
     } else request.result = authenticator?.refuse(api, request.body, request);
     request.stopwatch?.stop();
     return request;

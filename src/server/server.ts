@@ -14,7 +14,7 @@ import type { SecurityProtocol } from '../settings/listeners';
 import { Connection, type ConnectionDependencies } from './connection/connection';
 import { RequestMemoryPool } from './connection/memory-pool';
 import { SaslAuthenticator } from './connection/sasl-authenticator';
-import { Dispatcher } from './dispatch';
+import { Dispatcher, type RequestInterceptor } from './dispatch';
 import type { ConnectionQuotas, NewConnection } from './quotas/connection-quotas';
 import type { Registry } from './registry';
 import type { Services } from './services';
@@ -56,6 +56,8 @@ export interface ServerOptions {
   readonly connectionQuotas?: ConnectionQuotas;
   /** Undefined if everyone may do everything. */
   readonly authorizer?: Authorizer | undefined;
+  /** Only brokers with test helpers have one. */
+  readonly interceptor?: RequestInterceptor | undefined;
   /** Overwrites buffers when they are released, so that tests find code that still reads them. */
   readonly overwritesLentBytes?: boolean;
 }
@@ -93,7 +95,7 @@ export class Server {
     const overwrites = overwritesLentBytes === true;
     const requestBuffers = new BufferPool({ overwrites });
     this.#requestMemory = new RequestMemoryPool(requestBuffers, limits.maxQueuedBytes);
-    this.#dispatcher = new Dispatcher(registry);
+    this.#dispatcher = new Dispatcher(registry, options.interceptor);
     this.#dependencies = {
       clock,
       logger,

@@ -1,0 +1,214 @@
+/**
+ * The test helpers that `startBroker()`, `startCluster()` and `connectBroker()` share.
+ * docs/test-helpers.md explains them with examples.
+ */
+import type { ErrorName } from '../../protocol/errors';
+
+/**
+ * The helpers need no password and no ACLs. Injected faults do not affect them, and they do not
+ * appear in `requests()`. They reject with a TypeError if an argument is wrong.
+ */
+export interface TestHelpers {
+  /**
+   * Writes messages with `acks=all`, and returns the position of each one. Creates a missing topic
+   * unless `auto.create.topics.enable` is false.
+   */
+  produce(topic: string, messages: readonly NewMessage[]): Promise<MessagePosition[]>;
+  /** The messages of a topic, sorted by partition and offset. Rejects if it does not exist. */
+  messages<As extends Decoding = 'buffer'>(
+    topic: string,
+    options?: MessagesOptions<As>,
+  ): Promise<Message<As>[]>;
+  /** Waits until the topic has at least `count` matching messages, and returns all of them. */
+  waitForMessages<As extends Decoding = 'buffer'>(
+    topic: string,
+    count: number,
+    options?: MessagesOptions<As> & WaitOptions,
+  ): Promise<Message<As>[]>;
+  /** All groups with their members and lag, sorted by id. */
+  groups(): Promise<Group[]>;
+  /** Waits until the group is stable and has exactly `members` members; by default at least one. */
+  waitForGroup(
+    group: string,
+    options?: WaitOptions & { readonly members?: number },
+  ): Promise<Group>;
+  /** Waits until the lag of the group is known and at most `lag`, by default 0. */
+  waitForLag(group: string, lag?: number, options?: WaitOptions): Promise<Group>;
+  /** The latest requests of clients, oldest first. `ottla.request.journal.size` limits them. */
+  requests(filter?: RequestFilter): Promise<JournalEntry[]>;
+  /** Makes matching requests of clients fail, until the fault is removed or used up. */
+  inject(fault: Fault): Promise<FaultHandle> & Pick<FaultHandle, 'remove'>;
+  /** Removes the fault with this id, or all faults. */
+  removeFaults(id?: number): Promise<void>;
+  /** What the faults have done, oldest first: `console.table(await broker.faults())`. */
+  faults(): Promise<FaultEvent[]>;
+  /** Makes another in-sync replica the leader, and returns its node id. Needs a cluster. */
+  moveLeader(topic: string, partition?: number, options?: MoveOptions): Promise<number>;
+  /** Makes another broker the coordinator, and returns its node id. Needs a cluster. */
+  moveCoordinator(
+    of: ({ readonly group: string } | { readonly transactionalId: string }) & MoveOptions,
+  ): Promise<number>;
+}
+
+export interface WaitOptions {
+  /** Milliseconds of real time; 4000 by default. Then the error says what was there. */
+  readonly timeout?: number;
+}
+
+export interface MoveOptions extends WaitOptions {
+  /** The node id. By default, the next in-sync replica. */
+  readonly to?: number;
+}
+
+/** Bytes are written unchanged, strings as UTF-8, and everything else except null as JSON. */
+export type Payload = Uint8Array | string | number | boolean | object | null;
+
+export interface NewMessage {
+  readonly key?: Payload | undefined;
+  /** Null is a tombstone. */
+  readonly value: Payload;
+  readonly headers?: Readonly<Record<string, Payload>> | undefined;
+  /** By default, the one that Kafka's Java client chooses for the key; without a key, in turn. */
+  readonly partition?: number | undefined;
+  /** Milliseconds since 1970. By default, the time of the broker. */
+  readonly timestamp?: number | undefined;
+}
+
+export interface MessagePosition {
+  readonly partition: number;
+  readonly offset: number;
+}
+
+/** How keys, values and headers are returned. `json` parses values; the others are then strings. */
+export type Decoding = 'buffer' | 'string' | 'json' | 'base64';
+
+type Decoded<As extends Decoding> = (As extends 'buffer' ? Buffer : string) | null;
+
+export interface Message<As extends Decoding = 'buffer'> extends MessagePosition {
+  readonly key: Decoded<As>;
+  readonly value: As extends 'json' ? ReturnType<typeof JSON.parse> : Decoded<As>;
+  /** If a message has a header several times, this is the last value. */
+  readonly headers: Readonly<Record<string, Decoded<As>>>;
+  /** Milliseconds since 1970. */
+  readonly timestamp: number;
+}
+
+export interface MessagesOptions<As extends Decoding = Decoding> {
+  /** `buffer` by default. */
+  readonly as?: As;
+  /** `read_committed`, the default, leaves out open and aborted transactions. */
+  readonly isolation?: 'read_committed' | 'read_uncommitted';
+  /** A function, or fields that a message must have: `{ key: 'a', headers: { trace: 'x' } }`. */
+  readonly where?:
+    | ((message: Message<As>) => unknown)
+    | { readonly [field in keyof Message]?: unknown };
+  /** The first offset to read, by partition: `{ 0: 17 }`. By default, the earliest one. */
+  readonly from?: Readonly<Record<number, number>>;
+}
+
+export interface Group {
+  readonly groupId: string;
+  /** `classic`, or `consumer` for the protocol of KIP-848. */
+  readonly type: string;
+  /** Kafka's name, for example `Stable`, `PreparingRebalance` or `Empty`. */
+  readonly state: string;
+  readonly members: GroupMember[];
+  /** The sum for all `partitions`. Null if there are none, or the lag of one is unknown. */
+  readonly lag: number | null;
+  /** All partitions of the topics that the group reads, or has committed offsets for. */
+  readonly partitions: PartitionLag[];
+}
+
+export interface GroupMember {
+  readonly memberId: string;
+  readonly clientId: string;
+  /** The partitions by topic: `{ orders: [0, 2] }`. */
+  readonly assignment: Record<string, number[]>;
+}
+
+export interface PartitionLag {
+  readonly topic: string;
+  readonly partition: number;
+  readonly committedOffset: number | null;
+  /** The high watermark. */
+  readonly endOffset: number;
+  /**
+   * The committed messages from `committedOffset` on, or else from the first offset that the group
+   * fetched. Null if it has neither committed nor fetched.
+   */
+  readonly lag: number | null;
+}
+
+/** A request matches if it has everything that is given here. */
+export interface RequestFilter {
+  /** Kafka's name, for example `Produce`, `Fetch` or `OffsetCommit`. */
+  readonly api?: string;
+  readonly topic?: string;
+  /** Fetch requests do not name a group. */
+  readonly group?: string;
+  readonly transactionalId?: string;
+  readonly clientId?: string;
+  /** The id of the broker that received the request. */
+  readonly node?: number;
+}
+
+/** A request of a client. It contains neither records nor credentials. */
+export interface JournalEntry {
+  /** When it arrived, in milliseconds since 1970. */
+  readonly timestamp: number;
+  readonly node: number;
+  readonly api: string;
+  readonly version: number;
+  readonly clientId: string;
+  readonly topics: readonly string[];
+  readonly groups: readonly string[];
+  readonly transactionalId: string | null;
+  /** The first error in the response. Null if there is none, or no response yet. */
+  readonly error: string | null;
+  /** What injected faults did to the request. */
+  readonly fault: string | null;
+}
+
+/** Which requests fail, how often, and how. It needs exactly one of the `FaultEffects`. */
+export interface Fault extends RequestFilter, FaultEffects {
+  /** Starts with the nth matching request from now on; 1 is the next one. */
+  readonly nth?: number;
+  /** How many requests fail. By default 1 with `nth`, and otherwise all. */
+  readonly times?: number;
+  /** The share of the matching requests that fail, from 0 to 1. The seed decides which. */
+  readonly probability?: number;
+  /** By default, it follows from the option `seed` of the broker. */
+  readonly seed?: number;
+}
+
+export interface FaultEffects {
+  /** The request has no effect, and gets this error. Needs `api`. */
+  readonly error?: Exclude<ErrorName, 'NONE'>;
+  /** The request takes effect, and its response is this many milliseconds late. */
+  readonly latency?: number;
+  /** The request takes effect, and the connection closes without a response. */
+  readonly loseResponse?: true;
+  /** The request takes effect, and the connection closes in the middle of the response. */
+  readonly truncateResponse?: true;
+  /** The request has no effect, and the connection is reset. */
+  readonly resetConnection?: true;
+  /** The response has this `throttleTimeMs`, and the connection waits that long (KIP-219). */
+  readonly throttle?: number;
+  /** Metadata responses describe the cluster as it was when the fault was injected. */
+  readonly staleMetadata?: true;
+}
+
+export interface FaultHandle {
+  readonly id: number;
+  /** Ends the fault, and sends the responses that it delays. Can be called twice. */
+  remove(): Promise<void>;
+}
+
+export interface FaultEvent {
+  /** Milliseconds since 1970. */
+  readonly timestamp: number;
+  /** The id of the fault; null for a moved leader or coordinator. */
+  readonly id: number | null;
+  /** For example `error NOT_LEADER_OR_FOLLOWER: Produce #2 (orders) from shop on node 1`. */
+  readonly description: string;
+}
