@@ -1,8 +1,8 @@
 /** The API of the package: starts a broker or a cluster inside the caller's process. */
 
+export type { ClusterNode } from './embed/embedded-node';
 export { type RunningBroker, type StartBrokerOptions, startBroker } from './embed/start-broker';
 export {
-  type ClusterNode,
   type RunningCluster,
   type StartClusterOptions,
   startCluster,

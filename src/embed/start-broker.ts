@@ -4,10 +4,8 @@
  */
 import { resolve } from 'node:path';
 import { withClientAccess } from '../broker/client-access';
-import type { KafkaNode } from '../broker/node';
 import { workerFile } from '../broker/offload-tasks';
 import { singleNodeProperties, withInternalListeners } from '../broker/sole-node';
-import { startNode } from '../broker/start-node';
 import { keepProcessAlive } from '../platform/keep-alive';
 import { memoryDisk } from '../platform/memory-disk';
 import { nodePlatform } from '../platform/node';
@@ -18,7 +16,8 @@ import {
   clientSecurity,
   type SecurityOptions,
 } from './client-security';
-import { brokerSettings, createTopics, type TopicOptions } from './topics';
+import { type EmbeddedCluster, singleNodeCluster } from './embedded-cluster';
+import { brokerSettings, type TopicOptions } from './topics';
 
 export interface StartBrokerOptions extends SecurityOptions {
   /** Topics to create before `startBroker` resolves. A string is the name of a topic. */
@@ -83,36 +82,31 @@ async function start(options: StartBrokerOptions): Promise<RunningBroker> {
     advertisedHost: undefined,
     dataFolder: dataFolder === undefined ? '/ottla' : resolve(dataFolder),
   });
-  const node = await startNode({
-    platform: { ...platform, disk },
-    properties: withInternalListeners(
+  const cluster = singleNodeCluster(
+    { ...platform, disk },
+    withInternalListeners(
       new Map([...withClientAccess(properties, access), ...brokerSettings(options.settings)]),
     ),
-    localHost: () => 'localhost',
-  });
-  try {
-    await createTopics(node, options.topics ?? []);
-  } catch (error) {
-    await node.stop();
-    throw error;
-  }
-  return running(node, clientSecurity(access));
+    () => 'localhost',
+  );
+  await cluster.start(options.topics ?? []);
+  return running(cluster, clientSecurity(access));
 }
 
-function running(node: KafkaNode, security: ClientSecurity): RunningBroker {
-  const clients = node.listeners.filter((listener) => !listener.isForControllers);
-  const brokers = clients.map(hostAndPort);
-  const stop = (): Promise<void> => keepProcessAlive(() => node.stop());
+function running(cluster: EmbeddedCluster, security: ClientSecurity): RunningBroker {
+  const { listeners, host, port } = cluster.runningNode;
+  const brokers = listeners.map(hostAndPort);
+  const stop = (): Promise<void> => cluster.stop();
   return {
     brokers,
     bootstrapServers: brokers.join(','),
-    host: clients[0]?.host ?? 'localhost',
-    port: clients[0]?.port ?? 0,
-    advertised: advertisedAddresses(clients),
+    host,
+    port,
+    advertised: advertisedAddresses(listeners),
     security,
-    clusterId: node.clusterId,
-    failed: node.failed,
-    createTopics: (topics) => keepProcessAlive(() => createTopics(node, topics)),
+    clusterId: cluster.clusterId,
+    failed: cluster.failed,
+    createTopics: (topics) => cluster.createTopics(topics),
     stop,
     [Symbol.asyncDispose]: stop,
   };

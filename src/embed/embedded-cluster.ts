@@ -1,0 +1,107 @@
+/** The nodes behind `startBroker` and `startCluster`. A single broker is a cluster of one. */
+import { keepProcessAlive } from '../platform/keep-alive';
+import type { Platform } from '../platform/platform';
+import type { Properties } from '../settings/settings';
+import { ControlledShutdowns } from './controlled-shutdowns';
+import { EmbeddedNode, type NodePlan } from './embedded-node';
+import { NetworkPartitions } from './network-partitions';
+import type { TopicOptions } from './topics';
+
+/** One node that is broker and controller, and uses the disk of `platform`. Call `start` next. */
+export function singleNodeCluster(
+  platform: Platform,
+  properties: Properties,
+  localHost: () => string,
+): EmbeddedCluster {
+  const nodeId = Number(properties.get('node.id') ?? properties.get('broker.id'));
+  const { disk } = platform;
+  return new EmbeddedCluster(platform, [
+    { nodeId, isController: true, properties, localHost, disk, ports: [] },
+  ]);
+}
+
+export class EmbeddedCluster {
+  readonly nodes: readonly EmbeddedNode[];
+  /** Rejects if a bug has stopped a node. Never resolves. */
+  readonly failed: Promise<never>;
+  #clusterId = '';
+  #stopping: Promise<void> | undefined;
+
+  /** `platform` is the real one, which no kill or pause affects. */
+  constructor(
+    readonly platform: Platform,
+    plans: readonly NodePlan[],
+  ) {
+    let failed: (error: unknown) => void = () => undefined;
+    this.failed = new Promise<never>((_resolve, reject) => {
+      failed = reject;
+    });
+    // It may reject although nobody waits for it.
+    this.failed.catch(() => undefined);
+    const faults = new NetworkPartitions();
+    const handOvers = new ControlledShutdowns(() => this.#hasMajority);
+    const nodeIds = plans.map(({ nodeId }) => nodeId);
+    this.nodes = plans.map((plan) => {
+      for (const port of plan.ports) faults.addPort(plan.nodeId, port);
+      return new EmbeddedNode(plan, { base: platform, nodeIds, faults, handOvers, failed });
+    });
+  }
+
+  /** Starts all nodes and creates the topics. If it rejects, nothing stays open. */
+  async start(topics: readonly (string | TopicOptions)[]): Promise<void> {
+    try {
+      await Promise.all(this.nodes.map((node) => node.restart()));
+      this.#clusterId = this.runningNode.broker?.clusterId ?? '';
+      await this.createTopics(topics);
+    } catch (error) {
+      await this.stop();
+      throw error;
+    }
+  }
+
+  get clusterId(): string {
+    return this.#clusterId;
+  }
+
+  node(nodeId: number): EmbeddedNode {
+    const node = this.nodes.find((each) => each.nodeId === nodeId);
+    if (node === undefined) throw new Error(`The cluster has no node ${nodeId}.`);
+    return node;
+  }
+
+  /** A node that is neither stopped nor paused. Throws if there is none. */
+  get runningNode(): EmbeddedNode {
+    const node = this.nodes.find(({ state }) => state === 'running');
+    if (node === undefined) throw new Error('No node of the cluster is running.');
+    return node;
+  }
+
+  get activeController(): EmbeddedNode | undefined {
+    return this.nodes.find(({ broker }) => broker?.quorum.controller?.isActive === true);
+  }
+
+  async createTopics(topics: readonly (string | TopicOptions)[]): Promise<void> {
+    await this.runningNode.createTopics(topics);
+  }
+
+  heal(): void {
+    for (const node of this.nodes) node.heal();
+  }
+
+  stop(): Promise<void> {
+    this.#stopping ??= keepProcessAlive(() => this.#stop());
+    return this.#stopping;
+  }
+
+  get #hasMajority(): boolean {
+    const controllers = this.nodes.filter(({ isController }) => isController);
+    return controllers.filter(({ isVoting }) => isVoting).length * 2 > controllers.length;
+  }
+
+  async #stop(): Promise<void> {
+    this.heal();
+    for (const node of this.nodes) node.resume();
+    await Promise.all(this.nodes.map((node) => node.stop()));
+    await this.platform.offload.close();
+  }
+}

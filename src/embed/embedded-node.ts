@@ -1,0 +1,236 @@
+/** A node inside this process that can be killed, paused, disconnected and restarted. */
+import type { NodeId } from '../base/ids';
+import type { BoundListener } from '../broker/bind-listener';
+import type { KafkaNode } from '../broker/node';
+import { startNode } from '../broker/start-node';
+import { keepProcessAlive } from '../platform/keep-alive';
+import type { Disk, Platform } from '../platform/platform';
+import type { Properties } from '../settings/settings';
+import type { ControlledShutdowns } from './controlled-shutdowns';
+import type { NetworkPartitions } from './network-partitions';
+import { processPlatform } from './process/platform';
+import { VirtualProcess } from './process/virtual-process';
+import { createTopics, type TopicOptions } from './topics';
+
+/** One broker of a cluster, with methods that simulate failures. */
+export interface ClusterNode {
+  readonly nodeId: number;
+  readonly host: string;
+  readonly port: number;
+  /** Also `stopped` if the node has failed. */
+  readonly state: 'running' | 'frozen' | 'stopped';
+  /** Ends the node immediately, like SIGKILL. */
+  kill(): void;
+  /** Stops the node cleanly, after other brokers have taken over its partitions. */
+  stop(): Promise<void>;
+  /** Starts the node again with the same ports and data. Resolves when it accepts clients. */
+  restart(): Promise<void>;
+  /** Pauses the node, like SIGSTOP. */
+  pause(): void;
+  /** Continues a paused node. */
+  resume(): void;
+  /**
+   * Disconnects the node from the nodes with these ids, or from all other nodes. Clients stay
+   * connected. Data between the nodes is delayed until `heal`.
+   */
+  partition(...from: readonly number[]): void;
+  /** Reconnects the node to all other nodes. */
+  heal(): void;
+}
+
+/** What stays the same in all starts of a node. */
+export interface NodePlan {
+  readonly nodeId: NodeId;
+  readonly isController: boolean;
+  readonly properties: Properties;
+  /** The address to advertise for a listener that is bound to all interfaces. */
+  readonly localHost: () => string;
+  readonly disk: Disk;
+  /** Formats the log folders, if the node cannot do that itself. Runs before each start. */
+  readonly format?: (platform: Platform) => Promise<void>;
+  /** The ports to which other nodes connect. */
+  readonly ports: readonly number[];
+}
+
+/** What the nodes of a cluster share. */
+interface NodeOptions {
+  readonly base: Platform;
+  readonly nodeIds: readonly NodeId[];
+  readonly faults: NetworkPartitions;
+  readonly handOvers: ControlledShutdowns;
+  /** Called if a bug has stopped the node. */
+  readonly failed: (error: unknown) => void;
+}
+
+export class EmbeddedNode implements ClusterNode {
+  readonly nodeId: number;
+  readonly #plan: NodePlan;
+  readonly #options: NodeOptions;
+  #listeners: readonly BoundListener[] = [];
+  #life: VirtualProcess | undefined;
+  /** The process before this one. Its ports may not be free yet. */
+  #former: VirtualProcess | undefined;
+  #broker: KafkaNode | undefined;
+  /** The node is stopping, but still votes in the quorum. */
+  #isLeaving = false;
+  #stopping: Promise<void> | undefined;
+  /** How often the node was stopped or killed. */
+  #endings = 0;
+
+  constructor(plan: NodePlan, options: NodeOptions) {
+    this.nodeId = plan.nodeId;
+    this.#plan = plan;
+    this.#options = options;
+  }
+
+  /** The listeners for clients, from the first start on. */
+  get listeners(): readonly BoundListener[] {
+    return this.#listeners;
+  }
+
+  get host(): string {
+    return this.#listeners[0]?.host ?? 'localhost';
+  }
+
+  get port(): number {
+    return this.#listeners[0]?.port ?? 0;
+  }
+
+  /** Undefined while the node is stopped. Each start creates a new one. */
+  get broker(): KafkaNode | undefined {
+    return this.#broker;
+  }
+
+  get state(): ClusterNode['state'] {
+    if (this.#broker === undefined || this.#life === undefined) return 'stopped';
+    return this.#life.isPaused ? 'frozen' : 'running';
+  }
+
+  get isController(): boolean {
+    return this.#plan.isController;
+  }
+
+  /** Whether the node still votes in the quorum, if it is a controller. */
+  get isVoting(): boolean {
+    return this.state === 'running' || this.#isLeaving;
+  }
+
+  kill(): void {
+    this.#endings += 1;
+    this.#life?.kill();
+    this.#former = this.#life ?? this.#former;
+    this.#life = undefined;
+    this.#broker = undefined;
+  }
+
+  stop(): Promise<void> {
+    this.#endings += 1;
+    this.#stopping ??= keepProcessAlive(() => this.#stop()).finally(() => {
+      this.#stopping = undefined;
+    });
+    return this.#stopping;
+  }
+
+  async #stop(): Promise<void> {
+    const broker = this.#broker;
+    const life = this.#life;
+    this.#broker = undefined;
+    this.#life = undefined;
+    // A paused node could not stop.
+    life?.resume();
+    this.#former = life ?? this.#former;
+    if (broker !== undefined) {
+      this.#isLeaving = true;
+      await this.#options.handOvers.join(() => broker.controlledShutdown());
+      this.#isLeaving = false;
+      await broker.close();
+    }
+    life?.kill();
+  }
+
+  createTopics(topics: readonly (string | TopicOptions)[]): Promise<void> {
+    const broker = this.#broker;
+    const life = this.#life;
+    if (broker === undefined || life === undefined) {
+      throw new Error(`Node ${this.nodeId} is not running.`);
+    }
+    const sentence = `Node ${this.nodeId} was stopped before it had created the topics.`;
+    return keepProcessAlive(() =>
+      life.runUnlessKilled(() => createTopics(broker, topics), sentence),
+    );
+  }
+
+  restart(): Promise<void> {
+    return keepProcessAlive(() => this.#restart());
+  }
+
+  async #restart(): Promise<void> {
+    const endings = this.#endings;
+    const sentence = `Node ${this.nodeId} was stopped before it had started.`;
+    if (this.#stopping !== undefined) await this.#stopping;
+    if (this.#endings !== endings) throw new Error(sentence);
+    if (this.#life !== undefined) throw new Error(`Node ${this.nodeId} is already running.`);
+    const life = new VirtualProcess(this.#options.base.clock);
+    const former = this.#former;
+    this.#life = life;
+    try {
+      const broker = await life.runUnlessKilled(async () => {
+        await former?.cleanedUp();
+        return this.#startNode(life);
+      }, sentence);
+      if (life.isKilled) throw new Error(sentence);
+      this.#broker = broker;
+      this.#listeners = broker.listeners.filter(({ isForControllers }) => !isForControllers);
+      broker.failed.catch((error: unknown) => this.#gaveUp(life, error));
+    } catch (error) {
+      life.kill();
+      this.#former = life;
+      if (this.#life === life) this.#life = undefined;
+      throw error;
+    }
+  }
+
+  async #startNode(life: VirtualProcess): Promise<KafkaNode> {
+    const { base, faults } = this.#options;
+    const { disk, format, properties, localHost } = this.#plan;
+    const platform = processPlatform({ ...base, disk }, life, this.nodeId, faults);
+    await format?.(platform);
+    return startNode({ platform, properties: withPorts(properties, this.#listeners), localHost });
+  }
+
+  pause(): void {
+    this.#life?.pause();
+  }
+
+  resume(): void {
+    this.#life?.resume();
+  }
+
+  partition(...from: readonly number[]): void {
+    for (const other of from.length === 0 ? this.#options.nodeIds : from) {
+      this.#options.faults.separate(this.nodeId, other);
+    }
+  }
+
+  heal(): void {
+    for (const other of this.#options.nodeIds) this.#options.faults.heal(this.nodeId, other);
+  }
+
+  #gaveUp(life: VirtualProcess, error: unknown): void {
+    // After a kill, the node's work fails because it has lost its disk. That is no bug.
+    if (life.isKilled) return;
+    if (this.#life === life) this.kill();
+    this.#options.failed(error);
+  }
+}
+
+/** Replaces port 0 with the port that the listener had before, where clients look for the node. */
+function withPorts(properties: Properties, bound: readonly BoundListener[]): Properties {
+  const listeners = properties.get('listeners');
+  if (listeners === undefined || bound.length === 0) return properties;
+  const fixed = listeners.split(',').map((text) => {
+    const former = bound.find(({ name }) => text.trim().toUpperCase().startsWith(`${name}://`));
+    return former === undefined ? text : text.trim().replace(/:0$/, `:${former.port}`);
+  });
+  return new Map([...properties, ['listeners', fixed.join(',')]]);
+}
