@@ -2,13 +2,24 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { AnyMessage } from '../../src/protocol/api';
 import { APIS } from '../../src/protocol/apis';
-import { type FieldSpec, type FieldType, isNullable, isTagged } from '../../src/protocol/schema';
+import { OTTLA_TAG } from '../../src/protocol/last-rebalance';
+import {
+  type FieldSpec,
+  type FieldType,
+  isNullable,
+  isTagged,
+  type Shape,
+} from '../../src/protocol/schema';
 import { ALL_MESSAGES, versionsOf } from '../support/messages';
 
 const facts = (file: string): string[] =>
   readFileSync(join(__dirname, 'facts', file), 'utf8')
     .split('\n')
     .filter((line) => line !== '' && !line.startsWith('#'));
+
+/** Without the tagged fields that ottla adds. */
+const kafkaFields = (shape: Shape) =>
+  Object.entries(shape).filter(([, { spec }]) => spec.tag?.number !== OTTLA_TAG);
 
 describe('requests and responses are those of Apache Kafka', () => {
   const known = new Map<string, Map<number, string>>();
@@ -79,7 +90,7 @@ function flat(message: AnyMessage, version: number): string {
   const isFlexible = version >= message.flexibleSince;
   const lines: string[] = [];
   const walk = (shape: AnyMessage['shape'], dots: string, prefix: string): void => {
-    const fields = Object.entries(shape).filter(
+    const fields = kafkaFields(shape).filter(
       ([, { spec }]) => version >= spec.versions.first && version <= spec.versions.last,
     );
     const regular = fields.filter(([, { spec }]) => !isTagged(spec, version));
@@ -130,7 +141,7 @@ function tree({ name, versions: [first, last], flexibleSince, shape }: AnyMessag
 }
 
 function branch(shape: AnyMessage['shape'], outer: Range, indent: string): string[] {
-  return Object.entries(shape).flatMap(([name, { spec }]) => {
+  return kafkaFields(shape).flatMap(([name, { spec }]) => {
     const range = clip(spec.versions, outer);
     const words = [name, typeWord(spec.type), said(range, outer)];
     if (spec.nullable !== undefined) words.push(`?${said(clip(spec.nullable, range), range)}`);

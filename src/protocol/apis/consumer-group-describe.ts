@@ -1,4 +1,5 @@
 import { api } from '../api';
+import { includeLastRebalance, lastRebalance } from '../last-rebalance';
 import { array, bool, int8, int16, int32, string, struct, truncatedString, uuid } from '../schema';
 
 const TopicPartitions = {
@@ -21,6 +22,7 @@ export const ConsumerGroupDescribe = api({
   request: {
     groupIds: array(string),
     includeAuthorizedOperations: bool,
+    includeLastRebalance: includeLastRebalance(0),
   },
   response: {
     throttleTimeMs: int32.default(0),
@@ -46,6 +48,7 @@ export const ConsumerGroupDescribe = api({
         memberType: int8.since(1).default(-1).ignorable(),
       }),
       authorizedOperations: int32.default(-0x80000000),
+      lastRebalance: lastRebalance(0),
     }),
   },
   errorResponse: ({ groupIds }, errorCode, _version, message) => ({

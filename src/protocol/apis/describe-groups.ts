@@ -1,4 +1,5 @@
 import { api } from '../api';
+import { includeLastRebalance, lastRebalance } from '../last-rebalance';
 import { array, bool, bytes, int16, int32, string, truncatedString } from '../schema';
 
 /** Describes groups of the classic protocol. */
@@ -12,6 +13,7 @@ export const DescribeGroups = api({
   request: {
     groups: array(string),
     includeAuthorizedOperations: bool.since(3),
+    includeLastRebalance: includeLastRebalance(5),
   },
   response: {
     throttleTimeMs: int32.since(1).default(0).ignorable(),
@@ -31,6 +33,7 @@ export const DescribeGroups = api({
         memberAssignment: bytes,
       }),
       authorizedOperations: int32.since(3).default(-0x80000000),
+      lastRebalance: lastRebalance(5),
     }),
   },
   errorResponse: ({ groups }, errorCode, version, message) => ({
