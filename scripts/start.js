@@ -3,7 +3,7 @@ const { execFileSync } = require('node:child_process');
 const { join } = require('node:path');
 
 execFileSync(process.execPath, [join(__dirname, 'build.js')], { stdio: 'inherit' });
-process.argv.splice(2, 0, 'start', '--data', './ottla-data');
+process.argv.splice(2, 0, 'start');
 require('../dist/ottla.js');
 
 // A signal to npm reaches only the shell between npm and this process. When the shell is gone,

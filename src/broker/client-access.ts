@@ -48,7 +48,7 @@ export function withClientAccess(
   );
   if (hasUsers) {
     const jaasConfig = (users: ReadonlyMap<string, string>): string =>
-      loginModule([
+      plainLoginModule([
         ['username', NODE_USER],
         ['password', nodePassword],
         [`user_${NODE_USER}`, nodePassword],
@@ -88,7 +88,7 @@ export function clientProperties(
   bootstrapServers: string,
   authorityFile: string,
 ): Properties {
-  const jaasConfig = loginModule([
+  const jaasConfig = plainLoginModule([
     ['username', user],
     ['password', access.passwords.get(user) ?? ''],
   ]);
@@ -115,7 +115,8 @@ export function passwordIn(properties: Properties): string | undefined {
 const protocolOf = ({ passwords, certificate }: ClientAccess): string =>
   `${passwords.size > 0 ? 'SASL_' : ''}${certificate === undefined ? 'PLAINTEXT' : 'SSL'}`;
 
-function loginModule(options: readonly (readonly [string, string])[]): string {
+/** A value for `sasl.jaas.config`. */
+export function plainLoginModule(options: readonly (readonly [string, string])[]): string {
   const texts = options.map(([key, value]) => {
     const isWord = /^[A-Za-z]\w*$/.test(key);
     return `${isWord ? key : quote(key)}=${quote(value)}`;

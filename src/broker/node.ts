@@ -53,6 +53,8 @@ export const REGISTRY = new Registry(handlers);
 export interface NewTopic {
   readonly name: string;
   readonly partitions?: number | undefined;
+  /** It is no error if the topic exists. */
+  readonly ifNotExists?: boolean | undefined;
   /** Kafka's topic settings, for example `retention.ms`. */
   readonly settings: ReadonlyMap<string, string>;
 }
@@ -201,7 +203,10 @@ export class KafkaNode {
     const response = await this.#controller.sendAsNode(CreateTopics, request, 'client');
     for (const { name, errorCode, errorMessage } of response.topics) {
       if (errorCode === Errors.NONE) continue;
-      throw new Error(`The topic ${name} was not created: ${errorMessage ?? errorName(errorCode)}`);
+      const mayExist = topics.some((topic) => topic.name === name && topic.ifNotExists === true);
+      if (errorCode === Errors.TOPIC_ALREADY_EXISTS && mayExist) continue;
+      const reason = errorMessage ?? errorName(errorCode);
+      throw new OperatorError(`The topic ${name} was not created: ${reason}`);
     }
   }
 
@@ -229,11 +234,17 @@ export class KafkaNode {
   async #start(): Promise<void> {
     const { platform, settings, listeners } = this.#options;
     const { clock, disk } = platform;
+    const clientListeners = listeners.filter(({ isForControllers }) => !isForControllers);
     // Other nodes have to learn the ports of these listeners. Their connections wait until the
     // server starts.
-    await this.#bind(listeners.filter(({ isForControllers }) => isForControllers));
+    try {
+      await this.#bind(listeners.filter(({ isForControllers }) => isForControllers));
+    } catch (error) {
+      // If another broker has both ports, report the one that users know.
+      await this.#bind(clientListeners);
+      throw error;
+    }
     const controllerEndpoints = this.listeners.map(({ advertised }) => advertised);
-    const clientListeners = listeners.filter(({ isForControllers }) => !isForControllers);
     await this.#bind(clientListeners.filter(({ port }) => port === 0));
 
     await formatNewFolders(platform, settings, this.#folders, controllerEndpoints[0]);

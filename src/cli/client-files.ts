@@ -91,13 +91,14 @@ export function writeClientFiles(
 
 function refuseContradictions({
   file,
+  env,
   memory,
   user: users = [],
   tls,
   set = [],
 }: StartOptions): void {
   const refuse = (reason: string): ExitError => new ExitError(USAGE, `ottla: ${reason}`);
-  if (file !== undefined || set.some((pair) => pair.startsWith('listeners='))) {
+  if (file !== undefined || env === true || set.some((pair) => pair.startsWith('listeners='))) {
     throw refuse(
       '--user, --users-file and --tls cannot be used with listeners of your own: set their ' +
         'security in the properties, see docs/security.md.',

@@ -11,6 +11,8 @@ export interface TopicOptions {
   readonly partitions?: number;
   /** Kafka's topic settings: `{ 'cleanup.policy': 'compact' }`. */
   readonly settings?: Readonly<Record<string, string | number | boolean>>;
+  /** If the topic exists, it stays as it is. By default, that is an error. */
+  readonly ifNotExists?: boolean;
 }
 
 /** Rejects with an Error that names the topic that could not be created, and the reason. */
@@ -25,6 +27,7 @@ export async function createTopics(
       return {
         name: topic.topic,
         partitions: topic.partitions,
+        ifNotExists: topic.ifNotExists,
         settings: new Map(textEntries(topic.settings)),
       };
     }),

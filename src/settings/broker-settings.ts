@@ -1096,6 +1096,11 @@ const ROWS = [
     'The Kafka version whose defaults and topic settings apply, for the test suites of old ' +
     'clients. `2.4` is the only one; see [compatibility](compatibility.md).',
     { valid: oneOf('2.4') }),
+  password('ottla.format.add.scram', null, 'low',
+    'SCRAM users for a new folder that the start formats: one value of `--add-scram` per line.'),
+  string('ottla.format.cluster.id', null, 'low',
+    'The cluster id, if the start formats a new folder. With it, brokers and the controllers in ' +
+    '`controller.quorum.voters` need no `ottla storage format`.'),
   long('ottla.metadata.visible.timeout.ms', '1000', 'medium',
     'How long the response to an admin request is delayed until all brokers have applied the ' +
     'change.', { valid: atLeast(0) }),

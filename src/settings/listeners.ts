@@ -54,7 +54,7 @@ export function readListeners(settings: Settings, localHost: () => string): List
     protocol: securityProtocolOf(settings, endpoint.name),
     isForControllers: controllerNames.includes(endpoint.name),
     isAdvertised: isTold(endpoint.name),
-    advertised: advertised.get(endpoint.name) ?? derive(endpoint, localHost),
+    advertised: derive(advertised.get(endpoint.name) ?? endpoint, localHost),
   }));
   checkBrokerListener(
     settings,
@@ -65,7 +65,7 @@ export function readListeners(settings: Settings, localHost: () => string): List
 }
 
 /** Parses `NAME://host:port`. IPv6 addresses are in brackets. */
-function parseEndpoint(setting: string, text: string): Endpoint {
+export function parseEndpoint(setting: string, text: string): Endpoint {
   const match = ENDPOINT.exec(text.trim());
   const port = Number(match?.[4]);
   if (match === null || port > 65_535) {
@@ -100,7 +100,8 @@ function advertisedEndpoints(settings: Settings): ReadonlyMap<string, Endpoint> 
   const texts = settings.get('advertised.listeners') ?? [];
   const endpoints = texts.map((text) => parseEndpoint('advertised.listeners', text));
   for (const { host } of endpoints) {
-    if (isWildcardAddress(host)) {
+    // As in Kafka, an empty host means this machine.
+    if (host !== '' && isWildcardAddress(host)) {
       throw new OperatorError(
         'advertised.listeners must contain a host that clients can reach, not 0.0.0.0 or ::.',
       );

@@ -28,6 +28,7 @@ describe('ottla start', () => {
   test('prints one line when it is ready, and listens on both loopback addresses', async () => {
     const server = await place.start('--memory', '--port', '0');
     expect(server.stdout).toMatch(/^ottla ready on localhost:\d+\n$/);
+    expect(server.stderr).toBe('');
     const port = portOf(server);
     expect(await isOpen('127.0.0.1', port)).toBe(true);
     expect(await isOpen('::1', port)).toBe(hasIpv6);
@@ -44,7 +45,7 @@ describe('ottla start', () => {
   });
 
   test('writes log lines as JSON if standard error is not a terminal', async () => {
-    const server = await place.start('--memory', '--port', '0');
+    const server = await place.start('--memory', '--port', '0', '--log-level', 'info');
     const lines = server.stderr.trimEnd().split('\n');
     expect(logLines(server)).toHaveLength(lines.length);
     expect(lines.length).toBeGreaterThan(2);
@@ -58,6 +59,15 @@ describe('ottla start', () => {
     await place.start('--port', '0');
     expect(readdirSync(place.folder)).toEqual(['ottla-data']);
     expect(existsSync(place.path('ottla-data/meta.properties'))).toBe(true);
+  });
+
+  test('creates the topics of --topics, and keeps them at the next start', async () => {
+    await (await place.start('--port', '0', '--topics', 'orders:2,events')).stop();
+    await place.start('--port', '0', '--topics', 'orders:3', '--topics', 'more');
+    const partitions = readdirSync(place.path('ottla-data')).filter((name) =>
+      /^[a-z]+-\d/.test(name),
+    );
+    expect(partitions.sort()).toEqual(['events-0', 'more-0', 'orders-0', 'orders-1']);
   });
 
   test('creates no files with --memory', async () => {
@@ -89,6 +99,7 @@ describe('ottla start', () => {
     const server = await place.start('--memory', '--port', '0', ...set);
     const line = /^ottla ready on localhost:(\d+), advertised as outside\.example:1234\n$/;
     expect(await isOpen('localhost', Number(line.exec(server.stdout)?.[1]))).toBe(true);
+    await server.until(/outside\.example.*advertised host does not resolve/);
     const ready = readyOf(await place.start('--memory', '--port', '0', '--json', ...set));
     const plaintext = ready.listeners.find(({ name }) => name === 'PLAINTEXT');
     expect(ready.bootstrapServers).toBe(`localhost:${plaintext?.port}`);
@@ -228,6 +239,7 @@ describe('ottla start exits with code 2 and explains why', () => {
       /The listener SSL uses SSL, but has no certificate/,
     ],
     ['--set without a value', ['--set', 'num.partitions'], /--set needs key=value/],
+    ['an invalid topic', ['--port', '0', '--topics', 'a/b'], /The topic a\/b was not created/],
     ['an invalid port', ['--port', '70000'], /--port needs a number from 0 to 65535/],
     ['an invalid log level', ['--log-level', 'loud'], /--log-level must be one of debug, info/],
     ['an address of another machine', ['--host', '192.0.2.1'], /which this machine does not have/],
@@ -243,10 +255,11 @@ describe('ottla start exits with code 2 and explains why', () => {
     expect(await errorOf('--memory', ...args)).toMatch(message);
   });
 
-  test('if --port is used together with a properties file', async () => {
-    writeFileSync(place.path('server.properties'), '');
-    expect(await errorOf('server.properties', '--port', '0')).toMatch(
-      /--port cannot be used with a properties file: set listeners in the file/,
+  test('and names the port for clients if the port for controllers is in use too', async () => {
+    const { listeners } = readyOf(await place.start('--memory', '--port', '0', '--json'));
+    const same = listeners.map(({ name, port }) => `${name}://localhost:${port}`).join(',');
+    expect(await errorOf('--memory', '--set', `listeners=${same}`)).toMatch(
+      /^ottla: The listener PLAINTEXT cannot use port/,
     );
   });
 });
@@ -327,13 +340,13 @@ describe('a running node', () => {
     place.write('server.properties', properties.join('\n'));
     const format = ['storage', 'format', '-c', 'server.properties', '-t', 'AAAAAAAAAAAAAAAAAAAAAg'];
     expect((await place.run(...format)).exitCode).toBe(0);
-    const server = place.launch(['server.properties']);
+    const server = place.launch(['server.properties', '--log-level', 'info']);
     await server.until(/quorum/);
     server.signal('SIGTERM');
     await server.ended;
     expect(server.exitCode).toBe(143);
     expect(server.stdout).toBe('');
-    const again = place.launch(['server.properties']);
+    const again = place.launch(['server.properties', '--log-level', 'info']);
     await again.until(/quorum/);
     again.signal('SIGTERM');
     await again.ended;

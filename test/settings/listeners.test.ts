@@ -112,7 +112,10 @@ test.each([
   ],
   [
     'an advertised wildcard address',
-    { listeners: 'PLAINTEXT://:1,CONTROLLER://:2', 'advertised.listeners': 'PLAINTEXT://:1' },
+    {
+      listeners: 'PLAINTEXT://:1,CONTROLLER://:2',
+      'advertised.listeners': 'PLAINTEXT://0.0.0.0:1',
+    },
     /must contain a host that clients can reach/,
   ],
   [

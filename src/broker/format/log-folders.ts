@@ -8,7 +8,7 @@ import { listSnapshots } from '../../raft/log/snapshots';
 import type { Endpoint } from '../../settings/listeners';
 import type { Settings } from '../../settings/settings';
 import { META_PROPERTIES_FILE, readMetaProperties } from '../../storage/folder/meta-properties';
-import { type FormatOptions, formatFolders, randomUuid } from './format';
+import { type FormatOptions, formatFolders, parseScramUser, randomUuid } from './format';
 
 export interface LogFolders {
   /** The absolute paths in `log.dirs` or `log.dir`, and in `metadata.log.dir`. */
@@ -33,9 +33,10 @@ export function logFolders(settings: Settings): LogFolders {
 }
 
 /**
- * Formats empty folders of a single-node cluster, and empty folders that were added to a formatted
- * node. Throws if any other folder is not formatted: only the user knows to which cluster the node
- * belongs. A folder with the rest of an interrupted format counts as empty.
+ * Formats empty folders of a single-node cluster or of a node with `ottla.format.cluster.id`, and
+ * empty folders that were added to a formatted node. Throws if any other folder is not formatted:
+ * only the user knows to which cluster the node belongs. A folder with the rest of an interrupted
+ * format counts as empty.
  */
 export async function formatNewFolders(
   platform: Pick<Platform, 'disk' | 'random' | 'clock'>,
@@ -50,7 +51,11 @@ export async function formatNewFolders(
   const own = unformatted.includes(folders.metadata)
     ? undefined
     : readMetaProperties(disk, folders.metadata);
-  if (own === undefined && (controller === undefined || !isSingleNodeCluster(settings))) {
+  const hasStaticVoters = settings.get('controller.quorum.voters').length > 0;
+  const clusterId = settings.get('ottla.format.cluster.id');
+  const isAlone = controller !== undefined && isSingleNodeCluster(settings);
+  const knowsCluster = clusterId !== null && (hasStaticVoters || controller === undefined);
+  if (own === undefined && !isAlone && !knowsCluster) {
     throw new OperatorError(
       `${first} is not formatted, and this node belongs to a cluster with other nodes: ` +
         'run `ottla storage format` with the id of that cluster first.',
@@ -63,12 +68,12 @@ export async function formatNewFolders(
         '`ottla storage format` if the files in it are harmless.',
     );
   }
-  const hasStaticVoters = settings.get('controller.quorum.voters').length > 0;
+  const users = settings.get('ottla.format.add.scram')?.split('\n') ?? [];
   await formatFolders(platform, {
     folders: folders.all,
     metadataFolder: folders.metadata,
     nodeId: settings.nodeId,
-    clusterId: own?.clusterId ?? randomUuid(random),
+    clusterId: own?.clusterId ?? clusterId ?? randomUuid(random),
     isController: settings.hasRole('controller'),
     hasStaticVoters,
     controllerListenerName: controller?.name ?? '',
@@ -76,6 +81,9 @@ export async function formatNewFolders(
     ignoreFormatted: own !== undefined,
     releaseVersion: undefined,
     features: new Map(),
+    scramUsers: users.map((text) =>
+      parseScramUser(text, random, (path) => `${disk.readFile(path)}`),
+    ),
   });
 }
 

@@ -1,10 +1,9 @@
-/** The options of `ottla start`, and the properties that result from them. */
-import { resolve } from 'node:path';
+/** The options of `ottla start`, and parsers for values that other commands have too. */
 import { parseArgs } from 'node:util';
-import { singleNodeProperties, withInternalListeners } from '../../broker/sole-node';
+import type { TopicOptions } from '../../embed/topics';
 import type { Properties } from '../../settings/settings';
 import { ExitError, USAGE } from '../output';
-import { readProperties } from '../properties-file';
+import { itemsOf } from '../start/lists';
 
 /** The options as strings, as the user typed them. */
 export interface StartOptions {
@@ -14,6 +13,8 @@ export interface StartOptions {
   readonly 'advertised-host'?: string;
   readonly data?: string;
   readonly memory?: boolean;
+  readonly topics?: readonly string[];
+  readonly env?: boolean;
   readonly user?: readonly string[];
   readonly 'users-file'?: string;
   readonly tls?: boolean;
@@ -31,6 +32,8 @@ export const START_OPTIONS = {
   'advertised-host': { type: 'string', describe: 'host that clients connect to' },
   data: { type: 'string', describe: 'folder for the data (./ottla-data)' },
   memory: { type: 'boolean', describe: 'keep everything in memory' },
+  topics: { type: 'string', multiple: true, describe: 'topics to create: orders:6,events' },
+  env: { type: 'boolean', describe: 'read KAFKA_* variables as the Docker images of Kafka do' },
   user: {
     type: 'string',
     multiple: true,
@@ -40,14 +43,13 @@ export const START_OPTIONS = {
   tls: { type: 'boolean', describe: 'clients must use TLS; generates a certificate' },
   set: { type: 'string', multiple: true, describe: 'a setting, key=value; can be repeated' },
   'node-id': { type: 'string', describe: 'id of this node (1)' },
-  'log-level': { type: 'string', describe: 'debug, info, warn, error or silent (info)' },
+  'log-level': { type: 'string', describe: 'debug, info, warn, error or silent (warn)' },
   json: { type: 'boolean', describe: 'print the ready message as JSON' },
   'stop-at-eof': { type: 'boolean', describe: 'stop cleanly when standard input ends' },
 } as const;
 
-/** The path of the data on the disk in memory. */
-const MEMORY_FOLDER = '/ottla';
-const MOST_NODE_ID = 2 ** 31 - 1;
+const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'silent'] as const;
+const MOST_PARTITIONS = 10_000;
 
 /** Undefined if yargs must print the help or an error. */
 export function parseStart(args: readonly string[]): StartOptions | undefined {
@@ -62,18 +64,6 @@ export function parseStart(args: readonly string[]): StartOptions | undefined {
   } catch {
     return undefined;
   }
-}
-
-/** Throws ExitError if the options contradict each other or the file cannot be read. */
-export function propertiesOf(options: StartOptions): Properties {
-  if (options.memory === true && options.data !== undefined) {
-    throw new ExitError(USAGE, 'ottla: --data and --memory cannot be used together.');
-  }
-  const properties = new Map(
-    options.file === undefined ? soleNode(options) : fileWithOptions(options.file, options),
-  );
-  for (const [name, value] of settingsOf(options.set ?? [])) properties.set(name, value);
-  return options.file === undefined ? withInternalListeners(properties) : properties;
 }
 
 /** Parses the values of `--set`. Throws ExitError. */
@@ -99,40 +89,22 @@ export function wholeNumber(flag: string, text: string, most: number, least = 0)
   return value;
 }
 
-function soleNode(options: StartOptions): Properties {
-  const port = wholeNumber('--port', options.port ?? '9092', 65_535);
-  return singleNodeProperties({
-    nodeId: wholeNumber('--node-id', options['node-id'] ?? '1', MOST_NODE_ID),
-    host: options.host ?? 'localhost',
-    port,
-    // 9093 is Kafka's usual port for controllers.
-    controllerPort: port === 9092 ? 9093 : 0,
-    advertisedHost: options['advertised-host'],
-    dataFolder: options.memory === true ? MEMORY_FOLDER : resolve(options.data ?? 'ottla-data'),
+/**
+ * Parses the values of `--topics`: lists of `name` or `name:partitions`. Throws ExitError. Topics
+ * that exist stay as they are, so that the same command works again with the same data.
+ */
+export function topicsOf(lists: readonly string[] = []): TopicOptions[] {
+  return lists.flatMap(itemsOf).map((item) => {
+    const [topic = '', ...rest] = item.split(':');
+    if (rest.length === 0) return { topic, ifNotExists: true };
+    const partitions = wholeNumber(`--topics ${topic}:`, rest.join(':'), MOST_PARTITIONS, 1);
+    return { topic, partitions, ifNotExists: true };
   });
 }
 
-/** Options override the file, except those that would change its listeners. */
-function fileWithOptions(file: string, options: StartOptions): Properties {
-  const properties = new Map(readProperties(file));
-  for (const flag of ['port', 'host', 'advertised-host'] as const) {
-    if (options[flag] !== undefined) {
-      throw new ExitError(
-        USAGE,
-        `ottla: --${flag} cannot be used with a properties file: set listeners in the file.`,
-      );
-    }
-  }
-  if (options['node-id'] !== undefined) {
-    const nodeId = wholeNumber('--node-id', options['node-id'], MOST_NODE_ID);
-    properties.set('node.id', String(nodeId));
-    properties.delete('broker.id');
-  }
-  if (options.memory === true) {
-    properties.set('log.dirs', MEMORY_FOLDER);
-    properties.delete('metadata.log.dir');
-  } else if (options.data !== undefined) {
-    properties.set('log.dirs', resolve(options.data));
-  }
-  return properties;
+/** Parses the value of `--log-level`. Throws ExitError. */
+export function logLevelOf(text: string): (typeof LOG_LEVELS)[number] {
+  const level = LOG_LEVELS.find((known) => known === text);
+  if (level !== undefined) return level;
+  throw new ExitError(USAGE, `ottla: --log-level must be one of ${LOG_LEVELS.join(', ')}.`);
 }

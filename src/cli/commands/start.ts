@@ -1,11 +1,13 @@
 /** `ottla start`: runs one node until a signal stops it. */
 import { networkInterfaces } from 'node:os';
 import { relative } from 'node:path';
+import { warnOfUnknownHosts } from '../../broker/advertised-hosts';
 import { withClientAccess } from '../../broker/client-access';
-import { isSingleNodeCluster } from '../../broker/format/log-folders';
+import { isSingleNodeCluster, logFolders } from '../../broker/format/log-folders';
 import type { KafkaNode } from '../../broker/node';
 import { workerFile } from '../../broker/offload-tasks';
-import { startNode } from '../../broker/start-node';
+import { type StartNodeOptions, startNode } from '../../broker/start-node';
+import type { TopicOptions } from '../../embed/topics';
 import { memoryDisk } from '../../platform/memory-disk';
 import { nodePlatform } from '../../platform/node';
 import { preferFastestCrc32c } from '../../protocol/records/crc32c';
@@ -14,29 +16,26 @@ import { Settings } from '../../settings/settings';
 import { type ClientFiles, clientAccess, writeClientFiles } from '../client-files';
 import { ExitError, printLine, reportCrash, USAGE } from '../output';
 import { type Signals, stopOnSignals } from '../signals';
-import { propertiesOf, type StartOptions } from './start-options';
-
-const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'silent'] as const;
+import { propertiesOf } from '../start/properties';
+import { logLevelOf, type StartOptions, topicsOf } from './start-options';
 
 export async function startCommand(options: StartOptions): Promise<void> {
-  const level = LOG_LEVELS.find((known) => known === (options['log-level'] ?? 'info'));
-  if (level === undefined) {
-    throw new ExitError(USAGE, `ottla: --log-level must be one of ${LOG_LEVELS.join(', ')}.`);
-  }
-  const properties = propertiesOf(options);
+  const platform = nodePlatform({ level: logLevelOf(options['log-level'] ?? 'warn'), workerFile });
+  const properties = await propertiesOf(options, process.env, platform.log);
+  const topics = topicsToCreate(options);
   if (options.memory === true && !isSingleNodeCluster(new Settings(properties))) {
+    const source = options.file ?? (options.env === true ? '--env' : '--set');
     throw new ExitError(
       USAGE,
-      `ottla: --memory is only for single nodes, but ${options.file ?? '--set'} has other nodes.`,
+      `ottla: --memory is only for single nodes, but ${source} has other nodes.`,
     );
   }
   const signals = stopOnSignals();
   if (options['stop-at-eof'] === true) stopAtEof(signals);
-  const platform = nodePlatform({ level, workerFile });
   const disk = options.memory === true ? memoryDisk() : platform.disk;
   const access = clientAccess(options, properties, platform.random, localHost);
   const broker = await holdingProcess(() =>
-    startNode({
+    startWithTopics(topics, {
       platform: { ...platform, disk },
       properties: withClientAccess(properties, access),
       localHost,
@@ -47,9 +46,40 @@ export async function startCommand(options: StartOptions): Promise<void> {
   process.on('uncaughtException', (error) => process.exit(reportCrash(error)));
   broker.failed.catch((error: unknown) => process.exit(reportCrash(error)));
   printLine(readyLine(broker, options.json === true, files));
+  if (options.json !== true && process.stdout.isTTY) {
+    const screen: typeof import('../start/first-screen') = require('../start/first-screen');
+    const folders = options.memory === true ? [] : logFolders(new Settings(properties)).all;
+    const command = process.env.npm_command === undefined ? 'ottla' : 'npx ottla';
+    printLine(screen.firstScreen({ listeners: clientListeners(broker), folders, files, command }));
+  }
   signals.nodeRuns(broker);
+  void warnOfUnknownHosts(broker.listeners, platform.log);
   // Loading this takes a while, so it must not delay the start.
   preferFastestCrc32c();
+}
+
+function topicsToCreate(options: StartOptions): TopicOptions[] {
+  const topics = topicsOf(options.topics);
+  if (options.env !== true) return topics;
+  const environment: typeof import('../start/environment') = require('../start/environment');
+  const all = [...environment.environmentTopics(process.env), ...topics];
+  return [...new Map(all.map((one) => [one.topic, one])).values()];
+}
+
+async function startWithTopics(
+  topics: readonly TopicOptions[],
+  options: StartNodeOptions,
+): Promise<KafkaNode> {
+  const node = await startNode(options);
+  if (topics.length === 0) return node;
+  const { createTopics }: typeof import('../../embed/topics') = require('../../embed/topics');
+  try {
+    await createTopics(node, topics);
+    return node;
+  } catch (error) {
+    await node.stop();
+    throw error;
+  }
 }
 
 /**

@@ -1,0 +1,83 @@
+/** Applies `--port`, `--host` and `--advertised-host` to listeners from any source. */
+import { isSingleNodeCluster } from '../../broker/format/log-folders';
+import {
+  type Endpoint,
+  interBrokerListenerName,
+  isWildcardAddress,
+} from '../../settings/listeners';
+import { type Properties, Settings } from '../../settings/settings';
+import { ExitError, USAGE } from '../output';
+import { endpointsOf, isLoopback, setEndpoints } from './lists';
+
+export interface AddressFlags {
+  readonly port: number | undefined;
+  readonly host: string | undefined;
+  readonly advertisedHost: string | undefined;
+  /** False if the user has chosen another port for clients, for example that of a proxy. */
+  readonly advertisesPort: boolean;
+}
+
+/**
+ * Changes the listener that applications use. Other listeners of a single node move to free ports
+ * if the port is 0 or is theirs. Throws ExitError or OperatorError.
+ */
+export function withAddressFlags(properties: Properties, flags: AddressFlags): Properties {
+  const { port, host, advertisedHost, advertisesPort } = flags;
+  const settings = new Settings(properties);
+  const controllerNames = settings.get('controller.listener.names');
+  const before = endpointsOf(properties, 'listeners');
+  const clients = before.filter(({ name }) => !controllerNames.includes(name));
+  const given = endpointsOf(properties, 'advertised.listeners');
+  const main = mainListener(clients, given, interBrokerListenerName(settings));
+  const isSingleNode = isSingleNodeCluster(settings);
+  const moved = before
+    .filter((other) => isSingleNode && other !== main && (port === 0 || port === other.port))
+    .map(({ name }) => name);
+  const ofOther = (endpoint: Endpoint): Endpoint =>
+    moved.includes(endpoint.name) ? { ...endpoint, port: 0 } : endpoint;
+
+  const listeners = before.map((one) =>
+    one === main ? { ...one, host: host ?? one.host, port: port ?? one.port } : ofOther(one),
+  );
+  // Once advertised.listeners is set, clients learn only the listeners that it contains.
+  const all = clients.map((one) => (isWildcardAddress(one.host) ? { ...one, host: '' } : one));
+  const advertised = (given.length === 0 && advertisedHost !== undefined ? all : given).map(
+    (one) =>
+      one.name !== main.name
+        ? ofOther(one)
+        : {
+            name: one.name,
+            host: advertisedHost ?? reachableHost(one.host, host),
+            port: advertisesPort || one.port === main.port ? (port ?? one.port) : one.port,
+          },
+  );
+  const result = new Map(properties);
+  setEndpoints(result, 'listeners', listeners);
+  setEndpoints(result, 'advertised.listeners', advertised);
+  // It contains the former address of this node, which would now look like another node.
+  if (moved.length > 0) result.delete('controller.quorum.bootstrap.servers');
+  return result;
+}
+
+/** Set-ups with containers have one listener for the host, and one for brokers and containers. */
+function mainListener(
+  clients: readonly Endpoint[],
+  advertised: readonly Endpoint[],
+  interBrokerName: string,
+): Endpoint {
+  const local = clients.filter(({ name }) =>
+    advertised.some((one) => one.name === name && isLoopback(one.host)),
+  );
+  const candidates = local.length > 0 ? local : clients;
+  const main = candidates.find(({ name }) => name !== interBrokerName) ?? candidates[0];
+  if (main !== undefined) return main;
+  throw new ExitError(
+    USAGE,
+    'ottla: --port, --host and --advertised-host change a listener for clients, but the setting ' +
+      'listeners contains none.',
+  );
+}
+
+/** Clients cannot reach a listener at a loopback address if `--host` names another address. */
+const reachableHost = (advertised: string, host: string | undefined): string =>
+  host !== undefined && !isWildcardAddress(host) && isLoopback(advertised) ? host : advertised;

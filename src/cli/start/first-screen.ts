@@ -1,0 +1,35 @@
+/** What `ottla start` shows below the ready line if standard output is a terminal. */
+import { relative } from 'node:path';
+import { hostAndPort, type ListenerConfig } from '../../settings/listeners';
+import type { ClientFiles } from '../client-files';
+import { isLoopback } from './lists';
+
+export interface FirstScreen {
+  /** The listeners for clients. */
+  readonly listeners: readonly ListenerConfig[];
+  /** Empty if the data is in memory. */
+  readonly folders: readonly string[];
+  readonly files: ClientFiles | undefined;
+  /** How the user runs ottla, for example `npx ottla`. */
+  readonly command: string;
+}
+
+export function firstScreen({ listeners, folders, files, command }: FirstScreen): string {
+  const data = folders.join(', ') || 'in memory, lost when the broker stops';
+  const lines = ['', `  Data     ${data}`, '  Stop     Ctrl-C', ''];
+  const listener = listeners.find(({ advertised }) => isLoopback(advertised.host)) ?? listeners[0];
+  if (listener === undefined) return lines.join('\n');
+  const address = hostAndPort(listener);
+  const [file = 'client.properties'] = Object.values(files?.clientProperties ?? {});
+  const isOpen = listener.protocol === 'PLAINTEXT';
+  const options =
+    (address === 'localhost:9092' ? '' : ` -b ${address}`) +
+    (isOpen ? '' : ` --command-config ${relative(process.cwd(), file)}`);
+  return [
+    ...lines,
+    '  Send and read a first message in another terminal:',
+    `    echo hello | ${command} produce greetings${options}`,
+    `    ${command} consume greetings${options}`,
+    '',
+  ].join('\n');
+}

@@ -1,0 +1,111 @@
+/**
+ * The properties with which `ottla start` runs its node. Each source overrides those before it:
+ * defaults, file, environment, `--set`, flags.
+ */
+import { resolve } from 'node:path';
+import { singleNodeProperties, withInternalListeners } from '../../broker/sole-node';
+import type { Logger } from '../../platform/platform';
+import type { Properties } from '../../settings/settings';
+import { type StartOptions, settingsOf, wholeNumber } from '../commands/start-options';
+import { ExitError, USAGE } from '../output';
+import { readProperties } from '../properties-file';
+import { hasOtherNodes } from './lists';
+
+/** The path of the data on the disk in memory. */
+const MEMORY_FOLDER = '/ottla';
+const DEFAULT_FOLDER = 'ottla-data';
+const MOST_NODE_ID = 2 ** 31 - 1;
+
+/** Settings that say the same thing in different ways. A source overrides both with either. */
+const ALTERNATIVES = [
+  ['node.id', 'broker.id'],
+  ['log.dirs', 'log.dir'],
+  ['inter.broker.listener.name', 'security.inter.broker.protocol'],
+];
+
+/** Rejects with an ExitError or OperatorError that says which option or setting is wrong. */
+export async function propertiesOf(
+  options: StartOptions,
+  variables: NodeJS.ProcessEnv,
+  log: Logger,
+): Promise<Properties> {
+  if (options.memory === true && options.data !== undefined) {
+    throw new ExitError(USAGE, 'ottla: --data and --memory cannot be used together.');
+  }
+  const file = options.file === undefined ? new Map() : fileProperties(options.file);
+  const existing = options.env === true ? await withEnvironment(file, variables, log) : file;
+  const set = settingsOf(options.set ?? []);
+  const given = merge(existing, set, flagProperties(options));
+  // A complete file means the same as it does for Kafka.
+  const isComplete = file.has('process.roles') || hasOtherNodes(existing);
+  const folder = options.file === undefined ? [['log.dirs', resolve(DEFAULT_FOLDER)] as const] : [];
+  const merged = merge(
+    isComplete ? new Map(folder) : soleNode(given.has('listeners') ? {} : options),
+    given,
+  );
+  const properties = isComplete ? merged : withInternalListeners(merged);
+  const { port, host, 'advertised-host': advertisedHost } = options;
+  // The default listeners already have the address of the flags.
+  const hasDefaults = !given.has('listeners') && !given.has('advertised.listeners') && !isComplete;
+  if (hasDefaults || (port ?? host ?? advertisedHost) === undefined) return properties;
+  const { withAddressFlags }: typeof import('./address-flags') = require('./address-flags');
+  return withAddressFlags(properties, {
+    port: port === undefined ? undefined : clientPort(options),
+    host,
+    advertisedHost,
+    advertisesPort: !set.has('advertised.listeners'),
+  });
+}
+
+/** Later sources win. */
+function merge(...sources: readonly Properties[]): Properties {
+  const merged = new Map<string, string>();
+  for (const source of sources) {
+    const overridden = ALTERNATIVES.filter((names) => names.some((name) => source.has(name)));
+    for (const name of overridden.flat()) merged.delete(name);
+    for (const [name, value] of source) merged.set(name, value);
+  }
+  return merged;
+}
+
+function fileProperties(file: string): Properties {
+  const properties = readProperties(file);
+  if (!properties.has('zookeeper.connect') || properties.has('process.roles')) return properties;
+  const { linesToDelete }: typeof import('./zookeeper') = require('./zookeeper');
+  throw new ExitError(USAGE, linesToDelete(file));
+}
+
+function withEnvironment(
+  file: Properties,
+  variables: NodeJS.ProcessEnv,
+  log: Logger,
+): Promise<Properties> {
+  const { readEnvironment }: typeof import('./environment') = require('./environment');
+  const { outsideContainer }: typeof import('./outside-container') = require('./outside-container');
+  return outsideContainer(merge(file, readEnvironment(variables, file, log)), log);
+}
+
+function flagProperties({ 'node-id': nodeId, memory, data }: StartOptions): Properties {
+  const properties = new Map<string, string>();
+  if (nodeId !== undefined) {
+    properties.set('node.id', String(wholeNumber('--node-id', nodeId, MOST_NODE_ID)));
+  }
+  if (memory === true) properties.set('log.dirs', MEMORY_FOLDER);
+  if (data !== undefined) properties.set('log.dirs', resolve(data));
+  return properties;
+}
+
+const clientPort = ({ port = '9092' }: StartOptions): number => wholeNumber('--port', port, 65_535);
+
+function soleNode(options: StartOptions): Properties {
+  const port = clientPort(options);
+  return singleNodeProperties({
+    nodeId: 1,
+    host: options.host ?? 'localhost',
+    port,
+    // 9093 is Kafka's usual port for controllers.
+    controllerPort: port === 9092 ? 9093 : 0,
+    advertisedHost: options['advertised-host'],
+    dataFolder: resolve(DEFAULT_FOLDER),
+  });
+}
