@@ -29,6 +29,8 @@ interface NativeLocks {
 
 /** Undefined if the package has no build for this machine, for example with musl. */
 function loadNative(): NativeLocks | undefined {
+  // The package calls a function of libuv that Deno lacks, which would end the process.
+  if (process.versions.deno !== undefined) return undefined;
   try {
     return require('fs-native-extensions');
   } catch {

@@ -1,7 +1,7 @@
 /**
  * A connection over a socket of `node:net`. If possible, the socket reads directly into the memory
  * of the connection's owner (`onread`). This is 2 to 4 times as fast as 'data' events, which
- * allocate 64 KiB for each read. With TLS and on Windows, the data comes from 'data' events.
+ * allocate 64 KiB for each read. With TLS, on Windows and in Bun, it uses 'data' events.
  */
 import type { Socket } from 'node:net';
 import timers from 'node:timers';

@@ -34,6 +34,12 @@ export function nodeNetwork(options: NodeNetworkOptions): Network {
 /** How many connections can wait to be accepted, if the system allows it. */
 const BACKLOG = 1024;
 
+/**
+ * Windows starts reads in advance, so links that share memory would overwrite each other. Bun
+ * cannot move an accepted connection to a new socket with `onread`.
+ */
+const CAN_READ_IN_PLACE = process.platform !== 'win32' && process.versions.bun === undefined;
+
 type Accept = (link: Link) => LinkOwner;
 
 class NodeNetwork implements Network {
@@ -46,8 +52,7 @@ class NodeNetwork implements Network {
     this.#log = options.log;
     this.#keepsProcessAlive = options.keepsProcessAlive;
     this.#descriptors = options.descriptors ?? new FileDescriptors();
-    // Windows starts reads in advance, so links that share memory would overwrite each other.
-    this.#readsInPlace = options.readsInPlace ?? process.platform !== 'win32';
+    this.#readsInPlace = options.readsInPlace ?? CAN_READ_IN_PLACE;
   }
 
   listen(options: ListenOptions, accept: Accept): Promise<ListeningSocket> {

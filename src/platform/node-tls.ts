@@ -44,7 +44,8 @@ export class TlsAcceptor {
   #createServer(settings: TlsSettings): tls.Server {
     const server = tls.createServer({
       ...settings,
-      dhparam: 'auto',
+      // Bun's TLS library has no DHE cipher suites and rejects this option.
+      ...(process.versions.bun === undefined && { dhparam: 'auto' }),
       handshakeTimeout: HANDSHAKE_TIMEOUT_MS,
     });
     server.on('secureConnection', (socket) => {
