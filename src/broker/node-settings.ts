@@ -90,6 +90,7 @@ export function logManagerSettings(
     highWatermarkCheckpointIntervalMs: settings.get(
       'replica.high.watermark.checkpoint.interval.ms',
     ),
+    maxOpenFiles: settings.get('ottla.max.open.files'),
     producerIdExpirationMs: settings.get('producer.id.expiration.ms'),
     producerIdExpirationCheckIntervalMs: settings.get('producer.id.expiration.check.interval.ms'),
   };

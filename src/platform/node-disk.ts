@@ -9,6 +9,7 @@ import { coalesceCalls } from './coalesce-calls';
 import { FileDescriptors } from './file-descriptors';
 import { lockFile } from './folder-lock';
 import type { Disk, DiskEntry, DiskFile, OpenMode } from './platform';
+import { syncFileSystem } from './sync-file-system';
 
 export function nodeDisk(descriptors = new FileDescriptors()): Disk {
   const replacing = new Map<string, Promise<void>>();
@@ -39,6 +40,7 @@ export function nodeDisk(descriptors = new FileDescriptors()): Disk {
     removeFolder: (path) =>
       descriptors.retryOnShortage(() => fs.rmSync(path, { recursive: true, force: true })),
     syncFolder,
+    syncFileSystem,
     replace: (path, bytes) => {
       const before = replacing.get(path) ?? Promise.resolve();
       const replaced = before

@@ -105,6 +105,11 @@ export interface Disk {
   /** Makes it durable which files the folder contains. */
   syncFolder(path: string): Promise<void>;
   /**
+   * Makes everything durable on the file system that contains the folder, also the files of other
+   * processes. Resolves with false if that is not possible: then sync each file.
+   */
+  syncFileSystem?(path: string): Promise<boolean>;
+  /**
    * Replaces the contents of the file atomically: writes `<path>.tmp`, syncs it and renames it.
    * Calls for the same path run one after another.
    */

@@ -1101,6 +1101,9 @@ const ROWS = [
   string('ottla.format.cluster.id', null, 'low',
     'The cluster id, if the start formats a new folder. With it, brokers and the controllers in ' +
     '`controller.quorum.voters` need no `ottla storage format`.'),
+  int('ottla.max.open.files', '2048', 'low',
+    'How many segment files stay open; at most half of `ulimit -n`. The others are opened when ' +
+    'they are needed.', { valid: atLeast(1) }),
   long('ottla.metadata.visible.timeout.ms', '1000', 'medium',
     'How long the response to an admin request is delayed until all brokers have applied the ' +
     'change.', { valid: atLeast(0) }),

@@ -18,8 +18,8 @@ export interface StorageContextOptions {
   readonly producerIdExpirationMs: number;
   /** How much memory the indexes of closed segments may use. */
   readonly indexCacheBytes?: number;
-  /** How many files of closed segments may stay open. */
-  readonly openFileLimit?: number;
+  /** How many `.log` files may be open. */
+  readonly maxOpenFiles?: number | undefined;
   /** A recovery point, start offset or high watermark changed. */
   readonly onCheckpointsChanged?: () => void;
   /** A log was truncated below its recovery point, so the checkpoint must be written now. */
@@ -27,7 +27,8 @@ export interface StorageContextOptions {
 }
 
 const INDEX_CACHE_BYTES = 32 * 1024 * 1024;
-const OPEN_FILE_LIMIT = 1024;
+/** Enough for one log, such as the metadata log. */
+const MAX_OPEN_FILES = 16;
 
 export class StorageContext {
   readonly disk: Disk;
@@ -48,8 +49,8 @@ export class StorageContext {
     this.clock = platform.clock;
     this.random = platform.random;
     this.log = platform.log;
-    this.openFiles = new OpenFiles(this.disk, options.openFileLimit ?? OPEN_FILE_LIMIT);
-    this.#stopClosingFiles = this.disk.onShortage(() => this.openFiles.closeUnused());
+    this.openFiles = new OpenFiles(this.disk, options.maxOpenFiles ?? MAX_OPEN_FILES);
+    this.#stopClosingFiles = this.disk.onShortage(() => this.openFiles.closeAll());
     this.indexes = new IndexCache(this.disk, options.indexCacheBytes ?? INDEX_CACHE_BYTES);
     this.readBuffer = newReadBuffer();
     this.#deletion = new DelayedDeletion(this.disk, this.clock, this.log);

@@ -15,6 +15,7 @@ import {
 import { StorageContext, type StoragePlatform } from './context';
 import { CorruptLogError, ignoreStorageError, StorageError } from './errors';
 import { deletedFolderName, futureFolderName, partitionFolderName } from './files/names';
+import { closeLogs } from './folder/close-logs';
 import { type FoundLog, LockedFolder } from './folder/locked-folder';
 import type { LogFolder } from './folder/log-folder';
 import { RECOVERY_POINT_FILE } from './folder/offset-checkpoints';
@@ -36,6 +37,8 @@ export interface LogManagerOptions extends BackgroundTaskIntervals {
   readonly settingsOf: (topic: string) => LogSettings;
   /** `producer.id.expiration.ms` */
   readonly producerIdExpirationMs: number;
+  /** `ottla.max.open.files` */
+  readonly maxOpenFiles?: number;
 }
 
 export interface LoadProgress {
@@ -54,8 +57,6 @@ export interface InterruptedMove extends TopicPartition {
 
 /** How many logs to open in one turn of the event loop if they need no recovery: about 2 ms. */
 const LOGS_PER_TURN = 16;
-/** How many logs to close at the same time. Each needs a few fsyncs. */
-const CONCURRENT_CLOSES = 8;
 
 export class LogManager {
   readonly #context: StorageContext;
@@ -73,6 +74,7 @@ export class LogManager {
     this.#options = options;
     this.#context = new StorageContext(platform, {
       producerIdExpirationMs: options.producerIdExpirationMs,
+      maxOpenFiles: options.maxOpenFiles,
       onCheckpointsChanged: () => this.#tasks.scheduleCheckpoints(),
       onRecoveryPointDecreased: () => this.#tasks.checkpointNow(RECOVERY_POINT_FILE),
     });
@@ -343,21 +345,15 @@ export class LogManager {
     progress: (closed: number, total: number) => void,
   ): Promise<ReadonlySet<LogFolder>> {
     const unclean = new Set<LogFolder>();
-    const waiting = [...this.#logs.values()];
-    const total = waiting.length;
+    const all = [...this.#logs.values()];
     let closed = 0;
-    const closeNext = async (): Promise<void> => {
-      for (let log = waiting.pop(); log !== undefined; log = waiting.pop()) {
-        const { folder } = log;
-        await log.close().catch((error: unknown) => {
-          ignoreStorageError(error);
-          unclean.add(folder);
-        });
-        closed++;
-        progress(closed, total);
-      }
-    };
-    await Promise.all(Array.from({ length: CONCURRENT_CLOSES }, closeNext));
+    const onClosed = (): void => progress(++closed, all.length);
+    await Promise.all(
+      this.folders.map(async (folder) => {
+        const logs = all.filter((log) => log.folder === folder);
+        if (!(await closeLogs(this.#context, folder, logs, onClosed))) unclean.add(folder);
+      }),
+    );
     return unclean;
   }
 

@@ -62,18 +62,19 @@ test.each([0, 1, 2, 3, 5, 8])(
 );
 
 test.each([
-  [512, 384],
-  [4096, undefined],
-])(
-  'a node warns of a low limit on open files (%d files are enough for %s partitions)',
-  async (limit, allowed) => {
-    const world = new TestWorld();
-    const disk = new FaultyDisk();
-    disk.descriptorLimit = limit;
-    const machine = world.machine('one', disk);
-    const broker = await startSoleNode(world, machine);
-    const warning = machine.lines.find(({ event }) => event.includes('limit on open files'));
-    expect(warning?.fields.allowedPartitions).toBe(allowed);
-    await world.outcome(broker.stop());
-  },
-);
+  ['ottla.max.open.files', { 'ottla.max.open.files': '5' }, 4096],
+  ['half of the limit of the process', {}, 10],
+])('a node keeps no more segments open than %s, without a warning', async (_, settings, limit) => {
+  const world = new TestWorld();
+  const disk = new FaultyDisk();
+  disk.descriptorLimit = limit;
+  const machine = world.machine('one', disk);
+  const broker = await startSoleNode(world, machine, settings);
+  const ofMetadataLog = disk.openHandles;
+  const topics = ['a', 'b', 'c', 'd'];
+  for (const topic of topics) await world.outcome(create(broker, topic));
+  for (const topic of topics) expect(append(broker, topic)).toEqual(ALL_APPENDED);
+  expect(disk.openHandles - ofMetadataLog).toBe(5);
+  expect(machine.lines.filter(({ level }) => level === 'warn')).toEqual([]);
+  await world.outcome(broker.stop());
+});

@@ -103,6 +103,62 @@ test('logs are opened without recovery after a clean shutdown', async () => {
   expect([found?.endOffset, found?.highWatermark, found?.topicId]).toEqual([30, 28, TOPIC_ID]);
 });
 
+describe('a folder with many logs', () => {
+  async function written(syncFileSystem: () => Promise<boolean>) {
+    const host = await new Host().format('/d');
+    Object.assign(host.disk, { syncFileSystem });
+    const logs = await host.open('/d');
+    for (const partition of range(0, 130))
+      fill(logs.create({ topic: 't', partition }, TOPIC_ID), 1);
+    const syncsOfLogs = () => host.disk.synced.splice(0).filter((path) => path.startsWith('/d/t-'));
+    return { host, logs, syncsOfLogs };
+  }
+
+  test('is synced once at shutdown, after its logs and before its checkpoints are written', async () => {
+    const seen: unknown[] = [];
+    const { host, logs, syncsOfLogs } = await written(async () => {
+      seen.push(host.text('/d/t-129/leader-epoch-checkpoint'));
+      seen.push(host.disk.exists('/d/recovery-point-offset-checkpoint'));
+      return true;
+    });
+    await host.close(logs);
+    expect(seen).toEqual(['0\n1\n0 0\n', false]);
+    expect(syncsOfLogs()).toEqual([]);
+    expect(host.text('/d/recovery-point-offset-checkpoint')).toContain('t 129 1\n');
+    expect(host.disk.exists('/d/.kafka_cleanshutdown')).toBe(true);
+  });
+
+  test('syncs each changed log if the file system cannot be synced', async () => {
+    const { host, logs, syncsOfLogs } = await written(async () => false);
+    host.disk.openLimit = 64;
+    await host.close(logs);
+    expect(syncsOfLogs().filter((path) => /(\.log|checkpoint)$/.test(path))).toHaveLength(260);
+    const again = await host.open('/d');
+    for (const log of again.all()) log.startEpoch(1);
+    await host.close(again);
+    expect(syncsOfLogs()).toEqual([]);
+  });
+});
+
+test('repeated crashes do not make recovery longer', async () => {
+  const host = await new Host().format('/d');
+  let logs = await host.open('/d');
+  fill(logs.create(ORDERS, TOPIC_ID), 100);
+  const scanned: number[] = [];
+  for (const crash of range(0, 3)) {
+    await host.world.advance(61_000);
+    await host.world.outcome(logs.closeWithoutFlush());
+    logs = host.logs(['/d']);
+    logs.lock();
+    await host.world.outcome(
+      logs.open(({ bytesScanned }) => {
+        scanned[crash] = bytesScanned;
+      }),
+    );
+  }
+  expect(Math.max(...scanned)).toBeLessThanOrEqual(2 * host.settings.segmentBytes);
+});
+
 test('only one log manager can lock a folder', async () => {
   const host = await new Host().format('/d');
   const logs = await host.open('/d');

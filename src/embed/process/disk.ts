@@ -38,6 +38,7 @@ export function processDisk(disk: Disk, life: VirtualProcess): Disk {
     remove: (path) => alive(() => disk.remove(path)),
     removeFolder: (path) => alive(() => disk.removeFolder(path)),
     syncFolder: (path) => later(life, () => disk.syncFolder(path)),
+    syncFileSystem: (path) => later(life, async () => disk.syncFileSystem?.(path) ?? false),
     replace: (path, bytes) => later(life, () => disk.replace(path, bytes)),
     space: (path) => alive(() => disk.space(path)),
     lock: (path) => {
@@ -70,11 +71,11 @@ function lifeFile(
 }
 
 /** Completes the operation on the disk, but notifies the process only if it is alive. */
-function later(life: VirtualProcess, act: () => Promise<void>): Promise<void> {
+function later<Value>(life: VirtualProcess, act: () => Promise<Value>): Promise<Value> {
   return new Promise((resolve, reject) => {
     if (life.isKilled) return;
     act().then(
-      () => life.run(resolve),
+      (value) => life.run(() => resolve(value)),
       (error: unknown) => life.run(() => reject(error)),
     );
   });

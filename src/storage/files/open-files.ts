@@ -1,50 +1,13 @@
 /** Limits how many segment files are open at once. Closed files are reopened when they are used. */
 import type { Disk, DiskFile, OpenMode } from '../../platform/platform';
 
-/** An open file, shared by its owner and the slices that are being sent. */
-export class SharedHandle {
-  readonly file: DiskFile;
-  #references = 0;
-  #isRetired = false;
-
-  constructor(file: DiskFile) {
-    this.file = file;
-  }
-
-  get isReferenced(): boolean {
-    return this.#references > 0;
-  }
-
-  acquire(): void {
-    this.#references++;
-  }
-
-  release(): void {
-    this.#references--;
-    if (this.#isRetired && this.#references === 0) this.file.close();
-  }
-
-  /** Closes the file when the last slice is released. */
-  retire(): void {
-    this.#isRetired = true;
-    if (this.#references === 0) this.file.close();
-  }
-}
-
 export interface ReopenableFile {
-  /**
-   * False for active segments, for files with unsynced changes, and while a slice is being sent.
-   */
-  readonly mayClose: boolean;
-  /** A slice is being sent, so closing the handle would not free a file descriptor. */
-  readonly isReferenced: boolean;
   closeHandle(): void;
 }
 
 /**
- * Kafka keeps the files of all segments open. Here the files of closed segments share a limit. The
- * files of active segments are closed only when the process runs out of file descriptors; reopening
- * takes about 10 µs. So a broker can have more partitions than it can open files.
+ * Kafka keeps the files of all segments open. Here only the most recently used ones are open, so a
+ * broker can have more partitions than it can open files. Reopening takes about 10 µs.
  *
  * Closing a file with unsynced changes is safe. A later fsync through a new handle writes them, and
  * reports write errors that happened in between (Linux 4.17 and later).
@@ -52,50 +15,48 @@ export interface ReopenableFile {
 export class OpenFiles {
   readonly #disk: Disk;
   readonly #limit: number;
-  /** Files of closed segments, least recently used first. */
-  readonly #closed = new Set<ReopenableFile>();
-  readonly #active = new Set<ReopenableFile>();
+  /** Least recently used first. */
+  readonly #files = new Set<ReopenableFile>();
+  #newest: ReopenableFile | undefined;
 
+  /** At least half of the file descriptors of the process remain for connections. */
   constructor(disk: Disk, limit: number) {
     this.#disk = disk;
-    this.#limit = limit;
+    this.#limit = Math.min(limit, Math.ceil(disk.descriptorLimit / 2));
   }
 
-  open(path: string, mode: OpenMode): SharedHandle {
-    return new SharedHandle(this.#disk.open(path, mode));
+  /** Opens a file for `owner`. At the limit, it first closes the least recently used one. */
+  open(owner: ReopenableFile, path: string, mode: OpenMode): DiskFile {
+    this.#closeUntil(this.#limit - 1);
+    const file = this.#disk.open(path, mode);
+    this.touch(owner);
+    return file;
   }
 
-  /** A closed segment's file was used. Closes the least recently used one above the limit. */
+  /** The open file was used. */
   touch(file: ReopenableFile): void {
-    this.#active.delete(file);
-    this.#closed.delete(file);
-    this.#closed.add(file);
-    if (this.#closed.size <= this.#limit) return;
-    for (const oldest of this.#closed) {
-      if (oldest === file || !oldest.mayClose) continue;
-      this.#closed.delete(oldest);
-      oldest.closeHandle();
-      return;
-    }
+    if (file === this.#newest) return;
+    this.#files.delete(file);
+    this.#files.add(file);
+    this.#newest = file;
   }
 
-  /** The file belongs to an active segment. */
-  keep(file: ReopenableFile): void {
-    this.#closed.delete(file);
-    this.#active.add(file);
-  }
-
+  /** From now on, only its owner closes the file. */
   forget(file: ReopenableFile): void {
-    this.#closed.delete(file);
-    this.#active.delete(file);
+    this.#files.delete(file);
+    if (file === this.#newest) this.#newest = undefined;
   }
 
-  /** The process runs out of file descriptors: closes every file that is not being sent. */
-  closeUnused(): void {
-    const unused = [...this.#closed, ...this.#active].filter(({ isReferenced }) => !isReferenced);
-    for (const file of unused) {
-      this.forget(file);
-      file.closeHandle();
+  /** For a process that runs out of file descriptors. */
+  closeAll(): void {
+    this.#closeUntil(0);
+  }
+
+  #closeUntil(count: number): void {
+    for (const oldest of this.#files) {
+      if (this.#files.size <= count) return;
+      this.forget(oldest);
+      oldest.closeHandle();
     }
   }
 }

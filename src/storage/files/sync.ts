@@ -10,7 +10,7 @@ export function writeFile(disk: Disk, path: string, bytes: Buffer): void {
   const file = disk.open(path, 'create');
   try {
     if (bytes.length > 0) file.write([bytes], 0);
-    file.truncate(bytes.length);
+    if (file.length() > bytes.length) file.truncate(bytes.length);
   } finally {
     file.close();
   }

@@ -8,6 +8,7 @@ import {
   StorageError,
   TooManyOpenFilesError,
 } from '../errors';
+import { FlushQueue } from './flush-queue';
 import { META_PROPERTIES_FILE } from './meta-properties';
 
 export interface LogFolderListener {
@@ -19,6 +20,7 @@ export class LogFolder {
   readonly path: string;
   /** The `directory.id` in its meta.properties. */
   readonly directoryId: Uuid;
+  readonly flushes = new FlushQueue();
   readonly #listeners = new Set<LogFolderListener>();
   #failure: StorageError | undefined;
   #cleaning: Promise<void> = Promise.resolve();

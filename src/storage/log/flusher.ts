@@ -7,7 +7,7 @@ import { crash, crashOnBug } from '../../platform/crash';
 import type { Timer } from '../../platform/platform';
 import type { StorageContext } from '../context';
 import { StorageError } from '../errors';
-import { awaitSyncs, retryWhileTooManyOpenFiles, syncFile } from '../files/sync';
+import { awaitSyncs, retryWhileTooManyOpenFiles, syncFile, writeFile } from '../files/sync';
 import type { LogFolder } from '../folder/log-folder';
 import type { LogSegments } from '../segment/segments';
 import type { LogSettings } from '../settings';
@@ -26,6 +26,12 @@ export interface LogFlusherOptions {
   /** Called when `flushedEndOffset` has increased. */
   readonly onFlushed: () => void;
 }
+
+/** Syncs the files of many logs at once. Resolves with false if each log must sync its own. */
+export type SyncAll = () => Promise<boolean>;
+
+/** A disk writes this many bytes completely or not at all. */
+const SECTOR_BYTES = 512;
 
 interface Flush {
   /** A truncation before the end of the flush lowers it. */
@@ -61,6 +67,15 @@ export class LogFlusher {
     this.#options.segments.hasUnsyncedNames = true;
   }
 
+  /**
+   * Recovery lowers the recovery point. Without a flush of the recovered segments, each further
+   * crash would add one more segment to recover.
+   */
+  logLoaded(settings: LogSettings): void {
+    this.flushIfDue(settings);
+    this.flushInBackground(this.#options.segments.active.baseOffset);
+  }
+
   /** Resolves when everything below `upTo` survives a power loss. */
   flush(upTo: Offset): Promise<void> {
     if (upTo <= this.#flushedEndOffset) return Promise.resolve();
@@ -92,9 +107,18 @@ export class LogFlusher {
    * Before the log is closed: flushes even if all records are durable, because index files and
    * producer snapshots were written. Rejects if too many files are open, instead of waiting.
    */
-  flushToClose(upTo: Offset): Promise<void> {
+  async flushToClose(upTo: Offset, syncAll?: SyncAll): Promise<void> {
     this.#isClosing = true;
-    return this.#flushNext(upTo);
+    if (this.#running === undefined && this.#next === undefined) {
+      // Each start begins a new epoch in every log. Without records, loading drops it anyway.
+      const { epochs } = this.#options;
+      if (!epochs.hasUnsavedChangesBelow(upTo)) epochs.markSaved();
+      if (!this.#hasUnsyncedChanges || (syncAll !== undefined && (await this.#syncWith(syncAll)))) {
+        this.#increaseFlushedEndOffset(upTo);
+        return;
+      }
+    }
+    await this.#flushNext(upTo);
   }
 
   /** The log was truncated. A running flush does not cover what is appended after `endOffset`. */
@@ -115,6 +139,30 @@ export class LogFlusher {
     this.#isStopped = true;
   }
 
+  get #hasUnsyncedChanges(): boolean {
+    const { segments, epochs } = this.#options;
+    if (segments.hasUnsyncedNames || epochs.hasUnsavedChanges) return true;
+    return segments.list.some((segment) => segment.hasUnsyncedChanges);
+  }
+
+  /** Resolves with false if the log still needs a flush of its own. */
+  async #syncWith(syncAll: SyncAll): Promise<boolean> {
+    const { context, path, segments, epochs } = this.#options;
+    try {
+      if (epochs.hasUnsavedChanges) {
+        // Replacing the file would need an fsync. If a crash damages it, recovery rebuilds it.
+        const bytes = encodeEpochs(epochs.entries);
+        if (bytes.length > SECTOR_BYTES) return false;
+        writeFile(context.disk, `${path}/${EPOCH_FILE}`, bytes);
+        segments.fileWritten(`${path}/${EPOCH_FILE}`);
+        epochs.markSaved();
+      }
+      return await syncAll();
+    } catch (cause) {
+      throw this.#failureOf(cause);
+    }
+  }
+
   #flushNext(upTo: Offset): Promise<void> {
     this.#next ??= newFlush(upTo);
     this.#next.upTo = Math.max(this.#next.upTo, upTo);
@@ -124,15 +172,19 @@ export class LogFlusher {
   }
 
   #startNext(): void {
+    if (this.#next !== undefined) this.#options.folder.flushes.add(this.#runNext);
+  }
+
+  readonly #runNext = async (): Promise<void> => {
     const flush = this.#next;
-    if (flush === undefined) return;
+    if (flush === undefined || this.#running !== undefined) return;
     this.#next = undefined;
     this.#running = flush;
-    this.#sync(flush.upTo).then(
+    await this.#sync(flush.upTo).then(
       () => this.#finish(flush, undefined),
       (cause: unknown) => this.#finish(flush, this.#failureOf(cause)),
     );
-  }
+  };
 
   #finish(flush: Flush, failure: Error | undefined): void {
     this.#running = undefined;

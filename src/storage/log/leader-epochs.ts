@@ -14,11 +14,12 @@ export interface EpochEntry {
 /** Kafka's LeaderEpochFileCache. Both epochs and offsets increase from entry to entry. */
 export class LeaderEpochCache {
   #entries: EpochEntry[] = [];
-  #hasUnsavedChanges = false;
+  /** The checkpoint is right about the offsets below this one. */
+  #firstUnsavedOffset = Number.POSITIVE_INFINITY;
 
   constructor(entries: Iterable<EpochEntry> = []) {
     for (const { epoch, startOffset } of entries) this.assign(epoch, startOffset);
-    this.#hasUnsavedChanges = false;
+    this.markSaved();
   }
 
   get entries(): readonly EpochEntry[] {
@@ -26,17 +27,21 @@ export class LeaderEpochCache {
   }
 
   get hasUnsavedChanges(): boolean {
-    return this.#hasUnsavedChanges;
+    return this.hasUnsavedChangesBelow(Number.POSITIVE_INFINITY);
+  }
+
+  hasUnsavedChangesBelow(offset: Offset): boolean {
+    return this.#firstUnsavedOffset < offset;
   }
 
   /** The current `entries` are being written to the checkpoint. */
   markSaved(): void {
-    this.#hasUnsavedChanges = false;
+    this.#firstUnsavedOffset = Number.POSITIVE_INFINITY;
   }
 
   /** The checkpoint could not be written. */
   markUnsaved(): void {
-    this.#hasUnsavedChanges = true;
+    this.#firstUnsavedOffset = -1;
   }
 
   get latestEpoch(): LeaderEpoch | undefined {
@@ -51,11 +56,11 @@ export class LeaderEpochCache {
     invariant(epoch >= 0 && startOffset >= 0, 'a leader epoch and its start are not negative');
     const latest = this.#entries[this.#entries.length - 1];
     if (latest !== undefined && latest.epoch === epoch && startOffset >= latest.startOffset) return;
-    this.#entries = this.#entries.filter(
-      (entry) => entry.epoch < epoch && entry.startOffset < startOffset,
+    this.#replace(
+      this.#entries.filter((entry) => entry.epoch < epoch && entry.startOffset < startOffset),
     );
     this.#entries.push({ epoch, startOffset });
-    this.#hasUnsavedChanges = true;
+    this.#firstUnsavedOffset = Math.min(this.#firstUnsavedOffset, startOffset);
   }
 
   /** Takes the epochs from fetched batches, which the follower has just appended. */
@@ -120,17 +125,19 @@ export class LeaderEpochCache {
       last.startOffset === startOffset && kept.length + 1 === this.#entries.length;
     if (isUnchanged) return;
     this.#entries = [{ epoch: last.epoch, startOffset }, ...kept];
-    this.#hasUnsavedChanges = true;
+    this.markUnsaved();
   }
 
   clear(): void {
     this.#replace([]);
   }
 
+  /** `entries` are the current ones without the last few. */
   #replace(entries: EpochEntry[]): void {
-    if (entries.length === this.#entries.length) return;
+    const firstRemoved = this.#entries[entries.length];
+    if (firstRemoved === undefined) return;
     this.#entries = entries;
-    this.#hasUnsavedChanges = true;
+    this.#firstUnsavedOffset = Math.min(this.#firstUnsavedOffset, firstRemoved.startOffset);
   }
 }
 

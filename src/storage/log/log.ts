@@ -28,7 +28,7 @@ import {
   assignOffsets,
   recordListTooLarge,
 } from './append-info';
-import { LogFlusher } from './flusher';
+import { LogFlusher, type SyncAll } from './flusher';
 import type { LeaderEpochCache } from './leader-epochs';
 import { PARTITION_METADATA_FILE } from './partition-metadata';
 import {
@@ -134,7 +134,7 @@ export class Log implements LogFolderListener {
       this.#flusher.folderCreated();
     }
     folder.addListener(this);
-    if (!loaded.isNew) this.#flusher.flushIfDue(this.#settings);
+    if (!loaded.isNew) this.#flusher.logLoaded(this.#settings);
   }
 
   get settings(): LogSettings {
@@ -428,7 +428,7 @@ export class Log implements LogFolderListener {
   }
 
   /** Writes and flushes everything, so that the next start can trust it, then closes the files. */
-  async close(): Promise<void> {
+  async close(syncAll?: SyncAll): Promise<void> {
     if (this.#isClosed) return;
     try {
       if (this.failure !== undefined) return;
@@ -438,7 +438,7 @@ export class Log implements LogFolderListener {
         if (hasSnapshot || this.#producers.count > 0) this.#segments.takeSnapshot(this.#producers);
       });
       await this.#segments.deletionsDone();
-      await this.#flusher.flushToClose(this.#endOffset);
+      await this.#flusher.flushToClose(this.#endOffset, syncAll);
     } finally {
       this.closeWithoutFlush();
     }

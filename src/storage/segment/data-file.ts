@@ -1,48 +1,48 @@
 /** The `.log` file of a segment. Appends at the end, reads anywhere. */
 import { invariant } from '../../base/invariant';
+import { systemErrorCode } from '../../base/system-error';
 import type { DiskFile } from '../../platform/platform';
-import type { OpenFiles, SharedHandle } from '../files/open-files';
+import { StorageError } from '../errors';
+import type { OpenFiles } from '../files/open-files';
 
 /** Bytes of a file that are being sent. They can be read until `release`, which is called once. */
 export interface FileSlice {
-  readonly file: DiskFile;
+  /** Reading may have to open the file again, and throws if that fails. */
+  readonly file: Pick<DiskFile, 'read'>;
   readonly position: number;
   /** If fewer bytes can be read, the log was truncated meanwhile: close the connection. */
   readonly length: number;
   release(): void;
 }
 
+/** The file is opened by its path whenever it is needed. So close it before you rename it. */
 export class DataFile {
   readonly path: string;
   readonly #openFiles: OpenFiles;
-  #handle: SharedHandle | undefined;
+  #handle: DiskFile | undefined;
   #size: number;
-  /**
-   * The file belongs to an active segment: its handle stays open unless too many files are open.
-   */
-  #isActive = true;
   #hasUnsyncedChanges = false;
+  /** How many slices are being sent. */
+  #slices = 0;
+  #isClosed = false;
 
-  private constructor(path: string, openFiles: OpenFiles, handle: SharedHandle, size: number) {
+  private constructor(path: string, openFiles: OpenFiles, mode: 'create' | 'write') {
     this.path = path;
     this.#openFiles = openFiles;
-    this.#handle = handle;
-    this.#size = size;
-    openFiles.keep(this);
+    this.#handle = openFiles.open(this, path, mode);
+    this.#size = this.#handle.length();
   }
 
   /** Creates an empty file. If the file exists, its contents are removed. */
   static create(path: string, openFiles: OpenFiles): DataFile {
-    const handle = openFiles.open(path, 'create');
-    if (handle.file.length() > 0) handle.file.truncate(0);
-    const file = new DataFile(path, openFiles, handle, 0);
-    file.#hasUnsyncedChanges = true;
+    const file = new DataFile(path, openFiles, 'create');
+    file.truncate(0);
+    file.markUnsynced();
     return file;
   }
 
   static open(path: string, openFiles: OpenFiles): DataFile {
-    const handle = openFiles.open(path, 'write');
-    return new DataFile(path, openFiles, handle, handle.file.length());
+    return new DataFile(path, openFiles, 'write');
   }
 
   get size(): number {
@@ -60,7 +60,7 @@ export class DataFile {
 
   /** Writes all `bytes` at once. If that fails, the file gets its old length back. */
   append(bytes: Uint8Array): void {
-    const { file } = this.#open();
+    const file = this.#open();
     this.#hasUnsyncedChanges = true;
     try {
       file.write([bytes], this.#size);
@@ -73,96 +73,105 @@ export class DataFile {
 
   /** Returns how many bytes were read. They are fewer than `length` only at the end of the file. */
   readAt(into: Uint8Array, offset: number, length: number, position: number): number {
-    return this.#open().file.read(into, offset, length, position);
+    return this.#open().read(into, offset, length, position);
   }
 
-  /** The file stays open until the slice is released, even if it is deleted meanwhile. */
+  /** The slice can be read until it is released, even if the file is deleted meanwhile. */
   slice(position: number, length: number): FileSlice {
     invariant(position + length <= this.#size, 'a slice is within its file');
-    const handle = this.#open();
-    handle.acquire();
-    return new HandleSlice(handle, position, length);
+    this.#slices++;
+    return new DataFileSlice(this, position, length);
+  }
+
+  /** Only for `FileSlice.release`. */
+  sliceReleased(): void {
+    this.#slices--;
+    if (this.#isClosed && this.#slices === 0) this.closeHandle();
   }
 
   truncate(length: number): void {
     if (length === this.#size) return;
     this.#hasUnsyncedChanges = true;
-    this.#open().file.truncate(length);
+    this.#open().truncate(length);
     this.#size = length;
   }
 
   /** Everything written so far survives a power loss when this resolves. */
   async sync(): Promise<void> {
     if (!this.#hasUnsyncedChanges) return;
-    const { file } = this.#open();
+    const file = this.#open();
     this.#hasUnsyncedChanges = false;
     await file.sync();
   }
 
-  setActive(isActive: boolean): void {
-    this.#isActive = isActive;
-    if (this.#handle === undefined) return;
-    if (isActive) this.#openFiles.keep(this);
-    else this.#openFiles.touch(this);
-  }
-
-  get mayClose(): boolean {
-    return !this.#isActive && !this.#hasUnsyncedChanges && !this.isReferenced;
-  }
-
-  get isReferenced(): boolean {
-    return this.#handle?.isReferenced === true;
-  }
-
+  /** Frees the file descriptor. The next use opens the file again. */
   closeHandle(): void {
-    this.#handle?.retire();
+    this.#handle?.close();
     this.#handle = undefined;
   }
 
+  /** Afterwards only the slices that exist can be read. */
   close(): void {
+    if (this.#isClosed) return;
+    if (this.#slices === 0) this.closeHandle();
+    else this.#keepOpenForSlices();
+    this.#isClosed = true;
     this.#openFiles.forget(this);
-    this.closeHandle();
   }
 
-  #open(): SharedHandle {
-    let handle = this.#handle;
-    if (handle === undefined) {
-      handle = this.#openFiles.open(this.path, 'write');
-      this.#handle = handle;
-      if (this.#isActive) this.#openFiles.keep(this);
+  #keepOpenForSlices(): void {
+    try {
+      this.#open();
+    } catch (error) {
+      // Reading the slices throws then. That closes their connections, and the clients fetch again.
+      if (systemErrorCode(error) === undefined) throw error;
     }
-    if (!this.#isActive) this.#openFiles.touch(this);
-    return handle;
+  }
+
+  #open(): DiskFile {
+    if (this.#handle === undefined) {
+      // The path may belong to another file by now.
+      if (this.#isClosed) throw new StorageError(`${this.path} is closed`);
+      this.#handle = this.#openFiles.open(this, this.path, 'write');
+    } else if (!this.#isClosed) {
+      this.#openFiles.touch(this);
+    }
+    return this.#handle;
   }
 
   #restoreSize(): void {
     try {
-      this.#handle?.file.truncate(this.#size);
+      this.#handle?.truncate(this.#size);
     } catch {
       // The caller reports the failed write and takes the folder offline. Recovery truncates then.
     }
   }
 }
 
-class HandleSlice implements FileSlice {
-  readonly #handle: SharedHandle;
+/** Holds no file descriptor, because one response can have slices of thousands of files. */
+class DataFileSlice implements FileSlice {
+  readonly #data: DataFile;
   readonly position: number;
   readonly length: number;
   #isReleased = false;
 
-  constructor(handle: SharedHandle, position: number, length: number) {
-    this.#handle = handle;
+  constructor(data: DataFile, position: number, length: number) {
+    this.#data = data;
     this.position = position;
     this.length = length;
   }
 
-  get file() {
-    return this.#handle.file;
+  get file(): FileSlice['file'] {
+    return this;
+  }
+
+  read(into: Uint8Array, offset: number, length: number, position: number): number {
+    return this.#data.readAt(into, offset, length, position);
   }
 
   release(): void {
     invariant(!this.#isReleased, 'a slice is released once');
     this.#isReleased = true;
-    this.#handle.release();
+    this.#data.sliceReleased();
   }
 }

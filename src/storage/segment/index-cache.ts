@@ -10,6 +10,8 @@ interface Cached {
 
 /** What a cached index costs in addition to its contents. */
 const OVERHEAD_BYTES = 1024;
+/** How many large indexes may keep their files open. */
+const MAX_OPEN_FILES = 16;
 
 /**
  * Removes the least recently used indexes first. An index larger than an eighth of the cache would
@@ -54,7 +56,7 @@ export class IndexCache {
     let cached: Cached;
     if (length > this.#limitBytes / 8) {
       const entries = new FileIndexEntries(file, entryBytes);
-      cached = { entries, bytes: OVERHEAD_BYTES, close: () => file.close() };
+      cached = { entries, bytes: this.#limitBytes / MAX_OPEN_FILES, close: () => file.close() };
     } else {
       const bytes = Buffer.allocUnsafeSlow(length);
       const read = file.read(bytes, 0, length, 0);

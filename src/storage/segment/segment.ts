@@ -91,7 +91,6 @@ export class LogSegment {
     settings: LogSettings,
   ): LogSegment {
     const data = DataFile.open(segmentPath(folder, baseOffset, '.log'), context.openFiles);
-    data.setActive(false);
     const segment = new LogSegment(context, data, baseOffset, settings);
     segment.#modifiedAt = segment.#createdAt;
     return segment;
@@ -306,7 +305,6 @@ export class LogSegment {
 
   /** Empties the offset and time index. The caller then calls `indexBatch` for every batch. */
   clearIndexes(): void {
-    this.#data.setActive(true);
     this.#indexes.clear();
     this.#bytesSinceIndexEntry = 0;
     this.#maxTimestamp = -1;
@@ -320,9 +318,8 @@ export class LogSegment {
     this.#transactions.clear();
   }
 
-  /** The log can append to this segment, and its file stays open. */
+  /** The log can append to this segment. */
   activate(): void {
-    this.#data.setActive(true);
     this.#modifiedAt = undefined;
   }
 
@@ -331,7 +328,6 @@ export class LogSegment {
     this.#modifiedAt = now;
     this.writeIndexes();
     this.#indexes.unload();
-    this.#data.setActive(false);
   }
 
   /** Returns true if it created a file: then the folder must be synced, too. */

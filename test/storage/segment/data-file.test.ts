@@ -1,13 +1,12 @@
 /** The `.log` file of a segment: failed appends, slices, and the limit on open files. */
 import { memoryDisk } from '../../../src/platform/memory-disk';
-import type { DiskFile } from '../../../src/platform/platform';
 import { OpenFiles } from '../../../src/storage/files/open-files';
-import { DataFile } from '../../../src/storage/segment/data-file';
+import { DataFile, type FileSlice } from '../../../src/storage/segment/data-file';
 import { FaultyDisk } from '../faulty-disk';
 
 const bytes = (text: string): Buffer => Buffer.from(text);
 
-function textOf(slice: { file: DiskFile; position: number; length: number }): string {
+function textOf(slice: FileSlice): string {
   const into = Buffer.alloc(slice.length);
   return into.toString('utf8', 0, slice.file.read(into, 0, slice.length, slice.position));
 }
@@ -47,35 +46,49 @@ test('a slice stays readable after its file was closed and deleted', () => {
   expect(() => slice.release()).toThrow('released once');
 });
 
-test('only a limited number of closed segments have open files, and all are readable', async () => {
+function written(path: string, openFiles: OpenFiles): DataFile {
+  const file = DataFile.create(path, openFiles);
+  file.append(bytes(path));
+  return file;
+}
+
+test('the limit on open files holds while slices of all files wait to be sent', () => {
   const disk = new FaultyDisk();
   const openFiles = new OpenFiles(disk, 3);
-  const files = Array.from({ length: 10 }, (_, at) => {
-    const file = DataFile.create(`/${at}`, openFiles);
-    file.append(bytes(`file ${at}`));
-    return file;
-  });
-  expect(disk.openHandles).toBe(10);
-  for (const file of files) {
-    await file.sync();
-    file.setActive(false);
-  }
+  const paths = Array.from({ length: 10 }, (_, at) => `/${at}`);
+  const slices = paths.map((path) => written(path, openFiles).slice(0, 2));
   expect(disk.openHandles).toBe(3);
-  for (const [at, file] of files.entries()) {
-    const slice = file.slice(0, file.size);
-    expect(textOf(slice)).toBe(`file ${at}`);
-    slice.release();
-  }
+  expect(slices.map(textOf)).toEqual(paths);
   expect(disk.openHandles).toBe(3);
 });
 
-test('a file with unsynced changes stays open', () => {
+test('the least recently used file is closed, and a later sync still covers it', async () => {
   const disk = new FaultyDisk();
-  const openFiles = new OpenFiles(disk, 1);
-  const files = ['/a', '/b', '/c'].map((path) => DataFile.create(path, openFiles));
-  for (const file of files) {
-    file.append(bytes('unsynced'));
-    file.setActive(false);
-  }
-  expect(disk.openHandles).toBe(3);
+  const openFiles = new OpenFiles(disk, 2);
+  const [a, b] = [written('/a', openFiles), written('/b', openFiles)];
+  a.append(bytes('more'));
+  written('/c', openFiles);
+  const open = jest.spyOn(disk, 'open');
+  await a.sync();
+  await b.sync();
+  expect(open.mock.calls).toEqual([['/b', 'write']]);
+  expect(disk.synced).toEqual(['/a', '/b']);
 });
+
+test.each([true, false])(
+  'a slice never reads a newer file at its path (can open: %s)',
+  (canOpen) => {
+    const disk = new FaultyDisk();
+    const openFiles = new OpenFiles(disk, 1);
+    const old = written('/a', openFiles);
+    const slice = old.slice(0, 2);
+    written('/b', openFiles).close();
+    disk.openLimit = canOpen ? 10 : 0;
+    old.close();
+    disk.openLimit = 10;
+    disk.rename('/b', '/a');
+    written('/c', openFiles);
+    if (canOpen) expect(textOf(slice)).toBe('/a');
+    else expect(() => textOf(slice)).toThrow('/a is closed');
+  },
+);

@@ -1,0 +1,50 @@
+/** Flushes and closes the logs of one folder when the broker stops. */
+import { nextTurn } from '../background-tasks';
+import type { StorageContext } from '../context';
+import { ignoreStorageError } from '../errors';
+import type { Log } from '../log/log';
+import type { LogFolder } from './log-folder';
+
+/**
+ * A changed log needs up to eight fsyncs. From this many logs on, one sync of the whole file system
+ * is faster, although it also writes the files of other processes.
+ */
+const MANY_LOGS = 128;
+/** Closing a log writes up to four small files. */
+const LOGS_PER_TURN = 32;
+
+/** Calls `onClosed` for each log. Resolves with false if the next start must recover one. */
+export async function closeLogs(
+  { clock, disk }: StorageContext,
+  folder: LogFolder,
+  logs: readonly Log[],
+  onClosed: () => void,
+): Promise<boolean> {
+  let allWritten = (): void => undefined;
+  const written = new Promise<void>((resolve) => {
+    allWritten = resolve;
+  });
+  let next: Promise<boolean> | undefined;
+  let previous: Promise<unknown> = written;
+  // Callers share a sync only until it starts, because it may miss what they write later.
+  const syncAll = (): Promise<boolean> => {
+    next ??= previous.then(() => {
+      next = undefined;
+      return disk.syncFileSystem?.(folder.path) ?? false;
+    });
+    previous = next;
+    return next;
+  };
+  const isShared = logs.length >= MANY_LOGS && disk.syncFileSystem !== undefined;
+  const failures: unknown[] = [];
+  const closing: Promise<void>[] = [];
+  for (const log of logs) {
+    const closed = log.close(isShared ? syncAll : undefined);
+    closing.push(closed.catch((error: unknown) => failures.push(error)).then(onClosed));
+    if (closing.length % LOGS_PER_TURN === 0) await nextTurn(clock);
+  }
+  if (isShared) clock.nextTurn(allWritten);
+  await Promise.all(closing);
+  failures.forEach(ignoreStorageError);
+  return failures.length === 0;
+}
