@@ -18,9 +18,9 @@ const allowed = {
 const lower = Object.keys(allowed);
 allowed.server = lower;
 allowed.broker = [...lower, 'server'];
-allowed.embed = ['base', 'broker', 'client', 'protocol', 'platform', 'settings'];
-allowed.console = allowed.embed;
-allowed.cli = [...allowed.embed, 'embed', 'console', 'storage', 'metadata', 'machine'];
+allowed.embed = [...allowed.broker, 'broker'];
+allowed.console = ['base', 'broker', 'client', 'protocol', 'platform', 'settings'];
+allowed.cli = [...allowed.console, 'embed', 'console', 'storage', 'metadata', 'machine'];
 
 const rules = Object.entries(allowed).map(([module, others]) => ({
   name: `${module}-imports-only-what-it-may`,

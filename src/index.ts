@@ -1,6 +1,18 @@
 /** The API of the package: starts a broker or a cluster inside the caller's process. */
 
+export { connectBroker } from './embed/connect-broker';
+export type { RemoteBroker } from './embed/control/client';
 export type { ClusterNode } from './embed/embedded-node';
+export type {
+  Fault,
+  FaultEvent,
+  FaultHandle,
+  Group,
+  JournalEntry,
+  Message,
+  NewMessage,
+  TestHelpers,
+} from './embed/helpers/types';
 export { type RunningBroker, type StartBrokerOptions, startBroker } from './embed/start-broker';
 export {
   type RunningCluster,

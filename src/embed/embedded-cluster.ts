@@ -6,6 +6,7 @@ import { ControlledShutdowns } from './controlled-shutdowns';
 import { EmbeddedNode, type NodePlan } from './embedded-node';
 import { NetworkPartitions } from './network-partitions';
 import type { TopicOptions } from './topics';
+import { Traffic } from './traffic/traffic';
 
 /** One node that is broker and controller, and uses the disk of `platform`. Call `start` next. */
 export function singleNodeCluster(
@@ -24,6 +25,7 @@ export class EmbeddedCluster {
   readonly nodes: readonly EmbeddedNode[];
   /** Rejects if a bug has stopped a node. Never resolves. */
   readonly failed: Promise<never>;
+  readonly traffic = new Traffic();
   #clusterId = '';
   #stopping: Promise<void> | undefined;
 
@@ -43,7 +45,14 @@ export class EmbeddedCluster {
     const nodeIds = plans.map(({ nodeId }) => nodeId);
     this.nodes = plans.map((plan) => {
       for (const port of plan.ports) faults.addPort(plan.nodeId, port);
-      return new EmbeddedNode(plan, { base: platform, nodeIds, faults, handOvers, failed });
+      return new EmbeddedNode(plan, {
+        base: platform,
+        nodeIds,
+        faults,
+        handOvers,
+        traffic: this.traffic,
+        failed,
+      });
     });
   }
 
@@ -61,6 +70,10 @@ export class EmbeddedCluster {
 
   get clusterId(): string {
     return this.#clusterId;
+  }
+
+  get isStopped(): boolean {
+    return this.#stopping !== undefined;
   }
 
   node(nodeId: number): EmbeddedNode {

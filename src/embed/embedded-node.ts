@@ -11,6 +11,7 @@ import type { NetworkPartitions } from './network-partitions';
 import { processPlatform } from './process/platform';
 import { VirtualProcess } from './process/virtual-process';
 import { createTopics, type TopicOptions } from './topics';
+import type { Traffic } from './traffic/traffic';
 
 /** One broker of a cluster, with methods that simulate failures. */
 export interface ClusterNode {
@@ -58,6 +59,7 @@ interface NodeOptions {
   readonly nodeIds: readonly NodeId[];
   readonly faults: NetworkPartitions;
   readonly handOvers: ControlledShutdowns;
+  readonly traffic: Traffic;
   /** Called if a bug has stopped the node. */
   readonly failed: (error: unknown) => void;
 }
@@ -180,6 +182,8 @@ export class EmbeddedNode implements ClusterNode {
       }, sentence);
       if (life.isKilled) throw new Error(sentence);
       this.#broker = broker;
+      const { settings } = broker.services;
+      this.#options.traffic.journal.limit = settings.get('ottla.request.journal.size');
       this.#listeners = broker.listeners.filter(({ isForControllers }) => !isForControllers);
       broker.failed.catch((error: unknown) => this.#gaveUp(life, error));
     } catch (error) {
@@ -191,11 +195,17 @@ export class EmbeddedNode implements ClusterNode {
   }
 
   async #startNode(life: VirtualProcess): Promise<KafkaNode> {
-    const { base, faults } = this.#options;
+    const { base, faults, traffic } = this.#options;
     const { disk, format, properties, localHost } = this.#plan;
     const platform = processPlatform({ ...base, disk }, life, this.nodeId, faults);
     await format?.(platform);
-    return startNode({ platform, properties: withPorts(properties, this.#listeners), localHost });
+    life.addListener({ killed: () => traffic.onNodeEnded(this.nodeId) });
+    return startNode({
+      platform,
+      interceptor: traffic,
+      properties: withPorts(properties, this.#listeners),
+      localHost,
+    });
   }
 
   pause(): void {

@@ -18,8 +18,9 @@ import {
 } from './client-security';
 import { type EmbeddedCluster, singleNodeCluster } from './embedded-cluster';
 import { brokerSettings, type TopicOptions } from './topics';
+import { type HelperOptions, TEST_SETTINGS, type WithHelpers, withHelpers } from './with-helpers';
 
-export interface StartBrokerOptions extends SecurityOptions {
+export interface StartBrokerOptions extends SecurityOptions, HelperOptions {
   /** Topics to create before `startBroker` resolves. A string is the name of a topic. */
   readonly topics?: readonly (string | TopicOptions)[];
   /** By default 0, which chooses a free port. */
@@ -37,7 +38,7 @@ export interface StartBrokerOptions extends SecurityOptions {
 }
 
 /** A running broker. */
-export interface RunningBroker extends AsyncDisposable {
+export interface RunningBroker extends WithHelpers {
   /** `host:port` of each listener: the `brokers` option of KafkaJS. */
   readonly brokers: string[];
   /** The same as one string: the `bootstrap.servers` option of other clients. */
@@ -52,8 +53,6 @@ export interface RunningBroker extends AsyncDisposable {
   /** Rejects if the broker stops because of a bug. Never resolves. */
   readonly failed: Promise<never>;
   createTopics(topics: readonly (string | TopicOptions)[]): Promise<void>;
-  /** Closes all connections and stops cleanly. Can be called twice. */
-  stop(): Promise<void>;
 }
 
 /**
@@ -85,18 +84,24 @@ async function start(options: StartBrokerOptions): Promise<RunningBroker> {
   const cluster = singleNodeCluster(
     { ...platform, disk },
     withInternalListeners(
-      new Map([...withClientAccess(properties, access), ...brokerSettings(options.settings)]),
+      new Map([
+        ...TEST_SETTINGS,
+        ...withClientAccess(properties, access),
+        ...brokerSettings(options.settings),
+      ]),
     ),
     () => 'localhost',
   );
   await cluster.start(options.topics ?? []);
-  return running(cluster, clientSecurity(access));
+  return withHelpers(cluster, options, running(cluster, clientSecurity(access)));
 }
 
-function running(cluster: EmbeddedCluster, security: ClientSecurity): RunningBroker {
+function running(
+  cluster: EmbeddedCluster,
+  security: ClientSecurity,
+): Omit<RunningBroker, keyof WithHelpers> {
   const { listeners, host, port } = cluster.runningNode;
   const brokers = listeners.map(hostAndPort);
-  const stop = (): Promise<void> => cluster.stop();
   return {
     brokers,
     bootstrapServers: brokers.join(','),
@@ -107,7 +112,5 @@ function running(cluster: EmbeddedCluster, security: ClientSecurity): RunningBro
     clusterId: cluster.clusterId,
     failed: cluster.failed,
     createTopics: (topics) => cluster.createTopics(topics),
-    stop,
-    [Symbol.asyncDispose]: stop,
   };
 }

@@ -24,8 +24,9 @@ import { EmbeddedCluster } from './embedded-cluster';
 import type { ClusterNode } from './embedded-node';
 import { freePorts } from './free-ports';
 import { brokerSettings, type TopicOptions } from './topics';
+import { type HelperOptions, TEST_SETTINGS, type WithHelpers, withHelpers } from './with-helpers';
 
-export interface StartClusterOptions extends SecurityOptions {
+export interface StartClusterOptions extends SecurityOptions, HelperOptions {
   /** The number of brokers; 3 by default. Their ids start with 1. */
   readonly brokers?: number;
   /**
@@ -43,7 +44,7 @@ export interface StartClusterOptions extends SecurityOptions {
 }
 
 /** A running cluster. */
-export interface RunningCluster extends AsyncDisposable {
+export interface RunningCluster extends WithHelpers {
   readonly clusterId: string;
   /** `host:port` of every broker, running or not: the `brokers` option of KafkaJS. */
   readonly brokers: string[];
@@ -59,8 +60,6 @@ export interface RunningCluster extends AsyncDisposable {
   createTopics(topics: readonly (string | TopicOptions)[]): Promise<void>;
   /** Reconnects all nodes. */
   heal(): void;
-  /** Stops all running nodes cleanly. Can be called twice. */
-  stop(): Promise<void>;
 }
 
 /**
@@ -101,7 +100,10 @@ async function start(options: StartClusterOptions): Promise<RunningCluster> {
       return {
         nodeId: node.nodeId,
         isController: node.isController,
-        properties: withNodesAsSuperUsers(new Map([...basic, ...settings]), access),
+        properties: withNodesAsSuperUsers(
+          new Map([...TEST_SETTINGS, ...basic, ...settings]),
+          access,
+        ),
         localHost: () => node.host,
         disk: dataFolder === undefined ? memoryDisk() : base.disk,
         format: (platform) => formatClusterNode(platform, plan, node),
@@ -110,12 +112,14 @@ async function start(options: StartClusterOptions): Promise<RunningCluster> {
     }),
   );
   await cluster.start(topics);
-  return running(cluster, clientSecurity(access));
+  return withHelpers(cluster, options, running(cluster, clientSecurity(access)));
 }
 
-function running(cluster: EmbeddedCluster, security: ClientSecurity): RunningCluster {
+function running(
+  cluster: EmbeddedCluster,
+  security: ClientSecurity,
+): Omit<RunningCluster, keyof WithHelpers> {
   const brokers = cluster.nodes.map(({ host, port }) => `${host}:${port}`);
-  const stop = (): Promise<void> => cluster.stop();
   return {
     clusterId: cluster.clusterId,
     brokers,
@@ -128,7 +132,5 @@ function running(cluster: EmbeddedCluster, security: ClientSecurity): RunningClu
     },
     createTopics: (topics) => cluster.createTopics(topics),
     heal: () => cluster.heal(),
-    stop,
-    [Symbol.asyncDispose]: stop,
   };
 }

@@ -96,11 +96,12 @@ export class NodeLink implements Link {
     this.#socket.end();
   }
 
-  destroy(): void {
+  destroy(how?: 'reset'): void {
     this.#isGone = true;
     this.#rest = undefined;
     const socket = this.#socket ?? this.#handshake;
     if (socket === undefined) this.#early.push(() => this.destroy());
+    else if (how === 'reset' && !('encrypted' in socket)) socket.resetAndDestroy();
     else socket.destroy();
   }
 

@@ -250,8 +250,8 @@ export interface Link {
    * Sends what is queued, then closes this direction. The link closes when both sides have ended.
    */
   end(): void;
-  /** Closes immediately and discards queued bytes. */
-  destroy(): void;
+  /** Closes immediately and discards queued bytes. `reset` sends a TCP reset, except with TLS. */
+  destroy(how?: 'reset'): void;
 }
 
 /** The callbacks of a link. None is called after `closed`. */

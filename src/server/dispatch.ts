@@ -132,7 +132,7 @@ export class Dispatcher {
     const { quotas } = this.#services;
     const response = quotas === undefined ? result : quotas.throttle(request, result);
     if (response === undefined) return;
-    if (response instanceof EncodedResponse) writeEncodedFrame(this.#writer, response.bytes);
+    if (response instanceof EncodedResponse) writeEncoded(this.#writer, response);
     else writeResponseFrame(this.#writer, handler.api, apiVersion, correlationId, response);
   }
 
@@ -148,6 +148,14 @@ export class Dispatcher {
 }
 
 const NO_PARTS: readonly Part[] = [];
+
+function writeEncoded(writer: Writer, { bytes, isTruncated }: EncodedResponse): void {
+  if (isTruncated) {
+    writer.ensure(4);
+    writer.putInt32(bytes.length);
+    writer.raw(bytes.subarray(0, bytes.length >> 1));
+  } else writeEncodedFrame(writer, bytes);
+}
 
 /** Runs the handler of a request. A promise may still be rejected; see `errorResponse`. */
 export function handleRequest(

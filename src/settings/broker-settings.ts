@@ -1104,6 +1104,12 @@ const ROWS = [
   int('ottla.max.open.files', '2048', 'low',
     'How many segment files stay open; at most half of `ulimit -n`. The others are opened when ' +
     'they are needed.', { valid: atLeast(1) }),
+  int('ottla.fetch.max.wait.ms', '2147483647', 'low',
+    'The longest wait of a consumer for records if there are none, whatever it asks for. It is ' +
+    '50 in brokers for tests, so that idle consumers disconnect quickly.', { valid: atLeast(0) }),
+  int('ottla.request.journal.size', '0', 'low',
+    'How many requests the test helper `requests()` keeps. It is 10000 in brokers for tests. ' +
+    'In `ottla start` it needs `--control`.', { valid: atLeast(0) }),
   long('ottla.metadata.visible.timeout.ms', '1000', 'medium',
     'How long the response to an admin request is delayed until all brokers have applied the ' +
     'change.', { valid: atLeast(0) }),

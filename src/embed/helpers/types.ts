@@ -13,7 +13,11 @@ export interface TestHelpers {
    * Writes messages with `acks=all`, and returns the position of each one. Creates a missing topic
    * unless `auto.create.topics.enable` is false.
    */
-  produce(topic: string, messages: readonly NewMessage[]): Promise<MessagePosition[]>;
+  produce(
+    topic: string,
+    messages: readonly NewMessage[],
+    options?: WaitOptions,
+  ): Promise<MessagePosition[]>;
   /** The messages of a topic, sorted by partition and offset. Rejects if it does not exist. */
   messages<As extends Decoding = 'buffer'>(
     topic: string,
@@ -23,10 +27,10 @@ export interface TestHelpers {
   waitForMessages<As extends Decoding = 'buffer'>(
     topic: string,
     count: number,
-    options?: MessagesOptions<As> & WaitOptions,
+    options?: MessagesOptions<As>,
   ): Promise<Message<As>[]>;
   /** All groups with their members and lag, sorted by id. */
-  groups(): Promise<Group[]>;
+  groups(options?: WaitOptions): Promise<Group[]>;
   /** Waits until the group is stable and has exactly `members` members; by default at least one. */
   waitForGroup(
     group: string,
@@ -93,7 +97,7 @@ export interface Message<As extends Decoding = 'buffer'> extends MessagePosition
   readonly timestamp: number;
 }
 
-export interface MessagesOptions<As extends Decoding = Decoding> {
+export interface MessagesOptions<As extends Decoding = Decoding> extends WaitOptions {
   /** `buffer` by default. */
   readonly as?: As;
   /** `read_committed`, the default, leaves out open and aborted transactions. */
@@ -115,7 +119,7 @@ export interface Group {
   readonly members: GroupMember[];
   /** The sum for all `partitions`. Null if there are none, or the lag of one is unknown. */
   readonly lag: number | null;
-  /** All partitions of the topics that the group reads, or has committed offsets for. */
+  /** All partitions of the assigned topics; without any, of the topics that it has read. */
   readonly partitions: PartitionLag[];
 }
 

@@ -101,12 +101,12 @@ export class ProcessLink implements Link, LinkOwner {
     this.#pass(() => this.#base?.end());
   }
 
-  destroy(): void {
+  destroy(how?: 'reset'): void {
     if (this.#isDestroyed) return;
     this.#isDestroyed = true;
     const base = this.#base;
     if (base !== undefined && !this.isBlocked()) {
-      base.destroy();
+      base.destroy(how);
       return;
     }
     // The other side learns this when the link is not blocked any more.

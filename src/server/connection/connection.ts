@@ -235,9 +235,9 @@ export class Connection implements LinkOwner, RequestConnection {
   }
 
   /** Closes the connection without logging. */
-  destroy(): void {
+  destroy(how?: 'reset'): void {
     this.#isClosed = true;
-    this.link.destroy();
+    this.link.destroy(how);
   }
 
   onMemoryAvailable(): void {

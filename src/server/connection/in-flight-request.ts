@@ -13,6 +13,7 @@ export interface RequestConnection {
   allowNextRequest(request: InFlightRequest): void;
   throttle(throttleTimeMs: number): void;
   closeAfterResponses(): void;
+  destroy(how?: 'reset'): void;
 }
 
 export class InFlightRequest implements RequestContext {
@@ -48,6 +49,10 @@ export class InFlightRequest implements RequestContext {
 
   throttle(throttleTimeMs: number): void {
     this.connection.throttle(throttleTimeMs);
+  }
+
+  resetConnection(): void {
+    this.connection.destroy('reset');
   }
 
   closeAfterResponse(): void {

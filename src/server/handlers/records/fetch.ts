@@ -266,11 +266,12 @@ class PartitionsFetch {
 
   /** Waits until there is enough to return or `maxWaitMs` is over, then reads again. */
   waitAndRespond(): Promise<Response> {
+    const maxWaitMs = this.#maxWaitMs();
     for (const read of this.#reads) read.slice?.release();
     this.#reads = [];
     return new Promise((resolve) => {
       const { purgatory } = this.services;
-      const operation = purgatory.newOperation(this.#minBytes, this.request.maxWaitMs, () => {
+      const operation = purgatory.newOperation(this.#minBytes, maxWaitMs, () => {
         removeCloseCallback();
         this.#hasWaited = true;
         this.read();
@@ -281,6 +282,13 @@ class PartitionsFetch {
       else this.#watchSession(operation, this.session.watch);
       operation.start();
     });
+  }
+
+  #maxWaitMs(): number {
+    const { maxWaitMs } = this.request;
+    const limitMs = this.services.settings.get('ottla.fetch.max.wait.ms');
+    if (maxWaitMs <= limitMs || this.#isFromFollower) return maxWaitMs;
+    return this.#reads.some(({ sizeInBytes }) => sizeInBytes > 0) ? maxWaitMs : limitMs;
   }
 
   #watchPartitions(operation: DelayedOperation): void {

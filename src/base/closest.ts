@@ -1,0 +1,21 @@
+/** Finds the name that a person meant who made a typing error. */
+
+/** The candidate that is spelled most like `name`, ignoring case. */
+export function closest(name: string, candidates: readonly string[]): string {
+  const distances = candidates.map((one) => editDistance(name.toLowerCase(), one.toLowerCase()));
+  return candidates[distances.indexOf(Math.min(...distances))] ?? '';
+}
+
+/** How many characters must be added, removed or replaced to turn one text into the other. */
+function editDistance(from: string, to: string): number {
+  let distances = Array.from({ length: to.length + 1 }, (_, length) => length);
+  for (const [index, character] of [...from].entries()) {
+    const next = [index + 1];
+    for (let at = 0; at < to.length; at++) {
+      const replaced = (distances[at] ?? 0) + (character === to[at] ? 0 : 1);
+      next.push(Math.min(replaced, (distances[at + 1] ?? 0) + 1, (next[at] ?? 0) + 1));
+    }
+    distances = next;
+  }
+  return distances[to.length] ?? 0;
+}

@@ -1,0 +1,117 @@
+/** The client of the control port, behind `connectBroker`. */
+import { errorMessage } from '../../base/system-error';
+import { environmentVariable } from '../../platform/host-process';
+import { post } from '../../platform/http';
+import { keepProcessAlive } from '../../platform/keep-alive';
+import { nodeClock } from '../../platform/node-clock';
+import type { ClientSecurity } from '../client-security';
+import { check, checkFields, NAME, OBJECT, rule } from '../helpers/arguments';
+import { faultHandle } from '../helpers/fault-handle';
+import {
+  checkMessagesOptions,
+  encodeMessages,
+  type MessageSource,
+  mapContents,
+  selectMessages,
+  waitForMessages,
+} from '../helpers/messages';
+import type { Message, MessagesOptions, TestHelpers } from '../helpers/types';
+import { NotYet, TimeoutError } from '../helpers/wait';
+import type { TopicOptions } from '../topics';
+import { METHODS, type MethodName, OPTIONS, STATUS } from './methods';
+
+/** A broker or cluster in another process. */
+export interface RemoteBroker extends TestHelpers {
+  /** `host:port` of each broker: the `brokers` option of KafkaJS. */
+  readonly brokers: string[];
+  /** The same as one string: the `bootstrap.servers` option of other clients. */
+  readonly bootstrapServers: string;
+  readonly clusterId: string;
+  /** What clients need to connect. */
+  readonly security: ClientSecurity;
+  createTopics(topics: readonly (string | TopicOptions)[]): Promise<void>;
+  /** Ends a broker, like SIGKILL. In a cluster, this and the next three need the node id. */
+  kill(node?: number): Promise<void>;
+  /** Starts it again with the same port and data. */
+  restart(node?: number): Promise<void>;
+  /** Pauses it, like SIGSTOP. */
+  pause(node?: number): Promise<void>;
+  resume(node?: number): Promise<void>;
+}
+
+/** The broker has understood the request, but cannot do it now. */
+class RemoteFailure extends Error {}
+
+const URL_RULE = rule(
+  'the controlUrl of startBroker({ control: true }) or OTTLA_URL, like http://127.0.0.1:4000',
+  (value) => typeof value === 'string' && value.startsWith('http://'),
+);
+
+export async function connect(
+  url: string | undefined,
+  options: { readonly token?: string | undefined },
+): Promise<RemoteBroker> {
+  check('connectBroker', 'url', url, URL_RULE);
+  checkFields('connectBroker', 'options', options, { token: NAME });
+  const { token = environmentVariable('OTTLA_TOKEN') } = options;
+  check('connectBroker', 'options.token', token, rule('controlToken or OTTLA_TOKEN', Boolean));
+  const base = String(url).replace(/\/$/, '');
+  const call = (name: MethodName, ...values: unknown[]) => send(base, String(token), name, values);
+  const names = Object.keys(METHODS).filter((name) => name !== 'info') as MethodName[];
+  const methods = names.map((name) => [name, (...values: unknown[]) => call(name, ...values)]);
+  const plain: RemoteBroker = { ...(await call('info')), ...Object.fromEntries(methods) };
+
+  // Messages are decoded and filtered here, because a function in `where` cannot be sent.
+  const read = async (topic: string, { where, ...others }: MessagesOptions): Promise<Message[]> => {
+    const messages = await plain.messages(topic, { ...others, as: 'base64' });
+    const toBytes = (text: string) => Buffer.from(text, 'base64');
+    return messages.map((message) => ({ ...message, ...mapContents(message, toBytes) }));
+  };
+  const source: MessageSource = {
+    ...plain,
+    clock: nodeClock(),
+    read: (topic, options) =>
+      read(topic, { ...options, timeout: 0 }).catch((error: unknown) => {
+        const isTemporary = error instanceof RemoteFailure || error instanceof TimeoutError;
+        throw isTemporary ? new NotYet(error.message) : error;
+      }),
+  };
+  const readers = {
+    async messages(topic: string, options: MessagesOptions = {}) {
+      checkMessagesOptions('messages', topic, options);
+      return selectMessages(topic, await read(topic, options), options);
+    },
+    waitForMessages: (topic: string, count: number, options?: MessagesOptions) =>
+      keepProcessAlive(() => waitForMessages(source, topic, count, options)),
+  } as Pick<TestHelpers, 'messages' | 'waitForMessages'>;
+  return {
+    ...plain,
+    ...readers,
+    async produce(topic, messages, options) {
+      const toText = (bytes: Buffer) => bytes.toString('base64');
+      const sent = encodeMessages(messages).map((one) => ({ ...one, ...mapContents(one, toText) }));
+      return await call('produce', topic, sent, { ...options, as: 'base64' });
+    },
+    inject: (fault) => faultHandle(plain.inject(fault), plain),
+  };
+}
+
+async function send(url: string, token: string, name: MethodName, values: readonly unknown[]) {
+  const fields: Record<string, unknown> = {};
+  for (const [index, field] of METHODS[name].entries()) {
+    const value = values[index];
+    if (field === OPTIONS) check(name, 'options', value ?? {}, OBJECT);
+    Object.assign(fields, field === OPTIONS ? value : { [field]: value });
+  }
+  const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json' };
+  const { status, body } = await post(`${url}/${name}`, headers, JSON.stringify(fields))
+    .then(({ status, text }) => ({ status, body: JSON.parse(text) }))
+    .catch((cause: unknown) => {
+      const problem = `No control port of ottla answers at ${url}: ${errorMessage(cause)}`;
+      throw new Error(`${problem}. Is the broker still running?`, { cause });
+    });
+  if (status === 200) return body ?? undefined;
+  if (status === STATUS.wrongArgument) throw new TypeError(body.error);
+  if (status === STATUS.timedOut) throw new TimeoutError(body.error);
+  throw status === STATUS.failed ? new RemoteFailure(body.error) : new Error(body.error);
+}

@@ -1,0 +1,37 @@
+/** The methods of the control port. docs/control-api.md describes them. */
+
+/**
+ * The names of each method's arguments. A request has them as fields of one JSON object. `OPTIONS`
+ * stands for an object with all remaining fields.
+ */
+export const OPTIONS = '...';
+
+export const METHODS = {
+  info: [],
+  createTopics: ['topics'],
+  produce: ['topic', 'messages', OPTIONS],
+  messages: ['topic', OPTIONS],
+  waitForMessages: ['topic', 'count', OPTIONS],
+  groups: [OPTIONS],
+  waitForGroup: ['group', OPTIONS],
+  waitForLag: ['group', 'lag', OPTIONS],
+  requests: [OPTIONS],
+  inject: [OPTIONS],
+  removeFaults: ['id'],
+  faults: [],
+  moveLeader: ['topic', 'partition', OPTIONS],
+  moveCoordinator: [OPTIONS],
+  reset: [],
+  snapshot: [],
+  restore: ['snapshot'],
+  advanceTime: ['duration', OPTIONS],
+  kill: ['node'],
+  restart: ['node'],
+  pause: ['node'],
+  resume: ['node'],
+} satisfies Record<string, string[]>;
+
+export type MethodName = keyof typeof METHODS;
+
+/** The status of a response if the method has rejected. */
+export const STATUS = { wrongArgument: 400, failed: 409, timedOut: 504 } as const;

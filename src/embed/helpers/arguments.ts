@@ -1,0 +1,61 @@
+/** Checks the arguments of helpers. They also come from JavaScript and from other languages. */
+import { inspect } from 'node:util';
+import { closest } from '../../base/closest';
+
+/** Returns what the value must be, or undefined if it is valid. */
+export type Rule = (value: unknown) => string | undefined;
+
+export const rule =
+  (expected: string, isValid: (value: unknown) => boolean): Rule =>
+  (value) =>
+    isValid(value) ? undefined : expected;
+
+export const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
+  typeof value === 'object' && value !== null && !Array.isArray(value);
+
+export const integer = (least: number, unit = ''): Rule =>
+  rule(
+    `a whole number${unit}, at least ${least}`,
+    (value) => Number.isSafeInteger(value) && (value as number) >= least,
+  );
+
+export const oneOf =
+  (names: readonly string[], kind = `one of ${names.join(', ')}`): Rule =>
+  (value) =>
+    names.includes(value as string)
+      ? undefined
+      : `${kind} (the closest is '${closest(String(value).slice(0, 100), names)}')`;
+
+export const OBJECT = rule('an object', isObject);
+export const NAME = rule('a name', (value) => typeof value === 'string' && value !== '');
+export const MILLISECONDS = integer(0, ' of milliseconds');
+export const WAIT_OPTIONS = { timeout: MILLISECONDS };
+
+/** Throws a TypeError unless the value follows the rule. */
+export function check(method: string, name: string, value: unknown, valid: Rule): void {
+  const expected = valid(value);
+  if (expected === undefined) return;
+  const limits = { depth: 1, maxArrayLength: 3, maxStringLength: 60, breakLength: Infinity };
+  throw new TypeError(`${method}: ${name} must be ${expected}, not ${inspect(value, limits)}.`);
+}
+
+/** The same for an object with optional fields. Also throws for a field without a rule. */
+export function checkFields(
+  method: string,
+  name: string,
+  fields: unknown,
+  rules: Readonly<Record<string, Rule>>,
+): void {
+  check(method, name, fields, OBJECT);
+  for (const [field, value] of Object.entries(fields as object)) {
+    const valid = Object.hasOwn(rules, field) ? rules[field] : undefined;
+    if (valid === undefined) {
+      const known = Object.keys(rules);
+      throw new TypeError(
+        `${method}: '${field}' is unknown in ${name}. ` +
+          `Did you mean '${closest(field.slice(0, 100), known)}'? There are: ${known.join(', ')}.`,
+      );
+    }
+    if (value !== undefined) check(method, `${name}.${field}`, value, valid);
+  }
+}

@@ -1,0 +1,266 @@
+/** The test helpers for the nodes in this process. `types.ts` says what each one does. */
+import type { Clock } from '../../platform/platform';
+import { APIS } from '../../protocol/apis';
+import { Errors } from '../../protocol/errors';
+import { coordinatorTopic } from '../../server/helpers/auto-topic-creation';
+import type { EmbeddedCluster } from '../embedded-cluster';
+import { EFFECTS, Faults } from '../traffic/faults';
+import { NAME_FIELDS } from '../traffic/journal';
+import {
+  check,
+  checkFields,
+  integer,
+  MILLISECONDS,
+  NAME,
+  oneOf,
+  rule,
+  WAIT_OPTIONS,
+} from './arguments';
+import { GroupReader } from './groups';
+import {
+  checkMessagesOptions,
+  encodeMessages,
+  faultSummary,
+  type MessageSource,
+  type ReadOptions,
+  selectMessages,
+  waitForMessages,
+} from './messages';
+import { moveLeader } from './move-leader';
+import { MissingTopic, Nodes } from './nodes';
+import { readMessages, writeMessages } from './records';
+import type {
+  Fault,
+  Group,
+  MessagesOptions,
+  MoveOptions,
+  NewMessage,
+  RequestFilter,
+  WaitOptions,
+} from './types';
+import { groupSummary, listed, NotYet, type Wait, waitFor } from './wait';
+
+/** How long `waitForGroup` waits for the first fetches of a stable group. It may be paused. */
+const FIRST_FETCH_MS = 1000;
+
+const TRUE = rule('true', (value) => value === true);
+const FILTER = {
+  api: oneOf(
+    APIS.map(({ name }) => name),
+    'the name of an API of Kafka',
+  ),
+  topic: NAME,
+  group: NAME,
+  transactionalId: NAME,
+  clientId: rule('a string', (value) => typeof value === 'string'),
+  node: integer(0),
+};
+const FAULT = {
+  ...FILTER,
+  nth: integer(1),
+  times: integer(1),
+  probability: rule(
+    'from 0 to 1',
+    (value) => typeof value === 'number' && value >= 0 && value <= 1,
+  ),
+  seed: integer(0),
+  error: oneOf(
+    Object.keys(Errors).filter((name) => name !== 'NONE'),
+    'the name of an error of Kafka',
+  ),
+  latency: MILLISECONDS,
+  throttle: (value: unknown) =>
+    MILLISECONDS(value) ?? (Number(value) < 2 ** 31 ? undefined : 'less than 2^31'),
+  loseResponse: TRUE,
+  truncateResponse: TRUE,
+  resetConnection: TRUE,
+  staleMetadata: TRUE,
+} satisfies Record<keyof Fault, unknown>;
+const MOVE_OPTIONS = { to: integer(0), ...WAIT_OPTIONS };
+
+export class LocalHelpers implements MessageSource {
+  readonly clock: Clock;
+  readonly #nodes: Nodes;
+  readonly #groups: GroupReader;
+  readonly #faults: Faults;
+  /** How many messages without a key each topic has got. */
+  readonly #turns = new Map<string, number>();
+
+  constructor(
+    private readonly cluster: EmbeddedCluster,
+    seed: number,
+  ) {
+    this.clock = cluster.platform.clock;
+    this.#nodes = new Nodes(cluster);
+    this.#groups = new GroupReader(this.#nodes, cluster.traffic.firstFetches);
+    this.#faults = new Faults(cluster.traffic, seed);
+  }
+
+  onReset(): void {
+    this.#faults.reset();
+    this.#turns.clear();
+  }
+
+  async produce(topic: string, messages: readonly NewMessage[], options: WaitOptions = {}) {
+    check('produce', 'topic', topic, NAME);
+    checkFields('produce', 'options', options, WAIT_OPTIONS);
+    const nextInTurn = (): number => {
+      const turn = this.#turns.get(topic) ?? 0;
+      this.#turns.set(topic, turn + 1);
+      return turn;
+    };
+    const wait = this.#wait(`produce('${topic}')`, options);
+    return await writeMessages(this.#nodes, topic, encodeMessages(messages), nextInTurn, wait);
+  }
+
+  read(topic: string, options: ReadOptions) {
+    return readMessages(this.#nodes, topic, options);
+  }
+
+  async messages(topic: string, options: MessagesOptions = {}) {
+    checkMessagesOptions('messages', topic, options);
+    const messages = await waitFor(this.#wait(`messages('${topic}')`, options), () =>
+      this.read(topic, options).catch((error: unknown) => {
+        throw error instanceof MissingTopic ? new Error(error.message) : error;
+      }),
+    );
+    return selectMessages(topic, messages, options);
+  }
+
+  waitForMessages(topic: string, count: number, options?: MessagesOptions) {
+    return waitForMessages(this, topic, count, options);
+  }
+
+  async groups(options: WaitOptions = {}) {
+    checkFields('groups', 'options', options, WAIT_OPTIONS);
+    return await waitFor(this.#wait('groups()', options), () => this.#groups.describe());
+  }
+
+  async waitForGroup(groupId: string, options: WaitOptions & { members?: number } = {}) {
+    check('waitForGroup', 'group', groupId, NAME);
+    checkFields('waitForGroup', 'options', options, { members: integer(0), ...WAIT_OPTIONS });
+    const { members } = options;
+    const wanted = members === undefined ? '' : `, { members: ${members} }`;
+    const wait = this.#wait(`waitForGroup('${groupId}'${wanted})`, options);
+    let stableSinceMs: number | undefined;
+    return await this.#waitForGroup(groupId, wait, (group, isLast) => {
+      const count = group.members.length;
+      if (members === 0) return count === 0;
+      const nowMs = this.clock.monotonicMs();
+      const isStable = group.state === 'Stable' && count === (members ?? count);
+      stableSinceMs = isStable ? (stableSinceMs ?? nowMs) : undefined;
+      if (stableSinceMs === undefined) return false;
+      // A consumer that starts at the latest offset would miss what the test produces next.
+      const hasFetched = group.partitions.every(({ lag }) => lag !== null);
+      return hasFetched || isLast || nowMs - stableSinceMs >= FIRST_FETCH_MS;
+    });
+  }
+
+  async waitForLag(groupId: string, maxLag = 0, options: WaitOptions = {}) {
+    check('waitForLag', 'group', groupId, NAME);
+    check('waitForLag', 'lag', maxLag, integer(0));
+    checkFields('waitForLag', 'options', options, WAIT_OPTIONS);
+    const wait = this.#wait(`waitForLag('${groupId}', ${maxLag})`, options);
+    return await this.#waitForGroup(groupId, wait, ({ lag }) => lag !== null && lag <= maxLag);
+  }
+
+  async requests(filter: RequestFilter = {}) {
+    checkFields('requests', 'filter', filter, FILTER);
+    checkCanMatch('requests', filter);
+    const { journal } = this.cluster.traffic;
+    if (journal.limit > 0) return journal.find(filter);
+    throw new Error('The request journal is off. Set ottla.request.journal.size, e.g. to 10000.');
+  }
+
+  async inject(fault: Fault) {
+    checkFields('inject', 'fault', fault, FAULT);
+    checkCanMatch('inject', fault);
+    if (EFFECTS.filter((name) => fault[name] !== undefined).length !== 1) {
+      throw new TypeError(`inject: a fault needs exactly one of ${EFFECTS.join(', ')}.`);
+    }
+    if (fault.error !== undefined && fault.api === undefined) {
+      throw new TypeError("inject: an error needs an api, for example { api: 'Produce' }.");
+    }
+    // Throws if there is no such node.
+    if (fault.node !== undefined) this.cluster.node(fault.node);
+    if (fault.staleMetadata !== true) return { id: this.#faults.add({ ...fault }, undefined) };
+    const { api = 'Metadata' } = fault;
+    check(
+      'inject',
+      'the api of staleMetadata',
+      api,
+      rule('Metadata', () => api === 'Metadata'),
+    );
+    return { id: this.#faults.add({ ...fault, api }, this.#nodes.image) };
+  }
+
+  async removeFaults(id?: number) {
+    if (id !== undefined) check('removeFaults', 'id', id, integer(1));
+    this.#faults.remove(id);
+  }
+
+  async faults() {
+    return [...this.#faults.events];
+  }
+
+  async moveLeader(topic: string, partition = 0, options: MoveOptions = {}) {
+    check('moveLeader', 'topic', topic, NAME);
+    check('moveLeader', 'partition', partition, integer(0));
+    checkFields('moveLeader', 'options', options, MOVE_OPTIONS);
+    const wait = this.#wait(`moveLeader('${topic}', ${partition})`, options);
+    return await this.#move(`leader of ${topic}-${partition}`, topic, partition, wait);
+  }
+
+  async moveCoordinator(options: MoveOptions & { group?: string; transactionalId?: string }) {
+    const rules = { group: NAME, transactionalId: NAME, ...MOVE_OPTIONS };
+    checkFields('moveCoordinator', 'options', options, rules);
+    const { group, transactionalId } = options;
+    const key = group ?? transactionalId;
+    if (key === undefined || (group !== undefined && transactionalId !== undefined)) {
+      throw new TypeError('moveCoordinator: give either a group or a transactionalId.');
+    }
+    const wait = this.#wait(`moveCoordinator('${key}')`, options);
+    const { topic, partition } = await waitFor(wait, async () => {
+      const node = this.#nodes.newest;
+      const coordinators = group === undefined ? node.transactions.coordinator : node.groups;
+      const topic = coordinators.topic.name;
+      await this.#nodes.inTime('the controller', coordinatorTopic(topic, node));
+      const partition = coordinators.partitionFor(key);
+      if (partition === undefined) throw new NotYet(`topic ${topic} could not be created`);
+      return { topic, partition };
+    });
+    return await this.#move(`coordinator of ${key}`, topic, partition, wait);
+  }
+
+  async #move(what: string, topic: string, partition: number, wait: Wait & MoveOptions) {
+    const to = await moveLeader(this.#nodes, topic, partition, wait);
+    const timestamp = this.#nodes.newest.clock.wallMs();
+    this.#faults.record({ timestamp, id: null, description: `moved the ${what} to node ${to}` });
+    return to;
+  }
+
+  #waitForGroup(groupId: string, wait: Wait, isDone: (group: Group, isLast: boolean) => boolean) {
+    return waitFor({ ...wait, explain: () => faultSummary(this) }, async (isLast) => {
+      const [group] = await this.#groups.describe(groupId);
+      if (group !== undefined && isDone(group, isLast)) return group;
+      if (group !== undefined) throw new NotYet(groupSummary(group));
+      const others = isLast ? await this.#groups.describe() : [];
+      const ids = listed(others.map((other) => other.groupId)) || 'none';
+      throw new NotYet(`group ${groupId} does not exist (groups: ${ids})`);
+    });
+  }
+
+  #wait<Options extends WaitOptions>(call: string, options: Options): Wait & Options {
+    return { ...options, clock: this.clock, call };
+  }
+}
+
+/** A filter that can never match would let a test pass without testing anything. */
+function checkCanMatch(method: string, filter: RequestFilter): void {
+  const api = APIS.find(({ name }) => name === filter.api);
+  for (const name of ['topic', 'group', 'transactionalId'] as const) {
+    if (api === undefined || filter[name] === undefined) continue;
+    if (NAME_FIELDS[name].some((field) => field in api.request.shape)) continue;
+    throw new TypeError(`${method}: ${api.name} requests name no ${name}. Use clientId instead.`);
+  }
+}

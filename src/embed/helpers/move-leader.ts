@@ -1,0 +1,48 @@
+/** Moves the leader of a partition as an operator does: reorders the replicas, then elects. */
+import { AlterPartitionReassignments } from '../../protocol/apis/alter-partition-reassignments';
+import { ElectLeaders } from '../../protocol/apis/elect-leaders';
+import { firstErrorCode } from '../traffic/journal';
+import { expectNoError, type Nodes } from './nodes';
+import { NotYet, type Wait, waitFor } from './wait';
+
+/** Resolves with the new leader when it serves the partition. */
+export function moveLeader(
+  nodes: Nodes,
+  topic: string,
+  index: number,
+  wait: Wait & { readonly to?: number },
+): Promise<number> {
+  const name = `${topic}-${index}`;
+  let { to } = wait;
+  return waitFor(wait, async () => {
+    const partition = nodes.topic(topic).partitions.get(index);
+    if (partition === undefined) throw new Error(`${wait.call}: there is no partition ${name}.`);
+    const { leader, replicas, isr } = partition;
+    if (replicas.length === 1) {
+      throw new Error(
+        `${wait.call}: ${name} has only one replica. Use startCluster(), or inject the error ` +
+          'that clients get after a move: NOT_LEADER_OR_FOLLOWER or NOT_COORDINATOR.',
+      );
+    }
+    const isReady = (id: number) =>
+      isr.includes(id) && nodes.running.some(({ nodeId }) => nodeId === id);
+    to ??= replicas.find((id) => id !== leader && isReady(id));
+    if (to === undefined) throw new NotYet(`${name} has no other running in-sync replica`);
+    if (!replicas.includes(to)) {
+      throw new Error(`${wait.call}: only the nodes ${replicas.join(', ')} have ${name}.`);
+    }
+    if (!isReady(to)) throw new NotYet(`node ${to} is not a running in-sync replica of ${name}`);
+    if (leader !== to) {
+      const at = replicas.indexOf(to);
+      const rotated = [...replicas.slice(at), ...replicas.slice(0, at)];
+      const topics = [{ name: topic, partitions: [{ partitionIndex: index, replicas: rotated }] }];
+      const reordered = await nodes.askController(AlterPartitionReassignments, { topics });
+      expectNoError('the controller', firstErrorCode(reordered));
+      const topicPartitions = [{ topic, partitions: [index] }];
+      const elected = await nodes.askController(ElectLeaders, { electionType: 0, topicPartitions });
+      expectNoError('the controller', firstErrorCode(elected));
+    }
+    if (nodes.readable(topic, index).leaderId === to) return to;
+    throw new NotYet(`node ${to} does not lead ${name} yet`);
+  });
+}

@@ -1,0 +1,71 @@
+/** Repeats an attempt until it succeeds, and says what was there if it never does. */
+import type { Clock } from '../../platform/platform';
+import type { Group, WaitOptions } from './types';
+
+/** Less than the 5 s of Jest and Vitest, so that the test fails with our explanation. */
+export const DEFAULT_TIMEOUT_MS = 4000;
+const MAX_LISTED = 5;
+
+/** An attempt may succeed later. The message says what is there now, in lower case. */
+export class NotYet extends Error {}
+
+export class TimeoutError extends Error {
+  override readonly name = 'TimeoutError';
+}
+
+export interface Wait extends WaitOptions {
+  /** The real clock. */
+  readonly clock: Clock;
+  /** For example `waitForLag('billing', 0)`. */
+  readonly call: string;
+  /** More facts for the error. */
+  readonly explain?: () => Promise<readonly string[]>;
+}
+
+/**
+ * Calls `attempt` until it does not throw NotYet; `isLast` tells it that the time is over. Polls,
+ * because that keeps working when leaders move and nodes restart.
+ */
+export async function waitFor<T>(
+  { clock, call, explain, timeout = DEFAULT_TIMEOUT_MS }: Wait,
+  attempt: (isLast: boolean) => T | Promise<T>,
+): Promise<T> {
+  const startMs = clock.monotonicMs();
+  const startWallMs = clock.wallMs();
+  for (;;) {
+    // The monotonic clock leaves out times when the process was blocked. Test runners do not.
+    const attemptMs = clock.monotonicMs();
+    const isLast = Math.max(attemptMs - startMs, clock.wallMs() - startWallMs) >= timeout;
+    try {
+      return await attempt(isLast);
+    } catch (error) {
+      if (!(error instanceof NotYet)) throw error;
+      if (isLast) {
+        const facts = [error.message, ...((await explain?.()) ?? [])];
+        throw new TimeoutError(`${call} timed out after ${timeout} ms: ${facts.join('; ')}`);
+      }
+    }
+    // After an expensive attempt, the clients in this process get as much time.
+    await clock.sleep(Math.min(clock.monotonicMs() - attemptMs + 1, 100));
+  }
+}
+
+export const counted = (count: number, noun: string): string =>
+  `${count} ${noun}${count === 1 ? '' : 's'}`;
+
+export function listed(items: readonly string[], separator = ', '): string {
+  const more = items.length > MAX_LISTED ? ` and ${items.length - MAX_LISTED} more` : '';
+  return `${items.slice(0, MAX_LISTED).join(separator)}${more}`;
+}
+
+/** For example `group billing has 1 member, state Stable, lag 2 (orders-0: 2)`. */
+export function groupSummary({ groupId, members, state, lag, partitions }: Group): string {
+  const behind = listed(
+    partitions
+      .filter((one) => one.lag !== 0)
+      .map((one) => `${one.topic}-${one.partition}: ${one.lag ?? 'not fetched yet'}`),
+  );
+  const size = counted(members.length, 'member');
+  const lags = `lag ${lag ?? 'unknown'}${behind && ` (${behind})`}`;
+  return `group ${groupId} has ${size}, state ${state}, ${lags}`;
+}

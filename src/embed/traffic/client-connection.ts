@@ -1,0 +1,47 @@
+/** What the test helpers remember about the connection of a client. */
+import type { Offset } from '../../base/ids';
+import type { MetadataImage } from '../../metadata/image/image';
+import type { RequestOf } from '../../protocol/api';
+import type { Fetch } from '../../protocol/apis/fetch';
+import type { Session } from '../../server/session';
+import { topicName } from './journal';
+
+export class ClientConnection {
+  isClosed = false;
+  /** The offsets of the latest Fetch, by topic and partition. */
+  readonly fetchOffsets = new Map<string, Map<number, Offset>>();
+  /** The groups for which the connection may fetch. More than one if that is not clear. */
+  groups: readonly string[] = [];
+  /** Its latest ListOffsets asked for the end of a partition. */
+  startsAtEnd = false;
+  /** It belongs to a member of a classic group. */
+  isMember = false;
+
+  constructor(
+    readonly session: Session,
+    readonly clientId: string,
+    readonly nodeId: number,
+  ) {}
+
+  /** A request in a fetch session names only the partitions that have changed (KIP-227). */
+  onFetch(request: RequestOf<typeof Fetch>, image: MetadataImage): void {
+    if (request.sessionEpoch <= 0) this.fetchOffsets.clear();
+    for (const forgotten of request.forgottenTopicsData) {
+      const name = topicName(forgotten, image);
+      const offsets = this.fetchOffsets.get(name);
+      for (const partition of forgotten.partitions) offsets?.delete(partition);
+      if (offsets?.size === 0) this.fetchOffsets.delete(name);
+    }
+    for (const wanted of request.topics) {
+      // Only partitions that exist, so that a client cannot fill the memory.
+      const topic = image.topicByName(topicName(wanted, image));
+      if (topic === undefined) continue;
+      const offsets = this.fetchOffsets.get(topic.name) ?? new Map<number, Offset>();
+      this.fetchOffsets.set(topic.name, offsets);
+      for (const { partition, fetchOffset } of wanted.partitions) {
+        const exists = partition >= 0 && partition < topic.partitions.length;
+        if (exists) offsets.set(partition, Number(fetchOffset));
+      }
+    }
+  }
+}

@@ -1,0 +1,217 @@
+/** The injected faults: which requests they hit, what they do to them, and their history. */
+import { createHash } from 'node:crypto';
+import type { MetadataImage } from '../../metadata/image/image';
+import { Errors } from '../../protocol/errors';
+import { CloseConnection } from '../../server/close-connection';
+import { errorResponse } from '../../server/dispatch';
+import { withThrottleTime } from '../../server/quotas/throttle-time';
+import type { Services } from '../../server/services';
+import type { Fault, FaultEffects, FaultEvent } from '../helpers/types';
+import { discard, failedResponse, truncated } from './faulty-responses';
+import { matches } from './journal';
+import type { ClientRequest, Traffic } from './traffic';
+
+const MAX_FAULTS = 1000;
+const MAX_EVENTS = 10_000;
+
+/** If several faults hit a request, those further down act on the result of those above. */
+export const EFFECTS = [
+  'staleMetadata',
+  'error',
+  'throttle',
+  'latency',
+  'loseResponse',
+  'resetConnection',
+  'truncateResponse',
+] as const satisfies readonly (keyof FaultEffects)[];
+
+type Run = (services: Services) => unknown;
+
+export class Faults {
+  /** The latest events, oldest first. */
+  readonly events: FaultEvent[] = [];
+  #faults: ActiveFault[] = [];
+  /** Ids are never used again, so that the handle of an earlier test removes nothing. */
+  #lastId = 0;
+  #lastIdBeforeReset = 0;
+
+  constructor(
+    private readonly traffic: Traffic,
+    private readonly seed: number,
+  ) {}
+
+  /** Returns the id. `staleImage` is for `staleMetadata`. */
+  add(fault: Fault, staleImage: MetadataImage | undefined): number {
+    this.#faults = this.#faults.filter(({ isOver }) => !isOver);
+    if (this.#faults.length >= MAX_FAULTS) {
+      throw new Error(`There are already ${MAX_FAULTS} faults. Call removeFaults() or reset().`);
+    }
+    const id = ++this.#lastId;
+    // A test gets the same faults whether it runs alone or after others.
+    const seed = String(fault.seed ?? `${this.seed} ${id - this.#lastIdBeforeReset}`);
+    this.#faults.push(new ActiveFault(id, fault, seed, staleImage));
+    this.#faults.sort((one, other) => EFFECTS.indexOf(one.effect) - EFFECTS.indexOf(other.effect));
+    this.traffic.disturb = (call, run) => this.#disturb(call, run);
+    return id;
+  }
+
+  /** Without an id, removes all faults. */
+  remove(id?: number): void {
+    for (const fault of this.#faults) if (id === undefined || fault.id === id) fault.remove();
+    this.#faults = this.#faults.filter(({ isOver }) => !isOver);
+    if (this.#faults.length === 0) this.traffic.disturb = undefined;
+  }
+
+  reset(): void {
+    this.remove();
+    this.events.length = 0;
+    this.#lastIdBeforeReset = this.#lastId;
+  }
+
+  record(event: FaultEvent): void {
+    if (this.events.push(event) > MAX_EVENTS) this.events.shift();
+  }
+
+  #disturb(call: ClientRequest, run: Run): unknown {
+    if (call.entry.api !== 'Fetch') return this.#apply(call, run);
+    // A Fetch changes nothing and can wait long. The faults at the end of its wait count.
+    return responseOf(call, run).then((response) => this.#apply(call, () => response));
+  }
+
+  #apply(call: ClientRequest, run: Run): unknown {
+    const { entry, services } = call;
+    let disturbed = run;
+    for (const fault of this.#faults) {
+      if (!fault.hits(call)) continue;
+      const inner = disturbed;
+      disturbed = () => fault.apply(call, inner);
+      entry.fault = entry.fault === null ? fault.name : `${entry.fault}, ${fault.name}`;
+      const names = [...entry.groups, ...entry.topics].slice(0, 10).join(', ');
+      const request = `${entry.api} #${fault.matchCount}${names && ` (${names})`}`;
+      const description = `${fault.name}: ${request} from ${entry.clientId} on node ${entry.node}`;
+      this.record({ timestamp: services.clock.wallMs(), id: fault.id, description });
+    }
+    return disturbed(services);
+  }
+}
+
+/** Calls `run` at once, because the records of a request are only valid now. */
+async function responseOf({ request, services }: ClientRequest, run: Run): Promise<unknown> {
+  try {
+    return await run(services);
+  } catch (error) {
+    return errorResponse(request.handler, request.body, request, error, services);
+  }
+}
+
+class ActiveFault {
+  readonly effect: keyof FaultEffects;
+  /** For example `latency 200`. */
+  readonly name: string;
+  matchCount = 0;
+  #hitsLeft: number;
+  #isRemoved = false;
+  /** Each function ends a delay early. */
+  readonly #delays = new Set<() => void>();
+  #running = 0;
+
+  constructor(
+    readonly id: number,
+    private readonly fault: Fault,
+    private readonly seed: string,
+    private readonly staleImage: MetadataImage | undefined,
+  ) {
+    this.effect = EFFECTS.find((name) => fault[name] !== undefined) as keyof FaultEffects;
+    const value = fault[this.effect];
+    this.name = value === true ? this.effect : `${this.effect} ${value}`;
+    this.#hitsLeft = fault.times ?? (fault.nth === undefined ? Infinity : 1);
+  }
+
+  get isOver(): boolean {
+    return this.#isRemoved || (this.#hitsLeft === 0 && this.#running + this.#delays.size === 0);
+  }
+
+  remove(): void {
+    this.#isRemoved = true;
+    for (const end of this.#delays) end();
+  }
+
+  /** Counts the request. */
+  hits({ entry }: ClientRequest): boolean {
+    const { nth = 1, probability = 1 } = this.fault;
+    if (this.#hitsLeft === 0 || !matches(entry, this.fault)) return false;
+    this.matchCount += 1;
+    if (this.matchCount < nth) return false;
+    // The draw depends only on the seed and the count, not on other faults or requests.
+    const draw = createHash('sha256').update(`${this.seed} ${this.matchCount}`).digest();
+    if (draw.readUInt32BE() / 2 ** 32 >= probability) return false;
+    this.#hitsLeft -= 1;
+    return true;
+  }
+
+  apply(call: ClientRequest, run: Run): Promise<unknown> {
+    this.#running += 1;
+    return this.#respond(call, run).finally(() => {
+      this.#running -= 1;
+    });
+  }
+
+  async #respond(call: ClientRequest, run: Run): Promise<unknown> {
+    const { request, services, entry } = call;
+    const { error = 'NONE', topic, latency = 0, throttle = 0 } = this.fault;
+    const respond = () => responseOf(call, run);
+    const hasResponse = (request.body as { readonly acks?: number }).acks !== 0;
+    // `break` closes the connection. As in Kafka, that is how a producer with acks=0 sees an error.
+    switch (this.effect) {
+      case 'staleMetadata':
+        return run({ ...services, image: () => this.staleImage as MetadataImage });
+      case 'error': {
+        const response = await failedResponse(call, respond, Errors[error], topic);
+        if (hasResponse) return response;
+        break;
+      }
+      case 'throttle': {
+        const response = await respond();
+        request.throttle(throttle);
+        void this.#delay(call, throttle).then(() => this.#isRemoved && request.throttle(0));
+        return withThrottleTime(request.handler.api, request.apiVersion, response, throttle);
+      }
+      case 'latency': {
+        const response = await respond();
+        await this.#delay(call, latency);
+        return response;
+      }
+      case 'loseResponse':
+        discard(call, await respond());
+        break;
+      case 'resetConnection':
+        if (entry.api === 'Fetch') discard(call, await respond());
+        request.resetConnection();
+        break;
+      case 'truncateResponse':
+        if (hasResponse) {
+          // Now, so that no response to a later request follows the half one.
+          request.closeAfterResponse();
+          return truncated(call, await respond());
+        }
+        await respond();
+    }
+    throw new CloseConnection(`a test has injected the fault ${this.name}`);
+  }
+
+  /** Ends early if the fault is removed or the connection closes. */
+  async #delay({ request, services }: ClientRequest, delayMs: number): Promise<void> {
+    if (this.#isRemoved) return;
+    let end = (): void => undefined;
+    const ended = new Promise<void>((resolve) => {
+      end = resolve;
+    });
+    const timer = services.clock.setTimer(delayMs, end);
+    const stopWatching = request.onClosed(end);
+    this.#delays.add(end);
+    await ended;
+    this.#delays.delete(end);
+    timer.cancel();
+    stopWatching();
+  }
+}

@@ -1,0 +1,135 @@
+/** The responses that injected faults send instead of the real ones. */
+import { types } from 'node:util';
+import { ZERO_UUID } from '../../base/ids';
+import type { ResponseDraft } from '../../protocol/api';
+import type { Fetch } from '../../protocol/apis/fetch';
+import type { Metadata } from '../../protocol/apis/metadata';
+import { Writer } from '../../protocol/codec/writer';
+import { Errors } from '../../protocol/errors';
+import { writeResponseFrame } from '../../protocol/header';
+import { NO_BYTES, type Part } from '../../protocol/schema';
+import { EncodedResponse } from '../../server/forwarding/encoded-response';
+import type { FileSlice } from '../../storage/log/log';
+import { type NamedTopic, topicName } from './journal';
+import type { ClientRequest } from './traffic';
+
+const MESSAGE = 'A test has injected this error.';
+const LENGTH_BYTES = 4;
+
+/** Requests in which one topic can fail alone: the list of topics in request and response. */
+const TOPIC_LISTS: Readonly<Record<string, readonly [string, string]>> = {
+  Produce: ['topicData', 'responses'],
+  ListOffsets: ['topics', 'topics'],
+  OffsetCommit: ['topics', 'topics'],
+  TxnOffsetCommit: ['topics', 'topics'],
+};
+
+/** Errors that Kafka reports for a whole Fetch. It reports all others for partitions. */
+const SESSION_ERRORS: readonly number[] = [
+  Errors.FETCH_SESSION_ID_NOT_FOUND,
+  Errors.INVALID_FETCH_SESSION_EPOCH,
+  Errors.FETCH_SESSION_TOPIC_ID_ERROR,
+];
+
+type TopicLists = Record<string, readonly NamedTopic[]>;
+
+/** The response with an error for `topic`, or for everything. `run` handles the other topics. */
+export async function failedResponse(
+  call: ClientRequest,
+  run: () => unknown,
+  errorCode: number,
+  topic?: string,
+): Promise<unknown> {
+  const { handler, body, apiVersion } = call.request;
+  const { api } = handler;
+  const isHit = (named: NamedTopic) =>
+    topic === undefined || topicName(named, call.services.image()) === topic;
+  if (api.name === 'Fetch') {
+    return failedFetch(call, (await run()) as ResponseDraft<typeof Fetch>, errorCode, isHit);
+  }
+  if (api.name === 'Metadata' && errorCode !== Errors.REBOOTSTRAP_REQUIRED) {
+    // The list of brokers stays, or clients would not know whom to ask again.
+    const response = (await run()) as ResponseDraft<typeof Metadata>;
+    const failed = { errorCode, partitions: [] };
+    const topics = response.topics.map((one) => (isHit(one) ? { ...one, ...failed } : one));
+    return { ...response, topics };
+  }
+  const lists = TOPIC_LISTS[api.name];
+  if (lists === undefined || call.entry.topics.every(isHit)) {
+    return api.errorResponse(body, errorCode, apiVersion, MESSAGE);
+  }
+  const [asked, answered] = lists;
+  const request = body as TopicLists;
+  const topics = request[asked] ?? [];
+  const hit = { ...request, [asked]: topics.filter(isHit) };
+  const failed = api.errorResponse(hit, errorCode, apiVersion, MESSAGE) as TopicLists;
+  request[asked] = topics.filter((one) => !isHit(one));
+  try {
+    const rest = (await run()) as TopicLists | undefined;
+    return { ...rest, [answered]: [...(failed[answered] ?? []), ...(rest?.[answered] ?? [])] };
+  } finally {
+    request[asked] = topics;
+  }
+}
+
+/** Changes the real response, so that the fetch session stays valid. */
+function failedFetch(
+  call: ClientRequest,
+  response: ResponseDraft<typeof Fetch>,
+  errorCode: number,
+  isHit: (topic: NamedTopic) => boolean,
+): ResponseDraft<typeof Fetch> {
+  if (SESSION_ERRORS.includes(errorCode)) {
+    discard(call, response);
+    return { errorCode, responses: [] };
+  }
+  discard(call, { ...response, responses: response.responses.filter(isHit) });
+  const failed = [...call.connection.fetchOffsets]
+    .filter(([topic]) => isHit(topic))
+    .map(([topic, offsets]) => ({
+      topic,
+      topicId: call.services.image().topicByName(topic)?.id ?? ZERO_UUID,
+      partitions: [...offsets.keys()].map((partitionIndex) => ({
+        partitionIndex,
+        errorCode,
+        highWatermark: -1,
+        records: NO_BYTES,
+      })),
+    }));
+  const others = response.responses.filter((one) => !isHit(one));
+  return { ...response, responses: [...failed, ...others] };
+}
+
+/** The response, of which the connection sends only the first half. */
+export function truncated(call: ClientRequest, response: unknown): EncodedResponse {
+  if (response instanceof EncodedResponse) return new EncodedResponse(response.bytes, true);
+  const parts = encoded(call, response).map((part) =>
+    types.isUint8Array(part) ? part : takeBytes(part as FileSlice),
+  );
+  return new EncodedResponse(Buffer.concat(parts).subarray(LENGTH_BYTES), true);
+}
+
+/** Releases the files of a response that is not sent. */
+export function discard(call: ClientRequest, response: unknown): void {
+  if (call.entry.api !== 'Fetch') return;
+  for (const part of encoded(call, response)) {
+    if (!types.isUint8Array(part)) (part as FileSlice).release();
+  }
+}
+
+function encoded({ request }: ClientRequest, response: unknown): readonly Part[] {
+  const { handler, apiVersion, correlationId } = request;
+  const writer = new Writer();
+  writeResponseFrame(writer, handler.api, apiVersion, correlationId, response);
+  return writer.take();
+}
+
+/** Reads a slice and releases it. */
+export function takeBytes(slice: FileSlice): Buffer {
+  try {
+    const bytes = Buffer.allocUnsafe(slice.length);
+    return bytes.subarray(0, slice.file.read(bytes, 0, slice.length, slice.position));
+  } finally {
+    slice.release();
+  }
+}

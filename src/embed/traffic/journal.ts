@@ -1,0 +1,158 @@
+/**
+ * The latest requests of clients. An entry has only names and numbers, never the body of the
+ * request, so it cannot contain credentials.
+ */
+import type { MetadataImage } from '../../metadata/image/image';
+import type { InFlightRequest } from '../../server/connection/in-flight-request';
+import type { Services } from '../../server/services';
+import type { JournalEntry, RequestFilter } from '../helpers/types';
+
+/** An entry counts once more for each of these many characters in its names. */
+const CHARACTERS_PER_ENTRY = 500;
+
+/** An entry whose request may still be running. */
+export type OpenEntry = { -readonly [field in keyof JournalEntry]: JournalEntry[field] };
+
+export class Journal {
+  /** `ottla.request.journal.size`. */
+  limit = 0;
+  /** The entries before `#first` have been dropped. */
+  #entries: JournalEntry[] = [];
+  #first = 0;
+  #weight = 0;
+
+  add(entry: JournalEntry): void {
+    this.#entries.push(entry);
+    this.#weight += weightOf(entry);
+    while (this.#weight > this.limit) {
+      this.#weight -= weightOf(this.#entries[this.#first++] as JournalEntry);
+    }
+    if (this.#first * 4 < this.#entries.length) return;
+    this.#entries = this.#entries.slice(this.#first);
+    this.#first = 0;
+  }
+
+  find(filter: RequestFilter): JournalEntry[] {
+    return this.#entries
+      .slice(this.#first)
+      .filter((entry) => matches(entry, filter))
+      .map((entry) => ({ ...entry, topics: [...entry.topics], groups: [...entry.groups] }));
+  }
+
+  clear(): void {
+    this.#entries = [];
+    this.#first = 0;
+    this.#weight = 0;
+  }
+}
+
+function weightOf({ clientId, transactionalId, topics, groups }: JournalEntry): number {
+  let characters = clientId.length + (transactionalId?.length ?? 0);
+  for (const topic of topics) characters += topic.length + 1;
+  for (const group of groups) characters += group.length + 1;
+  return 1 + Math.floor(characters / CHARACTERS_PER_ENTRY);
+}
+
+export function matches(entry: JournalEntry, filter: RequestFilter): boolean {
+  const { api, topic, group, transactionalId, clientId, node } = filter;
+  return (
+    (api === undefined || api === entry.api) &&
+    (topic === undefined || entry.topics.includes(topic)) &&
+    (group === undefined || entry.groups.includes(group)) &&
+    (transactionalId === undefined || transactionalId === entry.transactionalId) &&
+    (clientId === undefined || clientId === entry.clientId) &&
+    (node === undefined || node === entry.node)
+  );
+}
+
+/** The ways in which requests and responses name a topic. */
+export type NamedTopic =
+  | string
+  | {
+      readonly name?: string | null | undefined;
+      readonly topic?: string | undefined;
+      readonly topicId?: string | undefined;
+    };
+
+/** Empty if no topic has the id. */
+export const topicName = (named: NamedTopic, image: MetadataImage): string =>
+  typeof named === 'string'
+    ? named
+    : named.name || named.topic || (image.topicById(named.topicId ?? '')?.name ?? '');
+
+/** The fields in which the requests of all APIs have their names. Those not sent are empty. */
+interface Names {
+  readonly topicData?: readonly NamedTopic[];
+  readonly topics?: readonly NamedTopic[] | null;
+  readonly topicNames?: readonly NamedTopic[];
+  readonly v3AndBelowTopics?: readonly NamedTopic[];
+  readonly groupId?: string;
+  readonly groups?: readonly (string | Names)[];
+  readonly groupIds?: readonly string[];
+  readonly groupsNames?: readonly string[];
+  readonly transactionalId?: string | null;
+  readonly v3AndBelowTransactionalId?: string;
+  /** FindCoordinator: 0 for groups, 1 for transactional ids. */
+  readonly keyType?: number;
+  readonly key?: string;
+  readonly coordinatorKeys?: readonly string[];
+}
+
+/** A filter can only match requests that have one of these fields. */
+export const NAME_FIELDS = {
+  topic: ['topicData', 'topics', 'topicNames', 'v3AndBelowTopics'],
+  group: ['groupId', 'groups', 'groupIds', 'groupsNames', 'keyType'],
+  transactionalId: ['transactionalId', 'v3AndBelowTransactionalId', 'keyType'],
+} satisfies Record<string, (keyof Names)[]>;
+
+const NONE: readonly never[] = [];
+
+export function newEntry(request: InFlightRequest, services: Services): OpenEntry {
+  const names = request.body as Names;
+  const image = services.image();
+  return {
+    timestamp: services.clock.wallMs(),
+    node: services.nodeId,
+    api: request.handler.api.name,
+    version: request.apiVersion,
+    clientId: request.clientId ?? '',
+    topics: topicsOf(names).map((topic) => topicName(topic, image)),
+    groups: groupsOf(names),
+    transactionalId:
+      names.transactionalId || names.v3AndBelowTransactionalId || keysOf(names, 1)[0] || null,
+    error: null,
+    fault: null,
+  };
+}
+
+function topicsOf(names: Names): readonly NamedTopic[] {
+  if (names.topics?.length) return names.topics;
+  const topics = names.topicData ?? names.topicNames ?? names.v3AndBelowTopics;
+  return topics ?? names.groups?.flatMap((group) => (group as Names).topics ?? NONE) ?? NONE;
+}
+
+function groupsOf(names: Names): readonly string[] {
+  if (names.groupId) return [names.groupId];
+  const ids = names.groups?.map((one) => (typeof one === 'string' ? one : (one.groupId ?? '')));
+  return ids ?? names.groupIds ?? names.groupsNames ?? keysOf(names, 0);
+}
+
+function keysOf({ keyType, key, coordinatorKeys = NONE }: Names, type: number): readonly string[] {
+  if (keyType !== type) return NONE;
+  return key ? [key] : coordinatorKeys;
+}
+
+/** The first error code anywhere in a response; 0 if there is none. */
+export function firstErrorCode(response: unknown): number {
+  const fields = response as Readonly<Record<string, unknown>> | undefined;
+  for (const name in fields) {
+    const value = fields[name];
+    if (value && (name === 'errorCode' || name === 'partitionErrorCode')) return value as number;
+    if (!Array.isArray(value) || typeof value[0] !== 'object' || name === 'records') continue;
+    for (const item of value) {
+      const code = firstErrorCode(item);
+      if (code !== 0) return code;
+    }
+  }
+  return 0;
+}

@@ -1,0 +1,104 @@
+/**
+ * Adds the test helpers, the control port and `stop` to what `startBroker` and `startCluster`
+ * return. Each part is loaded when it is first used.
+ */
+import { printWarning } from '../platform/host-process';
+import { keepProcessAlive } from '../platform/keep-alive';
+import type { ControlPort } from './control/server';
+import type { EmbeddedCluster } from './embedded-cluster';
+import { faultHandle } from './helpers/fault-handle';
+import type { LocalHelpers } from './helpers/local-helpers';
+import type { TestHelpers } from './helpers/types';
+
+/** The defaults in which brokers for tests differ from `ottla start`. */
+export const TEST_SETTINGS: readonly [string, string][] = [
+  ['ottla.fetch.max.wait.ms', '50'],
+  ['ottla.request.journal.size', '10000'],
+];
+
+export interface HelperOptions {
+  /** Opens the control port on 127.0.0.1, for `connectBroker()` and for other languages. */
+  readonly control?: boolean;
+  /** Decides which requests a fault with a `probability` hits; 0 by default. */
+  readonly seed?: number;
+}
+
+export interface WithHelpers extends TestHelpers, AsyncDisposable {
+  /** For `connectBroker()`; undefined without the option `control`. */
+  readonly controlUrl: string | undefined;
+  readonly controlToken: string | undefined;
+  /**
+   * Closes all connections and stops cleanly. If clients are still connected, prints a line with
+   * their names. Can be called twice.
+   */
+  stop(): Promise<void>;
+}
+
+/** Changes and returns `broker`. If it rejects, the cluster is stopped. */
+export async function withHelpers<Broker extends object>(
+  cluster: EmbeddedCluster,
+  { control, seed = 0, dataFolder }: HelperOptions & { readonly dataFolder?: string },
+  broker: Broker,
+): Promise<Broker & WithHelpers> {
+  let local: LocalHelpers | undefined;
+  const load = (): LocalHelpers => {
+    if (local !== undefined) return local;
+    const loaded: typeof import('./helpers/local-helpers') = require('./helpers/local-helpers');
+    local = new loaded.LocalHelpers(cluster, seed);
+    return local;
+  };
+  cluster.traffic.onReset = () => local?.onReset();
+  const helper = <Name extends keyof TestHelpers>(name: Name) =>
+    ((...values: unknown[]) =>
+      keepProcessAlive(() => Reflect.apply(load()[name], load(), values))) as TestHelpers[Name];
+
+  let port: ControlPort | undefined;
+  let stopped: Promise<void> | undefined;
+  const stop = (): Promise<void> => {
+    stopped ??= keepProcessAlive(async () => {
+      if (cluster.traffic.connections.size > 0) {
+        await local?.removeFaults();
+        await takeLeaveOfClients(cluster, dataFolder === undefined);
+      }
+      await Promise.all([cluster.stop(), port?.close()]);
+    });
+    return stopped;
+  };
+  if (control === true) {
+    const { openControlPort }: typeof import('./control/server') = require('./control/server');
+    port = await openControlPort(cluster, broker).catch(async (error: unknown) => {
+      await stop();
+      throw error;
+    });
+  }
+  const added: WithHelpers = {
+    produce: helper('produce'),
+    messages: helper('messages'),
+    waitForMessages: helper('waitForMessages'),
+    groups: helper('groups'),
+    waitForGroup: helper('waitForGroup'),
+    waitForLag: helper('waitForLag'),
+    requests: helper('requests'),
+    inject: (fault) => faultHandle(load().inject(fault), added),
+    removeFaults: helper('removeFaults'),
+    faults: helper('faults'),
+    moveLeader: helper('moveLeader'),
+    moveCoordinator: helper('moveCoordinator'),
+    controlUrl: port?.url,
+    controlToken: port?.token,
+    stop,
+    [Symbol.asyncDispose]: stop,
+  };
+  return Object.assign(broker, added);
+}
+
+async function takeLeaveOfClients(cluster: EmbeddedCluster, isInMemory: boolean): Promise<void> {
+  const { traffic, platform, nodes } = cluster;
+  const clients: typeof import('./traffic/stopping') = require('./traffic/stopping');
+  for (const node of nodes) node.resume();
+  const line = await clients.remainingClients(traffic, platform.clock);
+  if (line === undefined) return;
+  printWarning(line);
+  // With a data folder, the test may start the broker again, and its consumers should continue.
+  if (isInMemory) await clients.dismissConsumers(traffic, platform.clock);
+}
