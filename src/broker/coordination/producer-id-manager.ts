@@ -73,7 +73,7 @@ export class RpcProducerIdManager implements ProducerIdManager {
   }
 
   #prefetch(): void {
-    // Whoever needs the block fetches it again and gets the error then.
+    // The next caller that needs the block fetches it again and gets the error then.
     this.#fetch().catch(() => undefined);
   }
 

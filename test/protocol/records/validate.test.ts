@@ -503,9 +503,9 @@ describe('validation', () => {
 
   test('runs in the worker if many bytes must be recompressed', () => {
     const whole = buildBatch([{ timestamp: NOW, value: Buffer.alloc(300_000) }]);
-    const anew = { ...settings, compressionType: 'gzip' } as const;
-    expect(validateAppend(Buffer.from(whole), anew, NOW)).toEqual({ outcome: 'offload' });
-    const outcome = accepted(whole, anew);
+    const gzip = { ...settings, compressionType: 'gzip' } as const;
+    expect(validateAppend(Buffer.from(whole), gzip, NOW)).toEqual({ outcome: 'offload' });
+    const outcome = accepted(whole, gzip);
     expect(Buffer.isBuffer(outcome.batch)).toBe(true);
     expect(outcome.batch.length).toBe(61 + compressGzip(whole.subarray(61)).length);
   });
