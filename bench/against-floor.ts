@@ -1,24 +1,27 @@
 /**
  * `npm run bench -- --against floor` compares ottla with the minimum that Node.js needs. It prints
- * the CPU time of a small produce request as a multiple of a minimal server's, and the startup time
- * as a multiple of `node -e 0`.
+ * the CPU time of small requests as a multiple of a minimal server's, and the startup time and the
+ * memory next to those of an empty Node.js process.
  */
-import { spawnSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { freePort } from '../compat-tests/support/apache-kafka';
 import { COMMAND, startOttla, temporaryFolder } from '../compat-tests/support/ottla';
 import { Server } from '../compat-tests/support/process';
-import { batchOf, metadataFrame, produceErrorAt, produceFrame } from './frames';
+import { metadataFrame } from './frames';
 import { LoadProcess } from './load';
 import { median } from './median';
-import { cpuSeconds } from './usage';
+import { prepareSmallRequests } from './small-requests';
+import { cpuSeconds, residentMebibytes } from './usage';
 
 const TOPIC = 'floor';
 const CONNECTIONS = 32;
-const SECONDS = 2;
-const WARM_UP_SECONDS = 1;
+const SECONDS = 1;
+const WARM_UP_ROUNDS = 2;
+const STARTS_PER_REPETITION = 3;
+const IDLE_MS = 2000;
 /** How long a client waits between attempts to connect while the broker starts. */
 const CONNECT_AGAIN_MS = 1;
 const START_TIMEOUT_MS = 60_000;
@@ -29,29 +32,28 @@ interface Ratio {
   readonly ratio: number;
 }
 
-/** The ratios in `bench/floor.json`. */
-interface Known {
-  readonly produceCpu: number;
-  readonly startup: number;
-}
+/** The ratios that were accepted last, by the name of the measurement. */
+const KNOWN: Readonly<Record<string, number>> = JSON.parse(
+  readFileSync(join(__dirname, 'floor.json'), 'utf8'),
+);
 
 export async function measureFloor(repetitions: number): Promise<void> {
-  const known: Known = JSON.parse(readFileSync(join(__dirname, 'floor.json'), 'utf8'));
-  const produce = await measureProduce(repetitions);
-  print('CPU time of a small produce request', 'us', produce, known.produceCpu);
-  const startup = await measureStartup(repetitions);
-  print('startup to the first Metadata response', 'ms', startup, known.startup);
+  await measureRequests(repetitions);
+  const starts = repetitions * STARTS_PER_REPETITION;
+  print('startup', 'ms', await inTurn(starts, startupMs, emptyProcessMs));
+  print('require and startBroker()', 'ms', await inTurn(starts, embeddedStartMs, emptyProcessMs));
+  print('idle memory', 'MiB', await measureMemory());
 }
 
-function print(name: string, unit: string, { ottla, floor, ratio }: Ratio, known: number): void {
+function print(name: string, unit: string, { ottla, floor, ratio }: Ratio): void {
   const figures = `ottla ${ottla.toFixed(1)} ${unit}, floor ${floor.toFixed(1)} ${unit}`;
   process.stdout.write(
-    `${name}: ${figures}, ratio ${ratio.toFixed(2)} (bench/floor.json: ${known.toFixed(2)})\n`,
+    `${name}: ${figures}, ratio ${ratio.toFixed(2)} (bench/floor.json: ${KNOWN[name]})\n`,
   );
 }
 
 /**
- * Runs `one` and `other` alternately. The ratio is the median of the ratios of neighbouring runs.
+ * Runs both measurements alternately. The ratio is the median of the ratios of neighbouring runs.
  */
 async function inTurn(
   repetitions: number,
@@ -70,69 +72,72 @@ async function inTurn(
   };
 }
 
-/** Microseconds of CPU time per request. */
-async function measureProduce(repetitions: number): Promise<Ratio> {
+async function measureRequests(repetitions: number): Promise<void> {
   const folder = temporaryFolder();
   const ottla = await startOttla(join(folder.path, 'ottla'));
-  const responseBytes = produceErrorAt(TOPIC) + 2 + 8 + 8 + 8 + 4 - 4;
-  const floor = new Server(process.execPath, [
-    join(__dirname, 'floor-server.js'),
-    join(folder.path, 'floor'),
-    `${responseBytes}`,
-  ]);
+  const program = join(__dirname, 'floor-server.js');
+  const withFile = new Server(process.execPath, [program, join(folder.path, 'floor')]);
+  const withoutFile = new Server(process.execPath, [program]);
   const load = new LoadProcess();
   try {
-    const [, floorPort] = await floor.until(/^port (\d+)$/m);
     const ottlaPort = Number(ottla.bootstrapServers.split(':')[1]);
-    await requestMetadata(ottlaPort);
-    const measure = async (port: number, pid: number): Promise<number> => {
-      const job = {
-        port,
-        connections: CONNECTIONS,
-        depth: 1,
-        frames: [produceFrame(TOPIC, 0, 1, batchOf(100, 1))],
-        errorAt: produceErrorAt(TOPIC),
+    for (const { name, isWrite, frames, errorAt } of await prepareSmallRequests(ottlaPort)) {
+      const floor = isWrite ? withFile : withoutFile;
+      const [, floorPort] = await floor.until(/^port (\d+)$/m);
+      const cpuMicros = async (port: number, pid: number): Promise<number> => {
+        const job = { port, connections: CONNECTIONS, depth: 1, frames, errorAt, seconds: SECONDS };
+        const before = cpuSeconds([pid]);
+        const { requests } = await load.run(job);
+        return ((cpuSeconds([pid]) - before) * 1e6) / requests;
       };
-      await load.run({ ...job, seconds: WARM_UP_SECONDS });
-      const before = cpuSeconds([pid]);
-      const { requests } = await load.run({ ...job, seconds: SECONDS });
-      return ((cpuSeconds([pid]) - before) * 1e6) / requests;
-    };
-    return await inTurn(
-      repetitions,
-      () => measure(ottlaPort, ottla.server.pid),
-      () => measure(Number(floorPort), floor.pid),
-    );
+      const ofOttla = () => cpuMicros(ottlaPort, ottla.server.pid);
+      const ofFloor = () => cpuMicros(Number(floorPort), floor.pid);
+      await inTurn(WARM_UP_ROUNDS, ofOttla, ofFloor);
+      print(name, 'us of CPU time', await inTurn(repetitions, ofOttla, ofFloor));
+    }
   } finally {
     load.stop();
-    await floor.stop();
-    await ottla.stop();
+    await Promise.all([withFile.stop(), withoutFile.stop(), ottla.stop()]);
     folder.end();
   }
 }
 
-/** Milliseconds from the start of the process. */
-function measureStartup(repetitions: number): Promise<Ratio> {
-  return inTurn(
-    repetitions,
-    async () => {
-      const folder = temporaryFolder();
-      const port = await freePort();
-      const startedAt = performance.now();
-      const args = [COMMAND, 'start', '--data', folder.path, '--port', `${port}`];
-      const server = new Server(process.execPath, [...args, '--log-level', 'warn']);
-      await requestMetadata(port);
-      const tookMs = performance.now() - startedAt;
-      await server.stop();
-      folder.end();
-      return tookMs;
-    },
-    async () => {
-      const startedAt = performance.now();
-      spawnSync(process.execPath, ['-e', '0']);
-      return performance.now() - startedAt;
-    },
-  );
+/** From the start of the process to the first Metadata response, with an empty data folder. */
+async function startupMs(): Promise<number> {
+  const folder = temporaryFolder();
+  const port = await freePort();
+  const startedAt = performance.now();
+  const args = [COMMAND, 'start', '--data', folder.path, '--port', `${port}`];
+  const server = new Server(process.execPath, [...args, '--log-level', 'warn']);
+  await requestMetadata(port);
+  const tookMs = performance.now() - startedAt;
+  await server.stop();
+  folder.end();
+  return tookMs;
+}
+
+async function emptyProcessMs(): Promise<number> {
+  const startedAt = performance.now();
+  execFileSync(process.execPath, ['-e', '0']);
+  return performance.now() - startedAt;
+}
+
+/** Measured inside a new process, so it does not include the start of Node.js. */
+async function embeddedStartMs(): Promise<number> {
+  const program = `const startedAt = performance.now();
+    require(process.argv[1]).startBroker().then(() => console.log('' + (performance.now() - startedAt)));`;
+  return Number(execFileSync(process.execPath, ['-e', program, join(__dirname, '..')]));
+}
+
+async function measureMemory(): Promise<Ratio> {
+  const folder = temporaryFolder();
+  const node = await startOttla(folder.path);
+  const empty = new Server(process.execPath, ['-e', 'setInterval(() => {}, 1000)']);
+  await new Promise((resolve) => setTimeout(resolve, IDLE_MS));
+  const [ottla, floor] = [residentMebibytes([node.server.pid]), residentMebibytes([empty.pid])];
+  await Promise.all([node.stop(), empty.stop()]);
+  folder.end();
+  return { ottla, floor, ratio: ottla / floor };
 }
 
 /** Resolves with the first response. Tries to connect until the port is open. */

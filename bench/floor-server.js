@@ -1,15 +1,17 @@
 /**
  * The minimal Node server that `bench/against-floor.ts` compares ottla with. It appends each
- * request to a file and sends a response. Usage: `node floor-server.js FILE RESPONSE_BYTES`
+ * request to FILE, if there is one, and responds. Usage: `node floor-server.js [FILE]`
  */
 const { openSync, writeSync } = require('node:fs');
 const { createServer } = require('node:net');
 
-const [, , path, responseBytes] = process.argv;
-const file = openSync(path, 'w');
+/** About the size of a Produce response. */
+const RESPONSE_BYTES = 60;
+const path = process.argv[2];
+const file = path === undefined ? undefined : openSync(path, 'w');
 /** The length, then zeros, so that all error codes are 0. */
-const response = Buffer.alloc(4 + Number(responseBytes));
-response.writeInt32BE(Number(responseBytes), 0);
+const response = Buffer.alloc(4 + RESPONSE_BYTES);
+response.writeInt32BE(RESPONSE_BYTES, 0);
 
 const server = createServer({ noDelay: true }, (socket) => {
   let rest = Buffer.alloc(0);
@@ -21,7 +23,7 @@ const server = createServer({ noDelay: true }, (socket) => {
     while (bytes.length - at >= 4) {
       const size = 4 + bytes.readInt32BE(at);
       if (bytes.length - at < size) break;
-      writeSync(file, bytes, at, size);
+      if (file !== undefined) writeSync(file, bytes, at, size);
       socket.write(response);
       at += size;
     }

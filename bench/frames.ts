@@ -39,11 +39,12 @@ export function fetchFrame(
   partition: number,
   fetchOffset: number,
   partitionMaxBytes: number,
+  maxWaitMs = 500,
 ): string {
   const wanted = { partition, fetchOffset: BigInt(fetchOffset), partitionMaxBytes };
   return frame(Fetch, FETCH_VERSION, {
     replicaId: -1,
-    maxWaitMs: 500,
+    maxWaitMs,
     minBytes: 1,
     maxBytes: 50 * 1024 * 1024,
     topics: [{ topic, partitions: [wanted] }],
@@ -68,7 +69,8 @@ export function metadataFrame(topic: string, allowAutoTopicCreation = false): st
  */
 export const METADATA_ERROR_AT = 4 + 4 + 4;
 
-function frame<A extends AnyApi>(api: A, version: number, request: RequestDraft<A>): string {
+/** A request with its length and header, in base64. Only for versions that are not flexible. */
+export function frame<A extends AnyApi>(api: A, version: number, request: RequestDraft<A>): string {
   const body = encodeMessage(api.request, version, request);
   const head = Buffer.alloc(14 + CLIENT_ID.length);
   head.writeInt32BE(head.length - 4 + body.length, 0);
