@@ -48,8 +48,12 @@ export function readRequestHeader(reader: Reader): ParsedRequestHeader {
   reader.position = start;
   const api = apiByKey(key);
   if (api === undefined) throw new MalformedFrameError(`unknown API key ${key}`);
-  const header = readMessage(RequestHeader, requestHeaderVersion(api, version), reader);
-  return { ...header, api };
+  const { correlationId, clientId } = readMessage(
+    RequestHeader,
+    requestHeaderVersion(api, version),
+    reader,
+  );
+  return { api, requestApiKey: key, requestApiVersion: version, correlationId, clientId };
 }
 
 function writeRequestHeader(

@@ -1,14 +1,14 @@
 /** Converts Kafka's uuids between 16 bytes and text: 22 characters of unpadded base64url. */
-import { type Uuid, ZERO_UUID } from '../base/ids';
+import type { Uuid } from '../base/ids';
 import { invariant } from '../base/invariant';
+import { TextCache } from './codec/text-cache';
 
 export const UUID_BYTES = 16;
+const uuids = new TextCache('base64url');
 
 /** Reads the 16 bytes at `position`. */
 export function readUuid(buffer: Buffer, position: number): Uuid {
-  return isZero(buffer, position)
-    ? ZERO_UUID
-    : buffer.toString('base64url', position, position + UUID_BYTES);
+  return uuids.decode(buffer, position, position + UUID_BYTES);
 }
 
 /** Writes the 16 bytes of a uuid at `position`. An invalid uuid is a bug. */
@@ -29,9 +29,4 @@ export function isUuid(text: string): boolean {
   if (text.length !== 22) return false;
   const bytes = Buffer.from(text, 'base64url');
   return bytes.length === UUID_BYTES && bytes.toString('base64url') === text;
-}
-
-function isZero(buffer: Buffer, position: number): boolean {
-  for (let i = 0; i < UUID_BYTES; i++) if (buffer[position + i] !== 0) return false;
-  return true;
 }

@@ -27,3 +27,19 @@ export function lengthOf(value: OpaqueBytes): number {
   invariant(typeof value?.length === 'number', `${String(value)} is not valid as bytes`);
   return value.length;
 }
+
+/** Up to this length, a loop is faster than creating the view that a native copy needs. */
+const SHORT_COPY_BYTES = 128;
+
+/** Copies `length` bytes between two different buffers. */
+export function copyBytes(
+  from: Uint8Array,
+  start: number,
+  into: Uint8Array,
+  at: number,
+  length: number,
+): void {
+  if (length === from.length) into.set(from, at);
+  else if (length > SHORT_COPY_BYTES) into.set(from.subarray(start, start + length), at);
+  else for (let i = 0; i < length; i++) into[at + i] = from[start + i] as number;
+}

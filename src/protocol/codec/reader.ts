@@ -8,19 +8,17 @@ import { MalformedFrameError } from '../errors';
 import type { UnknownTag } from '../schema';
 import { MAX_STRING_BYTES, truncate } from '../truncate';
 import { readUuid, UUID_BYTES } from '../uuid';
+import { TextCache } from './text-cache';
 
 /** The greatest number of array elements in one message, over all its arrays. */
 const MAX_ELEMENTS = 1_000_000;
 /** The greatest number of tagged fields in a struct. */
 const MAX_TAGGED_FIELDS = 10_000;
 
-/**
- * Up to this size, building a string from characters (20 ns) is faster than a native call (50 ns).
- */
-const SHORT_STRING_BYTES = 6;
 /** A string of this size cannot exceed the limit, even if every byte is replaced by U+FFFD. */
 const SURELY_FITTING_BYTES = Math.floor(MAX_STRING_BYTES / 3);
 const NOTHING = Buffer.alloc(0);
+const strings = new TextCache('utf8');
 
 export class Reader {
   /** The position of the next byte to read. */
@@ -98,9 +96,9 @@ export class Reader {
   /** An unsigned varint of at most 32 bits. */
   uvarint(): number {
     let value = 0;
-    for (let shift = 0; shift < 35; shift += 7) {
+    for (let scale = 1; scale < 2 ** 35; scale *= 128) {
       const byte = this.#buffer[this.take(1)] as number;
-      value += (byte & 0x7f) * 2 ** shift;
+      value += (byte & 0x7f) * scale;
       if (byte < 0x80) {
         if (value > 0xffff_ffff) break;
         return value;
@@ -226,22 +224,11 @@ export class Reader {
     if (length === -1) return null;
     if (length < 0 || length > MAX_STRING_BYTES) fail('invalid string length');
     const start = this.take(length);
-    if (length <= SHORT_STRING_BYTES) return this.short(start, start + length);
-    const text = this.#buffer.toString('utf8', start, start + length);
+    const text = strings.decode(this.#buffer, start, start + length);
     if (length <= SURELY_FITTING_BYTES || Buffer.byteLength(text) <= MAX_STRING_BYTES) return text;
     // The bytes were not UTF-8: each invalid byte became U+FFFD, which takes three bytes. Truncate
     // the text, because otherwise it could not be sent in a response or written to a log.
     return truncate(text, MAX_STRING_BYTES);
-  }
-
-  private short(start: number, end: number): string {
-    let text = '';
-    for (let i = start; i < end; i++) {
-      const byte = this.#buffer[i] as number;
-      if (byte >= 0x80) return this.#buffer.toString('utf8', start, end);
-      text += String.fromCharCode(byte);
-    }
-    return text;
   }
 
   private copy(length: number): Buffer | null {

@@ -10,7 +10,7 @@ import { invariant } from '../../base/invariant';
 import type { Part, RecordsIn, UnknownTag } from '../schema';
 import { MAX_STRING_BYTES } from '../truncate';
 import { UUID_BYTES, writeUuid } from '../uuid';
-import { isList, joinParts, lengthOf, recordsLength } from './parts';
+import { copyBytes, isList, joinParts, lengthOf, recordsLength } from './parts';
 
 /** Record sets up to this size are copied into the buffer; larger ones become separate parts. */
 export const LARGEST_COPIED_PART = 16 * 1024;
@@ -63,7 +63,7 @@ export class Writer {
   takeBytes(): Buffer {
     if (this.#parts.length > 0) return joinParts(this.take());
     const bytes = Buffer.allocUnsafeSlow(this.length);
-    this.#chunk.copy(bytes, 0, this.#start, this.#position);
+    copyBytes(this.#chunk, this.#start, bytes, 0, bytes.length);
     this.#position = this.#start;
     return bytes;
   }

@@ -358,7 +358,11 @@ function readBigInt64(buffer: Uint8Array, at: number): bigint {
   return (BigInt(readInt32(buffer, at)) << 32n) | BigInt(readInt32(buffer, at + 4) >>> 0);
 }
 
+/** Splits a bigint into two halves without creating further bigints. */
+const INT64 = new DataView(new ArrayBuffer(8));
+
 function writeBigInt64(buffer: Uint8Array, at: number, value: bigint): void {
-  writeInt32(buffer, at, Number(BigInt.asIntN(32, value >> 32n)));
-  writeInt32(buffer, at + 4, Number(BigInt.asUintN(32, value)));
+  INT64.setBigInt64(0, value);
+  writeInt32(buffer, at, INT64.getInt32(0));
+  writeInt32(buffer, at + 4, INT64.getInt32(4));
 }

@@ -58,9 +58,10 @@ export function buildBatch(records: readonly RecordIn[], options: BatchOptions =
   checkProducer(options);
   const baseTimestamp =
     toBigInt(options.deleteHorizonMs) ?? toBigInt(records[0]?.timestamp) ?? NO_TIMESTAMP;
-  const plan = planRecords(records, { ...options, baseTimestamp });
+  const plan = planRecords(records, baseTimestamp, options);
   const whole = writeRecords(plan, batch.BATCH_OVERHEAD);
-  const fields: HeaderOptions = {
+  const fields: batch.BatchHeaderFields = {
+    sizeInBytes: whole.length,
     baseOffset: options.baseOffset ?? 0,
     leaderEpoch: options.leaderEpoch ?? batch.NO_LEADER_EPOCH,
     attributes: attributesOf(options),
@@ -76,13 +77,13 @@ export function buildBatch(records: readonly RecordIn[], options: BatchOptions =
     const payload = whole.subarray(batch.BATCH_OVERHEAD);
     return wrapRecords(payload, fields, options.compression, options.compressionLevel);
   }
-  batch.writeBatchHeader(whole, 0, { ...fields, sizeInBytes: whole.length });
+  batch.writeBatchHeader(whole, 0, fields);
   return whole;
 }
 
 /** Encodes records without a header and without compression. Offset deltas start at 0. */
 export const encodeRecords = (records: readonly RecordIn[], baseTimestamp: bigint): Buffer =>
-  writeRecords(planRecords(records, { baseTimestamp }), 0);
+  writeRecords(planRecords(records, baseTimestamp, {}), 0);
 
 /**
  * The header fields that `wrapRecords` cannot compute. It sets the compression in the attributes.
@@ -125,9 +126,9 @@ interface Plan {
 
 function planRecords(
   records: readonly RecordIn[],
-  options: Pick<BatchOptions, 'baseOffset' | 'lastOffset'> & { readonly baseTimestamp: bigint },
+  baseTimestamp: bigint,
+  options: Pick<BatchOptions, 'baseOffset' | 'lastOffset'>,
 ): Plan {
-  const { baseTimestamp } = options;
   const baseOffset = options.baseOffset ?? 0;
   const planned: PlannedRecord[] = [];
   let sizeInBytes = 0;

@@ -151,7 +151,7 @@ function validate(
   if (isInline && isLarge) return { outcome: 'offload' };
   const headerError = checkHeader(records, settings);
   if (headerError !== undefined) return headerError;
-  const whole = records.subarray(0, size);
+  const whole = size === records.length ? records : records.subarray(0, size);
   const limitBytes = isInline
     ? Math.min(settings.maxDecompressedBytes, INLINE_DECOMPRESSED_BYTES)
     : settings.maxDecompressedBytes;

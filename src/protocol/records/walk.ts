@@ -169,7 +169,7 @@ class FastTimestamps implements Timestamps {
       byte = bytes[at++] as number;
       raw += (byte & 0x7f) * scale;
     }
-    const delta = raw % 2 === 0 ? raw / 2 : -(raw + 1) / 2;
+    const delta = ((bytes[position] as number) & 1) === 0 ? raw / 2 : -(raw + 1) / 2;
     const timestamp = this.#isStamped ? this.#base : this.#base + delta;
     this.isInRange =
       (timestamp >= this.#oldest && timestamp <= this.#newest) || timestamp === batch.NO_TIMESTAMP;
