@@ -3,11 +3,14 @@
  * of the connection's owner (`onread`). This is 2 to 4 times as fast as 'data' events, which
  * allocate 64 KiB for each read. With TLS, on Windows and in Bun, it uses 'data' events.
  */
+import fs from 'node:fs';
 import type { Socket } from 'node:net';
 import timers from 'node:timers';
+import { asError, systemErrorCode } from '../base/system-error';
 import type { Link, LinkOwner, Logger } from './platform';
 
 const { setImmediate } = timers;
+const { writeSync } = fs;
 
 /**
  * After this many bytes the other sockets get a turn, because libuv reads one socket up to 32 times
@@ -39,6 +42,8 @@ export class NodeLink implements Link {
   #handshake: Socket | undefined;
   /** Calls that the owner made inside `accept`, before the socket was attached. */
   #early: (() => void)[] = [];
+  /** The file descriptor of the socket; -1 if all writes must go through the stream. */
+  #descriptor = -1;
   #error: Error | undefined;
   #isPaused = false;
   #isParked = false;
@@ -72,6 +77,20 @@ export class NodeLink implements Link {
       socket.write(bytes);
     } else {
       socket.write(bytes, (error) => this.#guarded(() => written(error ?? undefined)));
+    }
+  }
+
+  /** Writes to the descriptor, which costs much less CPU time than a write to Node's stream. */
+  tryWrite(bytes: Uint8Array, length: number): number {
+    const socket = this.#socket;
+    // After `destroy`, the system may have given the number to another file.
+    if (this.#descriptor < 0 || socket === undefined || socket.destroyed) return 0;
+    if (this.#hasEnded || socket.writableLength > 0) return 0;
+    try {
+      return writeSync(this.#descriptor, bytes, 0, length);
+    } catch (error) {
+      if (systemErrorCode(error) !== 'EAGAIN') socket.destroy(asError(error));
+      return 0;
     }
   }
 
@@ -138,8 +157,12 @@ export class NodeLink implements Link {
     this.#guarded(() => this.#owner?.closed(isExpected ? undefined : error));
   }
 
-  /** `isFed` means that the socket was created without `onread` and emits 'data' events. */
-  attach(socket: Socket, isFed: boolean): void {
+  /**
+   * `isFed` means that the socket was created without `onread` and emits 'data' events. Pass the
+   * `descriptor` of a connected socket without TLS to enable `tryWrite`.
+   */
+  attach(socket: Socket, isFed: boolean, descriptor = -1): void {
+    this.#descriptor = descriptor;
     this.#socket = socket;
     socket.on('error', (error) => {
       this.#error ??= error;

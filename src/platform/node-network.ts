@@ -40,6 +40,13 @@ const BACKLOG = 1024;
  */
 const CAN_READ_IN_PLACE = process.platform !== 'win32' && process.versions.bun === undefined;
 
+/** In Deno, `node:fs` does not know the descriptors of sockets. */
+const CAN_WRITE_TO_DESCRIPTORS = process.versions.deno === undefined;
+
+interface NativeHandle {
+  readonly fd?: number;
+}
+
 type Accept = (link: Link) => LinkOwner;
 
 class NodeNetwork implements Network {
@@ -115,7 +122,7 @@ class NodeNetwork implements Network {
       socket = new net.Socket({ ...onread, allowHalfOpen: true } as net.SocketConstructorOpts);
     }
     this.#release(socket);
-    link.attach(socket, handle === undefined);
+    link.attach(socket, handle === undefined, CAN_WRITE_TO_DESCRIPTORS ? handle?.fd : undefined);
     link.start();
   }
 
@@ -155,7 +162,7 @@ class NodeNetwork implements Network {
 
   /** Without free descriptors the broker could not open log files. */
   #hasRoomFor(socket: net.Socket): boolean {
-    const { _handle: handle } = socket as unknown as { _handle?: { readonly fd?: number } | null };
+    const { _handle: handle } = socket as unknown as { _handle?: NativeHandle | null };
     const hasRoom = this.#descriptors.allowsConnection(handle?.fd ?? -1);
     if (!hasRoom) {
       const event = 'new connections are rejected: too many are open, raise ulimit -n';
@@ -176,8 +183,8 @@ const loadTls = (): typeof import('./node-tls') => require('./node-tls');
  * connections with `onread`. Works with Node 20 to 26; returns undefined if a version has no
  * handle.
  */
-function detachHandle(socket: net.Socket): unknown {
-  const owner = socket as unknown as { _handle?: unknown };
+function detachHandle(socket: net.Socket): NativeHandle | undefined {
+  const owner = socket as unknown as { _handle?: NativeHandle | null };
   const handle = owner._handle;
   if (handle === undefined || handle === null) return undefined;
   owner._handle = null;

@@ -241,6 +241,11 @@ export interface Link {
    * the link was closed before.
    */
   write(bytes: Uint8Array, written?: (error?: Error) => void): void;
+  /**
+   * Passes up to the first `length` bytes to the system, without a queue. Returns how many it took,
+   * possibly 0; use `write` for the rest. The caller can reuse the bytes that were taken.
+   */
+  tryWrite?(bytes: Uint8Array, length: number): number;
   /** The number of bytes that the system has not accepted yet. */
   readonly queuedBytes: number;
   /** Stops reading; `received` is not called until `resume`. */

@@ -2,8 +2,9 @@
  * One client connection. It handles its requests one after another and sends the responses in the
  * same order. Every buffer has a limit; when one is full, the connection stops reading its socket.
  */
-import { types } from 'node:util';
+
 import type { MonotonicMs } from '../../base/times';
+import { isPromise } from '../../base/when-ready';
 import { crash } from '../../platform/crash';
 import type { Clock, Link, LinkOwner, LogFields, Logger, Timer } from '../../platform/platform';
 import type { BufferPool } from '../../protocol/buffer-pool';
@@ -158,7 +159,7 @@ export class Connection implements LinkOwner, RequestConnection {
     const request = dispatcher.dispatch(buffer, start, end, this, this.#lastActiveMs);
     this.#hasHandledRequest = true;
     const { result } = request;
-    if (types.isPromise(result)) {
+    if (isPromise(result)) {
       this.#inFlight.push(request);
       if (request.blocksConnection) this.#blockingRequest = request;
       result.then(
@@ -363,8 +364,7 @@ export class Connection implements LinkOwner, RequestConnection {
       this.#isFlushScheduled = false;
       if (this.#isClosed) return;
       this.#sendQueue.flush();
-      this.#resume();
-      this.#endIfDone();
+      this.#onSent();
     });
   }
 

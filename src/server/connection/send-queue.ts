@@ -6,6 +6,7 @@ import { types } from 'node:util';
 import { asError } from '../../base/system-error';
 import type { Link } from '../../platform/platform';
 import type { BufferPool } from '../../protocol/buffer-pool';
+import { copyBytes } from '../../protocol/codec/parts';
 import type { Part } from '../../protocol/schema';
 import type { FileSlice } from '../../storage/log/log';
 
@@ -66,10 +67,7 @@ export class SendQueue {
       const part = this.#parts[this.#first];
       if (types.isUint8Array(part) && this.#sent === 0 && !this.#joinsNext(part)) {
         this.#advance(part.length);
-        // A callback costs 1 µs, and is needed only if requests may be waiting for room.
-        const isSmall = this.link.queuedBytes + part.length <= MAX_BYTES_WITHOUT_CALLBACK;
-        if (isSmall) this.link.write(part);
-        else this.link.write(part, (error) => this.#onWritten(error));
+        this.#writePart(part);
       } else {
         this.#writeBuffer();
       }
@@ -87,6 +85,16 @@ export class SendQueue {
     this.#waitingBytes = 0;
   }
 
+  #writePart(part: Uint8Array): void {
+    const written = this.link.tryWrite?.(part, part.length) ?? 0;
+    if (written === part.length) return;
+    const rest = written === 0 ? part : part.subarray(written);
+    // A callback costs 1 µs, and is needed only if requests may be waiting for room.
+    const isSmall = this.link.queuedBytes + rest.length <= MAX_BYTES_WITHOUT_CALLBACK;
+    if (isSmall) this.link.write(rest);
+    else this.link.write(rest, (error) => this.#onWritten(error));
+  }
+
   #joinsNext(part: Uint8Array): boolean {
     return part.length <= JOIN_BYTES && this.#first + 1 < this.#parts.length;
   }
@@ -101,7 +109,7 @@ export class SendQueue {
       const part = this.#parts[this.#first] as Part;
       const length = Math.min(part.length - this.#sent, limit - filled);
       if (types.isUint8Array(part)) {
-        buffer.set(part.subarray(this.#sent, this.#sent + length), filled);
+        copyBytes(part, this.#sent, buffer, filled, length);
       } else {
         hasFileBytes = true;
         if (!this.#readSlice(part as FileSlice, buffer, filled, length)) {
@@ -112,9 +120,16 @@ export class SendQueue {
       filled += length;
       this.#advance(length);
     }
+    const written = this.link.tryWrite?.(buffer, filled) ?? 0;
+    if (written === filled) {
+      this.buffers.release(buffer);
+      return;
+    }
     // Only file bytes have to wait for the socket. The others are in memory anyway.
     this.#isSendingFile = hasFileBytes;
-    this.link.write(buffer.subarray(0, filled), (error) => this.#onBufferWritten(buffer, error));
+    this.link.write(buffer.subarray(written, filled), (error) =>
+      this.#onBufferWritten(buffer, error),
+    );
   }
 
   #readSlice(slice: FileSlice, buffer: Buffer, at: number, length: number): boolean {
@@ -157,5 +172,5 @@ export class SendQueue {
 }
 
 function release(part: Part | undefined): void {
-  if (part !== undefined && 'release' in part) (part as FileSlice).release();
+  if (part !== undefined && !types.isUint8Array(part)) (part as FileSlice).release();
 }

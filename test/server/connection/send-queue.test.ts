@@ -1,0 +1,61 @@
+import { randomBytes } from 'node:crypto';
+import { connect } from 'node:net';
+import fc from 'fast-check';
+import { silentLogger } from '../../../src/platform/logger';
+import { nodeNetwork } from '../../../src/platform/node-network';
+import { BufferPool } from '../../../src/protocol/buffer-pool';
+import { SendQueue } from '../../../src/server/connection/send-queue';
+import type { FileSlice } from '../../../src/storage/log/log';
+import { Recorder } from '../../platform/network-contract';
+
+const HOST = '127.0.0.1';
+/** More than the system buffers, so that some direct writes are incomplete or rejected. */
+const SOURCE = randomBytes(5_000_000);
+const FILE: FileSlice['file'] = {
+  read: (into, offset, length, position) => SOURCE.copy(into, offset, position, position + length),
+};
+const part = fc.record({
+  position: fc.nat(1000),
+  length: fc.constantFrom(1, 60, 200, 20_000, 300_000, 4_000_000),
+  isFile: fc.boolean(),
+  isFlushed: fc.boolean(),
+});
+
+test.each([
+  ['to the descriptor', true],
+  ['to the stream', false],
+])('a client receives all parts in order if they are written %s', async (_, readsInPlace) => {
+  const network = nodeNetwork({ log: silentLogger, keepsProcessAlive: true, readsInPlace });
+  const property = fc.asyncProperty(
+    fc.array(part, { minLength: 6, maxLength: 10 }),
+    async (parts) => {
+      const buffers = new BufferPool({ overwrites: true });
+      let released = 0;
+      const listening = await network.listen({ host: HOST, port: 0 }, (link) => {
+        const endIfSent = (): void => {
+          if (queue.isEmpty) link.end();
+        };
+        const queue = new SendQueue(link, buffers, endIfSent);
+        setImmediate(() => {
+          for (const { position, length, isFile, isFlushed } of parts) {
+            const slice: FileSlice = { file: FILE, position, length, release: () => released++ };
+            queue.add([isFile ? slice : SOURCE.subarray(position, position + length)]);
+            if (isFlushed) queue.flush();
+          }
+          queue.flush();
+          endIfSent();
+        });
+        return new Recorder();
+      });
+      const received = Buffer.concat(await connect(listening.port, HOST).toArray());
+      await listening.close();
+      const sent = parts.map(({ position, length }) =>
+        SOURCE.subarray(position, position + length),
+      );
+      expect(received.equals(Buffer.concat(sent))).toBe(true);
+      expect(released).toBe(parts.filter(({ isFile }) => isFile).length);
+      expect(buffers.allocatedBytes).toBe(0);
+    },
+  );
+  await fc.assert(property, { numRuns: 12 });
+});
