@@ -2,8 +2,8 @@
 import type { Clock, Disk, Logger, Random } from '../platform/platform';
 import { DelayedDeletion } from './files/delayed-deletion';
 import { OpenFiles } from './files/open-files';
-import { newReadBuffer, type ReadBuffer } from './segment/batch-iterator';
 import { IndexCache } from './segment/index-cache';
+import { ReadBuffer } from './segment/read-buffer';
 
 /** The parts of the platform that storage uses. */
 export interface StoragePlatform {
@@ -52,7 +52,7 @@ export class StorageContext {
     this.openFiles = new OpenFiles(this.disk, options.maxOpenFiles ?? MAX_OPEN_FILES);
     this.#stopClosingFiles = this.disk.onShortage(() => this.openFiles.closeAll());
     this.indexes = new IndexCache(this.disk, options.indexCacheBytes ?? INDEX_CACHE_BYTES);
-    this.readBuffer = newReadBuffer();
+    this.readBuffer = new ReadBuffer();
     this.#deletion = new DelayedDeletion(this.disk, this.clock, this.log);
     this.producerIdExpirationMs = options.producerIdExpirationMs;
     this.checkpointsChanged = options.onCheckpointsChanged ?? (() => undefined);

@@ -223,7 +223,8 @@ export class Log implements LogFolderListener {
     this.#attempt('appending to', () => this.#append(batches, info, producers));
     this.#epochs.assign(leaderEpoch, info.baseOffset);
     this.#flusher.flushIfDue(this.#settings);
-    return { outcome: 'appended', ...info };
+    const { baseOffset, lastOffset, maxTimestamp } = info;
+    return { outcome: 'appended', baseOffset, lastOffset, maxTimestamp };
   }
 
   /**

@@ -70,7 +70,7 @@ function readSegment(
   segment.rememberPosition(end.nextOffset, end.position);
   const length = end.position - first.position;
   return {
-    slice: segment.data.slice(first.position, length),
+    slice: segment.slice(first.position, length),
     sizeInBytes: length,
     baseOffset: first.baseOffset,
     nextOffset: end.nextOffset,

@@ -5,12 +5,7 @@ import { batchSizeAt, CORRUPT, TORN } from '../../protocol/records/batches';
 import { CorruptLogError } from '../errors';
 import * as header from './batch-header';
 import type { DataFile } from './data-file';
-
-/**
- * Index entries are about 4 KiB apart, so a lookup usually needs one block. Reading a block from
- * the page cache takes about 2 µs.
- */
-const BLOCK_BYTES = 8192;
+import type { ReadBuffer } from './read-buffer';
 
 /** A batch and where it is in the file. */
 export interface BatchPosition {
@@ -22,17 +17,12 @@ export interface BatchPosition {
   readonly leaderEpoch: LeaderEpoch;
 }
 
-/** All logs of a broker share one buffer, so only one iteration can be in progress at a time. */
-export type ReadBuffer = Buffer;
-export const newReadBuffer = (): ReadBuffer => Buffer.allocUnsafeSlow(BLOCK_BYTES);
-
+/** Iterators share their buffer, so the current batch is valid until any iterator moves. */
 export class BatchIterator {
   readonly #file: DataFile;
-  readonly #buffer: ReadBuffer;
+  readonly #block: ReadBuffer;
+  readonly #buffer: Buffer;
   readonly #end: number;
-  /** Position in the file of the first byte in the buffer. */
-  #bufferStart = 0;
-  #bufferLength = 0;
   /** Position in the buffer of the current batch. */
   #at = 0;
   #nextPosition: number;
@@ -42,7 +32,8 @@ export class BatchIterator {
   /** `start` and `end` are positions at which a batch starts or ends. */
   constructor(file: DataFile, buffer: ReadBuffer, start: number, end: number) {
     this.#file = file;
-    this.#buffer = buffer;
+    this.#block = buffer;
+    this.#buffer = buffer.bytes;
     this.#nextPosition = start;
     this.#end = end;
   }
@@ -55,13 +46,13 @@ export class BatchIterator {
     const position = this.#nextPosition;
     if (position >= this.#end) return false;
     const wanted = Math.min(BATCH_OVERHEAD, this.#end - position);
-    const bufferEnd = this.#bufferStart + this.#bufferLength;
-    if (position < this.#bufferStart || position + wanted > bufferEnd) this.#fill(position);
-    this.#at = position - this.#bufferStart;
-    const isReadable = this.#at + wanted <= this.#bufferLength;
-    const size = isReadable
-      ? batchSizeAt(this.#buffer, this.#at, this.#at + this.#end - position)
-      : TORN;
+    this.#at = this.#block.indexOf(this.#file, position, wanted);
+    if (this.#at < 0) {
+      this.#block.fill(this.#file, position, this.#end);
+      this.#at = this.#block.indexOf(this.#file, position, wanted);
+    }
+    const size =
+      this.#at >= 0 ? batchSizeAt(this.#buffer, this.#at, this.#at + this.#end - position) : TORN;
     if (size === TORN || size === CORRUPT) {
       throw new CorruptLogError(`no valid batch at position ${position} of ${this.#file.path}`);
     }
@@ -112,11 +103,5 @@ export class BatchIterator {
   /** The 61 bytes of the batch header. Valid until the next step of any iterator. */
   get header(): Buffer {
     return this.#buffer.subarray(this.#at, this.#at + BATCH_OVERHEAD);
-  }
-
-  #fill(position: number): void {
-    const length = Math.min(this.#buffer.length, this.#end - position);
-    this.#bufferStart = position;
-    this.#bufferLength = this.#file.readAt(this.#buffer, 0, length, position);
   }
 }

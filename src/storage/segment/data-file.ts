@@ -4,6 +4,7 @@ import { systemErrorCode } from '../../base/system-error';
 import type { DiskFile } from '../../platform/platform';
 import { StorageError } from '../errors';
 import type { OpenFiles } from '../files/open-files';
+import type { ReadBuffer } from './read-buffer';
 
 /** Bytes of a file that are being sent. They can be read until `release`, which is called once. */
 export interface FileSlice {
@@ -21,6 +22,7 @@ export class DataFile {
   readonly #openFiles: OpenFiles;
   #handle: DiskFile | undefined;
   #size: number;
+  #truncationCount = 0;
   #hasUnsyncedChanges = false;
   /** How many slices are being sent. */
   #slices = 0;
@@ -47,6 +49,10 @@ export class DataFile {
 
   get size(): number {
     return this.#size;
+  }
+
+  get truncationCount(): number {
+    return this.#truncationCount;
   }
 
   get hasUnsyncedChanges(): boolean {
@@ -77,10 +83,10 @@ export class DataFile {
   }
 
   /** The slice can be read until it is released, even if the file is deleted meanwhile. */
-  slice(position: number, length: number): FileSlice {
+  slice(position: number, length: number, buffer: ReadBuffer): FileSlice {
     invariant(position + length <= this.#size, 'a slice is within its file');
     this.#slices++;
-    return new DataFileSlice(this, position, length);
+    return new DataFileSlice(this, position, length, buffer);
   }
 
   /** Only for `FileSlice.release`. */
@@ -92,6 +98,7 @@ export class DataFile {
   truncate(length: number): void {
     if (length === this.#size) return;
     this.#hasUnsyncedChanges = true;
+    this.#truncationCount++;
     this.#open().truncate(length);
     this.#size = length;
   }
@@ -151,12 +158,14 @@ export class DataFile {
 /** Holds no file descriptor, because one response can have slices of thousands of files. */
 class DataFileSlice implements FileSlice {
   readonly #data: DataFile;
+  readonly #buffer: ReadBuffer;
   readonly position: number;
   readonly length: number;
   #isReleased = false;
 
-  constructor(data: DataFile, position: number, length: number) {
+  constructor(data: DataFile, position: number, length: number, buffer: ReadBuffer) {
     this.#data = data;
+    this.#buffer = buffer;
     this.position = position;
     this.length = length;
   }
@@ -166,7 +175,7 @@ class DataFileSlice implements FileSlice {
   }
 
   read(into: Uint8Array, offset: number, length: number, position: number): number {
-    return this.#data.readAt(into, offset, length, position);
+    return this.#buffer.read(this.#data, into, offset, length, position);
   }
 
   release(): void {

@@ -8,8 +8,8 @@ import { awaitSyncs } from '../files/sync';
 import type { AbortedTransaction } from '../producers/ongoing-transactions';
 import type { LogSettings } from '../settings';
 import * as header from './batch-header';
-import { BatchIterator, type BatchPosition, type ReadBuffer } from './batch-iterator';
-import { DataFile } from './data-file';
+import { BatchIterator, type BatchPosition } from './batch-iterator';
+import { DataFile, type FileSlice } from './data-file';
 import {
   boundaryAtMost,
   lastTimeEntry,
@@ -17,6 +17,7 @@ import {
   positionForOffset,
   SegmentIndexes,
 } from './indexes';
+import type { ReadBuffer } from './read-buffer';
 import { TransactionIndex } from './transaction-index';
 
 /** Index entries store offsets relative to the base offset, in 31 bits. */
@@ -242,8 +243,8 @@ export class LogSegment {
     start: number,
     limit: number,
   ): { readonly position: number; readonly nextOffset: Offset } {
-    const isSmall = this.size <= SMALL_BYTES;
-    const boundary = isSmall ? start : boundaryAtMost(this.#indexes.offsets, limit);
+    const isNear = limit - start <= SMALL_BYTES;
+    const boundary = isNear ? start : boundaryAtMost(this.#indexes.offsets, limit);
     const batches = this.#batchesAt(Math.max(start, boundary));
     while (batches.next()) {
       if (batches.position + batches.size > limit) break;
@@ -276,6 +277,11 @@ export class LogSegment {
   batchesFromTimestamp(timestamp: number, from: Offset): BatchIterator {
     const before = offsetBefore(this.#indexes.times, timestamp);
     return this.batchesFrom(Math.max(this.baseOffset + before, from));
+  }
+
+  /** See `DataFile.slice`. */
+  slice(position: number, length: number): FileSlice {
+    return this.#data.slice(position, length, this.#readBuffer);
   }
 
   /** Reads one complete batch into memory. */

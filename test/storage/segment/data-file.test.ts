@@ -2,6 +2,7 @@
 import { memoryDisk } from '../../../src/platform/memory-disk';
 import { OpenFiles } from '../../../src/storage/files/open-files';
 import { DataFile, type FileSlice } from '../../../src/storage/segment/data-file';
+import { ReadBuffer } from '../../../src/storage/segment/read-buffer';
 import { FaultyDisk } from '../faulty-disk';
 
 const bytes = (text: string): Buffer => Buffer.from(text);
@@ -36,7 +37,7 @@ test('a slice stays readable after its file was closed and deleted', () => {
   const disk = new FaultyDisk();
   const file = DataFile.create('/a', new OpenFiles(disk, 10));
   file.append(bytes('0123456789'));
-  const slice = file.slice(2, 5);
+  const slice = file.slice(2, 5, new ReadBuffer());
   file.close();
   disk.remove('/a');
   expect(textOf(slice)).toBe('23456');
@@ -56,7 +57,7 @@ test('the limit on open files holds while slices of all files wait to be sent', 
   const disk = new FaultyDisk();
   const openFiles = new OpenFiles(disk, 3);
   const paths = Array.from({ length: 10 }, (_, at) => `/${at}`);
-  const slices = paths.map((path) => written(path, openFiles).slice(0, 2));
+  const slices = paths.map((path) => written(path, openFiles).slice(0, 2, new ReadBuffer()));
   expect(disk.openHandles).toBe(3);
   expect(slices.map(textOf)).toEqual(paths);
   expect(disk.openHandles).toBe(3);
@@ -81,7 +82,7 @@ test.each([true, false])(
     const disk = new FaultyDisk();
     const openFiles = new OpenFiles(disk, 1);
     const old = written('/a', openFiles);
-    const slice = old.slice(0, 2);
+    const slice = old.slice(0, 2, new ReadBuffer());
     written('/b', openFiles).close();
     disk.openLimit = canOpen ? 10 : 0;
     old.close();
