@@ -189,9 +189,7 @@ export class FetchSessionCache {
   }
 
   #fullContext(request: FetchSessionRequest, opensSession: boolean): FetchContext {
-    const byKey = new Map<string, FetchRequestPartition>();
-    for (const partition of request.partitions) byKey.set(keyOf(partition), partition);
-    const partitions = [...byKey.values()];
+    const partitions = withoutDuplicates(request.partitions);
     return {
       kind: 'fetch',
       partitions: () => partitions,
@@ -199,7 +197,9 @@ export class FetchSessionCache {
       watch: undefined,
       finish: (results, nowMs) => ({
         errorCode: 0,
-        sessionId: opensSession ? this.#open(request, byKey, results, nowMs) : INVALID_SESSION_ID,
+        sessionId: opensSession
+          ? this.#open(request, partitions, results, nowMs)
+          : INVALID_SESSION_ID,
         included: () => true,
       }),
       finishEmpty: () => ({ errorCode: 0, sessionId: INVALID_SESSION_ID }),
@@ -251,10 +251,10 @@ export class FetchSessionCache {
         },
       },
       finish: (results) => {
-        const result = finishEmpty();
-        if (result.errorCode !== 0) return { ...result, included: () => false };
+        const { errorCode, sessionId } = finishEmpty();
+        if (errorCode !== 0) return { errorCode, sessionId, included: () => false };
         const included = read.map((cached, index) => applyResult(session, cached, results[index]));
-        return { ...result, included: (index) => included[index] === true };
+        return { errorCode, sessionId, included: (index) => included[index] === true };
       },
       finishEmpty,
     };
@@ -289,11 +289,12 @@ export class FetchSessionCache {
   /** Returns the id of the new session, or INVALID_SESSION_ID if the cache is full. */
   #open(
     request: FetchSessionRequest,
-    byKey: ReadonlyMap<string, FetchRequestPartition>,
+    partitions: readonly FetchRequestPartition[],
     results: readonly FetchResponsePartition[],
     nowMs: MonotonicMs,
   ): number {
-    if (!this.#makeRoom(request.isFromFollower, byKey.size, nowMs)) return INVALID_SESSION_ID;
+    if (!this.#makeRoom(request.isFromFollower, partitions.length, nowMs))
+      return INVALID_SESSION_ID;
     const session: FetchSession = {
       id: this.#newId(),
       isFromFollower: request.isFromFollower,
@@ -307,13 +308,11 @@ export class FetchSessionCache {
       active: new Set(),
       changed: new Set(),
     };
-    let index = 0;
-    for (const [key, partition] of byKey) {
+    for (const [index, partition] of partitions.entries()) {
       const { highWatermark = -1, logStartOffset = -1, idleUntil } = results[index] ?? {};
       const cached = newCachedPartition(partition, highWatermark, logStartOffset);
-      session.partitions.set(key, cached);
+      session.partitions.set(keyOf(partition), cached);
       setIdle(session, cached, idleUntil);
-      index += 1;
     }
     this.#sessions.set(session.id, session);
     this.#partitionCount += session.partitions.size;
@@ -365,6 +364,14 @@ export class FetchSessionCache {
 }
 
 const failed = (errorCode: number): FetchContext => ({ kind: 'error', errorCode });
+
+/** If a request lists a partition twice, the last entry counts. */
+function withoutDuplicates(
+  partitions: readonly FetchRequestPartition[],
+): readonly FetchRequestPartition[] {
+  if (partitions.length <= 1) return partitions;
+  return [...new Map(partitions.map((partition) => [keyOf(partition), partition])).values()];
+}
 
 const keyOf = (key: FetchPartitionKey): string =>
   key.topicId === ZERO_UUID ? `${key.topic}:${key.partition}` : `/${key.topicId}:${key.partition}`;

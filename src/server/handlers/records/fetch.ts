@@ -88,8 +88,11 @@ function sessionRequest(
   const partitions: FetchRequestPartition[] = [];
   for (const topic of request.topics) {
     for (const partition of topic.partitions) {
+      const { topic: name, topicId } = key(topic, partition.partition);
       partitions.push({
-        ...key(topic, partition.partition),
+        topic: name,
+        topicId,
+        partition: partition.partition,
         fetchOffset: partition.fetchOffset,
         currentLeaderEpoch: partition.currentLeaderEpoch,
         lastFetchedEpoch: partition.lastFetchedEpoch,
@@ -99,6 +102,10 @@ function sessionRequest(
       });
     }
   }
+  const forgotten: FetchPartitionKey[] = [];
+  for (const topic of request.forgottenTopicsData) {
+    for (const partition of topic.partitions) forgotten.push(key(topic, partition));
+  }
   return {
     sessionId: request.sessionId,
     sessionEpoch: request.sessionEpoch,
@@ -107,9 +114,7 @@ function sessionRequest(
     // Includes changes that only appear in the response and do not end a wait.
     changes: replicaId === CONSUMER ? ANY_CHANGE & ~Change.end : ANY_CHANGE,
     partitions,
-    forgotten: request.forgottenTopicsData.flatMap((topic) =>
-      topic.partitions.map((partition) => key(topic, partition)),
-    ),
+    forgotten,
   };
 }
 
@@ -120,9 +125,9 @@ class PartitionsFetch {
   #reads: PartitionRead[] = [];
   #hasWaited = false;
   /** Partitions that the consumer should read from another replica (KIP-392). */
-  readonly #preferredReplicas = new Map<FetchRequestPartition, NodeId>();
-  readonly #allowedTopics = new Map<string, boolean>();
-  readonly #nodeEndpoints: NodeEndpoints;
+  #preferredReplicas: Map<FetchRequestPartition, NodeId> | undefined;
+  #allowedTopics: Map<string, boolean> | undefined;
+  #nodeEndpoints: NodeEndpoints | undefined;
   readonly #replicaId: NodeId;
   readonly #maxBytes: number;
   readonly #minBytes: number;
@@ -135,7 +140,6 @@ class PartitionsFetch {
     private readonly context: RequestContext,
     private readonly services: Services,
   ) {
-    this.#nodeEndpoints = new NodeEndpoints(services, context);
     this.#replicaId = replicaIdOf(request);
     this.#maxBytes = Math.min(
       request.maxBytes,
@@ -183,14 +187,12 @@ class PartitionsFetch {
       maxBytes,
       isAtLeastOneBatch,
       upTo: this.#upTo,
-    };
-    if (!this.#isFromFollower) return this.#redirect(partition, wanted) ?? partition.read(read);
-    return partition.readForFollower(this.#replicaId, {
-      ...read,
       startOffset: wanted.logStartOffset,
       brokerEpoch: this.request.replicaState.replicaEpoch,
       isFirstRead: !this.#hasWaited,
-    });
+    };
+    if (this.#isFromFollower) return partition.readForFollower(this.#replicaId, read);
+    return this.#redirect(partition, wanted) ?? partition.read(read);
   }
 
   /** An empty result if the consumer should read from a replica in its own rack (KIP-392). */
@@ -201,6 +203,7 @@ class PartitionsFetch {
     if (replica === undefined) return undefined;
     const errorCode = partition.checkLeaderEpoch({ leaderEpoch, isLeaderRequired: false });
     if (errorCode !== Errors.NONE) return { ...EMPTY_READ, errorCode };
+    this.#preferredReplicas ??= new Map();
     this.#preferredReplicas.set(wanted, replica);
     const { highWatermark, lastStableOffset, startOffset } = partition;
     return { ...EMPTY_READ, highWatermark, lastStableOffset, startOffset };
@@ -238,6 +241,7 @@ class PartitionsFetch {
   #isAllowed(topic: string): boolean {
     const { session } = this.context;
     if (session.authorizer === undefined) return true;
+    this.#allowedTopics ??= new Map();
     let isAllowed = this.#allowedTopics.get(topic);
     if (isAllowed === undefined) {
       isAllowed = this.#isFromFollower
@@ -250,7 +254,7 @@ class PartitionsFetch {
 
   /** Whether to respond immediately. */
   isEnough(): boolean {
-    if (this.request.maxWaitMs <= 0 || this.#preferredReplicas.size > 0) return true;
+    if (this.request.maxWaitMs <= 0 || this.#preferredReplicas !== undefined) return true;
     let bytes = 0;
     let isAnyReadable = this.session.idleCount() > 0;
     for (const read of this.#reads) {
@@ -389,7 +393,7 @@ class PartitionsFetch {
       errorCode: result.errorCode,
       sessionId: result.sessionId,
       responses: byTopic(included),
-      nodeEndpoints: this.#nodeEndpoints.list(),
+      nodeEndpoints: this.#nodeEndpoints?.list(),
     };
   }
 
@@ -428,8 +432,8 @@ class PartitionsFetch {
   }
 
   #hasPreferredReplica(index: number): boolean {
-    const wanted = this.#preferredReplicas.size === 0 ? undefined : this.#partitions[index];
-    return wanted !== undefined && this.#preferredReplicas.has(wanted);
+    const wanted = this.#partitions[index];
+    return wanted !== undefined && this.#preferredReplicas?.has(wanted) === true;
   }
 
   #partitionResponse(wanted: FetchRequestPartition, read: PartitionRead): PartitionResponse {
@@ -445,9 +449,9 @@ class PartitionsFetch {
       logStartOffset: read.startOffset,
       abortedTransactions: hasTransactions ? read.abortedTransactions : null,
       records: read.slice ?? NO_BYTES,
-      preferredReadReplica: this.#preferredReplicas.get(wanted) ?? -1,
-      ...(read.divergingEpoch === undefined ? {} : { divergingEpoch: read.divergingEpoch }),
-      ...this.#currentLeader(wanted, errorCode),
+      preferredReadReplica: this.#preferredReplicas?.get(wanted) ?? -1,
+      divergingEpoch: read.divergingEpoch,
+      currentLeader: this.#currentLeader(wanted, errorCode),
     };
   }
 
@@ -461,13 +465,14 @@ class PartitionsFetch {
   #currentLeader(
     { topic, partition }: FetchRequestPartition,
     errorCode: number,
-  ): Pick<PartitionResponse, 'currentLeader'> {
+  ): PartitionResponse['currentLeader'] {
     const isOtherLeader =
       errorCode === Errors.NOT_LEADER_OR_FOLLOWER || errorCode === Errors.FENCED_LEADER_EPOCH;
-    if (!isOtherLeader || this.context.apiVersion < 16) return {};
+    if (!isOtherLeader || this.context.apiVersion < 16) return undefined;
     const leader = currentLeader(this.services, topic, partition);
+    this.#nodeEndpoints ??= new NodeEndpoints(this.services, this.context);
     this.#nodeEndpoints.add(leader.leaderId);
-    return { currentLeader: leader };
+    return leader;
   }
 }
 
