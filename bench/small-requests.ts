@@ -34,7 +34,10 @@ export async function prepareSmallRequests(port: number): Promise<readonly Small
     memberId: member.memberId,
     generationIdOrMemberEpoch: member.generationId,
     topics: [
-      { name: TOPIC, partitions: [{ partitionIndex: 0, committedOffset: 1n, committedMetadata: '' }] },
+      {
+        name: TOPIC,
+        partitions: [{ partitionIndex: 0, committedOffset: 1n, committedMetadata: '' }],
+      },
     ],
   });
   return [
@@ -58,7 +61,12 @@ export async function prepareSmallRequests(port: number): Promise<readonly Small
       frames: [fetchFrame(EMPTY_TOPIC, 0, 0, 1024 * 1024, 0)],
       errorAt: fetchErrorAt(EMPTY_TOPIC),
     },
-    { name: 'Heartbeat', isWrite: false, frames: [frame(Heartbeat, 3, member)], errorAt: HEARTBEAT_ERROR_AT },
+    {
+      name: 'Heartbeat',
+      isWrite: false,
+      frames: [frame(Heartbeat, 3, member)],
+      errorAt: HEARTBEAT_ERROR_AT,
+    },
     // The response starts with the throttle time. The rest has the layout of a Produce response.
     { name: 'OffsetCommit', isWrite: true, frames: [commit], errorAt: 4 + produceErrorAt(TOPIC) },
   ];
@@ -83,7 +91,12 @@ async function joinGroup(client: WireClient, groupId: string) {
     memberId = joined.memberId;
     if (joined.errorCode === Errors.NONE) {
       const member = { groupId, memberId, generationId: joined.generationId };
-      await client.askAny(SyncGroup, { ...member, protocolType: 'bench', protocolName: 'none', assignments: [] });
+      await client.askAny(SyncGroup, {
+        ...member,
+        protocolType: 'bench',
+        protocolName: 'none',
+        assignments: [{ memberId, assignment: Buffer.alloc(1) }],
+      });
       return member;
     }
     if (attempt === 100) throw new Error(`JoinGroup failed: ${errorName(joined.errorCode)}`);

@@ -17,8 +17,7 @@ export function offsetRecord(
   partition: number,
   offset: Omit<CommittedOffset, 'recordOffset'>,
 ): GroupRecord {
-  const expires = offset.expireTimestampMs !== -1n;
-  return {
+  const record: GroupRecord = {
     type: 'OffsetCommit',
     key: { group, topic, partition },
     value: {
@@ -29,8 +28,8 @@ export function offsetRecord(
       expireTimestamp: offset.expireTimestampMs,
       topicId: offset.topicId,
     },
-    ...(expires ? { version: 1 } : {}),
   };
+  return offset.expireTimestampMs === -1n ? record : { ...record, version: 1 };
 }
 
 export const offsetTombstone = (group: string, topic: string, partition: number): GroupRecord => ({

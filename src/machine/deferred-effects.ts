@@ -32,6 +32,10 @@ export class DeferredEffects {
     this.#timedOut = timedOut;
   }
 
+  get isEmpty(): boolean {
+    return this.#entries.length === 0;
+  }
+
   add(offset: Offset, effects: readonly Effect[], deadlineMs: MonotonicMs): void {
     let index = this.#entries.length;
     while (index > 0 && (this.#entries[index - 1] as Entry).offset > offset) index--;

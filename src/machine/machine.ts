@@ -220,5 +220,6 @@ export const emptyDecision: Decision<never, never> = { records: [], soft: [], ef
 /** A decision that only responds. `readsAt` is the offset of the newest record that it shows. */
 export function respond(ticket: Ticket, response: unknown, readsAt?: Offset): Decision<never> {
   const effects: readonly Effect[] = [{ kind: 'respond', ticket, response }];
-  return { records: [], soft: [], effects, ...(readsAt === undefined ? {} : { readsAt }) };
+  if (readsAt === undefined) return { records: [], soft: [], effects };
+  return { records: [], soft: [], effects, readsAt };
 }

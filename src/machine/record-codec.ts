@@ -95,11 +95,11 @@ function decode<Table extends RecordTable>(
   if (type === undefined) return { kind: 'unknown', id };
   const { key: keyMessage, value: valueMessage } = entryOf(table, type);
   const key = whole(keyMessage, KEY_VERSION, keyReader);
-  if (valueBytes === null) return { kind: 'record', record: recordOf(type, key, null) };
+  if (valueBytes === null) return { kind: 'record', record: recordOf({ type, key, value: null }) };
   const valueReader = new Reader(valueBytes);
   const version = valueReader.int16();
   const value = whole(valueMessage, version, valueReader);
-  return { kind: 'record', record: { ...recordOf<Table>(type, key, value), version } };
+  return { kind: 'record', record: recordOf({ type, key, value, version }) };
 }
 
 function whole(message: AnyMessage, version: number, reader: Reader): unknown {
@@ -113,11 +113,8 @@ function whole(message: AnyMessage, version: number, reader: Reader): unknown {
 }
 
 /** The compiler cannot check that `key` and `value` match the type. */
-const recordOf = <Table extends RecordTable>(
-  type: string,
-  key: unknown,
-  value: unknown,
-): RecordOf<Table> => ({ type, key, value }) as unknown as RecordOf<Table>;
+const recordOf = <Table extends RecordTable>(record: RecordOf<RecordTable>): RecordOf<Table> =>
+  record as unknown as RecordOf<Table>;
 
 function entryOf(table: RecordTable, type: string): RecordTable[string] {
   const entry = table[type];

@@ -98,6 +98,12 @@ interface DelayedRequest {
   readonly timer: { cancel(): void };
 }
 
+/** The request that the machine is handling. Most requests get their result at once. */
+interface CurrentRequest {
+  readonly ticket: Ticket;
+  result: RequestResult<unknown> | undefined;
+}
+
 export class MachineRunner<R, S, N extends Now = Now> {
   readonly #machine: StateMachine<R, S, N>;
   readonly #context: MachineContext<R, S, N>;
@@ -109,6 +115,7 @@ export class MachineRunner<R, S, N extends Now = Now> {
   readonly #retries = new Set<{ cancel(): void }>();
   #phase: 'loading' | 'leading' | 'closed' = 'loading';
   #replay: { cancel(): void } | undefined;
+  #current: CurrentRequest | undefined;
   #nextTicket = 1;
   /** The size of the last part that the log accepted. */
   #partBytes = PART_BYTES;
@@ -148,18 +155,28 @@ export class MachineRunner<R, S, N extends Now = Now> {
    * because of a bug.
    */
   request<Response>(decide: Decide<R, S, N>): Promise<RequestResult<Response>> {
-    return this.#whenLeading(() => {
-      const ticket = this.#newTicket();
-      return new Promise<RequestResult<Response>>((resolve, reject) => {
-        this.#waiting.set(ticket, resolve as (result: RequestResult<unknown>) => void);
-        try {
-          const rejection = this.#carryOut('request', (now) => decide(ticket, now));
-          if (rejection !== undefined) this.#reject(ticket, rejection);
-        } catch (error) {
-          this.#waiting.delete(ticket);
-          reject(error);
-        }
-      });
+    try {
+      return Promise.resolve(this.handle<Response>(decide));
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  }
+
+  /** Like `request`, but returns a promise only if the response has to wait. Throws for a bug. */
+  handle<Response>(
+    decide: Decide<R, S, N>,
+  ): RequestResult<Response> | Promise<RequestResult<Response>> {
+    if (this.#phase !== 'leading') return this.#whenLeading(() => this.request(decide));
+    const ticket = this.#newTicket();
+    const current: CurrentRequest = { ticket, result: undefined };
+    this.#current = current;
+    const rejection = this.#carryOut('request', (now) => decide(ticket, now));
+    this.#current = undefined;
+    if (current.result !== undefined) return current.result as RequestResult<Response>;
+    if (this.phase === 'closed') return rejected('not-leader');
+    if (rejection !== undefined) return rejected(rejection);
+    return new Promise((resolve) => {
+      this.#waiting.set(ticket, resolve as (result: RequestResult<unknown>) => void);
     });
   }
 
@@ -173,6 +190,11 @@ export class MachineRunner<R, S, N extends Now = Now> {
         if (rejection !== undefined) this.#reject(ticket, rejection);
       });
     });
+  }
+
+  /** Whether anything waits for `onHighWatermarkUpdated`. */
+  get isWaitingForCommit(): boolean {
+    return !this.#deferred.isEmpty;
   }
 
   /** Sends the responses whose records are committed now. Do not call this from within `append`. */
@@ -324,7 +346,8 @@ export class MachineRunner<R, S, N extends Now = Now> {
     readonly appended: { readonly offset: Offset; readonly rejection?: Rejection };
   } {
     for (let partBytes = this.#partBytes; ; partBytes = Math.floor(partBytes / 2)) {
-      const decision = decide({ ...this.#context.now(), partBytes });
+      const now = this.#context.now();
+      const decision = decide(partBytes === PART_BYTES ? now : { ...now, partBytes });
       const canShrink = decision.isPart === true && partBytes > 1;
       const appended = this.#append(decision, canShrink);
       if (appended.rejection === 'too-large' && canShrink) continue;
@@ -439,6 +462,7 @@ export class MachineRunner<R, S, N extends Now = Now> {
   }
 
   #settle(ticket: Ticket, result: RequestResult<unknown>): void {
+    if (ticket === this.#current?.ticket) this.#current.result ??= result;
     const settle = this.#waiting.get(ticket);
     if (settle === undefined) return;
     this.#waiting.delete(ticket);

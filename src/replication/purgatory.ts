@@ -28,6 +28,11 @@ export type Outcome = 'completed' | 'timed-out';
 /** Called after the turn with everything that changed since the last call. */
 export type ChangeListener = (changes: Changes) => void;
 
+interface Listener {
+  readonly notify: ChangeListener;
+  readonly isInterested: (changes: Changes) => boolean;
+}
+
 /** What a delayed operation gets from one partition. */
 interface Watch {
   readonly operation: DelayedOperation;
@@ -124,7 +129,7 @@ export class Purgatory {
 /** The operations and listeners that wait for changes of one partition or fetch session. */
 export class Watchers {
   readonly #watches: Watch[] = [];
-  readonly #listeners: ChangeListener[] = [];
+  readonly #listeners: Listener[] = [];
   #pending: Changes = 0;
 
   constructor(private readonly purgatory: Purgatory) {}
@@ -136,13 +141,22 @@ export class Watchers {
 
   /** Notes a change. The operations that wait for it are checked after the turn. */
   changed(changes: Changes): void {
-    if (this.#watches.length === 0 && this.#listeners.length === 0) return;
+    const isWatched =
+      this.#watches.length > 0 || this.#listeners.some(({ isInterested }) => isInterested(changes));
+    if (!isWatched) return;
     if (this.#pending === 0) this.purgatory.noteChanged(this);
     this.#pending |= changes;
   }
 
-  /** Calls `listener` for every change from now on. Returns a function that removes it. */
-  addListener(listener: ChangeListener): () => void {
+  /**
+   * Calls `notify` after changes, until the returned function is called. Changes in which nobody
+   * `isInterested` when they happen are dropped, which saves the work after the turn.
+   */
+  addListener(
+    notify: ChangeListener,
+    isInterested: Listener['isInterested'] = () => true,
+  ): () => void {
+    const listener = { notify, isInterested };
     this.#listeners.push(listener);
     return () => {
       const at = this.#listeners.indexOf(listener);
@@ -172,7 +186,7 @@ export class Watchers {
       if ((watch.changes & changes) === 0) continue;
       if (watch.operation.becomesCompletable(watch)) completable.push(watch.operation);
     }
-    for (const listener of [...this.#listeners]) listener(changes);
+    for (const { notify } of [...this.#listeners]) notify(changes);
   }
 }
 

@@ -3,6 +3,7 @@ import type { GroupChange, GroupNow } from '../group/group';
 import type { Groups } from '../group/groups';
 import type { GroupRecord } from '../group/records';
 import type { Decision, Marker, Now, Ticket } from '../machine/machine';
+import type { ErrorCode } from '../protocol/errors';
 import type { TransactionChange } from '../transaction/state';
 import type { TransactionRecord } from '../transaction/transaction-record';
 import type { Transactions } from '../transaction/transactions';
@@ -27,6 +28,15 @@ export interface Coordinators<D, R, S, N extends Now> {
    * ready.
    */
   request<Response>(key: string, decide: CoordinatorRequest<D, R, S, N>): Promise<Response>;
+  /**
+   * Like `request`, for frequent requests. Returns a promise only if the response has to wait.
+   * `onError` creates the response for the errors with which `request` rejects.
+   */
+  handle<Response>(
+    key: string,
+    decide: CoordinatorRequest<D, R, S, N>,
+    onError: (errorCode: ErrorCode) => Response,
+  ): Response | Promise<Response>;
   /** The responses of all coordinators on this node. Leaves out those that have just moved away. */
   requestAll<Response>(decide: CoordinatorRequest<D, R, S, N>): Promise<readonly Response[]>;
   /** Writes a transaction marker to a partition of the topic. Rejects like `request`. */

@@ -36,7 +36,12 @@ export class GroupCoordinatorService extends CoordinatorRuntime<
       topic: offsetsTopic(settings),
       table: GROUP_RECORDS,
       machine: () => groupMachine(settings),
-      now: (now) => ({ ...now, image: context.image(), newUuid: () => randomUuid(random) }),
+      now: ({ nowMs, wallMs }) => ({
+        nowMs,
+        wallMs,
+        image: context.image(),
+        newUuid: () => randomUuid(random),
+      }),
       commitTimeoutMs: settings.get('offsets.commit.timeout.ms'),
       sender: { send: () => invariant(false, 'groups send no requests to other nodes') },
     });

@@ -30,7 +30,10 @@ export class CoordinatorLog<Table extends RecordTable> implements MachineLog<Rec
 
   append(records: readonly RecordOf<Table>[], as?: Producer): Offset {
     const timestamp = this.clock.wallMs();
-    const encoded = records.map((record) => ({ timestamp, ...this.codec.encode(record) }));
+    const encoded = records.map((record) => {
+      const { key, value } = this.codec.encode(record);
+      return { timestamp, key, value };
+    });
     const bytes = buildBatch(encoded, as === undefined ? {} : transactional(as));
     const limit = this.partition.settings.validation.maxMessageBytes;
     if (bytes.length > limit) {

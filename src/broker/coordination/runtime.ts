@@ -3,6 +3,7 @@
  * leads. A machine runs from the election of this node until another broker becomes the leader.
  */
 import type { LeaderEpoch } from '../../base/ids';
+import { whenReady } from '../../base/when-ready';
 import type {
   Decider,
   Leadership,
@@ -109,6 +110,20 @@ export class CoordinatorRuntime<
     return this.requestPartition(this.partitionFor(key) ?? -1, decide);
   }
 
+  handle<Response>(
+    key: string,
+    decide: CoordinatorRequest<D, RecordOf<Table>, S, N>,
+    onError: (errorCode: ErrorCode) => Response,
+  ): Response | Promise<Response> {
+    const term = this.#terms.get(this.partitionFor(key) ?? -1);
+    if (term === undefined) return onError(Errors.NOT_COORDINATOR);
+    return whenReady(
+      term.runner.handle<Response>((ticket, now) => decide(term.decider, ticket, now)),
+      (result) =>
+        result.kind === 'response' ? result.response : onError(ERROR_CODES[result.rejection]),
+    );
+  }
+
   async requestAll<Response>(
     decide: CoordinatorRequest<D, RecordOf<Table>, S, N>,
   ): Promise<readonly Response[]> {
@@ -191,10 +206,13 @@ export class CoordinatorRuntime<
       commitTimeoutMs,
       failed: (error: unknown) => this.#failed(partition, error),
     });
-    const stopWatching = partition.watchers.addListener((changes) => {
-      if ((changes & Change.highWatermark) !== 0) runner.onHighWatermarkUpdated();
-      if ((changes & Change.role) !== 0) this.#onPartitionChange(partition);
-    });
+    const stopWatching = partition.watchers.addListener(
+      (changes) => {
+        if ((changes & Change.highWatermark) !== 0) runner.onHighWatermarkUpdated();
+        if ((changes & Change.role) !== 0) this.#onPartitionChange(partition);
+      },
+      (changes) => runner.isWaitingForCommit || (changes & Change.role) !== 0,
+    );
     this.#terms.set(index, { leaderEpoch, decider: machine.decider, runner, stopWatching });
     const startedAtMs = clock.monotonicMs();
     const records = log.endOffset - log.startOffset;

@@ -61,8 +61,9 @@ export class TransactionCoordinatorService implements TransactionServices {
       topic: transactionsTopic(settings),
       table: TRANSACTION_RECORDS,
       machine: (leadership) => transactionMachine(settings, leadership),
-      now: (now) => ({
-        ...now,
+      now: ({ nowMs, wallMs }) => ({
+        nowMs,
+        wallMs,
         transactionVersion: image().featureLevel(TRANSACTION_VERSION),
         takeProducerId,
       }),

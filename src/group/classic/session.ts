@@ -2,6 +2,7 @@
  * How a member stays in a classic group and how it leaves: Heartbeat, LeaveGroup and session
  * timeouts.
  */
+import type { TimerName } from '../../machine/machine';
 import { type ErrorCode, Errors } from '../../protocol/errors';
 import { sessionTimer } from '../timers';
 import { type ClassicGroup, type ClassicMember, haveAllJoined, staticMember } from './group';
@@ -21,9 +22,17 @@ export function heartbeat(update: ClassicGroupUpdate, request: HeartbeatRequest)
   return group.state === 'PreparingRebalance' ? Errors.REBALANCE_IN_PROGRESS : Errors.NONE;
 }
 
+/** Building the name of its timer would be the most expensive step of a heartbeat. */
+const sessionTimers = new WeakMap<ClassicMember, TimerName>();
+
 export function extendSession(update: ClassicGroupUpdate, memberId: string): void {
   const member = update.member(memberId);
-  update.setTimer(sessionTimer(update.group.groupId, memberId), member.sessionTimeoutMs);
+  let timer = sessionTimers.get(member);
+  if (timer === undefined) {
+    timer = sessionTimer(update.group.groupId, memberId);
+    sessionTimers.set(member, timer);
+  }
+  update.setTimer(timer, member.sessionTimeoutMs);
 }
 
 /** Removes members by member id, by group instance id, or by both. */

@@ -7,10 +7,14 @@ import type { MetadataImage } from '../../metadata/image/image';
 import { type ErrorCode, Errors } from '../../protocol/errors';
 import type { Session } from '../session';
 
-interface RequestTopic {
+interface RequestPartition {
+  readonly partitionIndex: number;
+}
+
+interface RequestTopic<P> {
   readonly name: string;
   readonly topicId: Uuid;
-  readonly partitions: readonly { readonly partitionIndex: number }[];
+  readonly partitions: readonly P[];
 }
 
 interface TopicResult {
@@ -22,70 +26,61 @@ interface TopicResponse extends TopicResult {
   readonly topicId: Uuid;
 }
 
-export interface ExistingPartitions<T extends RequestTopic> {
+export interface ExistingPartitions<P> {
   /** The topics with partitions that exist. Each has both its name and its id. */
-  readonly topics: readonly T[];
+  readonly topics: readonly RequestTopic<P>[];
   /** Adds the missing partitions to the results of `topics`, in the order of the request. */
   respond(results: readonly TopicResult[]): readonly TopicResponse[];
 }
 
 /** With `usesIds` the request contains topic ids, otherwise names. */
-export function existingPartitions<T extends RequestTopic>(
-  requested: readonly T[],
+export function existingPartitions<P extends RequestPartition>(
+  requested: readonly RequestTopic<P>[],
   image: MetadataImage,
   usesIds: boolean,
   session: Session,
-): ExistingPartitions<T> {
+): ExistingPartitions<P> {
   const topics = requested.map((topic) => separate(topic, image, usesIds, session));
   return {
-    topics: topics.flatMap(({ existing }) => (existing.partitions.length === 0 ? [] : [existing])),
+    topics: topics.filter(({ partitions }) => partitions.length > 0),
     respond(results) {
-      const next = results[Symbol.iterator]();
-      return topics.map(({ topic, existing, errors }) => {
-        const result = existing.partitions.length === 0 ? undefined : next.next().value;
-        return respondTo(topic, errors, result?.partitions ?? []);
+      let next = 0;
+      return topics.map((topic) => {
+        const result = topic.partitions.length === 0 ? undefined : results[next++];
+        return respondTo(topic, result?.partitions ?? []);
       });
     },
   };
 }
 
-interface SeparatedTopic<T> {
-  readonly topic: T;
-  /** The topic with only the partitions that exist. */
-  readonly existing: T;
-  /** An error code for each of the others. */
-  readonly errors: ReadonlyMap<number, ErrorCode>;
+/** A topic with only the partitions that exist. */
+interface SeparatedTopic<P> extends RequestTopic<P> {
+  readonly requested: readonly P[];
+  /** For the requested partitions that are not in `partitions`. */
+  readonly errorCode: ErrorCode;
 }
 
-function separate<T extends RequestTopic>(
-  requested: T,
+function separate<P extends RequestPartition>(
+  topic: RequestTopic<P>,
   image: MetadataImage,
   usesIds: boolean,
   session: Session,
-): SeparatedTopic<T> {
-  const known = usesIds ? image.topicById(requested.topicId) : image.topicByName(requested.name);
-  const topic: T = {
-    ...requested,
-    name: usesIds ? (known?.name ?? '') : requested.name,
-    topicId: usesIds ? requested.topicId : (known?.id ?? ZERO_UUID),
+): SeparatedTopic<P> {
+  const known = usesIds ? image.topicById(topic.topicId) : image.topicByName(topic.name);
+  const name = usesIds ? (known?.name ?? '') : topic.name;
+  const topicError = errorOf(name, usesIds && known === undefined, session);
+  const exists = ({ partitionIndex }: P) => known?.partitions.get(partitionIndex) !== undefined;
+  return {
+    name,
+    topicId: usesIds ? topic.topicId : (known?.id ?? ZERO_UUID),
+    partitions: topicError === undefined ? topic.partitions.filter(exists) : [],
+    requested: topic.partitions,
+    errorCode: topicError ?? Errors.UNKNOWN_TOPIC_OR_PARTITION,
   };
-  const topicError = errorOf(topic, usesIds && known === undefined, session);
-  const errors = new Map<number, ErrorCode>();
-  const partitions = requested.partitions.filter(({ partitionIndex }) => {
-    const exists = known?.partitions.get(partitionIndex) !== undefined;
-    if (exists && topicError === undefined) return true;
-    errors.set(partitionIndex, topicError ?? Errors.UNKNOWN_TOPIC_OR_PARTITION);
-    return false;
-  });
-  return { topic, existing: { ...topic, partitions }, errors };
 }
 
 /** Does not reveal whether a topic exists that the client may not read. */
-function errorOf(
-  { name }: RequestTopic,
-  isUnknownId: boolean,
-  session: Session,
-): ErrorCode | undefined {
+function errorOf(name: string, isUnknownId: boolean, session: Session): ErrorCode | undefined {
   if (isUnknownId) return Errors.UNKNOWN_TOPIC_ID;
   if (session.isAllowed('read', { type: 'topic', name })) return undefined;
   return Errors.TOPIC_AUTHORIZATION_FAILED;
@@ -93,17 +88,19 @@ function errorOf(
 
 /** `results` are those of the existing partitions, in order. */
 function respondTo(
-  { name, topicId, partitions }: RequestTopic,
-  errors: ReadonlyMap<number, ErrorCode>,
+  { name, topicId, partitions, requested, errorCode }: SeparatedTopic<RequestPartition>,
   results: TopicResult['partitions'],
 ): TopicResponse {
-  const next = results[Symbol.iterator]();
+  let next = 0;
   return {
     name,
     topicId,
-    partitions: partitions.map(({ partitionIndex }) => {
-      const errorCode = errors.get(partitionIndex) ?? next.next().value?.errorCode;
-      return { partitionIndex, errorCode: errorCode ?? Errors.UNKNOWN_SERVER_ERROR };
+    partitions: requested.map((partition) => {
+      const code = partition === partitions[next] ? results[next++]?.errorCode : errorCode;
+      return {
+        partitionIndex: partition.partitionIndex,
+        errorCode: code ?? Errors.UNKNOWN_SERVER_ERROR,
+      };
     }),
   };
 }
