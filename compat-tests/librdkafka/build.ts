@@ -91,8 +91,9 @@ export async function runTests(
       // From 4.2 on, the tests use share groups, which ottla does not support yet.
       TEST_KAFKA_VERSION: '4.1.0',
       RDKAFKA_TEST_CONF: configuration,
-      // The tests run $KAFKA_PATH/bin/kafka-acls.sh.
+      // The tests run $KAFKA_PATH/bin/kafka-acls.sh and kafka-topics.sh for these brokers.
       KAFKA_PATH: __dirname,
+      BROKERS: properties['bootstrap.servers'] ?? '',
       ...env,
     },
   });
