@@ -24,3 +24,7 @@ export const ZERO_UUID: Uuid = 'AAAAAAAAAAAAAAAAAAAAAA';
 /** The topic of the metadata log. */
 export const METADATA_TOPIC = '__cluster_metadata';
 export const METADATA_TOPIC_ID: Uuid = 'AAAAAAAAAAAAAAAAAAAAAQ';
+
+/** The logs of the group coordinator and the transaction coordinator. */
+export const OFFSETS_TOPIC = '__consumer_offsets';
+export const TRANSACTIONS_TOPIC = '__transaction_state';

@@ -127,6 +127,9 @@ export class KafkaNode {
       {
         ...logManagerSettings(settings),
         folders: this.#folders.all,
+        cleaner: settings.get('log.cleaner.enable')
+          ? { offload: platform.offload, settings }
+          : undefined,
         settingsOf: (topic) => this.#partitionSettings.get(topic, this.#metadata.image).log,
       },
     );

@@ -1,8 +1,13 @@
 /** The CPU-intensive tasks that run on a worker thread, and the program of that thread. */
 import type { OffloadTask } from '../platform/platform';
 import { validateAppendTask } from '../protocol/records/validate';
+import { collectKeysTask, filterRecordsTask } from '../storage/cleaner/record-filter';
 
-export const offloadTasks: readonly OffloadTask<never, unknown>[] = [validateAppendTask];
+export const offloadTasks: readonly OffloadTask<never, unknown>[] = [
+  collectKeysTask,
+  filterRecordsTask,
+  validateAppendTask,
+];
 
 /** Undefined if ottla runs from its TypeScript sources. The tasks then run on the main thread. */
 export const workerFile: string | undefined = __filename.endsWith('.js')

@@ -7,6 +7,7 @@ import type { LockedFolder } from './folder/locked-folder';
 import {
   type CheckpointEntry,
   type CheckpointFile,
+  CLEANER_OFFSET_FILE,
   HIGH_WATERMARK_FILE,
   RECOVERY_POINT_FILE,
   START_OFFSET_FILE,
@@ -41,6 +42,7 @@ export const CHECKPOINT_FILES = [
   START_OFFSET_FILE,
   RECOVERY_POINT_FILE,
   HIGH_WATERMARK_FILE,
+  CLEANER_OFFSET_FILE,
 ] as const;
 
 type Task = 'retention' | 'producers' | CheckpointFile;
@@ -111,7 +113,7 @@ export class BackgroundTasks {
     await checkpoints.write(file, entries);
   }
 
-  /** Removes deleted logs from the checkpoints of a folder. See `LogFolder.cleanCheckpoints`. */
+  /** Writes all checkpoints of a folder, without deleted logs. See `LogFolder.cleanCheckpoints`. */
   async cleanCheckpoints(locked: LockedFolder): Promise<void> {
     await Promise.all(CHECKPOINT_FILES.map((file) => this.writeCheckpoint(locked, file)));
   }
@@ -206,7 +208,12 @@ export const nextTurn = (clock: Clock): Promise<void> =>
 function addEntry(entries: CheckpointEntry[], file: CheckpointFile, log: Log): void {
   const { topic, partition } = log;
   if (file === RECOVERY_POINT_FILE) {
-    entries.push({ topic, partition, offset: log.flushedEndOffset });
+    // Until a log that started anew is flushed, a power loss can bring back its old segments.
+    const offset = log.flushedEndOffset > log.firstSegmentOffset ? log.flushedEndOffset : 0;
+    entries.push({ topic, partition, offset });
+  } else if (file === CLEANER_OFFSET_FILE) {
+    const offset = log.segments.firstDirtyOffset;
+    if (offset !== undefined) entries.push({ topic, partition, offset });
   } else if (file === HIGH_WATERMARK_FILE) {
     entries.push({ topic, partition, offset: log.highWatermark });
   } else if (log.startOffset > log.firstSegmentOffset) {

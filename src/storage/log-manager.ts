@@ -12,18 +12,20 @@ import {
   CHECKPOINT_FILES,
   nextTurn,
 } from './background-tasks';
+import { type CleanerOptions, LogCleaner } from './cleaner/log-cleaner';
 import { StorageContext, type StoragePlatform } from './context';
 import { CorruptLogError, ignoreStorageError, StorageError } from './errors';
 import { deletedFolderName, futureFolderName, partitionFolderName } from './files/names';
 import { closeLogs } from './folder/close-logs';
 import { type FoundLog, LockedFolder } from './folder/locked-folder';
 import type { LogFolder } from './folder/log-folder';
-import { RECOVERY_POINT_FILE } from './folder/offset-checkpoints';
+import { CLEANER_OFFSET_FILE, RECOVERY_POINT_FILE } from './folder/offset-checkpoints';
 import type { Log } from './log/log';
 import { createLog, openLog, openLogSync } from './log/open';
 import { PARTITION_METADATA_FILE } from './log/partition-metadata';
 import type { LogOptions } from './log/types';
 import { LogTable } from './log-table';
+import type { LoadStep } from './recovery/recovery';
 import type { LogSettings } from './settings';
 
 export type { StoragePlatform } from './context';
@@ -37,6 +39,8 @@ export interface LogManagerOptions extends BackgroundTaskIntervals {
   readonly settingsOf: (topic: string) => LogSettings;
   /** `producer.id.expiration.ms` */
   readonly producerIdExpirationMs: number;
+  /** Without it no log is compacted: `log.cleaner.enable=false`. */
+  readonly cleaner?: CleanerOptions | undefined;
   /** `ottla.max.open.files` */
   readonly maxOpenFiles?: number;
 }
@@ -63,6 +67,7 @@ export class LogManager {
   readonly #options: LogManagerOptions;
   readonly #offlineListeners: ((folder: LogFolder) => void)[] = [];
   readonly #tasks: BackgroundTasks;
+  readonly #cleaner: LogCleaner | undefined;
   readonly #logs = new LogTable();
   /** Copies of logs that move to another folder. They are not in `#logs`. */
   readonly #futures = new Set<Log>();
@@ -76,10 +81,20 @@ export class LogManager {
       producerIdExpirationMs: options.producerIdExpirationMs,
       maxOpenFiles: options.maxOpenFiles,
       onCheckpointsChanged: () => this.#tasks.scheduleCheckpoints(),
-      onRecoveryPointDecreased: () => this.#tasks.checkpointNow(RECOVERY_POINT_FILE),
+      onRecoveryPointDecreased: () => {
+        this.#tasks.checkpointNow(RECOVERY_POINT_FILE);
+        this.#tasks.checkpointNow(CLEANER_OFFSET_FILE);
+      },
     });
     const targets = { logs: () => this.all(), folders: () => this.#locked };
     this.#tasks = new BackgroundTasks(this.#context, targets, options);
+    const writeCheckpoints = async ({ folder }: Log): Promise<void> => {
+      const locked = this.#locked.find((other) => other.folder === folder);
+      if (locked !== undefined) await this.#tasks.cleanCheckpoints(locked);
+    };
+    this.#cleaner =
+      options.cleaner &&
+      new LogCleaner(this.#context, options.cleaner, { ...targets, writeCheckpoints });
   }
 
   /**
@@ -127,6 +142,7 @@ export class LogManager {
     for (const locked of this.#locked) {
       await this.#unlessFolderFails(locked, async () => {
         await locked.readCleanShutdownFile();
+        locked.removeTemporaryFiles();
         const optionsOf = locked.readLogOptions(this.#options.settingsOf);
         for (const log of locked.findLogs()) found.push({ locked, log, options: optionsOf(log) });
       });
@@ -139,7 +155,7 @@ export class LogManager {
           return;
         }
         const opening = openLog(this.#context, locked.folder, options);
-        const opened = await this.#runInTurns(opening, (bytes) => {
+        const opened = await this.#runInTurns(opening, log.path, (bytes) => {
           state.bytesScanned += bytes;
           progress({ ...state });
         });
@@ -158,11 +174,17 @@ export class LogManager {
   }
 
   /**
-   * Call it when every log has the settings of its topic. Before that logs have the broker's
-   * defaults, and retention could delete records that the topic's settings keep.
+   * Starts retention and compaction. Call it whenever the logs got the settings of their topics.
+   * Before that they have the broker's defaults, which could delete records that a topic keeps.
    */
   startRetention(): void {
     this.#tasks.startRetention();
+    this.#cleaner?.start();
+  }
+
+  /** Compacts all logs that are due, without waiting for `log.cleaner.backoff.ms`. */
+  async compactNow(): Promise<void> {
+    await this.#cleaner?.cleanNow();
   }
 
   /** Calls `listener` once for each folder that goes offline. */
@@ -330,6 +352,7 @@ export class LogManager {
   async #stopTasks(): Promise<void> {
     for (const future of this.#futures) future.closeWithoutFlush();
     this.#futures.clear();
+    await this.#cleaner?.stop();
     await this.#tasks.stop();
     for (const folder of this.folders) await folder.checkpointsCleaned().catch(ignoreStorageError);
   }
@@ -358,11 +381,16 @@ export class LogManager {
   }
 
   /** Runs a long task in steps, so that the broker can handle requests in between. */
-  async #runInTurns<T>(task: Generator<number, T>, onStep: (bytes: number) => void): Promise<T> {
+  async #runInTurns<T>(
+    task: Generator<LoadStep, T>,
+    path: string,
+    onStep: (bytes: number) => void,
+  ): Promise<T> {
     for (;;) {
       const { done, value } = task.next();
       if (done === true) return value;
-      onStep(value);
+      if (value === 'sync') await this.#context.disk.syncFolder(path);
+      else onStep(value);
       await nextTurn(this.#context.clock);
     }
   }

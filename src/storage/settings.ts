@@ -4,7 +4,7 @@ import type { TopicSettings } from '../settings/topic-settings';
 export interface LogSettings {
   /** `segment.bytes` */
   readonly segmentBytes: number;
-  /** `segment.ms` */
+  /** `segment.ms`. For a compacted topic at most `max.compaction.lag.ms` (KIP-354). */
   readonly segmentMs: number;
   /** `segment.jitter.ms` */
   readonly segmentJitterMs: number;
@@ -20,6 +20,14 @@ export interface LogSettings {
   readonly isDeleting: boolean;
   /** `cleanup.policy` contains `compact`. */
   readonly isCompacting: boolean;
+  /** `min.cleanable.dirty.ratio` */
+  readonly minCleanableDirtyRatio: number;
+  /** `min.compaction.lag.ms` */
+  readonly minCompactionLagMs: number;
+  /** `max.compaction.lag.ms` */
+  readonly maxCompactionLagMs: number;
+  /** `delete.retention.ms` */
+  readonly deleteRetentionMs: number;
   /** `flush.messages`. With 1, a replica reports only records that are flushed. */
   readonly flushMessages: number;
   /** `flush.ms` */
@@ -30,16 +38,22 @@ export interface LogSettings {
 
 export function logSettings(topic: TopicSettings): LogSettings {
   const policies = topic.get('cleanup.policy');
+  const isCompacting = policies.includes('compact');
+  const maxCompactionLagMs = topic.get('max.compaction.lag.ms');
   return {
     segmentBytes: topic.get('internal.segment.bytes') ?? topic.get('segment.bytes'),
-    segmentMs: topic.get('segment.ms'),
+    segmentMs: Math.min(topic.get('segment.ms'), isCompacting ? maxCompactionLagMs : Infinity),
     segmentJitterMs: topic.get('segment.jitter.ms'),
     segmentIndexBytes: topic.get('segment.index.bytes'),
     indexIntervalBytes: topic.get('index.interval.bytes'),
     retentionMs: topic.get('retention.ms'),
     retentionBytes: topic.get('retention.bytes'),
     isDeleting: policies.includes('delete'),
-    isCompacting: policies.includes('compact'),
+    isCompacting,
+    minCleanableDirtyRatio: topic.get('min.cleanable.dirty.ratio'),
+    minCompactionLagMs: topic.get('min.compaction.lag.ms'),
+    maxCompactionLagMs,
+    deleteRetentionMs: topic.get('delete.retention.ms'),
     flushMessages: topic.get('flush.messages'),
     flushMs: topic.get('flush.ms'),
     fileDeleteDelayMs: topic.get('file.delete.delay.ms'),

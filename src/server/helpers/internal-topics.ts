@@ -1,6 +1,7 @@
 /** The topics in which coordinators store their state. */
-export const OFFSETS_TOPIC = '__consumer_offsets';
-export const TRANSACTIONS_TOPIC = '__transaction_state';
+import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../base/ids';
+
+export { OFFSETS_TOPIC, TRANSACTIONS_TOPIC };
 
 const INTERNAL_TOPICS = new Set([OFFSETS_TOPIC, TRANSACTIONS_TOPIC, '__share_group_state']);
 

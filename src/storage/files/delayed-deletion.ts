@@ -13,7 +13,7 @@ export class DelayedDeletion {
   readonly #disk: Disk;
   readonly #clock: Clock;
   readonly #log: Logger;
-  readonly #timers = new Set<Timer>();
+  readonly #timers = new Map<string, Timer>();
   #isStopped = false;
 
   constructor(disk: Disk, clock: Clock, log: Logger) {
@@ -28,20 +28,23 @@ export class DelayedDeletion {
    * is not truncated: the system frees its space when the last user has closed it.
    */
   schedule(path: string, kind: 'file' | 'folder', delayMs: number): void {
+    // Each compaction deletes a segment with the same name. The newest file gets its full delay.
+    this.#timers.get(path)?.cancel();
+    this.#timers.delete(path);
     if (delayMs === 0) {
       this.#attempt(path, () => this.#delete(path, kind));
       return;
     }
     const timer = this.#clock.setTimer(delayMs, () => {
-      this.#timers.delete(timer);
+      this.#timers.delete(path);
       this.#attempt(path, () => this.#shrinkAndDelete(this.#filesOf(path, kind), path, kind));
     });
-    this.#timers.add(timer);
+    this.#timers.set(path, timer);
   }
 
   stop(): void {
     this.#isStopped = true;
-    for (const timer of this.#timers) timer.cancel();
+    for (const timer of this.#timers.values()) timer.cancel();
     this.#timers.clear();
   }
 
@@ -56,7 +59,7 @@ export class DelayedDeletion {
    * Truncates the first large file by one step and continues in the next turn of the event loop.
    */
   #shrinkAndDelete(files: readonly string[], path: string, kind: 'file' | 'folder'): void {
-    if (this.#isStopped) return;
+    if (this.#isStopped || this.#timers.has(path)) return;
     for (const [at, name] of files.entries()) {
       if (!this.#shrink(name)) continue;
       this.#clock.nextTurn(() =>

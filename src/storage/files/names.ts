@@ -6,6 +6,18 @@ const MAX_NAME_LENGTH = 255;
 
 export type SegmentSuffix = '.log' | '.index' | '.timeindex' | '.txnindex' | '.snapshot';
 
+/** The files of a segment. */
+export const SEGMENT_SUFFIXES = ['.log', '.index', '.timeindex', '.txnindex'] as const;
+
+/** What follows the suffix. `.cleaned` and `.swap` files are from compaction. */
+export type FileState = '' | '.deleted' | '.cleaned' | '.swap';
+
+/** The states of the files of one segment. */
+export interface FileStates {
+  readonly data: FileState;
+  readonly indexes: FileState;
+}
+
 export function segmentPath(folder: string, baseOffset: Offset, suffix: SegmentSuffix): string {
   return `${folder}/${String(baseOffset).padStart(OFFSET_DIGITS, '0')}${suffix}`;
 }
@@ -14,8 +26,7 @@ export function segmentPath(folder: string, baseOffset: Offset, suffix: SegmentS
 export interface SegmentFileName {
   readonly offset: Offset;
   readonly suffix: SegmentSuffix;
-  /** `.cleaned` and `.swap` files are from compaction. */
-  readonly state: '' | '.deleted' | '.cleaned' | '.swap';
+  readonly state: FileState;
 }
 
 const SEGMENT_FILE =
@@ -27,9 +38,13 @@ export function parseSegmentFile(name: string): SegmentFileName | undefined {
   return {
     offset: Number(match[1]),
     suffix: match[2] as SegmentSuffix,
-    state: (match[3] ?? '') as SegmentFileName['state'],
+    state: (match[3] ?? '') as FileState,
   };
 }
+
+/** Small files get their contents under such a name, and are then renamed. */
+export const isTemporaryFile = (name: string): boolean =>
+  /(-checkpoint|^partition\.metadata|^\.kafka_cleanshutdown)\.(tmp|new)$/.test(name);
 
 export function partitionFolderName({ topic, partition }: TopicPartition): string {
   return `${topic}-${partition}`;

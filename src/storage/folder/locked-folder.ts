@@ -3,12 +3,13 @@ import { type BrokerEpoch, METADATA_TOPIC, type Uuid } from '../../base/ids';
 import type { Disk, DiskLock } from '../../platform/platform';
 import type { StorageContext } from '../context';
 import { FolderLockedError } from '../errors';
-import { type PartitionFolderName, parsePartitionFolder } from '../files/names';
+import { isTemporaryFile, type PartitionFolderName, parsePartitionFolder } from '../files/names';
 import type { LogOptions } from '../log/types';
 import type { LogSettings } from '../settings';
 import { LogFolder } from './log-folder';
 import { MetaPropertiesError, readMetaProperties } from './meta-properties';
 import {
+  CLEANER_OFFSET_FILE,
   checkpointKey,
   HIGH_WATERMARK_FILE,
   OffsetCheckpoints,
@@ -86,6 +87,14 @@ export class LockedFolder {
     await this.#context.disk.replace(path, encodeCleanShutdown(brokerEpoch));
   }
 
+  /** Removes the files that a crash left behind while they were being written. */
+  removeTemporaryFiles(): void {
+    const { disk } = this.#context;
+    for (const { name, isFolder } of disk.list(this.folder.path)) {
+      if (!isFolder && isTemporaryFile(name)) disk.remove(`${this.folder.path}/${name}`);
+    }
+  }
+
   /** The folders of all partitions except the metadata log, which raft opens. */
   findLogs(): FoundLog[] {
     const found: FoundLog[] = [];
@@ -107,6 +116,7 @@ export class LockedFolder {
     const recoveryPoints = this.checkpoints.read(RECOVERY_POINT_FILE);
     const startOffsets = this.checkpoints.read(START_OFFSET_FILE);
     const highWatermarks = this.checkpoints.read(HIGH_WATERMARK_FILE);
+    const firstDirtyOffsets = this.checkpoints.read(CLEANER_OFFSET_FILE);
     return ({ topic, partition, path }) => {
       const key = checkpointKey({ topic, partition });
       return {
@@ -117,6 +127,7 @@ export class LockedFolder {
         recoveryPoint: recoveryPoints.get(key) ?? 0,
         startOffset: startOffsets.get(key) ?? 0,
         highWatermark: highWatermarks.get(key) ?? 0,
+        firstDirtyOffset: firstDirtyOffsets.get(key),
         isClean: this.#wasClean,
       };
     };

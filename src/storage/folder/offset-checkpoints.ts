@@ -1,6 +1,6 @@
 /**
- * The three offset checkpoints of a log folder: recovery points, start offsets, high watermarks.
- * Each contains one line for each partition. A file is written only when its contents change.
+ * The offset checkpoints of a log folder: recovery points, start offsets, high watermarks, and how
+ * far logs are compacted. Each has one line for each partition, and is written only if it changes.
  */
 import type { Offset, TopicPartition } from '../../base/ids';
 import type { Disk, Logger } from '../../platform/platform';
@@ -15,11 +15,13 @@ import type { LogFolder } from './log-folder';
 export const RECOVERY_POINT_FILE = 'recovery-point-offset-checkpoint';
 export const START_OFFSET_FILE = 'log-start-offset-checkpoint';
 export const HIGH_WATERMARK_FILE = 'replication-offset-checkpoint';
+export const CLEANER_OFFSET_FILE = 'cleaner-offset-checkpoint';
 
 export type CheckpointFile =
   | typeof RECOVERY_POINT_FILE
   | typeof START_OFFSET_FILE
-  | typeof HIGH_WATERMARK_FILE;
+  | typeof HIGH_WATERMARK_FILE
+  | typeof CLEANER_OFFSET_FILE;
 
 export interface CheckpointEntry extends TopicPartition {
   readonly offset: Offset;
@@ -41,6 +43,8 @@ export class OffsetCheckpoints {
   readonly #written = new Map<CheckpointFile, Buffer>();
   /** Files whose contents may not survive a power loss yet. */
   readonly #unsynced = new Set<CheckpointFile>();
+  /** The last write of each file, which may still be running. */
+  readonly #writes = new Map<CheckpointFile, Promise<void>>();
 
   constructor(disk: Disk, folder: LogFolder, log: Logger) {
     this.#disk = disk;
@@ -56,6 +60,8 @@ export class OffsetCheckpoints {
     const path = this.#pathOf(file);
     if (!this.#disk.exists(path)) return EMPTY;
     const bytes = this.#disk.readFile(path);
+    // Kafka creates the files before it has anything to write.
+    if (bytes.length === 0) return EMPTY;
     try {
       const offsets = decodeOffsets(bytes);
       this.#written.set(file, bytes);
@@ -72,12 +78,15 @@ export class OffsetCheckpoints {
     const bytes = encodeOffsets(entries);
     const written = this.#written.get(file);
     if (this.#folder.isOffline || (written === undefined && entries.length === 0)) return;
-    if (written?.equals(bytes) && !this.#unsynced.has(file)) return;
-    this.#folder.assertAvailable(this.#disk);
-    this.#written.set(file, bytes);
-    this.#unsynced.delete(file);
+    const isChanged = !written?.equals(bytes) || this.#unsynced.has(file);
+    if (isChanged) {
+      this.#folder.assertAvailable(this.#disk);
+      this.#written.set(file, bytes);
+      this.#unsynced.delete(file);
+    }
     try {
-      await this.#disk.replace(this.#pathOf(file), bytes);
+      if (isChanged) this.#writes.set(file, this.#disk.replace(this.#pathOf(file), bytes));
+      await this.#writes.get(file);
     } catch (error) {
       this.#unsynced.add(file);
       throw this.#folder.toStorageError(`writing ${this.#pathOf(file)}`, error);

@@ -2,7 +2,7 @@
  * The log of one partition (Kafka's UnifiedLog): its segments, and everything that must change
  * together with them. Start here to see how a log appends, rolls, truncates and deletes.
  */
-import type { LeaderEpoch, Offset, Uuid } from '../../base/ids';
+import type { LeaderEpoch, Offset, ProducerId, Uuid } from '../../base/ids';
 import { InvariantError, invariant } from '../../base/invariant';
 import { systemErrorCode } from '../../base/system-error';
 import type { WallMs } from '../../base/times';
@@ -15,7 +15,7 @@ import {
   beginVerification,
   ProducerAppendInfo,
 } from '../producers/append-info';
-import type { ProducerStateManager } from '../producers/state-manager';
+import type { ProducerStateEntry, ProducerStateManager } from '../producers/state-manager';
 import { truncateProducers } from '../recovery/producer-recovery';
 import type { LoadedLog } from '../recovery/recovery';
 import { MAX_RELATIVE_OFFSET } from '../segment/segment';
@@ -80,8 +80,9 @@ export class Log implements LogFolderListener {
   readonly folder: LogFolder;
   /** Absolute path of the partition's folder. */
   readonly path: string;
+  /** Outside this class, only the log cleaner may use them. */
+  readonly segments: LogSegments;
   readonly #context: StorageContext;
-  readonly #segments: LogSegments;
   readonly #epochs: LeaderEpochCache;
   readonly #producers: ProducerStateManager;
   readonly #flusher: LogFlusher;
@@ -108,7 +109,7 @@ export class Log implements LogFolderListener {
     this.path = path;
     this.#context = context;
     this.#settings = settings;
-    this.#segments = new LogSegments(context, folder, path, loaded.segments, loaded.snapshots);
+    this.segments = new LogSegments(context, folder, path, loaded);
     this.#epochs = loaded.epochs;
     this.#producers = loaded.producers;
     this.#startOffset = loaded.startOffset;
@@ -117,7 +118,7 @@ export class Log implements LogFolderListener {
       context,
       folder,
       path,
-      segments: this.#segments,
+      segments: this.segments,
       epochs: this.#epochs,
       flushedEndOffset: loaded.recoveryPoint,
       endOffset: () => this.#endOffset,
@@ -130,7 +131,7 @@ export class Log implements LogFolderListener {
     this.#producers.highWatermarkChanged(this.#highWatermark);
     if (loaded.isNew || !options.isClean || loaded.recoveryPoint < loaded.endOffset) {
       // The process that created the folder may have ended before its first flush.
-      this.#segments.fileWritten(`${path}/${PARTITION_METADATA_FILE}`);
+      this.segments.fileWritten(`${path}/${PARTITION_METADATA_FILE}`);
       this.#flusher.folderCreated();
     }
     folder.addListener(this);
@@ -175,16 +176,16 @@ export class Log implements LogFolderListener {
   }
 
   get sizeInBytes(): number {
-    return this.#segments.sizeInBytes;
+    return this.segments.sizeInBytes;
   }
 
   get segmentCount(): number {
-    return this.#segments.count;
+    return this.segments.count;
   }
 
   /** Can be lower than the start offset, because only whole segments are deleted. */
   get firstSegmentOffset(): Offset {
-    return this.#segments.first.baseOffset;
+    return this.segments.first.baseOffset;
   }
 
   /** Why the log folder is offline; undefined while it works. */
@@ -249,7 +250,7 @@ export class Log implements LogFolderListener {
     this.#assertUsable();
     if (from < this.#startOffset || from > this.#endOffset) return undefined;
     return this.#attempt('reading', () =>
-      readBatches(this.#segments, this.#endOffset, from, options),
+      readBatches(this.segments, this.#endOffset, from, options),
     );
   }
 
@@ -263,7 +264,7 @@ export class Log implements LogFolderListener {
   /** The file position of `offset`, which must be in the log. */
   positionOf(offset: Offset): LogPosition {
     this.#assertUsable();
-    return this.#attempt('reading', () => this.#segments.positionOf(offset, this.#endOffset));
+    return this.#attempt('reading', () => this.segments.positionOf(offset, this.#endOffset));
   }
 
   /**
@@ -272,7 +273,7 @@ export class Log implements LogFolderListener {
    */
   abortedTransactions(from: Offset, until: Offset): readonly AbortedTransaction[] {
     this.#assertUsable();
-    return this.#attempt('reading', () => findAbortedTransactions(this.#segments, from, until));
+    return this.#attempt('reading', () => findAbortedTransactions(this.segments, from, until));
   }
 
   /**
@@ -305,7 +306,7 @@ export class Log implements LogFolderListener {
 
   get #searchable(): SearchableLog {
     const { startOffset, endOffset } = this;
-    return { segments: this.#segments, epochs: this.#epochs, startOffset, endOffset };
+    return { segments: this.segments, epochs: this.#epochs, startOffset, endOffset };
   }
 
   /** The epoch of the last batch, or a newer one that starts at the end offset. */
@@ -369,17 +370,17 @@ export class Log implements LogFolderListener {
     this.#increaseStartOffset(offset);
   }
 
-  /** Applies retention once. Returns the number of deleted segments. */
+  /** Applies retention, except during a compaction. Returns the number of deleted segments. */
   deleteOldSegments(now: WallMs): number {
     this.#assertUsable();
     return this.#attempt('deleting segments of', () => {
       const { startOffset, endOffset, highWatermark } = this;
-      const view = { segments: this.#segments.list, startOffset, endOffset, highWatermark };
+      const view = { segments: this.segments.list, startOffset, endOffset, highWatermark };
       const count = deletableSegments(view, this.#settings, now);
-      if (count === 0) return 0;
+      if (count === 0 || this.segments.cleaning !== undefined) return 0;
       if (count === this.segmentCount) this.#roll(this.#endOffset);
-      this.#increaseStartOffset(this.#segments.at(count).baseOffset);
-      this.#segments.deleteOldest(count, this.#settings);
+      this.#increaseStartOffset(this.segments.at(count).baseOffset);
+      this.segments.deleteOldest(count, this.#settings);
       const fields = { path: this.path, count, startOffset: this.#startOffset };
       this.#context.log.info('deleted old segments', fields);
       this.#context.clock.nextTurn(() => this.#listener?.startOffsetIncreased?.());
@@ -390,7 +391,7 @@ export class Log implements LogFolderListener {
   /** Starts a new segment at the end offset, unless the active segment is empty. */
   roll(): void {
     this.#assertUsable();
-    if (this.#segments.active.size === 0) return;
+    if (this.segments.active.size === 0) return;
     this.#attempt('rolling', () => this.#roll(this.#endOffset));
   }
 
@@ -402,6 +403,10 @@ export class Log implements LogFolderListener {
   /** For DescribeProducers. */
   activeProducers(): readonly ActiveProducer[] {
     return this.#producers.activeProducers();
+  }
+
+  producerState(producerId: ProducerId): Readonly<ProducerStateEntry> | undefined {
+    return this.#producers.get(producerId);
   }
 
   removeExpiredProducers(now: WallMs): void {
@@ -417,14 +422,14 @@ export class Log implements LogFolderListener {
   /** Writes the active segment's indexes, which are otherwise only in memory, to their files. */
   writeIndexes(): void {
     this.#assertUsable();
-    this.#attempt('writing indexes of', () => this.#segments.writeIndexes());
+    this.#attempt('writing indexes of', () => this.segments.writeIndexes());
   }
 
   /** Like `writeIndexes`, but does nothing if no records were flushed since the last call. */
   writeFlushedIndexes(): void {
     this.#assertUsable();
     this.#attempt('writing indexes of', () =>
-      this.#segments.writeFlushedIndexes(this.flushedEndOffset),
+      this.segments.writeFlushedIndexes(this.flushedEndOffset),
     );
   }
 
@@ -434,11 +439,11 @@ export class Log implements LogFolderListener {
     try {
       if (this.failure !== undefined) return;
       this.#attempt('closing', () => {
-        this.#segments.writeIndexes();
-        const hasSnapshot = this.#segments.snapshots.latest !== undefined;
-        if (hasSnapshot || this.#producers.count > 0) this.#segments.takeSnapshot(this.#producers);
+        this.segments.writeIndexes();
+        const hasSnapshot = this.segments.snapshots.latest !== undefined;
+        if (hasSnapshot || this.#producers.count > 0) this.segments.takeSnapshot(this.#producers);
       });
-      await this.#segments.deletionsDone();
+      await this.segments.deletionsDone();
       await this.#flusher.flushToClose(this.#endOffset, syncAll);
     } finally {
       this.closeWithoutFlush();
@@ -451,7 +456,7 @@ export class Log implements LogFolderListener {
     this.#isClosed = true;
     this.folder.removeListener(this);
     this.#flusher.stop();
-    this.#segments.close();
+    this.segments.close();
   }
 
   folderFailed(error: StorageError): void {
@@ -466,13 +471,13 @@ export class Log implements LogFolderListener {
   #append(batches: Buffer, info: AppendInfo, producers: ProducerAppendInfo): void {
     const { baseOffset, lastOffset } = info;
     const now = this.#context.clock.wallMs();
-    if (this.#segments.active.shouldRoll(this.#settings, batches.length, info, now)) {
+    if (this.segments.active.shouldRoll(this.#settings, batches.length, info, now)) {
       // The new segment starts at the end offset even if the batch starts later. Otherwise there
       // would be a gap between the segments, and recovery would assume that batches were lost.
       const isFar = lastOffset - this.#endOffset > MAX_RELATIVE_OFFSET;
       this.#roll(isFar ? baseOffset : this.#endOffset);
     }
-    const segment = this.#segments.active;
+    const segment = this.segments.active;
     segment.prepareChange(producers.abortsAny);
     const sizeBefore = segment.size;
     try {
@@ -510,43 +515,43 @@ export class Log implements LogFolderListener {
 
   #roll(baseOffset: Offset): void {
     this.#context.disk.assertCanOpen(FILES_TO_CHANGE_SEGMENTS);
-    const previous = this.#segments.active;
+    const previous = this.segments.active;
     if (previous.size > 0) previous.deactivate(this.#context.clock.wallMs());
-    this.#segments.create(baseOffset, this.#settings);
-    if (previous.size === 0) this.#segments.delete(previous, this.#settings);
+    this.segments.create(baseOffset, this.#settings);
+    if (previous.size === 0) this.segments.delete(previous, this.#settings);
     this.#producers.endOffset = baseOffset;
-    this.#segments.takeSnapshot(this.#producers);
+    this.segments.takeSnapshot(this.#producers);
     // As in Kafka, the previous segment is flushed in the background.
     this.#flusher.flushInBackground(Math.min(baseOffset, this.#endOffset));
   }
 
   #truncateSegments(offset: Offset): void {
-    const index = this.#segments.indexOf(offset);
+    const index = this.segments.indexOf(offset);
     // Find damage before the offset while nothing has changed yet.
-    this.#segments.at(index).prepareChange(true);
-    this.#segments.at(index).findBatch(offset);
+    this.segments.at(index).prepareChange(true);
+    this.segments.at(index).findBatch(offset);
     this.#context.disk.assertCanOpen(FILES_TO_CHANGE_SEGMENTS);
     this.#changeCompletely(() => {
-      this.#segments.deleteFrom(index + 1, this.#settings);
-      this.#segments.active.truncateTo(offset, this.#context.clock.wallMs());
+      this.segments.deleteFrom(index + 1, this.#settings);
+      this.segments.active.truncateTo(offset, this.#context.clock.wallMs());
       this.#startOffset = Math.min(this.#startOffset, offset);
       this.#setEndOffset(offset);
       this.#epochs.truncateFromEnd(offset);
-      truncateProducers(this.#context, this.#segments, this.#producers, this.#startOffset, offset);
+      truncateProducers(this.#context, this.segments, this.#producers, this.#startOffset, offset);
     });
   }
 
   #replaceAllSegments(offset: Offset): void {
     this.#context.disk.assertCanOpen(FILES_TO_CHANGE_SEGMENTS);
     this.#changeCompletely(() => {
-      this.#segments.deleteFrom(0, this.#settings);
-      this.#segments.snapshots.removeWhere(() => true);
+      this.segments.deleteFrom(0, this.#settings);
+      this.segments.snapshots.removeWhere(() => true);
       this.#epochs.clear();
       this.#producers.clear(offset);
       this.#startOffset = offset;
       this.#setEndOffset(offset);
       this.#flusher.startsAt(offset);
-      this.#segments.create(offset, this.#settings);
+      this.segments.create(offset, this.#settings);
     });
   }
 

@@ -2,22 +2,21 @@
 import type { TopicPartition, Uuid } from '../../base/ids';
 import type { StorageContext } from '../context';
 import type { LogFolder } from '../folder/log-folder';
-import { loadLog, newLogState } from '../recovery/recovery';
+import { type LoadStep, loadLog, newLogState } from '../recovery/recovery';
 import type { LogSettings } from '../settings';
 import { Log } from './log';
 import { readTopicId, writeTopicId } from './partition-metadata';
 import type { LogOptions } from './types';
 
 /**
- * Opens the log in the existing folder `options.path`. Yields the number of bytes read since the
- * last time, so that the caller can do other work in between. Throws StorageError if the disk
- * fails.
+ * Opens the log in the existing folder `options.path`. Works in steps, so that the caller can do
+ * other work in between. Throws StorageError if the disk fails.
  */
 export function* openLog(
   context: StorageContext,
   folder: LogFolder,
   options: LogOptions,
-): Generator<number, Log> {
+): Generator<LoadStep, Log> {
   try {
     const topicId = readTopicId(context, options.path);
     const loaded = yield* loadLog(context, options);
@@ -27,7 +26,7 @@ export function* openLog(
   }
 }
 
-/** Like `openLog`, but does not return before the log is open. */
+/** Like `openLog`, but in one step. For logs that were not being compacted: it cannot sync. */
 export function openLogSync(context: StorageContext, folder: LogFolder, options: LogOptions): Log {
   const opening = openLog(context, folder, options);
   for (;;) {

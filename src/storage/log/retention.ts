@@ -36,7 +36,10 @@ export function deletableSegments(view: RetentionView, settings: LogSettings, no
     const isBelowStart = next !== undefined && next.baseOffset <= view.startOffset;
     excessBytes -= segment.size;
     const isTooMuch = excessBytes >= 0;
-    const { maxTimestamp, modifiedAt = now } = segment;
+    // Compaction leaves empty segments. They must not keep the older records after them alive.
+    const filled =
+      segment.size > 0 ? segment : view.segments.slice(at).find(({ size }) => size > 0);
+    const { maxTimestamp, modifiedAt = now } = filled ?? segment;
     const newest = maxTimestamp >= 0 ? maxTimestamp : modifiedAt;
     const isTooOld = retentionMs >= 0 && now - newest > retentionMs;
     if (!isBelowStart && !isTooMuch && !isTooOld) break;

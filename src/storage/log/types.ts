@@ -118,6 +118,8 @@ export interface LogOptions extends TopicPartition {
   readonly recoveryPoint: Offset;
   readonly startOffset: Offset;
   readonly highWatermark: Offset;
+  /** Undefined if no compaction of the log has ever begun. */
+  readonly firstDirtyOffset?: Offset | undefined;
   /** The broker was shut down cleanly, so no recovery is needed. */
   readonly isClean: boolean;
 }

@@ -6,9 +6,15 @@
 import type { Offset } from '../../base/ids';
 import type { Disk } from '../../platform/platform';
 import type { StorageContext } from '../context';
-import { parseSegmentFile, type SegmentFileName, segmentPath } from '../files/names';
+import {
+  isTemporaryFile,
+  parseSegmentFile,
+  type SegmentFileName,
+  segmentPath,
+} from '../files/names';
 import { BatchIterator } from '../segment/batch-iterator';
 import { DataFile } from '../segment/data-file';
+import { type Swap, swapSteps } from '../segment/swap';
 
 /** What is left in the folder. All offsets are base offsets. */
 export interface FolderContents {
@@ -26,56 +32,58 @@ interface FoundFile extends SegmentFileName {
 
 /**
  * Deletes `.deleted` and `.cleaned` files. Lets `.swap` segments replace the old ones. The
- * exception is a `.cleaned` segment at or below them: Kafka was splitting a segment and not all
- * parts were complete. Deletes indexes without a segment. Other files stay.
+ * exception is a `.cleaned` segment at or below them: then not all new files were complete.
+ * Deletes indexes without a segment. Other files stay. Yields when the folder must be synced.
  */
-export function finishInterruptedChanges(context: StorageContext, folder: string): FolderContents {
+export function* finishInterruptedChanges(
+  context: StorageContext,
+  folder: string,
+): Generator<'sync', FolderContents> {
   const { disk } = context;
   const found = findFiles(disk, folder);
   if (found.every(({ state }) => state === '')) return deleteOrphans(disk, found);
+  const cleaned = found.filter(({ state }) => state === '.cleaned');
+  const lowestCleaned = Math.min(...cleaned.map(({ offset }) => offset));
+  const swaps = found.filter(({ state }) => state === '.swap');
+  const incomplete = swaps.filter(({ offset }) => offset >= lowestCleaned);
+  for (const { path } of incomplete) disk.remove(path);
+  // Only the `.cleaned` files show that these were incomplete, so they must go last.
+  if (incomplete.length > 0) yield 'sync';
   for (const { state, path } of found) {
     if (state === '.deleted' || state === '.cleaned') disk.remove(path);
   }
-  const cleaned = found.filter(({ state }) => state === '.cleaned').map(({ offset }) => offset);
-  const lowestCleaned = Math.min(...cleaned, Number.POSITIVE_INFINITY);
-  const swaps = found.filter(({ state }) => state === '.swap');
-  for (const swap of swaps) {
-    if (swap.offset >= lowestCleaned) disk.remove(swap.path);
+  for (const baseOffset of new Set(swaps.map(({ offset }) => offset))) {
+    if (baseOffset >= lowestCleaned) continue;
+    for (const _ of swapSteps(disk, interruptedSwap(context, folder, baseOffset))) yield 'sync';
   }
-  finishSwaps(
-    context,
-    folder,
-    found.filter(({ state }) => state === ''),
-    swaps.filter(({ offset }) => offset < lowestCleaned),
-  );
   return deleteOrphans(disk, findFiles(disk, folder));
 }
 
+/** Also removes the temporary files that it comes across. */
 function findFiles(disk: Disk, folder: string): FoundFile[] {
   const found: FoundFile[] = [];
   for (const { name, isFolder } of disk.list(folder)) {
-    const file = isFolder ? undefined : parseSegmentFile(name);
+    if (isFolder) continue;
+    const file = parseSegmentFile(name);
     if (file !== undefined) found.push({ ...file, path: `${folder}/${name}` });
+    else if (isTemporaryFile(name)) disk.remove(`${folder}/${name}`);
   }
   return found;
 }
 
-/** Deletes the old segments in the range of the new ones before it renames those. */
-function finishSwaps(
-  context: StorageContext,
-  folder: string,
-  old: readonly FoundFile[],
-  swaps: readonly FoundFile[],
-): void {
-  const logs = swaps.filter(({ suffix }) => suffix === '.log');
-  const start = Math.min(...logs.map(({ offset }) => offset), Number.POSITIVE_INFINITY);
-  const end = Math.max(...logs.map(({ path, offset }) => endOffsetOf(context, path, offset)), -1);
-  for (const { offset, path } of old) {
-    if (offset >= start && offset < end) context.disk.remove(path);
-  }
-  for (const { offset, suffix, path } of swaps) {
-    context.disk.rename(path, segmentPath(folder, offset, suffix));
-  }
+/** If only indexes are still `.swap`, the old segments are already gone. */
+function interruptedSwap(context: StorageContext, folder: string, baseOffset: Offset): Swap {
+  const { disk } = context;
+  const data = `${segmentPath(folder, baseOffset, '.log')}.swap`;
+  const endOffset = disk.exists(data) ? endOffsetOf(context, data, baseOffset) : baseOffset;
+  const old = findFiles(disk, folder).filter(
+    ({ offset, state }) => state === '' && offset >= baseOffset && offset < endOffset,
+  );
+  const deleteSegment = (deleted: Offset): void => {
+    for (const { offset, path } of old) if (offset === deleted) disk.remove(path);
+  };
+  const replaced = [...new Set(old.map(({ offset }) => offset))];
+  return { folder, baseOffset, endOffset, replaced, deleteSegment };
 }
 
 function deleteOrphans(disk: Disk, found: readonly FoundFile[]): FolderContents {
@@ -103,7 +111,8 @@ function deleteOrphans(disk: Disk, found: readonly FoundFile[]): FolderContents 
 function endOffsetOf(context: StorageContext, path: string, baseOffset: Offset): Offset {
   const data = DataFile.open(path, context.openFiles);
   const batches = new BatchIterator(data, context.readBuffer, 0, data.size);
-  let end = baseOffset;
+  // Even an empty segment replaces the one with its name.
+  let end = baseOffset + 1;
   while (batches.next()) end = batches.lastOffset + 1;
   data.close();
   return end;

@@ -7,7 +7,7 @@ import type { Offset } from '../../base/ids';
 import type { StorageContext } from '../context';
 import { CorruptLogError } from '../errors';
 import { CheckpointError } from '../files/checkpoint-file';
-import { segmentPath } from '../files/names';
+import { SEGMENT_SUFFIXES, segmentPath } from '../files/names';
 import { decodeEpochs, EPOCH_FILE, LeaderEpochCache } from '../log/leader-epochs';
 import { ProducerSnapshots } from '../producers/snapshots';
 import { ProducerStateManager } from '../producers/state-manager';
@@ -20,6 +20,9 @@ import { SegmentRecovery } from './segment-recovery';
 /** How many bytes to process between two yields. */
 const CHUNK_BYTES = 1024 * 1024;
 
+/** The least `segment.index.bytes` that is used in practice. */
+const KAFKA_INDEX_BYTES = 1024;
+
 export interface RecoveryOptions {
   /** The partition's folder, which exists. */
   readonly path: string;
@@ -28,6 +31,8 @@ export interface RecoveryOptions {
   readonly recoveryPoint: Offset;
   /** From the checkpoint, or 0. The log starts here or at its first segment if that is higher. */
   readonly startOffset: Offset;
+  /** From the checkpoint. Undefined if no compaction of the log has ever begun. */
+  readonly firstDirtyOffset?: Offset | undefined;
   /** The broker was shut down cleanly. */
   readonly isClean: boolean;
 }
@@ -41,16 +46,21 @@ export interface LoadedLog {
   readonly startOffset: Offset;
   readonly endOffset: Offset;
   readonly recoveryPoint: Offset;
+  readonly firstDirtyOffset: Offset | undefined;
   /** The log was just created, and nothing of it is durable yet. */
   readonly isNew: boolean;
 }
 
-/** Yields the number of bytes it has processed since the last time. Throws the disk's errors. */
-export function loadLog(
+/** The bytes that were read since the last step, or the request to sync the partition's folder. */
+export type LoadStep = number | 'sync';
+
+/** Throws the disk's errors. */
+export function* loadLog(
   context: StorageContext,
   options: RecoveryOptions,
-): Generator<number, LoadedLog> {
-  return new Recovery(context, options).run();
+): Generator<LoadStep, LoadedLog> {
+  const contents = yield* finishInterruptedChanges(context, options.path);
+  return yield* new Recovery(context, options, contents).run();
 }
 
 /** The state of a log whose empty folder was just created. */
@@ -67,6 +77,7 @@ export function newLogState(
     startOffset: 0,
     endOffset: 0,
     recoveryPoint: 0,
+    firstDirtyOffset: undefined,
     isNew: true,
   };
 }
@@ -83,17 +94,25 @@ class Recovery {
   #recoverFrom: number;
   /** Recovering the segments has rebuilt the producer state, too. */
   #hasProducerState = false;
+  /** Gaps between segments up to this offset are from compaction. See `#isTailLost`. */
+  #gapsAllowedUntil: Offset;
+  /** Where the last of these gaps ends. */
+  #lastGapEnd: Offset = 0;
 
-  constructor(context: StorageContext, options: RecoveryOptions) {
+  constructor(context: StorageContext, options: RecoveryOptions, contents: FolderContents) {
     const { path, settings, isClean, recoveryPoint } = options;
     this.#context = context;
     this.#options = options;
-    this.#contents = finishInterruptedChanges(context, path);
+    this.#contents = contents;
     this.#segments = this.#contents.segments.map((baseOffset) =>
       LogSegment.open(context, path, baseOffset, settings),
     );
     this.#snapshots = new ProducerSnapshots(context.disk, path, this.#contents.snapshots);
-    this.#recoverFrom = isClean ? this.#segments.length : this.#indexBefore(recoveryPoint);
+    const { firstDirtyOffset = 0 } = options;
+    this.#gapsAllowedUntil = Math.max(recoveryPoint, firstDirtyOffset);
+    // A compacted segment is durable with all its indexes, even if it ends at the recovery point.
+    const trusted = firstDirtyOffset === recoveryPoint ? recoveryPoint + 1 : recoveryPoint;
+    this.#recoverFrom = isClean ? this.#segments.length : this.#indexBefore(trusted);
   }
 
   *run(): Generator<number, LoadedLog> {
@@ -105,10 +124,12 @@ class Recovery {
     if (isRecovering) yield* this.#recoverSegments();
     if (isRecovering && this.#isRecoveryPointWrong()) {
       this.#recoverFrom = 0;
+      if (this.#options.firstDirtyOffset === undefined) this.#gapsAllowedUntil = 0;
       yield* this.#recoverSegments();
     }
     // Truncations are not durable yet, so a crash now must recover the same segments again.
-    const recoveredFrom = this.#segments[this.#recoverFrom]?.baseOffset ?? 0;
+    const firstRecovered = this.#segments[this.#recoverFrom]?.baseOffset ?? 0;
+    const recoveredFrom = Math.max(firstRecovered, this.#lastGapEnd);
     const endOffset = this.#findEndOffset();
     const startOffset = this.#startOffset;
     this.#epochs.truncateFromEnd(endOffset);
@@ -123,8 +144,16 @@ class Recovery {
       startOffset,
       endOffset,
       recoveryPoint: isRecovering ? Math.min(recoveredFrom, endOffset) : endOffset,
+      firstDirtyOffset: this.#firstDirtyOffset,
       isNew: false,
     };
+  }
+
+  /** An offset in the active segment is older than a truncation. Then the whole log is dirty. */
+  get #firstDirtyOffset(): Offset | undefined {
+    const { firstDirtyOffset } = this.#options;
+    if (firstDirtyOffset === undefined) return this.#lastGapEnd > 0 ? 0 : undefined;
+    return firstDirtyOffset > (this.#segments.at(-1)?.baseOffset ?? 0) ? 0 : firstDirtyOffset;
   }
 
   get #startOffset(): Offset {
@@ -228,6 +257,7 @@ class Recovery {
       first.baseOffset,
     );
     let leaderEpoch = -1;
+    this.#lastGapEnd = 0;
     for (let at = this.#recoverFrom; at < this.#segments.length; at++) {
       const segment = this.#segments[at] as LogSegment;
       const next = this.#segments[at + 1];
@@ -240,9 +270,10 @@ class Recovery {
       );
       yield* recovery.run();
       leaderEpoch = recovery.leaderEpoch;
-      if (recovery.truncatedBytes > 0 || isTailLost(recovery, next)) {
+      if (recovery.truncatedBytes > 0 || this.#isTailLost(recovery, next)) {
         this.#deleteSegmentsAfter(at, recovery.truncatedBytes);
       } else if (next !== undefined) {
+        if (recovery.endOffset < next.baseOffset) this.#lastGapEnd = next.baseOffset;
         this.#closeSegment(segment, next.baseOffset);
       }
     }
@@ -255,6 +286,30 @@ class Recovery {
    */
   #isRecoveryPointWrong(): boolean {
     return this.#recoverFrom > 0 && this.#producers.endOffset < this.#options.recoveryPoint;
+  }
+
+  /**
+   * A power loss can remove the last batches of a segment while the next segment survives. The
+   * segments after such a gap are deleted, because a log must not miss records in the middle.
+   * Compaction leaves the same gaps, but only below the recovery point in the checkpoint.
+   */
+  #isTailLost({ endOffset, isDense }: SegmentRecovery, next: LogSegment | undefined): boolean {
+    if (next === undefined || next.baseOffset <= Math.max(endOffset, this.#gapsAllowedUntil)) {
+      return false;
+    }
+    // Kafka does not wait for the checkpoint before it compacts.
+    if (this.#wasOpenInKafka()) return false;
+    // A follower of a compacted log has gaps within its segments, and can lose a tail as well.
+    return isDense || this.#options.firstDirtyOffset !== undefined;
+  }
+
+  /** Kafka fills the index file of the active segment with zeros until it closes the log. */
+  #wasOpenInKafka(): boolean {
+    const { baseOffset } = this.#segments.at(-1) as LogSegment;
+    const path = segmentPath(this.#options.path, baseOffset, '.index');
+    if (!this.#context.disk.exists(path)) return false;
+    const index = this.#context.disk.readFile(path);
+    return index.length >= KAFKA_INDEX_BYTES && index.subarray(-8).every((byte) => byte === 0);
   }
 
   #closeSegment(segment: LogSegment, nextBaseOffset: Offset): void {
@@ -279,7 +334,7 @@ class Recovery {
     for (const segment of segments) {
       segment.close();
       this.#snapshots.remove(segment.baseOffset);
-      for (const suffix of ['.log', '.index', '.timeindex', '.txnindex'] as const) {
+      for (const suffix of SEGMENT_SUFFIXES) {
         const path = segmentPath(this.#options.path, segment.baseOffset, suffix);
         if (this.#context.disk.exists(path)) this.#context.disk.remove(path);
       }
@@ -325,14 +380,4 @@ class Recovery {
       endOffset,
     );
   }
-}
-
-/**
- * A power loss can remove the last batches of a segment while the next segment survives. The
- * segments after such a gap are deleted, because a log must not miss records in the middle. In a
- * compacted segment gaps are normal, so they prove nothing there. Compaction must therefore only
- * replace segments that are durable, below the recovery point in the checkpoint.
- */
-function isTailLost(recovery: SegmentRecovery, next: LogSegment | undefined): boolean {
-  return next !== undefined && recovery.isDense && recovery.endOffset < next.baseOffset;
 }

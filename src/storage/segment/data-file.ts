@@ -16,9 +16,10 @@ export interface FileSlice {
   release(): void;
 }
 
-/** The file is opened by its path whenever it is needed. So close it before you rename it. */
+/** The file is opened by its path whenever it is needed. Close it before you replace it. */
 export class DataFile {
-  readonly path: string;
+  /** Set it if you rename the file while it is in use. */
+  path: string;
   readonly #openFiles: OpenFiles;
   #handle: DiskFile | undefined;
   #size: number;

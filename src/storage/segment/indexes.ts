@@ -5,6 +5,7 @@
  */
 import { invariant } from '../../base/invariant';
 import type { Disk } from '../../platform/platform';
+import type { FileState } from '../files/names';
 import { awaitSyncs, syncFile, writeFile } from '../files/sync';
 import type { LogSettings } from '../settings';
 import type { IndexCache } from './index-cache';
@@ -25,6 +26,7 @@ export class SegmentIndexes {
   readonly #pathWithoutSuffix: string;
   #loaded: { readonly offsets: MemoryIndexEntries; readonly times: MemoryIndexEntries } | undefined;
   #hasUnsyncedFiles = false;
+  #state: FileState = '';
 
   constructor(disk: Disk, cache: IndexCache, pathWithoutSuffix: string) {
     this.#disk = disk;
@@ -131,12 +133,17 @@ export class SegmentIndexes {
     this.#cache.forget(this.#timePath);
   }
 
+  setFileState(state: FileState): void {
+    this.forget();
+    this.#state = state;
+  }
+
   get #offsetPath(): string {
-    return `${this.#pathWithoutSuffix}.index`;
+    return `${this.#pathWithoutSuffix}.index${this.#state}`;
   }
 
   get #timePath(): string {
-    return `${this.#pathWithoutSuffix}.timeindex`;
+    return `${this.#pathWithoutSuffix}.timeindex${this.#state}`;
   }
 
   #read(path: string, entryBytes: number): MemoryIndexEntries {

@@ -3,7 +3,7 @@ import type { Offset } from '../../base/ids';
 import type { WallMs } from '../../base/times';
 import type { StorageContext } from '../context';
 import { CorruptLogError } from '../errors';
-import { segmentPath } from '../files/names';
+import { type FileState, type FileStates, segmentPath } from '../files/names';
 import { awaitSyncs } from '../files/sync';
 import type { AbortedTransaction } from '../producers/ongoing-transactions';
 import type { LogSettings } from '../settings';
@@ -56,7 +56,7 @@ export class LogSegment {
     settings: LogSettings,
   ) {
     this.#data = data;
-    const pathWithoutSuffix = data.path.slice(0, -'.log'.length);
+    const pathWithoutSuffix = withoutSuffix(data.path);
     this.#indexes = new SegmentIndexes(context.disk, context.indexes, pathWithoutSuffix);
     this.#transactions = new TransactionIndex(
       context.disk,
@@ -76,9 +76,12 @@ export class LogSegment {
     folder: string,
     baseOffset: Offset,
     settings: LogSettings,
+    state: FileState = '',
   ): LogSegment {
-    const data = DataFile.create(segmentPath(folder, baseOffset, '.log'), context.openFiles);
+    const path = segmentPath(folder, baseOffset, '.log') + state;
+    const data = DataFile.create(path, context.openFiles);
     const segment = new LogSegment(context, data, baseOffset, settings);
+    if (state !== '') segment.setFileStates({ data: state, indexes: state });
     segment.clearIndexes();
     segment.clearAborted();
     return segment;
@@ -114,6 +117,15 @@ export class LogSegment {
   get offsetOfMaxTimestamp(): Offset {
     if (this.#maxTimestamp === undefined) this.#readMaxTimestamp();
     return this.#offsetOfMaxTimestamp;
+  }
+
+  /** The greatest timestamp of the first batch; -1 if there is none. */
+  get firstTimestamp(): number {
+    if (this.#firstTimestamp === undefined) {
+      const batches = this.#batchesAt(0);
+      if (batches.next()) this.#firstTimestamp = batches.maxTimestamp;
+    }
+    return this.#firstTimestamp ?? -1;
   }
 
   /** When the last batch was appended, or later. Undefined while the segment is active. */
@@ -292,6 +304,22 @@ export class LogSegment {
     return bytes;
   }
 
+  /** Reads the batch at `position` and what follows, up to `maxBytes`. The end can be cut off. */
+  readFrom(position: number, maxBytes: number): Buffer {
+    const first = this.#batchesAt(position);
+    first.next();
+    const size = Math.max(first.size, Math.min(maxBytes, this.size - position));
+    return this.readBatch({ position, size });
+  }
+
+  /** Call it in the same turn in which the files get their new names. */
+  setFileStates({ data, indexes }: FileStates): void {
+    const path = withoutSuffix(this.#data.path);
+    this.#data.path = `${path}.log${data}`;
+    this.#indexes.setFileState(indexes);
+    this.#transactions.setPath(`${path}.txnindex${indexes}`);
+  }
+
   /** Removes the batch with `offset` and everything after it. The segment is active afterwards. */
   truncateTo(offset: Offset, now: WallMs): void {
     this.activate();
@@ -366,11 +394,7 @@ export class LogSegment {
 
   /** For `segment.ms`: how long the first batch has been in the segment, by record timestamps. */
   #waitedMs(incomingMaxTimestamp: number, now: WallMs): number {
-    if (this.#firstTimestamp === undefined) {
-      const batches = this.#batchesAt(0);
-      if (batches.next()) this.#firstTimestamp = batches.maxTimestamp;
-    }
-    const first = this.#firstTimestamp ?? -1;
+    const first = this.firstTimestamp;
     return first >= 0 ? incomingMaxTimestamp - first : now - this.#createdAt;
   }
 
@@ -398,6 +422,8 @@ export class LogSegment {
     }
   }
 }
+
+const withoutSuffix = (path: string): string => path.slice(0, path.lastIndexOf('.log'));
 
 /** `segment.jitter.ms`: a random time to subtract from `segment.ms`, so that logs roll apart. */
 function rollJitterMs({ random }: StorageContext, settings: LogSettings): number {

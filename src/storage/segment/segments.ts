@@ -3,16 +3,16 @@ import type { Offset } from '../../base/ids';
 import { invariant } from '../../base/invariant';
 import { crashOnBug } from '../../platform/crash';
 import type { StorageContext } from '../context';
-import { segmentPath } from '../files/names';
+import { SEGMENT_SUFFIXES, segmentPath } from '../files/names';
 import { retryWhileTooManyOpenFiles } from '../files/sync';
 import type { LogFolder } from '../folder/log-folder';
 import type { LogPosition } from '../log/types';
 import type { ProducerSnapshots } from '../producers/snapshots';
 import type { ProducerStateManager } from '../producers/state-manager';
+import type { LoadedLog } from '../recovery/recovery';
 import type { LogSettings } from '../settings';
 import { LogSegment } from './segment';
-
-const SUFFIXES = ['.log', '.index', '.timeindex', '.txnindex'] as const;
+import { swapSteps } from './swap';
 
 /** Never empty while the log is open. */
 export class LogSegments {
@@ -33,19 +33,23 @@ export class LogSegments {
   unsyncedFiles: string[] = [];
   /** Files were created, renamed or removed since the last flush. */
   hasUnsyncedNames = false;
+  /** The log is compacted up to this offset. Undefined if no compaction has ever begun. */
+  firstDirtyOffset: Offset | undefined;
+  /** Set while the log is being compacted. */
+  cleaning: { beforeTruncation(baseOffset: Offset): void } | undefined;
 
   constructor(
     context: StorageContext,
     folder: LogFolder,
     path: string,
-    list: readonly LogSegment[],
-    snapshots: ProducerSnapshots,
+    loaded: Pick<LoadedLog, 'segments' | 'snapshots' | 'firstDirtyOffset'>,
   ) {
     this.#context = context;
     this.#folder = folder;
     this.#path = path;
-    this.#list = [...list];
-    this.snapshots = snapshots;
+    this.#list = [...loaded.segments];
+    this.snapshots = loaded.snapshots;
+    this.firstDirtyOffset = loaded.firstDirtyOffset;
   }
 
   get list(): readonly LogSegment[] {
@@ -115,6 +119,10 @@ export class LogSegments {
 
   /** Deletes all segments from an index on. The next flush makes that durable. */
   deleteFrom(index: number, { fileDeleteDelayMs }: LogSettings): void {
+    // The segment before them becomes the active one, which is always dirty.
+    const activeOffset = this.#list[index - 1]?.baseOffset ?? 0;
+    this.cleaning?.beforeTruncation(activeOffset);
+    this.firstDirtyOffset &&= Math.min(this.firstDirtyOffset, activeOffset);
     for (const { baseOffset } of this.#remove(index, this.count)) {
       this.#deleteFiles(baseOffset, fileDeleteDelayMs);
     }
@@ -130,6 +138,32 @@ export class LogSegments {
       this.#toDelete.push({ baseOffset, delayMs: fileDeleteDelayMs });
     }
     this.#deletion ??= this.#deleteInOrder();
+  }
+
+  /**
+   * Readers get `cleaned` instead of the `old` segments from now on. Its files must be durable.
+   * Returns the steps that do the same on disk. Sync the folder after each of them.
+   */
+  replace(
+    old: readonly LogSegment[],
+    cleaned: LogSegment,
+    { fileDeleteDelayMs }: LogSettings,
+  ): Generator<void, void> {
+    const { baseOffset } = cleaned;
+    const endOffset = (cleaned.lastBatch()?.lastOffset ?? baseOffset - 1) + 1;
+    const at = this.indexOf(baseOffset);
+    invariant(
+      old.every((segment, index) => segment === this.#list[at + index] && segment !== this.active),
+      'compaction replaces closed segments of the log',
+    );
+    this.#remove(at, old.length);
+    this.#list.splice(at, 0, cleaned);
+    return swapSteps(this.#context.disk, {
+      ...{ folder: this.#path, baseOffset, endOffset },
+      replaced: old.map((segment) => segment.baseOffset),
+      deleteSegment: (offset) => this.#deleteFiles(offset, fileDeleteDelayMs),
+      renamed: (states) => cleaned.setFileStates(states),
+    });
   }
 
   /** Resolves when `deleteOldest` is done. Never rejects: a failure takes the folder offline. */
@@ -203,7 +237,7 @@ export class LogSegments {
 
   /** Renames the files to `….deleted`, which the next start ignores, and deletes them later. */
   #deleteFiles(baseOffset: Offset, delayMs: number): void {
-    for (const suffix of SUFFIXES) {
+    for (const suffix of SEGMENT_SUFFIXES) {
       const path = segmentPath(this.#path, baseOffset, suffix);
       if (!this.#context.disk.exists(path)) continue;
       const renamed = `${path}.deleted`;

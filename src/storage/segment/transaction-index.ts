@@ -22,7 +22,7 @@ const LAST_STABLE_OFFSET = 26;
 export class TransactionIndex {
   readonly #disk: Disk;
   readonly #cache: IndexCache;
-  readonly #path: string;
+  #path: string;
   /** In memory if there are changes that are not in the file yet. */
   #changed: MemoryIndexEntries | undefined;
   /** Undefined: not checked yet. */
@@ -134,6 +134,11 @@ export class TransactionIndex {
   /** Removes the file from the index cache. */
   forget(): void {
     if (this.#hasFile === true) this.#cache.forget(this.#path);
+  }
+
+  setPath(path: string): void {
+    this.forget();
+    this.#path = path;
   }
 
   get #entries(): IndexEntries | undefined {

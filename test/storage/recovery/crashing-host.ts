@@ -1,6 +1,7 @@
 /** A machine whose process can crash, or which can lose power, at any disk operation. */
 import { silentLogger } from '../../../src/platform/logger';
 import type { Platform } from '../../../src/platform/platform';
+import type { Settings } from '../../../src/settings/settings';
 import { LogManager } from '../../../src/storage/log-manager';
 import type { LogSettings } from '../../../src/storage/settings';
 import { Machine } from '../../simulation/engine/machine';
@@ -60,10 +61,12 @@ export async function prepare(host: CrashingHost): Promise<void> {
 export async function openLogs(
   platform: Platform,
   settingsOf: (topic: string) => LogSettings,
+  cleanerSettings?: Settings,
 ): Promise<LogManager> {
   const logs = new LogManager(platform, {
     folders: [FOLDER],
     settingsOf,
+    cleaner: cleanerSettings && { offload: platform.offload, settings: cleanerSettings },
     retentionCheckIntervalMs: 300_000,
     recoveryPointCheckpointIntervalMs: 60,
     startOffsetCheckpointIntervalMs: 60,

@@ -1,0 +1,220 @@
+/**
+ * Compacts the logs with `cleanup.policy=compact` (Kafka's LogCleaner): looks for logs that are
+ * due, and runs a `Cleaning` for each of them, the dirtiest first.
+ */
+import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../base/ids';
+import { OperatorError } from '../../base/operator-error';
+import { coalesceCalls } from '../../platform/coalesce-calls';
+import { crash, crashOnBug } from '../../platform/crash';
+import type { Offload, Timer } from '../../platform/platform';
+import type { Settings } from '../../settings/settings';
+import { nextTurn } from '../background-tasks';
+import type { StorageContext } from '../context';
+import { StorageError } from '../errors';
+import type { Log } from '../log/log';
+import { Cleaning, CleaningAbortedError } from './cleaning';
+import { type SharedOffsetMap, SLOT_BYTES } from './offset-map';
+import { type CleaningPlan, planCleaning } from './plan';
+import { Throttler } from './throttler';
+
+export interface CleanerOptions {
+  readonly offload: Offload;
+  /** For `log.cleaner.*`. Each cleaning uses the current values. */
+  readonly settings: Pick<Settings, 'get'>;
+}
+
+interface CleanerTargets {
+  readonly logs: () => Iterable<Log>;
+  readonly writeCheckpoints: (log: Log) => Promise<void>;
+}
+
+const MIN_BACKOFF_MS = 10;
+const LOGS_PER_TURN = 256;
+/** More would hold up the event loop. */
+const MAX_READ_BYTES = 1024 * 1024;
+/** For one cleaning, as in Kafka. */
+const MAX_MAP_BYTES = 2 ** 31 - 1;
+const COORDINATOR_TOPICS = [OFFSETS_TOPIC, TRANSACTIONS_TOPIC];
+/** About 10,000 commits. */
+const COORDINATOR_ROLL_BYTES = 1024 * 1024;
+
+export class LogCleaner {
+  readonly #context: StorageContext;
+  readonly #options: CleanerOptions;
+  readonly #targets: CleanerTargets;
+  readonly #throttler: Throttler;
+  readonly #uncleanable = new WeakSet<Log>();
+  /**
+   * The memory of each thread's map. The garbage collector frees shared memory late, so cleanings
+   * reuse it while it exists.
+   */
+  readonly #memories: WeakRef<SharedArrayBuffer>[] = [];
+  #timer: Timer | undefined;
+  /** Undefined before the start. */
+  #backoffMs: number | undefined;
+  /** How many have succeeded. */
+  #cleanings = 0;
+  #isStopped = false;
+
+  constructor(context: StorageContext, options: CleanerOptions, targets: CleanerTargets) {
+    this.#context = context;
+    this.#options = options;
+    this.#targets = targets;
+    this.#throttler = new Throttler(context.clock, () =>
+      options.settings.get('log.cleaner.io.max.bytes.per.second'),
+    );
+  }
+
+  /** Call it again when the settings may have changed. */
+  start(): void {
+    const backoffMs = this.#options.settings.get('log.cleaner.backoff.ms');
+    if (backoffMs === this.#backoffMs) return;
+    this.#backoffMs = backoffMs;
+    this.#schedule(backoffMs);
+  }
+
+  /** Waits for the cleanings that are running, then compacts all logs that are due. */
+  readonly cleanNow = coalesceCalls(() => this.#cleanDueLogs(), false);
+
+  /** Aborts the cleanings. Resolves when they have removed their temporary files. */
+  stop(): Promise<void> {
+    this.#isStopped = true;
+    this.#timer?.cancel();
+    this.#throttler.wakeUp();
+    return this.cleanNow();
+  }
+
+  #schedule(delayMs: number): void {
+    const { clock } = this.#context;
+    this.#timer?.cancel();
+    if (this.#isStopped || delayMs === Number.POSITIVE_INFINITY) return;
+    this.#timer = clock.setTimer(Math.max(delayMs, MIN_BACKOFF_MS), () => {
+      const before = this.#cleanings;
+      this.cleanNow().then(
+        // Other logs may have become due during a cleaning.
+        () => this.#schedule(this.#cleanings > before ? 0 : (this.#backoffMs as number)),
+        (error: unknown) => crash(clock, error),
+      );
+    });
+  }
+
+  async #cleanDueLogs(): Promise<void> {
+    if (this.#isStopped || this.#backoffMs === undefined) return;
+    const due = await this.#findDueLogs();
+    const threads = Math.min(this.#options.settings.get('log.cleaner.threads'), due.length);
+    const work = async (thread: number): Promise<void> => {
+      for (let plan = due.pop(); plan !== undefined; plan = due.pop()) {
+        await this.#clean(plan, thread);
+      }
+    };
+    await Promise.all(Array.from({ length: threads }, (_, thread) => work(thread)));
+  }
+
+  /** The dirtiest log comes last. */
+  async #findDueLogs(): Promise<CleaningPlan[]> {
+    const { clock } = this.#context;
+    const due: CleaningPlan[] = [];
+    const logs = [...this.#targets.logs()].filter((log) => this.#isCleanable(log));
+    for (const [at, log] of logs.entries()) {
+      if (at > 0 && at % LOGS_PER_TURN === 0) await nextTurn(clock);
+      if (!this.#isCleanable(log)) continue;
+      try {
+        // Retention skips a log during a cleaning, so it might never get to a busy one.
+        log.deleteOldSegments(clock.wallMs());
+        if (shouldRollEarly(log)) log.roll();
+        const plan = planCleaning(log, clock.wallMs());
+        if (plan !== undefined) due.push(plan);
+      } catch (error) {
+        this.#failed(log, error);
+      }
+    }
+    return due.sort((one, other) => one.dirtyRatio - other.dirtyRatio);
+  }
+
+  /** Cleans several times if the keys do not fit into the map. */
+  async #clean({ log, endOffset }: CleaningPlan, thread: number): Promise<void> {
+    try {
+      while (this.#isCleanable(log)) {
+        const plan = planCleaning(log, this.#context.clock.wallMs());
+        if (plan === undefined || plan.firstDirtyOffset >= endOffset) break;
+        await this.#newCleaning(plan, thread).run();
+        this.#cleanings++;
+      }
+    } catch (error) {
+      this.#failed(log, error);
+    }
+  }
+
+  #newCleaning(plan: CleaningPlan, thread: number): Cleaning {
+    const { settings, offload } = this.#options;
+    const threads = settings.get('log.cleaner.threads');
+    // Half of the buffer is for reading and half for writing.
+    const readBytes = Math.floor(settings.get('log.cleaner.io.buffer.size') / threads / 2);
+    const mapBytes = settings.get('log.cleaner.dedupe.buffer.size') / threads;
+    const tools = {
+      context: this.#context,
+      offload,
+      throttler: this.#throttler,
+      map: this.#newMap(plan, thread, Math.min(mapBytes, MAX_MAP_BYTES)),
+      readBytes: Math.min(readBytes, MAX_READ_BYTES),
+      writeCheckpoints: this.#targets.writeCheckpoints,
+      isStopped: () => this.#isStopped,
+    };
+    return new Cleaning(tools, plan);
+  }
+
+  /** A log cannot have more keys than offsets, so a small log gets a small map. */
+  #newMap(plan: CleaningPlan, thread: number, maxBytes: number): SharedOffsetMap {
+    const loadFactor = this.#options.settings.get('log.cleaner.io.buffer.load.factor');
+    const maxSlots = Math.floor(maxBytes / SLOT_BYTES);
+    const maxKeys = Math.min(Math.floor(maxSlots * loadFactor), maxSlots - 1);
+    if (!(maxKeys >= 1)) {
+      throw new OperatorError(
+        'The log cleaner has no room for a single key. Increase log.cleaner.dedupe.buffer.size ' +
+          'or log.cleaner.io.buffer.load.factor.',
+      );
+    }
+    const capacity = Math.min(maxKeys, plan.endOffset - plan.firstDirtyOffset);
+    const slots = Math.min(maxSlots, 2 ** Math.ceil(Math.log2(capacity * 1.5)));
+    let memory = this.#memories[thread]?.deref();
+    if (memory === undefined || memory.byteLength < slots * SLOT_BYTES) {
+      memory = new SharedArrayBuffer(slots * SLOT_BYTES);
+      this.#memories[thread] = new WeakRef(memory);
+    }
+    return { memory, slots, capacity };
+  }
+
+  #isCleanable(log: Log): boolean {
+    if (!log.settings.isCompacting || this.#isStopped) return false;
+    return !log.isClosed && log.failure === undefined && !this.#uncleanable.has(log);
+  }
+
+  #failed(log: Log, cause: unknown): void {
+    crashOnBug(this.#context.clock, cause);
+    if (cause instanceof CleaningAbortedError || log.isClosed) return;
+    const { path, folder } = log;
+    const error = folder.toStorageError(`compacting ${path}`, cause);
+    // A folder that went offline has logged why.
+    if (folder.isOffline) return;
+    if (error instanceof StorageError) {
+      this.#context.log.recurring('warn', 'compaction is delayed', { path, error });
+      return;
+    }
+    this.#uncleanable.add(log);
+    this.#context.log.error('log cannot be compacted and will grow until the next start', {
+      path,
+      error,
+      advice: 'if it is damaged and other replicas are in sync, stop the broker and remove it',
+    });
+  }
+}
+
+/**
+ * A coordinator reads its whole log when it loads, and the active segment is never compacted. So
+ * that segment must not get much larger than the rest. Kafka lets it grow to 100 MiB.
+ */
+function shouldRollEarly({ topic, segments }: Log): boolean {
+  const { size } = segments.active;
+  if (size < COORDINATOR_ROLL_BYTES || !COORDINATOR_TOPICS.includes(topic)) return false;
+  return size > segments.sizeInBytes / 2;
+}

@@ -1,0 +1,155 @@
+/**
+ * The two tasks of compaction that read records, and therefore run in the worker thread: collect
+ * the keys of some batches, and remove the records that are no longer needed. Both throw
+ * CorruptRecordError if a batch is damaged.
+ */
+import type { Offset } from '../../base/ids';
+import type { WallMs } from '../../base/times';
+import type { OffloadTask } from '../../platform/platform';
+import * as batch from '../../protocol/records/batch';
+import { batchPositions } from '../../protocol/records/batches';
+import { encodeRecords, wrapRecords } from '../../protocol/records/builder';
+import { asBuffer } from '../../protocol/records/bytes';
+import { CorruptRecordError } from '../../protocol/records/corrupt-record-error';
+import { type BatchRecord, readRecords } from '../../protocol/records/record';
+import { hasValidCrc } from '../segment/batch-header';
+import { ABORTED, KEEPS_HEADER, UNUSED_MARKER } from './batch-classifier';
+import { OffsetMap, type SharedOffsetMap } from './offset-map';
+
+interface Batches {
+  /** Complete batches. */
+  readonly bytes: Uint8Array;
+  /** For each batch, from `BatchClassifier`. */
+  readonly flags: Uint8Array;
+  readonly map: SharedOffsetMap;
+}
+
+interface KeysInput extends Batches {
+  readonly firstDirtyOffset: Offset;
+  /** How many keys the map has. Undefined: it still has those of another cleaning. */
+  readonly keyCount: number | undefined;
+}
+
+interface KeysOutput {
+  readonly keyCount: number;
+  /** The offset of the first record that did not fit into the map. */
+  readonly fullAt?: Offset;
+}
+
+interface FilterInput extends Batches {
+  /** The map knows nothing about the records from here on, so they stay. */
+  readonly mapEndOffset: Offset;
+  readonly now: WallMs;
+  /** `delete.retention.ms` */
+  readonly deleteRetentionMs: number;
+}
+
+export const collectKeysTask: OffloadTask<KeysInput, KeysOutput> = {
+  name: 'collect-keys',
+  work: collectKeys,
+};
+
+/** Returns the batches that remain. */
+export const filterRecordsTask: OffloadTask<FilterInput, Uint8Array> = {
+  name: 'filter-records',
+  work: filterRecords,
+};
+
+function collectKeys(input: KeysInput): KeysOutput {
+  const map = new OffsetMap(input.map);
+  if (input.keyCount === undefined) map.clear();
+  let keyCount = input.keyCount ?? 0;
+  for (const [bytes, flags] of checkedBatches(input)) {
+    if (flags & ABORTED || batch.isControl(bytes, 0)) continue;
+    for (const { key, offset } of readRecords(bytes)) {
+      if (key === null || offset < input.firstDirtyOffset) continue;
+      if (keyCount === input.map.capacity) return { keyCount, fullAt: offset };
+      if (map.put(key, offset)) keyCount++;
+    }
+  }
+  return { keyCount };
+}
+
+function filterRecords(input: FilterInput): Uint8Array {
+  const map = new OffsetMap(input.map);
+  const newHorizon = Math.min(input.now + input.deleteRetentionMs, Number.MAX_SAFE_INTEGER);
+  const output: Uint8Array[] = [];
+  for (const [bytes, flags] of checkedBatches(input)) {
+    const records = neededRecords(bytes, flags, map, input);
+    const willExpire = flags & UNUSED_MARKER || records.some(({ value }) => value === null);
+    if (records.length === 0) {
+      if (flags & KEEPS_HEADER) output.push(withoutRecords(bytes));
+    } else if (willExpire && !batch.hasDeleteHorizon(bytes, 0)) {
+      output.push(withRecords(bytes, records, BigInt(Math.floor(newHorizon))));
+    } else {
+      const isUnchanged = records.length === batch.recordCount(bytes, 0);
+      output.push(isUnchanged ? bytes : withRecords(bytes, records));
+    }
+  }
+  return Buffer.concat(output);
+}
+
+/**
+ * Tombstones and unused markers go in two steps (KIP-534). One cleaning gives their batch a delete
+ * horizon, and the first cleaning after that time removes them. So consumers have time to see them.
+ */
+function neededRecords(
+  bytes: Buffer,
+  flags: number,
+  map: OffsetMap,
+  { mapEndOffset, now }: FilterInput,
+): BatchRecord[] {
+  const isExpired = batch.hasDeleteHorizon(bytes, 0) && batch.baseTimestamp(bytes, 0) <= now;
+  if (flags & ABORTED || (flags & UNUSED_MARKER && isExpired)) return [];
+  const isMarker = batch.isControl(bytes, 0);
+  const needed: BatchRecord[] = [];
+  for (const record of readRecords(bytes)) {
+    const { key, offset } = record;
+    if (!isMarker && offset < mapEndOffset) {
+      // Records without a key are from the time before the topic was compacted.
+      if (key === null || offset < map.get(key) || (isExpired && record.value === null)) continue;
+    }
+    needed.push(record);
+  }
+  return needed;
+}
+
+/** Checks the CRC, because a rewritten batch gets a new one, which would hide the damage. */
+function* checkedBatches(input: Batches): Generator<[bytes: Buffer, flags: number]> {
+  const all = asBuffer(input.bytes);
+  for (const [index, at] of batchPositions(all).entries()) {
+    const bytes = all.subarray(at, at + batch.sizeInBytes(all, at));
+    if (!hasValidCrc(bytes, 0, bytes.length) || batch.magic(bytes, 0) < 2) {
+      const offset = batch.baseOffset(bytes, 0);
+      throw new CorruptRecordError(`the batch at offset ${offset} has a wrong checksum`);
+    }
+    yield [bytes, input.flags[index] as number];
+  }
+}
+
+/** The batch keeps its first and last offset, because its sequence numbers depend on them. */
+function withRecords(bytes: Buffer, records: readonly BatchRecord[], newHorizon?: bigint): Buffer {
+  const header = batch.readBatchHeader(bytes, 0);
+  const horizon = newHorizon ?? header.deleteHorizonMs;
+  const baseTimestamp = horizon ?? (records[0] as BatchRecord).exactTimestamp;
+  let maxTimestamp = BigInt(batch.NO_TIMESTAMP);
+  const relative = records.map(({ offsetDelta, exactTimestamp, key, value, headers }) => {
+    if (exactTimestamp > maxTimestamp) maxTimestamp = exactTimestamp;
+    return { offset: offsetDelta, timestamp: exactTimestamp, key, value, headers };
+  });
+  const attributes = header.attributes | (horizon === undefined ? 0 : batch.DELETE_HORIZON_FLAG);
+  return wrapRecords(
+    encodeRecords(relative, baseTimestamp),
+    { ...header, attributes, baseTimestamp, maxTimestamp, recordCount: records.length },
+    header.compression as batch.CompressionType,
+  );
+}
+
+/** As in Kafka, an empty batch has no codec and no delete horizon. */
+function withoutRecords(bytes: Buffer): Buffer {
+  const header = batch.readBatchHeader(bytes, 0);
+  const attributes = header.attributes & ~batch.DELETE_HORIZON_FLAG;
+  const baseTimestamp = BigInt(batch.NO_TIMESTAMP);
+  const fields = { ...header, attributes, baseTimestamp, recordCount: 0 };
+  return wrapRecords(Buffer.alloc(0), fields, 'none');
+}
