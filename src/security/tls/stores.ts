@@ -12,8 +12,8 @@ import { type KeyEntry, readJavaStore } from './java-stores';
 
 /** The listener and the files of its settings. */
 export interface StoreContext {
-  /** For error messages. */
-  readonly listener: string;
+  /** For error messages. A client has none. */
+  readonly listener?: string;
   readonly settings: ScopedSettings;
   readonly files: Files;
 }
@@ -89,9 +89,10 @@ export function readTrustStore({
   });
 }
 
-function refusal(listener: string) {
+function refusal(listener: string | undefined) {
+  const owner = listener === undefined ? 'the client' : `the listener ${listener}`;
   const refuse = (what: string): OperatorError =>
-    new OperatorError(`The TLS settings of the listener ${listener} are wrong: ${what}.`);
+    new OperatorError(`The TLS settings of ${owner} are wrong: ${what}.`);
   const unlessValid = <T>(source: string, read: () => T): T => {
     try {
       return read();

@@ -1,0 +1,208 @@
+/** A client of a whole cluster of any Kafka: finds leaders and coordinators, and tries again. */
+import type { NodeId } from '../../base/ids';
+import type { Platform } from '../../platform/platform';
+import type { AnyApi, RequestDraft, ResponseOf } from '../../protocol/api';
+import { FindCoordinator } from '../../protocol/apis/find-coordinator';
+import { Metadata } from '../../protocol/apis/metadata';
+import { ApiError, type ErrorCode, Errors, errorName, isRetriable } from '../../protocol/errors';
+import { ChannelError, type ChannelOptions, channelBuffers } from '../channel';
+import { NetworkClient, type NodeAddress } from '../network-client';
+
+export interface ClusterClientOptions extends Pick<ChannelOptions, 'tls' | 'sasl'> {
+  readonly bootstrapServers: readonly { readonly host: string; readonly port: number }[];
+  /** How long one request can take, and how long `retry` tries again. */
+  readonly timeoutMs: number;
+}
+
+export type ClusterMetadata = ResponseOf<typeof Metadata>;
+
+export interface TopicPartition {
+  readonly topic: string;
+  readonly partition: number;
+}
+
+/** A request, or a function that creates it for the version that the broker supports. */
+type Body<A extends AnyApi> = RequestDraft<A> | CreateBody<A>;
+type CreateBody<A extends AnyApi> = (version: number) => RequestDraft<A>;
+
+/** Something that the user named does not exist. Trying again would not help. */
+export class NotFoundError extends Error {
+  override readonly name = 'NotFoundError';
+}
+
+/** Later versions have topic ids or lists instead of names. Kafka 4.4 still serves these. */
+const MAX_VERSIONS: Readonly<Record<string, number>> = {
+  DeleteTopics: 5,
+  Fetch: 12,
+  FindCoordinator: 3,
+  OffsetCommit: 9,
+  OffsetFetch: 7,
+  Produce: 11,
+};
+const RETRY_BACKOFF_MS = 100;
+/** After this time, the next broker gets a chance. */
+const CONNECT_TIMEOUT_MS = 10_000;
+const KEY_TYPES = { group: 0, transaction: 1 } as const;
+
+/** All methods reject with a ChannelError or an ApiError. Only `retry` tries again. */
+export class ClusterClient {
+  readonly timeoutMs: number;
+  readonly #network: NetworkClient;
+  readonly #bootstrap: readonly NodeAddress[];
+  #brokers: readonly NodeAddress[] = [];
+  /** The broker that last responded to `toAny`. */
+  #responsive: NodeAddress | undefined;
+
+  constructor(
+    readonly platform: Pick<Platform, 'clock' | 'network' | 'random'>,
+    { bootstrapServers, timeoutMs, tls, sasl }: ClusterClientOptions,
+  ) {
+    this.timeoutMs = timeoutMs;
+    this.#bootstrap = bootstrapServers.map(({ host, port }, at) => ({ id: -1 - at, host, port }));
+    this.#network = new NetworkClient(
+      { ...platform, buffers: channelBuffers() },
+      {
+        tls,
+        sasl,
+        clientId: 'ottla-cli',
+        connectTimeoutMs: Math.min(timeoutMs, CONNECT_TIMEOUT_MS),
+        requestTimeoutMs: timeoutMs,
+        reconnectBackoffMs: 0,
+        reconnectBackoffMaxMs: 0,
+      },
+    );
+  }
+
+  /** Whether any broker has responded so far. */
+  get hasConnected(): boolean {
+    return this.#responsive !== undefined;
+  }
+
+  /**
+   * Runs `attempt` until it succeeds, fails for good, or the time is over. Fails at once if no
+   * broker has ever responded, because then the address or the security settings are wrong.
+   */
+  async retry<T>(attempt: () => Promise<T>): Promise<T> {
+    const { clock } = this.platform;
+    const deadlineMs = clock.monotonicMs() + this.timeoutMs;
+    for (;;) {
+      try {
+        return await attempt();
+      } catch (error) {
+        const isWorthIt = this.hasConnected && isTemporary(error);
+        if (!isWorthIt || clock.monotonicMs() >= deadlineMs) throw error;
+      }
+      await clock.sleep(RETRY_BACKOFF_MS);
+    }
+  }
+
+  /** The brokers and these topics; all topics for null. Does not check the topics' error codes. */
+  async metadata(topics: readonly string[] | null, mayCreate = false): Promise<ClusterMetadata> {
+    const metadata = await this.toAny(Metadata, {
+      topics: topics?.map((name) => ({ name })) ?? null,
+      allowAutoTopicCreation: mayCreate,
+    });
+    this.#brokers = metadata.brokers.map(({ nodeId, host, port }) => ({ id: nodeId, host, port }));
+    return metadata;
+  }
+
+  /** Tries one broker after another. Rejects with the first error if none responds. */
+  async toAny<A extends AnyApi>(api: A, body: Body<A>): Promise<ResponseOf<A>> {
+    const first = this.#responsive === undefined ? [] : [this.#responsive];
+    let firstError: unknown;
+    for (const node of new Set([...first, ...this.#bootstrap, ...this.#brokers])) {
+      try {
+        const response = await this.#send(node, api, body);
+        this.#responsive = node;
+        return response;
+      } catch (error) {
+        if (!isTemporary(error)) throw error;
+        firstError ??= error;
+      }
+    }
+    throw firstError;
+  }
+
+  /** Sends to a broker of the last `metadata`. */
+  async toBroker<A extends AnyApi>(id: NodeId, api: A, body: Body<A>): Promise<ResponseOf<A>> {
+    const node = this.#brokers.find((broker) => broker.id === id);
+    if (node !== undefined) return this.#send(node, api, body);
+    const what = id < 0 ? 'a partition has no leader' : `broker ${id} is not running`;
+    throw new ApiError(Errors.LEADER_NOT_AVAILABLE, what);
+  }
+
+  async toAll<A extends AnyApi>(api: A, body: Body<A>): Promise<ResponseOf<A>[]> {
+    const { brokers } = await this.metadata([]);
+    return Promise.all(brokers.map(({ nodeId }) => this.toBroker(nodeId, api, body)));
+  }
+
+  /** With KRaft, this is any broker. With ZooKeeper, only one accepts changes of topics. */
+  async toController<A extends AnyApi>(api: A, body: Body<A>): Promise<ResponseOf<A>> {
+    const { controllerId } = await this.metadata([]);
+    if (controllerId < 0) throw new ApiError(Errors.NOT_CONTROLLER, 'there is no controller');
+    return this.toBroker(controllerId, api, body);
+  }
+
+  /** Sends to the coordinator of a group id or transactional id. */
+  async toCoordinator<A extends AnyApi>(
+    type: keyof typeof KEY_TYPES,
+    key: string,
+    api: A,
+    body: Body<A>,
+  ): Promise<ResponseOf<A>> {
+    const found = await this.toAny(FindCoordinator, { key, keyType: KEY_TYPES[type] });
+    const { nodeId, host, port } = checked(found, `${type} ${key}`);
+    return this.#send({ id: nodeId, host, port }, api, body);
+  }
+
+  close(): void {
+    this.#network.close();
+  }
+
+  async #send<A extends AnyApi>(node: NodeAddress, api: A, body: Body<A>): Promise<ResponseOf<A>> {
+    const channel = await this.#network.channelTo(node);
+    const newest = channel.latestUsableVersion(api);
+    if (newest === undefined) {
+      const message = `${node.host}:${node.port} does not support the request ${api.name}`;
+      throw new ChannelError('unsupported', message);
+    }
+    const version = Math.min(newest, MAX_VERSIONS[api.name] ?? newest);
+    const request = typeof body === 'function' ? (body as CreateBody<A>)(version) : body;
+    return channel.request(api, version, request);
+  }
+}
+
+function isTemporary(error: unknown): boolean {
+  if (error instanceof ApiError) return isRetriable(error.code);
+  const failures = ['unreachable', 'closed', 'timed-out'];
+  return error instanceof ChannelError && failures.includes(error.failure);
+}
+
+/** Returns a part of a response. Throws an ApiError about `subject` if it has an error code. */
+export function checked<T extends { errorCode: number; errorMessage?: string | null }>(
+  part: T | undefined,
+  subject: string,
+): T {
+  if (part === undefined) throw new ChannelError('malformed', `a response lacks ${subject}`);
+  const { errorCode, errorMessage } = part;
+  if (errorCode === Errors.NONE) return part;
+  const name = errorName(errorCode);
+  const text = errorMessage && errorMessage !== name ? `${errorMessage} (${name})` : name;
+  throw new ApiError(errorCode as ErrorCode, `${subject}: ${text}`);
+}
+
+/** For example `orders-0`. */
+export const partitionName = ({ topic, partition }: TopicPartition): string =>
+  `${topic}-${partition}`;
+
+/** The items by their keys. Node.js 20 does not have `Map.groupBy`. */
+export function groupBy<K, T>(items: readonly T[], keyOf: (item: T) => K): [K, T[]][] {
+  const groups = new Map<K, T[]>();
+  for (const item of items) {
+    const key = keyOf(item);
+    const group = groups.get(key);
+    if (group === undefined) groups.set(key, [item]);
+    else group.push(item);
+  }
+  return [...groups];
+}

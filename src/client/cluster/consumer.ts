@@ -1,0 +1,151 @@
+/** Reads one topic without a group, so it commits nothing and disturbs no other consumer. */
+import type { Offset } from '../../base/ids';
+import type { ResponseOf } from '../../protocol/api';
+import { Fetch } from '../../protocol/apis/fetch';
+import { Errors } from '../../protocol/errors';
+import { prepareZstd } from '../../protocol/records/compression/zstd';
+import { fetchedRecords } from '../../protocol/records/fetched';
+import type { BatchRecord } from '../../protocol/records/record';
+import { NO_BYTES } from '../../protocol/schema';
+import { type ClusterClient, checked, groupBy } from './cluster-client';
+import { offsetsAt, type PartitionState, type Position, partitionsOf } from './partitions';
+
+export interface ConsumeOptions {
+  readonly topic: string;
+  /** All partitions by default. */
+  readonly partition: number | undefined;
+  /** A relative position counts from the end. */
+  readonly from: Position;
+  /** Waits for new records and partitions. Otherwise stops at the end that the topic had first. */
+  readonly follows: boolean;
+  /** Leaves out records of open and aborted transactions. */
+  readonly isCommitted: boolean;
+  /** Called if the next offset no longer exists. Reading continues at the partition's start. */
+  readonly lostPosition: (partition: number, offset: Offset) => void;
+}
+
+const MAX_WAIT_MS = 250;
+const MAX_PARTITION_BYTES = 1024 * 1024;
+const MAX_RESPONSE_BYTES = 16 * MAX_PARTITION_BYTES;
+/** How often to look for new partitions. */
+const METADATA_MAX_AGE_MS = 5_000;
+
+/** Yields the records of each partition in order. Rejects like `ClusterClient.retry`. */
+export async function* consume(
+  client: ClusterClient,
+  options: ConsumeOptions,
+): AsyncGenerator<{ readonly partition: number; readonly records: readonly BatchRecord[] }> {
+  await prepareZstd();
+  const consumer = new Consumer(client, options);
+  let isIdle = false;
+  do {
+    const maxWaitMs: number = isIdle ? Math.min(MAX_WAIT_MS, client.timeoutMs >> 1) : 0;
+    const results: Fetched[] = await client.retry(() => consumer.fetch(maxWaitMs));
+    isIdle = results.every(({ records }) => !records?.length);
+    for (const result of results) {
+      const records = consumer.advance(result);
+      if (records.length > 0) yield { partition: result.partitionIndex, records };
+    }
+  } while (!consumer.isDone);
+}
+
+type Fetched = ResponseOf<typeof Fetch>['responses'][number]['partitions'][number];
+
+class Consumer {
+  /** By partition: the next offset to read, and where to stop. */
+  readonly #cursors = new Map<number, { offset: Offset; readonly end: Offset }>();
+  #partitions: PartitionState[] = [];
+  #refreshAtMs = 0;
+  #from: Position;
+
+  constructor(
+    private readonly client: ClusterClient,
+    private readonly options: ConsumeOptions,
+  ) {
+    this.#from = options.from;
+  }
+
+  get isDone(): boolean {
+    return this.#unfinished.length === 0;
+  }
+
+  /** Fetches once from all leaders. Moves no cursor, so a failure loses no record. */
+  async fetch(maxWaitMs: number): Promise<Fetched[]> {
+    try {
+      if (this.client.platform.clock.monotonicMs() >= this.#refreshAtMs) await this.#refresh();
+      // The first partitions of a request can fill the response, so they take turns.
+      this.#partitions.push(...this.#partitions.splice(0, 1));
+      const byLeader = groupBy(this.#unfinished, ({ leader }) => leader);
+      const fetches = byLeader.map(([leader, led]) => this.#fetchFrom(leader, led, maxWaitMs));
+      return (await Promise.all(fetches)).flat();
+    } catch (error) {
+      this.#refreshAtMs = 0;
+      throw error;
+    }
+  }
+
+  /** Returns the new records in a result of `fetch`, and moves the cursor behind them. */
+  advance({ partitionIndex, errorCode, records, abortedTransactions }: Fetched): BatchRecord[] {
+    const cursor = this.#cursors.get(partitionIndex);
+    if (cursor === undefined) return [];
+    if (errorCode === Errors.OFFSET_OUT_OF_RANGE) {
+      this.options.lostPosition(partitionIndex, cursor.offset);
+      this.#cursors.delete(partitionIndex);
+      this.#refreshAtMs = 0;
+      return [];
+    }
+    const read = fetchedRecords(records ?? NO_BYTES, cursor.offset, abortedTransactions ?? []);
+    cursor.offset = read.nextOffset;
+    return read.records.filter(({ offset }) => offset < cursor.end);
+  }
+
+  get #unfinished(): PartitionState[] {
+    return this.#partitions.filter(({ partition }) => {
+      const cursor = this.#cursors.get(partition);
+      return cursor === undefined || cursor.offset < cursor.end;
+    });
+  }
+
+  /** Finds the leaders, and gives each partition a cursor. */
+  async #refresh(): Promise<void> {
+    const { client } = this;
+    const { topic, partition: only, follows, isCommitted } = this.options;
+    this.#partitions = await partitionsOf(client, topic, only);
+    const added = this.#partitions.filter(({ partition }) => !this.#cursors.has(partition));
+    const starts = await offsetsAt(client, added, this.#from, {
+      relativeTo: ({ end }) => end,
+      isCommitted,
+    });
+    for (const { partition, offset, end } of starts) {
+      this.#cursors.set(partition, { offset, end: follows ? Number.POSITIVE_INFINITY : end });
+    }
+    this.#from = { kind: 'earliest' };
+    this.#refreshAtMs = client.platform.clock.monotonicMs() + METADATA_MAX_AGE_MS;
+  }
+
+  async #fetchFrom(
+    leader: number,
+    led: readonly PartitionState[],
+    maxWaitMs: number,
+  ): Promise<Fetched[]> {
+    const { topic, isCommitted } = this.options;
+    const partitions = led.map(({ partition }) => ({
+      partition,
+      fetchOffset: BigInt(this.#cursors.get(partition)?.offset ?? 0),
+      partitionMaxBytes: MAX_PARTITION_BYTES,
+    }));
+    const response = await this.client.toBroker(leader, Fetch, {
+      maxWaitMs,
+      minBytes: 1,
+      maxBytes: MAX_RESPONSE_BYTES,
+      isolationLevel: Number(isCommitted),
+      topics: [{ topic, partitions }],
+    });
+    const results = checked(response, `topic ${topic}`).responses.flatMap((one) => one.partitions);
+    for (const result of results) {
+      if (result.errorCode === Errors.OFFSET_OUT_OF_RANGE) continue;
+      checked(result, `partition ${topic}-${result.partitionIndex}`);
+    }
+    return results;
+  }
+}

@@ -1,0 +1,141 @@
+/** The partitions of topics: their leaders and offsets. */
+import type { NodeId, Offset } from '../../base/ids';
+import { ListOffsets } from '../../protocol/apis/list-offsets';
+import { Errors } from '../../protocol/errors';
+import {
+  type ClusterClient,
+  type ClusterMetadata,
+  checked,
+  groupBy,
+  NotFoundError,
+  partitionName,
+  type TopicPartition,
+} from './cluster-client';
+
+export interface PartitionState extends TopicPartition {
+  /** -1 if there is none. */
+  readonly leader: NodeId;
+  readonly replicas: readonly NodeId[];
+  readonly isr: readonly NodeId[];
+}
+
+/** A place in a partition. `relative` counts from an offset that the caller chooses. */
+export type Position =
+  | { readonly kind: 'earliest' | 'latest' }
+  | { readonly kind: 'offset' | 'relative' | 'timestampMs'; readonly value: number };
+
+/** The offsets that a consumer can read: from `start` to before `end`. */
+export interface OffsetRange extends TopicPartition {
+  readonly start: Offset;
+  readonly end: Offset;
+}
+
+const LATEST = -1;
+const EARLIEST = -2;
+
+/** Sorted by topic and partition. Topics with errors have no partitions. */
+export const partitionsIn = ({ topics }: ClusterMetadata): PartitionState[] =>
+  topics
+    .flatMap(({ name, partitions }) =>
+      partitions.map(({ partitionIndex, leaderId, replicaNodes, isrNodes }) => ({
+        topic: name ?? '',
+        partition: partitionIndex,
+        leader: leaderId,
+        replicas: replicaNodes,
+        isr: isrNodes,
+      })),
+    )
+    .sort(byPartition);
+
+export const byPartition = (one: TopicPartition, other: TopicPartition): number =>
+  one.topic.localeCompare(other.topic, 'en') || one.partition - other.partition;
+
+/** All partitions of a topic, or `only` this one. Rejects with a NotFoundError if there is none. */
+export async function partitionsOf(
+  client: ClusterClient,
+  topic: string,
+  only?: number,
+): Promise<PartitionState[]> {
+  const metadata = await client.metadata([topic]);
+  if (metadata.topics[0]?.errorCode === Errors.UNKNOWN_TOPIC_OR_PARTITION) {
+    throw new NotFoundError(`the topic ${topic} does not exist`);
+  }
+  checked(metadata.topics[0], `topic ${topic}`);
+  const all = partitionsIn(metadata);
+  if (only === undefined) return all;
+  if (only < all.length) return all.slice(only, only + 1);
+  throw new NotFoundError(`the topic ${topic} has the partitions 0 to ${all.length - 1}`);
+}
+
+/** By `partitionName`. With `isCommitted`, a range ends before the first open transaction. */
+export async function offsetRanges(
+  client: ClusterClient,
+  partitions: readonly PartitionState[],
+  isCommitted = false,
+): Promise<Map<string, OffsetRange>> {
+  const starts = await listOffsets(client, partitions, EARLIEST, isCommitted);
+  const ends = await listOffsets(client, partitions, LATEST, isCommitted);
+  return new Map(
+    partitions.map(({ topic, partition }) => {
+      const name = partitionName({ topic, partition });
+      return [name, { topic, partition, start: starts.get(name) ?? 0, end: ends.get(name) ?? 0 }];
+    }),
+  );
+}
+
+/** The offset of a position in each partition, but not before its start or after its end. */
+export async function offsetsAt(
+  client: ClusterClient,
+  partitions: readonly PartitionState[],
+  position: Position,
+  options: { readonly relativeTo: (range: OffsetRange) => Offset; readonly isCommitted?: boolean },
+): Promise<(OffsetRange & { readonly offset: Offset })[]> {
+  const { relativeTo, isCommitted = false } = options;
+  const ranges = await offsetRanges(client, partitions, isCommitted);
+  const atTime =
+    position.kind === 'timestampMs'
+      ? await listOffsets(client, partitions, position.value, isCommitted)
+      : undefined;
+  const wantedIn = (range: OffsetRange): Offset => {
+    if (position.kind === 'earliest') return range.start;
+    if (position.kind === 'offset') return position.value;
+    if (position.kind === 'relative') return relativeTo(range) + position.value;
+    return atTime?.get(partitionName(range)) ?? range.end;
+  };
+  return [...ranges.values()].map((range) => ({
+    ...range,
+    offset: Math.min(Math.max(wantedIn(range), range.start), range.end),
+  }));
+}
+
+/** By `partitionName`. A partition is missing if it has no record at or after the timestamp. */
+async function listOffsets(
+  client: ClusterClient,
+  partitions: readonly PartitionState[],
+  timestamp: number,
+  isCommitted: boolean,
+): Promise<Map<string, Offset>> {
+  const requests = groupBy(partitions, ({ leader }) => leader).map(([leader, led]) =>
+    client.toBroker(leader, ListOffsets, {
+      replicaId: -1,
+      isolationLevel: Number(isCommitted),
+      timeoutMs: client.timeoutMs,
+      topics: groupBy(led, ({ topic }) => topic).map(([name, ofTopic]) => ({
+        name,
+        partitions: ofTopic.map(({ partition }) => ({
+          partitionIndex: partition,
+          timestamp: BigInt(timestamp),
+        })),
+      })),
+    }),
+  );
+  const offsets = new Map<string, Offset>();
+  for (const topic of (await Promise.all(requests)).flatMap(({ topics }) => topics)) {
+    for (const result of topic.partitions) {
+      const name = partitionName({ topic: topic.name, partition: result.partitionIndex });
+      const { offset } = checked(result, `partition ${name}`);
+      if (offset >= 0) offsets.set(name, offset);
+    }
+  }
+  return offsets;
+}
