@@ -3,6 +3,7 @@
  * uses a free port.
  */
 import { resolve } from 'node:path';
+import { warnOfUnknownHosts } from '../broker/advertised-hosts';
 import { withClientAccess } from '../broker/client-access';
 import { workerFile } from '../broker/offload-tasks';
 import { singleNodeProperties, withInternalListeners } from '../broker/sole-node';
@@ -10,6 +11,7 @@ import { keepProcessAlive } from '../platform/keep-alive';
 import { memoryDisk } from '../platform/memory-disk';
 import { nodePlatform } from '../platform/node';
 import { advertisedAddresses, hostAndPort } from '../settings/listeners';
+import { checkOptions, type OptionNames } from './check-options';
 import {
   type ClientSecurity,
   clientAccess,
@@ -35,7 +37,24 @@ export interface StartBrokerOptions extends SecurityOptions, HelperOptions {
   readonly settings?: Readonly<Record<string, string | number | boolean>>;
   /** The lowest level that is logged to standard error; `silent` by default. */
   readonly logLevel?: 'debug' | 'info' | 'warn' | 'error' | 'silent';
+  /** Receives each log line as JSON, instead of standard error. It needs a `logLevel`. */
+  readonly onLog?: (line: string) => void;
 }
+
+const OPTION_NAMES: OptionNames<StartBrokerOptions> = {
+  topics: true,
+  port: true,
+  host: true,
+  dataFolder: true,
+  nodeId: true,
+  settings: true,
+  users: true,
+  tls: true,
+  control: true,
+  seed: true,
+  logLevel: true,
+  onLog: true,
+};
 
 /** A running broker. */
 export interface RunningBroker extends WithHelpers {
@@ -65,8 +84,10 @@ export function startBroker(options: StartBrokerOptions = {}): Promise<RunningBr
 }
 
 async function start(options: StartBrokerOptions): Promise<RunningBroker> {
+  checkOptions('startBroker()', options, OPTION_NAMES);
   const platform = nodePlatform({
     level: options.logLevel ?? 'silent',
+    onLog: options.onLog,
     workerFile,
     keepsProcessAlive: false,
   });
@@ -93,10 +114,14 @@ async function start(options: StartBrokerOptions): Promise<RunningBroker> {
     () => 'localhost',
   );
   await cluster.start(options.topics ?? []);
-  return withHelpers(cluster, options, running(cluster, clientSecurity(access)));
+  if ((options.logLevel ?? 'silent') !== 'silent') {
+    void warnOfUnknownHosts(cluster.runningNode.listeners, platform.log);
+  }
+  return withHelpers(cluster, options, runningBroker(cluster, clientSecurity(access)));
 }
 
-function running(
+/** The broker of a cluster of one, without the test helpers. */
+export function runningBroker(
   cluster: EmbeddedCluster,
   security: ClientSecurity,
 ): Omit<RunningBroker, keyof WithHelpers> {

@@ -14,6 +14,7 @@ import { workerFile } from '../broker/offload-tasks';
 import { keepProcessAlive } from '../platform/keep-alive';
 import { memoryDisk } from '../platform/memory-disk';
 import { nodePlatform } from '../platform/node';
+import { checkOptions, type OptionNames } from './check-options';
 import {
   type ClientSecurity,
   clientAccess,
@@ -41,7 +42,23 @@ export interface StartClusterOptions extends SecurityOptions, HelperOptions {
   readonly settings?: Readonly<Record<string, string | number | boolean>>;
   /** The lowest level that is logged to standard error; `silent` by default. */
   readonly logLevel?: 'debug' | 'info' | 'warn' | 'error' | 'silent';
+  /** Receives each log line as JSON, instead of standard error. It needs a `logLevel`. */
+  readonly onLog?: (line: string) => void;
 }
+
+const OPTION_NAMES: OptionNames<StartClusterOptions> = {
+  brokers: true,
+  controllers: true,
+  topics: true,
+  dataFolder: true,
+  settings: true,
+  users: true,
+  tls: true,
+  control: true,
+  seed: true,
+  logLevel: true,
+  onLog: true,
+};
 
 /** A running cluster. */
 export interface RunningCluster extends WithHelpers {
@@ -52,6 +69,8 @@ export interface RunningCluster extends WithHelpers {
   readonly bootstrapServers: string;
   /** What clients need to connect. */
   readonly security: ClientSecurity;
+  /** Rejects if a node stops because of a bug. Never resolves. */
+  readonly failed: Promise<never>;
   readonly nodes: readonly ClusterNode[];
   /** The node with this id. */
   node(nodeId: number): ClusterNode;
@@ -71,6 +90,7 @@ export function startCluster(options: StartClusterOptions = {}): Promise<Running
 }
 
 async function start(options: StartClusterOptions): Promise<RunningCluster> {
+  checkOptions('startCluster()', options, OPTION_NAMES);
   const {
     brokers = 3,
     controllers = defaultControllerCount(brokers),
@@ -80,6 +100,7 @@ async function start(options: StartClusterOptions): Promise<RunningCluster> {
   const settings = brokerSettings(options.settings);
   const base = nodePlatform({
     level: options.logLevel ?? 'silent',
+    onLog: options.onLog,
     workerFile,
     keepsProcessAlive: false,
   });
@@ -125,6 +146,7 @@ function running(
     brokers,
     bootstrapServers: brokers.join(','),
     security,
+    failed: cluster.failed,
     nodes: cluster.nodes,
     node: (nodeId) => cluster.node(nodeId),
     get activeController() {

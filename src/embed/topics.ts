@@ -3,6 +3,7 @@ import { OperatorError } from '../base/operator-error';
 import type { KafkaNode } from '../broker/node';
 import { closestSetting } from '../settings/closest-setting';
 import { isKnownSetting } from '../settings/settings';
+import { checkOptions, type OptionNames } from './check-options';
 
 /** A topic to create. */
 export interface TopicOptions {
@@ -15,15 +16,24 @@ export interface TopicOptions {
   readonly ifNotExists?: boolean;
 }
 
+const OPTION_NAMES: OptionNames<TopicOptions> = {
+  topic: true,
+  partitions: true,
+  settings: true,
+  ifNotExists: true,
+};
+
 /** Rejects with an Error that names the topic that could not be created, and the reason. */
 export async function createTopics(
   node: KafkaNode,
   topics: readonly (string | TopicOptions)[],
 ): Promise<void> {
+  if (!Array.isArray(topics)) throw new TypeError("topics must be an array, like ['orders'].");
   if (topics.length === 0) return;
   await node.createTopics(
     topics.map((entry) => {
       const topic: TopicOptions = typeof entry === 'string' ? { topic: entry } : entry;
+      checkOptions('A topic', topic, OPTION_NAMES);
       return {
         name: topic.topic,
         partitions: topic.partitions,

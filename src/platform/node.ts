@@ -12,6 +12,8 @@ import type { LogLevel, Platform } from './platform';
 export interface NodePlatformOptions {
   /** The lowest level that is logged; `silent` by default. */
   readonly level?: LogLevel | 'silent';
+  /** Receives each log line as JSON, instead of standard error. */
+  readonly onLog?: ((line: string) => void) | undefined;
   /** Whether open sockets keep the process running; true by default. */
   readonly keepsProcessAlive?: boolean;
   /** The file that the worker thread runs; without it, offloaded work blocks the event loop. */
@@ -20,9 +22,10 @@ export interface NodePlatformOptions {
 
 /** To keep all files in memory, replace `disk` with a `memoryDisk()`. */
 export function nodePlatform(options: NodePlatformOptions = {}): Platform {
-  const { level = 'silent', keepsProcessAlive = true, workerFile } = options;
+  const { level = 'silent', keepsProcessAlive = true, workerFile, onLog } = options;
   const clock = nodeClock();
-  const log = nodeLogger({ level, timers: clock });
+  const target = onLog && { destination: { write: onLog }, isPretty: false };
+  const log = nodeLogger({ level, timers: clock, ...target });
   const descriptors = new FileDescriptors();
   const disk = nodeDisk(descriptors);
   return {
