@@ -6,6 +6,7 @@
 import { execFileSync } from 'node:child_process';
 import { parseArgs } from 'node:util';
 import { suite as cluster } from './cluster/suite';
+import { suites as commands } from './commands/suite';
 import { suite as crash } from './crash/suite';
 import { suites as nodeVersions } from './embed/node-versions';
 import { suite as embed } from './embed/suite';
@@ -31,6 +32,7 @@ const SUITES: readonly (ForeignSuite | OwnBrokersSuite | ClientTestsSuite)[] = [
   cluster,
   embed,
   ...nodeVersions,
+  ...commands,
   kcat,
   kafkajs,
   librdkafka,

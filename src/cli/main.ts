@@ -14,11 +14,16 @@ async function main(args: readonly string[]): Promise<void> {
   }
 }
 
-/** Loading yargs takes longer than the start of a broker, so `start` does not use it. */
+/** Loading yargs takes longer than the start of a broker, so `start` and `exec` do not use it. */
 async function run(args: readonly string[]): Promise<void> {
   const options = args[0] === 'start' ? parseStart(args.slice(1)) : undefined;
   if (options !== undefined) {
     await startCommand(options);
+    return;
+  }
+  if (args[0] === 'exec' && args[1] !== '--help') {
+    const { execCommand }: typeof import('./commands/exec') = require('./commands/exec');
+    await execCommand(args.slice(1));
     return;
   }
   const commands: typeof import('./commands') = require('./commands');

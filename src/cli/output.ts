@@ -14,8 +14,8 @@ export class ExitError extends Error {
   }
 }
 
-/** An unexpected error. */
-const CRASH = 1;
+/** A cluster did not do what an admin command asked for, or an unexpected error. */
+export const FAILED = 1;
 /** An error that the user can fix, such as a wrong option. */
 export const USAGE = 2;
 /** A bug in ottla (`EX_SOFTWARE` in sysexits.h). */
@@ -50,7 +50,7 @@ export function reportCrash(error: unknown): number {
   const isBug = error instanceof InvariantError;
   const what = types.isNativeError(error) ? (error.stack ?? error.message) : String(error);
   printError(isBug ? `ottla: stopped because of a bug: ${what}` : `ottla: ${what}`);
-  return isBug ? BUG : CRASH;
+  return isBug ? BUG : FAILED;
 }
 
 /** Whether a system call failed, for example because the disk is full. */

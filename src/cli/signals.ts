@@ -13,17 +13,17 @@ const PROGRESS_MS = 1_000;
 /** How long a signal during the start waits for the start to finish. */
 const START_MS = 1_000;
 /** If ottla runs under npm, it receives Ctrl-C twice: from the terminal and from npm. */
-const ECHO_MS = 100;
+export const ECHO_MS = 100;
 
 export interface Signals {
   /** Stops the node, like the first signal. */
   stop(): void;
   /** Call this when the node has started. It stops immediately if a signal came before. */
-  nodeRuns(broker: KafkaNode): void;
+  nodeRuns(broker: Pick<KafkaNode, 'stop'>): void;
 }
 
 export function stopOnSignals(): Signals {
-  let running: KafkaNode | undefined;
+  let running: Pick<KafkaNode, 'stop'> | undefined;
   let endOfStart: NodeJS.Timeout | undefined;
   let asked: { readonly signal: NodeJS.Signals; readonly atMs: number } | undefined;
   for (const signal of ['SIGTERM', 'SIGINT'] as const) {
@@ -52,7 +52,7 @@ export function stopOnSignals(): Signals {
   };
 }
 
-async function stop(broker: KafkaNode): Promise<void> {
+async function stop(broker: Pick<KafkaNode, 'stop'>): Promise<void> {
   let toldAtMs = Date.now();
   try {
     await broker.stop((closed, total) => {

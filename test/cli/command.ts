@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { type Finished, run, Server } from '../../compat-tests/support/process';
 
-const COMMAND = resolve(__dirname, '../../dist/ottla.js');
+export const COMMAND = resolve(__dirname, '../../dist/ottla.js');
 /** Loading additional certificates would slow down the start of each process. */
-const ENV = { NODE_EXTRA_CA_CERTS: '' };
+export const ENV = { NODE_EXTRA_CA_CERTS: '' };
 
 /** A temporary folder for one test. At the end, servers that still run are killed. */
 export class Workplace {

@@ -2,8 +2,10 @@
  * The subcommands and options for yargs. It also prints the help and the errors of `start`.
  */
 import type { Argv } from 'yargs';
+import { addAdminCommands } from '../admin';
 import { ExitError, USAGE } from '../output';
 import { CLUSTER_OPTIONS, type ClusterOptions, clusterCommand } from './cluster';
+import { EXEC_OPTIONS } from './exec';
 import { startCommand } from './start';
 import { START_OPTIONS, type StartOptions } from './start-options';
 import { type FormatFlags, randomUuidCommand, storageFormat, storageInfoCommand } from './storage';
@@ -11,14 +13,19 @@ import { type FormatFlags, randomUuidCommand, storageFormat, storageInfoCommand 
 export async function runWithYargs(args: readonly string[]): Promise<void> {
   const { default: yargs } = await import('yargs');
   const { version } = require('../../../package.json') as { readonly version: string };
-  await yargs(args)
+  const parser = yargs(args)
     .scriptName('ottla')
     .usage('$0 <command>\n\nA broker that speaks Kafka’s wire protocol.')
     .command('start [file]', 'run a node', startFlags, (argv) => startCommand(argv as StartOptions))
+    .command('exec', 'run a command, such as tests, with a broker', execFlags)
     .command('cluster', 'run a cluster on this machine', clusterFlags, (argv) =>
       clusterCommand(argv as ClusterOptions),
     )
-    .command('storage', 'format and inspect log folders', storage)
+    .command('storage', 'format and inspect log folders', storage);
+  addAdminCommands(parser, args);
+  await parser
+    .recommendCommands()
+    .wrap(Math.min(100, process.stdout.columns || 100))
     .demandCommand(1, 'ottla: the command is missing, for example `ottla start`.')
     .strict()
     // Otherwise yargs would read `--no-initial-controllers` as `--initial-controllers=false`.
@@ -27,7 +34,10 @@ export async function runWithYargs(args: readonly string[]): Promise<void> {
     .help()
     .detectLocale(false)
     .fail((message, error) => {
-      throw error ?? new ExitError(USAGE, `${message}\nSee \`ottla --help\`.`);
+      // yargs reports some mistakes in options as errors of its own.
+      if (error && error.name !== 'YError') throw error;
+      const unknown = message.startsWith('Did you mean') ? 'ottla: unknown command. ' : '';
+      throw new ExitError(USAGE, `${unknown}${message}\nSee \`ottla --help\`.`);
     })
     .parseAsync();
 }
@@ -40,6 +50,10 @@ function startFlags(yargs: Argv): Argv {
   }
   return yargs;
 }
+
+/** Only for the help: `main.ts` runs this command. */
+const execFlags = (yargs: Argv): Argv =>
+  yargs.usage('$0 exec [options] -- <command> [arguments]').options(EXEC_OPTIONS);
 
 const clusterFlags = (yargs: Argv): Argv => yargs.options(CLUSTER_OPTIONS);
 

@@ -15,6 +15,7 @@ export interface StartOptions {
   readonly memory?: boolean;
   readonly topics?: readonly string[];
   readonly env?: boolean;
+  readonly control?: boolean;
   readonly user?: readonly string[];
   readonly 'users-file'?: string;
   readonly tls?: boolean;
@@ -34,6 +35,7 @@ export const START_OPTIONS = {
   memory: { type: 'boolean', describe: 'keep everything in memory' },
   topics: { type: 'string', multiple: true, describe: 'topics to create: orders:6,events' },
   env: { type: 'boolean', describe: 'read KAFKA_* variables as the Docker images of Kafka do' },
+  control: { type: 'boolean', describe: 'offer the test helpers over HTTP, on loopback only' },
   user: {
     type: 'string',
     multiple: true,
@@ -67,11 +69,11 @@ export function parseStart(args: readonly string[]): StartOptions | undefined {
 }
 
 /** Parses the values of `--set`. Throws ExitError. */
-export function settingsOf(pairs: readonly string[]): Properties {
+export function settingsOf(pairs: readonly string[], flag = '--set'): Properties {
   return new Map(
     pairs.map((pair) => {
       const equals = pair.indexOf('=');
-      if (equals < 1) throw new ExitError(USAGE, `ottla: --set needs key=value, not '${pair}'.`);
+      if (equals < 1) throw new ExitError(USAGE, `ottla: ${flag} needs key=value, not '${pair}'.`);
       return [pair.slice(0, equals), pair.slice(equals + 1)] as const;
     }),
   );

@@ -19,28 +19,37 @@ import { type Signals, stopOnSignals } from '../signals';
 import { propertiesOf } from '../start/properties';
 import { logLevelOf, type StartOptions, topicsOf } from './start-options';
 
+type StartedNode = Pick<KafkaNode, 'nodeId' | 'clusterId' | 'listeners' | 'failed' | 'stop'> & {
+  readonly controlUrl?: string | undefined;
+  readonly controlToken?: string | undefined;
+};
+
 export async function startCommand(options: StartOptions): Promise<void> {
   const platform = nodePlatform({ level: logLevelOf(options['log-level'] ?? 'warn'), workerFile });
   const properties = await propertiesOf(options, process.env, platform.log);
   const topics = topicsToCreate(options);
-  if (options.memory === true && !isSingleNodeCluster(new Settings(properties))) {
+  for (const flag of ['memory', 'control'] as const) {
+    if (options[flag] !== true || isSingleNodeCluster(new Settings(properties))) continue;
     const source = options.file ?? (options.env === true ? '--env' : '--set');
     throw new ExitError(
       USAGE,
-      `ottla: --memory is only for single nodes, but ${source} has other nodes.`,
+      `ottla: --${flag} is only for single nodes, but ${source} has other nodes.`,
     );
   }
   const signals = stopOnSignals();
   if (options['stop-at-eof'] === true) stopAtEof(signals);
   const disk = options.memory === true ? memoryDisk() : platform.disk;
   const access = clientAccess(options, properties, platform.random, localHost);
-  const broker = await holdingProcess(() =>
-    startWithTopics(topics, {
-      platform: { ...platform, disk },
-      properties: withClientAccess(properties, access),
-      localHost,
-    }),
-  );
+  const node = {
+    platform: { ...platform, disk },
+    properties: withClientAccess(properties, access),
+    localHost,
+  };
+  const broker = await holdingProcess(() => {
+    if (options.control !== true) return startWithTopics(topics, node);
+    const { startWithControl }: typeof import('../start/control') = require('../start/control');
+    return startWithControl(topics, node, access);
+  });
   const bootstrapServers = advertisedAddresses(clientListeners(broker)).join(',');
   const files = access && writeClientFiles(options, properties, access, bootstrapServers);
   process.on('uncaughtException', (error) => process.exit(reportCrash(error)));
@@ -86,7 +95,7 @@ async function startWithTopics(
  * The timers of a node do not keep the process alive, and a starting node may have no connection
  * yet. So this interval keeps the process alive until the start fails or `process.exit` is called.
  */
-async function holdingProcess(start: () => Promise<KafkaNode>): Promise<KafkaNode> {
+async function holdingProcess(start: () => Promise<StartedNode>): Promise<StartedNode> {
   const hold = setInterval(() => undefined, 2 ** 30);
   try {
     return await start();
@@ -103,13 +112,14 @@ function stopAtEof(signals: Signals): void {
   if ('unref' in stdin) stdin.unref();
 }
 
-const clientListeners = ({ listeners }: KafkaNode): readonly ListenerConfig[] =>
+const clientListeners = ({ listeners }: StartedNode): readonly ListenerConfig[] =>
   listeners.filter((listener) => !listener.isForControllers);
 
-function readyLine(broker: KafkaNode, isJson: boolean, files?: ClientFiles): string {
+function readyLine(broker: StartedNode, isJson: boolean, files?: ClientFiles): string {
   const clients = clientListeners(broker);
   const bootstrapServers = clients.map(hostAndPort).join(',');
   const advertised = advertisedAddresses(clients);
+  const { controlUrl, controlToken } = broker;
   if (!isJson) {
     const advertisedServers = advertised.join(',');
     const note =
@@ -118,7 +128,8 @@ function readyLine(broker: KafkaNode, isJson: boolean, files?: ClientFiles): str
     const paths = [...Object.values(files?.clientProperties ?? {}), files?.caCertificate ?? []];
     const needed = paths.flat().map((path) => relative(process.cwd(), path));
     const hint = needed.length === 0 ? '' : `; clients need ${needed.join(', ')}`;
-    return `ottla ready on ${address}${note}${hint}`;
+    const control = controlUrl ? `\nOTTLA_URL=${controlUrl}\nOTTLA_TOKEN=${controlToken}` : '';
+    return `ottla ready on ${address}${note}${hint}${control}`;
   }
   return JSON.stringify({
     ready: true,
@@ -128,6 +139,8 @@ function readyLine(broker: KafkaNode, isJson: boolean, files?: ClientFiles): str
     advertised,
     listeners: broker.listeners.map(({ name, host, port }) => ({ name, host, port })),
     ...files,
+    controlUrl,
+    controlToken,
     pid: process.pid,
   });
 }

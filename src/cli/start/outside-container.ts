@@ -58,7 +58,10 @@ async function isOwnAddress(address: string, properties: Properties): Promise<bo
   if (!listeners.some(({ port }) => address.endsWith(`:${port}`))) return false;
   const host = hostOf(address);
   const named = [...listeners, ...endpointsOf(properties, 'advertised.listeners')];
-  return named.some((one) => one.host === host) || isThisMachine(host);
+  if (named.some((one) => one.host === host) || (await isThisMachine(host))) return true;
+  // A node that joins a cluster has a name of its own, at which the others reach it.
+  const hasName = named.some((one) => !isWildcardAddress(one.host) && !isLoopback(one.host));
+  return !hasName && (await addressesOf(host)).length === 0;
 }
 
 async function warnOfUnknownControllers(properties: Properties, log: Logger): Promise<void> {

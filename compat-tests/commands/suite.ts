@@ -1,0 +1,86 @@
+/** ottla's admin commands, from the command line. The same steps run against ottla and Kafka. */
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { Kafka, logLevel } from 'kafkajs';
+import {
+  formatKafka,
+  freePort,
+  kafkaProperties,
+  missingKafka,
+  startKafka,
+  untilOpen,
+} from '../support/apache-kafka';
+import { COMMAND, temporaryFolder } from '../support/ottla';
+import { runWell } from '../support/process';
+import type { ForeignSuite, OwnBrokersSuite } from '../support/suite';
+
+const withOttla: ForeignSuite = {
+  name: 'commands',
+  broker: 'shared',
+  missing: async () => undefined,
+  cases: [
+    { name: 'the admin commands work with ottla', run: (ottla) => steps(ottla.bootstrapServers) },
+  ],
+};
+
+const withKafka: OwnBrokersSuite = {
+  name: 'commands',
+  broker: 'own',
+  missing: missingKafka,
+  cases: [{ name: 'the admin commands work with Apache Kafka', run: stepsWithKafka }],
+};
+
+export const suites = [withOttla, withKafka];
+
+async function stepsWithKafka(): Promise<void> {
+  const folder = temporaryFolder();
+  const file = join(folder.path, 'server.properties');
+  const [port, controllerPort] = [await freePort(), await freePort()];
+  const node = { folder: join(folder.path, 'data'), port, controllerPort, hasStaticVoters: true };
+  const small = 'offsets.topic.num.partitions=1\ntransaction.state.log.num.partitions=1\n';
+  writeFileSync(file, kafkaProperties(node) + small);
+  await formatKafka(file);
+  const server = startKafka(file);
+  try {
+    await untilOpen(port, server);
+    await steps(`localhost:${port}`);
+  } finally {
+    await server.stop('SIGKILL');
+    folder.end();
+  }
+}
+
+async function steps(address: string): Promise<void> {
+  const env = { KAFKA_BOOTSTRAP_SERVERS: address, NODE_EXTRA_CA_CERTS: '' };
+  const prints = async (line: string, expected: RegExp, input = ''): Promise<void> => {
+    const args = [COMMAND, ...line.split(' '), '--timeout', '60'];
+    assert.match((await runWell(process.execPath, args, { env, input })).stdout, expected);
+  };
+  // The name looks like a number, which must not change it.
+  await prints('topics create --set compression.type=zstd 1.0', /^Created topic 1\.0\./);
+  await prints('topics alter 1.0 --partitions 2', /now has 2 partitions/);
+  await prints('configs set topic 1.0 retention.ms=9000000', /^Changed retention\.ms/);
+  await prints('produce 1.0 -p 1 --key-separator : -H trace=x', /1\.0 +1 +2 +0 +1/, 'a:1\nb:2\n');
+  await prints(
+    'consume 1.0 --from -1 --json',
+    /^.*"key":"b","value":"2","headers":{"trace":"x"}}\n$/,
+  );
+  await prints('topics describe 1.0', /^1 +1 +1 +1 +0 +2\n\n.*zstd\nretention\.ms=9000000$/m);
+  await prints('configs describe broker 1', /^node\.id +startup +1$/m);
+  await prints('groups reset billing --topic 1.0 --to 1h --execute', /Committed/);
+  await prints('groups describe billing', /^billing +classic +Empty +- +0 +2$/m);
+  await prints('groups', /^billing /m);
+  await prints('groups delete billing', /^Deleted/);
+
+  await prints('produce automatic 007', /^automatic +0 +1 /m);
+  const kafka = new Kafka({ brokers: [address], logLevel: logLevel.NOTHING });
+  const producer = kafka.producer({ transactionalId: 'pay', transactionTimeout: 600_000 });
+  await producer.connect();
+  await (await producer.transaction()).send({ topic: 'automatic', messages: [{ value: 'open' }] });
+  await producer.disconnect();
+  await prints('txns --open', /^pay +Ongoing/m);
+  await prints('txns abort pay', /^Aborted/);
+  await prints('consume automatic', /^007\n$/);
+  await prints('topics delete 1.0 automatic', /^Deleted topic automatic\.$/m);
+}

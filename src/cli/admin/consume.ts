@@ -1,0 +1,89 @@
+/** `ottla consume`: prints the messages of a topic, one per line. */
+import { groupBy } from '../../client/cluster/cluster-client';
+import { consume } from '../../client/cluster/consumer';
+import type { BatchRecord } from '../../protocol/records/record';
+import { NO_BYTES } from '../../protocol/schema';
+import { printError } from '../output';
+import {
+  type AdminCommand,
+  cell,
+  flag,
+  optionalNumber,
+  POSITIONS,
+  positionOf,
+  text,
+  timeOf,
+} from './command';
+
+interface ConsumeArgs {
+  topic: string;
+  from?: string;
+  follow?: boolean;
+  partition?: string;
+  max?: string;
+  uncommitted?: boolean;
+  table?: boolean;
+  encoding?: BufferEncoding;
+}
+
+const NEWLINE = Buffer.from('\n');
+/** The widths are fixed, because later rows are not known yet. */
+const COLUMNS = { PARTITION: 9, OFFSET: 8, TIME: 24, KEY: 12, VALUE: 0 };
+
+export const CONSUME: AdminCommand<ConsumeArgs> = {
+  usage: 'consume <topic>',
+  describe: 'print the messages of a topic',
+  options: {
+    from: text(`${POSITIONS}; earliest by default`),
+    follow: { ...flag('wait for new messages instead of stopping at the end'), alias: 'f' },
+    partition: { ...text('only this partition'), alias: 'p' },
+    max: { ...text('stop after this many messages'), alias: 'n' },
+    uncommitted: flag('also print messages of open and aborted transactions'),
+    table: { ...flag('also print partition, offset, time and key'), conflicts: 'json' },
+    encoding: { ...text('of keys, values and headers (utf8)'), choices: ['utf8', 'base64', 'hex'] },
+  },
+  async run(args, { client, isJson, write }) {
+    const { topic } = args;
+    let remaining = optionalNumber('--max', args.max, 1) ?? Number.POSITIVE_INFINITY;
+    const batches = consume(client, {
+      topic,
+      partition: optionalNumber('--partition', args.partition),
+      from: positionOf('--from', args.from ?? 'earliest'),
+      follows: args.follow === true,
+      isCommitted: args.uncommitted !== true,
+      lostPosition: (partition, offset) =>
+        printError(`ottla: ${topic}-${partition} has no offset ${offset}: reading from its start.`),
+    });
+    if (args.table === true) await write(`${row(Object.keys(COLUMNS))}\n`);
+    for await (const { partition, records } of batches) {
+      const lines = records.slice(0, remaining).map((one) => lineOf(one, partition, args, isJson));
+      await write(Buffer.concat(lines.flatMap((line) => [line, NEWLINE])));
+      remaining -= lines.length;
+      if (remaining === 0) return;
+    }
+  },
+};
+
+function lineOf(
+  { offset, timestamp, key, value, headers }: BatchRecord,
+  partition: number,
+  { topic, table, encoding }: ConsumeArgs,
+  isJson: boolean,
+): Uint8Array {
+  const textOf = (bytes: Buffer | null): string | null => bytes?.toString(encoding) ?? null;
+  if (table === true) {
+    return Buffer.from(row([partition, offset, timeOf(timestamp), textOf(key), textOf(value)]));
+  }
+  if (!isJson) return encoding ? Buffer.from(textOf(value) ?? '') : (value ?? NO_BYTES);
+  const byName = groupBy(headers, (header) => header.key).map(([name, same]) => {
+    const values = same.map((header) => textOf(header.value));
+    return [name, values.length === 1 ? values[0] : values];
+  });
+  const message = { topic, partition, offset, timestamp, key: textOf(key), value: textOf(value) };
+  return Buffer.from(JSON.stringify({ ...message, headers: Object.fromEntries(byName) }));
+}
+
+const row = (values: readonly unknown[]): string =>
+  Object.values(COLUMNS)
+    .map((width, at) => cell(values[at]).padEnd(width))
+    .join('  ');

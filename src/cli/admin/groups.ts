@@ -1,0 +1,258 @@
+/** `ottla groups`. */
+import {
+  type ClusterClient,
+  checked,
+  groupBy,
+  NotFoundError,
+  partitionName,
+  type TopicPartition,
+} from '../../client/cluster/cluster-client';
+import {
+  addressOf,
+  committedOffsets,
+  describeGroup,
+  type GroupDescription,
+  lagOf,
+  type Member,
+} from '../../client/cluster/groups';
+import {
+  byPartition,
+  offsetsAt,
+  partitionsIn,
+  partitionsOf,
+} from '../../client/cluster/partitions';
+import { DeleteGroups } from '../../protocol/apis/delete-groups';
+import { ListGroups } from '../../protocol/apis/list-groups';
+import { OffsetCommit } from '../../protocol/apis/offset-commit';
+import { Errors } from '../../protocol/errors';
+import { ExitError, FAILED, USAGE } from '../output';
+import {
+  type AdminCommand,
+  cell,
+  flag,
+  optionalNumber,
+  POSITIONS,
+  positionOf,
+  sortedBy,
+  table,
+  text,
+  texts,
+  timeOf,
+} from './command';
+
+/** How often `explain --follow` looks at the group. */
+const POLL_MS = 250;
+
+const list: AdminCommand<object> = {
+  usage: 'list',
+  describe: 'list the groups',
+  async run(_args, { client, print }) {
+    const groups = await client.retry(async () =>
+      (await client.toAll(ListGroups, {})).flatMap((one) => checked(one, 'groups').groups),
+    );
+    const rows = sortedBy(groups, ({ groupId }) => groupId).map((one) => ({
+      group: one.groupId,
+      type: one.groupType.toLowerCase() || 'classic',
+      protocol: one.protocolType,
+      state: one.groupState,
+    }));
+    await print(rows, table(rows, ['group', 'type', 'protocol', 'state']));
+  },
+};
+
+const describe: AdminCommand<{ group: string }> = {
+  usage: 'describe <group>',
+  describe: 'show the members, offsets and lag of a group',
+  async run({ group }, { client, print }) {
+    const found = await existingGroup(client, group);
+    const partitions = await client.retry(() => lagOf(client, found));
+    const lags = partitions.flatMap(({ lag }) => lag ?? []);
+    const lag = lags.length === 0 ? null : lags.reduce((sum, one) => sum + one);
+    const members = found.members.map((one) => ({ ...one, assignment: assignmentOf(one) }));
+    const summary = { ...found, members: members.length, lag };
+    await print(
+      { ...found, lag, partitions },
+      table([summary], ['group', 'type', 'state', 'assignor', 'members', 'lag']),
+      table(partitions, ['topic', 'partition', 'committed', 'end', 'lag', 'clientId']),
+      members.length === 0 ? '' : table(members, ['clientId', 'host', 'memberId', 'assignment']),
+      lastRebalanceOf(found) ?? '',
+    );
+  },
+};
+
+const explain: AdminCommand<{ group: string; follow?: boolean }> = {
+  usage: 'explain <group>',
+  describe: 'say why a group rebalanced',
+  options: { follow: { ...flag('keep watching the group, and print each change'), alias: 'f' } },
+  async run({ group, follow }, { client, print }) {
+    let before = await existingGroup(client, group);
+    const { state, members, lastRebalance } = before;
+    await print(
+      { group, state, members: members.length, lastRebalance },
+      `The group ${group} is ${state}. Members: ${members.length}.`,
+      lastRebalanceOf(before) ??
+        'The coordinator does not report the last rebalance. Apache Kafka only logs it: search ' +
+          `the log of the brokers for "${group}".\nWith --follow, you see who joins and leaves.`,
+    );
+    while (follow === true) {
+      await client.platform.clock.sleep(POLL_MS);
+      const now = await existingGroup(client, group);
+      const time = timeOf(Date.now());
+      for (const change of changes(before, now)) await print({ time, change }, `${time} ${change}`);
+      before = now;
+    }
+  },
+};
+
+interface ResetArgs {
+  group: string;
+  to: string;
+  topic?: string[];
+  execute?: boolean;
+}
+
+const reset: AdminCommand<ResetArgs> = {
+  usage: 'reset <group>',
+  describe: 'show new offsets for a group, and commit them with --execute',
+  options: {
+    to: { ...text(POSITIONS), demandOption: true },
+    topic: texts('name or name:0,1 for some partitions; can be repeated (all with an offset)'),
+    execute: flag('commit the offsets'),
+  },
+  async run(args, { client, print }) {
+    const { group, execute = false } = args;
+    const offsets = await client.retry(() => planReset(client, args));
+    const isActive = !!(await client.retry(() => describeGroup(client, group)))?.members.length;
+    if (execute && isActive) throw hasMembers(group);
+    if (execute) await client.retry(() => commit(client, group, offsets));
+    const next = isActive ? 'Stop the consumers and add --execute' : 'Add --execute';
+    await print(
+      { group, executed: execute, offsets },
+      table(offsets, ['topic', 'partition', 'committed', 'newOffset', 'newLag']),
+      execute ? 'Committed the new offsets.' : `This is a preview. ${next} to commit the offsets.`,
+    );
+  },
+};
+
+const remove: AdminCommand<{ groups: string[] }> = {
+  usage: 'delete <groups..>',
+  describe: 'delete groups with their offsets',
+  async run({ groups }, { client, print }) {
+    for (const group of groups) {
+      await client.retry(async () => {
+        const request = { groupsNames: [group] };
+        const { results } = await client.toCoordinator('group', group, DeleteGroups, request);
+        if (results[0]?.errorCode === Errors.NON_EMPTY_GROUP) throw hasMembers(group);
+        checked(results[0], `group ${group}`);
+      });
+      await print({ group, deleted: true }, `Deleted group ${group}.`);
+    }
+  },
+};
+
+export const GROUPS = { list, describe, explain, reset, delete: remove };
+
+const hasMembers = (group: string): ExitError =>
+  new ExitError(FAILED, `ottla: the group ${group} has members: stop its consumers first.`);
+
+async function existingGroup(client: ClusterClient, group: string): Promise<GroupDescription> {
+  const found = await client.retry(() => describeGroup(client, group));
+  if (found === undefined) throw new NotFoundError(`there is no consumer group ${group}`);
+  return found;
+}
+
+/** For example `orders:0,1 events:2`. */
+const assignmentOf = ({ assignment }: Member): string =>
+  groupBy([...assignment].sort(byPartition), ({ topic }) => topic)
+    .map(([topic, partitions]) => `${topic}:${partitions.map(({ partition }) => partition)}`)
+    .join(' ');
+
+const nameOf = ({ clientId, host, memberId }: Omit<Member, 'assignment' | 'instanceId'>): string =>
+  `${clientId} at ${host} (member ${memberId})`;
+
+function lastRebalanceOf({ lastRebalance: last }: GroupDescription): string | undefined {
+  if (last === null) return undefined;
+  const host = addressOf(last.clientHost);
+  const who = last.memberId === '' ? '' : ` Caused by ${nameOf({ ...last, host })}.`;
+  return cell(`Last rebalance at ${timeOf(last.timestampMs)}: ${last.reason}.${who}`);
+}
+
+/** One sentence for each difference. */
+function changes(before: GroupDescription, now: GroupDescription): string[] {
+  const same = ({ members }: GroupDescription, { memberId }: Member) =>
+    members.find((member) => member.memberId === memberId);
+  const reassigned = now.members.filter((member) => {
+    const former = same(before, member);
+    return (
+      member.assignment.length > 0 && assignmentOf(member) !== (former && assignmentOf(former))
+    );
+  });
+  const cause = lastRebalanceOf(now);
+  return [
+    ...(cause === undefined || cause === lastRebalanceOf(before) ? [] : [cause]),
+    ...before.members.filter((one) => !same(now, one)).map((one) => `${nameOf(one)} is gone.`),
+    ...now.members.filter((one) => !same(before, one)).map((one) => `${nameOf(one)} joined.`),
+    ...(now.state === before.state ? [] : [`The group is ${now.state}.`]),
+    ...reassigned.map((one) => `${nameOf(one)} has ${assignmentOf(one)}.`),
+  ].map(cell);
+}
+
+async function planReset(client: ClusterClient, { group, to, topic: named = [] }: ResetArgs) {
+  const position = positionOf('--to', to);
+  const offsets = await committedOffsets(client, group);
+  const committedIn = (one: TopicPartition) => offsets.get(partitionName(one))?.offset ?? null;
+  const topics = [...new Set([...offsets.values()].map(({ topic }) => topic))];
+  const partitions =
+    named.length > 0
+      ? await namedPartitions(client, named)
+      : partitionsIn(await client.metadata(topics)).filter((one) => committedIn(one) !== null);
+  if (partitions.length === 0) {
+    throw new NotFoundError(`the group ${group} has no offsets: choose topics with --topic`);
+  }
+  const relativeTo = (partition: TopicPartition): number => {
+    const committed = committedIn(partition);
+    if (committed !== null) return committed;
+    const name = partitionName(partition);
+    throw new ExitError(USAGE, `ottla: --to ${to} needs a committed offset, but ${name} has none.`);
+  };
+  return (await offsetsAt(client, partitions, position, { relativeTo })).map((one) => ({
+    topic: one.topic,
+    partition: one.partition,
+    committed: committedIn(one),
+    newOffset: one.offset,
+    newLag: one.end - one.offset,
+  }));
+}
+
+async function namedPartitions(client: ClusterClient, values: readonly string[]) {
+  const named = values.flatMap((value) => {
+    const [topic = '', numbers] = value.split(':');
+    const all = numbers?.split(',') ?? [undefined];
+    return all.map((one) => ({ topic, only: optionalNumber(`--topic ${topic}:`, one) }));
+  });
+  const found = await Promise.all(
+    named.map(({ topic, only }) => partitionsOf(client, topic, only)),
+  );
+  return [...new Map(found.flat().map((one) => [partitionName(one), one])).values()];
+}
+
+async function commit(
+  client: ClusterClient,
+  group: string,
+  offsets: readonly (TopicPartition & { readonly newOffset: number })[],
+): Promise<void> {
+  const { topics } = await client.toCoordinator('group', group, OffsetCommit, {
+    groupId: group,
+    topics: groupBy(offsets, ({ topic }) => topic).map(([name, partitions]) => ({
+      name,
+      partitions: partitions.map(({ partition, newOffset }) => ({
+        partitionIndex: partition,
+        committedOffset: BigInt(newOffset),
+        committedMetadata: '',
+      })),
+    })),
+  });
+  for (const { name, partitions } of topics) {
+    for (const result of partitions) checked(result, `partition ${name}-${result.partitionIndex}`);
+  }
+}

@@ -1,0 +1,73 @@
+/** Adds the admin commands to yargs. They work with any Kafka cluster. */
+import { once } from 'node:events';
+import type { Argv } from 'yargs';
+import { systemErrorCode } from '../../base/system-error';
+import { ExitError, printError, reportFailure, USAGE } from '../output';
+import type { AdminCommand } from './command';
+import { CONFIGS } from './configs';
+import { CONSUME } from './consume';
+import { GROUPS } from './groups';
+import { PRODUCE } from './produce';
+import { COMMON_OPTIONS, runAdmin } from './run';
+import { TOPICS } from './topics';
+import { TRANSACTIONS } from './transactions';
+
+const FAMILIES: readonly (readonly [string, string, Readonly<Record<string, AdminCommand>>])[] = [
+  ['topics', 'list, describe, create and delete topics', TOPICS],
+  ['groups', 'show groups, their lag and rebalances; reset offsets', GROUPS],
+  ['configs', 'show and change settings of topics, brokers and groups', CONFIGS],
+  ['txns', 'show and abort transactions', TRANSACTIONS],
+];
+
+/** `args` is the command line. */
+export function addAdminCommands(yargs: Argv, args: readonly string[]): void {
+  for (const [name, describe, commands] of FAMILIES) {
+    yargs.command(name, describe, (family) => {
+      family.options(COMMON_OPTIONS);
+      // yargs suggests a command for a misspelled one only if there is no default command.
+      const isBare = (args[1] ?? '-').startsWith('-') && 'list' in commands;
+      for (const command of Object.values(commands)) {
+        add(family, command, isBare && command === commands.list);
+      }
+      const names = Object.keys(commands).join(', ');
+      if (!isBare) family.demandCommand(1, `ottla: ${name} needs one of ${names}.`);
+    });
+  }
+  add(yargs, PRODUCE, false);
+  add(yargs, CONSUME, false);
+}
+
+function add(yargs: Argv, command: AdminCommand, isDefault: boolean): void {
+  const { usage, describe } = command;
+  const options = { ...command.options, ...COMMON_OPTIONS };
+  const [, ...positionals] = usage.match(/\w+/g) ?? [];
+  yargs.command(
+    isDefault ? [usage, '$0'] : usage,
+    describe,
+    (builder) => {
+      // Otherwise the topic 007 would become the number 7.
+      for (const name of positionals) builder.positional(name, { type: 'string' });
+      return builder.options(options);
+    },
+    async (args: Record<string, unknown>) => {
+      for (const [name, { array }] of Object.entries(options)) {
+        if (array === true || !Array.isArray(args[name])) continue;
+        throw new ExitError(USAGE, `ottla: --${name} can be used only once.`);
+      }
+      // A reader such as `head` closes the pipe when it has enough.
+      process.stdout.on('error', (error) =>
+        process.exit(systemErrorCode(error) === 'EPIPE' ? 0 : reportFailure(error)),
+      );
+      await runAdmin(command, args as never, { input, write });
+    },
+  );
+}
+
+function input(): AsyncIterable<Buffer> {
+  if (process.stdin.isTTY) printError('Type one message per line. Ctrl-D ends the input.');
+  return process.stdin;
+}
+
+async function write(data: string | Buffer): Promise<void> {
+  if (!process.stdout.write(data)) await once(process.stdout, 'drain');
+}

@@ -1,0 +1,123 @@
+/** `ottla produce`: writes the arguments, or each line of standard input, as a message. */
+import { errorMessage } from '../../base/system-error';
+import { type NewRecord, Producer } from '../../client/cluster/producer';
+import { settingsOf } from '../commands/start-options';
+import { ExitError, USAGE } from '../output';
+import { type AdminCommand, optionalNumber, table, text, texts } from './command';
+
+interface ProduceArgs {
+  topic: string;
+  values?: string[];
+  key?: string;
+  keySeparator?: string;
+  header?: string[];
+  partition?: string;
+  input?: 'lines' | 'json';
+  encoding?: BufferEncoding;
+}
+
+const NEWLINE = 0x0a;
+const CARRIAGE_RETURN = 0x0d;
+/** The default of `socket.request.max.bytes`. */
+const MAX_LINE_BYTES = 100 * 1024 * 1024;
+
+export const PRODUCE: AdminCommand<ProduceArgs> = {
+  usage: 'produce <topic> [values..]',
+  describe: 'write messages: the arguments, or the lines of standard input',
+  options: {
+    key: { ...text('the key of all messages'), alias: 'k' },
+    'key-separator': { ...text('each line is key, separator, value'), conflicts: 'key' },
+    header: { ...texts('a header, key=value; can be repeated'), alias: 'H' },
+    partition: { ...text('the partition (chosen by the key)'), alias: 'p' },
+    input: { ...text('json: lines as from `consume --json` (lines)'), choices: ['lines', 'json'] },
+    encoding: { ...text('of the strings in JSON (utf8)'), choices: ['utf8', 'base64', 'hex'] },
+  },
+  async run(args, { client, input, print }) {
+    const { topic, values = [] } = args;
+    const parse = parser(args);
+    const only = optionalNumber('--partition', args.partition);
+    const producer = await Producer.open(client, topic, only);
+    const report = (): Promise<void> => {
+      const rows = producer.written.map((row) => ({ topic, ...row }));
+      return print(
+        rows,
+        table(rows, ['topic', 'partition', 'messages', 'firstOffset', 'lastOffset']),
+      );
+    };
+    const chunks = values.length > 0 ? [values.map((one) => Buffer.from(one))] : linesOf(input());
+    try {
+      for await (const lines of chunks) await producer.send(lines.map(parse));
+    } catch (error) {
+      // The user has to know what is in the topic before trying again.
+      if (producer.written.length > 0) await report();
+      throw error;
+    }
+    await report();
+  },
+};
+
+/** Yields the lines that have arrived, without their ends. They need not be text. */
+async function* linesOf(input: AsyncIterable<Buffer>): AsyncGenerator<Buffer[]> {
+  let parts: Buffer[] = [];
+  for await (const chunk of input) {
+    const lines: Buffer[] = [];
+    let start = 0;
+    for (let end = chunk.indexOf(NEWLINE); end >= 0; end = chunk.indexOf(NEWLINE, start)) {
+      const line = Buffer.concat([...parts, chunk.subarray(start, end)]);
+      lines.push(line.at(-1) === CARRIAGE_RETURN ? line.subarray(0, -1) : line);
+      parts = [];
+      start = end + 1;
+    }
+    if (start < chunk.length) parts.push(chunk.subarray(start));
+    yield lines;
+    if (parts.reduce((sum, { length }) => sum + length, 0) > MAX_LINE_BYTES) {
+      throw new ExitError(USAGE, 'ottla: a line of the input is longer than 100 MiB.');
+    }
+  }
+  if (parts.length > 0) yield [Buffer.concat(parts)];
+}
+
+function parser(args: ProduceArgs): (line: Buffer) => NewRecord {
+  const { keySeparator, input, encoding = 'utf8' } = args;
+  const pairs = (args.header ?? []).flatMap((pair) => [...settingsOf([pair], '--header')]);
+  const headers = pairs.map(([name, value]) => ({ key: name, value }));
+  const key = args.key === undefined ? null : Buffer.from(args.key);
+  let lineNumber = 0;
+  return (line) => {
+    lineNumber += 1;
+    const record = { timestamp: Date.now(), key, value: line, headers };
+    try {
+      if (input === 'json') return fromJson(line, record, encoding);
+      if (keySeparator === undefined) return record;
+      const at = line.indexOf(keySeparator);
+      if (at < 0) throw new Error(`it does not contain '${keySeparator}'`);
+      const value = line.subarray(at + Buffer.byteLength(keySeparator));
+      return { ...record, key: line.subarray(0, at), value };
+    } catch (error) {
+      throw new ExitError(USAGE, `ottla: line ${lineNumber} is invalid: ${errorMessage(error)}.`);
+    }
+  };
+}
+
+function fromJson(line: Buffer, defaults: NewRecord, encoding: BufferEncoding): NewRecord {
+  const fields: Record<string, unknown> = { ...JSON.parse(line.toString()) };
+  const { key, value, headers = {}, timestamp = defaults.timestamp } = fields;
+  if (value === undefined) throw new Error('it needs a "value", which can be null');
+  if (!Number.isSafeInteger(timestamp)) throw new Error('"timestamp" must be milliseconds');
+  if (typeof headers !== 'object' || Array.isArray(headers)) {
+    throw new Error('"headers" must be an object');
+  }
+  const bytesOf = (field: unknown): Buffer | null => {
+    if (typeof field === 'string') return Buffer.from(field, encoding);
+    return field === null ? null : Buffer.from(JSON.stringify(field));
+  };
+  const own = Object.entries(headers ?? {}).flatMap(([name, values]) =>
+    [values].flat().map((one) => ({ key: name, value: bytesOf(one) })),
+  );
+  return {
+    timestamp: Number(timestamp),
+    key: key === undefined ? defaults.key : bytesOf(key),
+    value: bytesOf(value),
+    headers: [...own, ...(defaults.headers ?? [])],
+  };
+}

@@ -1,0 +1,98 @@
+/** Runs an admin command: connects to the cluster, and explains failures. */
+import { errorMessage, systemErrorCode } from '../../base/system-error';
+import { ChannelError } from '../../client/channel';
+import { ClusterClient, NotFoundError } from '../../client/cluster/cluster-client';
+import { securityOf } from '../../client/cluster/security';
+import { keepProcessAlive } from '../../platform/keep-alive';
+import { nodePlatform } from '../../platform/node';
+import { ApiError } from '../../protocol/errors';
+import { CorruptRecordError } from '../../protocol/records/corrupt-record-error';
+import type { Properties } from '../../settings/settings';
+import { wholeNumber } from '../commands/start-options';
+import { ExitError, FAILED, USAGE } from '../output';
+import { readProperties } from '../properties-file';
+import { itemsOf } from '../start/lists';
+import { type AdminCommand, type AdminContext, flag, text } from './command';
+import { fetchToken } from './oauth-token';
+
+export interface CommonArgs {
+  bootstrapServer?: string;
+  commandConfig?: string;
+  timeout?: string;
+  json?: boolean;
+}
+
+export const COMMON_OPTIONS = {
+  'bootstrap-server': {
+    ...text('host:port,… ($KAFKA_BOOTSTRAP_SERVERS, or else localhost:9092)'),
+    alias: 'b',
+  },
+  'command-config': text('properties file with the TLS and SASL settings of a client'),
+  timeout: text('seconds to wait for the cluster (15)'),
+  json: flag('print JSON'),
+};
+
+/** Rejects with an ExitError or OperatorError if the user or the cluster is the cause. */
+export async function runAdmin<Args>(
+  command: AdminCommand<Args>,
+  args: Args & CommonArgs,
+  { input, write }: Pick<AdminContext, 'input' | 'write'>,
+): Promise<void> {
+  const client = clientOf(args);
+  const isJson = args.json === true;
+  const print: AdminContext['print'] = (json, ...paragraphs) =>
+    write(`${isJson ? JSON.stringify(json) : paragraphs.filter(Boolean).join('\n\n')}\n`);
+  try {
+    await keepProcessAlive(() => command.run(args, { client, isJson, input, write, print }));
+  } catch (error) {
+    const sentence = explain(error, client);
+    throw sentence === undefined ? error : new ExitError(FAILED, `ottla: ${sentence}.`);
+  } finally {
+    client.close();
+  }
+}
+
+/** Throws ExitError or OperatorError. */
+export function clientOf({ bootstrapServer, commandConfig, timeout }: CommonArgs): ClusterClient {
+  const properties: Properties = commandConfig ? readProperties(commandConfig) : new Map();
+  const servers =
+    bootstrapServer ??
+    properties.get('bootstrap.servers') ??
+    (process.env.KAFKA_BOOTSTRAP_SERVERS || 'localhost:9092');
+  const addresses = itemsOf(servers);
+  if (addresses.length === 0) throw new ExitError(USAGE, 'ottla: the bootstrap server is empty.');
+  const timeoutMs = 1000 * wholeNumber('--timeout', timeout ?? '15', 86_400, 1);
+  const platform = nodePlatform({ keepsProcessAlive: false });
+  return new ClusterClient(platform, {
+    bootstrapServers: addresses.map(parseAddress),
+    timeoutMs,
+    ...securityOf(properties, platform, (jaas) => fetchToken(properties, jaas, timeoutMs)),
+  });
+}
+
+function parseAddress(address: string): { host: string; port: number } {
+  const match = /^(?:[\w-]+:\/\/)?(?:\[(.+)\]|([^:]+))(?::(\d+))?$/.exec(address);
+  const [, ipv6, host = ipv6, port = '9092'] = match ?? [];
+  if (host !== undefined && Number(port) <= 65_535) return { host, port: Number(port) };
+  throw new ExitError(USAGE, `ottla: a bootstrap server must be host:port, not '${address}'.`);
+}
+
+/** Undefined if the error is a bug or already has a message for the user. */
+function explain(error: unknown, { hasConnected }: ClusterClient): string | undefined {
+  if (error instanceof ApiError || error instanceof NotFoundError) return error.message;
+  if (error instanceof CorruptRecordError) return `a batch cannot be read: ${error.message}`;
+  if (!(error instanceof ChannelError)) return undefined;
+  const { failure, message, cause } = error;
+  if (failure === 'unsupported') return `${message}: it is too old, or it is a controller`;
+  if (failure === 'unauthenticated') {
+    return `the login failed: ${errorMessage(cause)}. Check the file of --command-config`;
+  }
+  const code = systemErrorCode(cause) ?? '';
+  const what = code === '' ? message : `${message} (${code})`;
+  if (/CERT|SIGNATURE/.test(code)) return `${what}: check the ssl.* settings in --command-config`;
+  if (hasConnected) return `${what}: check that this broker runs, and its advertised.listeners`;
+  if (failure === 'unreachable' && !/SSL|ECONNRESET/.test(code)) {
+    return `${what}: start a broker, or give its address with --bootstrap-server`;
+  }
+  return `${what}: check that security.protocol in --command-config is that of the listener`;
+}

@@ -1,0 +1,106 @@
+/** `ottla exec`: runs a command, usually tests, with a broker that exists only for it. */
+import { spawn } from 'node:child_process';
+import { constants } from 'node:os';
+import { isatty } from 'node:tty';
+import { parseArgs } from 'node:util';
+import { errorMessage, systemErrorCode } from '../../base/system-error';
+import { startBroker } from '../../embed/start-broker';
+import { startCluster } from '../../embed/start-cluster';
+import { ExitError, printError, reportCrash, USAGE } from '../output';
+import { ECHO_MS } from '../signals';
+import { logLevelOf, START_OPTIONS, settingsOf, topicsOf, wholeNumber } from './start-options';
+
+/** Used by `parseArgs`, and by yargs for the help. */
+export const EXEC_OPTIONS = {
+  topics: START_OPTIONS.topics,
+  set: START_OPTIONS.set,
+  nodes: { type: 'string', describe: 'number of brokers (1)' },
+  'log-level': { type: 'string', describe: 'of the log that is printed after a failure (info)' },
+} as const;
+
+const MOST_NODES = 100;
+/** Only the end of the log is kept. */
+const MAX_LOG_LINES = 100;
+const FORWARDED = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGUSR2'] as const;
+/** The exit codes of a shell. */
+const NOT_EXECUTABLE = 126;
+const NOT_FOUND = 127;
+
+/** `args` follow the word `exec`. Sets the exit code of the process to that of the command. */
+export async function execCommand(args: readonly string[]): Promise<void> {
+  const { options, command } = parseExec(args);
+  const brokers = wholeNumber('--nodes', options.nodes ?? '1', MOST_NODES, 1);
+  let log: string[] = [];
+  const common = {
+    topics: topicsOf(options.topics),
+    settings: Object.fromEntries(settingsOf(options.set ?? [])),
+    control: true,
+    logLevel: logLevelOf(options['log-level'] ?? 'info'),
+    onLog: (line: string) => {
+      if (log.push(line) > MAX_LOG_LINES) log.shift();
+    },
+  };
+  const broker = await (brokers === 1 ? startBroker(common) : startCluster({ ...common, brokers }));
+  // How the quorum elected its leader does not explain why a test failed.
+  log = log.filter((line) => /"level":"(warn|error)"/.test(line));
+  let crashCode = 0;
+  broker.failed.catch((error: unknown) => {
+    crashCode = reportCrash(error);
+  });
+  const exitCode = await run(command, {
+    KAFKA_BOOTSTRAP_SERVERS: broker.bootstrapServers,
+    KAFKA_BROKERS: broker.bootstrapServers,
+    OTTLA_URL: broker.controlUrl,
+    OTTLA_TOKEN: broker.controlToken,
+  });
+  process.exitCode = exitCode || crashCode;
+  // The broker needs no stop: its data is in memory, and it does not keep the process alive.
+  if (exitCode === 0) return;
+  const { failureReport }: typeof import('../failure-report') = require('../failure-report');
+  printError(`\nottla: ${command[0]} failed with exit code ${exitCode}.`);
+  printError(await failureReport(broker, [...log]));
+}
+
+/** The command starts after `--`, or else at the first word that belongs to no option. */
+function parseExec(args: readonly string[]) {
+  const usage = 'Example: ottla exec --topics orders:6 -- npm test';
+  const config = { args: [...args], options: EXEC_OPTIONS };
+  const { tokens } = parseArgs({ ...config, strict: false, tokens: true });
+  const start = tokens.find(({ kind }) => kind === 'positional')?.index;
+  if (start === undefined) throw new ExitError(USAGE, `ottla: the command is missing. ${usage}`);
+  try {
+    const { values } = parseArgs({ ...config, args: args.slice(0, start) });
+    return { options: values, command: args.slice(start) };
+  } catch (error) {
+    throw new ExitError(USAGE, `ottla: ${errorMessage(error)}. ${usage}`);
+  }
+}
+
+/** Resolves with the exit code; 128 + the number of the signal if one ended the command. */
+function run([program = '', ...args]: readonly string[], env: NodeJS.ProcessEnv): Promise<number> {
+  // A terminal sends Ctrl-C to the command too. A second SIGINT would interrupt its clean-up.
+  const isFromTerminal = (signal: string): boolean => signal === 'SIGINT' && isatty(0);
+  let interruptedAtMs: number | undefined;
+  const forward = (signal: NodeJS.Signals): void => {
+    if (isFromTerminal(signal)) {
+      interruptedAtMs ??= Date.now();
+      if (Date.now() - interruptedAtMs < ECHO_MS) return;
+    }
+    child.kill(signal);
+  };
+  for (const signal of FORWARDED) process.on(signal, forward);
+  const child = spawn(program, args, { stdio: 'inherit', env: { ...process.env, ...env } });
+  return new Promise<number>((resolve, reject) => {
+    child.on('error', (error) => {
+      const isMissing = systemErrorCode(error) === 'ENOENT';
+      const reason = isMissing ? 'there is no such command' : error.message;
+      const exitCode = isMissing ? NOT_FOUND : NOT_EXECUTABLE;
+      reject(new ExitError(exitCode, `ottla: cannot run ${program}: ${reason}.`));
+    });
+    child.on('exit', (code, signal) =>
+      resolve(code ?? 128 + constants.signals[signal ?? 'SIGKILL']),
+    );
+  }).finally(() => {
+    for (const signal of FORWARDED) process.off(signal, forward);
+  });
+}

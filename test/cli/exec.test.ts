@@ -1,0 +1,83 @@
+import { Kafka, logLevel } from 'kafkajs';
+import { run, Server } from '../../compat-tests/support/process';
+import { connectBroker } from '../../src';
+import { COMMAND, ENV, Workplace } from './command';
+
+const place = new Workplace();
+afterAll(() => place.end());
+
+const exec = (script: string, ...options: readonly string[]): string[] => [
+  ...[COMMAND, 'exec', ...options],
+  ...['--', process.execPath, '-e', script],
+];
+
+test('a command gets the addresses and the standard streams, and ottla prints nothing', async () => {
+  const script = `const { KAFKA_BROKERS, KAFKA_BOOTSTRAP_SERVERS } = process.env;
+    console.error(KAFKA_BROKERS, KAFKA_BROKERS === KAFKA_BOOTSTRAP_SERVERS);
+    process.stdin.pipe(process.stdout);`;
+  expect(
+    await run(process.execPath, exec(script, '--nodes', '2'), { input: 'in', env: ENV }),
+  ).toEqual({
+    exitCode: 0,
+    stdout: 'in',
+    stderr: expect.stringMatching(/^localhost:\d+,localhost:\d+ true\n$/),
+  });
+});
+
+test('a command gets signals, and its failure shows the log, lag and open transactions', async () => {
+  const script = `process.on('SIGTERM', () => process.exit(7));
+    setInterval(() => {}, 1000);
+    console.log(process.env.OTTLA_URL, process.env.OTTLA_TOKEN);`;
+  const options = ['--topics', 'orders:2', '--set', 'offsets.topic.num.partitions=1'];
+  const server = new Server(process.execPath, exec(script, ...options), ENV);
+  try {
+    const [, url = '', token = ''] = await server.until(/^(http\S+) (\S+)\n/);
+    const broker = await connectBroker(url, { token });
+    await broker.produce('orders', [{ value: 'a', partition: 1 }]);
+    await leaveUnfinishedWork(broker.brokers);
+  } finally {
+    await server.stop('SIGTERM');
+  }
+  expect(server.exitCode).toBe(7);
+  expect(server.stderr).toMatch(/log:\n.* INFO /);
+  expect(server.stderr).toMatch(/Lagging groups:\n.*\n +billing +Empty +orders +1 +0 +2 +1\n/);
+  expect(server.stderr).toMatch(/Open transactions:\n.*\n +pay +Ongoing .* orders-1\n/);
+});
+
+async function leaveUnfinishedWork(brokers: string[]): Promise<void> {
+  const kafka = new Kafka({ brokers, logLevel: logLevel.NOTHING });
+  const producer = kafka.producer({ transactionalId: 'pay' });
+  await producer.connect();
+  const first = await producer.transaction();
+  const topics = [{ topic: 'orders', partitions: [{ partition: 1, offset: '0' }] }];
+  await first.sendOffsets({ consumerGroupId: 'billing', topics });
+  await first.commit();
+  const second = await producer.transaction();
+  await second.send({ topic: 'orders', messages: [{ value: 'b', partition: 1 }] });
+  await producer.disconnect();
+}
+
+test('a command that does not exist has the exit code of a shell', async () => {
+  expect(await place.run('exec', 'no-such-command', '--flag')).toMatchObject({
+    exitCode: 127,
+    stderr: 'ottla: cannot run no-such-command: there is no such command.\n',
+  });
+});
+
+test('ottla start --control offers the test helpers', async () => {
+  const options = ['--memory', '--port', '0', '--control', '--json', '--topics', 'orders'];
+  const server = await place.start(...options);
+  const { controlUrl, controlToken } = JSON.parse(server.stdout);
+  const broker = await connectBroker(controlUrl, { token: controlToken });
+  await broker.produce('orders', [{ value: 'a' }]);
+  expect(await broker.messages('orders')).toHaveLength(1);
+  await server.stop();
+  expect(server.exitCode).toBe(0);
+});
+
+test('a misspelled command gets a suggestion', async () => {
+  expect(await place.run('topcs')).toMatchObject({
+    exitCode: 2,
+    stderr: expect.stringContaining('Did you mean topics?'),
+  });
+});
