@@ -15,8 +15,6 @@ import { TOPIC_SETTINGS } from '../src/settings/topic-settings';
 
 /** The APIs of Kafka 4.4 that ottla does not support, with the reasons. */
 export const NOT_SERVED: Readonly<Record<string, string>> = {
-  ConsumerGroupHeartbeat: 'only the classic group protocol is served yet',
-  ConsumerGroupDescribe: 'only the classic group protocol is served yet',
   ShareGroupHeartbeat: 'share groups are not served yet',
   ShareGroupDescribe: 'share groups are not served yet',
   ShareFetch: 'share groups are not served yet',

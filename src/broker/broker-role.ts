@@ -93,6 +93,7 @@ export class BrokerRole {
     const groups = new GroupCoordinatorService({
       ...shared,
       random,
+      offload: platform.offload,
       logger: log.with({ module: 'group' }),
     });
     this.groups = groups;

@@ -1,9 +1,11 @@
 /** The CPU-intensive tasks that run on a worker thread, and the program of that thread. */
+import { computeTargetsTask } from '../group/consumer/assignors/compute';
 import type { OffloadTask } from '../platform/platform';
 import { validateAppendTask } from '../protocol/records/validate';
 import { collectKeysTask, filterRecordsTask } from '../storage/cleaner/record-filter';
 
 export const offloadTasks: readonly OffloadTask<never, unknown>[] = [
+  computeTargetsTask,
   collectKeysTask,
   filterRecordsTask,
   validateAppendTask,

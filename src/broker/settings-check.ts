@@ -1,6 +1,7 @@
 /** What settings must be together, each by itself being valid. */
 
 import { OperatorError } from '../base/operator-error';
+import { assignorNames } from '../settings/group-settings';
 import type { Settings } from '../settings/settings';
 import { staticVoters } from './node-settings';
 
@@ -8,6 +9,7 @@ import { staticVoters } from './node-settings';
 export function checkSettings(settings: Settings): void {
   checkRetention(settings);
   checkQuorum(settings);
+  checkConsumerGroups(settings);
 }
 
 /** Whether this node's roles go with what is said of the controllers. */
@@ -47,4 +49,33 @@ function checkRetention(settings: Settings): void {
   const inForce = names.find((name) => settings.get(name) !== null);
   if (inForce === undefined || settings.get(inForce) !== 0) return;
   throw new OperatorError(`${inForce} is 0: give at least 1, or -1 to keep records for ever.`);
+}
+
+function checkConsumerGroups(settings: Settings): void {
+  const assignors = assignorNames(settings.get('group.consumer.assignors'));
+  if (assignors.length === 0 || assignors.some((name) => name !== 'uniform' && name !== 'range')) {
+    throw new OperatorError(
+      `group.consumer.assignors is '${assignors}': list uniform, range or both.`,
+    );
+  }
+  const intervalMs = settings.get('group.consumer.heartbeat.interval.ms');
+  const timeoutMs = settings.get('group.consumer.session.timeout.ms');
+  if (intervalMs >= timeoutMs) {
+    throw new OperatorError(
+      `group.consumer.heartbeat.interval.ms is ${intervalMs}: it must be less than ` +
+        `group.consumer.session.timeout.ms, which is ${timeoutMs}.`,
+    );
+  }
+  for (const name of ['heartbeat.interval', 'session.timeout', 'assignment.interval'] as const) {
+    const [min, max] = [`group.consumer.min.${name}.ms`, `group.consumer.max.${name}.ms`] as const;
+    const value = settings.get(`group.consumer.${name}.ms`);
+    // Unlike in Kafka, a test can shorten a time without also changing the default of its limit.
+    const isTooLow = settings.isSet(min) && value < settings.get(min);
+    const isTooHigh = settings.isSet(max) && value > settings.get(max);
+    if (!isTooLow && !isTooHigh) continue;
+    const limit = isTooLow ? min : max;
+    throw new OperatorError(
+      `group.consumer.${name}.ms is ${value}, but ${limit} is ${settings.get(limit)}: change one.`,
+    );
+  }
 }

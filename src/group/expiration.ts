@@ -21,6 +21,7 @@ import { isForOtherTopic, isSubscribedTo } from './offsets';
 import type { GroupRecord } from './records';
 import type { GroupState, LiveGroups } from './state';
 import { EXPIRATION_TIMER } from './timers';
+import { combine } from './update';
 
 /** The most offsets that one part checks. Each group counts as `OFFSETS_PER_GROUP` more. */
 const PART_OFFSETS = 2_000;
@@ -123,15 +124,6 @@ export const removeAllOffsets = (
 ): readonly GroupRecord[] =>
   tombstones(offsets, groupId, () => true, Number.POSITIVE_INFINITY).records;
 
-/** One decision that does what all of them do, in order. */
-export function combine(decisions: readonly GroupDecision[]): GroupDecision {
-  return {
-    records: decisions.flatMap((decision) => decision.records),
-    soft: decisions.flatMap((decision) => decision.soft),
-    effects: decisions.flatMap((decision) => decision.effects),
-  };
-}
-
 interface Tombstones {
   readonly records: readonly GroupRecord[];
   /** Roughly their size in a batch. */
@@ -172,7 +164,7 @@ function expiredOffsets(
 function retentionStart(group: Group): ((offset: CommittedOffset) => number) | undefined {
   const { protocolType, state, stateSinceMs, subscribedTopics } = group;
   const atCommit = (offset: CommittedOffset) => offset.commitTimestampMs;
-  if (protocolType === null) return atCommit;
+  if (protocolType === null || group.type === 'consumer') return atCommit;
   if (state === 'Empty') return stateSinceMs === -1 ? atCommit : () => stateSinceMs;
   return state === 'Stable' && subscribedTopics !== undefined ? atCommit : undefined;
 }

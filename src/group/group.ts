@@ -2,6 +2,8 @@
 import type { WallMs } from '../base/times';
 import type { Decision, Now } from '../machine/machine';
 import type { MetadataImage } from '../metadata/image/image';
+import type { LastRebalance } from '../protocol/last-rebalance';
+import type { ConsumerSoftState } from './consumer/soft-state';
 import type { GroupRecord } from './records';
 
 /** The part of a group that offsets, ListGroups and DeleteGroups need, whatever its kind. */
@@ -15,11 +17,11 @@ export interface Group {
   /** `consumer`, `connect`, …; null for a group that only stores offsets. */
   readonly protocolType: string | null;
   /** Undefined if the members are not consumers, or if their metadata cannot be read. */
-  readonly subscribedTopics: ReadonlySet<string> | undefined;
+  readonly subscribedTopics: { has(topic: string): boolean } | undefined;
 }
 
 /** As ListGroups names it. */
-export type GroupType = 'classic';
+export type GroupType = 'classic' | 'consumer';
 
 /** The time at which an input is handled, and what groups read from the rest of the node. */
 export interface GroupNow extends Now {
@@ -36,12 +38,18 @@ export interface Caller {
   readonly clientId: string;
   /** A slash and the address, as Kafka shows it. */
   readonly clientHost: string;
+  /** Unique while the node runs. */
+  readonly connectionId: number;
+  /** Whether ACLs let the client see the topic. */
+  readonly mayDescribeTopic: (name: string) => boolean;
 }
 
 /** A change to the soft state. */
 export type GroupChange =
-  /** The new version of a group; undefined if it was removed. */
+  /** The new version of a classic group; undefined if a group of any kind was removed. */
   | { readonly kind: 'group'; readonly groupId: string; readonly group: Group | undefined }
+  | { readonly kind: 'consumer'; readonly groupId: string; readonly soft: ConsumerSoftState }
+  | { readonly kind: 'rebalance'; readonly groupId: string; readonly rebalance: LastRebalance }
   /** The progress of the search for expired offsets; undefined when it is complete. */
   | { readonly kind: 'expiration'; readonly progress: ExpirationProgress | undefined };
 

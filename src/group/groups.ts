@@ -4,7 +4,6 @@
  * requests.
  */
 import type { Uuid } from '../base/ids';
-import { invariant } from '../base/invariant';
 import {
   type Decider,
   type Effect,
@@ -12,6 +11,7 @@ import {
   type Producer,
   respond,
   type SendId,
+  type SendResult,
   type StateMachine,
   type Ticket,
   type TimerName,
@@ -22,36 +22,39 @@ import { type ErrorCode, Errors } from '../protocol/errors';
 import type { Element } from '../protocol/schema';
 import type { Settings } from '../settings/settings';
 import { ClassicGroups } from './classic/groups';
+import { ConsumerGroups } from './consumer/groups';
 import {
-  combine,
   removeAllOffsets,
   removeExpiredOffsets,
   removeOffsetsOfTopics,
   setExpirationTimer,
 } from './expiration';
-import type { Caller, GroupChange, GroupDecision, GroupNow, GroupType } from './group';
+import type { Caller, GroupChange, GroupDecision, GroupNow } from './group';
 import type { GroupKind } from './kind';
 import * as offsets from './offsets';
 import type { GroupRecord } from './records';
 import { GroupState, LiveGroups } from './state';
 import { EXPIRATION_TIMER, parseGroupTimer } from './timers';
+import { combine } from './update';
 
 export type ListedGroup = Element<ResponseDraft<typeof ListGroups>['groups']>;
 
 export class Groups implements Decider<GroupRecord, GroupChange, GroupNow> {
-  readonly #kinds: Readonly<Record<GroupType, GroupKind>>;
+  readonly classic: ClassicGroups;
+  readonly consumer: ConsumerGroups;
 
   constructor(
     private readonly state: GroupState,
     private readonly live: LiveGroups,
     private readonly settings: Settings,
   ) {
-    this.#kinds = { classic: new ClassicGroups(state, live, settings) };
+    this.classic = new ClassicGroups(state, live, settings);
+    this.consumer = new ConsumerGroups(state, live, settings, this.classic);
   }
 
   /** The kind that the group belongs to. A group that does not exist yet is a classic one. */
   kindOf(groupId: string): GroupKind {
-    return this.#kinds[this.live.find(groupId)?.type ?? 'classic'];
+    return this.state.consumerGroup(groupId) === undefined ? this.classic : this.consumer;
   }
 
   /**
@@ -85,8 +88,13 @@ export class Groups implements Decider<GroupRecord, GroupChange, GroupNow> {
     requireStable: boolean,
     ticket: Ticket,
   ): GroupDecision {
-    const response = offsets.fetchOffsets(this.state.offsets, request, requireStable);
-    return respond(ticket, response, this.state.lastOffsetOf(request.groupId));
+    const { groupId } = request;
+    const errorCode = this.kindOf(groupId).fetchError(request);
+    const response =
+      errorCode === Errors.NONE
+        ? offsets.fetchOffsets(this.state.offsets, request, requireStable)
+        : { groupId, topics: [], errorCode };
+    return respond(ticket, response, this.state.lastOffsetOf(groupId));
   }
 
   /** OffsetDelete, for topics and partitions that exist. */
@@ -159,7 +167,8 @@ export class Groups implements Decider<GroupRecord, GroupChange, GroupNow> {
     return combine([
       setExpirationTimer(now, this.settings.get('offsets.retention.check.interval.ms')),
       warningOf(this.state.unsupportedTypes),
-      ...Object.values(this.#kinds).map((kind) => kind.onLoaded(now)),
+      this.classic.onLoaded(now),
+      this.consumer.onLoaded(now),
     ]);
   }
 
@@ -173,8 +182,8 @@ export class Groups implements Decider<GroupRecord, GroupChange, GroupNow> {
     return this.kindOf(timer.groupId).onTimer(timer, now);
   }
 
-  onResponse(id: SendId): GroupDecision {
-    invariant(false, `groups send no requests, so there is no response to ${id}`);
+  onResponse(id: SendId, result: SendResult, now: GroupNow): GroupDecision {
+    return this.consumer.onAssigned(id, result, now);
   }
 }
 

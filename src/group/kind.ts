@@ -3,7 +3,7 @@ import type { Effect, Ticket } from '../machine/machine';
 import type { ErrorCode } from '../protocol/errors';
 import type { HeartbeatRequest, JoinRequest, LeaveRequest, SyncRequest } from './classic/messages';
 import type { Caller, GroupDecision, GroupNow } from './group';
-import type { CommitRequest } from './offsets';
+import type { CommitRequest, FetchRequest } from './offsets';
 import type { GroupTimer } from './timers';
 
 /**
@@ -21,11 +21,11 @@ export interface GroupKind {
     ticket: Ticket,
     now: GroupNow,
   ): GroupDecision;
-  /** Responds with a `DescribedGroup`. */
-  describe(groupId: string, caller: Caller, ticket: Ticket): GroupDecision;
 
   /** Whether the client may commit offsets for the group. */
   commitError(request: CommitRequest, caller: Caller, isTransactional: boolean): ErrorCode;
+  /** Whether the client may fetch the offsets of the group. */
+  fetchError(request: FetchRequest): ErrorCode;
   /** A member has committed offsets outside of a transaction. */
   onCommit(request: CommitRequest, now: GroupNow): readonly Effect[];
 

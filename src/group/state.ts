@@ -5,17 +5,21 @@
  */
 import type { Offset, ProducerEpoch, ProducerId } from '../base/ids';
 import type { Outcome, ReplayedAt, SoftState, State } from '../machine/machine';
-import { newClassicGroup } from './classic/group';
+import type { LastRebalance } from '../protocol/last-rebalance';
+import { type ClassicGroup, newClassicGroup } from './classic/group';
 import { type GroupMetadataValue, groupFromRecord } from './classic/record';
 import { CommittedOffsets } from './committed-offsets';
+import { ConsumerGroup } from './consumer/group';
+import { type ConsumerRecord, isConsumerRecord } from './consumer/record';
+import { type ConsumerSoftState, NO_SOFT_STATE } from './consumer/soft-state';
 import type { ExpirationProgress, Group, GroupChange } from './group';
 import { currentFormat, type OffsetCommitRecord, offsetFromRecord } from './offset-record';
 import type { GroupRecord } from './records';
 
 interface StoredGroup {
   /** Null for a group that has only committed offsets (a simple consumer). */
-  readonly value: GroupMetadataValue | null;
-  /** The offset of the record; -1 if there is none. */
+  readonly value: GroupMetadataValue | ConsumerGroup | null;
+  /** The offset of its newest record, without committed offsets; -1 if there is none. */
   readonly offset: Offset;
 }
 
@@ -32,7 +36,7 @@ export class GroupState implements State<GroupRecord> {
     this.#lastOffset = at.offset;
     switch (record.type) {
       case 'GroupMetadata':
-        this.#replayGroup(record.key.group, record.value, at.offset);
+        this.#store(record.key.group, record.value, at.offset);
         break;
       case 'OffsetCommit':
         this.#replayOffset(record, at);
@@ -41,7 +45,8 @@ export class GroupState implements State<GroupRecord> {
         this.#replayOffset(currentFormat(record), at);
         break;
       default:
-        this.unsupportedTypes.add(record.type);
+        if (isConsumerRecord(record)) this.#replayConsumer(record, at.offset);
+        else this.unsupportedTypes.add(record.type);
     }
   }
 
@@ -69,9 +74,15 @@ export class GroupState implements State<GroupRecord> {
   group(groupId: string): Group | undefined {
     const stored = this.#groups.get(groupId);
     if (stored === undefined) return undefined;
+    if (stored.value instanceof ConsumerGroup) return stored.value;
     return stored.value === null
       ? newClassicGroup(groupId, -1)
       : groupFromRecord(groupId, stored.value);
+  }
+
+  consumerGroup(groupId: string): ConsumerGroup | undefined {
+    const value = this.#groups.get(groupId)?.value;
+    return value instanceof ConsumerGroup ? value : undefined;
   }
 
   /**
@@ -94,7 +105,19 @@ export class GroupState implements State<GroupRecord> {
     return this.#lastOffset;
   }
 
-  #replayGroup(groupId: string, value: GroupMetadataValue | null, offset: Offset): void {
+  /** After compaction, any record can be the first of its group, and a tombstone the only one. */
+  #replayConsumer(record: ConsumerRecord, offset: Offset): void {
+    const { groupId } = record.key;
+    const known = this.consumerGroup(groupId);
+    if (known === undefined && record.value === null) return;
+    const group = known ?? new ConsumerGroup(groupId);
+    group.replay(record);
+    const isRemoved = record.type === 'ConsumerGroupMetadata' && record.value === null;
+    this.#store(groupId, isRemoved ? null : group, offset);
+  }
+
+  /** Null removes the group. */
+  #store(groupId: string, value: StoredGroup['value'], offset: Offset): void {
     if (value === null) {
       this.#groups.delete(groupId);
       this.#lastOffsets.delete(groupId);
@@ -124,18 +147,39 @@ export class GroupState implements State<GroupRecord> {
 /** The groups as they are now, members that have not been written to the log included. */
 export class LiveGroups implements SoftState<GroupChange> {
   readonly #groups = new Map<string, Group>();
+  readonly #consumers = new Map<string, ConsumerSoftState>();
+  readonly #rebalances = new Map<string, LastRebalance>();
   #expiration: ExpirationProgress | undefined;
 
   constructor(private readonly state: GroupState) {}
 
   apply(change: GroupChange): void {
     if (change.kind === 'expiration') this.#expiration = change.progress;
-    else if (change.group === undefined) this.#groups.delete(change.groupId);
-    else this.#groups.set(change.groupId, change.group);
+    else if (change.kind === 'consumer') this.#consumers.set(change.groupId, change.soft);
+    else if (change.kind === 'rebalance') this.#rebalances.set(change.groupId, change.rebalance);
+    else if (change.group !== undefined) this.#groups.set(change.groupId, change.group);
+    else {
+      for (const map of [this.#groups, this.#consumers, this.#rebalances])
+        map.delete(change.groupId);
+    }
   }
 
   find(groupId: string): Group | undefined {
     return this.#groups.get(groupId) ?? this.state.group(groupId);
+  }
+
+  classicGroup(groupId: string): ClassicGroup | undefined {
+    const group = this.find(groupId);
+    return group?.type === 'classic' ? (group as ClassicGroup) : undefined;
+  }
+
+  consumerSoftState(groupId: string): ConsumerSoftState {
+    return this.#consumers.get(groupId) ?? NO_SOFT_STATE;
+  }
+
+  /** Undefined if this coordinator has seen none. */
+  lastRebalanceOf(groupId: string): LastRebalance | undefined {
+    return this.#rebalances.get(groupId);
   }
 
   /** Where the search for expired offsets continues; undefined if none is in progress. */

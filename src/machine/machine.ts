@@ -108,6 +108,8 @@ export type Effect =
     };
 
 type SendTo =
+  /** The worker thread of this node, for a long computation. */
+  | { readonly kind: 'worker' }
   | { readonly kind: 'node'; readonly nodeId: NodeId }
   | { readonly kind: 'partition-leader'; readonly topic: string; readonly partition: number };
 

@@ -4,6 +4,7 @@ import type { FeatureRange } from './image/brokers';
 export const METADATA_VERSION = 'metadata.version';
 export const KRAFT_VERSION = 'kraft.version';
 export const TRANSACTION_VERSION = 'transaction.version';
+export const GROUP_VERSION = 'group.version';
 export const ELIGIBLE_LEADER_REPLICAS_VERSION = 'eligible.leader.replicas.version';
 
 /** A level of `metadata.version`. */
@@ -60,7 +61,7 @@ export interface Feature {
 export const FEATURES: readonly Feature[] = [
   { name: KRAFT_VERSION, bootstrapFrom: [21], requires: [21] },
   { name: TRANSACTION_VERSION, bootstrapFrom: [24, 24], requires: [0, 0] },
-  { name: 'group.version', bootstrapFrom: [22], requires: [0] },
+  { name: GROUP_VERSION, bootstrapFrom: [22], requires: [0] },
   { name: ELIGIBLE_LEADER_REPLICAS_VERSION, bootstrapFrom: [26], requires: [23] },
   { name: 'share.version', bootstrapFrom: [28, 31], requires: [0, 0] },
   { name: 'streams.version', bootstrapFrom: [29], requires: [0] },
@@ -74,6 +75,7 @@ export const SUPPORTED_FEATURES: ReadonlyMap<string, FeatureRange> = new Map([
   [METADATA_VERSION, { min: MINIMUM_METADATA_VERSION, max: LATEST_METADATA_VERSION }],
   [KRAFT_VERSION, { min: 0, max: 1 }],
   [TRANSACTION_VERSION, { min: 0, max: 2 }],
+  [GROUP_VERSION, { min: 0, max: 1 }],
   [ELIGIBLE_LEADER_REPLICAS_VERSION, { min: 0, max: 1 }],
 ]);
 

@@ -30,19 +30,22 @@ export const GROUP_SETTINGS = new SettingsTable<SettingDefinition>([
   int('consumer.session.timeout.ms',
     defaultFromBroker('group.consumer.session.timeout.ms'), 'medium',
     'How long after its last heartbeat a member is removed from the consumer group.',
-    { valid: atLeast(1), isIgnored: true }),
+    { valid: atLeast(1) }),
   int('consumer.heartbeat.interval.ms',
     defaultFromBroker('group.consumer.heartbeat.interval.ms'), 'medium',
     'How often the members of the consumer group send a heartbeat.',
-    { valid: atLeast(1), isIgnored: true }),
+    { valid: atLeast(1) }),
   int('consumer.assignment.interval.ms',
     defaultFromBroker('group.consumer.assignment.interval.ms'), 'medium',
     'The shortest time between two assignments of the consumer group.',
-    { valid: atLeast(0), isIgnored: true }),
+    { valid: atLeast(0) }),
   bool('consumer.assignor.offload.enable',
     defaultFromBroker('group.consumer.assignor.offload.enable'), 'medium',
-    'Whether the assignment of the consumer group is calculated on another thread.',
-    { isInternal: true, isIgnored: true }),
+    'Whether a large assignment of the consumer group is calculated on another thread.',
+    { isInternal: true }),
+  string('consumer.assignor.name', null, 'medium',
+    'The assignor of the consumer group if no member asks for one. Only ottla has this setting.',
+    { isInternal: true }),
   int('share.session.timeout.ms', defaultFromBroker('group.share.session.timeout.ms'), 'medium',
     'How long after its last heartbeat a member is removed from the share group.',
     { valid: atLeast(1), isIgnored: true }),
@@ -164,6 +167,7 @@ export function validateGroupSettings(
   return (
     boundsProblem(values, brokerValue) ??
     assignorProblem(values, brokerValue) ??
+    consumerAssignorProblem(values, brokerValue) ??
     sessionProblem(values, brokerValue) ??
     deadLetterProblem(values)
   );
@@ -216,6 +220,23 @@ function assignorProblem(
     `${name} '${String(chosen)}' is not a registered task assignor. ` +
       `Registered assignors are: [${known.join(', ')}].`,
   );
+}
+
+/** The short names for `group.consumer.assignors`, which may also list Kafka's Java classes. */
+export const assignorNames = (listed: readonly string[]): readonly string[] =>
+  listed.map((name) => KAFKA_ASSIGNOR.exec(name)?.[1]?.toLowerCase() ?? name);
+
+const KAFKA_ASSIGNOR = /^org\.apache\.kafka\.coordinator\.group\.assignor\.(\w+)Assignor$/;
+
+function consumerAssignorProblem(
+  values: SettingValues,
+  brokerValue: (name: string) => string,
+): SettingProblem | undefined {
+  const chosen = values.get('consumer.assignor.name');
+  if (chosen === undefined) return undefined;
+  const known = assignorNames(brokerValue('group.consumer.assignors').split(/\s*,\s*/));
+  if (known.includes(String(chosen))) return undefined;
+  return invalidSetting(`consumer.assignor.name must be one of: ${known.join(', ')}.`);
 }
 
 function sessionProblem(

@@ -126,7 +126,7 @@ test('records of unsupported groups cause one warning', () => {
       {
         offsetDelta: 0,
         record: {
-          type: 'ConsumerGroupMetadata',
+          type: 'ShareGroupMetadata',
           key: { groupId: 'modern' },
           value: { epoch: 1, metadataHash: 0n },
         },
@@ -137,6 +137,6 @@ test('records of unsupported groups cause one warning', () => {
   story.runner.close();
   story.begin();
   expect(story.context.lines.filter((line) => line.startsWith('warn'))).toEqual([
-    'warn log contains groups of unsupported types, they are ignored {"records":["ConsumerGroupMetadata"]}',
+    'warn log contains groups of unsupported types, they are ignored {"records":["ShareGroupMetadata"]}',
   ]);
 });

@@ -4,7 +4,7 @@ import type { ClassicGroup } from '../../src/group/classic/group';
 import type { JoinResponse, SyncResponse } from '../../src/group/classic/messages';
 import { GroupState } from '../../src/group/state';
 import { Errors } from '../../src/protocol/errors';
-import { GroupStory, stepsOf, subscription } from '../support/group-story';
+import { GroupStory, stepsOf, subscription, testCaller } from '../support/group-story';
 import { settled } from '../support/manual-context';
 
 const CLIENTS = ['A', 'B', 'C', 'D'] as const;
@@ -135,7 +135,7 @@ class Crowd {
       protocols: [{ name: 'range', metadata: subscription(topics) }],
       reason: null,
     };
-    const caller = { apiVersion: name === 'B' ? 3 : 9, clientId: name, clientHost: '/h' };
+    const caller = testCaller(name, name === 'B' ? 3 : 9);
     this.ask<JoinResponse>(
       name,
       (groups, ticket, now) => groups.kindOf('g').join(request, caller, ticket, now),
@@ -193,7 +193,7 @@ class Crowd {
       retentionTimeMs: -1n,
       topics: [{ name: 't', topicId: 'AAAAAAAAAAAAAAAAAAAAAA', partitions: [partition] }],
     };
-    const caller = { apiVersion: 9, clientId: name, clientHost: '/h' };
+    const caller = testCaller(name, 9);
     this.ask(name, (groups, ticket, now) => groups.commitOffsets(request, caller, ticket, now));
   }
 

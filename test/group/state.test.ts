@@ -138,12 +138,12 @@ describe('the state that a coordinator reads from its log', () => {
 
   test('ignores records of unsupported groups', () => {
     const state = stateOf({
-      type: 'ConsumerGroupMetadata',
+      type: 'ShareGroupMetadata',
       key: { groupId: 'modern' },
       value: { epoch: 1, metadataHash: 0n },
     });
     expect([...state.groupIds()]).toEqual([]);
-    expect([...state.unsupportedTypes]).toEqual(['ConsumerGroupMetadata']);
+    expect([...state.unsupportedTypes]).toEqual(['ShareGroupMetadata']);
   });
 
   test('has no state timestamp for a group that only stores offsets', () => {

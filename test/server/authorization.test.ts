@@ -4,6 +4,8 @@ import type { KafkaNode } from '../../src/broker/node';
 import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCES } from '../../src/metadata/acls/codes';
 import { memoryDisk } from '../../src/platform/memory-disk';
 import type { AnyApi, ApiListener, RequestDraft } from '../../src/protocol/api';
+import { ConsumerGroupDescribe } from '../../src/protocol/apis/consumer-group-describe';
+import { ConsumerGroupHeartbeat } from '../../src/protocol/apis/consumer-group-heartbeat';
 import { CreateAcls } from '../../src/protocol/apis/create-acls';
 import { CreateTopics } from '../../src/protocol/apis/create-topics';
 import { DeleteAcls } from '../../src/protocol/apis/delete-acls';
@@ -123,6 +125,8 @@ const ERRORS: Readonly<Record<string, ErrorName>> = {
   Heartbeat: 'GROUP_AUTHORIZATION_FAILED',
   LeaveGroup: 'GROUP_AUTHORIZATION_FAILED',
   DescribeGroups: 'GROUP_AUTHORIZATION_FAILED',
+  ConsumerGroupHeartbeat: 'GROUP_AUTHORIZATION_FAILED',
+  ConsumerGroupDescribe: 'GROUP_AUTHORIZATION_FAILED',
   DeleteGroups: 'GROUP_AUTHORIZATION_FAILED',
   InitProducerId: 'TRANSACTIONAL_ID_AUTHORIZATION_FAILED',
   AddPartitionsToTxn: 'TRANSACTIONAL_ID_AUTHORIZATION_FAILED',
@@ -303,6 +307,42 @@ describe('a client with some ACLs', () => {
       ['app', 'NONE'],
       ['other', 'GROUP_AUTHORIZATION_FAILED'],
     ]);
+  });
+
+  test('subscribes only to topics that it may describe, and sees only groups that read such topics', async () => {
+    await permit(allow('group', 'readers', 'read'));
+    await cluster.ask(client, FindCoordinator, { keyType: 0, coordinatorKeys: ['readers'] });
+    const join = (from: TestMachine, subscription: object) =>
+      cluster.ask(from, ConsumerGroupHeartbeat, {
+        groupId: 'readers',
+        memberId: 'A',
+        memberEpoch: 0,
+        rebalanceTimeoutMs: 1000,
+        topicPartitions: [],
+        ...subscription,
+      });
+    const describe = () =>
+      cluster.ask(client, ConsumerGroupDescribe, {
+        groupIds: ['readers'],
+        includeAuthorizedOperations: false,
+      });
+    const byName = { subscribedTopicNames: ['visible', 'hidden'] };
+    expect(errorsIn(await join(client, byName))).toEqual(['TOPIC_AUTHORIZATION_FAILED']);
+
+    await cluster.createTopic('later');
+    const matching = async () => {
+      const { assignment } = await join(client, { subscribedTopicRegex: 'visible|hidden|later' });
+      return assignment?.topicPartitions
+        .map(({ topicId }) => cluster.image.topicById(topicId)?.name)
+        .sort();
+    };
+    expect(await matching()).toEqual(['visible']);
+    await permit(allow('topic', 'later', 'describe'));
+    expect(await matching()).toEqual(['later', 'visible']);
+
+    expect(errorsIn(await describe())).toEqual([]);
+    await join(admin, byName);
+    expect(errorsIn(await describe())).toEqual(['TOPIC_AUTHORIZATION_FAILED']);
   });
 
   test('gets a producer id as soon as it may write to any topic', async () => {

@@ -32,6 +32,7 @@ export class GroupStory {
   readonly clock = new ManualClock();
   log = new ManualLog<GroupRecord>();
   settings = testSettings({ 'group.initial.rebalance.delay.ms': 0 });
+  image = MetadataImage.empty;
   machine!: GroupMachine;
   context!: ManualContext<GroupRecord, GroupChange>;
   runner!: MachineRunner<GroupRecord, GroupChange, GroupNow>;
@@ -53,7 +54,7 @@ export class GroupStory {
       ...this.context,
       now: () => ({
         ...this.clock.now(),
-        image: MetadataImage.empty,
+        image: this.image,
         newUuid: () => String(this.#nextId++),
       }),
     });
@@ -67,6 +68,10 @@ export class GroupStory {
         },
       },
     });
+  }
+
+  set(changes: Readonly<Record<string, string>>): void {
+    this.settings = testSettings({ ...Object.fromEntries(this.settings.properties), ...changes });
   }
 
   get runInput(): StoryRunner {
@@ -89,10 +94,7 @@ export class GroupStory {
         await this.clock.advance(durationMs(verb));
         return;
       case 'set':
-        this.settings = testSettings({
-          ...Object.fromEntries(this.settings.properties),
-          ...words.named,
-        });
+        this.set(words.named);
         return;
       case 'log':
         this.#changeLog(verb, words);
@@ -146,11 +148,7 @@ export class GroupStory {
     const { named } = words;
     const groupId = named.group ?? 'g';
     const memberId = named.id ?? client.memberId;
-    const caller: Caller = {
-      apiVersion: Number(named.version ?? 9),
-      clientId: who,
-      clientHost: '/127.0.0.1',
-    };
+    const caller = testCaller(who, Number(named.version ?? 9));
     const generationId = Number(named.generation ?? client.generation);
     const groupInstanceId = named.instance ?? null;
     const label = `${who} ${verb}`;
@@ -235,9 +233,7 @@ export class GroupStory {
         break;
       }
       case 'describes':
-        this.#send(label, (groups, ticket) =>
-          groups.kindOf(groupId).describe(groupId, caller, ticket),
-        );
+        this.#send(label, (groups, ticket) => groups.classic.describe(groupId, caller, ticket));
         break;
       case 'lists':
         this.#send(label, (groups, ticket) =>
@@ -316,7 +312,7 @@ export class GroupStory {
     if (this.runner.phase !== 'leading') return;
     const known = new Set([...this.#shown.keys(), ...this.machine.state.groupIds()]);
     for (const groupId of known) {
-      const group = this.machine.soft.find(groupId) as ClassicGroup | undefined;
+      const group = this.machine.soft.classicGroup(groupId);
       const text = group === undefined ? 'gone' : formatGroup(group);
       if (this.#shown.get(groupId) === text) continue;
       this.#lines.push(`${groupId} is ${text}`);
@@ -326,12 +322,21 @@ export class GroupStory {
   }
 }
 
-interface Words {
+/** Each client has its own connection. */
+export const testCaller = (clientId: string, apiVersion: number): Caller => ({
+  apiVersion,
+  clientId,
+  clientHost: '/127.0.0.1',
+  connectionId: clientId.charCodeAt(0),
+  mayDescribeTopic: () => true,
+});
+
+export interface Words {
   readonly plain: readonly string[];
   readonly named: Readonly<Record<string, string>>;
 }
 
-function wordsOf(input: string): Words {
+export function wordsOf(input: string): Words {
   const plain: string[] = [];
   const named: Record<string, string> = {};
   for (const word of input.match(/(?:[^\s"]|"[^"]*")+/g) ?? []) {
@@ -342,7 +347,7 @@ function wordsOf(input: string): Words {
   return { plain, named };
 }
 
-const list = (text: string | undefined): readonly string[] =>
+export const list = (text: string | undefined): readonly string[] =>
   text === undefined || text === '' ? [] : text.split(',');
 
 function durationMs(text: string): number {
@@ -408,7 +413,7 @@ function formatResult(result: RequestResult<unknown>): string {
 }
 
 /** Leaves out fields with their default value. */
-function format(value: unknown): string {
+export function format(value: unknown): string {
   if (typeof value === 'bigint') return String(value);
   if (Buffer.isBuffer(value)) return value.length === 0 ? '' : formatBytes(value);
   if (Array.isArray(value)) return `[${value.map(format).join('; ')}]`;
@@ -467,12 +472,12 @@ function formatRecord(record: GroupRecord): string {
   return `+ ${record.type}`;
 }
 
-function formatGroup(group: ClassicGroup): string {
+export function formatGroup(group: ClassicGroup): string {
   const members = [...group.members].map(([id, member]) => {
     const waits = member.awaitingJoin !== undefined ? '(joining)' : '';
     return `${id}${waits}${member.awaitingSync !== undefined ? '(syncing)' : ''}`;
   });
-  const pending = [...group.pendingMembers].map((id) => `${id}?`);
+  const pending = [...group.pendingMembers.keys()].map((id) => `${id}?`);
   return `${group.state} ${group.generationId} [${[...members, ...pending].join(' ')}]`;
 }
 

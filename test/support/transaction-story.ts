@@ -357,7 +357,7 @@ function partitionOf(text: string): TopicPartition {
 const nameOf = ({ topic, partition }: TopicPartition): string => `${topic}-${partition}`;
 
 type To = ManualSender['sends'][number]['effect']['to'];
-const targetOf = (to: To): string => (to.kind === 'node' ? String(to.nodeId) : nameOf(to));
+const targetOf = (to: To): string => (to.kind === 'partition-leader' ? nameOf(to) : to.kind);
 
 /** `answers NOT_LEADER_OR_FOLLOWER`, `is deleted`, `fails`. */
 function resultOf([verb, what = 'NONE']: readonly string[]): SendResult {

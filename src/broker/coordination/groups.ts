@@ -1,12 +1,15 @@
 /** The group coordinator of this node. */
 import type { Uuid } from '../../base/ids';
-import { invariant } from '../../base/invariant';
+import { errorMessage } from '../../base/system-error';
+import { computeTargetsTask } from '../../group/consumer/assignors/compute';
+import type { AssignorInput } from '../../group/consumer/assignors/input';
 import type { GroupChange, GroupNow } from '../../group/group';
 import { type Groups, groupMachine } from '../../group/groups';
 import { GROUP_RECORDS } from '../../group/records';
+import type { Sender } from '../../machine/runner';
 import type { MetadataDelta } from '../../metadata/image/delta';
 import type { MetadataImage } from '../../metadata/image/image';
-import type { Random } from '../../platform/platform';
+import type { Offload, Random } from '../../platform/platform';
 import { ApiError, Errors } from '../../protocol/errors';
 import type { CoordinatorTopic } from '../../server/coordinators';
 import { OFFSETS_TOPIC } from '../../server/helpers/internal-topics';
@@ -19,6 +22,7 @@ const RETRY_MS = 1_000;
 export interface GroupCoordinatorOptions extends CoordinatorContext {
   readonly settings: Settings;
   readonly random: Random;
+  readonly offload: Offload;
 }
 
 export class GroupCoordinatorService extends CoordinatorRuntime<
@@ -30,7 +34,7 @@ export class GroupCoordinatorService extends CoordinatorRuntime<
   readonly #context: CoordinatorContext;
   #isClosed = false;
 
-  constructor({ settings, random, ...context }: GroupCoordinatorOptions) {
+  constructor({ settings, random, offload, ...context }: GroupCoordinatorOptions) {
     super({
       context,
       topic: offsetsTopic(settings),
@@ -43,7 +47,9 @@ export class GroupCoordinatorService extends CoordinatorRuntime<
         newUuid: () => randomUuid(random),
       }),
       commitTimeoutMs: settings.get('offsets.commit.timeout.ms'),
-      sender: { send: () => invariant(false, 'groups send no requests to other nodes') },
+      sender: assignorThread(offload),
+      // A group that cannot store its assignment would rebalance for ever.
+      mayExceedMaxBytes: ({ type }) => type !== 'OffsetCommit',
     });
     this.#context = context;
   }
@@ -81,6 +87,16 @@ export class GroupCoordinatorService extends CoordinatorRuntime<
     }
   }
 }
+
+/** All that groups send are large assignments for the worker thread. */
+const assignorThread = (offload: Offload): Sender => ({
+  send({ request }, done) {
+    offload.run(computeTargetsTask, request as AssignorInput).then(
+      (response) => done({ kind: 'response', response }),
+      (error) => done({ kind: 'failed', reason: errorMessage(error) }),
+    );
+  },
+});
 
 /** A UUID of version 4, as in Kafka's member ids. */
 function randomUuid(random: Random): string {

@@ -26,6 +26,7 @@ export class CoordinatorLog<Table extends RecordTable> implements MachineLog<Rec
     private readonly partition: Partition,
     private readonly codec: RecordCodec<Table>,
     private readonly clock: Pick<Clock, 'wallMs'>,
+    private readonly mayExceedMaxBytes: (record: RecordOf<Table>) => boolean = () => false,
   ) {}
 
   append(records: readonly RecordOf<Table>[], as?: Producer): Offset {
@@ -36,7 +37,7 @@ export class CoordinatorLog<Table extends RecordTable> implements MachineLog<Rec
     });
     const bytes = buildBatch(encoded, as === undefined ? {} : transactional(as));
     const limit = this.partition.settings.validation.maxMessageBytes;
-    if (bytes.length > limit) {
+    if (bytes.length > limit && !records.every(this.mayExceedMaxBytes)) {
       throw new AppendRejected(
         'too-large',
         `the batch has ${bytes.length} bytes, max.message.bytes is ${limit}`,

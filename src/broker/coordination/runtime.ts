@@ -58,6 +58,8 @@ export interface CoordinatorRuntimeOptions<D, Table extends RecordTable, S, N ex
   /** Adds what the machine reads from the rest of the node. */
   readonly now: (now: Now) => N;
   readonly sender: Sender;
+  /** For a batch of such records, the limit is `segment.bytes` instead of `max.message.bytes`. */
+  readonly mayExceedMaxBytes?: (record: RecordOf<Table>) => boolean;
   /** How long a response waits for its records to be committed. */
   readonly commitTimeoutMs: number;
 }
@@ -198,7 +200,7 @@ export class CoordinatorRuntime<
     const machine = this.#options.machine(leadership);
     const runner = new MachineRunner<RecordOf<Table>, S, N>(machine, {
       leadership,
-      log: new CoordinatorLog(partition, this.#codec, clock),
+      log: new CoordinatorLog(partition, this.#codec, clock, this.#options.mayExceedMaxBytes),
       now: () => now({ nowMs: clock.monotonicMs(), wallMs: clock.wallMs() }),
       timers: clock,
       sender,

@@ -24,8 +24,8 @@ export interface ClassicGroup extends Group {
   readonly leaderId: string | null;
   /** By member id, in the order in which they joined. */
   readonly members: ReadonlyMap<string, ClassicMember>;
-  /** Members that have got an id and have not used it to join yet (KIP-394). */
-  readonly pendingMembers: ReadonlySet<string>;
+  /** Member ids that were not used to join yet (KIP-394), and the connection that got each. */
+  readonly pendingMembers: ReadonlyMap<string, number>;
 }
 
 /** How long an empty group still waits for more members (`group.initial.rebalance.delay.ms`). */
@@ -78,7 +78,7 @@ export function newClassicGroup(groupId: string, stateSinceMs: WallMs | -1): Cla
     generationId: 0,
     leaderId: null,
     members: new Map(),
-    pendingMembers: new Set(),
+    pendingMembers: new Map(),
     subscribedTopics: undefined,
   };
 }
@@ -102,13 +102,13 @@ export function supportsProtocols(
   if (group.state === 'Empty') return protocolType !== '' && protocols.length > 0;
   if (group.protocolType !== protocolType) return false;
   if (group.members.size === 0) return protocols.length > 0;
-  const common = commonProtocols(group);
+  const common = commonProtocols(group.members.values());
   return protocols.some(({ name }) => common.has(name));
 }
 
 /** Each member votes for the first of its protocols that all members support. */
 export function selectProtocol(group: ClassicGroup): string {
-  const common = commonProtocols(group);
+  const common = commonProtocols(group.members.values());
   const votes = new Map<string, number>();
   for (const member of group.members.values()) {
     const choice = member.protocols.find(({ name }) => common.has(name));
@@ -176,9 +176,11 @@ export function haveAllJoined(group: ClassicGroup): boolean {
 /**
  * The names of the protocols that all members support. Members may have many, so this is linear.
  */
-function commonProtocols(group: ClassicGroup): ReadonlySet<string> {
+export function commonProtocols(
+  members: Iterable<Pick<ClassicMember, 'protocols'>>,
+): ReadonlySet<string> {
   let common: Set<string> | undefined;
-  for (const { protocols } of group.members.values()) {
+  for (const { protocols } of members) {
     const names = new Set<string>();
     for (const { name } of protocols) if (common?.has(name) ?? true) names.add(name);
     common = names;

@@ -2,16 +2,16 @@
  * The classic protocol: JoinGroup, SyncGroup, Heartbeat and LeaveGroup, and the timers of the
  * groups.
  */
-import { unreachable } from '../../base/invariant';
-import { type Effect, emptyDecision, type Now, respond, type Ticket } from '../../machine/machine';
+import { invariant } from '../../base/invariant';
+import { type Effect, emptyDecision, respond, type Ticket } from '../../machine/machine';
 import { type ErrorCode, Errors } from '../../protocol/errors';
 import type { Settings } from '../../settings/settings';
-import { combine } from '../expiration';
 import type { Caller, GroupDecision, GroupNow } from '../group';
 import type { GroupKind } from '../kind';
 import type { CommitRequest } from '../offsets';
 import type { GroupState, LiveGroups } from '../state';
 import { type GroupTimer, joinTimer, sessionTimer, syncTimer } from '../timers';
+import { combine } from '../update';
 import { type ClassicGroup, metadataOf, NO_ASSIGNMENT, newClassicGroup } from './group';
 import { checkJoin, join } from './join';
 import {
@@ -41,7 +41,7 @@ export class ClassicGroups implements GroupKind {
     const { groupId, memberId } = request;
     const errorCode = checkJoin(request, this.settings);
     if (errorCode !== Errors.NONE) return respond(ticket, joinError(memberId, errorCode));
-    const known = this.#find(groupId);
+    const known = this.live.classicGroup(groupId);
     if (known === undefined && memberId !== '') {
       return respond(ticket, joinError(memberId, Errors.UNKNOWN_MEMBER_ID));
     }
@@ -56,7 +56,7 @@ export class ClassicGroups implements GroupKind {
   }
 
   sync(request: SyncRequest, ticket: Ticket, now: GroupNow): GroupDecision {
-    const group = this.#find(request.groupId);
+    const group = this.live.classicGroup(request.groupId);
     if (request.groupId === '') return respond(ticket, syncError(Errors.INVALID_GROUP_ID));
     if (group === undefined) return respond(ticket, syncError(Errors.UNKNOWN_MEMBER_ID));
     const update = this.#update(group, now);
@@ -66,7 +66,7 @@ export class ClassicGroups implements GroupKind {
 
   /** The response does not wait for any record to be committed. */
   heartbeat(request: HeartbeatRequest, ticket: Ticket, now: GroupNow): GroupDecision {
-    const group = this.#find(request.groupId);
+    const group = this.live.classicGroup(request.groupId);
     if (request.groupId === '') return respond(ticket, { errorCode: Errors.INVALID_GROUP_ID });
     if (group === undefined) return respond(ticket, { errorCode: Errors.UNKNOWN_MEMBER_ID });
     const update = this.#update(group, now);
@@ -80,7 +80,7 @@ export class ClassicGroups implements GroupKind {
     ticket: Ticket,
     now: GroupNow,
   ): GroupDecision {
-    const group = this.#find(groupId);
+    const group = this.live.classicGroup(groupId);
     if (groupId === '') return respond(ticket, { errorCode: Errors.INVALID_GROUP_ID });
     if (group === undefined) return respond(ticket, allUnknown(members));
     const update = this.#update(group, now);
@@ -88,16 +88,19 @@ export class ClassicGroups implements GroupKind {
     return this.#decided(update);
   }
 
+  /** Responds with a `DescribedGroup`. As in Kafka, it does not find groups of other kinds. */
   describe(groupId: string, caller: Caller, ticket: Ticket): GroupDecision {
-    const group = this.#find(groupId);
+    const group = this.live.classicGroup(groupId);
     const response =
-      group === undefined ? describeMissing(groupId, caller.apiVersion) : describe(group);
+      group === undefined
+        ? describeMissing(groupId, caller.apiVersion, this.state.has(groupId))
+        : { ...describe(group), lastRebalance: this.live.lastRebalanceOf(groupId) };
     return respond(ticket, response, this.state.metadataOffsetOf(groupId));
   }
 
   commitError(request: CommitRequest, caller: Caller, isTransactional: boolean): ErrorCode {
     const { memberId, groupInstanceId, generationIdOrMemberEpoch: generationId } = request;
-    const group = this.#find(request.groupId);
+    const group = this.live.classicGroup(request.groupId);
     if (group === undefined) {
       // A client without a generation needs no group. Its first commit creates one.
       if (generationId < 0) return Errors.NONE;
@@ -121,12 +124,17 @@ export class ClassicGroups implements GroupKind {
       : Errors.NONE;
   }
 
+  /** Anyone may fetch the offsets. */
+  fetchError(): ErrorCode {
+    return Errors.NONE;
+  }
+
   /** A commit by a member extends its session, as a heartbeat does. */
   onCommit(
     { groupId, memberId, generationIdOrMemberEpoch: generationId }: CommitRequest,
     now: GroupNow,
   ): readonly Effect[] {
-    const group = this.#find(groupId);
+    const group = this.live.classicGroup(groupId);
     const isActive = group?.state === 'Stable' || group?.state === 'PreparingRebalance';
     if (group === undefined || !isActive || generationId < 0) return [];
     const update = this.#update(group, now);
@@ -135,34 +143,27 @@ export class ClassicGroups implements GroupKind {
   }
 
   isUnused(groupId: string): boolean {
-    const group = this.#find(groupId);
+    const group = this.live.classicGroup(groupId);
     return group?.state === 'Empty' && group.pendingMembers.size === 0;
   }
 
   remove(groupId: string, event: string, fields: Readonly<Record<string, unknown>>): GroupDecision {
-    const timers = [joinTimer(groupId), syncTimer(groupId)];
-    const pendingMembers = this.#find(groupId)?.pendingMembers ?? [];
-    for (const memberId of pendingMembers) timers.push(sessionTimer(groupId, memberId));
-    return {
-      records: [groupTombstone(groupId)],
-      soft: [{ kind: 'group', groupId, group: undefined }],
-      effects: [
-        ...timers.map((name) => ({ kind: 'cancel-timer', name }) as const),
-        { kind: 'log', level: 'info', event, fields: { group: groupId, ...fields } },
-      ],
-    };
+    const group = this.live.classicGroup(groupId);
+    return group === undefined ? emptyDecision : removeClassicGroup(group, event, fields);
   }
 
   /** All sessions start again: members may be late only because there was no coordinator. */
   onLoaded(now: GroupNow): GroupDecision {
     const decisions: GroupDecision[] = [];
     for (const groupId of this.state.groupIds()) {
-      const group = this.#find(groupId);
+      const group = this.live.classicGroup(groupId);
       if (group === undefined || group.members.size === 0) continue;
       const update = new ClassicGroupUpdate(undefined, group, now, this.settings);
       for (const memberId of group.members.keys()) extendSession(update, memberId);
       if (group.members.size > this.settings.get('group.max.size')) {
-        prepareRebalance(update, 'the group has more members than group.max.size');
+        prepareRebalance(update, { reason: 'the group has more members than group.max.size' });
+      } else if (group.leaderId === null) {
+        prepareRebalance(update, { reason: 'the coordinator moved during a rebalance' });
       }
       decisions.push(update.decision(-1));
     }
@@ -170,7 +171,7 @@ export class ClassicGroups implements GroupKind {
   }
 
   onTimer(timer: GroupTimer, now: GroupNow): GroupDecision {
-    const group = this.#find(timer.groupId);
+    const group = this.live.classicGroup(timer.groupId);
     if (group === undefined) return emptyDecision;
     const update = this.#update(group, now);
     switch (timer.kind) {
@@ -184,23 +185,37 @@ export class ClassicGroups implements GroupKind {
         syncTimedOut(update);
         break;
       default:
-        unreachable(timer, 'no such timer of a group');
+        invariant(false, `a classic group has no ${timer.kind} timer`);
     }
     return this.#decided(update);
   }
 
-  #find(groupId: string): ClassicGroup | undefined {
-    const group = this.live.find(groupId);
-    return group?.type === 'classic' ? (group as ClassicGroup) : undefined;
-  }
-
-  #update(group: ClassicGroup, now: Now): ClassicGroupUpdate {
+  #update(group: ClassicGroup, now: GroupNow): ClassicGroupUpdate {
     return new ClassicGroupUpdate(group, group, now, this.settings);
   }
 
   #decided(update: ClassicGroupUpdate): GroupDecision {
     return update.decision(this.state.metadataOffsetOf(update.group.groupId));
   }
+}
+
+/** Removes the group and its timers. Logs `event` and `fields`. */
+export function removeClassicGroup(
+  { groupId, members, pendingMembers }: ClassicGroup,
+  event: string,
+  fields: Readonly<Record<string, unknown>>,
+): GroupDecision {
+  const memberIds = [...members.keys(), ...pendingMembers.keys()];
+  const sessions = memberIds.map((memberId) => sessionTimer(groupId, memberId));
+  const timers = [joinTimer(groupId), syncTimer(groupId), ...sessions];
+  return {
+    records: [groupTombstone(groupId)],
+    soft: [{ kind: 'group', groupId, group: undefined }],
+    effects: [
+      ...timers.map((name) => ({ kind: 'cancel-timer', name }) as const),
+      { kind: 'log', level: 'info', event, fields: { group: groupId, ...fields } },
+    ],
+  };
 }
 
 function allUnknown(members: LeaveRequest['members']): LeaveResponse {
@@ -236,13 +251,17 @@ function describe(group: ClassicGroup): DescribedGroup {
 }
 
 /** A group that does not exist is `Dead`. From version 6 on it is an error as well (KIP-1043). */
-function describeMissing(groupId: string, apiVersion: number): DescribedGroup {
+function describeMissing(
+  groupId: string,
+  apiVersion: number,
+  isOtherKind: boolean,
+): DescribedGroup {
   const dead = { groupId, groupState: 'Dead', protocolType: '', protocolData: '', members: [] };
   return apiVersion < 6
     ? { ...dead, errorCode: Errors.NONE }
     : {
         ...dead,
         errorCode: Errors.GROUP_ID_NOT_FOUND,
-        errorMessage: `Group ${groupId} not found.`,
+        errorMessage: `Group ${groupId} ${isOtherKind ? 'is not a classic group' : 'not found'}.`,
       };
 }

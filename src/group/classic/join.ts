@@ -5,6 +5,7 @@ import { joinWithSuffix } from '../../protocol/truncate';
 import type { Settings } from '../../settings/settings';
 import type { Caller } from '../group';
 import { sessionTimer } from '../timers';
+import type { RebalanceCause } from '../update';
 import {
   awaitingJoinCount,
   type ClassicMember,
@@ -14,7 +15,13 @@ import {
   staticMember,
   supportsProtocols,
 } from './group';
-import { type JoinRequest, type JoinResponse, joinError, syncError } from './messages';
+import {
+  type JoinRequest,
+  type JoinResponse,
+  joinError,
+  syncError,
+  withClientReason,
+} from './messages';
 import {
   completeIfAllJoined,
   generationResponse,
@@ -124,7 +131,7 @@ function joinDynamic(update: ClassicGroupUpdate, attempt: JoinAttempt, memberId:
     addMember(update, attempt, memberId);
     return;
   }
-  update.addPending(memberId);
+  update.addPending(memberId, caller.connectionId);
   update.setTimer(sessionTimer(request.groupId, memberId), request.sessionTimeoutMs);
   update.respondToJoin(ticket, joinError(memberId, Errors.MEMBER_ID_REQUIRED));
 }
@@ -149,6 +156,7 @@ function joinWithId(update: ClassicGroupUpdate, attempt: JoinAttempt): void {
     update.respondToJoin(ticket, joinError(memberId, error));
     return;
   }
+  dropUnusedIds(update, attempt.caller);
   rejoin(update, attempt, update.member(memberId));
 }
 
@@ -165,16 +173,16 @@ function rejoin(update: ClassicGroupUpdate, attempt: JoinAttempt, member: Classi
     case 'CompletingRebalance':
       // The member may not have received the response to its previous JoinGroup.
       if (isUnchanged) update.respondToJoin(ticket, generationResponse(group, memberId));
-      else rebalanceFor(update, attempt, member, `${memberId} changed its metadata`);
+      else rebalanceFor(update, attempt, member, 'member changed its metadata');
       break;
     case 'Stable':
       // A leader rejoins when topics have changed. Its metadata does not show that.
       if (group.leaderId === memberId) {
-        rebalanceFor(update, attempt, member, `leader ${memberId} rejoined`);
+        rebalanceFor(update, attempt, member, 'leader rejoined');
       } else if (isUnchanged) {
         update.respondToJoin(ticket, { ...generationResponse(group, memberId), members: [] });
       } else {
-        rebalanceFor(update, attempt, member, `${memberId} changed its metadata`);
+        rebalanceFor(update, attempt, member, 'member changed its metadata');
       }
       break;
     default:
@@ -189,7 +197,7 @@ function rebalanceFor(
   reason: string,
 ): void {
   updateMember(update, attempt, member);
-  prepareRebalance(update, `${reason}; client's reason: ${clientReason(attempt.request)}`);
+  prepareRebalance(update, causeOf(attempt, member.memberId, reason));
 }
 
 function addMember(update: ClassicGroupUpdate, attempt: JoinAttempt, memberId: string): void {
@@ -197,6 +205,7 @@ function addMember(update: ClassicGroupUpdate, attempt: JoinAttempt, memberId: s
   const { group } = update;
   const isFirst = group.members.size === 0;
   update.removePending(memberId);
+  dropUnusedIds(update, caller);
   update.putMember({
     memberId,
     groupInstanceId: request.groupInstanceId,
@@ -217,7 +226,21 @@ function addMember(update: ClassicGroupUpdate, attempt: JoinAttempt, memberId: s
       group.hasNewMember || (group.state === 'PreparingRebalance' && group.isFirstRebalance),
   });
   update.setTimer(sessionTimer(group.groupId, memberId), NEW_MEMBER_JOIN_TIMEOUT_MS);
-  rebalanceOrComplete(update, `${memberId} joined; client's reason: ${clientReason(request)}`);
+  rebalanceOrComplete(update, causeOf(attempt, memberId, 'member joined'));
+}
+
+/**
+ * A client that joins with one id will not use the others that it got. In Kafka, each rebalance
+ * waits for them until their session times out.
+ */
+function dropUnusedIds(update: ClassicGroupUpdate, caller: Caller): void {
+  const pendingMembers = new Map(update.group.pendingMembers);
+  for (const [memberId, connectionId] of pendingMembers) {
+    if (connectionId !== caller.connectionId) continue;
+    pendingMembers.delete(memberId);
+    update.cancelTimer(sessionTimer(update.groupId, memberId));
+  }
+  if (pendingMembers.size < update.group.pendingMembers.size) update.change({ pendingMembers });
 }
 
 /** Stores what the member sends now, and lets its request wait. */
@@ -252,6 +275,7 @@ function replaceStatic(
 ): void {
   const { groupId, leaderId, state } = update.group;
   fence(update, known);
+  dropUnusedIds(update, attempt.caller);
   update.removeMember(known.memberId);
   update.cancelTimer(sessionTimer(groupId, known.memberId));
   update.putMember({
@@ -262,15 +286,14 @@ function replaceStatic(
     isNew: false,
   });
   update.change({ leaderId: leaderId === known.memberId ? memberId : leaderId });
-  update.setTimer(sessionTimer(groupId, memberId), known.sessionTimeoutMs);
+  update.setTimer(sessionTimer(groupId, memberId), attempt.request.sessionTimeoutMs);
   updateMember(update, attempt, update.member(memberId));
   if (state === 'PreparingRebalance') {
     completeIfAllJoined(update);
   } else if (state === 'Stable' && selectProtocol(update.group) === update.group.protocolName) {
     admitReplacement(update, attempt, memberId, leaderId);
   } else {
-    const reason = `static member ${known.groupInstanceId} is now ${memberId}`;
-    prepareRebalance(update, `${reason}; client's reason: ${clientReason(attempt.request)}`);
+    prepareRebalance(update, causeOf(attempt, memberId, 'static member returned'));
   }
 }
 
@@ -310,7 +333,7 @@ function admitReplacement(
 }
 
 /** Version 0 has no rebalance timeout, so the session timeout applies. */
-function timeoutsOf({ request, caller }: JoinAttempt): {
+export function timeoutsOf({ request, caller }: Pick<JoinAttempt, 'request' | 'caller'>): {
   readonly rebalanceTimeoutMs: number;
   readonly sessionTimeoutMs: number;
 } {
@@ -321,4 +344,11 @@ function timeoutsOf({ request, caller }: JoinAttempt): {
   };
 }
 
-const clientReason = (request: JoinRequest): string => request.reason || 'not provided';
+const causeOf = (
+  { request, caller }: JoinAttempt,
+  memberId: string,
+  reason: string,
+): RebalanceCause => ({
+  member: { memberId, clientId: caller.clientId, clientHost: caller.clientHost },
+  reason: withClientReason(reason, request.reason),
+});

@@ -31,3 +31,7 @@ export const syncError = (errorCode: ErrorCode): SyncResponse => ({
   errorCode,
   assignment: NO_ASSIGNMENT,
 });
+
+/** Adds why the client says that it joins or leaves (KIP-800). */
+export const withClientReason = (reason: string, ofClient: string | null): string =>
+  ofClient ? `${reason}; client's reason: ${ofClient}` : reason;

@@ -4,6 +4,7 @@
  */
 import { Errors } from '../../protocol/errors';
 import { joinTimer, sessionTimer, syncTimer } from '../timers';
+import type { RebalanceCause } from '../update';
 import {
   type ClassicGroup,
   type ClassicMember,
@@ -20,20 +21,20 @@ import { consumerTopics } from './subscriptions';
 import type { ClassicGroupUpdate } from './update';
 
 /** Call this when members have changed. Starts a rebalance, or completes the one in progress. */
-export function rebalanceOrComplete(update: ClassicGroupUpdate, reason: string): void {
+export function rebalanceOrComplete(update: ClassicGroupUpdate, cause: RebalanceCause): void {
   if (update.group.state === 'PreparingRebalance') completeIfAllJoined(update);
-  else prepareRebalance(update, reason);
+  else prepareRebalance(update, cause);
 }
 
 /** Starts a rebalance. An empty group first waits for more members to join. */
-export function prepareRebalance(update: ClassicGroupUpdate, reason: string): void {
+export function prepareRebalance(update: ClassicGroupUpdate, cause: RebalanceCause): void {
   const { group, settings } = update;
   if (group.state === 'CompletingRebalance') rejectWaitingSyncs(update);
   clearPendingSyncs(update);
   const isFirstRebalance = group.state === 'Empty';
   update.change({ isFirstRebalance, hasNewMember: false, initialDelay: undefined });
   update.transitionTo('PreparingRebalance');
-  update.log('info', 'rebalance started', { generation: group.generationId, reason });
+  update.reportRebalance(cause, { generation: group.generationId });
   if (!isFirstRebalance) {
     completeOrWait(update);
     return;
@@ -148,8 +149,9 @@ export function syncTimedOut(update: ClassicGroupUpdate): void {
     update.cancelTimer(sessionTimer(group.groupId, member.memberId));
     removeMember(update, member);
   }
-  const ids = missing.map((member) => member.memberId).join(', ');
-  prepareRebalance(update, `${ids} did not send SyncGroup in time`);
+  const memberIds = missing.map((member) => member.memberId);
+  update.log('info', 'members removed that did not send SyncGroup in time', { memberIds });
+  prepareRebalance(update, { member: missing[0], reason: 'member did not send SyncGroup in time' });
 }
 
 function completeOrWait(update: ClassicGroupUpdate): void {

@@ -5,8 +5,14 @@
 import type { TimerName } from '../../machine/machine';
 import { type ErrorCode, Errors } from '../../protocol/errors';
 import { sessionTimer } from '../timers';
+import type { RebalanceCause } from '../update';
 import { type ClassicGroup, type ClassicMember, haveAllJoined, staticMember } from './group';
-import type { HeartbeatRequest, LeaveRequest, LeaveResponse } from './messages';
+import {
+  type HeartbeatRequest,
+  type LeaveRequest,
+  type LeaveResponse,
+  withClientReason,
+} from './messages';
 import { completeIfAllJoined, completeJoin, prepareRebalance, removeMember } from './rebalance';
 import type { ClassicGroupUpdate } from './update';
 
@@ -37,16 +43,20 @@ export function extendSession(update: ClassicGroupUpdate, memberId: string): voi
 
 /** Removes members by member id, by group instance id, or by both. */
 export function leave(update: ClassicGroupUpdate, members: LeaveRequest['members']): LeaveResponse {
-  const left: string[] = [];
+  const before = update.group;
+  let cause: RebalanceCause | undefined;
   const responses = members.map(({ memberId, groupInstanceId, reason }) => {
     const errorCode = leaveOne(update, memberId, groupInstanceId, reason || 'not provided');
-    if (errorCode === Errors.NONE) left.push(memberId || `${groupInstanceId}`);
+    if (errorCode === Errors.NONE) {
+      const member = before.members.get(memberId) ?? staticMember(before, groupInstanceId ?? '');
+      cause ??= { member, reason: withClientReason('member left', reason) };
+    }
     return { memberId, groupInstanceId, errorCode };
   });
-  if (left.length > 0) {
+  if (cause !== undefined) {
     const { state } = update.group;
     if (state === 'Stable' || state === 'CompletingRebalance') {
-      prepareRebalance(update, `${left.join(', ')} left`);
+      prepareRebalance(update, cause);
     } else {
       completeIfAllJoined(update);
     }
@@ -72,7 +82,7 @@ export function sessionTimedOut(update: ClassicGroupUpdate, memberId: string): v
   if (group.state === 'PreparingRebalance') {
     if (haveAllJoined(update.group)) completeJoin(update);
   } else {
-    prepareRebalance(update, `session of ${memberId} timed out`);
+    prepareRebalance(update, { member, reason: 'session of member timed out' });
   }
 }
 

@@ -2,18 +2,15 @@
  * Collects what one input changes in a classic group: the new group, records, responses and timers.
  */
 import { invariant } from '../../base/invariant';
-import { after } from '../../base/times';
-import type { Effect, Now, Ticket, TimerName } from '../../machine/machine';
+import type { Ticket } from '../../machine/machine';
 import type { Settings } from '../../settings/settings';
-import type { GroupDecision } from '../group';
-import type { GroupRecord } from '../records';
+import type { GroupDecision, GroupNow } from '../group';
+import { GroupUpdate } from '../update';
 import type { ClassicGroup, ClassicMember, ClassicState } from './group';
 import type { JoinResponse, SyncResponse } from './messages';
 
 /** Copies the map of members at most once, so that a change to all members stays linear. */
-export class ClassicGroupUpdate {
-  readonly #records: GroupRecord[] = [];
-  readonly #effects: Effect[] = [];
+export class ClassicGroupUpdate extends GroupUpdate {
   readonly #before: ClassicGroup | undefined;
   #group: ClassicGroup;
   /** This update's own copy of the members, once it has changed one. */
@@ -23,9 +20,10 @@ export class ClassicGroupUpdate {
   constructor(
     before: ClassicGroup | undefined,
     group: ClassicGroup,
-    readonly now: Now,
-    readonly settings: Settings,
+    now: GroupNow,
+    settings: Settings,
   ) {
+    super(group.groupId, now, settings);
     this.#before = before;
     this.#group = group;
   }
@@ -71,19 +69,17 @@ export class ClassicGroupUpdate {
     }
   }
 
-  addPending(memberId: string): void {
-    this.change({ pendingMembers: new Set(this.#group.pendingMembers).add(memberId) });
+  addPending(memberId: string, connectionId: number): void {
+    this.change({
+      pendingMembers: new Map(this.#group.pendingMembers).set(memberId, connectionId),
+    });
   }
 
   removePending(memberId: string): void {
     if (!this.#group.pendingMembers.has(memberId)) return;
-    const pendingMembers = new Set(this.#group.pendingMembers);
+    const pendingMembers = new Map(this.#group.pendingMembers);
     pendingMembers.delete(memberId);
     this.change({ pendingMembers });
-  }
-
-  write(record: GroupRecord): void {
-    this.#records.push(record);
   }
 
   respondToJoin(ticket: Ticket, response: JoinResponse): void {
@@ -94,45 +90,11 @@ export class ClassicGroupUpdate {
     this.respond(ticket, response);
   }
 
-  respond(ticket: Ticket, response: unknown): void {
-    this.#effects.push({ kind: 'respond', ticket, response });
-  }
-
-  setTimer(name: TimerName, inMs: number): void {
-    this.#effects.push({ kind: 'set-timer', name, atMs: after(this.now.nowMs, inMs) });
-  }
-
-  cancelTimer(name: TimerName): void {
-    this.#effects.push({ kind: 'cancel-timer', name });
-  }
-
-  log(
-    level: 'debug' | 'info' | 'warn' | 'error',
-    event: string,
-    fields: Readonly<Record<string, unknown>>,
-  ): void {
-    this.#effects.push({
-      kind: 'log',
-      level,
-      event,
-      fields: { group: this.#group.groupId, ...fields },
-    });
-  }
-
-  /** `readsAt`: the offset of the newest record that the responses show. */
-  decision(readsAt: number): GroupDecision {
-    const group = this.#group;
-    const isUnchanged = group === this.#before;
-    return {
-      records: this.#records,
-      soft: isUnchanged ? [] : [{ kind: 'group', groupId: group.groupId, group }],
-      effects: this.#effects,
-      readsAt,
-    };
-  }
-
-  get hasRecords(): boolean {
-    return this.#records.length > 0;
+  override decision(readsAt: number): GroupDecision {
+    const { groupId, group } = this;
+    const decision = super.decision(readsAt);
+    if (group === this.#before) return decision;
+    return { ...decision, soft: [...decision.soft, { kind: 'group', groupId, group }] };
   }
 
   #ownMembers(): Map<string, ClassicMember> {

@@ -26,6 +26,8 @@ import { removeRaftVoter } from './controller/remove-raft-voter';
 import { updateRaftVoter } from './controller/update-raft-voter';
 import { vote } from './controller/vote';
 import { forwarded } from './forwarded';
+import { consumerGroupDescribe } from './groups/consumer-group-describe';
+import { consumerGroupHeartbeat } from './groups/consumer-group-heartbeat';
 import { deleteGroups } from './groups/delete-groups';
 import { describeGroups } from './groups/describe-groups';
 import { heartbeat } from './groups/heartbeat';
@@ -92,6 +94,8 @@ export const handlers: readonly AnyHandler[] = [
   offsetCommit,
   offsetFetch,
   offsetDelete,
+  consumerGroupHeartbeat,
+  consumerGroupDescribe,
   describeGroups,
   listGroups,
   deleteGroups,

@@ -4,5 +4,11 @@ import type { RequestContext } from '../context';
 
 /** As in Kafka, a missing client id is an empty string, and addresses start with a slash. */
 export function callerOf({ apiVersion, clientId, session }: RequestContext): Caller {
-  return { apiVersion, clientId: clientId ?? '', clientHost: `/${session.clientHost}` };
+  return {
+    apiVersion,
+    clientId: clientId ?? '',
+    clientHost: `/${session.clientHost}`,
+    connectionId: session.connectionId,
+    mayDescribeTopic: (name) => session.isAllowedSilently('describe', { type: 'topic', name }),
+  };
 }

@@ -44,7 +44,7 @@ describe('UpdateFeatures', () => {
 
   test.each([
     ['metadata.version', 34, 1, /Local controller 1 only supports versions 7-33/],
-    ['group.version', 1, 1, /Local controller 1 does not support this feature/],
+    ['share.version', 1, 1, /Local controller 1 does not support this feature/],
     ['nonsense', 1, 1, /does not support this feature/],
     ['metadata.version', -1, 1, /cannot be less than 0/],
     ['metadata.version', 33, 0, /does not support the given upgrade type/],

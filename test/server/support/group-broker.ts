@@ -72,7 +72,11 @@ export class GroupBroker {
       image: () => broker.publisher.image,
       failed: (error: unknown) => this.failures.push(error),
     };
-    this.groups = new GroupCoordinatorService({ ...shared, random });
+    this.groups = new GroupCoordinatorService({
+      ...shared,
+      random,
+      offload: broker.machine.offload,
+    });
     broker.publisher.subscribe((image, delta) => this.groups.onMetadataUpdate(image, delta));
     this.transactions = new TransactionCoordinatorService({
       ...shared,

@@ -63,6 +63,16 @@ export const VALID: Values = {
 
 /** Values for single APIs, so that a request does not delete what others need. */
 export const VALID_FOR: Readonly<Record<string, Values>> = {
+  ConsumerGroupHeartbeat: {
+    groupId: 'consumers',
+    memberId: 'member',
+    memberEpoch: 0,
+    instanceId: null,
+    rackId: null,
+    serverAssignor: null,
+    subscribedTopicNames: 'topic',
+    topicPartitions: [],
+  },
   CreateTopics: { name: 'new', assignments: [], configs: [] },
   DeleteTopics: { name: 'gone', topicNames: 'gone' },
   CreatePartitions: { assignments: [] },

@@ -4,23 +4,23 @@
   + group g generation 0 []
   g is CompletingRebalance 1 [A-1]
 > X describes
-  X describes: groupId g, groupState CompletingRebalance, protocolType consumer, members [memberId A-1, clientId A, clientHost /127.0.0.1]
+  X describes: groupId g, groupState CompletingRebalance, protocolType consumer, members [memberId A-1, clientId A, clientHost /127.0.0.1], lastRebalance timestampMs 1700000000000, memberId A-1, clientId A, clientHost /127.0.0.1, reason member joined
 > A syncs assigns=A:t-0
   A syncs: protocolType consumer, protocolName range, assignment t-0
   + group g generation 1, range [A-1=t-0]
   g is Stable 1 [A-1]
 > X describes
-  X describes: groupId g, groupState Stable, protocolType consumer, protocolData range, members [memberId A-1, clientId A, clientHost /127.0.0.1, memberMetadata <t>, memberAssignment t-0]
+  X describes: groupId g, groupState Stable, protocolType consumer, protocolData range, members [memberId A-1, clientId A, clientHost /127.0.0.1, memberMetadata <t>, memberAssignment t-0], lastRebalance timestampMs 1700000000000, memberId A-1, clientId A, clientHost /127.0.0.1, reason member joined
 > B joins version=3
   g is PreparingRebalance 1 [A-1 B-2(joining)]
 > X describes
-  X describes: groupId g, groupState PreparingRebalance, protocolType consumer, members [memberId A-1, clientId A, clientHost /127.0.0.1, memberAssignment t-0; memberId B-2, clientId B, clientHost /127.0.0.1]
+  X describes: groupId g, groupState PreparingRebalance, protocolType consumer, members [memberId A-1, clientId A, clientHost /127.0.0.1, memberAssignment t-0; memberId B-2, clientId B, clientHost /127.0.0.1], lastRebalance timestampMs 1700000000000, memberId B-2, clientId B, clientHost /127.0.0.1, reason member joined
 > A leaves
   B joins: generationId 2, protocolType consumer, protocolName range, leader B-2, memberId B-2, members [memberId B-2, metadata <t>]
   A leaves: members [memberId A-1]
   g is CompletingRebalance 2 [B-2]
 > X describes
-  X describes: groupId g, groupState CompletingRebalance, protocolType consumer, members [memberId B-2, clientId B, clientHost /127.0.0.1]
+  X describes: groupId g, groupState CompletingRebalance, protocolType consumer, members [memberId B-2, clientId B, clientHost /127.0.0.1], lastRebalance timestampMs 1700000000000, memberId B-2, clientId B, clientHost /127.0.0.1, reason member joined
 > X describes group=unknown version=5
   X describes: groupId unknown, groupState Dead
 > X describes group=unknown version=6

@@ -14,7 +14,7 @@
 > log commits
   A syncs: protocolType consumer, protocolName range, assignment t-0
   A fetches: groupId g
-  A describes: groupId g, groupState Stable, protocolType consumer, protocolData range, members [memberId A-1, clientId A, clientHost /127.0.0.1, memberMetadata <t>, memberAssignment t-0]
+  A describes: groupId g, groupState Stable, protocolType consumer, protocolData range, members [memberId A-1, clientId A, clientHost /127.0.0.1, memberMetadata <t>, memberAssignment t-0], lastRebalance timestampMs 1700000000000, memberId A-1, clientId A, clientHost /127.0.0.1, reason member joined
 
 # an offset is returned only once its record is committed
 > A commits t-0=5
@@ -108,7 +108,7 @@
   A leaves: rejected, not-enough-replicas
 > time 11s
 > X describes
-  X describes: groupId g, groupState Stable, protocolType consumer, protocolData range, members [memberId A-1, clientId A, clientHost /127.0.0.1, memberMetadata <t>]
+  X describes: groupId g, groupState Stable, protocolType consumer, protocolData range, members [memberId A-1, clientId A, clientHost /127.0.0.1, memberMetadata <t>], lastRebalance timestampMs 1700000000000, memberId A-1, clientId A, clientHost /127.0.0.1, reason member joined
 > log accepts
 > time 1s
   + group g generation 2 []

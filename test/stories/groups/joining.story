@@ -241,7 +241,7 @@
   + group g generation 1, compatible [A-1=tasks]
   g is Stable 1 [A-1]
 > A describes
-  A describes: groupId g, groupState Stable, protocolType connect, protocolData compatible, members [memberId A-1, clientId A, clientHost /127.0.0.1, memberMetadata <t>, memberAssignment tasks]
+  A describes: groupId g, groupState Stable, protocolType connect, protocolData compatible, members [memberId A-1, clientId A, clientHost /127.0.0.1, memberMetadata <t>, memberAssignment tasks], lastRebalance timestampMs 1700000000000, memberId A-1, clientId A, clientHost /127.0.0.1, reason member joined
 
 # invalid requests are rejected
 > A joins session=100
@@ -511,3 +511,40 @@
   B beats: ok
 > B beats
   B beats: UNKNOWN_MEMBER_ID
+
+# an unused member id does not delay the group once its connection joins with another one
+> A joins version=3
+  A joins: generationId 1, protocolType consumer, protocolName range, leader A-1, memberId A-1, members [memberId A-1, metadata <t>]
+  + group g generation 0 []
+  g is CompletingRebalance 1 [A-1]
+> A syncs assigns=A:t-0
+  A syncs: protocolType consumer, protocolName range, assignment t-0
+  + group g generation 1, range [A-1=t-0]
+  g is Stable 1 [A-1]
+> B joins
+  B joins: MEMBER_ID_REQUIRED, memberId B-2
+  g is Stable 1 [A-1 B-2?]
+> B forgot
+> B joins
+  B joins: MEMBER_ID_REQUIRED, memberId B-3
+  g is Stable 1 [A-1 B-2? B-3?]
+> B joins
+  g is PreparingRebalance 1 [A-1 B-3(joining)]
+> A joins
+  B joins: generationId 2, protocolType consumer, protocolName range, leader A-1, memberId B-3
+  A joins: generationId 2, protocolType consumer, protocolName range, leader A-1, memberId A-1, members [memberId A-1, metadata <t>; memberId B-3, metadata <t>]
+  g is CompletingRebalance 2 [A-1 B-3]
+
+# a member id of another connection is kept
+> A joins version=3
+  A joins: generationId 1, protocolType consumer, protocolName range, leader A-1, memberId A-1, members [memberId A-1, metadata <t>]
+  + group g generation 0 []
+  g is CompletingRebalance 1 [A-1]
+> B joins
+  B joins: MEMBER_ID_REQUIRED, memberId B-2
+  g is CompletingRebalance 1 [A-1 B-2?]
+> C joins
+  C joins: MEMBER_ID_REQUIRED, memberId C-3
+  g is CompletingRebalance 1 [A-1 B-2? C-3?]
+> C joins
+  g is PreparingRebalance 1 [A-1 C-3(joining) B-2?]

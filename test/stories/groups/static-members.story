@@ -220,3 +220,38 @@
   g is Stable 1 [one-2]
 > A syncs instance=one
   A syncs: protocolType consumer, protocolName range, assignment t-0
+
+# a static member that returns with a longer session timeout gets it at once
+> A joins instance=a
+  A joins: generationId 1, protocolType consumer, protocolName range, leader a-1, memberId a-1, members [memberId a-1, groupInstanceId a, metadata <t>]
+  + group g generation 0 []
+  g is CompletingRebalance 1 [a-1]
+> A syncs instance=a assigns=A:t-0
+  A syncs: protocolType consumer, protocolName range, assignment t-0
+  + group g generation 1, range [a-1=t-0]
+  g is Stable 1 [a-1]
+> B joins instance=a session=30000
+  B joins: generationId 1, protocolType consumer, protocolName range, leader a-2, skipAssignment true, memberId a-2, members [memberId a-2, groupInstanceId a, metadata <t>]
+  + group g generation 1, range [a-2=t-0]
+  g is Stable 1 [a-2]
+> time 29s
+> time 1s
+  + group g generation 2 []
+  g is Empty 2 []
+
+# a static member that returns with a shorter session timeout gets it at once
+> A joins instance=a session=30000
+  A joins: generationId 1, protocolType consumer, protocolName range, leader a-1, memberId a-1, members [memberId a-1, groupInstanceId a, metadata <t>]
+  + group g generation 0 []
+  g is CompletingRebalance 1 [a-1]
+> A syncs instance=a assigns=A:t-0
+  A syncs: protocolType consumer, protocolName range, assignment t-0
+  + group g generation 1, range [a-1=t-0]
+  g is Stable 1 [a-1]
+> B joins instance=a session=6000
+  B joins: generationId 1, protocolType consumer, protocolName range, leader a-2, skipAssignment true, memberId a-2, members [memberId a-2, groupInstanceId a, metadata <t>]
+  + group g generation 1, range [a-2=t-0]
+  g is Stable 1 [a-2]
+> time 6s
+  + group g generation 2 []
+  g is Empty 2 []

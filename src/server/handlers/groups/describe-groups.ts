@@ -21,11 +21,14 @@ export const describeGroups = serve({
       if (!session.isAllowed('describe', resource)) {
         return withError(groupId, Errors.GROUP_AUTHORIZATION_FAILED);
       }
-      const group = await groups
+      const described = await groups
         .request<DescribedGroup>(groupId, (all, ticket) =>
-          all.kindOf(groupId).describe(groupId, caller, ticket),
+          all.classic.describe(groupId, caller, ticket),
         )
         .catch((error) => withError(groupId, errorCodeOf(error)));
+      const group = request.includeLastRebalance
+        ? described
+        : { ...described, lastRebalance: null };
       if (!withOperations || group.errorCode !== Errors.NONE) return group;
       return { ...group, authorizedOperations: session.authorizedOperations(resource) };
     };

@@ -4,10 +4,10 @@
  */
 import { ListTransactions } from '../../../protocol/apis/list-transactions';
 import { Errors } from '../../../protocol/errors';
+import { compilePattern } from '../../../protocol/patterns';
 import type { ListedTransaction, ListFilter } from '../../../transaction/describe';
 import { STATUSES } from '../../../transaction/transaction';
 import { serve } from '../../handler';
-import { compilePattern } from '../../helpers/patterns';
 
 const KNOWN_STATES: ReadonlySet<string> = new Set(STATUSES);
 
@@ -20,7 +20,7 @@ export const listTransactions = serve({
       statuses: new Set(stateFilters),
       producerIds: new Set(producerIdFilters),
       durationMs: durationFilter,
-      matches: transactionalIdPattern ? compilePattern(transactionalIdPattern) : undefined,
+      matches: transactionalIdPattern ? compilePattern(transactionalIdPattern).matches : undefined,
     };
     const listed = await transactions.coordinator.requestAll<readonly ListedTransaction[]>(
       (all, ticket, now) => all.list(filter, ticket, now),

@@ -1,0 +1,67 @@
+/** Runs an assignor, on the main thread or on the worker thread. */
+import type { Uuid } from '../../../base/ids';
+import type { PartitionList } from '../partitions';
+import type { AssignorInput, AssignorMember, Owners } from './input';
+import { assignRanges } from './range';
+import { assignUniformly } from './uniform';
+
+/** Only the members that are new or whose target has changed. */
+export type NewTargets = readonly {
+  readonly memberId: string;
+  readonly instanceId: string | null;
+  readonly target: PartitionList;
+}[];
+
+export function computeTargets(input: AssignorInput): NewTargets {
+  const owners = previousOwners(input);
+  const assign = input.assignor === 'range' ? assignRanges : assignUniformly;
+  assign(input, owners);
+  const targets = targetsOf(owners);
+  return input.members.flatMap((member) => {
+    const { memberId, instanceId } = member;
+    const target = targets.get(member) ?? [];
+    const isSame =
+      member.target !== undefined &&
+      countOf(member.target) === countOf(target) &&
+      member.target.every(({ topicId, partitions }) =>
+        partitions.every((partition) => owners.get(topicId)?.[partition] === member),
+      );
+    return isSame ? [] : [{ memberId, instanceId, target }];
+  });
+}
+
+export const computeTargetsTask = { name: 'compute-targets', work: computeTargets };
+
+/** Leaves out partitions that no longer exist, and owners that no longer subscribe to them. */
+function previousOwners({ topics, members }: AssignorInput): Owners {
+  const names = new Map(topics.map(({ id, name }) => [id, name]));
+  const owners: Owners = new Map(
+    topics.map(({ id, partitionCount }) => [id, new Array(partitionCount).fill(undefined)]),
+  );
+  for (const member of members) {
+    for (const { topicId, partitions } of member.target ?? []) {
+      const ofTopic = owners.get(topicId);
+      if (ofTopic === undefined || !member.topics.has(names.get(topicId) ?? '')) continue;
+      for (const partition of partitions) if (partition in ofTopic) ofTopic[partition] = member;
+    }
+  }
+  return owners;
+}
+
+function targetsOf(owners: Owners): ReadonlyMap<AssignorMember, PartitionList> {
+  const targets = new Map<AssignorMember, { topicId: Uuid; partitions: number[] }[]>();
+  for (const [topicId, ofTopic] of owners) {
+    ofTopic.forEach((member, partition) => {
+      if (member === undefined) return;
+      const target = targets.get(member) ?? [];
+      const last = target.at(-1);
+      if (last?.topicId === topicId) last.partitions.push(partition);
+      else target.push({ topicId, partitions: [partition] });
+      targets.set(member, target);
+    });
+  }
+  return targets;
+}
+
+const countOf = (list: PartitionList): number =>
+  list.reduce((count, { partitions }) => count + partitions.length, 0);

@@ -1,0 +1,68 @@
+/** A consumer group as ConsumerGroupDescribe shows it. */
+import type { MetadataImage } from '../../metadata/image/image';
+import type { ResponseDraft } from '../../protocol/api';
+import type { ConsumerGroupDescribe } from '../../protocol/apis/consumer-group-describe';
+import { Errors } from '../../protocol/errors';
+import type { Element } from '../../protocol/schema';
+import type { ConsumerGroup } from './group';
+import { listOf, type PartitionList } from './partitions';
+
+export type DescribedConsumerGroup = Element<ResponseDraft<typeof ConsumerGroupDescribe>['groups']>;
+
+/** KIP-1099. */
+const MEMBER_TYPES = { classic: 0, consumer: 1 };
+
+export function describeGroup(
+  group: ConsumerGroup,
+  assignorName: string,
+  image: MetadataImage,
+): DescribedConsumerGroup {
+  const members = group.members.values().map((member) => {
+    const { memberEpoch, assigned } = group.assignmentOf(member.memberId);
+    return {
+      memberId: member.memberId,
+      instanceId: member.instanceId,
+      rackId: member.rackId,
+      memberEpoch,
+      clientId: member.clientId,
+      clientHost: member.clientHost,
+      subscribedTopicNames: member.subscribedTopicNames,
+      subscribedTopicRegex: member.subscribedTopicRegex,
+      assignment: { topicPartitions: withNames(listOf(assigned.keys()), image) },
+      targetAssignment: { topicPartitions: withNames(group.targetOf(member.memberId), image) },
+      memberType: member.classicMemberMetadata ? MEMBER_TYPES.classic : MEMBER_TYPES.consumer,
+    };
+  });
+  const { groupId, state: groupState, epoch: groupEpoch, assignmentEpoch } = group;
+  return {
+    errorCode: Errors.NONE,
+    groupId,
+    groupState,
+    groupEpoch,
+    assignmentEpoch,
+    assignorName,
+    members,
+  };
+}
+
+export const describeError = (
+  groupId: string,
+  errorCode: number,
+  errorMessage: string | null = null,
+): DescribedConsumerGroup => ({
+  errorCode,
+  errorMessage,
+  groupId,
+  groupState: '',
+  groupEpoch: 0,
+  assignmentEpoch: 0,
+  assignorName: '',
+  members: [],
+});
+
+/** Leaves out topics that were deleted. */
+export const withNames = (list: PartitionList, image: MetadataImage) =>
+  list.flatMap(({ topicId, partitions }) => {
+    const topicName = image.topicById(topicId)?.name;
+    return topicName === undefined ? [] : [{ topicId, topicName, partitions }];
+  });

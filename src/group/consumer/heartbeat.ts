@@ -1,0 +1,136 @@
+/** ConsumerGroupHeartbeat: a member joins, gets partitions and leaves. */
+import type { RequestOf, ResponseDraft } from '../../protocol/api';
+import type { ConsumerGroupHeartbeat } from '../../protocol/apis/consumer-group-heartbeat';
+import { ApiError, Errors } from '../../protocol/errors';
+import { assignorNames } from '../../settings/group-settings';
+import type { Settings } from '../../settings/settings';
+import type { Caller } from '../group';
+import { AWAY_EPOCH, JOIN_EPOCH, type Member } from './member';
+import {
+  admit,
+  checkEpoch,
+  checkReleased,
+  extendSession,
+  identify,
+  leaveTemporarily,
+  removeMember,
+} from './membership';
+import { listOf } from './partitions';
+import { reconcile } from './reconciliation';
+import { resolveRegex } from './regex';
+import { updateEpoch, updateMember } from './subscription';
+import { updateTargets } from './target-assignment';
+import type { ConsumerGroupUpdate } from './update';
+
+export type ConsumerHeartbeatRequest = RequestOf<typeof ConsumerGroupHeartbeat>;
+export type ConsumerHeartbeatResponse = ResponseDraft<typeof ConsumerGroupHeartbeat>;
+
+const UNCHANGED_TIMEOUT = -1;
+
+/** Throws an ApiError if the group rejects the member. */
+export function heartbeat(
+  update: ConsumerGroupUpdate,
+  request: ConsumerHeartbeatRequest,
+  caller: Caller,
+): ConsumerHeartbeatResponse {
+  if (request.memberEpoch < JOIN_EPOCH) return leave(update, request);
+  const before = senderOf(update, request);
+  const member = withChanges(before, request, caller);
+  const { memberId, subscribedTopicRegex } = member;
+  extendSession(update, member);
+
+  const hasOtherTopics = updateMember(update, before, member);
+  if (subscribedTopicRegex) resolveRegex(update, subscribedTopicRegex, caller.mayDescribeTopic);
+  updateEpoch(update);
+  updateTargets(update);
+  const isBehind = hasOtherTopics || !update.group.isReconciled(memberId);
+  const hasChanged = isBehind && reconcile(update, member, request.topicPartitions);
+
+  const { memberEpoch, assigned } = update.group.assignmentOf(memberId);
+  const needsAssignment = hasChanged || isFullRequest(request);
+  return {
+    errorCode: Errors.NONE,
+    memberId,
+    memberEpoch,
+    heartbeatIntervalMs: update.config.heartbeatIntervalMs,
+    assignment: needsAssignment ? { topicPartitions: listOf(assigned.keys()) } : null,
+  };
+}
+
+/** Throws an ApiError for mistakes in the request itself, whatever the state of the group. */
+export function checkHeartbeat(
+  request: ConsumerHeartbeatRequest,
+  apiVersion: number,
+  settings: Settings,
+): void {
+  const problem = problemOf(request, apiVersion);
+  if (problem !== undefined) throw new ApiError(Errors.INVALID_REQUEST, problem);
+  if (request.serverAssignor === null) return;
+  const names = assignorNames(settings.get('group.consumer.assignors'));
+  if (names.includes(request.serverAssignor)) return;
+  throw new ApiError(
+    Errors.UNSUPPORTED_ASSIGNOR,
+    `ServerAssignor ${request.serverAssignor} is not supported. Use one of: ${names.join(', ')}.`,
+  );
+}
+
+function problemOf(request: ConsumerHeartbeatRequest, apiVersion: number): string | undefined {
+  const { memberEpoch, instanceId } = request;
+  // From version 1 on, clients choose their member id themselves (KIP-1082).
+  const needsId = apiVersion >= 1 || memberEpoch !== JOIN_EPOCH;
+  if (needsId && request.memberId.trim() === '') return 'The member id is empty.';
+  if (request.groupId.trim() === '') return 'The group id is empty.';
+  if (instanceId?.trim() === '') return 'The instance id is empty.';
+  if (request.rackId?.trim() === '') return 'The rack id is empty.';
+  if (memberEpoch < AWAY_EPOCH) return `${memberEpoch} is not a member epoch.`;
+  if (memberEpoch === AWAY_EPOCH && instanceId === null)
+    return 'Only a static member can leave temporarily.';
+  if (memberEpoch === JOIN_EPOCH && (!isFullRequest(request) || request.topicPartitions?.length)) {
+    return 'To join, send a rebalance timeout, a subscription and an empty list of partitions.';
+  }
+  return undefined;
+}
+
+/** Clients send all fields when they join, and when they may have missed a response. */
+const isFullRequest = (request: ConsumerHeartbeatRequest): boolean =>
+  request.rebalanceTimeoutMs !== UNCHANGED_TIMEOUT &&
+  (request.subscribedTopicNames !== null || request.subscribedTopicRegex !== null) &&
+  request.topicPartitions !== null;
+
+function senderOf(update: ConsumerGroupUpdate, request: ConsumerHeartbeatRequest): Member {
+  const { memberId, instanceId, memberEpoch } = request;
+  if (memberEpoch === JOIN_EPOCH) {
+    checkReleased(update.group, memberId, instanceId);
+    return admit(update, memberId || update.now.newUuid(), instanceId);
+  }
+  const member = identify(update.group, memberId, instanceId);
+  checkEpoch(update.group, memberId, memberEpoch, request.topicPartitions);
+  return member;
+}
+
+/** Clients leave out the fields that have not changed. */
+function withChanges(member: Member, request: ConsumerHeartbeatRequest, caller: Caller): Member {
+  const { subscribedTopicNames: names, rebalanceTimeoutMs: timeoutMs } = request;
+  return {
+    ...member,
+    instanceId: request.instanceId ?? member.instanceId,
+    rackId: request.rackId ?? member.rackId,
+    clientId: caller.clientId,
+    clientHost: caller.clientHost,
+    subscribedTopicNames: names === null ? member.subscribedTopicNames : [...new Set(names)].sort(),
+    subscribedTopicRegex: request.subscribedTopicRegex ?? member.subscribedTopicRegex,
+    rebalanceTimeoutMs: timeoutMs === UNCHANGED_TIMEOUT ? member.rebalanceTimeoutMs : timeoutMs,
+    serverAssignor: request.serverAssignor ?? member.serverAssignor,
+    classicMemberMetadata: null,
+  };
+}
+
+function leave(
+  update: ConsumerGroupUpdate,
+  { memberId, instanceId, memberEpoch }: ConsumerHeartbeatRequest,
+): ConsumerHeartbeatResponse {
+  const member = identify(update.group, memberId, instanceId);
+  if (memberEpoch === AWAY_EPOCH) leaveTemporarily(update, member);
+  else removeMember(update, member, 'member left');
+  return { errorCode: Errors.NONE, memberId, memberEpoch, heartbeatIntervalMs: 0 };
+}

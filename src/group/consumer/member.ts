@@ -1,0 +1,67 @@
+/** A member of a consumer group: what it asks for, and what it owns. Both are immutable values. */
+import type { MessageOf } from '../../protocol/api';
+import type { ConsumerGroupMemberMetadataValue } from '../records';
+import type { PartitionKey } from './partitions';
+
+/** `classicMemberMetadata` is null unless the member still uses the classic protocol. */
+export type Member = MessageOf<typeof ConsumerGroupMemberMetadataValue> & {
+  readonly memberId: string;
+};
+
+/** Member epochs with a special meaning. */
+export const JOIN_EPOCH = 0;
+export const LEAVE_EPOCH = -1;
+/** A static member has left, and keeps its partitions until its session times out. */
+export const AWAY_EPOCH = -2;
+
+/** The numbers are those of Kafka's records. */
+export const MemberState = {
+  /** It has all partitions of its epoch. */
+  stable: 0,
+  /** It must give up partitions before it gets the next epoch. */
+  unrevoked: 1,
+  /** It waits for partitions that other members still own. */
+  unreleased: 2,
+} as const;
+
+/** Each partition with the member epoch in which the member got it (KIP-1251). */
+export type OwnedPartitions = ReadonlyMap<PartitionKey, number>;
+
+/** The current assignment of a member. */
+export interface Assignment {
+  readonly memberEpoch: number;
+  readonly previousMemberEpoch: number;
+  /** One of `MemberState`. */
+  readonly state: number;
+  readonly assigned: OwnedPartitions;
+  /** The member was told to give these up. It owns them until it confirms that. */
+  readonly revoking: OwnedPartitions;
+}
+
+export const NO_PARTITIONS: OwnedPartitions = new Map();
+
+export const FIRST_ASSIGNMENT: Assignment = {
+  memberEpoch: JOIN_EPOCH,
+  previousMemberEpoch: -1,
+  state: MemberState.stable,
+  assigned: NO_PARTITIONS,
+  revoking: NO_PARTITIONS,
+};
+
+export const ownedKeys = ({ assigned, revoking }: Assignment): PartitionKey[] => [
+  ...assigned.keys(),
+  ...revoking.keys(),
+];
+
+export const newMember = (memberId: string): Member => ({
+  memberId,
+  instanceId: null,
+  rackId: null,
+  clientId: '',
+  clientHost: '',
+  subscribedTopicNames: [],
+  subscribedTopicRegex: '',
+  rebalanceTimeoutMs: -1,
+  serverAssignor: null,
+  classicMemberMetadata: null,
+});

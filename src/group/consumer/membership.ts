@@ -1,0 +1,158 @@
+/** Who is a member of a consumer group: joining, leaving, sessions, static members and fencing. */
+import { ApiError, Errors } from '../../protocol/errors';
+import { rebalanceTimer, sessionTimer } from '../timers';
+import type { ConsumerGroup } from './group';
+import { AWAY_EPOCH, JOIN_EPOCH, type Member, NO_PARTITIONS, newMember } from './member';
+import { hasAny, type PartitionList } from './partitions';
+import { assignmentRecord, memberRecord, memberTombstones, targetRecord } from './record';
+import { forgetRegexIfUnused } from './regex';
+import type { ConsumerGroupUpdate } from './update';
+
+/** The member that a client claims to be. Throws UNKNOWN_MEMBER_ID or FENCED_INSTANCE_ID. */
+export function identify(
+  group: ConsumerGroup,
+  memberId: string,
+  instanceId: string | null,
+): Member {
+  const member = instanceId === null ? group.members.get(memberId) : group.staticMember(instanceId);
+  if (member === undefined) {
+    const id = instanceId === null ? `id ${memberId}` : `instance id ${instanceId}`;
+    throw new ApiError(
+      Errors.UNKNOWN_MEMBER_ID,
+      `Group ${group.groupId} has no member with the ${id}.`,
+    );
+  }
+  if (member.memberId !== memberId) {
+    throw new ApiError(
+      Errors.FENCED_INSTANCE_ID,
+      `The instance id ${instanceId} now belongs to member ${member.memberId}.`,
+    );
+  }
+  return member;
+}
+
+/**
+ * Throws FENCED_MEMBER_EPOCH unless the client has the member's epoch. A client that missed a
+ * response has the previous epoch. That is safe if it owns only what is still assigned to it.
+ */
+export function checkEpoch(
+  group: ConsumerGroup,
+  memberId: string,
+  epoch: number,
+  owned: PartitionList | null,
+): void {
+  const { memberEpoch, previousMemberEpoch, assigned } = group.assignmentOf(memberId);
+  if (epoch === memberEpoch) return;
+  const isOneBehind = epoch < memberEpoch && epoch === previousMemberEpoch;
+  if (isOneBehind && owned !== null && !hasAny(owned, (key) => !assigned.has(key))) return;
+  throw new ApiError(
+    Errors.FENCED_MEMBER_EPOCH,
+    `The member's epoch is ${memberEpoch}, not ${epoch}. Give up all partitions and rejoin.`,
+  );
+}
+
+/** Throws UNRELEASED_INSTANCE_ID if another member has the instance id and has not left. */
+export function checkReleased(
+  group: ConsumerGroup,
+  memberId: string,
+  instanceId: string | null,
+): void {
+  const owner = group.staticMember(instanceId);
+  // Static members of the classic protocol do not say when they leave.
+  if (owner === undefined || owner.classicMemberMetadata !== null) return;
+  if (owner.memberId === memberId) return;
+  if (group.assignmentOf(owner.memberId).memberEpoch === AWAY_EPOCH) return;
+  throw new ApiError(
+    Errors.UNRELEASED_INSTANCE_ID,
+    `The instance id ${instanceId} still belongs to member ${owner.memberId}.`,
+  );
+}
+
+/**
+ * Returns the member for a client that joins. A new one is not stored yet. Throws
+ * GROUP_MAX_SIZE_REACHED or INVALID_REQUEST.
+ */
+export function admit(
+  update: ConsumerGroupUpdate,
+  memberId: string,
+  instanceId: string | null,
+): Member {
+  const { group, settings } = update;
+  const known = group.members.get(memberId);
+  const predecessor = group.staticMember(instanceId);
+  if (predecessor !== undefined) {
+    if (known === undefined || known === predecessor) return replace(update, predecessor, memberId);
+    throw new ApiError(Errors.INVALID_REQUEST, `Another member has the id ${memberId}.`);
+  }
+  const maxSize = settings.get('group.consumer.max.size');
+  if (known === undefined && group.members.size >= maxSize) {
+    throw new ApiError(
+      Errors.GROUP_MAX_SIZE_REACHED,
+      `The group is full: group.consumer.max.size is ${maxSize}.`,
+    );
+  }
+  return known ?? newMember(memberId);
+}
+
+/** A static member returns. It gets its partitions back without a rebalance (KIP-345). */
+function replace(update: ConsumerGroupUpdate, predecessor: Member, memberId: string): Member {
+  const { groupId, group } = update;
+  const member = { ...predecessor, memberId };
+  const target = group.targetOf(predecessor.memberId);
+  const assignment = group.assignmentOf(predecessor.memberId);
+  const epochs = { memberEpoch: JOIN_EPOCH, previousMemberEpoch: JOIN_EPOCH };
+  erase(update, predecessor.memberId);
+  update.write(memberRecord(groupId, memberId, member));
+  update.write(targetRecord(groupId, memberId, target));
+  update.write(assignmentRecord(groupId, memberId, { ...assignment, ...epochs }));
+  update.log('info', 'static member replaced', { memberId, replaced: predecessor.memberId });
+  return member;
+}
+
+/** A static member leaves and intends to return. Its session timer keeps running. */
+export function leaveTemporarily(
+  update: ConsumerGroupUpdate,
+  { memberId, instanceId }: Member,
+): void {
+  const assignment = update.group.assignmentOf(memberId);
+  // Its successor starts with the epoch 0.
+  const assigned = new Map(Array.from(assignment.assigned.keys(), (key) => [key, JOIN_EPOCH]));
+  const away = { ...assignment, memberEpoch: AWAY_EPOCH, assigned, revoking: NO_PARTITIONS };
+  update.write(assignmentRecord(update.groupId, memberId, away));
+  stopRebalanceTimer(update, memberId);
+  update.log('info', 'static member left and may return', { memberId, instanceId });
+}
+
+/** Its partitions are free at once. `reason` is the cause of the rebalance. */
+export function removeMember(update: ConsumerGroupUpdate, member: Member, reason: string): void {
+  erase(update, member.memberId);
+  forgetRegexIfUnused(update, member.subscribedTopicRegex);
+  update.cause ??= { member, reason };
+}
+
+export function extendSession(update: ConsumerGroupUpdate, member: Member): void {
+  const { sessionTimeoutMs } = member.classicMemberMetadata ?? update.config;
+  update.setTimer(sessionTimer(update.groupId, member.memberId), sessionTimeoutMs);
+}
+
+/** The member is removed unless it does its next step of the rebalance in time. */
+export function startRebalanceTimer(update: ConsumerGroupUpdate, member: Member): void {
+  // Classic clients may set the rebalance timeout to 0.
+  const minMs = member.classicMemberMetadata?.sessionTimeoutMs ?? 0;
+  const timeoutMs = Math.max(member.rebalanceTimeoutMs, minMs);
+  update.setTimer(rebalanceTimer(update.groupId, member.memberId), timeoutMs);
+}
+
+export function stopRebalanceTimer(update: ConsumerGroupUpdate, memberId: string): void {
+  update.cancelTimer(rebalanceTimer(update.groupId, memberId));
+  if (!update.soft.rejoining.has(memberId)) return;
+  const rejoining = new Set(update.soft.rejoining);
+  rejoining.delete(memberId);
+  update.changeSoft({ rejoining });
+}
+
+function erase(update: ConsumerGroupUpdate, memberId: string): void {
+  for (const record of memberTombstones(update.groupId, memberId)) update.write(record);
+  update.cancelTimer(sessionTimer(update.groupId, memberId));
+  stopRebalanceTimer(update, memberId);
+}

@@ -1,0 +1,85 @@
+/**
+ * Moves one member towards its target. First it gives up the partitions that are not in its
+ * target. Then it gets the target's epoch, and each new partition once nobody else owns it.
+ */
+import {
+  type Assignment,
+  type Member,
+  MemberState,
+  NO_PARTITIONS,
+  type OwnedPartitions,
+} from './member';
+import { startRebalanceTimer, stopRebalanceTimer } from './membership';
+import {
+  areSame,
+  hasAny,
+  keysOf,
+  type PartitionKey,
+  type PartitionList,
+  topicIdOf,
+} from './partitions';
+import { assignmentRecord } from './record';
+import type { ConsumerGroupUpdate } from './update';
+
+/**
+ * Does the member's next step, if it can do one. `owned` is what the client says that it owns;
+ * null if it does not say. Returns whether the assigned partitions have changed.
+ */
+export function reconcile(
+  update: ConsumerGroupUpdate,
+  member: Member,
+  owned: PartitionList | null,
+): boolean {
+  const { memberId } = member;
+  const current = update.group.assignmentOf(memberId);
+  const next = nextAssignment(update, member, owned);
+  const hasChanged = !areSame(current.assigned.keys(), next.assigned.keys());
+  const isSameStep = next.state === current.state && next.memberEpoch === current.memberEpoch;
+  if (!hasChanged && isSameStep) return false;
+  update.write(assignmentRecord(update.groupId, memberId, next));
+  if (next.state === MemberState.unrevoked) startRebalanceTimer(update, member);
+  else stopRebalanceTimer(update, memberId);
+  return hasChanged;
+}
+
+/** The assignment that `reconcile` would store. */
+export function nextAssignment(
+  { group, now }: ConsumerGroupUpdate,
+  member: Member,
+  owned: PartitionList | null,
+): Assignment {
+  const current = group.assignmentOf(member.memberId);
+  const topics = group.topicsOf(member);
+  // The target can be older than the member's subscription.
+  const isSubscribed = (key: PartitionKey): boolean => {
+    const topic = now.image.topicById(topicIdOf(key));
+    return topic !== undefined && topics.has(topic.name);
+  };
+  const stillOwns = (partitions: OwnedPartitions): boolean =>
+    partitions.size > 0 && (owned === null || hasAny(owned, (key) => partitions.has(key)));
+  const previousMemberEpoch = current.memberEpoch;
+  const unrevoked = { ...current, previousMemberEpoch, state: MemberState.unrevoked };
+
+  if (stillOwns(current.revoking)) {
+    const [assigned, unsubscribed] = split(current.assigned, isSubscribed);
+    return { ...unrevoked, assigned, revoking: new Map([...current.revoking, ...unsubscribed]) };
+  }
+
+  const target = new Set(keysOf(group.targetOf(member.memberId)).filter(isSubscribed));
+  const [assigned, revoking] = split(current.assigned, (key) => target.has(key));
+  if (stillOwns(revoking)) return { ...unrevoked, assigned, revoking };
+
+  const memberEpoch = group.assignmentEpoch;
+  for (const key of target) {
+    if (!group.owned.has(key) || current.revoking.has(key)) assigned.set(key, memberEpoch);
+  }
+  const state = assigned.size < target.size ? MemberState.unreleased : MemberState.stable;
+  return { memberEpoch, previousMemberEpoch, state, assigned, revoking: NO_PARTITIONS };
+}
+
+function split(partitions: OwnedPartitions, isKept: (key: PartitionKey) => boolean) {
+  const kept = new Map<PartitionKey, number>();
+  const others = new Map<PartitionKey, number>();
+  for (const [key, epoch] of partitions) (isKept(key) ? kept : others).set(key, epoch);
+  return [kept, others] as const;
+}

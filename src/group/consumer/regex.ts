@@ -1,0 +1,90 @@
+/**
+ * Finds the topics of subscriptions by regular expression. A search works in parts, so that no
+ * expression blocks the event loop. Most searches need only one part.
+ */
+import { compilePattern } from '../../protocol/patterns';
+import { regexTimer } from '../timers';
+import { areSame } from './partitions';
+import { regexRecord } from './record';
+import type { TopicSearch } from './soft-state';
+import type { ConsumerGroupUpdate } from './update';
+
+/** The characters of topic names that one part tests, times the size of the expression. */
+const PART_STEPS = 200_000;
+const PART_PAUSE_MS = 10;
+
+/**
+ * Starts a search unless the last one is still valid. It finds only topics that the client may
+ * describe. Throws INVALID_REGULAR_EXPRESSION.
+ */
+export function resolveRegex(
+  update: ConsumerGroupUpdate,
+  regex: string,
+  mayDescribe: (topic: string) => boolean,
+): void {
+  const last = update.soft.searches.get(regex);
+  if (last !== undefined && (last.progress !== undefined || isCurrent(update, last))) return;
+  const { image, nowMs } = update.now;
+  const pattern = compilePattern(regex);
+  const names = [...image.topicIdsByName.keys()];
+  const progress = { pattern, mayDescribe, names, next: 0, found: [] };
+  searchPart(update, regex, { image, startedAtMs: nowMs, progress });
+}
+
+/** The timer for the next part of a search has expired. */
+export function continueSearch(update: ConsumerGroupUpdate, regex: string): void {
+  const search = update.soft.searches.get(regex);
+  if (search !== undefined) searchPart(update, regex, search);
+}
+
+/** Call this when a member no longer uses the expression. */
+export function forgetRegexIfUnused(update: ConsumerGroupUpdate, regex: string | null): void {
+  const { groupId, group } = update;
+  if (!regex || group.regexes.has(regex)) return;
+  if (group.regexTopics.has(regex)) update.write(regexRecord(groupId, regex, null));
+  const searches = new Map(update.soft.searches);
+  searches.delete(regex);
+  update.changeSoft({ searches });
+  update.cancelTimer(regexTimer(groupId, regex));
+}
+
+function isCurrent({ now, settings }: ConsumerGroupUpdate, search: TopicSearch): boolean {
+  return (
+    search.image.topicIdsByName === now.image.topicIdsByName &&
+    search.image.aclsById === now.image.aclsById &&
+    now.nowMs - search.startedAtMs < settings.get('group.consumer.regex.refresh.interval.ms')
+  );
+}
+
+function searchPart(update: ConsumerGroupUpdate, regex: string, search: TopicSearch): void {
+  if (search.progress === undefined) return;
+  const { pattern, mayDescribe, names } = search.progress;
+  const found = [...search.progress.found];
+  let { next } = search.progress;
+  for (let steps = 0; next < names.length && steps < PART_STEPS; next++) {
+    const name = names[next] as string;
+    if (pattern.matches(name) && mayDescribe(name)) found.push(name);
+    steps += name.length * pattern.size;
+  }
+  const progress = next < names.length ? { ...search.progress, next, found } : undefined;
+  update.changeSoft({
+    searches: new Map(update.soft.searches).set(regex, { ...search, progress }),
+  });
+  if (progress === undefined) store(update, regex, found.sort(), search.image.offset);
+  else update.setTimer(regexTimer(update.groupId, regex), PART_PAUSE_MS);
+}
+
+function store(
+  update: ConsumerGroupUpdate,
+  regex: string,
+  topics: readonly string[],
+  version: number,
+): void {
+  const known = update.group.regexTopics.get(regex);
+  const isSame = areSame(known ?? [], topics);
+  if (known !== undefined && isSame) return;
+  update.write(
+    regexRecord(update.groupId, regex, { topics, version, timestamp: update.now.wallMs }),
+  );
+  if (!isSame) update.cause ??= { reason: `the topics that match ${regex} changed` };
+}

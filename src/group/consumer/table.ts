@@ -1,0 +1,51 @@
+/**
+ * Maps that can start as a view of another one. They store only their own changes, so a heartbeat
+ * can try out changes to a group of thousands of members without copying it.
+ */
+export class Table<V> {
+  /** Undefined hides the entry of the base. */
+  readonly #own = new Map<string, V | undefined>();
+  #size: number;
+
+  /** `base` must not change while this table is in use. */
+  constructor(private readonly base?: Table<V>) {
+    this.#size = base?.size ?? 0;
+  }
+
+  get size(): number {
+    return this.#size;
+  }
+
+  get(key: string): V | undefined {
+    return this.base === undefined || this.#own.has(key) ? this.#own.get(key) : this.base.get(key);
+  }
+
+  has(key: string): boolean {
+    return this.get(key) !== undefined;
+  }
+
+  /** Undefined removes the entry. */
+  set(key: string, value: V | undefined): void {
+    this.#size += Number(value !== undefined) - Number(this.has(key));
+    if (value === undefined && this.base === undefined) this.#own.delete(key);
+    else this.#own.set(key, value);
+  }
+
+  keys(): string[] {
+    const { base } = this;
+    const own = [...this.#own.keys()];
+    if (base === undefined) return own;
+    return [...base.keys(), ...own.filter((key) => !base.has(key))].filter((key) => this.has(key));
+  }
+
+  values(): V[] {
+    return this.keys().map((key) => this.get(key) as V);
+  }
+}
+
+/** How often each key occurs. Has no entries with the count 0. */
+export class Counts extends Table<number> {
+  add(keys: Iterable<string>, change: 1 | -1): void {
+    for (const key of keys) this.set(key, (this.get(key) ?? 0) + change || undefined);
+  }
+}

@@ -1,0 +1,83 @@
+/** Converts between the bytes of classic consumers and the values of a consumer group. */
+import type { MetadataImage } from '../../metadata/image/image';
+import {
+  type ConsumerAssignment,
+  decodeSubscription,
+  encodeAssignment,
+} from '../../protocol/consumer-protocol';
+import { ConsumerProtocolAssignment } from '../../protocol/messages';
+import type { Settings } from '../../settings/settings';
+import type { ClassicMember } from '../classic/group';
+import { withNames } from '../consumer/description';
+import { type Member, newMember } from '../consumer/member';
+import { listOf, type PartitionKey, type PartitionList } from '../consumer/partitions';
+
+export function policyAllows(settings: Settings, direction: 'upgrade' | 'downgrade'): boolean {
+  const policy = settings.get('group.consumer.migration.policy').toLowerCase();
+  return policy === direction || policy === 'bidirectional';
+}
+
+type JoinedMember = Pick<
+  ClassicMember,
+  | 'memberId'
+  | 'groupInstanceId'
+  | 'clientId'
+  | 'clientHost'
+  | 'rebalanceTimeoutMs'
+  | 'sessionTimeoutMs'
+  | 'protocols'
+>;
+
+/**
+ * `owned`: the partitions that the client kept when it joined (KIP-429). Throws
+ * MalformedFrameError if its metadata is not a subscription.
+ */
+export function consumerMemberOf(
+  classic: JoinedMember,
+  image: MetadataImage,
+): { readonly member: Member; readonly owned: PartitionList } {
+  const { clientId, clientHost, rebalanceTimeoutMs, sessionTimeoutMs, protocols } = classic;
+  const subscription = decodeSubscription(protocols[0]?.metadata ?? Buffer.alloc(0));
+  const member = {
+    ...newMember(classic.memberId),
+    instanceId: classic.groupInstanceId,
+    rackId: subscription.rackId || null,
+    clientId,
+    clientHost,
+    subscribedTopicNames: [...new Set(subscription.topics)].sort(),
+    rebalanceTimeoutMs,
+    classicMemberMetadata: { sessionTimeoutMs, supportedProtocols: protocols },
+  };
+  return { member, owned: withIds(subscription.ownedPartitions, image) };
+}
+
+/** In the member's order of preference. Empty for a member of the consumer protocol. */
+export const protocolsOf = (member: Member): ClassicMember['protocols'] =>
+  member.classicMemberMetadata?.supportedProtocols ?? [];
+
+/** Leaves out topics that do not exist. */
+export const withIds = (
+  topics: ConsumerAssignment['assignedPartitions'],
+  image: MetadataImage,
+): PartitionList =>
+  topics.flatMap(({ topic, partitions }) => {
+    const topicId = image.topicByName(topic)?.id;
+    return topicId === undefined ? [] : [{ topicId, partitions }];
+  });
+
+/** Uses the version of the member's subscription, which the client is sure to know. */
+export function classicAssignment(
+  member: Member,
+  keys: Iterable<PartitionKey>,
+  image: MetadataImage,
+): Buffer {
+  const assignedPartitions = withNames(listOf(keys), image).map(({ topicName, partitions }) => ({
+    topic: topicName,
+    partitions,
+  }));
+  const version = protocolsOf(member)[0]?.metadata.readInt16BE(0) ?? 0;
+  return encodeAssignment(
+    { assignedPartitions },
+    Math.min(version, ConsumerProtocolAssignment.versions[1]),
+  );
+}
