@@ -42,6 +42,19 @@ describe.each(KINDS)('with %s fake timers', (_kind, config) => {
     jest.useFakeTimers(config);
   });
 
+  test('helpers wait in real time, also over the control port', async () => {
+    const { startBroker, connectBroker } = require('../../src') as typeof import('../../src');
+    const broker = await startBroker({ control: true });
+    const remote = await connectBroker(broker.controlUrl, { token: broker.controlToken });
+    for (const [topic, helpers] of Object.entries({ broker, remote })) {
+      const waiting = helpers.waitForMessages(topic, 1, { as: 'json', timeout: 60_000 });
+      await helpers.produce(topic, [{ key: new Uint8Array([97]), value: { n: 1 } }]);
+      expect(await waiting).toMatchObject([{ key: 'a', value: { n: 1 } }]);
+      await expect(helpers.waitForMessages(topic, 2, { timeout: 20 })).rejects.toThrow('1 of 2');
+    }
+    await broker.stop();
+  });
+
   test('a broker starts, uses real time, and stops', async () => {
     const { startBroker, connect, Metadata, Fetch, FindCoordinator } = load();
     const broker = await startBroker({ topics: ['frozen'] });

@@ -38,6 +38,21 @@ describe('a process with an embedded broker', () => {
     expect(await script(body)).toEqual({ exitCode: 0, printed: 'stopped\n' });
   });
 
+  test('stays alive during a wait, and exits despite a control port and a forgotten consumer', async () => {
+    const body = `(async () => {
+      const forgotten = await startBroker({ control: true });
+      await forgotten.waitForLag('g', 0, { timeout: 50 }).catch(({ name }) => console.log(name));
+      const { Kafka } = require(${JSON.stringify(require.resolve('kafkajs'))});
+      const broker = await startBroker({ topics: ['t'] });
+      const consumer = new Kafka({ brokers: broker.brokers, logLevel: 0 }).consumer({ groupId: 'g' });
+      await consumer.subscribe({ topic: 't' });
+      await consumer.run({ eachMessage: async () => {} });
+      await broker.stop();
+    })()`;
+    const printed = expect.stringMatching(/^TimeoutError\n.*still connected at stop/s);
+    expect(await script(body)).toEqual({ exitCode: 0, printed });
+  });
+
   test('can exit while an external client is connected', async () => {
     const body = `
       startBroker().then(({ port }) => {

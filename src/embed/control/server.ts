@@ -74,8 +74,17 @@ function fieldsOf(name: MethodName, text: string): Fields {
     throw new TypeError(`${name}: the body is not JSON: ${errorMessage(error)}`);
   }
   check(name, 'the body', body, OBJECT);
-  return Object.fromEntries(Object.entries(body as Fields).filter(([, value]) => value !== null));
+  const fields = withoutNulls(body as Fields);
+  if (!Array.isArray(fields.messages)) return fields;
+  // A value that is null is a tombstone.
+  const messages = fields.messages.map((one) =>
+    isObject(one) ? { ...withoutNulls(one), value: one.value } : one,
+  );
+  return { ...fields, messages };
 }
+
+const withoutNulls = (fields: Fields): Fields =>
+  Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== null));
 
 const TOPICS = rule(
   'an array like ["a", { "topic": "b", "partitions": 3 }]',

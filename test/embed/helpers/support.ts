@@ -1,4 +1,4 @@
-/** KafkaJS clients that are disconnected after each test. */
+/** Clients that are disconnected after each test. */
 import {
   type ConsumerRunConfig,
   Kafka,
@@ -7,6 +7,8 @@ import {
   type ProducerConfig,
 } from 'kafkajs';
 import type { RunningBroker } from '../../../src';
+import { Channel, channelBuffers } from '../../../src/client/channel';
+import { nodePlatform } from '../../../src/platform/node';
 
 type Target = Pick<RunningBroker, 'brokers' | 'security'>;
 
@@ -69,3 +71,22 @@ export async function consume(
 export const withValues = (...values: string[]) => values.map((value) => ({ value }));
 export const valuesOf = (messages: readonly { value: unknown }[]) =>
   messages.map(({ value }) => String(value));
+
+const { clock, network } = nodePlatform();
+
+export async function channelTo({ port }: { readonly port: number }): Promise<Channel> {
+  const timeouts = { connectTimeoutMs: PATIENT.timeout, requestTimeoutMs: PATIENT.timeout };
+  const channel = await Channel.connect(
+    { clock, network, buffers: channelBuffers() },
+    { host: '127.0.0.1', port, clientId: 'raw', ...timeouts },
+  );
+  clients.push({ disconnect: async () => channel.close() });
+  return channel;
+}
+
+/** A Fetch from offset 0 that asks to wait for an hour. */
+export const fetchOf = (topic: string) => ({
+  maxWaitMs: 3_600_000,
+  minBytes: 1,
+  topics: [{ topic, partitions: [{ partition: 0, fetchOffset: 0n, partitionMaxBytes: 10_000 }] }],
+});

@@ -1,0 +1,52 @@
+import { startBroker } from '../../../src';
+import { Fetch, Metadata } from '../../../src/protocol/apis';
+import { channelTo, consume, fetchOf, PATIENT } from './support';
+
+const OPTIONS = { topics: ['orders'], settings: { 'offsets.topic.num.partitions': 1 } };
+let printed: jest.SpyInstance;
+
+beforeEach(() => {
+  printed = jest.spyOn(process.stderr, 'write').mockReturnValue(true);
+});
+afterEach(() => printed.mockRestore());
+
+test('an empty Fetch does not wait for an hour, and a clean stop prints nothing', async () => {
+  const broker = await startBroker(OPTIONS);
+  const channel = await channelTo(broker);
+  expect((await channel.request(Fetch, 12, fetchOf('orders'))).responses).toHaveLength(1);
+  channel.close();
+  await broker.stop();
+  expect(printed).not.toHaveBeenCalled();
+});
+
+test('stop() names the connected clients once, ends waits, and makes KafkaJS give up', async () => {
+  const broker = await startBroker(OPTIONS);
+  const { consumer } = await consume(broker, 'billing', 'orders');
+  await broker.waitForLag('billing', 0, PATIENT);
+  const crash = new Promise((resolve) => consumer.on('consumer.crash', resolve));
+  const waiting = broker.waitForMessages('orders', 1, PATIENT).catch(String);
+  await Promise.all([broker.stop(), broker.stop()]);
+  expect(printed.mock.calls).toEqual([
+    [expect.stringMatching(/^ottla: .*"shop" \(group "billing"\).*\n$/)],
+  ]);
+  expect(await crash).toMatchObject({ payload: { restart: false } });
+  expect(await waiting).toContain('has been stopped');
+});
+
+test('the journal keeps only the latest requests, and fewer if they are large', async () => {
+  const broker = await startBroker({ settings: { 'ottla.request.journal.size': 3 } });
+  const channel = await channelTo(broker);
+  const ask = (name: string) =>
+    channel.request(Metadata, 9, { topics: [{ name }], allowAutoTopicCreation: false });
+  for (const name of 'abcdefgh') await ask(name);
+  expect((await broker.requests()).flatMap(({ topics }) => topics)).toEqual(['f', 'g', 'h']);
+  await ask('x'.repeat(1000));
+  expect(await broker.requests()).toHaveLength(1);
+  await broker.stop();
+});
+
+test('a journal that is off says so instead of being empty', async () => {
+  const broker = await startBroker({ settings: { 'ottla.request.journal.size': 0 } });
+  await expect(broker.requests()).rejects.toThrow('Set ottla.request.journal.size');
+  await broker.stop();
+});
