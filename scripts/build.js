@@ -1,34 +1,79 @@
 /** Bundles the command, the library and the worker into dist/. Other packages are not included. */
-const { buildSync } = require('esbuild');
-const { mkdirSync, renameSync, writeFileSync } = require('node:fs');
-const { basename, join, resolve } = require('node:path');
+const { build } = require('esbuild');
+const { createHash } = require('node:crypto');
+const {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  statSync,
+  writeFileSync,
+} = require('node:fs');
+const { basename, dirname, join, resolve } = require('node:path');
+const { splitBundles } = require('./split-bundle');
 
-const folder = resolve(__dirname, '../dist');
-const { outputFiles } = buildSync({
-  absWorkingDir: resolve(__dirname, '..'),
-  entryPoints: {
-    index: 'src/index.ts',
-    ottla: 'src/cli/main.ts',
-    'offload-worker': 'src/broker/offload-worker.ts',
-  },
+const root = resolve(__dirname, '..');
+const folder = join(root, 'dist');
+const common = {
+  absWorkingDir: root,
   outdir: folder,
-  bundle: true,
   write: false,
   platform: 'node',
   target: 'node20.19',
+  logLevel: 'warning',
+};
+const bundled = {
+  ...common,
+  bundle: true,
   format: 'cjs',
   packages: 'external',
   // An ES module, which Jest cannot load. A path is not a package, so it is bundled.
   alias: { jose: require.resolve('jose') },
+  // Names stay as they are, so that stack traces are readable.
+  minifyWhitespace: true,
+  lineLimit: 200,
   sourcemap: 'linked',
   sourcesContent: false,
   legalComments: 'none',
-  logLevel: 'warning',
-});
-mkdirSync(folder, { recursive: true });
-for (const { path, contents } of outputFiles) {
+};
+
+const hashOf = (text) => createHash('sha256').update(text).digest('hex');
+const filesOf = async (options) => (await build(options)).outputFiles;
+
+function write({ path, text }) {
+  const name = basename(path);
+  // src/cli/launcher.ts compares the hash with that of its cache.
+  const end = name === 'command.js' ? `// ${hashOf(text)}` : '';
+  mkdirSync(dirname(path), { recursive: true });
   // Write to a temporary name first, so that a starting broker never reads an incomplete file.
-  const temporary = join(folder, `.${basename(path)}.${process.pid}`);
-  writeFileSync(temporary, contents, { mode: basename(path) === 'ottla.js' ? 0o755 : 0o644 });
+  const temporary = join(folder, `.${name}.${process.pid}`);
+  writeFileSync(temporary, text + end, { mode: name === 'ottla.js' ? 0o755 : 0o644 });
   renameSync(temporary, path);
 }
+
+/** Changes whenever a file changes that the build reads. */
+function stateOfSources() {
+  const below = (name) =>
+    readdirSync(join(root, name), { recursive: true }).map((path) => join(name, path));
+  const paths = ['package.json', 'tsconfig.json', ...below('src'), ...below('scripts')];
+  return hashOf(paths.map((path) => `${path} ${statSync(join(root, path)).ctimeMs}`).join());
+}
+
+async function main() {
+  const stamp = { path: join(folder, 'sources.cache'), text: stateOfSources() };
+  if (existsSync(stamp.path) && readFileSync(stamp.path, 'utf8') === stamp.text) return;
+  const files = await Promise.all([
+    splitBundles({ index: 'src/index.ts', command: 'src/cli/main.ts' }, bundled),
+    filesOf({
+      ...bundled,
+      entryPoints: {
+        ottla: 'src/cli/launcher.ts',
+        'offload-worker': 'src/broker/offload-worker.ts',
+      },
+    }),
+  ]);
+  for (const file of [...files.flat(), stamp]) write(file);
+}
+
+void main();

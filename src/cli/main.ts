@@ -1,12 +1,9 @@
-#!/usr/bin/env node
-/** The command `ottla`. */
+/** The command `ottla`. `launcher.ts` loads and calls it. */
 import { startCommand } from './commands/start';
 import { parseStart } from './commands/start-options';
 import { reportFailure } from './output';
 
-void main(process.argv.slice(2));
-
-async function main(args: readonly string[]): Promise<void> {
+export async function main(args: readonly string[]): Promise<void> {
   try {
     await run(args);
   } catch (error) {

@@ -27,8 +27,20 @@ export interface LogDestination {
 export function nodeLogger(options: NodeLoggerOptions): Logger {
   const { level } = options;
   if (level === 'silent') return createLogger(() => undefined);
+  let root: import('pino').Logger | undefined;
+  return createLogger(
+    (lineLevel, event, fields) => {
+      root ??= loadPino(options);
+      root[lineLevel](fields, event);
+    },
+    options.timers,
+    new LogLevels(level),
+  );
+}
+
+function loadPino(options: NodeLoggerOptions): import('pino').Logger {
   const { pino, stdSerializers, stdTimeFunctions } = require('pino') as typeof import('pino');
-  const root = pino(
+  return pino(
     {
       // `levels` decides which lines are written.
       level: 'debug',
@@ -39,11 +51,6 @@ export function nodeLogger(options: NodeLoggerOptions): Logger {
       serializers: { error: stdSerializers.err },
     },
     lineStream(options),
-  );
-  return createLogger(
-    (lineLevel, event, fields) => root[lineLevel](fields, event),
-    options.timers,
-    new LogLevels(level),
   );
 }
 

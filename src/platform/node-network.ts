@@ -67,16 +67,20 @@ class NodeNetwork implements Network {
       options.tls === undefined ? this.#plainServer(accept) : this.#tlsServer(options.tls, accept);
     return new Promise((resolve, reject) => {
       server.once('error', reject);
-      server.listen({ host: options.host, port: options.port, backlog: BACKLOG }, () => {
-        server.off('error', reject);
-        // Usually no file descriptor is free. The listener accepts connections again later.
-        server.on('error', (error) =>
-          this.#log.recurring('warn', 'cannot accept connection', { error }, error.message),
-        );
-        if (!this.#keepsProcessAlive) server.unref();
-        const address = server.address() as net.AddressInfo;
-        resolve({ host: address.address, port: address.port, close: () => closeServer(server) });
-      });
+      // Exclusive: workers of `node:cluster` must not share the port of their brokers.
+      server.listen(
+        { host: options.host, port: options.port, backlog: BACKLOG, exclusive: true },
+        () => {
+          server.off('error', reject);
+          // Usually no file descriptor is free. The listener accepts connections again later.
+          server.on('error', (error) =>
+            this.#log.recurring('warn', 'cannot accept connection', { error }, error.message),
+          );
+          if (!this.#keepsProcessAlive) server.unref();
+          const address = server.address() as net.AddressInfo;
+          resolve({ host: address.address, port: address.port, close: () => closeServer(server) });
+        },
+      );
     });
   }
 

@@ -2,7 +2,7 @@
  * Runs tasks on one worker thread, which starts with the first task (24 ms, 8 MB) and ends when it
  * has been idle for a while. More threads would compete with the event loop for the CPU.
  */
-import { Worker } from 'node:worker_threads';
+import type { Worker } from 'node:worker_threads';
 import type { OffloadReply, OffloadRequest } from './offload-worker';
 import type { Clock, Offload, OffloadTask, Timer } from './platform';
 
@@ -61,7 +61,8 @@ class NodeOffload implements Offload {
 
   #start(): Worker {
     const { entry, execArgv = [] } = this.#options;
-    const worker = new Worker(entry, { execArgv: [...execArgv] });
+    const threads: typeof import('node:worker_threads') = require('node:worker_threads');
+    const worker = new threads.Worker(entry, { execArgv: [...execArgv] });
     worker.on('message', (reply: OffloadReply) => this.#answer(reply));
     worker.on('error', (error) => {
       if (this.#worker === worker) this.#lose(error);

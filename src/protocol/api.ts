@@ -127,27 +127,20 @@ export function api<const Req extends Shape, const Res extends Shape>(
     served[0] >= versions[0] && served[1] <= versions[1],
     `${name} serves versions that it does not define`,
   );
-  const side = { versions, flexibleSince: flexibleSince(definition.flexible) };
+  const { flexible } = definition;
+  const side = <S extends Shape>(suffix: string, fields: S) =>
+    message({ name: name + suffix, versions, flexible, fields, dropsUnknownTags: true });
   return {
     key,
     name,
-    ...side,
+    versions,
+    flexibleSince: flexibleSince(flexible),
     servedVersions: served,
     listeners,
     isForwardable: definition.isForwardable === true,
     isClusterAction: definition.isClusterAction === true,
-    request: {
-      ...side,
-      name: `${name}Request`,
-      shape: definition.request,
-      keepsUnknownTags: false,
-    },
-    response: {
-      ...side,
-      name: `${name}Response`,
-      shape: definition.response,
-      keepsUnknownTags: false,
-    },
+    request: side('Request', definition.request),
+    response: side('Response', definition.response),
     errorResponse: (request, errorCode, version, message = null) =>
       errorResponse(request, errorCode, version, message),
   };

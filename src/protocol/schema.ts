@@ -40,11 +40,11 @@ export interface FieldSpec {
   /** The versions that have the field, within those of the message. */
   readonly versions: VersionRange;
   /** The versions in which the field can be null. */
-  readonly nullable?: VersionRange;
+  readonly nullable: VersionRange | undefined;
   /** The tag number, and the first version in which the field is tagged. */
-  readonly tag?: { readonly number: number; readonly first: number };
+  readonly tag: { readonly number: number; readonly first: number } | undefined;
   /** Set by `default`. Without it the default is zero, '', [], false, no bytes or null records. */
-  readonly explicitDefault?: { readonly value: unknown };
+  readonly explicitDefault: { readonly value: unknown } | undefined;
   /** Whether versions without the field drop its value silently. Otherwise encoding fails. */
   readonly isIgnorable: boolean;
   /** Whether the field never uses the compact encoding (the client id in the request header). */
@@ -288,7 +288,16 @@ function completeValue(type: FieldType, value: unknown): unknown {
 }
 
 function specOf(type: FieldType): FieldSpec {
-  return { type, versions: ALWAYS, isIgnorable: false, isInflexible: false, isTruncated: false };
+  return {
+    type,
+    versions: ALWAYS,
+    nullable: undefined,
+    tag: undefined,
+    explicitDefault: undefined,
+    isIgnorable: false,
+    isInflexible: false,
+    isTruncated: false,
+  };
 }
 
 function scalar<Out, In = Out>(kind: ScalarKind): Field<Out, In, 'required'> {

@@ -63,7 +63,6 @@ export async function startCommand(options: StartOptions): Promise<void> {
   }
   signals.nodeRuns(broker);
   void warnOfUnknownHosts(broker.listeners, platform.log);
-  // Loading this takes a while, so it must not delay the start.
   preferFastestCrc32c();
 }
 

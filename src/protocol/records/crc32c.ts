@@ -2,7 +2,7 @@
  * Computes the CRC-32C (Castagnoli, RFC 3720 appendix B.4) of record batches and snapshots.
  *
  * Short inputs are computed in JavaScript with slicing-by-8. Longer ones use a native module:
- * `@node-rs/crc32`, which is loaded on first use, or `aws-crt` if `preferFastestCrc32c` found it.
+ * `@node-rs/crc32`, which is loaded when needed, or `aws-crt` after `preferFastestCrc32c`.
  * Without a native module, JavaScript computes everything.
  */
 
@@ -16,13 +16,20 @@ const AWS_CRT_CHECKSUMS: string = 'aws-crt/dist/native/checksums';
 /** Below this size, calling a native module is slower than JavaScript. */
 const NATIVE_FROM_BYTES = 200;
 
+/** Loading a native module takes longer than JavaScript needs for the few batches of a start. */
+let bytesUntilLoading = 64 * 1024;
+let candidates: readonly Crc32cProvider[] = ['@node-rs/crc32'];
 let longRuns: Crc32cFunction | undefined;
 let chosen: Crc32cProvider | undefined;
 
 /** The unsigned CRC of the bytes in [start, end). */
 export function crc32c(buffer: Uint8Array, start = 0, end = buffer.length): number {
   if (end - start < NATIVE_FROM_BYTES) return crc32cInJavaScript(buffer, start, end);
-  longRuns ??= chooseInstalled();
+  if (longRuns === undefined) {
+    bytesUntilLoading -= end - start;
+    if (bytesUntilLoading > 0) return crc32cInJavaScript(buffer, start, end);
+    longRuns = chooseInstalled();
+  }
   return longRuns(buffer.subarray(start, end));
 }
 
@@ -33,16 +40,12 @@ export function crc32cProvider(): Crc32cProvider {
 }
 
 /**
- * Switches to `aws-crt` if it is installed; it is four times faster for long inputs. Loading it
- * takes about 75 ms and 8 MB, so call this after the broker has started.
+ * Uses `aws-crt` from now on if it is installed; it is four times faster for long inputs. Loading
+ * it takes about 75 ms and 8 MB, which is too much for a broker inside a test.
  */
-export function preferFastestCrc32c(): Crc32cProvider {
-  const fastest = loadCrc32cProvider('aws-crt');
-  if (fastest !== undefined) {
-    longRuns = fastest;
-    chosen = 'aws-crt';
-  }
-  return crc32cProvider();
+export function preferFastestCrc32c(): void {
+  candidates = ['aws-crt', '@node-rs/crc32'];
+  longRuns = undefined;
 }
 
 /** Loads a provider; `undefined` if it is not installed or fails to load. */
@@ -111,7 +114,11 @@ function makeTable(): Int32Array {
 }
 
 function chooseInstalled(): Crc32cFunction {
-  const native = loadCrc32cProvider('@node-rs/crc32');
-  chosen = native === undefined ? 'javascript' : '@node-rs/crc32';
-  return native ?? ((bytes) => crc32cInJavaScript(bytes, 0, bytes.length));
+  for (const provider of candidates) {
+    const native = loadCrc32cProvider(provider);
+    chosen = provider;
+    if (native !== undefined) return native;
+  }
+  chosen = 'javascript';
+  return (bytes) => crc32cInJavaScript(bytes, 0, bytes.length);
 }

@@ -76,5 +76,6 @@ test('the CRC of a range does not depend on the bytes around it', () => {
 
 test('without aws-crt the default provider stays selected', () => {
   const expected = installed.some(([name]) => name === 'aws-crt') ? 'aws-crt' : crc32cProvider();
-  expect(preferFastestCrc32c()).toBe(expected);
+  preferFastestCrc32c();
+  expect(crc32cProvider()).toBe(expected);
 });

@@ -1,0 +1,78 @@
+#!/usr/bin/env node
+/**
+ * The executable `ottla`. It runs the bundle of `main.ts` with compiled code from an earlier start,
+ * which halves the time that ottla needs to start. See docs/decisions/startup-time.md.
+ */
+import { accessSync, constants, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { Script } from 'node:vm';
+import { systemErrorCode } from '../base/system-error';
+
+type Command = typeof import('./main');
+
+const BUNDLE = `${__dirname}/command.js`;
+/** The bundle ends with its hash. V8 itself only checks that cached code is for the same length. */
+const HASH_BYTES = 64;
+/** By then V8 has compiled all functions that a start needs. */
+const SAVE_AFTER_MS = 1000;
+
+const args = process.argv.slice(2);
+// From Node 22.8 on. It also covers packages, but not the functions that V8 compiles on first call.
+require('node:module').enableCompileCache?.();
+const command: Command = canCache() ? loadWithCache() : require(BUNDLE);
+void command.main(args);
+
+function canCache(): boolean {
+  const { env, versions, sourceMapsEnabled } = process;
+  if ((args[0] !== 'start' && args[0] !== 'exec') || args.includes('--help')) return false;
+  if (env.NODE_DISABLE_COMPILE_CACHE !== undefined || sourceMapsEnabled) return false;
+  if (versions.bun !== undefined || versions.deno !== undefined) return false;
+  return ifPossible(() => accessSync(__dirname, constants.W_OK)) !== null;
+}
+
+/** The cache is next to the bundle, so only users who can change the code can change it. */
+function loadWithCache(): Command {
+  const path = `${__dirname}/${args[0]}-${process.version}-${process.arch}.cache`;
+  const source = readFileSync(BUNDLE, 'utf8');
+  const hash = Buffer.from(source.slice(-HASH_BYTES));
+  const cache = ifPossible(() => readFileSync(path));
+  const isCurrent = cache?.subarray(0, HASH_BYTES).equals(hash) === true;
+  const script = new Script(`(function (module, require, __filename, __dirname) {${source}\n})`, {
+    filename: BUNDLE,
+    cachedData: isCurrent ? cache.subarray(HASH_BYTES) : undefined,
+  });
+  if (!isCurrent || script.cachedDataRejected === true) saveLater(script, hash, path);
+  const loaded = { exports: {} };
+  script.runInThisContext()(loaded, require, BUNDLE, __dirname);
+  return loaded.exports as Command;
+}
+
+function saveLater(script: Script, hash: Buffer, path: string): void {
+  const save = (): void => {
+    process.off('exit', saveAfterSuccess);
+    // Other processes must never read an incomplete file, not even after a power loss.
+    const temporary = `${path}.${process.pid}.cache`;
+    ifPossible(() => {
+      writeFileSync(temporary, Buffer.concat([hash, script.createCachedData()]), {
+        flag: 'wx',
+        flush: true,
+      });
+      renameSync(temporary, path);
+    });
+    ifPossible(() => rmSync(temporary));
+  };
+  const saveAfterSuccess = (exitCode: number): void => {
+    if (exitCode === 0) save();
+  };
+  setTimeout(save, SAVE_AFTER_MS).unref();
+  process.on('exit', saveAfterSuccess);
+}
+
+/** Returns null if a file operation fails. Without its cache, ottla only starts more slowly. */
+function ifPossible<T>(operation: () => T): T | null {
+  try {
+    return operation();
+  } catch (error) {
+    if (systemErrorCode(error) === undefined) throw error;
+    return null;
+  }
+}
