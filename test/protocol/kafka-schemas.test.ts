@@ -125,8 +125,8 @@ function flat(message: AnyMessage, version: number): string {
   return lines.join(';');
 }
 
-function withoutNull({ nullable: _nullable, ...spec }: FieldSpec): FieldSpec {
-  return spec;
+function withoutNull(spec: FieldSpec): FieldSpec {
+  return { ...spec, nullable: undefined };
 }
 
 interface Range {
