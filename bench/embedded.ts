@@ -1,12 +1,10 @@
-/** Measures how long tests wait for embedded brokers to start and to stop. */
+/** Measures how long tests wait for embedded brokers to start, to reset and to stop. */
 import { join } from 'node:path';
 import type * as Ottla from '../src/index';
 import { median } from './median';
 import type { EmbeddedCommand } from './options';
 
-interface Stoppable {
-  stop(): Promise<void>;
-}
+type Embedded = Ottla.RunningBroker | Ottla.RunningCluster;
 
 /** In milliseconds. */
 interface Cost {
@@ -25,12 +23,12 @@ export async function measureEmbedded({ repetitions }: EmbeddedCommand): Promise
 async function measure(
   name: string,
   repetitions: number,
-  start: () => Promise<Stoppable>,
+  start: () => Promise<Embedded>,
 ): Promise<void> {
   const starts: Cost[] = [];
   const stops: Cost[] = [];
   for (let round = 0; round <= repetitions; round++) {
-    let started: Stoppable | undefined;
+    let started: Embedded | undefined;
     starts.push(
       await costOf(async () => {
         started = await start();
@@ -39,6 +37,28 @@ async function measure(
     stops.push(await costOf(async () => started?.stop()));
   }
   process.stdout.write(`${name}\n  start  ${described(starts)}\n  stop   ${described(stops)}\n`);
+  process.stdout.write(`  reset  ${described(await resetCosts(await start(), repetitions))}\n`);
+}
+
+/** Before each reset, a test has created a topic, written records and committed an offset. */
+async function resetCosts(embedded: Embedded, repetitions: number): Promise<Cost[]> {
+  const { Kafka, logLevel }: typeof import('kafkajs') = require('kafkajs');
+  const admin = new Kafka({ brokers: embedded.brokers, logLevel: logLevel.NOTHING }).admin();
+  const messages = Array.from({ length: 100 }, (_, value) => ({ value }));
+  const costs: Cost[] = [];
+  await admin.connect();
+  for (let round = 0; round <= repetitions; round++) {
+    for (const topic of ['t', 'other']) await embedded.produce(topic, messages);
+    await admin.setOffsets({
+      groupId: 'g',
+      topic: 't',
+      partitions: [{ partition: 0, offset: '1' }],
+    });
+    costs.push(await costOf(() => embedded.reset()));
+  }
+  await admin.disconnect();
+  await embedded.stop();
+  return costs;
 }
 
 async function costOf(work: () => Promise<void>): Promise<Cost> {

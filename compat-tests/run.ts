@@ -16,6 +16,7 @@ import { suite as kafkajs } from './kafkajs/suite';
 import { suite as kcat } from './kcat/suite';
 import { suite as librdkafka } from './librdkafka/suite';
 import { suite as mixed } from './mixed/suite';
+import { suites as reset } from './reset/suite';
 import { commandLine, numberOf } from './support/command-line';
 import { startOttla, temporaryFolder } from './support/ottla';
 import type {
@@ -33,6 +34,7 @@ const SUITES: readonly (ForeignSuite | OwnBrokersSuite | ClientTestsSuite)[] = [
   embed,
   ...nodeVersions,
   ...commands,
+  ...reset,
   kcat,
   kafkajs,
   librdkafka,

@@ -19,4 +19,5 @@ export {
   type StartClusterOptions,
   startCluster,
 } from './embed/start-cluster';
+export type { AdvanceTimeOptions, Snapshot } from './embed/state/types';
 export type { TopicOptions } from './embed/topics';

@@ -15,6 +15,7 @@ export function guardedClock(clock: Clock, failed: (error: unknown) => void): Cl
   return {
     monotonicMs: () => clock.monotonicMs(),
     preciseMs: () => clock.preciseMs(),
+    shift: clock.shift,
     wallMs: () => clock.wallMs(),
     setTimer: (delayMs, callback) => clock.setTimer(delayMs, guarded(callback)),
     sleep: (delayMs) => clock.sleep(delayMs),

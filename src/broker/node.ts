@@ -185,9 +185,21 @@ export class KafkaNode {
     return this.#services;
   }
 
-  get replicas(): ReplicaManager {
+  get brokerRole(): BrokerRole {
     invariant(this.#brokerRole !== undefined, 'the node is a broker');
-    return this.#brokerRole.replicas;
+    return this.#brokerRole;
+  }
+
+  get replicas(): ReplicaManager {
+    return this.brokerRole.replicas;
+  }
+
+  get logs(): LogManager {
+    return this.#logs;
+  }
+
+  get connections(): Server['connections'] {
+    return this.#server.connections;
   }
 
   /** Rejects with an Error that names the topic and the reason if one cannot be created. */

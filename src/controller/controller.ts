@@ -157,6 +157,11 @@ export class QuorumController {
     return result;
   }
 
+  /** For test helpers. The records must fit the image in `machine`: nothing checks them. */
+  write(records: readonly MetadataRecord[]): void {
+    this.notify((machine, ticket) => machine.write(records, ticket));
+  }
+
   /** Fences a broker that is known to have stopped, without waiting for its session to expire. */
   onBrokerLost(broker: NodeId, epoch: BrokerEpoch): void {
     this.notify((machine, ticket) => machine.onBrokerLost(broker, epoch, ticket));

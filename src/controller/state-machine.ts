@@ -94,6 +94,11 @@ export class ControllerStateMachine
     return this.decide([], soft, [{ kind: 'respond', ticket, response: undefined }]);
   }
 
+  /** Writes records that no request asks for. */
+  write(records: readonly MetadataRecord[], ticket: Ticket): ControllerDecision {
+    return this.decide(records, [], [{ kind: 'respond', ticket, response: undefined }]);
+  }
+
   onLoaded(now: ControllerNow): ControllerDecision {
     const { state, settings } = this;
     const { image } = state;

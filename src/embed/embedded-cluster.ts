@@ -1,10 +1,16 @@
 /** The nodes behind `startBroker` and `startCluster`. A single broker is a cluster of one. */
+import { invariant } from '../base/invariant';
+import type { KafkaNode } from '../broker/node';
 import { keepProcessAlive } from '../platform/keep-alive';
 import type { Platform } from '../platform/platform';
 import type { Properties } from '../settings/settings';
 import { ControlledShutdowns } from './controlled-shutdowns';
 import { EmbeddedNode, type NodePlan } from './embedded-node';
 import { NetworkPartitions } from './network-partitions';
+import { BrokerTime } from './state/broker-time';
+import { LiveClients } from './state/live-clients';
+import type { SavedMetadata } from './state/saved-metadata';
+import type { StateHelpers } from './state/types';
 import type { TopicOptions } from './topics';
 import { Traffic } from './traffic/traffic';
 
@@ -26,6 +32,10 @@ export class EmbeddedCluster {
   /** Rejects if a bug has stopped a node. Never resolves. */
   readonly failed: Promise<never>;
   readonly traffic = new Traffic();
+  readonly #time: BrokerTime;
+  readonly #clients: LiveClients;
+  #initial: SavedMetadata | undefined;
+  #state: StateHelpers | undefined;
   #clusterId = '';
   #stopping: Promise<void> | undefined;
 
@@ -43,16 +53,17 @@ export class EmbeddedCluster {
     const faults = new NetworkPartitions();
     const handOvers = new ControlledShutdowns(() => this.#hasMajority);
     const nodeIds = plans.map(({ nodeId }) => nodeId);
+    this.#time = new BrokerTime(platform.clock);
+    this.#clients = new LiveClients(platform.clock, this.traffic.connections);
+    this.traffic.inner = this.#clients;
+    const shared = {
+      base: { ...platform, clock: this.#time.clock },
+      traffic: this.traffic,
+      isStopped: () => this.isStopped,
+    };
     this.nodes = plans.map((plan) => {
       for (const port of plan.ports) faults.addPort(plan.nodeId, port);
-      return new EmbeddedNode(plan, {
-        base: platform,
-        nodeIds,
-        faults,
-        handOvers,
-        traffic: this.traffic,
-        failed,
-      });
+      return new EmbeddedNode(plan, { ...shared, nodeIds, faults, handOvers, failed });
     });
   }
 
@@ -62,6 +73,7 @@ export class EmbeddedCluster {
       await Promise.all(this.nodes.map((node) => node.restart()));
       this.#clusterId = this.runningNode.broker?.clusterId ?? '';
       await this.createTopics(topics);
+      this.#initial = this.#metadataWith(topics);
     } catch (error) {
       await this.stop();
       throw error;
@@ -97,6 +109,13 @@ export class EmbeddedCluster {
     await this.runningNode.createTopics(topics);
   }
 
+  readonly stateHelpers: StateHelpers = {
+    reset: () => this.#loadState().reset(),
+    snapshot: () => this.#loadState().snapshot(),
+    restore: (snapshot) => this.#loadState().restore(snapshot),
+    advanceTime: (duration, options) => this.#loadState().advanceTime(duration, options),
+  };
+
   heal(): void {
     for (const node of this.nodes) node.heal();
   }
@@ -104,6 +123,41 @@ export class EmbeddedCluster {
   stop(): Promise<void> {
     this.#stopping ??= keepProcessAlive(() => this.#stop());
     return this.#stopping;
+  }
+
+  get #running(): KafkaNode[] {
+    return this.nodes.flatMap(({ state, broker }) =>
+      state === 'running' && broker ? [broker] : [],
+    );
+  }
+
+  /** The newest metadata, without the topics that were in the data folder before. */
+  #metadataWith(topics: readonly (string | TopicOptions)[]): SavedMetadata {
+    const image = this.#running
+      .map(({ quorum }) => quorum.controller?.machine?.state.image ?? quorum.metadata.image)
+      .reduce((newest, other) => (other.offset > newest.offset ? other : newest));
+    const names = topics.map((entry) => (typeof entry === 'string' ? entry : entry.topic));
+    return { image, topics: names.flatMap((name) => image.topicByName(name) ?? []) };
+  }
+
+  #loadState(): StateHelpers {
+    invariant(this.#initial !== undefined, 'the cluster has started');
+    const {
+      ClusterState,
+    }: typeof import('./state/cluster-state') = require('./state/cluster-state');
+    this.#state ??= new ClusterState({
+      platform: this.platform,
+      time: this.#time,
+      clients: this.#clients,
+      initial: this.#initial,
+      running: () => this.#running,
+      repair: async () => {
+        this.heal();
+        await Promise.all(this.nodes.map((node) => node.ensureRunning()));
+      },
+      resetTraffic: () => this.traffic.reset(),
+    });
+    return this.#state;
   }
 
   get #hasMajority(): boolean {

@@ -60,6 +60,8 @@ interface NodeOptions {
   readonly faults: NetworkPartitions;
   readonly handOvers: ControlledShutdowns;
   readonly traffic: Traffic;
+  /** Whether the whole cluster was stopped. */
+  readonly isStopped: () => boolean;
   /** Called if a bug has stopped the node. */
   readonly failed: (error: unknown) => void;
 }
@@ -76,6 +78,8 @@ export class EmbeddedNode implements ClusterNode {
   /** The node is stopping, but still votes in the quorum. */
   #isLeaving = false;
   #stopping: Promise<void> | undefined;
+  /** Resolves when no start is under way. */
+  #starts: Promise<void> | undefined;
   /** How often the node was stopped or killed. */
   #endings = 0;
 
@@ -163,7 +167,16 @@ export class EmbeddedNode implements ClusterNode {
   }
 
   restart(): Promise<void> {
-    return keepProcessAlive(() => this.#restart());
+    const starting = keepProcessAlive(() => this.#restart());
+    this.#starts = Promise.allSettled([this.#starts, starting]).then(() => undefined);
+    return starting;
+  }
+
+  /** Resumes or restarts the node, if necessary. */
+  async ensureRunning(): Promise<void> {
+    this.resume();
+    await this.#starts;
+    if (this.state === 'stopped') await this.restart();
   }
 
   async #restart(): Promise<void> {
@@ -171,6 +184,7 @@ export class EmbeddedNode implements ClusterNode {
     const sentence = `Node ${this.nodeId} was stopped before it had started.`;
     if (this.#stopping !== undefined) await this.#stopping;
     if (this.#endings !== endings) throw new Error(sentence);
+    if (this.#options.isStopped()) throw new Error('Nothing can start again after stop().');
     if (this.#life !== undefined) throw new Error(`Node ${this.nodeId} is already running.`);
     const life = new VirtualProcess(this.#options.base.clock);
     const former = this.#former;

@@ -72,6 +72,17 @@ export interface RunningBroker extends WithHelpers {
   /** Rejects if the broker stops because of a bug. Never resolves. */
   readonly failed: Promise<never>;
   createTopics(topics: readonly (string | TopicOptions)[]): Promise<void>;
+  /** Ends the broker immediately, like SIGKILL. Its data stays, also in memory. */
+  kill(): Promise<void>;
+  /**
+   * Starts the broker again with the same port and data. If it is running, it first stops cleanly.
+   * Resolves when it accepts clients. Rejects after `stop`.
+   */
+  restart(): Promise<void>;
+  /** Pauses the broker, like SIGSTOP: connections stay open, but get no responses. */
+  pause(): Promise<void>;
+  /** Continues a paused broker. */
+  resume(): Promise<void>;
 }
 
 /**
@@ -125,7 +136,8 @@ export function runningBroker(
   cluster: EmbeddedCluster,
   security: ClientSecurity,
 ): Omit<RunningBroker, keyof WithHelpers> {
-  const { listeners, host, port } = cluster.runningNode;
+  const node = cluster.runningNode;
+  const { listeners, host, port } = node;
   const brokers = listeners.map(hostAndPort);
   return {
     brokers,
@@ -137,5 +149,11 @@ export function runningBroker(
     clusterId: cluster.clusterId,
     failed: cluster.failed,
     createTopics: (topics) => cluster.createTopics(topics),
+    kill: async () => node.kill(),
+    restart: async () => {
+      await Promise.all([node.stop(), node.restart()]);
+    },
+    pause: async () => node.pause(),
+    resume: async () => node.resume(),
   };
 }

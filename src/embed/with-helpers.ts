@@ -9,6 +9,7 @@ import type { EmbeddedCluster } from './embedded-cluster';
 import { faultHandle } from './helpers/fault-handle';
 import type { LocalHelpers } from './helpers/local-helpers';
 import type { TestHelpers } from './helpers/types';
+import type { StateHelpers } from './state/types';
 
 /** The defaults in which brokers for tests differ from `ottla start`. */
 export const TEST_SETTINGS: readonly [string, string][] = [
@@ -23,7 +24,7 @@ export interface HelperOptions {
   readonly seed?: number;
 }
 
-export interface WithHelpers extends TestHelpers, AsyncDisposable {
+export interface WithHelpers extends TestHelpers, StateHelpers, AsyncDisposable {
   /** For `connectBroker()`; undefined without the option `control`. */
   readonly controlUrl: string | undefined;
   readonly controlToken: string | undefined;
@@ -84,6 +85,7 @@ export async function withHelpers<Broker extends object>(
     faults: helper('faults'),
     moveLeader: helper('moveLeader'),
     moveCoordinator: helper('moveCoordinator'),
+    ...cluster.stateHelpers,
     controlUrl: port?.url,
     controlToken: port?.token,
     stop,

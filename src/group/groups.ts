@@ -44,7 +44,7 @@ export class Groups implements Decider<GroupRecord, GroupChange, GroupNow> {
   readonly consumer: ConsumerGroups;
 
   constructor(
-    private readonly state: GroupState,
+    readonly state: GroupState,
     private readonly live: LiveGroups,
     private readonly settings: Settings,
   ) {
@@ -180,6 +180,11 @@ export class Groups implements Decider<GroupRecord, GroupChange, GroupNow> {
     }
     const timer = parseGroupTimer(name);
     return this.kindOf(timer.groupId).onTimer(timer, now);
+  }
+
+  /** Undefined unless a search for expired offsets has further parts. */
+  get expiration(): LiveGroups['expiration'] {
+    return this.live.expiration;
   }
 
   onResponse(id: SendId, result: SendResult, now: GroupNow): GroupDecision {

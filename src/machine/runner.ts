@@ -145,6 +145,11 @@ export class MachineRunner<R, S, N extends Now = Now> {
     return this.#phase;
   }
 
+  /** For `advanceTime`. */
+  get timers(): NamedTimers {
+    return this.#timers;
+  }
+
   /** The number of requests without a response, for tests and metrics. */
   get waitingCount(): number {
     return this.#delayed.size + this.#waiting.size;

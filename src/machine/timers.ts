@@ -49,6 +49,18 @@ export class NamedTimers {
     this.#named.delete(name);
   }
 
+  /** The names of all timers, and when they expire. */
+  deadlines(): [TimerName, MonotonicMs][] {
+    return Array.from(this.#named, ([name, { atMs }]) => [name, atMs]);
+  }
+
+  /** Does nothing if the timer is not set. */
+  expireNow(name: TimerName): void {
+    if (!this.#named.has(name)) return;
+    this.cancel(name);
+    this.#expired(name);
+  }
+
   clear(): void {
     for (const { clockTimer } of this.#named.values()) clockTimer.cancel();
     this.#named.clear();

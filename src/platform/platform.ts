@@ -3,7 +3,8 @@
  * The real implementations are in `node-*.ts`, a disk in memory is in `memory-disk.ts`, and
  * `test/simulation/` has simulated implementations of all of them.
  */
-import type { MonotonicMs, WallMs } from '../base/times';
+import type { Offset, Uuid } from '../base/ids';
+import { type MonotonicMs, type WallMs, wallMs } from '../base/times';
 import type { LogLevels } from './log-levels';
 
 export interface Platform {
@@ -51,6 +52,24 @@ export interface Clock {
    * check its quorum before it fences brokers. Returns a function that removes the listener.
    */
   onGap(listener: (gapMs: number) => void): () => void;
+  /** Only on brokers whose wall time a test can move. */
+  readonly shift?: TimeShift | undefined;
+}
+
+/** After `advanceTime`, the wall time of a broker is ahead of that of its clients. */
+export interface TimeShift {
+  readonly aheadMs: number;
+  /** The timestamp of the record at `offset` in the broker's time, from which its age counts. */
+  brokerTimeOf(partition: TopicIdPartition, offset: Offset, timestamp: number): number;
+}
+
+/** The wall time of clients and of the servers that issue their tokens. */
+export const clientWallMs = (clock: Pick<Clock, 'wallMs' | 'shift'>): WallMs =>
+  wallMs(clock.wallMs() - (clock.shift?.aheadMs ?? 0));
+
+export interface TopicIdPartition {
+  readonly topicId: Uuid | undefined;
+  readonly partition: number;
 }
 
 export interface Timer {

@@ -3,6 +3,7 @@
  * follower as the metadata image says. The work is proportional to what changed in the image.
  */
 import type { BrokerEpoch, NodeId, Uuid } from '../base/ids';
+import { invariant } from '../base/invariant';
 import { isActive } from '../metadata/image/brokers';
 import { resourceKey } from '../metadata/image/config-resources';
 import type { MetadataDelta } from '../metadata/image/delta';
@@ -211,6 +212,22 @@ export class ReplicaManager {
     this.#applySettings(image, delta);
     // Retention needs the topics' settings, which are unknown before the first image.
     this.options.logs.startRetention();
+  }
+
+  /**
+   * For `reset` and `restore`: gives a replica a new log, which `fill` may append to. The topic id
+   * and the leader epoch stay, so all replicas must get the same log in the same turn.
+   */
+  recreate(partition: Partition, fill: (log: Log) => void): void {
+    const { topicId, index, registration, log } = partition;
+    const topic = this.#image?.topicById(topicId);
+    invariant(topic !== undefined && registration !== undefined, 'the partition is in the image');
+    log?.updateSettings({ ...log.settings, fileDeleteDelayMs: 0 });
+    this.#remove(partition);
+    const created = this.#open(topic, index, registration).log;
+    if (created === undefined) throw new StorageError(`cannot create ${topic.name}-${index}`);
+    fill(created);
+    this.#applyRegistration(topic, index, registration);
   }
 
   /** Starts the moves again that were not complete when the broker stopped. */

@@ -110,6 +110,10 @@ export class Server {
     };
   }
 
+  get connections(): ReadonlySet<Connection> {
+    return this.#connections;
+  }
+
   get connectionCount(): number {
     return this.#connections.size;
   }

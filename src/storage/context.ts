@@ -1,5 +1,7 @@
 /** What all logs of a broker share: the platform, caches, and limits. */
-import type { Clock, Disk, Logger, Random } from '../platform/platform';
+
+import type { Offset } from '../base/ids';
+import type { Clock, Disk, Logger, Random, TopicIdPartition } from '../platform/platform';
 import { DelayedDeletion } from './files/delayed-deletion';
 import { OpenFiles } from './files/open-files';
 import { IndexCache } from './segment/index-cache';
@@ -25,6 +27,10 @@ export interface StorageContextOptions {
   /** A log was truncated below its recovery point, so the checkpoint must be written now. */
   readonly onRecoveryPointDecreased?: () => void;
 }
+
+/** Converts the timestamp of a record before its age is calculated; see `TimeShift`. */
+type BrokerTimeOf = (offset: Offset, timestamp: number) => number;
+export const SAME_TIME: BrokerTimeOf = (_offset, timestamp) => timestamp;
 
 const INDEX_CACHE_BYTES = 32 * 1024 * 1024;
 /** Enough for one log, such as the metadata log. */
@@ -57,6 +63,12 @@ export class StorageContext {
     this.producerIdExpirationMs = options.producerIdExpirationMs;
     this.checkpointsChanged = options.onCheckpointsChanged ?? (() => undefined);
     this.recoveryPointDecreased = options.onRecoveryPointDecreased ?? (() => undefined);
+  }
+
+  brokerTimeIn(log: TopicIdPartition): BrokerTimeOf {
+    const { shift } = this.clock;
+    if (shift === undefined) return SAME_TIME;
+    return (offset, timestamp) => shift.brokerTimeOf(log, offset, timestamp);
   }
 
   /** Deletes a file or folder after `delayMs`, without blocking the broker. */

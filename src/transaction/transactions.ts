@@ -44,6 +44,11 @@ export class Transactions implements Decider<TransactionRecord, TransactionChang
     this.#context = context;
   }
 
+  /** For `reset` and `advanceTime`. */
+  get context(): TransactionContext {
+    return this.#context;
+  }
+
   /** InitProducerId. Responds with an `InitResponse`. */
   init(request: InitRequest, ticket: Ticket, now: TransactionNow): TransactionDecision {
     const error = checkInit(request, this.#context.settings);

@@ -7,15 +7,18 @@ import { Metadata } from '../../src/protocol/apis/metadata';
 
 const { clock, network } = nodePlatform({ keepsProcessAlive: false });
 
+export const connect = (port: number): Promise<Channel> =>
+  Channel.connect(
+    { clock, network, buffers: channelBuffers() },
+    { host: 'localhost', port, clientId: 'me', connectTimeoutMs: 5000, requestTimeoutMs: 30_000 },
+  );
+
 export async function ask<A extends AnyApi>(
   port: number,
   api: A,
   body: RequestDraft<A>,
 ): Promise<ResponseOf<A>> {
-  const channel = await Channel.connect(
-    { clock, network, buffers: channelBuffers() },
-    { host: 'localhost', port, clientId: 'me', connectTimeoutMs: 5000, requestTimeoutMs: 30_000 },
-  );
+  const channel = await connect(port);
   try {
     await channel.fetchApiVersions();
     return await channel.request(api, 'newest', body);

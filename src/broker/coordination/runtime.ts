@@ -159,6 +159,11 @@ export class CoordinatorRuntime<
     return [...this.#terms.keys()];
   }
 
+  /** The running machines by partition, for `reset` and `advanceTime`. */
+  get terms(): ReadonlyMap<number, Pick<Term<D, RecordOf<Table>, S, N>, 'decider' | 'runner'>> {
+    return this.#terms;
+  }
+
   /** Whether all coordinators have read their logs. */
   get isLoaded(): boolean {
     for (const { runner } of this.#terms.values()) if (runner.phase === 'loading') return false;

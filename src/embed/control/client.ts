@@ -17,11 +17,12 @@ import {
 } from '../helpers/messages';
 import type { Message, MessagesOptions, TestHelpers } from '../helpers/types';
 import { NotYet, TimeoutError } from '../helpers/wait';
+import type { StateHelpers } from '../state/types';
 import type { TopicOptions } from '../topics';
 import { METHODS, type MethodName, OPTIONS, STATUS } from './methods';
 
 /** A broker or cluster in another process. */
-export interface RemoteBroker extends TestHelpers {
+export interface RemoteBroker extends TestHelpers, StateHelpers {
   /** `host:port` of each broker: the `brokers` option of KafkaJS. */
   readonly brokers: string[];
   /** The same as one string: the `bootstrap.servers` option of other clients. */

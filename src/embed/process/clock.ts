@@ -35,6 +35,10 @@ class LifeClock implements Clock {
     return this.base.wallMs();
   }
 
+  get shift() {
+    return this.base.shift;
+  }
+
   setTimer(delayMs: number, callback: () => void): Timer {
     const dueMs = after(this.monotonicMs(), delayMs);
     let isCancelled = false;

@@ -63,7 +63,7 @@ function changedKeys<K>(before: ReadonlyMap<K, unknown>, after: ReadonlyMap<K, u
 const entriesOf = <V>(map: ShardedMap<V>): ReadonlyMap<string, V> => new Map(map);
 
 /** Deep equality of plain values, arrays, maps, byte arrays and objects. */
-function isSame(one: unknown, other: unknown): boolean {
+export function isSame(one: unknown, other: unknown): boolean {
   if (Object.is(one, other)) return true;
   if (typeof one !== 'object' || typeof other !== 'object' || one === null || other === null) {
     return false;

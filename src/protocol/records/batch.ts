@@ -280,6 +280,12 @@ export function setMaxTimestamp(
   setCrc(buffer, position);
 }
 
+/** Also updates the CRC. */
+export function setProducerId(buffer: Uint8Array, position: number, id: ProducerId): void {
+  writeInt64(buffer, position + PRODUCER_ID, id);
+  setCrc(buffer, position);
+}
+
 /** Computes and stores the CRC. */
 export const setCrc = (buffer: Uint8Array, position: number): void =>
   writeInt32(buffer, position + CRC, computeCrc(buffer, position));

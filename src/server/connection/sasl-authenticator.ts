@@ -2,9 +2,11 @@
  * Authenticates the client of one connection with SASL, like Kafka's SaslServerAuthenticator: which
  * requests it may send when, and when it must authenticate again (KIP-368).
  */
+
 import { invariant } from '../../base/invariant';
 import { after, type MonotonicMs } from '../../base/times';
 import type { Clock, LogFields, Logger } from '../../platform/platform';
+import { clientWallMs } from '../../platform/platform';
 import type { AnyApi, ResponseDraft } from '../../protocol/api';
 import { ApiVersions } from '../../protocol/apis/api-versions';
 import { SaslAuthenticate } from '../../protocol/apis/sasl-authenticate';
@@ -190,7 +192,7 @@ export class SaslAuthenticator {
       maxReauthMs > 0 ? maxReauthMs : Number.POSITIVE_INFINITY,
       expiresAtMs === undefined
         ? Number.POSITIVE_INFINITY
-        : Math.max(0, expiresAtMs - this.#clock.wallMs()),
+        : Math.max(0, expiresAtMs - clientWallMs(this.#clock)),
     );
     const isLimited = lifetimeMs < Number.POSITIVE_INFINITY;
     this.#expiresAtMs = isLimited ? after(this.#clock.monotonicMs(), lifetimeMs) : undefined;

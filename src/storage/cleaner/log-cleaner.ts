@@ -122,7 +122,7 @@ export class LogCleaner {
         // Retention skips a log during a cleaning, so it might never get to a busy one.
         log.deleteOldSegments(clock.wallMs());
         if (shouldRollEarly(log)) log.roll();
-        const plan = planCleaning(log, clock.wallMs());
+        const plan = planCleaning(log, clock.wallMs(), this.#context.brokerTimeIn(log));
         if (plan !== undefined) due.push(plan);
       } catch (error) {
         this.#failed(log, error);
@@ -135,7 +135,11 @@ export class LogCleaner {
   async #clean({ log, endOffset }: CleaningPlan, thread: number): Promise<void> {
     try {
       while (this.#isCleanable(log)) {
-        const plan = planCleaning(log, this.#context.clock.wallMs());
+        const plan = planCleaning(
+          log,
+          this.#context.clock.wallMs(),
+          this.#context.brokerTimeIn(log),
+        );
         if (plan === undefined || plan.firstDirtyOffset >= endOffset) break;
         await this.#newCleaning(plan, thread).run();
         this.#cleanings++;

@@ -2,6 +2,7 @@
 import type { Offset } from '../../base/ids';
 import type { WallMs } from '../../base/times';
 import { BATCH_OVERHEAD } from '../../protocol/records/batch';
+import { SAME_TIME } from '../context';
 import type { Log } from '../log/log';
 import { TIME_ENTRY_BYTES } from '../segment/indexes';
 import type { LogSegment } from '../segment/segment';
@@ -18,22 +19,29 @@ export interface CleaningPlan {
 }
 
 /** Undefined if the log is not due. */
-export function planCleaning(log: Log, now: WallMs): CleaningPlan | undefined {
+export function planCleaning(
+  log: Log,
+  now: WallMs,
+  brokerTimeOf = SAME_TIME,
+): CleaningPlan | undefined {
   const { segments, settings } = log;
   const firstDirtyOffset = Math.max(segments.firstDirtyOffset ?? 0, log.startOffset);
   const first = segments.indexOf(firstDirtyOffset);
   // This leaves out the active segment, and records that may still be aborted or truncated.
   const dirty = segments.list.slice(first, segments.indexOf(log.lastStableOffset));
   if (settings.minCompactionLagMs > 0) {
-    const young = dirty.findIndex((segment) => ageMs(segment, now) < settings.minCompactionLagMs);
+    const young = dirty.findIndex(
+      (segment) => ageMs(segment, now, brokerTimeOf) < settings.minCompactionLagMs,
+    );
     if (young >= 0) dirty.length = young;
   }
   const dirtyBytes = sizeOf(dirty);
   if (dirtyBytes === 0) return undefined;
   const clean = segments.list.filter(({ baseOffset }) => baseOffset < firstDirtyOffset);
   const dirtyRatio = dirtyBytes / (dirtyBytes + sizeOf(clean));
-  const isOverdue = ({ firstTimestamp }: LogSegment): boolean =>
-    firstTimestamp > 0 && now - firstTimestamp > settings.maxCompactionLagMs;
+  const isOverdue = ({ baseOffset, firstTimestamp }: LogSegment): boolean =>
+    firstTimestamp > 0 &&
+    now - brokerTimeOf(baseOffset, firstTimestamp) > settings.maxCompactionLagMs;
   if (dirtyRatio <= settings.minCleanableDirtyRatio && !dirty.some(isOverdue)) return undefined;
   const endOffset = segments.at(first + dirty.length).baseOffset;
   return { log, firstDirtyOffset, endOffset, dirtyRatio };
@@ -66,9 +74,10 @@ export function groupSegments({ segments, settings }: Log, endOffset: Offset): L
 }
 
 /** The age of the newest record. */
-function ageMs({ size, maxTimestamp, modifiedAt }: LogSegment, now: WallMs): number {
+function ageMs(segment: LogSegment, now: WallMs, brokerTimeOf: typeof SAME_TIME): number {
+  const { baseOffset, size, maxTimestamp, modifiedAt } = segment;
   if (size === 0) return Number.POSITIVE_INFINITY;
-  return now - (maxTimestamp >= 0 ? maxTimestamp : (modifiedAt ?? now));
+  return now - (maxTimestamp >= 0 ? brokerTimeOf(baseOffset, maxTimestamp) : (modifiedAt ?? now));
 }
 
 const sizeOf = (segments: readonly LogSegment[]): number =>

@@ -376,7 +376,7 @@ export class Log implements LogFolderListener {
     return this.#attempt('deleting segments of', () => {
       const { startOffset, endOffset, highWatermark } = this;
       const view = { segments: this.segments.list, startOffset, endOffset, highWatermark };
-      const count = deletableSegments(view, this.#settings, now);
+      const count = deletableSegments(view, this.#settings, now, this.#context.brokerTimeIn(this));
       if (count === 0 || this.segments.cleaning !== undefined) return 0;
       if (count === this.segmentCount) this.#roll(this.#endOffset);
       this.#increaseStartOffset(this.segments.at(count).baseOffset);
@@ -410,7 +410,8 @@ export class Log implements LogFolderListener {
   }
 
   removeExpiredProducers(now: WallMs): void {
-    this.#producers.removeExpired(now, this.#context.producerIdExpirationMs);
+    const context = this.#context;
+    this.#producers.removeExpired(now, context.producerIdExpirationMs, context.brokerTimeIn(this));
   }
 
   /** Resolves when everything appended so far survives a power loss. */
@@ -549,9 +550,9 @@ export class Log implements LogFolderListener {
       this.#epochs.clear();
       this.#producers.clear(offset);
       this.#startOffset = offset;
+      this.segments.create(offset, this.#settings);
       this.#setEndOffset(offset);
       this.#flusher.startsAt(offset);
-      this.segments.create(offset, this.#settings);
     });
   }
 

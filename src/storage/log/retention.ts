@@ -1,6 +1,7 @@
 /** Decides which old segments to delete: `retention.ms`, `retention.bytes` and the start offset. */
 import type { Offset } from '../../base/ids';
 import type { WallMs } from '../../base/times';
+import { SAME_TIME } from '../context';
 import type { LogSettings } from '../settings';
 
 export interface RetentionView {
@@ -24,7 +25,12 @@ export interface RetentionView {
  * must roll first. An empty active segment is never counted. Without `cleanup.policy=delete` only
  * segments below the start offset are deleted.
  */
-export function deletableSegments(view: RetentionView, settings: LogSettings, now: WallMs): number {
+export function deletableSegments(
+  view: RetentionView,
+  settings: LogSettings,
+  now: WallMs,
+  brokerTimeOf = SAME_TIME,
+): number {
   const retentionBytes = settings.isDeleting ? settings.retentionBytes : -1;
   const retentionMs = settings.isDeleting ? settings.retentionMs : -1;
   let excessBytes = retentionBytes < 0 ? -1 : sizeOf(view) - retentionBytes;
@@ -40,7 +46,9 @@ export function deletableSegments(view: RetentionView, settings: LogSettings, no
     const filled =
       segment.size > 0 ? segment : view.segments.slice(at).find(({ size }) => size > 0);
     const { maxTimestamp, modifiedAt = now } = filled ?? segment;
-    const newest = maxTimestamp >= 0 ? maxTimestamp : modifiedAt;
+    const filledEnd =
+      view.segments[view.segments.indexOf(filled ?? segment, at) + 1]?.baseOffset ?? view.endOffset;
+    const newest = maxTimestamp >= 0 ? brokerTimeOf(filledEnd - 1, maxTimestamp) : modifiedAt;
     const isTooOld = retentionMs >= 0 && now - newest > retentionMs;
     if (!isBelowStart && !isTooMuch && !isTooOld) break;
     count++;

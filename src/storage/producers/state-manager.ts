@@ -5,6 +5,7 @@
 import type { Offset, ProducerEpoch, ProducerId } from '../../base/ids';
 import type { WallMs } from '../../base/times';
 import { NO_SEQUENCE } from '../../protocol/records/batch';
+import { SAME_TIME } from '../context';
 import { type AbortedTransaction, OngoingTransactions } from './ongoing-transactions';
 import { VerificationGuards } from './verification';
 
@@ -128,9 +129,11 @@ export class ProducerStateManager {
   }
 
   /** Removes producers that have been idle for `producer.id.expiration.ms`. */
-  removeExpired(now: WallMs, expirationMs: number): void {
+  removeExpired(now: WallMs, expirationMs: number, brokerTimeOf = SAME_TIME): void {
     for (const state of this.all()) {
-      if (isExpired(state, now, expirationMs)) this.#states?.delete(state.producerId);
+      if (!isExpired(state, now, expirationMs)) continue;
+      const lastMs = brokerTimeOf(state.batches.at(-1)?.lastOffset ?? 0, state.lastTimestamp);
+      if (now - lastMs >= expirationMs) this.#states?.delete(state.producerId);
     }
     this.verifications.removeExpired(now, expirationMs);
   }

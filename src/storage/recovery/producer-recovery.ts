@@ -1,5 +1,7 @@
 /** Rebuilds the producer state of a log from the latest snapshot and the batches after it. */
+
 import type { Offset } from '../../base/ids';
+import { clientWallMs } from '../../platform/platform';
 import { CorruptRecordError } from '../../protocol/records/corrupt-record-error';
 import type { StorageContext } from '../context';
 import { CorruptLogError } from '../errors';
@@ -91,7 +93,7 @@ function loadLatestSnapshot(
   startOffset: Offset,
 ): void {
   producers.clear(startOffset);
-  const now = context.clock.wallMs();
+  const now = clientWallMs(context.clock);
   for (let offset = snapshots.latest; offset !== undefined; offset = snapshots.latest) {
     const states = snapshots.read(offset);
     if (states !== undefined) {

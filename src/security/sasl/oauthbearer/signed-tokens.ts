@@ -2,10 +2,12 @@
  * Verifies signed tokens (JWT) with the public keys of an identity provider, like Kafka's
  * BrokerJwtValidator (KIP-768).
  */
+
 import type { JWTVerifyOptions } from 'jose' with { 'resolution-mode': 'import' };
 import { OperatorError } from '../../../base/operator-error';
 import { errorMessage, systemErrorCode } from '../../../base/system-error';
 import { wallMs } from '../../../base/times';
+import { clientWallMs } from '../../../platform/platform';
 import { toDate } from '../../../platform/to-date';
 import type { SaslContext } from '../sasl-server';
 import { JsonWebKeys } from './json-web-keys';
@@ -33,7 +35,7 @@ export function signedTokens(context: SaslContext): TokenValidator {
 
   return {
     async validate(token): Promise<ValidToken> {
-      const currentDate = toDate(clock.wallMs());
+      const currentDate = toDate(clientWallMs(clock));
       try {
         const { payload } = await loadJose().jwtVerify(token, keys.find, {
           ...options,

@@ -2,8 +2,10 @@
  * Accepts tokens without a signature, like Kafka's OAuthBearerUnsecuredValidatorCallbackHandler.
  * Everyone can make such a token, so this is only for tests.
  */
+
 import { OperatorError } from '../../../base/operator-error';
 import { wallMs } from '../../../base/times';
+import { clientWallMs } from '../../../platform/platform';
 import type { SaslContext } from '../sasl-server';
 import { invalidToken, type TokenValidator, type ValidToken } from './token-validator';
 
@@ -44,7 +46,7 @@ export function unsecuredTokens(
       if (iat !== undefined && typeof iat !== 'number') {
         throw invalidToken('the claim iat of the token is not a number', 'correct the token');
       }
-      const nowMs = clock.wallMs();
+      const nowMs = clientWallMs(clock);
       if (iat !== undefined && (iat * 1000 > nowMs + skewMs || exp <= iat)) {
         throw invalidToken('the token is not valid yet', 'check the clocks of client and broker');
       }

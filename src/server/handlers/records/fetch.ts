@@ -192,7 +192,21 @@ class PartitionsFetch {
       isFirstRead: !this.#hasWaited,
     };
     if (this.#isFromFollower) return partition.readForFollower(this.#replicaId, read);
-    return this.#redirect(partition, wanted) ?? partition.read(read);
+    return (
+      this.#guard(partition, wanted) ?? this.#redirect(partition, wanted) ?? partition.read(read)
+    );
+  }
+
+  /** The result for a consumer that does not know yet that a test has reset the broker. */
+  #guard(partition: Partition, { fetchOffset }: FetchRequestPartition): PartitionRead | undefined {
+    const { session, clientId } = this.context;
+    if (session.fetchGuard === undefined) return undefined;
+    if (session.fetchGuard.rejects(partition, fetchOffset, clientId)) {
+      return { ...EMPTY_READ, errorCode: Errors.OFFSET_OUT_OF_RANGE };
+    }
+    if (!session.fetchGuard.withholds(partition, clientId)) return undefined;
+    const { highWatermark, lastStableOffset, startOffset } = partition;
+    return { ...EMPTY_READ, highWatermark, lastStableOffset, startOffset };
   }
 
   /** An empty result if the consumer should read from a replica in its own rack (KIP-392). */
@@ -364,6 +378,8 @@ class PartitionsFetch {
       minBytes: this.#minBytes,
       upTo: this.#upTo,
     };
+    const { session, clientId } = this.context;
+    if (session.fetchGuard?.withholds(partition, clientId) === true) return () => 0;
     if (!this.#isFromFollower) return () => partition.readableBytes(read);
     return () =>
       BigInt(partition.highWatermark) > wanted.highWatermark

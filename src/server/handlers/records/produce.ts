@@ -211,7 +211,7 @@ function append(
       ? failedWithLeader(topic, index, code, context, services)
       : failed(topic, index, code, message);
   }
-  const { validation: settings } = partition.settings;
+  const settings = validationSettings(partition, services);
   const nowMs = services.clock.wallMs();
   const outcome = validateAppend(records, settings, nowMs);
   if (outcome.outcome !== 'offload') {
@@ -222,6 +222,13 @@ function append(
     const received = receiveOffloaded(validated);
     return appendValidated(partition, received, verification, isAllAcks, context, services);
   });
+}
+
+/** After `advanceTime`, the timestamps of clients are behind by that much, but not too old. */
+function validationSettings({ settings: { validation } }: Partition, { clock }: Services) {
+  const aheadMs = clock.shift?.aheadMs ?? 0;
+  if (aheadMs === 0) return validation;
+  return { ...validation, timestampBeforeMaxMs: validation.timestampBeforeMaxMs + BigInt(aheadMs) };
 }
 
 function appendValidated(

@@ -1,0 +1,68 @@
+/**
+ * How far `advanceTime` has moved the wall time of the brokers. Clients still stamp their records
+ * with the real time. So that these count as new, it remembers how far ahead the brokers were when
+ * each offset was written. The records themselves stay as they are.
+ */
+import type { Offset } from '../../base/ids';
+import { wallMs } from '../../base/times';
+import type { Clock, TimeShift, TopicIdPartition } from '../../platform/platform';
+
+/** The records of a partition that were written between two jumps. */
+interface Period {
+  readonly endOffset: Offset;
+  readonly aheadMs: number;
+  /** In the time of the brokers. */
+  readonly endedAtMs: number;
+}
+
+export interface TimeState {
+  readonly aheadMs: number;
+  /** By partition, oldest first. */
+  readonly periods: ReadonlyMap<string, readonly Period[]>;
+}
+
+export const REAL_TIME: TimeState = { aheadMs: 0, periods: new Map() };
+
+type OffsetRange = TopicIdPartition & { readonly startOffset: Offset; readonly endOffset: Offset };
+
+export class BrokerTime implements TimeShift {
+  /** The clock for the nodes. Its timers and its monotonic time are the real ones. */
+  readonly clock: Clock;
+  state = REAL_TIME;
+
+  constructor(real: Clock) {
+    this.clock = { ...real, wallMs: () => wallMs(real.wallMs() + this.aheadMs), shift: this };
+  }
+
+  get aheadMs(): number {
+    return this.state.aheadMs;
+  }
+
+  periodsOf(partition: TopicIdPartition): readonly Period[] {
+    return this.state.periods.get(partitionKey(partition)) ?? [];
+  }
+
+  brokerTimeOf(partition: TopicIdPartition, offset: Offset, timestamp: number): number {
+    const period = this.periodsOf(partition).find(({ endOffset }) => offset < endOffset);
+    const shifted = timestamp + (period ?? this).aheadMs;
+    // A timestamp that would be in the future is in the time of the brokers already.
+    return shifted > (period?.endedAtMs ?? this.clock.wallMs()) ? timestamp : shifted;
+  }
+
+  /** `logs` are those of the leaders of all partitions. */
+  jump(durationMs: number, logs: Iterable<OffsetRange>): void {
+    const { aheadMs } = this;
+    const endedAtMs = this.clock.wallMs();
+    const periods = new Map<string, readonly Period[]>();
+    for (const log of logs) {
+      const { startOffset, endOffset } = log;
+      const kept = this.periodsOf(log).filter((period) => period.endOffset >= startOffset);
+      if (endOffset > (kept.at(-1)?.endOffset ?? 0)) kept.push({ endOffset, aheadMs, endedAtMs });
+      periods.set(partitionKey(log), kept);
+    }
+    this.state = { aheadMs: aheadMs + durationMs, periods };
+  }
+}
+
+export const partitionKey = ({ topicId, partition }: TopicIdPartition): string =>
+  `${topicId}-${partition}`;

@@ -1,0 +1,305 @@
+/**
+ * Leads clients that stay connected through a reset. It watches their requests to know the members
+ * of groups and the transactional producers. docs/decisions/reset-and-time.md has the reasons.
+ */
+import type { BrokerEpoch, Uuid } from '../../base/ids';
+import type { KafkaNode } from '../../broker/node';
+import type { Clock } from '../../platform/platform';
+import type { RequestOf, ResponseDraft } from '../../protocol/api';
+import type { ConsumerGroupHeartbeat } from '../../protocol/apis/consumer-group-heartbeat';
+import type { EndTxn } from '../../protocol/apis/end-txn';
+import type { LeaveGroup } from '../../protocol/apis/leave-group';
+import type { OffsetFetch } from '../../protocol/apis/offset-fetch';
+import type { SyncGroup } from '../../protocol/apis/sync-group';
+import { Errors } from '../../protocol/errors';
+import type { Partition } from '../../replication/partition/partition';
+import type { InFlightRequest } from '../../server/connection/in-flight-request';
+import { handleRequest, type RequestInterceptor } from '../../server/dispatch';
+import type { Services } from '../../server/services';
+import type { FetchGuard, Session } from '../../server/session';
+import { assignedPartitions } from '../traffic/traffic';
+
+/** How long records wait for a member that has not noticed the reset: two default heartbeats. */
+const NOTICE_TIMEOUT_MS = 10_000;
+/** How long they wait after it was told. A client rejoins at once, unless nobody polls it. */
+const REJOIN_TIMEOUT_MS = 2_000;
+/** The limit of each map. The oldest entry is forgotten first. */
+const MAX_ENTRIES = 10_000;
+
+type Assignment = readonly {
+  readonly topic?: string;
+  readonly topicId?: Uuid;
+  readonly partitions: readonly number[];
+}[];
+
+interface MemberIds {
+  readonly groupId: string;
+  readonly memberId: string;
+}
+
+interface Member extends MemberIds {
+  /** The only thing that connects the fetches of a client with its membership. */
+  readonly clientId: string | null;
+  readonly assignment: Assignment;
+  /** Its latest connection to the coordinator. */
+  session: Session;
+  /** The broker epoch of that coordinator. */
+  brokerEpoch: BrokerEpoch | undefined;
+  /** At the reset, it had not come back from a restart of its coordinator. */
+  isReconnecting?: boolean;
+  /** In monotonic time. Undefined until a reset ends its group. */
+  withheldUntilMs?: number;
+}
+
+export class LiveClients implements RequestInterceptor {
+  readonly #members = new Map<string, Member>();
+  /** The members that the last reset has ended, and that have not joined again. */
+  readonly #awaited = new Set<Member>();
+  /** The offsets that OffsetFetch has returned since the last reset. */
+  readonly #resumeOffsets = new Map<string, bigint>();
+  /** The latest connection of each transactional id. */
+  readonly #producers = new Map<string, Session>();
+  /** The transactional ids whose producers do not know that a reset ended their transaction. */
+  readonly #endedTransactions = new Map<string, true>();
+  #wasReset = false;
+
+  /** `open` has the open connections of clients. */
+  constructor(
+    private readonly clock: Pick<Clock, 'monotonicMs'>,
+    private readonly open: ReadonlyMap<Session, unknown>,
+  ) {}
+
+  handle(request: InFlightRequest, services: Services): unknown {
+    switch (request.handler.api.name) {
+      case 'Fetch':
+        if (this.#awaited.size > 0) request.session.fetchGuard ??= this.#guardOfNewConnections;
+        break;
+      case 'JoinGroup':
+        this.#joins(request);
+        break;
+      case 'LeaveGroup':
+        this.#leaves(request.body as RequestOf<typeof LeaveGroup>);
+        break;
+      case 'SyncGroup':
+        return this.#sync(request, services);
+      case 'ConsumerGroupHeartbeat':
+        return this.#consumerGroupHeartbeat(request, services);
+      case 'Heartbeat':
+      case 'OffsetCommit':
+      case 'TxnOffsetCommit':
+        return this.#refuseEnded(request, services) ?? run(request, services);
+      case 'OffsetFetch':
+        if (!this.#wasReset) break;
+        return this.#fetchOffsets(request, services);
+      case 'InitProducerId':
+      case 'EndTxn':
+        return this.#initOrEnd(request, services);
+      default:
+    }
+    return run(request, services);
+  }
+
+  isProducerConnected(transactionalId: string): boolean {
+    const session = this.#producers.get(transactionalId);
+    return session !== undefined && this.open.has(session);
+  }
+
+  /** A reset has replaced the logs, ended all groups and ended these transactions. */
+  afterReset(nodes: readonly KafkaNode[], transactionalIds: Iterable<string>): void {
+    const nowMs = this.clock.monotonicMs();
+    this.#wasReset = true;
+    this.#resumeOffsets.clear();
+    this.#awaited.clear();
+    for (const member of this.#members.values()) {
+      member.withheldUntilMs ??= nowMs + NOTICE_TIMEOUT_MS;
+      member.isReconnecting = !nodes.some(
+        (node) => node.brokerRole.brokerEpoch === member.brokerEpoch,
+      );
+      const mayReturn = member.isReconnecting && nowMs < member.withheldUntilMs;
+      if (mayReturn || this.open.has(member.session)) this.#awaited.add(member);
+    }
+    for (const id of transactionalIds) remember(this.#endedTransactions, id, true);
+    for (const { connections } of nodes) {
+      for (const { session } of connections) session.fetchGuard = this.#guardOfOldConnection();
+    }
+  }
+
+  readonly #guardOfNewConnections: FetchGuard = {
+    rejects: () => false,
+    withholds: (partition, clientId) => this.#withholds(partition, clientId, false),
+  };
+
+  #guardOfOldConnection(): FetchGuard {
+    const fetched = new WeakSet<Partition>();
+    return {
+      rejects: (partition, fetchOffset, clientId) => {
+        if (fetched.has(partition)) return false;
+        fetched.add(partition);
+        const { topic, index, startOffset } = partition;
+        const resumeOffset = this.#resumeOffsets.get(`${topic} ${index} ${clientId}`);
+        return fetchOffset > startOffset && fetchOffset !== resumeOffset;
+      },
+      withholds: (partition, clientId) => this.#withholds(partition, clientId, true),
+    };
+  }
+
+  /** A member that got new records before it joins again would then read them a second time. */
+  #withholds(partition: Partition, clientId: string | null, isOldConnection: boolean): boolean {
+    if (this.#awaited.size === 0) return false;
+    const nowMs = this.clock.monotonicMs();
+    const isOwner = (member: Member) => member.clientId === clientId && owns(member, partition);
+    const owners = [...this.#awaited].filter(
+      (one) => nowMs < (one.withheldUntilMs ?? 0) && isOwner(one),
+    );
+    const isConnected = owners.some(({ session }) => this.open.has(session));
+    if (isConnected && isOldConnection) return true;
+    if (!isConnected && !owners.some(({ isReconnecting }) => isReconnecting)) return false;
+    // If a new member may have sent the Fetch, it must not wait for one that may never come back.
+    return ![...this.#members.values()].some(
+      (one) => one.withheldUntilMs === undefined && isOwner(one),
+    );
+  }
+
+  /**
+   * All clients join again after UNKNOWN_MEMBER_ID. The coordinator would say GROUP_ID_NOT_FOUND,
+   * which some treat as fatal, or accept old offsets from a client that has dropped its member id.
+   */
+  #refuseEnded(request: InFlightRequest, services: Services): unknown {
+    const { handler, body, apiVersion } = request;
+    const member = this.#senderOf(request);
+    if (member === undefined) return undefined;
+    // TxnOffsetCommit comes from a producer.
+    const isOwn = handler.api.name !== 'TxnOffsetCommit';
+    if (isOwn) Object.assign(member, contactOf(request, services));
+    if (member.withheldUntilMs === undefined) return undefined;
+    const untilMs = this.clock.monotonicMs() + REJOIN_TIMEOUT_MS;
+    if (isOwn) member.withheldUntilMs = Math.min(member.withheldUntilMs, untilMs);
+    return handler.api.errorResponse(body, Errors.UNKNOWN_MEMBER_ID, apiVersion);
+  }
+
+  #senderOf({ body, session }: InFlightRequest): Member | undefined {
+    const ids = body as MemberIds;
+    if (ids.memberId !== '') return this.#members.get(memberKey(ids));
+    return [...this.#awaited].find((one) => one.session === session && one.groupId === ids.groupId);
+  }
+
+  #joins(request: InFlightRequest): void {
+    const member = this.#senderOf(request);
+    // A member of a living group stays known: it may keep its partitions during a rebalance.
+    if (member?.withheldUntilMs !== undefined) this.#forget(member);
+  }
+
+  #leaves({ groupId, memberId, members }: RequestOf<typeof LeaveGroup>): void {
+    for (const one of [{ memberId }, ...members]) this.#forget({ groupId, memberId: one.memberId });
+  }
+
+  #forget(ids: MemberIds): void {
+    const member = this.#members.get(memberKey(ids));
+    this.#members.delete(memberKey(ids));
+    if (member !== undefined) this.#awaited.delete(member);
+  }
+
+  async #sync(request: InFlightRequest, services: Services): Promise<unknown> {
+    const response = (await run(request, services)) as ResponseDraft<typeof SyncGroup>;
+    if (response.errorCode === Errors.NONE) {
+      this.#assigned(
+        request,
+        services,
+        request.body as MemberIds,
+        assignedPartitions(response.assignment),
+      );
+    }
+    return response;
+  }
+
+  async #consumerGroupHeartbeat(request: InFlightRequest, services: Services): Promise<unknown> {
+    const body = request.body as RequestOf<typeof ConsumerGroupHeartbeat>;
+    if (body.memberEpoch === 0) this.#joins(request);
+    const result = this.#refuseEnded(request, services) ?? run(request, services);
+    if (body.memberEpoch < 0) this.#forget(body);
+    const response = (await result) as ResponseDraft<typeof ConsumerGroupHeartbeat>;
+    if (response.assignment && body.memberEpoch >= 0) {
+      const ids = { groupId: body.groupId, memberId: response.memberId ?? body.memberId };
+      this.#assigned(request, services, ids, response.assignment.topicPartitions);
+    }
+    return response;
+  }
+
+  #assigned(
+    request: InFlightRequest,
+    services: Services,
+    ids: MemberIds,
+    assignment: Assignment,
+  ): void {
+    const { groupId, memberId } = ids;
+    const { clientId } = request;
+    remember(this.#members, memberKey(ids), {
+      groupId,
+      memberId,
+      clientId,
+      assignment,
+      ...contactOf(request, services),
+    });
+  }
+
+  /** A consumer that takes over a partition after the reset may start at the committed offset. */
+  async #fetchOffsets(request: InFlightRequest, services: Services): Promise<unknown> {
+    const response = (await run(request, services)) as ResponseDraft<typeof OffsetFetch>;
+    const isMember = [...this.#members.values()].some(({ session }) => session === request.session);
+    if (!isMember) return response;
+    for (const { topics = [] } of [response, ...(response.groups ?? [])]) {
+      for (const topic of topics) {
+        const { name, topicId = '' } = { topicId: undefined, ...topic };
+        const topicName = name || services.image().topicById(topicId)?.name;
+        for (const { partitionIndex, committedOffset } of topic.partitions) {
+          const key = `${topicName} ${partitionIndex} ${request.clientId}`;
+          remember(this.#resumeOffsets, key, committedOffset);
+        }
+      }
+    }
+    return response;
+  }
+
+  /**
+   * A producer whose transaction the reset has ended gets an empty one to commit or abort. An error
+   * would leave some clients unable to begin the next transaction.
+   */
+  #initOrEnd(request: InFlightRequest, services: Services): unknown {
+    const { transactionalId } = request.body as { readonly transactionalId: string | null };
+    if (transactionalId === null) return run(request, services);
+    remember(this.#producers, transactionalId, request.session);
+    if (!this.#endedTransactions.has(transactionalId)) return run(request, services);
+    if (request.handler.api.name === 'InitProducerId') {
+      this.#endedTransactions.delete(transactionalId);
+      return run(request, services);
+    }
+    const empty = { ...(request.body as RequestOf<typeof EndTxn>), partitions: [] };
+    return services.transactions.coordinator
+      .request(transactionalId, (all, ticket, now) => all.add(empty, 0, ticket, now))
+      .then(() => {
+        this.#endedTransactions.delete(transactionalId);
+        return run(request, services);
+      });
+  }
+}
+
+const run = (request: InFlightRequest, services: Services): unknown =>
+  handleRequest(request.handler, request.body, request, services);
+
+const contactOf = ({ session }: InFlightRequest, services: Services) => ({
+  session,
+  brokerEpoch: services.image().broker(services.nodeId)?.epoch,
+});
+
+const owns = ({ assignment }: Member, { topic, topicId, index }: Partition): boolean =>
+  assignment.some(
+    (one) => (one.topic === topic || one.topicId === topicId) && one.partitions.includes(index),
+  );
+
+const memberKey = ({ groupId, memberId }: MemberIds): string => JSON.stringify([groupId, memberId]);
+
+function remember<Value>(map: Map<string, Value>, key: string, value: Value): void {
+  map.delete(key);
+  map.set(key, value);
+  if (map.size > MAX_ENTRIES) map.delete(map.keys().next().value as string);
+}

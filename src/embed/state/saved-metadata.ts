@@ -1,0 +1,128 @@
+/** The records that take the metadata back to an earlier image. Brokers and leaders stay. */
+import { METADATA_VERSION } from '../../metadata/features';
+import { RESOURCE_TYPES, resourceOfKey } from '../../metadata/image/config-resources';
+import { isSame } from '../../metadata/image/diff';
+import type { MetadataImage } from '../../metadata/image/image';
+import type { ShardedMap } from '../../metadata/image/sharded-map';
+import { NO_LEADER, type Topic } from '../../metadata/image/topics';
+import {
+  aclRecord,
+  partitionRecord,
+  scramRecord,
+  tokenRecord,
+} from '../../metadata/records/conversion';
+import { type MetadataRecord, metadataRecord } from '../../metadata/records/metadata-record';
+import { isInternalTopic } from '../../server/helpers/internal-topics';
+
+export interface SavedMetadata {
+  readonly image: MetadataImage;
+  /** The topics of the image that are to exist. Internal topics always stay. */
+  readonly topics: readonly Topic[];
+}
+
+/** Deletes the topics that are new, or have other partitions or replicas than before. */
+export function deletionRecords(current: MetadataImage, saved: SavedMetadata): MetadataRecord[] {
+  const replicasOf = ({ partitions }: Topic) =>
+    Array.from(partitions.entries(), ([, { replicas }]) => [...replicas].sort().join()).join(' ');
+  const wanted = new Map(saved.topics.map((topic) => [topic.id, replicasOf(topic)]));
+  return [...current.topics()]
+    .filter((topic) => !isInternalTopic(topic.name) && wanted.get(topic.id) !== replicasOf(topic))
+    .map(({ id }) => metadataRecord('RemoveTopicRecord', 0, { topicId: id }));
+}
+
+/** Everything else. Brokers must have applied `deletionRecords`, since topics keep their ids. */
+export function restoringRecords(current: MetadataImage, saved: SavedMetadata): MetadataRecord[] {
+  return [
+    ...featureRecords(current, saved.image),
+    ...topicRecords(current, saved),
+    ...configRecords(current, saved),
+    ...quotaRecords(current, saved.image),
+    ...accessRecords(current, saved.image),
+  ];
+}
+
+function* featureRecords(current: MetadataImage, saved: MetadataImage): Iterable<MetadataRecord> {
+  for (const [name, featureLevel = 0] of differences(current.features, saved.features)) {
+    // The log may contain records that an earlier metadata.version does not have.
+    if (name === METADATA_VERSION) continue;
+    yield metadataRecord('FeatureLevelRecord', 0, { name, featureLevel });
+  }
+}
+
+function* topicRecords(current: MetadataImage, saved: SavedMetadata): Iterable<MetadataRecord> {
+  for (const { name, id: topicId, partitions } of saved.topics) {
+    const existing = current.topicByName(name);
+    if (existing?.id === topicId) continue;
+    // A client has created it automatically since the deletion.
+    if (existing !== undefined)
+      yield metadataRecord('RemoveTopicRecord', 0, { topicId: existing.id });
+    yield metadataRecord('TopicRecord', 0, { name, topicId });
+    for (const [index, partition] of partitions.entries()) {
+      const { replicas } = partition;
+      const registration = {
+        ...partition,
+        ...{ isr: replicas, addingReplicas: [], removingReplicas: [], elr: [], lastKnownElr: [] },
+        leader: replicas[0] ?? NO_LEADER,
+        // Clients ignore a lower epoch than they have seen. Each epoch has taken a record.
+        leaderEpoch: current.offset,
+      };
+      yield partitionRecord(topicId, index, registration, current.metadataVersion);
+    }
+  }
+}
+
+function* configRecords(current: MetadataImage, saved: SavedMetadata): Iterable<MetadataRecord> {
+  const changed = differences(current.overridesByResource, saved.image.overridesByResource);
+  for (const [key, wanted, actual] of changed) {
+    const { type, name: resourceName } = resourceOfKey(key);
+    if (type === 'topic' && !saved.topics.some(({ name }) => name === resourceName)) continue;
+    const resourceType = RESOURCE_TYPES[type];
+    for (const [name, value = null] of differences(actual, wanted)) {
+      yield metadataRecord('ConfigRecord', 0, { resourceType, resourceName, name, value });
+    }
+  }
+}
+
+function* quotaRecords(current: MetadataImage, saved: MetadataImage): Iterable<MetadataRecord> {
+  for (const [, wanted, actual] of differences(current.quotasByEntity, saved.quotasByEntity)) {
+    const parts = (wanted ?? actual)?.entity ?? [];
+    const entity = parts.map(({ type, name }) => ({ entityType: type, entityName: name }));
+    for (const [key, limit] of differences(actual?.limits, wanted?.limits)) {
+      const remove = limit === undefined;
+      yield metadataRecord('ClientQuotaRecord', 0, { entity, key, value: limit ?? 0, remove });
+    }
+  }
+}
+
+function* accessRecords(current: MetadataImage, saved: MetadataImage): Iterable<MetadataRecord> {
+  for (const [id, acl] of differences(current.aclsById, saved.aclsById)) {
+    yield acl ? aclRecord(acl) : metadataRecord('RemoveAccessControlEntryRecord', 0, { id });
+  }
+  for (const [, wanted, actual] of differences(current.scramByKey, saved.scramByKey)) {
+    if (wanted !== undefined) yield scramRecord(wanted);
+    else if (actual !== undefined) {
+      const { user: name, mechanism } = actual;
+      yield metadataRecord('RemoveUserScramCredentialRecord', 0, { name, mechanism });
+    }
+  }
+  for (const [tokenId, token] of differences(current.tokensById, saved.tokensById)) {
+    yield token
+      ? tokenRecord(token)
+      : metadataRecord('RemoveDelegationTokenRecord', 0, { tokenId });
+  }
+}
+
+type Entries<Value> = ReadonlyMap<string, Value> | ShardedMap<Value> | undefined;
+
+/** First the entries that have to go, then those that are missing or different. */
+function* differences<Value>(
+  actual: Entries<Value>,
+  wanted: Entries<Value>,
+): Iterable<[key: string, wanted: Value | undefined, actual: Value | undefined]> {
+  for (const [key, value] of actual ?? []) {
+    if (wanted?.get(key) === undefined) yield [key, undefined, value];
+  }
+  for (const [key, value] of wanted ?? []) {
+    if (!isSame(actual?.get(key), value)) yield [key, value, actual?.get(key)];
+  }
+}

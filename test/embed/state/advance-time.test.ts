@@ -1,0 +1,181 @@
+/** `advanceTime`, with clients that stay connected and use the real time. */
+import { parseDuration } from '../../../src/embed/state/advance-time';
+import { DescribeProducers } from '../../../src/protocol/apis/describe-producers';
+import { ListTransactions } from '../../../src/protocol/apis/list-transactions';
+import { Metadata } from '../../../src/protocol/apis/metadata';
+import { eventually } from '../../support/eventually';
+import { ask, connect } from '../cluster-requests';
+import {
+  atEnd,
+  consumerOf,
+  contents,
+  messages,
+  oneBroker,
+  PATIENT,
+  producerOf,
+  TARGETS,
+  toT,
+} from './support';
+
+const DAY_MS = 86_400_000;
+
+test.each(TARGETS)(
+  'on %s, records and transactions age from when they were written',
+  async (_name, start) => {
+    const target = await start({ settings: { 'log.message.timestamp.before.max.ms': DAY_MS } });
+    const producer = await producerOf(target);
+    await producer.send(toT('old'));
+    await target.advanceTime('5d');
+    const timestamp = Date.now();
+    await producer.send({ topic: 't', messages: [{ value: 'client', timestamp: `${timestamp}` }] });
+    await target.advanceTime('1d');
+    await target.produce('t', messages('helper'));
+    const snapshot = await target.snapshot();
+    for (const _ of ['before', 'after the restore']) {
+      await target.advanceTime('5d 23h');
+      expect(await contents(target)).toEqual(['1:client', '2:helper']);
+      expect((await target.messages('t'))[0]?.timestamp).toBe(timestamp);
+      await target.advanceTime('2h');
+      expect(await contents(target)).toEqual(['2:helper']);
+      await target.advanceTime('1d');
+      expect(await contents(target)).toEqual([]);
+      await target.restore(snapshot);
+    }
+
+    await target.reset();
+    const transactional = await producerOf(target, {
+      transactionalId: 'x',
+      transactionTimeout: 900_000,
+    });
+    const open = await transactional.transaction();
+    await open.send(toT('open'));
+    await producer.send(toT('behind'));
+    await target.advanceTime('8m');
+    expect(await contents(target)).toEqual([]);
+    await target.advanceTime('8m');
+    expect(await contents(target)).toEqual(['1:behind']);
+    await expect(open.commit()).rejects.toThrow();
+  },
+);
+
+test('the clock stays ahead after a restart, and goes back with a reset', async () => {
+  const broker = await oneBroker({ settings: { 'log.message.timestamp.type': 'LogAppendTime' } });
+  const daysAhead = async () => {
+    await broker.produce('t', messages('a'));
+    const [{ timestamp = 0 } = {}] = await broker.messages('t');
+    return Math.abs(Math.round((timestamp - Date.now()) / DAY_MS));
+  };
+  await broker.advanceTime('8d');
+  await broker.restart();
+  expect(await daysAhead()).toBe(8);
+  await broker.reset();
+  expect(await daysAhead()).toBe(0);
+});
+
+test('one call compacts a log and removes its tombstones when their time is over', async () => {
+  const settings = { 'cleanup.policy': 'compact', 'min.compaction.lag.ms': DAY_MS };
+  const broker = await oneBroker({ topics: [{ topic: 't', settings }] });
+  await broker.advanceTime('30d');
+  const producer = await producerOf(broker);
+  const records = [
+    { key: 'a', value: '1' },
+    { key: 'b', value: '2' },
+    { key: 'a', value: null },
+  ];
+  for (const record of records) await producer.send({ topic: 't', messages: [record] });
+  const snapshot = await broker.snapshot();
+  const after = async (duration: string) => {
+    await broker.restore(snapshot);
+    await broker.advanceTime(duration);
+    return contents(broker);
+  };
+  expect(await after('23h')).toEqual(['0:1', '1:2', '2:null']);
+  expect(await after('47h')).toEqual(['1:2', '2:null']);
+  expect(await after('49h')).toEqual(['1:2']);
+  await broker.restore(await broker.snapshot());
+  await broker.produce('t', [{ key: 'c', value: '3' }]);
+  await broker.kill();
+  await broker.restart();
+  expect(await contents(broker)).toEqual(['1:2', '3:3']);
+});
+
+test('live members, their offsets and connections survive, unless sessions end', async () => {
+  const broker = await oneBroker();
+  const channel = await connect(broker.port);
+  atEnd(() => channel.close());
+  await consumerOf(broker);
+  await broker.produce('t', messages('a'));
+  const { members } = await broker.waitForLag('g', 0, PATIENT);
+  await broker.advanceTime('8d');
+  await broker.advanceTime(1, { sessions: true });
+  expect(await broker.groups()).toMatchObject([{ members, partitions: [{ committedOffset: 1 }] }]);
+  await channel.request(Metadata, 9, { topics: [] });
+
+  await broker.inject({ api: 'JoinGroup', error: 'REBALANCE_IN_PROGRESS' });
+  await broker.advanceTime('8d', { sessions: true });
+  expect(await broker.groups()).toEqual([]);
+  await expect(channel.request(Metadata, 9, { topics: [] })).rejects.toThrow();
+  await broker.removeFaults();
+  await broker.waitForGroup('g', PATIENT);
+});
+
+test('offsets expire seven days after the last member has left', async () => {
+  const broker = await oneBroker();
+  const { consumer } = await consumerOf(broker);
+  await broker.produce('t', messages('a'));
+  await broker.waitForLag('g', 0, PATIENT);
+  await broker.advanceTime('3d');
+  await consumer.disconnect();
+  await broker.advanceTime('6d');
+  expect(await broker.groups()).toHaveLength(1);
+  await broker.advanceTime('1d');
+  expect(await broker.groups()).toEqual([]);
+});
+
+test('a transactional id expires only after its producer has disconnected', async () => {
+  const broker = await oneBroker();
+  const producer = await producerOf(broker, { transactionalId: 'x' });
+  for (const value of ['a', 'b']) {
+    const transaction = await producer.transaction();
+    await transaction.send(toT(value));
+    await transaction.commit();
+    await broker.advanceTime('8d');
+  }
+  await producer.disconnect();
+  await eventually(async () => {
+    await broker.advanceTime('8d');
+    const listed = await ask(broker.port, ListTransactions, {
+      stateFilters: [],
+      producerIdFilters: [],
+    });
+    return listed.transactionStates.length === 0;
+  });
+});
+
+test('a partition remembers an idempotent producer for a day after its last record', async () => {
+  const broker = await oneBroker();
+  await broker.advanceTime('8d');
+  await (await producerOf(broker)).send(toT('a'));
+  await broker.restart();
+  for (const count of [1, 0]) {
+    await broker.advanceTime('13h');
+    const { topics } = await ask(broker.port, DescribeProducers, {
+      topics: [{ name: 't', partitionIndexes: [0] }],
+    });
+    expect(topics[0]?.partitions[0]?.activeProducers).toHaveLength(count);
+  }
+});
+
+test('a duration is a number of milliseconds or a text with units', () => {
+  expect([0, 250, '5ms', '1.5s', '1h 30m', '1w1d'].map(parseDuration)).toEqual([
+    0,
+    250,
+    5,
+    1500,
+    5_400_000,
+    8 * DAY_MS,
+  ]);
+  for (const wrong of [-1, Number.NaN, Infinity, '', '5', '-1d', '8 days', '999999w', undefined]) {
+    expect(() => parseDuration(wrong)).toThrow('is not a duration');
+  }
+});

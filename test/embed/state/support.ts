@@ -1,0 +1,98 @@
+/** Brokers and clusters with kafkajs clients that stay connected until the end of a test. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Kafka, logLevel, Partitioners, type ProducerConfig } from 'kafkajs';
+import {
+  type RunningBroker,
+  type RunningCluster,
+  type StartClusterOptions,
+  startBroker,
+  startCluster,
+} from '../../../src';
+
+export type Target = RunningBroker | RunningCluster;
+type Options = Pick<StartClusterOptions, 'topics' | 'settings' | 'dataFolder'>;
+
+/** For waits on a busy machine. */
+export const PATIENT = { timeout: 120_000 };
+
+const cleanUps: (() => unknown)[] = [];
+export const atEnd = (cleanUp: () => unknown): void => void cleanUps.unshift(cleanUp);
+afterEach(async () => {
+  for (const cleanUp of cleanUps.splice(0)) await cleanUp();
+});
+
+async function started<T extends Target>(
+  start: (options: Options) => Promise<T>,
+  options: Options,
+) {
+  const small = { 'offsets.topic.num.partitions': 2, 'transaction.state.log.num.partitions': 2 };
+  const target = await start({
+    topics: ['t'],
+    ...options,
+    settings: { ...small, ...options.settings },
+  });
+  atEnd(() => target.stop());
+  return target;
+}
+
+export const oneBroker = (options: Options = {}) => started(startBroker, options);
+export const threeBrokers = (options: Options = {}) => started(startCluster, options);
+
+export function withFolder(options: Options = {}): Options {
+  const dataFolder = mkdtempSync(join(tmpdir(), 'ottla-state-'));
+  atEnd(() => rmSync(dataFolder, { recursive: true }));
+  return { ...options, dataFolder };
+}
+
+export const TARGETS: [string, (options?: Options) => Promise<Target>][] = [
+  ['a broker in memory', oneBroker],
+  ['a cluster with a data folder', (options) => threeBrokers(withFolder(options))],
+];
+
+const kafkaOf = ({ brokers }: Target) =>
+  new Kafka({ brokers, logLevel: logLevel.NOTHING, retry: { initialRetryTime: 10, retries: 20 } });
+
+async function connected<Client extends Record<'connect' | 'disconnect', () => Promise<void>>>(
+  client: Client,
+) {
+  await client.connect();
+  atEnd(() => client.disconnect());
+  return client;
+}
+
+export const adminOf = (target: Target) => connected(kafkaOf(target).admin());
+
+export const producerOf = (target: Target, config: ProducerConfig = {}) =>
+  connected(
+    kafkaOf(target).producer({
+      idempotent: true,
+      createPartitioner: Partitioners.DefaultPartitioner,
+      ...config,
+    }),
+  );
+
+/** A member of the group `g` that reads `t`. `received` has all values so far. */
+export async function consumerOf(target: Target) {
+  const consumer = await connected(
+    kafkaOf(target).consumer({ groupId: 'g', heartbeatInterval: 100, maxWaitTimeInMs: 50 }),
+  );
+  const received: string[] = [];
+  await consumer.subscribe({ topic: 't', fromBeginning: true });
+  await consumer.run({
+    eachMessage: async ({ message }) => void received.push(`${message.value}`),
+  });
+  return { consumer, received };
+}
+
+export const messages = (...values: string[]) => values.map((value) => ({ value }));
+
+/** What `send` of kafkajs takes. */
+export const toT = (...values: string[]) => ({ topic: 't', messages: messages(...values) });
+
+/** `offset:value` of the committed records. */
+export async function contents(target: Target, topic = 't'): Promise<string[]> {
+  const all = await target.messages(topic, { as: 'string' });
+  return all.map(({ offset, value }) => `${offset}:${value}`);
+}
