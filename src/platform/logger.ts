@@ -96,6 +96,9 @@ function loggerWith(
       const ended = (times: number): void => log(level, `resolved: ${event}`, { ...fields, times });
       if (conditions?.isMetAgain(`${event}\n${subject}`, ended) !== true) log(level, event, fields);
     },
+    warnOncePerMinute: (event, fields, kind = '') => {
+      if (conditions?.mute(event, kind) !== false) log('warn', event, fields);
+    },
     with: (fields) => loggerWith(write, levels, conditions, { ...common, ...fields }),
     levels,
   };
@@ -103,10 +106,15 @@ function loggerWith(
 
 /** A problem that was not reported for this long has ended. All retries are more frequent. */
 const QUIET_MS = 30_000;
+const MUTED_MS = 60_000;
+/** Clients can invent kinds, for example user names. An event gets this many lines per minute. */
+const MAX_MUTED_KINDS = 100;
 
 /** The recurring problems that were reported recently. */
 class Conditions {
   readonly #timesMet = new Map<string, number>();
+  /** By event. */
+  readonly #mutedKinds = new Map<string, Set<string>>();
 
   constructor(private readonly timers: Timers) {}
 
@@ -116,6 +124,15 @@ class Conditions {
     this.#timesMet.set(key, times);
     if (times === 1) this.#lookLater(key, 1, ended);
     return times > 1;
+  }
+
+  /** Mutes this kind of the event for a minute. False if it is muted already. */
+  mute(event: string, kind: string): boolean {
+    const muted = this.#mutedKinds.get(event) ?? new Set();
+    if (muted.has(kind) || muted.size >= MAX_MUTED_KINDS) return false;
+    this.#mutedKinds.set(event, muted.add(kind));
+    this.timers.setTimer(MUTED_MS, () => muted.delete(kind));
+    return true;
   }
 
   #lookLater(key: string, timesBefore: number, ended: (times: number) => void): void {

@@ -328,6 +328,11 @@ export interface Logger {
    * `event` and `subject` are about the same problem.
    */
   recurring(level: LogLevel, event: string, fields?: LogFields, subject?: string): void;
+  /**
+   * For a mistake that clients can repeat as often as they like: logs a warning, and then none with
+   * the same `event` and `kind` for a minute. Say who the client is, and add the field `fix`.
+   */
+  warnOncePerMinute(event: string, fields: LogFields, kind?: string): void;
   /** A logger that adds `fields` to each line. */
   with(fields: LogFields): Logger;
   /** Which lines are written. All loggers of a node share them. */

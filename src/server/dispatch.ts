@@ -6,6 +6,7 @@
 import { InvariantError, invariant } from '../base/invariant';
 import type { MonotonicMs } from '../base/times';
 import { crash } from '../platform/crash';
+import type { AnyApi, ApiListener } from '../protocol/api';
 import { ApiVersions } from '../protocol/apis/api-versions';
 import { SaslAuthenticate } from '../protocol/apis/sasl-authenticate';
 import { decodeRequest } from '../protocol/codec/codec';
@@ -65,12 +66,17 @@ export class Dispatcher {
     const isAllowed = authenticator?.allows(api) ?? true;
     const handler = this.registry.find(api.key, listenerType);
     if (handler === undefined) {
-      throw new CloseConnection(`${api.name} is not served on this listener`);
+      throw notServed(
+        `${api.name} is not served on this listener`,
+        clientId,
+        insteadOf(api, listenerType),
+      );
     }
     const isSupported = isServed(handler, requestApiVersion);
     // Clients send ApiVersions before they know its versions. They expect version 0 (KIP-511).
     if (!isSupported && !(api.key === ApiVersions.key && isAllowed)) {
-      throw new CloseConnection(`version ${requestApiVersion} of ${api.name} is not served`);
+      const fix = `use a client that sends version ${servedVersions(handler).join(' to ')}`;
+      throw notServed(`version ${requestApiVersion} of ${api.name} is not served`, clientId, fix);
     }
     const request = new InFlightRequest(
       connection,
@@ -148,6 +154,19 @@ export class Dispatcher {
 }
 
 const NO_PARTS: readonly Part[] = [];
+
+const notServed = (reason: string, clientId: string | null, fix: string): CloseConnection =>
+  new CloseConnection(reason, { fields: { clientId, fix } });
+
+/** What a client can do if a listener does not serve an API. */
+function insteadOf({ name, listeners }: AnyApi, listener: ApiListener): string {
+  if (!listeners.includes(listener)) {
+    return `connect to the port for ${listener === 'broker' ? 'controllers' : 'clients'}`;
+  }
+  if (name.startsWith('Streams')) return 'set group.protocol=classic in Kafka Streams';
+  if (name.includes('Share')) return 'use a consumer group, because ottla has no share groups';
+  return 'use only the APIs in docs/apis.md';
+}
 
 function writeEncoded(writer: Writer, { bytes, isTruncated }: EncodedResponse): void {
   if (isTruncated) {

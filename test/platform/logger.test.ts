@@ -104,6 +104,14 @@ describe('a recurring condition', () => {
   });
 });
 
+test('clients that invent kinds of a mistake neither flood the log nor hide other events', () => {
+  const events: string[] = [];
+  const log = createLogger((_level, event) => void events.push(event), new ManualClock());
+  for (let user = 0; user < 1000; user++) log.warnOncePerMinute('login', {}, `${user}`);
+  log.warnOncePerMinute('other', {});
+  expect(events).toEqual([...Array(100).fill('login'), 'other']);
+});
+
 test('a silent logger writes nothing and does not load the libraries', () => {
   jest.isolateModules(() => {
     jest.doMock('pino', () => {

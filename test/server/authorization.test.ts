@@ -178,7 +178,7 @@ test('no API does anything for a client without ACLs', async () => {
   expect(cluster.image.offset).toBe(offset);
   const denials = cluster.machine.lines.filter(({ event }) => event.startsWith('denied'));
   expect(denials).toContainEqual({
-    level: 'info',
+    level: 'warn',
     event: 'denied: the user needs an ACL',
     fields: expect.objectContaining({
       user: 'User:ANONYMOUS',

@@ -60,7 +60,7 @@ export class StandardAuthorizer implements Authorizer {
     const fields = { user, clientHost: client.clientHost, operation: needed, [type]: name };
     const subject = `${user} ${operation} ${type}`;
     if (operation !== 'clusterAction') {
-      logger.recurring('info', 'denied: the user needs an ACL', fields, subject);
+      logger.recurring('warn', 'denied: the user needs an ACL', fields, subject);
       return;
     }
     const event = 'denied: if this user is another node, add it to super.users';

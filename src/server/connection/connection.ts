@@ -228,10 +228,11 @@ export class Connection implements LinkOwner, RequestConnection {
   /** Closes the connection and logs the reason. */
   closeWithReason(reason: string, fields: LogFields = {}): void {
     if (this.#isClosed) return;
-    const { logFields, clientHost } = this.session;
+    const { logFields, listener } = this.session;
     const allFields = { ...logFields, reason, ...fields };
-    const subject = `${clientHost} ${reason}`;
-    this.dependencies.logger.recurring('info', 'connection closed', allFields, subject);
+    // Another length or version is the same kind of mistake.
+    const kind = `${listener} ${reason.replace(/-?\d+/g, '')}`;
+    this.dependencies.logger.warnOncePerMinute('connection closed', allFields, kind);
     this.destroy();
   }
 
@@ -371,7 +372,10 @@ export class Connection implements LinkOwner, RequestConnection {
   /** The send queue has sent bytes, or could not read the file of a response. */
   #onSent(error?: Error): void {
     if (error !== undefined) {
-      this.closeWithReason('the response could not be sent', { error });
+      // This is normal if the client has just ended.
+      const fields = { ...this.session.logFields, reason: 'the response could not be sent', error };
+      if (!this.#isClosed) this.dependencies.logger.recurring('info', 'connection closed', fields);
+      this.destroy();
       return;
     }
     this.#lastActiveMs = this.dependencies.clock.monotonicMs();
@@ -419,7 +423,8 @@ export class Connection implements LinkOwner, RequestConnection {
     if (this.#isClosed) return;
     const isExpected = error instanceof CloseConnection || error instanceof MalformedFrameError;
     if (isExpected && error.cause === undefined) {
-      const fields = this.#hasHandledRequest ? {} : this.#howToConnect;
+      const fix = 'use the APIs in docs/apis.md, and at most socket.request.max.bytes per request';
+      const fields = this.#hasHandledRequest ? { fix } : this.#howToConnect;
       this.closeWithReason(error.message, 'fields' in error ? error.fields : fields);
       return;
     }

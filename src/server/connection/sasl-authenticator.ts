@@ -217,8 +217,8 @@ export class SaslAuthenticator {
     const user = error.user === undefined ? {} : { user: shorten(error.user) };
     const mechanism = this.#exchange?.mechanism;
     const fields = { ...context.session.logFields, mechanism, ...user, reason, fix };
-    const subject = `${context.session.clientHost} ${user.user} ${reason}`;
-    this.#logger.recurring('info', 'authentication failed', fields, subject);
+    const kind = `${context.session.clientHost} ${user.user} ${reason}`;
+    this.#logger.warnOncePerMinute('authentication failed', fields, kind);
   }
 }
 

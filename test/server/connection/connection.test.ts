@@ -305,7 +305,7 @@ describe('failures', () => {
     expect([client.isClosed, other.isClosed]).toEqual([true, false]);
     expect(node.lines).toHaveLength(1);
     expect(node.lines[0]).toMatchObject({
-      level: 'info',
+      level: 'warn',
       event: 'connection closed',
       fields: {
         reason: expect.stringMatching(reason),

@@ -27,13 +27,14 @@ export const consumerGroupHeartbeat = serve({
     const { errorCode, errorMessage: reason } = response;
     if (errorCode !== Errors.NONE && request.memberEpoch === JOIN_EPOCH) {
       // Some clients try again for ever and report nothing.
-      const fields = { group: request.groupId, clientId: context.clientId, reason };
-      services.logger.recurring(
-        'warn',
-        'consumer cannot join its group',
-        fields,
-        errorName(errorCode),
-      );
+      const { session, clientId } = context;
+      const isDisabled = errorCode === Errors.UNSUPPORTED_VERSION;
+      const fix = isDisabled
+        ? { fix: 'enable it, or set group.protocol=classic in the client' }
+        : {};
+      const fields = { ...session.logFields, clientId, group: request.groupId, reason, ...fix };
+      const kind = errorName(errorCode);
+      services.logger.warnOncePerMinute('consumer cannot join its group', fields, kind);
     }
     return response;
   },

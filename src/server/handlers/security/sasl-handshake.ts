@@ -5,9 +5,14 @@ import { serve } from '../../handler';
 
 export const saslHandshake = serve({
   api: SaslHandshake,
-  handle: ({ mechanism }, context) =>
-    context.session.authenticator?.handshake(mechanism, context) ?? {
-      errorCode: Errors.ILLEGAL_SASL_STATE,
-      mechanisms: [],
-    },
+  handle({ mechanism }, context, { logger }) {
+    const { authenticator, logFields, listener, securityProtocol } = context.session;
+    if (authenticator !== undefined) return authenticator.handshake(mechanism, context);
+    const fix =
+      `set security.protocol=${securityProtocol} in the client and remove its SASL settings, ` +
+      'or give the broker users (docs/security.md)';
+    const fields = { ...logFields, clientId: context.clientId, mechanism, fix };
+    logger.warnOncePerMinute('client uses SASL, but this listener does not', fields, listener);
+    return { errorCode: Errors.ILLEGAL_SASL_STATE, mechanisms: [] };
+  },
 });
