@@ -3,6 +3,9 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Kafka, logLevel } from 'kafkajs';
+import { clientOf } from '../../src/cli/admin/run';
+import { checked } from '../../src/client/cluster/cluster-client';
+import { ConsumerGroupHeartbeat } from '../../src/protocol/apis';
 import {
   formatKafka,
   freePort,
@@ -20,7 +23,10 @@ const withOttla: ForeignSuite = {
   broker: 'shared',
   missing: async () => undefined,
   cases: [
-    { name: 'the admin commands work with ottla', run: (ottla) => steps(ottla.bootstrapServers) },
+    {
+      name: 'the admin commands work with ottla',
+      run: (ottla) => steps(ottla.bootstrapServers, /Last rebalance at .* Caused by ottla-cli/),
+    },
   ],
 };
 
@@ -44,14 +50,14 @@ async function stepsWithKafka(): Promise<void> {
   const server = startKafka(file);
   try {
     await untilOpen(port, server);
-    await steps(`localhost:${port}`);
+    await steps(`localhost:${port}`, /Apache Kafka only logs it/);
   } finally {
     await server.stop('SIGKILL');
     folder.end();
   }
 }
 
-async function steps(address: string): Promise<void> {
+async function steps(address: string, explanation: RegExp): Promise<void> {
   const env = { KAFKA_BOOTSTRAP_SERVERS: address, NODE_EXTRA_CA_CERTS: '' };
   const prints = async (line: string, expected: RegExp, input = ''): Promise<void> => {
     const args = [COMMAND, ...line.split(' '), '--timeout', '60'];
@@ -73,7 +79,11 @@ async function steps(address: string): Promise<void> {
   await prints('groups', /^billing /m);
   await prints('groups delete billing', /^Deleted/);
 
-  await prints('produce automatic 007', /^automatic +0 +1 /m);
+  await joinConsumerGroup(address, 'modern', '1.0');
+  await prints('groups describe modern', /^modern +consumer .*^ottla-cli .* 1\.0:0,1$/ms);
+  await prints('groups explain modern', explanation);
+
+  await prints('produce automatic 007 -- -1.0', /^automatic +0 +2 /m);
   const kafka = new Kafka({ brokers: [address], logLevel: logLevel.NOTHING });
   const producer = kafka.producer({ transactionalId: 'pay', transactionTimeout: 600_000 });
   await producer.connect();
@@ -81,6 +91,27 @@ async function steps(address: string): Promise<void> {
   await producer.disconnect();
   await prints('txns --open', /^pay +Ongoing/m);
   await prints('txns abort pay', /^Aborted/);
-  await prints('consume automatic', /^007\n$/);
+  await prints('consume automatic', /^007\n-1\.0\n$/);
   await prints('topics delete 1.0 automatic', /^Deleted topic automatic\.$/m);
+}
+
+/** Joins with the protocol of KIP-848. The member stays until its session ends. */
+async function joinConsumerGroup(address: string, groupId: string, topic: string): Promise<void> {
+  const client = clientOf({ bootstrapServer: address, timeout: '60' });
+  const join = { subscribedTopicNames: [topic], topicPartitions: [], rebalanceTimeoutMs: 60_000 };
+  try {
+    for (let memberEpoch = 0; ; ) {
+      const request = { ...join, groupId, memberId: 'member', memberEpoch };
+      const response = await client.toCoordinator(
+        'group',
+        groupId,
+        ConsumerGroupHeartbeat,
+        request,
+      );
+      ({ memberEpoch } = checked(response, 'heartbeat'));
+      if (response.assignment?.topicPartitions.length) return;
+    }
+  } finally {
+    client.close();
+  }
 }

@@ -15,7 +15,7 @@ export async function warnOfUnknownHosts(
     log.warn('advertised host does not resolve: clients on this machine cannot use this listener', {
       listener: name,
       host,
-      fix: 'if they need it, use --advertised-host localhost or change advertised.listeners',
+      fix: 'if they need it, advertise localhost: see advertised.listeners and --advertised-host',
     });
   }
 }

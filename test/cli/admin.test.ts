@@ -143,6 +143,7 @@ test('a group with members is described and explained, but neither reset nor del
   await consumer.subscribe({ topic: 'work' });
   await consumer.run({ eachMessage: async () => undefined });
   expect(await run(GROUPS.describe, { group })).toMatch(/^shop .* work:0,1$/m);
+  expect(await run(GROUPS.explain, { group })).toMatch(/Last rebalance .* Caused by shop at /);
   const reset = { group, topic: ['work'], to: 'latest', execute: true };
   await expect(run(GROUPS.reset, reset)).rejects.toThrow('stop its consumers');
   await expect(run(GROUPS.delete, { groups: [group] })).rejects.toThrow('stop its consumers');

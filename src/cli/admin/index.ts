@@ -33,13 +33,13 @@ export function addAdminCommands(yargs: Argv, args: readonly string[]): void {
       if (!isBare) family.demandCommand(1, `ottla: ${name} needs one of ${names}.`);
     });
   }
-  add(yargs, PRODUCE, false);
-  add(yargs, CONSUME, false);
+  for (const command of [PRODUCE, CONSUME]) {
+    add(yargs, { ...command, options: { ...command.options, ...COMMON_OPTIONS } }, false);
+  }
 }
 
 function add(yargs: Argv, command: AdminCommand, isDefault: boolean): void {
-  const { usage, describe } = command;
-  const options = { ...command.options, ...COMMON_OPTIONS };
+  const { usage, describe, options = {} } = command;
   const [, ...positionals] = usage.match(/\w+/g) ?? [];
   yargs.command(
     isDefault ? [usage, '$0'] : usage,
@@ -50,10 +50,11 @@ function add(yargs: Argv, command: AdminCommand, isDefault: boolean): void {
       return builder.options(options);
     },
     async (args: Record<string, unknown>) => {
-      for (const [name, { array }] of Object.entries(options)) {
+      for (const [name, { array }] of Object.entries({ ...options, ...COMMON_OPTIONS })) {
         if (array === true || !Array.isArray(args[name])) continue;
         throw new ExitError(USAGE, `ottla: --${name} can be used only once.`);
       }
+      addRest(args, /(\w+)\.\./.exec(usage)?.[1]);
       // A reader such as `head` closes the pipe when it has enough.
       process.stdout.on('error', (error) =>
         process.exit(systemErrorCode(error) === 'EPIPE' ? 0 : reportFailure(error)),
@@ -61,6 +62,14 @@ function add(yargs: Argv, command: AdminCommand, isDefault: boolean): void {
       await runAdmin(command, args as never, { input, write });
     },
   );
+}
+
+/** Words after `--` can start with a dash. They belong to the argument that takes a list. */
+function addRest(args: Record<string, unknown>, list: string | undefined): void {
+  const rest = args['--'];
+  if (!Array.isArray(rest) || rest.length === 0) return;
+  if (list === undefined) throw new ExitError(USAGE, `ottla: unknown argument: ${rest[0]}`);
+  args[list] = [args[list] ?? [], rest].flat();
 }
 
 function input(): AsyncIterable<Buffer> {

@@ -43,6 +43,8 @@ export async function execCommand(args: readonly string[]): Promise<void> {
   const broker = await (brokers === 1 ? startBroker(common) : startCluster({ ...common, brokers }));
   // How the quorum elected its leader does not explain why a test failed.
   log = log.filter((line) => /"level":"(warn|error)"/.test(line));
+  const ready = { level: 'info', event: 'broker is ready', address: broker.bootstrapServers };
+  log.push(JSON.stringify({ time: new Date(), ...ready }));
   let crashCode = 0;
   broker.failed.catch((error: unknown) => {
     crashCode = reportCrash(error);

@@ -28,8 +28,12 @@ export async function runWithYargs(args: readonly string[]): Promise<void> {
     .wrap(Math.min(100, process.stdout.columns || 100))
     .demandCommand(1, 'ottla: the command is missing, for example `ottla start`.')
     .strict()
-    // Otherwise yargs would read `--no-initial-controllers` as `--initial-controllers=false`.
-    .parserConfiguration({ 'boolean-negation': false })
+    .parserConfiguration({
+      // Otherwise yargs would read `--no-initial-controllers` as `--initial-controllers=false`.
+      'boolean-negation': false,
+      'populate--': true,
+      'parse-positional-numbers': false,
+    })
     .version(version)
     .help()
     .detectLocale(false)

@@ -20,16 +20,24 @@ export function firstScreen({ listeners, folders, files, command }: FirstScreen)
   const listener = listeners.find(({ advertised }) => isLoopback(advertised.host)) ?? listeners[0];
   if (listener === undefined) return lines.join('\n');
   const address = hostAndPort(listener);
-  const [file = 'client.properties'] = Object.values(files?.clientProperties ?? {});
+  const [file] = Object.values(files?.clientProperties ?? {});
   const isOpen = listener.protocol === 'PLAINTEXT';
   const options =
     (address === 'localhost:9092' ? '' : ` -b ${address}`) +
-    (isOpen ? '' : ` --command-config ${relative(process.cwd(), file)}`);
+    (isOpen
+      ? ''
+      : ` --command-config ${file === undefined ? 'FILE' : relative(process.cwd(), file)}`);
   return [
     ...lines,
     '  Send and read a first message in another terminal:',
     `    echo hello | ${command} produce greetings${options}`,
     `    ${command} consume greetings${options}`,
+    ...(isOpen || file !== undefined ? [] : [`  FILE contains ${needs(listener, files)}`]),
     '',
   ].join('\n');
 }
+
+const needs = ({ protocol }: ListenerConfig, files: ClientFiles | undefined): string =>
+  protocol === 'SSL' && files?.caCertificate !== undefined
+    ? `the lines security.protocol=SSL and ssl.ca.location=${files.caCertificate}`
+    : `the settings of a client for ${protocol}: see docs/commands.md`;

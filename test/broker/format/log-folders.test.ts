@@ -61,6 +61,15 @@ describe('which folders a node has', () => {
   });
 });
 
+test('with a cluster id, a static voter formats its folder, but a dynamic one does not', async () => {
+  const { disk, start, refusal } = setUp();
+  const id = { 'ottla.format.cluster.id': 'shared' };
+  const dynamic = { ...id, 'controller.quorum.bootstrap.servers': 'one:1,two:1' };
+  expect(await refusal(dynamic)).toMatch('ottla storage format');
+  await start({ ...id, 'controller.quorum.voters': '1@one:1,2@two:1' });
+  expect(readMetaProperties(disk, '/data')?.clusterId).toBe('shared');
+});
+
 describe('a single node', () => {
   test('formats its empty folders, all with one cluster id', async () => {
     const { disk, start } = setUp();
