@@ -35,7 +35,11 @@ export async function remainingClients(traffic: Traffic, clock: Clock) {
  */
 export async function dismissConsumers(traffic: Traffic, clock: Clock): Promise<void> {
   // KafkaJS is the only current client for Node.js that does not report its name (KIP-511).
-  const mayBeKafkaJs = ({ session }: ClientConnection) => session.clientSoftwareName === 'unknown';
+  // Others may report it on only one of their connections.
+  const others = [...traffic.connections.values()]
+    .filter(({ session }) => session.clientSoftwareName !== 'unknown')
+    .map(({ clientId }) => clientId);
+  const mayBeKafkaJs = ({ clientId }: ClientConnection) => !others.includes(clientId);
   traffic.disturb = (call, run) =>
     mayBeKafkaJs(call.connection) && CONSUMER_APIS.includes(call.entry.api)
       ? failedResponse(call, () => run(call.services), Errors.BROKER_NOT_AVAILABLE)

@@ -1,6 +1,11 @@
-import { startBroker } from '../../../src';
-import { Fetch, Metadata } from '../../../src/protocol/apis';
-import { channelTo, consume, fetchOf, PATIENT } from './support';
+import { connectBroker, startBroker } from '../../../src';
+import {
+  ConsumerGroupHeartbeat,
+  Fetch,
+  FindCoordinator,
+  Metadata,
+} from '../../../src/protocol/apis';
+import { channelTo, consume, fetchOf, PATIENT, withValues } from './support';
 
 const OPTIONS = { topics: ['orders'], settings: { 'offsets.topic.num.partitions': 1 } };
 let printed: jest.SpyInstance;
@@ -49,4 +54,30 @@ test('a journal that is off says so instead of being empty', async () => {
   const broker = await startBroker({ settings: { 'ottla.request.journal.size': 0 } });
   await expect(broker.requests()).rejects.toThrow('Set ottla.request.journal.size');
   await broker.stop();
+});
+
+test('a KIP-848 group has a lag from its first fetch on, also after a restart', async () => {
+  const broker = await startBroker({ ...OPTIONS, control: true });
+  const remote = await connectBroker(broker.controlUrl, { token: broker.controlToken });
+  const channel = await channelTo(broker);
+  await broker.produce('orders', withValues('a', 'b'));
+  await channel.request(FindCoordinator, 0, { key: 'billing' });
+  expect(await broker.groups(PATIENT)).toEqual([]);
+  await channel.request(ConsumerGroupHeartbeat, 1, {
+    groupId: 'billing',
+    memberId: 'a',
+    memberEpoch: 0,
+    rebalanceTimeoutMs: 30_000,
+    subscribedTopicNames: ['orders'],
+    topicPartitions: [],
+  });
+  expect(await broker.groups(PATIENT)).toMatchObject([{ type: 'consumer', lag: null }]);
+  await channel.request(Fetch, 12, fetchOf('orders'));
+  await remote.kill(1);
+  await expect(broker.messages('orders', { timeout: 0 })).rejects.toThrow('no broker is running');
+  const waiting = broker.waitForGroup('billing', PATIENT);
+  await remote.restart(1);
+  expect(await waiting).toMatchObject({ lag: 2, members: [{ assignment: { orders: [0] } }] });
+  await broker.stop();
+  expect(printed).not.toHaveBeenCalled();
 });
