@@ -60,7 +60,8 @@ async function stepsWithKafka(): Promise<void> {
 async function steps(address: string, explanation: RegExp): Promise<void> {
   const env = { KAFKA_BOOTSTRAP_SERVERS: address, NODE_EXTRA_CA_CERTS: '' };
   const prints = async (line: string, expected: RegExp, input = ''): Promise<void> => {
-    const args = [COMMAND, ...line.split(' '), '--timeout', '60'];
+    const [command = '', ...rest] = line.split(' ');
+    const args = [COMMAND, command, '--timeout', '60', ...rest];
     assert.match((await runWell(process.execPath, args, { env, input })).stdout, expected);
   };
   // The name looks like a number, which must not change it.

@@ -70,7 +70,11 @@ test('ottla start --control offers the test helpers', async () => {
   const { controlUrl, controlToken } = JSON.parse(server.stdout);
   const broker = await connectBroker(controlUrl, { token: controlToken });
   await broker.produce('orders', [{ value: 'a' }]);
+  await broker.kill();
+  await broker.restart();
   expect(await broker.messages('orders')).toHaveLength(1);
+  await broker.reset();
+  expect(await broker.messages('orders')).toEqual([]);
   await server.stop();
   expect(server.exitCode).toBe(0);
 });
