@@ -69,8 +69,9 @@ export async function startCommand(options: StartOptions): Promise<void> {
 function topicsToCreate(options: StartOptions): TopicOptions[] {
   const topics = topicsOf(options.topics);
   if (options.env !== true) return topics;
-  const environment: typeof import('../start/environment') = require('../start/environment');
-  const all = [...environment.environmentTopics(process.env), ...topics];
+  const { environmentTopics }: typeof import('../start/environment') =
+    require('../start/environment');
+  const all = [...environmentTopics(process.env), ...topics];
   return [...new Map(all.map((one) => [one.topic, one])).values()];
 }
 
