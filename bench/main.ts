@@ -14,6 +14,7 @@ import { median } from './median';
 import { parseOptions, type RowsCommand, USAGE } from './options';
 import { type Figure, type Row, replicatedRows, rows } from './rows';
 import { startAndMeasure } from './start';
+import { measureStorage } from './storage';
 import { KAFKA, OTTLA, type Target, type TargetKind } from './targets';
 import { measureValidation } from './validation';
 
@@ -35,6 +36,8 @@ async function main(): Promise<void> {
       return measureFailover(command);
     case 'floor':
       return measureFloor(command.repetitions);
+    case 'storage':
+      return measureStorage(command);
     case 'rows':
       return measureRows(command);
   }

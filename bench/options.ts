@@ -8,12 +8,14 @@ npm run bench -- --against floor [--repetitions 5]
 npm run bench -- --failover [--fault kill|stop|freeze] [--times 30] [--profile FILE] [--client wire|kafkajs]
                  [--against kafka] [--kafka-times 10]
 npm run bench -- --embedded [--repetitions 20]
+npm run bench -- --storage [--partitions 10000] [--only partitions|large|durable]
 
   --against      kafka: measures Apache Kafka as well, in turns with ottla
                  floor: compares ottla with a minimal Node server and with \`node -e 0\`
   --repetitions  how often each row is measured; medians are printed
   --only         the rows whose name has that text
   --embedded     how long one embedded node and three take to start and to stop
+  --storage      restart and stop with many partitions and with a log of 100 GiB; the cost of --durable
   --failover     how long writes wait when a node of three goes
   --fault        how it goes: SIGKILL, SIGTERM or SIGSTOP
   --times        how often the active controller goes, and how often another node
@@ -56,11 +58,20 @@ export interface EmbeddedCommand {
   readonly repetitions: number;
 }
 
-type Command = EmbeddedCommand | FailoverCommand | FloorCommand | RowsCommand;
+export interface StorageCommand {
+  readonly measures: 'storage';
+  readonly partitions: number;
+  readonly parts: readonly (typeof STORAGE_PARTS)[number][];
+}
+
+const STORAGE_PARTS = ['partitions', 'large', 'durable'] as const;
+
+type Command = StorageCommand | EmbeddedCommand | FailoverCommand | FloorCommand | RowsCommand;
 
 /** Parses the command line. Returns undefined for --help, and throws if an option is invalid. */
 export function parseOptions(args: readonly string[]): Command | undefined {
   if (args.includes('--help')) return undefined;
+  if (args.includes('--storage')) return storageCommand(args);
   if (args.includes('--embedded')) return embeddedCommand(args);
   return args.includes('--failover') ? failoverCommand(args) : rowsCommand(args);
 }
@@ -71,6 +82,22 @@ function embeddedCommand(args: readonly string[]): EmbeddedCommand {
     options: { embedded: { type: 'boolean' }, repetitions: { type: 'string', default: '20' } },
   });
   return { measures: 'embedded', repetitions: numberOf('repetitions', values.repetitions) };
+}
+
+function storageCommand(args: readonly string[]): StorageCommand {
+  const { values } = parseArgs({
+    args: [...args],
+    options: {
+      storage: { type: 'boolean' },
+      partitions: { type: 'string', default: '10000' },
+      only: { type: 'string' },
+    },
+  });
+  return {
+    measures: 'storage',
+    partitions: numberOf('partitions', values.partitions),
+    parts: values.only === undefined ? STORAGE_PARTS : [oneOf('only', STORAGE_PARTS, values.only)],
+  };
 }
 
 function failoverCommand(args: readonly string[]): FailoverCommand {
