@@ -32,7 +32,7 @@ export function nodeDisk(descriptors = new FileDescriptors()): Disk {
     assertCanOpen: (count) => descriptors.assertFree(count),
     open: (path, mode) => new NodeFile(path, mode, descriptors),
     exists: (path) => fs.existsSync(path),
-    readFile: (path) => descriptors.retryOnShortage(() => fs.readFileSync(path)),
+    readFile: (path) => descriptors.retryOnShortage(() => readFile(path)),
     list: (path) => descriptors.retryOnShortage(() => listFolder(path)),
     makeFolder,
     rename: (from, to) => fs.renameSync(from, to),
@@ -177,6 +177,23 @@ class NodeFile implements DiskFile {
         else resolve();
       });
     });
+  }
+}
+
+const smallFile = Buffer.allocUnsafeSlow(4096);
+
+/** For small files, twice as fast as Node's function. A start reads three for each partition. */
+function readFile(path: string): Buffer {
+  const descriptor = fs.openSync(path, fs.constants.O_RDONLY);
+  try {
+    for (let length = 0; length < smallFile.length; ) {
+      const count = fs.readSync(descriptor, smallFile, length, smallFile.length - length, null);
+      if (count === 0) return Buffer.from(smallFile.subarray(0, length));
+      length += count;
+    }
+    return Buffer.concat([smallFile, fs.readFileSync(descriptor)]);
+  } finally {
+    fs.closeSync(descriptor);
   }
 }
 

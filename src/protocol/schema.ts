@@ -237,7 +237,8 @@ export const isTagged = (spec: FieldSpec, version: number): boolean =>
 export function structWithDefaults(shape: Shape, draft: unknown): unknown {
   const given = draft as Readonly<Record<string, unknown>> & KeepsUnknownTags;
   const value: Record<string, unknown> = {};
-  for (const [name, { spec }] of Object.entries(shape)) {
+  for (const name in shape) {
+    const { spec } = shape[name] as Shape[string];
     const part = given[name];
     value[name] = part === undefined ? defaultOf(spec) : completeValue(spec.type, part);
   }

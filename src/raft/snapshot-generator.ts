@@ -10,6 +10,11 @@ import type { RaftClientOptions } from './options';
 
 /** How much of a snapshot is written before other work can run. */
 const SLICE_BYTES = 1024 * 1024;
+/**
+ * A start that replays more records writes a snapshot. Each restart of a broker adds two records
+ * for each partition, so without this each start would be slower than the one before.
+ */
+const LONG_REPLAY_RECORDS = 20_000;
 
 export class SnapshotGenerator<R> {
   readonly #options: RaftClientOptions<R>;
@@ -18,6 +23,8 @@ export class SnapshotGenerator<R> {
   readonly #raft: Raft;
   #lastStartedAtMs: number;
   #lastEnd: Offset;
+  /** A snapshot is due at this offset, where a long replay ends. */
+  #dueAt: Offset;
   #running: Promise<void> | undefined;
   #isStopped = false;
 
@@ -33,6 +40,8 @@ export class SnapshotGenerator<R> {
     this.#raft = raft;
     this.#lastStartedAtMs = options.platform.clock.monotonicMs();
     this.#lastEnd = raft.log.latestSnapshot?.offset ?? 0;
+    const { endOffset } = raft.log;
+    this.#dueAt = endOffset - this.#lastEnd > LONG_REPLAY_RECORDS ? endOffset : Infinity;
   }
 
   /** Starts a snapshot if one is due: after enough records, or enough time. */
@@ -44,6 +53,7 @@ export class SnapshotGenerator<R> {
     if (records === undefined) return;
     this.#lastStartedAtMs = this.#options.platform.clock.monotonicMs();
     this.#listener.bytesSinceSnapshot = 0;
+    if (delivered.end.offset >= this.#dueAt) this.#dueAt = Infinity;
     this.#running = this.#write(delivered, records)
       .catch((error: unknown) => {
         const { offset, epoch } = delivered.end;
@@ -66,6 +76,7 @@ export class SnapshotGenerator<R> {
     const { settings, platform } = this.#options;
     const { bytesSinceSnapshot } = this.#listener;
     if (bytesSinceSnapshot === 0) return false;
+    if (this.#listener.delivered.end.offset >= this.#dueAt) return true;
     if (bytesSinceSnapshot >= settings.maxRecordBytesBetweenSnapshots) return true;
     const ageMs = platform.clock.monotonicMs() - this.#lastStartedAtMs;
     return settings.maxSnapshotIntervalMs > 0 && ageMs >= settings.maxSnapshotIntervalMs;

@@ -315,7 +315,7 @@ export class LogManager {
 
   /** Applies new settings to all logs of a topic. */
   updateSettings(topic: string, settings: LogSettings): void {
-    for (const log of this.#logs.values()) if (log.topic === topic) log.updateSettings(settings);
+    for (const log of this.#logs.ofTopic(topic)) log.updateSettings(settings);
   }
 
   /**
@@ -453,9 +453,9 @@ export class LogManager {
       return requested;
     }
     const online = this.folders.filter((folder) => folder.checkAvailable(disk));
-    const counts = new Map<LogFolder, number>(online.map((folder) => [folder, 0]));
-    for (const { folder } of this.all()) counts.set(folder, (counts.get(folder) ?? 0) + 1);
-    const [least] = [...counts].sort(([, one], [, other]) => one - other)[0] ?? [];
+    const [least] = online.sort(
+      (one, other) => this.#logs.countIn(one) - this.#logs.countIn(other),
+    );
     if (least === undefined) throw new StorageError('no log folder is online');
     return least;
   }

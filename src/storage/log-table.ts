@@ -5,6 +5,7 @@
  */
 import type { TopicPartition } from '../base/ids';
 import { CorruptLogError } from './errors';
+import type { LogFolder } from './folder/log-folder';
 import { checkpointKey } from './folder/offset-checkpoints';
 import type { Log } from './log/log';
 
@@ -13,6 +14,8 @@ export class LogTable {
   readonly #logs = new Map<string, Log>();
   /** The other logs of the same partitions. */
   readonly #others = new Set<Log>();
+  readonly #byTopic = new Map<string, Set<Log>>();
+  readonly #countsByFolder = new Map<LogFolder, number>();
 
   get count(): number {
     return this.#logs.size + this.#others.size;
@@ -20,6 +23,14 @@ export class LogTable {
 
   get(partition: TopicPartition): Log | undefined {
     return this.#logs.get(checkpointKey(partition));
+  }
+
+  ofTopic(topic: string): Iterable<Log> {
+    return this.#byTopic.get(topic) ?? [];
+  }
+
+  countIn(folder: LogFolder): number {
+    return this.#countsByFolder.get(folder) ?? 0;
   }
 
   /** All logs, including those in folders that are offline. */
@@ -33,6 +44,12 @@ export class LogTable {
    * id.
    */
   add(log: Log): void {
+    this.#addToPartition(log);
+    this.#byTopic.set(log.topic, (this.#byTopic.get(log.topic) ?? new Set<Log>()).add(log));
+    this.#countsByFolder.set(log.folder, this.countIn(log.folder) + 1);
+  }
+
+  #addToPartition(log: Log): void {
     const key = checkpointKey(log);
     const current = this.#logs.get(key);
     if (current === undefined) {
@@ -53,9 +70,12 @@ export class LogTable {
 
   /** If the partition has another log, `get` returns that one afterwards. */
   remove(log: Log): void {
+    const ofTopic = this.#byTopic.get(log.topic);
+    if (ofTopic?.delete(log) !== true) return;
+    if (ofTopic.size === 0) this.#byTopic.delete(log.topic);
+    this.#countsByFolder.set(log.folder, this.countIn(log.folder) - 1);
     if (this.#others.delete(log)) return;
     const key = checkpointKey(log);
-    if (this.#logs.get(key) !== log) return;
     this.#logs.delete(key);
     const others = this.#othersOf(key);
     const next = others.find(({ failure }) => failure === undefined) ?? others[0];

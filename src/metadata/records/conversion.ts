@@ -131,8 +131,8 @@ export function applyPartitionChange(
 ): PartitionRegistration {
   const namesLeader = record.leader !== NO_LEADER_CHANGE;
   const replicas = record.replicas ?? partition.replicas;
+  // Without `...partition`, which is slow: a restart of a broker changes all its partitions twice.
   return {
-    ...partition,
     replicas,
     directories: directoriesFor(replicas.length, record.directories ?? partition.directories),
     isr: record.isr ?? partition.isr,
@@ -147,6 +147,7 @@ export function applyPartitionChange(
         : isRecovering(record.leaderRecoveryState),
     leaderEpoch: partition.leaderEpoch + (namesLeader ? 1 : 0),
     partitionEpoch: partition.partitionEpoch + 1,
+    ...unknownTagsOf(partition),
   };
 }
 

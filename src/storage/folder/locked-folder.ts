@@ -105,7 +105,7 @@ export class LockedFolder {
       if (parsed === undefined) {
         this.#context.log.warn('folder is not a partition and is ignored', { path });
       } else if (parsed.topic !== METADATA_TOPIC) {
-        found.push({ ...parsed, path });
+        found.push({ path, ...parsed });
       }
     }
     return found;

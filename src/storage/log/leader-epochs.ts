@@ -113,6 +113,8 @@ export class LeaderEpochCache {
 
   /** Removes the epochs that start at or after the new end of the log. */
   truncateFromEnd(endOffset: Offset): void {
+    // A clean stop must not leave epochs in the file that start after the end of the log.
+    if ((this.#entries.at(-1)?.startOffset ?? 0) > endOffset) this.markUnsaved();
     this.#replace(this.#entries.filter((entry) => entry.startOffset < endOffset));
   }
 

@@ -52,7 +52,7 @@ export function createLog(
     context.disk.makeFolder(path);
     writeTopicId(context, path, topicId);
     const start = { recoveryPoint: 0, startOffset: 0, highWatermark: 0, isClean: true };
-    const options = { ...partition, path, settings, ...start };
+    const options = { path, settings, ...partition, ...start };
     return new Log(context, folder, options, topicId, newLogState(context, path, settings));
   } catch (error) {
     throw folder.toStorageError(`creating ${path}`, error);

@@ -65,7 +65,7 @@ function findFiles(disk: Disk, folder: string): FoundFile[] {
   for (const { name, isFolder } of disk.list(folder)) {
     if (isFolder) continue;
     const file = parseSegmentFile(name);
-    if (file !== undefined) found.push({ ...file, path: `${folder}/${name}` });
+    if (file !== undefined) found.push({ path: `${folder}/${name}`, ...file });
     else if (isTemporaryFile(name)) disk.remove(`${folder}/${name}`);
   }
   return found;
