@@ -37,7 +37,9 @@ async function manyPartitions(folder: string, partitions: number): Promise<void>
     }
   };
   const write = (baseSequence: number) =>
-    forEachTopic((topic) => topic.writeToAll('value', { producerId: 1, producerEpoch: 0, baseSequence }));
+    forEachTopic((topic) =>
+      topic.writeToAll('value', { producerId: 1, producerEpoch: 0, baseSequence }),
+    );
   await timed('create', () => forEachTopic((topic) => topic.create()));
   await timed('write to each', () => write(0));
   await ottla.stop('SIGKILL');

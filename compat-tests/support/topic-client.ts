@@ -34,7 +34,11 @@ export class TopicClient {
     const records = buildBatch([{ timestamp: Date.now(), value }], options);
     const partitionData = this.#partitions.map((index) => ({ index, records }));
     const topicData = [{ name: this.#name, partitionData }];
-    const { responses } = await this.ask(Produce, 7, { acks: -1, timeoutMs: TIMEOUT_MS, topicData });
+    const { responses } = await this.ask(Produce, 7, {
+      acks: -1,
+      timeoutMs: TIMEOUT_MS,
+      topicData,
+    });
     check(responses.flatMap(({ partitionResponses }) => partitionResponses));
   }
 
@@ -50,7 +54,11 @@ export class TopicClient {
   }
 
   /** The connection ends with the broker. */
-  async ask<A extends AnyApi>(api: A, version: number, body: RequestDraft<A>): Promise<ResponseOf<A>> {
+  async ask<A extends AnyApi>(
+    api: A,
+    version: number,
+    body: RequestDraft<A>,
+  ): Promise<ResponseOf<A>> {
     const timeouts = { connectTimeoutMs: TIMEOUT_MS, requestTimeoutMs: TIMEOUT_MS };
     this.#channel ??= Channel.connect(
       { ...nodePlatform(), buffers: channelBuffers() },

@@ -18,8 +18,11 @@ export const Change = {
   logStart: 8,
   /** The role, leader epoch, ISR or topic id changed, or the log folder failed. */
   role: 16,
+  /** Records are durable: acks=1 writes with `flush.messages=1` complete. */
+  flushed: 32,
 } as const;
 export type Changes = number;
+/** Everything that a fetch can see. */
 export const ANY_CHANGE: Changes = 31;
 
 /** How a delayed operation ended. */

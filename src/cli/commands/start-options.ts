@@ -13,6 +13,7 @@ export interface StartOptions {
   readonly 'advertised-host'?: string;
   readonly data?: string;
   readonly memory?: boolean;
+  readonly durable?: boolean;
   readonly topics?: readonly string[];
   readonly env?: boolean;
   readonly control?: boolean;
@@ -36,6 +37,7 @@ export const START_OPTIONS = {
   topics: { type: 'string', multiple: true, describe: 'topics to create: orders:6,events' },
   env: { type: 'boolean', describe: 'read KAFKA_* variables as the Docker images of Kafka do' },
   control: { type: 'boolean', describe: 'offer the test helpers over HTTP, on loopback only' },
+  durable: { type: 'boolean', describe: 'call fsync before each acknowledgement' },
   user: {
     type: 'string',
     multiple: true,

@@ -32,6 +32,9 @@ export async function propertiesOf(
   if (options.memory === true && options.data !== undefined) {
     throw new ExitError(USAGE, 'ottla: --data and --memory cannot be used together.');
   }
+  if (options.memory === true && options.durable === true) {
+    throw new ExitError(USAGE, 'ottla: --durable and --memory cannot be used together.');
+  }
   const file = options.file === undefined ? new Map() : fileProperties(options.file);
   const existing = options.env === true ? await withEnvironment(file, variables, log) : file;
   const set = settingsOf(options.set ?? []);
@@ -85,11 +88,12 @@ function withEnvironment(
   return outsideContainer(merge(file, readEnvironment(variables, file, log)), log);
 }
 
-function flagProperties({ 'node-id': nodeId, memory, data }: StartOptions): Properties {
+function flagProperties({ 'node-id': nodeId, memory, data, durable }: StartOptions): Properties {
   const properties = new Map<string, string>();
   if (nodeId !== undefined) {
     properties.set('node.id', String(wholeNumber('--node-id', nodeId, MOST_NODE_ID)));
   }
+  if (durable === true) properties.set('log.flush.interval.messages', '1');
   if (memory === true) properties.set('log.dirs', MEMORY_FOLDER);
   if (data !== undefined) properties.set('log.dirs', resolve(data));
   return properties;

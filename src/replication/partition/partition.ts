@@ -230,6 +230,8 @@ export class Partition {
   applySettings(settings: PartitionSettings): void {
     this.#settings = settings;
     this.#leaderRole?.advanceHighWatermark();
+    // Writes may wait for a flush that is no longer required.
+    this.watchers.changed(Change.flushed);
   }
 
   /** The log folder failed, or this broker no longer has a replica. Waiting requests complete. */
@@ -240,6 +242,7 @@ export class Partition {
   }
 
   #flushed(): void {
+    this.watchers.changed(Change.flushed);
     if (this.#leaderRole !== undefined) this.#leaderRole.advanceHighWatermark();
     else this.context.readyToFetch(this);
   }
@@ -327,6 +330,13 @@ export class Partition {
     const minIsr = leaderState.effectiveMinIsr(this.#settings.minInsyncReplicas);
     if (leaderState.maximalIsr.size < minIsr) return Errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND;
     return Errors.NONE;
+  }
+
+  /** The same for acks=1. With `flush.messages=1` it is undefined until the write is durable. */
+  leaderAckResult(lastOffset: Offset): number | undefined {
+    if (this.#log === undefined) return Errors.KAFKA_STORAGE_ERROR;
+    if (!this.isLeader) return Errors.NOT_LEADER_OR_FOLLOWER;
+    return this.#log.reportedEndOffset > lastOffset ? Errors.NONE : undefined;
   }
 
   read(request: ReadRequest): PartitionRead {

@@ -157,11 +157,12 @@ class AppendResult {
     this.#errorCode = draft.errorCode;
   }
 
-  /** Whether all in-sync replicas have the records, or an error has prevented it. */
-  isAcknowledged({ replicas }: Services): boolean {
+  /** Whether the records are as safe as `acks` requires, or an error has prevented it. */
+  isAcknowledged(acks: number, { replicas }: Services): boolean {
     if (this.appended === undefined) return true;
     const { partition, lastOffset } = this.appended;
-    const errorCode = partition.allAcksResult(lastOffset);
+    const errorCode =
+      acks === ALL ? partition.allAcksResult(lastOffset) : partition.leaderAckResult(lastOffset);
     if (errorCode === undefined) return false;
     this.#errorCode = replicas.errorAfterWait(partition, errorCode);
     return true;
@@ -335,7 +336,7 @@ function failedWithLeader(
   return new AppendResult(topic, response, undefined, endpoints.list());
 }
 
-/** With `acks=all` the response waits until all in-sync replicas have the records. */
+/** The response waits for the in-sync replicas (`acks=all`) and for fsync (`flush.messages=1`). */
 function respond(
   results: readonly AppendResult[],
   request: Request,
@@ -346,22 +347,24 @@ function respond(
     closeOnFailure(results);
     return undefined;
   }
-  if (request.acks !== ALL) return responseOf(results, request);
-  const pending = results.filter((result) => !result.isAcknowledged(services));
+  const pending = results.filter((result) => !result.isAcknowledged(request.acks, services));
   if (pending.length === 0) return responseOf(results, request);
   context.allowNextRequest();
   return new Promise((resolve) => {
     const operation = services.purgatory.newOperation(pending.length, request.timeoutMs, () => {
       removeCloseCallback();
-      for (const result of pending) if (!result.isAcknowledged(services)) result.timeOut();
+      for (const result of pending)
+        if (!result.isAcknowledged(request.acks, services)) result.timeOut();
       resolve(responseOf(results, request));
     });
     const removeCloseCallback = context.onClosed(() => operation.cancel());
     for (const result of pending) {
       if (result.appended === undefined) continue;
       const { watchers } = result.appended.partition;
-      const changes = Change.highWatermark | Change.role;
-      operation.watch(watchers, changes, () => (result.isAcknowledged(services) ? 1 : 0));
+      const changes = Change.highWatermark | Change.flushed | Change.role;
+      operation.watch(watchers, changes, () =>
+        result.isAcknowledged(request.acks, services) ? 1 : 0,
+      );
     }
     operation.start();
   });
