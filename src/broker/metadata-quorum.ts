@@ -2,14 +2,14 @@
  * This node's part in the metadata quorum. It publishes metadata images from the committed records
  * of `__cluster_metadata`, and runs the controller while this node is the quorum's leader.
  */
-import { METADATA_TOPIC, type NodeId, type Offset } from '../base/ids';
+import { METADATA_TOPIC, type NodeId, type Offset, type Uuid } from '../base/ids';
 import { invariant } from '../base/invariant';
 import { errorMessage } from '../base/system-error';
 import { type ControllerLog, QuorumController } from '../controller/controller';
 import { MAX_RECORDS_PER_BATCH } from '../controller/metadata-transactions';
 import { MetadataVisibility } from '../controller/visibility';
 import { AppendRejected } from '../machine/machine';
-import { ELIGIBLE_LEADER_REPLICAS_VERSION } from '../metadata/features';
+import { ELIGIBLE_LEADER_REPLICAS_VERSION, unsupportedFeatures } from '../metadata/features';
 import type { MetadataDelta } from '../metadata/image/delta';
 import { diff } from '../metadata/image/diff';
 import { MetadataImage } from '../metadata/image/image';
@@ -40,13 +40,9 @@ import { StorageError } from '../storage/errors';
 import type { LogFolder } from '../storage/folder/log-folder';
 import type { ClientFactory } from './connections/client-factory';
 import { bootstrapFeatures, bootstrapRecords } from './format/bootstrap-features';
+import { checkFeatures, checkFolders, staticVotersOf } from './format/existing-folder';
 import { randomUuid } from './format/random-uuid';
-import {
-  bootstrapServers,
-  controllerSettings,
-  quorumSettings,
-  staticVoters,
-} from './node-settings';
+import { bootstrapServers, controllerSettings, quorumSettings } from './node-settings';
 
 export interface MetadataQuorumOptions {
   readonly platform: Platform;
@@ -56,6 +52,8 @@ export interface MetadataQuorumOptions {
   readonly clusterId: string;
   /** The log folder with `__cluster_metadata-0`. */
   readonly folder: LogFolder;
+  /** The ids of all log folders. */
+  readonly directoryIds: readonly Uuid[];
   /** The advertised addresses of this node's controller. Empty without the controller role. */
   readonly endpoints: readonly Endpoint[];
   /** Called if the metadata log fails, or for a bug. This node then has no part in the quorum. */
@@ -81,7 +79,9 @@ export class MetadataQuorum implements RaftListener<MetadataRecord>, QuorumAcces
     this.#options = options;
     this.metadata = metadata;
     this.#loader = new MetadataLoader((image, delta) => {
-      if (this.#isCaughtUp) metadata.publish(image, delta);
+      if (!this.#isCaughtUp) return;
+      checkFeatures(image, settings.nodeId, [...this.voters.keys()]);
+      metadata.publish(image, delta);
     });
     this.#visibility = new MetadataVisibility({
       timeoutMs: settings.get('ottla.metadata.visible.timeout.ms'),
@@ -113,7 +113,12 @@ export class MetadataQuorum implements RaftListener<MetadataRecord>, QuorumAcces
       nodeId: settings.nodeId,
       isController,
       listenerName,
-      staticVoters: staticVoters(settings),
+      staticVoters: staticVotersOf(
+        platform.disk,
+        options.folder.path,
+        settings,
+        options.endpoints[0],
+      ),
       bootstrapServers: bootstrapServers(settings),
       settings: quorumSettings(settings),
       transport: new PeerNetworkChannel(newClient, listenerName, options.denied),
@@ -216,8 +221,17 @@ export class MetadataQuorum implements RaftListener<MetadataRecord>, QuorumAcces
    * were created since, or lead partitions that have another leader now.
    */
   handleCaughtUp(): void {
-    this.#isCaughtUp = true;
+    const { platform, settings, directoryIds } = this.#options;
     const { image } = this.#loader;
+    checkFeatures(image, settings.nodeId, [...this.voters.keys()]);
+    if (settings.get('ottla.log.dirs.check.enable'))
+      checkFolders(image, settings.nodeId, directoryIds);
+    const features = unsupportedFeatures(image.features);
+    if (features.length > 0) {
+      const event = 'features are not supported: their records are kept, their APIs are not served';
+      platform.log.warn(event, { features });
+    }
+    this.#isCaughtUp = true;
     this.metadata.publish(image, diff(MetadataImage.empty, image));
   }
 

@@ -32,6 +32,7 @@ import { BrokerRole } from './broker-role';
 import { ClientFactory } from './connections/client-factory';
 import { ControllerClient } from './connections/controller-client';
 import { ControllerRole } from './controller-role';
+import { checkVoters } from './format/existing-folder';
 import {
   checkMetadataExists,
   formatNewFolders,
@@ -278,11 +279,13 @@ export class KafkaNode {
       metadata: this.#metadata,
       clusterId,
       folder,
+      directoryIds: this.#logs.folders.map(({ directoryId }) => directoryId),
       endpoints: controllerEndpoints,
       failed: (error) => this.#onMetadataFailure(error),
       denied: () => this.#onDenied(),
     });
     this.#quorum = quorum;
+    checkVoters(metadataFolder, settings, [...quorum.voters.keys()]);
 
     // From here to `server.start` nothing may wait: the quorum publishes its first image then, and
     // all listeners must have subscribed.
@@ -409,6 +412,8 @@ export class KafkaNode {
   #onMetadataFailure(error: unknown): void {
     this.#rejectMetadataLost(error);
     if (!(error instanceof StorageError)) {
+      // The start fails with this error, which is no bug.
+      if (error instanceof OperatorError && !this.#hasStarted) return;
       this.#failStop(error);
       return;
     }

@@ -5,6 +5,7 @@
 import { resolve } from 'node:path';
 import { warnOfUnknownHosts } from '../broker/advertised-hosts';
 import { withClientAccess } from '../broker/client-access';
+import { nodeIdOf } from '../broker/format/existing-folder';
 import { workerFile } from '../broker/offload-tasks';
 import { singleNodeProperties, withInternalListeners } from '../broker/sole-node';
 import { keepProcessAlive } from '../platform/keep-alive';
@@ -103,7 +104,9 @@ async function start(options: StartBrokerOptions): Promise<RunningBroker> {
     keepsProcessAlive: false,
   });
   const disk = options.dataFolder === undefined ? memoryDisk() : platform.disk;
-  const { nodeId = 1, host = 'localhost', port = 0, dataFolder } = options;
+  const { host = 'localhost', port = 0, dataFolder } = options;
+  const nodeId =
+    options.nodeId ?? (dataFolder === undefined ? 1 : nodeIdOf(platform.disk, dataFolder));
   const access = clientAccess(options, host, platform);
   const properties = singleNodeProperties({
     nodeId,

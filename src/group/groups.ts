@@ -220,7 +220,7 @@ const warningOf = (types: ReadonlySet<string>): GroupDecision => ({
       : [
           {
             kind: 'log',
-            level: 'warn',
+            level: 'debug',
             event: 'log contains groups of unsupported types, they are ignored',
             fields: { records: [...types] },
           },

@@ -80,6 +80,20 @@ export const SUPPORTED_FEATURES: ReadonlyMap<string, FeatureRange> = new Map([
 ]);
 
 /**
+ * The finalized features that ottla does not have at all. Folders of Apache Kafka contain some. A
+ * node that is alone in its cluster keeps their records and does not serve their APIs.
+ */
+export const unsupportedFeatures = (finalized: ReadonlyMap<string, number>): string[] =>
+  [...finalized.keys()].filter((name) => !SUPPORTED_FEATURES.has(name));
+
+/** Why no other node may join the cluster; undefined if one may. */
+export function reasonToStayAlone(finalized: ReadonlyMap<string, number>): string | undefined {
+  const names = unsupportedFeatures(finalized).join(', ');
+  if (names === '') return undefined;
+  return `The controller does not support ${names}. Disable that before you add nodes.`;
+}
+
+/**
  * Finds a level by its name (`4.4-IV2`), its release (`4.4` is the newest level of 4.4) or its
  * number.
  */

@@ -2,16 +2,14 @@
  * All partitions that have a replica on this broker. Opens their logs and makes them leader or
  * follower as the metadata image says. The work is proportional to what changed in the image.
  */
-import type { BrokerEpoch, NodeId, Uuid } from '../base/ids';
 import { invariant } from '../base/invariant';
+import type { BrokerEpoch, NodeId } from '../base/ids';
 import { isActive } from '../metadata/image/brokers';
 import { resourceKey } from '../metadata/image/config-resources';
 import type { MetadataDelta } from '../metadata/image/delta';
 import type { MetadataImage } from '../metadata/image/image';
 import {
-  DIRECTORY_LOST,
-  DIRECTORY_MIGRATING,
-  DIRECTORY_UNASSIGNED,
+  RESERVED_DIRECTORY_IDS,
   directoryOf,
   type PartitionRegistration,
   type Topic,
@@ -506,13 +504,6 @@ function withoutCluster(clock: Clock): ReplicaManagerCluster {
     moveQuota: unlimited,
   };
 }
-
-/** Directory ids with a special meaning (KIP-858). They name no log folder. */
-const RESERVED_DIRECTORY_IDS: ReadonlySet<Uuid> = new Set([
-  DIRECTORY_LOST,
-  DIRECTORY_MIGRATING,
-  DIRECTORY_UNASSIGNED,
-]);
 
 /** A broker's settings are the defaults of its topics. The keys of all brokers start like this. */
 const BROKER_PREFIX = resourceKey({ type: 'broker', name: '' });

@@ -1101,6 +1101,9 @@ const ROWS = [
   string('ottla.format.cluster.id', null, 'low',
     'The cluster id, if the start formats a new folder. With it, brokers and the controllers in ' +
     '`controller.quorum.voters` need no `ottla storage format`.'),
+  bool('ottla.log.dirs.check.enable', 'false', 'low',
+    'Whether the node refuses to start if it has replicas in a folder that is not in `log.dirs`. ' +
+    'Otherwise they start empty. `--data` without a properties file turns it on.'),
   int('ottla.max.open.files', '2048', 'low',
     'How many segment files stay open; at most half of `ulimit -n`. The others are opened when ' +
     'they are needed.', { valid: atLeast(1) }),

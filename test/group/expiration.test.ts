@@ -136,7 +136,7 @@ test('records of unsupported groups cause one warning', () => {
   story.log.append(foreign.records.map((one) => one.record));
   story.runner.close();
   story.begin();
-  expect(story.context.lines.filter((line) => line.startsWith('warn'))).toEqual([
-    'warn log contains groups of unsupported types, they are ignored {"records":["ShareGroupMetadata"]}',
+  expect(story.context.lines.filter((line) => line.includes('unsupported'))).toEqual([
+    'debug log contains groups of unsupported types, they are ignored {"records":["ShareGroupMetadata"]}',
   ]);
 });

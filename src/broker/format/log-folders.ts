@@ -108,7 +108,8 @@ export function checkMetadataExists(
   if (disk.exists(path) && hasMetadata(disk, path)) return;
   throw new OperatorError(
     `The log folders contain ${partitionCount} partitions, but the metadata log in ${path} is ` +
-      'missing or empty: restore it from a backup, or use new log folders.',
+      'missing or empty: restore it from a backup, or use new log folders. If it is in another ' +
+      'folder, set metadata.log.dir to that one.',
   );
 }
 

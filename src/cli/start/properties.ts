@@ -3,7 +3,9 @@
  * defaults, file, environment, `--set`, flags.
  */
 import { resolve } from 'node:path';
+import { folderProperties } from '../../broker/format/existing-folder';
 import { singleNodeProperties, withInternalListeners } from '../../broker/sole-node';
+import { nodeDisk } from '../../platform/node-disk';
 import type { Logger } from '../../platform/platform';
 import type { Properties } from '../../settings/settings';
 import { type StartOptions, settingsOf, wholeNumber } from '../commands/start-options';
@@ -44,6 +46,9 @@ export async function propertiesOf(
   const folder = options.file === undefined ? [['log.dirs', resolve(DEFAULT_FOLDER)] as const] : [];
   const merged = merge(
     isComplete ? new Map(folder) : soleNode(given.has('listeners') ? {} : options),
+    isComplete || options.data === undefined
+      ? new Map()
+      : folderProperties(nodeDisk(), options.data),
     given,
   );
   const properties = isComplete ? merged : withInternalListeners(merged);

@@ -1,6 +1,13 @@
 /** Registration, heartbeats and unregistration of brokers (KIP-631, KIP-841, KIP-858, KIP-966). */
 import type { BrokerEpoch, NodeId, Offset, Uuid } from '../../base/ids';
-import { KRAFT_VERSION, METADATA_VERSION, recordVersion, supports } from '../../metadata/features';
+import {
+  KRAFT_VERSION,
+  METADATA_VERSION,
+  reasonToStayAlone,
+  recordVersion,
+  supports,
+  unsupportedFeatures,
+} from '../../metadata/features';
 import {
   type Broker,
   type FeatureRange,
@@ -320,6 +327,12 @@ function isReserved(directory: Uuid): boolean {
  */
 function checkFeatures(context: ControllerContext, request: Registration, quorum: Quorum): void {
   const finalized = new Map(context.image.features);
+  if (request.brokerId === context.settings.nodeId) {
+    // With such features, this node runs only if it is alone.
+    for (const name of unsupportedFeatures(finalized)) finalized.delete(name);
+  }
+  const reason = reasonToStayAlone(finalized);
+  if (reason !== undefined) reject('UNSUPPORTED_VERSION', reason);
   if (quorum.kraftVersion > 0) finalized.set(KRAFT_VERSION, quorum.kraftVersion);
   const supported = new Map<string, FeatureRange>(
     request.features.map((feature) => [

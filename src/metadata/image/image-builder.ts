@@ -207,7 +207,8 @@ export class ImageBuilder {
     // Some releases wrote kraft.version here by mistake (KAFKA-18979). Raft stores it in control
     // records instead.
     if (name === KRAFT_VERSION) return;
-    const range = SUPPORTED_FEATURES.get(name) ?? { min: 0, max: 0 };
+    // The node decides whether it can run with a feature that it lacks: see `unsupportedFeatures`.
+    const range = SUPPORTED_FEATURES.get(name) ?? { min: 0, max: featureLevel };
     invariant(
       featureLevel >= range.min && featureLevel <= range.max,
       `the cluster uses level ${featureLevel} of ${name}, but this release of ottla supports ` +

@@ -58,3 +58,10 @@ export function directoryOf(partition: PartitionRegistration, node: NodeId): Uui
   const at = partition.replicas.indexOf(node);
   return at < 0 ? undefined : partition.directories[at];
 }
+
+/** Directory ids with a special meaning (KIP-858). They name no log folder. */
+export const RESERVED_DIRECTORY_IDS: ReadonlySet<Uuid> = new Set([
+  DIRECTORY_LOST,
+  DIRECTORY_MIGRATING,
+  DIRECTORY_UNASSIGNED,
+]);

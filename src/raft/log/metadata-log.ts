@@ -25,13 +25,7 @@ import type { RecordSerde } from '../listener';
 import type { QuorumSettings } from '../options';
 import { CorruptMetadataError, eachBatch } from './batches';
 import { quorumRecordsIn } from './control-records';
-import {
-  decodeQuorumState,
-  encodeQuorumState,
-  QUORUM_STATE_ADVICE,
-  QUORUM_STATE_FILE,
-  QuorumStateFileError,
-} from './quorum-state-file';
+import { encodeQuorumState, QUORUM_STATE_FILE, readQuorumState } from './quorum-state-file';
 import { listSnapshots, SnapshotReader, snapshotName } from './snapshots';
 
 /** Written by `kafka-storage format` of releases up to 4.3. */
@@ -108,17 +102,7 @@ export class MetadataLog {
   }
 
   readElectionState(): ElectionState | undefined {
-    const path = `${this.path}/${QUORUM_STATE_FILE}`;
-    const { disk } = this.#platform;
-    if (!disk.exists(path)) return undefined;
-    try {
-      return decodeQuorumState(disk.readFile(path));
-    } catch (error) {
-      if (!(error instanceof QuorumStateFileError)) throw error;
-      throw new QuorumStateFileError(
-        `${path} is damaged: ${error.message}. ${QUORUM_STATE_ADVICE}`,
-      );
-    }
+    return readQuorumState(this.#platform.disk, this.path);
   }
 
   /** Durable when it resolves. Retries while too many files are open. */

@@ -1,6 +1,7 @@
 /** The file `quorum-state`, which keeps the epoch, its leader and the vote (KIP-595, KIP-853). */
 import { ZERO_UUID } from '../../base/ids';
 import { OperatorError } from '../../base/operator-error';
+import type { Disk } from '../../platform/platform';
 import type { ElectionState } from '../core/epoch-state';
 
 export const QUORUM_STATE_FILE = 'quorum-state';
@@ -8,8 +9,20 @@ export const QUORUM_STATE_FILE = 'quorum-state';
 /**
  * A voter without this file could vote twice in an epoch. Only a single voter can do without it.
  */
-export const QUORUM_STATE_ADVICE =
+const QUORUM_STATE_ADVICE =
   'Restore it from a backup. If this is the only controller of the cluster, you can delete it.';
+
+/** Undefined if the folder of the metadata log has no such file. Throws QuorumStateFileError. */
+export function readQuorumState(disk: Disk, folder: string): ElectionState | undefined {
+  const path = `${folder}/${QUORUM_STATE_FILE}`;
+  if (!disk.exists(path)) return undefined;
+  try {
+    return decodeQuorumState(disk.readFile(path));
+  } catch (error) {
+    if (!(error instanceof QuorumStateFileError)) throw error;
+    throw new QuorumStateFileError(`${path} is damaged: ${error.message}. ${QUORUM_STATE_ADVICE}`);
+  }
+}
 
 /** One line of JSON, as Kafka writes it. */
 export function encodeQuorumState(state: ElectionState): Buffer {

@@ -137,7 +137,7 @@ describe('an image', () => {
     ['no broker', metadataRecord('FenceBrokerRecord', 0, { id: 9, epoch: 1 })],
     ['no controller', metadataRecord('UnregisterControllerRecord', 0, { controllerId: 9 })],
     ['an unsupported feature level', level('metadata.version', 34)],
-    ['an unsupported feature', level('share.version', 1)],
+    ['a newer level of a supported feature', level('transaction.version', 3)],
     ['an unknown resource type', config(3, 'x', 'y', 'z')],
     ['an unknown ACL', metadataRecord('RemoveAccessControlEntryRecord', 0, { id: uuid(4) })],
     ['fewer log folders than replicas', partition(1, 3, [1, 2], { directories: [uuid(1)] })],

@@ -2,7 +2,7 @@
  * ApiVersions 0–5 (KIP-35, KIP-511, KIP-584, KIP-1242): the APIs and features that this node
  * supports. `dispatch.ts` responds to unknown versions of this request.
  */
-import { KRAFT_VERSION } from '../../../metadata/features';
+import { KRAFT_VERSION, unsupportedFeatures } from '../../../metadata/features';
 import { ApiVersions } from '../../../protocol/apis/api-versions';
 import { ApiError, Errors } from '../../../protocol/errors';
 import { serve } from '../../handler';
@@ -30,6 +30,7 @@ export const apiVersions = serve({
     }
     const { features, offset } = services.image();
     const levels = new Map(features);
+    for (const name of unsupportedFeatures(features)) levels.delete(name);
     const { kraftVersion } = services.quorum;
     // The quorum stores kraft.version outside the image. Controllers do not report it.
     if (session.listenerType === 'broker' && kraftVersion > 0) {

@@ -1,0 +1,92 @@
+/** Works out what a log folder needs that was written with other settings, or by Apache Kafka. */
+import { resolve } from 'node:path';
+import { METADATA_TOPIC, type NodeId, type Uuid } from '../../base/ids';
+import { OperatorError } from '../../base/operator-error';
+import { unsupportedFeatures } from '../../metadata/features';
+import type { MetadataImage } from '../../metadata/image/image';
+import { directoryOf, RESERVED_DIRECTORY_IDS } from '../../metadata/image/topics';
+import type { Disk } from '../../platform/platform';
+import type { Destination } from '../../raft/core/voter-set';
+import { readQuorumState } from '../../raft/log/quorum-state-file';
+import type { Endpoint } from '../../settings/listeners';
+import type { Properties, Settings } from '../../settings/settings';
+import { readMetaProperties } from '../../storage/folder/meta-properties';
+import { staticVoters } from '../node-settings';
+
+/** The id of the node that a folder belongs to; 1 for a new folder. */
+export const nodeIdOf = (disk: Disk, folder: string): NodeId =>
+  readMetaProperties(disk, resolve(folder))?.nodeId ?? 1;
+
+/** The defaults of a node that is given a data folder instead of a properties file. */
+export const folderProperties = (disk: Disk, folder: string): Properties =>
+  new Map([
+    ['node.id', String(nodeIdOf(disk, folder))],
+    ['ottla.log.dirs.check.enable', 'true'],
+  ]);
+
+const namesControllers = (settings: Settings): boolean =>
+  settings.get('controller.quorum.voters').length > 0 ||
+  settings.get('controller.quorum.bootstrap.servers').length > 0;
+
+/**
+ * The voters of a static quorum are not in the metadata log. If the settings name no controllers,
+ * `quorum-state` shows whether this node was the only one. Throws OperatorError if it was not.
+ */
+export function staticVotersOf(
+  disk: Disk,
+  folder: string,
+  settings: Settings,
+  own: Endpoint | undefined,
+): readonly Destination[] {
+  if (namesControllers(settings) || own === undefined) return staticVoters(settings);
+  const voters = readQuorumState(disk, `${folder}/${METADATA_TOPIC}-0`)?.voters ?? [];
+  if (voters.length > 0) checkVoters(folder, settings, voters);
+  return voters.map((id) => ({ id, host: own.host, port: own.port }));
+}
+
+/** Throws OperatorError if the node would wait for controllers that its settings do not name. */
+export function checkVoters(folder: string, settings: Settings, voters: readonly NodeId[]): void {
+  const { nodeId } = settings;
+  if (namesControllers(settings) || isOnly(nodeId, voters)) return;
+  throw new OperatorError(
+    voters.length === 0
+      ? `${folder} does not say who the controllers are. Set controller.quorum.voters, for a ` +
+          `single node to ${nodeId}@localhost:9093, or controller.quorum.bootstrap.servers.`
+      : `${folder} belongs to node ${nodeId} of a cluster with the controllers ` +
+          `${voters.join(', ')}. Start them too, and use this node’s properties file: it ` +
+          'needs controller.quorum.voters or controller.quorum.bootstrap.servers.',
+  );
+}
+
+/** Throws OperatorError if other nodes could rely on a feature that this node does not have. */
+export function checkFeatures(
+  image: MetadataImage,
+  nodeId: NodeId,
+  voters: readonly NodeId[],
+): void {
+  const features = unsupportedFeatures(image.features);
+  if (features.length === 0 || isOnly(nodeId, [...voters, ...image.brokers.keys()])) return;
+  throw new OperatorError(
+    `The cluster uses ${features.join(', ')}, which ottla does not support. That works only if ` +
+      'this node is the only controller and the only broker. Run `kafka-features.sh disable ' +
+      '--feature NAME` against Apache Kafka first.',
+  );
+}
+
+/** Throws OperatorError if the node has replicas in other folders. They would start empty. */
+export function checkFolders(image: MetadataImage, nodeId: NodeId, present: readonly Uuid[]): void {
+  for (const { name, partitions } of image.topics()) {
+    for (const [index, partition] of partitions.entries()) {
+      const id = directoryOf(partition, nodeId);
+      if (id === undefined || present.includes(id) || RESERVED_DIRECTORY_IDS.has(id)) continue;
+      throw new OperatorError(
+        `A log folder is missing: ${name}-${index} is in the one with directory.id=${id} in its ` +
+          'meta.properties. Use `--set log.dirs=A,B` instead of --data, with this folder first. ' +
+          'If the other one is lost, set ottla.log.dirs.check.enable=false.',
+      );
+    }
+  }
+}
+
+const isOnly = (nodeId: NodeId, nodes: readonly NodeId[]): boolean =>
+  nodes.length > 0 && nodes.every((id) => id === nodeId);
