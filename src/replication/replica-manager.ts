@@ -9,9 +9,9 @@ import { resourceKey } from '../metadata/image/config-resources';
 import type { MetadataDelta } from '../metadata/image/delta';
 import type { MetadataImage } from '../metadata/image/image';
 import {
-  RESERVED_DIRECTORY_IDS,
   directoryOf,
   type PartitionRegistration,
+  RESERVED_DIRECTORY_IDS,
   type Topic,
 } from '../metadata/image/topics';
 import type { Clock, Logger, Timer } from '../platform/platform';

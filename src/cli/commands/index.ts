@@ -6,6 +6,7 @@ import { addAdminCommands } from '../admin';
 import { ExitError, USAGE } from '../output';
 import { CLUSTER_OPTIONS, type ClusterOptions, clusterCommand } from './cluster';
 import { EXEC_OPTIONS } from './exec';
+import { logCommands } from './log';
 import { startCommand } from './start';
 import { START_OPTIONS, type StartOptions } from './start-options';
 import { type FormatFlags, randomUuidCommand, storageFormat, storageInfoCommand } from './storage';
@@ -21,6 +22,7 @@ export async function runWithYargs(args: readonly string[]): Promise<void> {
     .command('cluster', 'run a cluster on this machine', clusterFlags, (argv) =>
       clusterCommand(argv as ClusterOptions),
     )
+    .command('log', 'show and check the files in log folders', logCommands)
     .command('storage', 'format and inspect log folders', storage);
   addAdminCommands(parser, args);
   await parser

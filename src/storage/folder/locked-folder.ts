@@ -18,7 +18,7 @@ import {
 } from './offset-checkpoints';
 
 /** Exists only while the broker is stopped, and only after a clean shutdown. */
-const CLEAN_SHUTDOWN_FILE = '.kafka_cleanshutdown';
+export const CLEAN_SHUTDOWN_FILE = '.kafka_cleanshutdown';
 
 export interface FoundLog extends PartitionFolderName {
   readonly path: string;

@@ -56,7 +56,7 @@ export class ProducerSnapshots {
 
   /** Undefined if the file is damaged. */
   read(offset: Offset): ProducerStateEntry[] | undefined {
-    return decode(this.#disk.readFile(this.pathOf(offset)));
+    return decodeSnapshot(this.#disk.readFile(this.pathOf(offset)));
   }
 
   remove(offset: Offset): void {
@@ -114,7 +114,8 @@ function encodeEntry(
   bytes.writeBigInt64BE(BigInt(state.currentTxnFirstOffset), at + 38);
 }
 
-function decode(bytes: Buffer): ProducerStateEntry[] | undefined {
+/** Undefined if the bytes are damaged. */
+export function decodeSnapshot(bytes: Buffer): ProducerStateEntry[] | undefined {
   if (bytes.length < ENTRIES_AT || bytes.readInt16BE(0) !== VERSION) return undefined;
   const count = bytes.readInt32BE(COUNT_AT);
   if (bytes.length !== ENTRIES_AT + count * ENTRY_BYTES) return undefined;

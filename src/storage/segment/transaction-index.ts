@@ -11,7 +11,7 @@ import type { AbortedTransaction } from '../producers/ongoing-transactions';
 import type { IndexCache } from './index-cache';
 import { type IndexEntries, lastIndexWhere, MemoryIndexEntries } from './index-entries';
 
-const ENTRY_BYTES = 34;
+export const TRANSACTION_ENTRY_BYTES = 34;
 
 /** Positions of the fields in an entry. */
 const PRODUCER_ID = 2;
@@ -72,12 +72,12 @@ export class TransactionIndex {
    */
   isValid(baseOffset: Offset, endOffset: Offset): boolean {
     const bytes = this.#disk.readFile(this.#path);
-    if (bytes.length % ENTRY_BYTES !== 0) return false;
-    const entries = new MemoryIndexEntries(ENTRY_BYTES, bytes);
+    if (bytes.length % TRANSACTION_ENTRY_BYTES !== 0) return false;
+    const entries = new MemoryIndexEntries(TRANSACTION_ENTRY_BYTES, bytes);
     let least = baseOffset;
     for (let entry = 0; entry < entries.count; entry++) {
       const { firstOffset, lastOffset } = abortedAt(entries, entry);
-      if (bytes.readInt16BE(entry * ENTRY_BYTES) !== 0) return false;
+      if (bytes.readInt16BE(entry * TRANSACTION_ENTRY_BYTES) !== 0) return false;
       if (lastOffset < least || lastOffset >= endOffset || firstOffset > lastOffset) return false;
       least = lastOffset + 1;
     }
@@ -95,7 +95,7 @@ export class TransactionIndex {
 
   /** Removes all entries. The caller then adds every aborted transaction again. */
   clear(): void {
-    this.#changed = new MemoryIndexEntries(ENTRY_BYTES);
+    this.#changed = new MemoryIndexEntries(TRANSACTION_ENTRY_BYTES);
   }
 
   /** Writes the changes to the file. Returns true if it created the file. */
@@ -143,12 +143,12 @@ export class TransactionIndex {
 
   get #entries(): IndexEntries | undefined {
     if (this.#changed !== undefined) return this.#changed;
-    return this.#checkFile() ? this.#cache.entries(this.#path, ENTRY_BYTES) : undefined;
+    return this.#checkFile() ? this.#cache.entries(this.#path, TRANSACTION_ENTRY_BYTES) : undefined;
   }
 
   #change(): MemoryIndexEntries {
     this.#changed ??= new MemoryIndexEntries(
-      ENTRY_BYTES,
+      TRANSACTION_ENTRY_BYTES,
       this.#checkFile() ? this.#disk.readFile(this.#path) : undefined,
     );
     return this.#changed;
@@ -160,7 +160,7 @@ export class TransactionIndex {
   }
 }
 
-function abortedAt(entries: IndexEntries, entry: number): AbortedTransaction {
+export function abortedAt(entries: IndexEntries, entry: number): AbortedTransaction {
   return {
     producerId: entries.int64(entry, PRODUCER_ID),
     firstOffset: entries.int64(entry, FIRST_OFFSET),
