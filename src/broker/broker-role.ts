@@ -3,6 +3,7 @@
  * coordinators of groups and transactions, and the registration in the cluster.
  */
 import type { BrokerEpoch, Uuid } from '../base/ids';
+import { supports } from '../metadata/features';
 import type { MetadataDelta } from '../metadata/image/delta';
 import { diff } from '../metadata/image/diff';
 import { MetadataImage } from '../metadata/image/image';
@@ -13,6 +14,7 @@ import type { ReplicaFetcherManager } from '../replication/fetching/replica-fetc
 import { Purgatory } from '../replication/purgatory';
 import type { ReplicaManager } from '../replication/replica-manager';
 import { ClientMetricsManager } from '../server/telemetry/client-metrics-manager';
+import { isCordoned } from '../settings/cordoned-folders';
 import type { ListenerConfig } from '../settings/listeners';
 import type { Settings } from '../settings/settings';
 import type { LogManager } from '../storage/log-manager';
@@ -158,11 +160,24 @@ export class BrokerRole {
     if (isFirst && image.broker(nodeId)?.incarnationId !== this.#incarnationId) return;
     this.#isInImage = true;
     const changes = isFirst ? diff(MetadataImage.empty, image) : delta;
+    this.#updateCordons(image);
     this.replicas.apply(image, changes);
     this.#fetchers.apply(image, changes);
     this.groups.onMetadataUpdate(image, changes);
     this.clientMetrics.onMetadataUpdate(image, changes);
     this.transactions.coordinator.onMetadataUpdate(image, changes);
+  }
+
+  #updateCordons({ metadataVersion }: MetadataImage): void {
+    if (!supports.cordonedDirectories(metadataVersion)) return;
+    const { settings, logs } = this.#options;
+    const folders = logs.replicaFolders;
+    const cordoned = folders.filter(({ path }) =>
+      isCordoned(settings.get('cordoned.log.dirs'), path),
+    );
+    if (folders.every((folder) => folder.isCordoned === cordoned.includes(folder))) return;
+    for (const folder of folders) folder.isCordoned = cordoned.includes(folder);
+    this.#lifecycle.reportCordoned(cordoned.map(({ directoryId }) => directoryId));
   }
 
   /** Saves the first producer the wait for an id. */
@@ -182,7 +197,7 @@ function createLifecycleManager(
 ): BrokerLifecycleManager {
   const { platform, settings, logs, quorum, listeners } = options;
   const directories = (isOffline: boolean) =>
-    logs.folders
+    logs.replicaFolders
       .filter((folder) => folder.isOffline === isOffline)
       .map(({ directoryId }) => directoryId);
   return new BrokerLifecycleManager({

@@ -38,6 +38,7 @@ import {
   formatNewFolders,
   type LogFolders,
   logFolders,
+  metadataOnlyFolder,
 } from './format/log-folders';
 import { guardedClock } from './guarded-clock';
 import { MetadataQuorum } from './metadata-quorum';
@@ -128,6 +129,7 @@ export class KafkaNode {
       {
         ...logManagerSettings(settings),
         folders: this.#folders.all,
+        metadataOnlyFolder: metadataOnlyFolder(settings),
         cleaner: settings.get('log.cleaner.enable')
           ? { offload: platform.offload, settings }
           : undefined,
@@ -165,9 +167,10 @@ export class KafkaNode {
       return node;
     } catch (error) {
       const metadataFolder = node.#metadataFolder;
+      const ofQuorum = node.#quorum?.raftClient.failure;
       await node.#close(-1);
-      // If the disk has failed, all other errors are consequences of that.
-      throw metadataFolder?.failure ?? error;
+      // If the disk or the metadata log has failed, all other errors are consequences of that.
+      throw metadataFolder?.failure ?? ofQuorum ?? error;
     }
   }
 

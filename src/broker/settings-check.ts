@@ -1,6 +1,7 @@
 /** What settings must be together, each by itself being valid. */
 
 import { OperatorError } from '../base/operator-error';
+import { cordonProblem } from '../settings/cordoned-folders';
 import { assignorNames } from '../settings/group-settings';
 import type { Settings } from '../settings/settings';
 import { staticVoters } from './node-settings';
@@ -9,6 +10,9 @@ import { staticVoters } from './node-settings';
 export function checkSettings(settings: Settings): void {
   checkRetention(settings);
   checkQuorum(settings);
+  const folders = settings.get('log.dirs') ?? settings.get('log.dir');
+  const problem = cordonProblem(settings.get('cordoned.log.dirs'), folders);
+  if (problem !== undefined) throw new OperatorError(problem);
   checkConsumerGroups(settings);
 }
 

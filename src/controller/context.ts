@@ -67,6 +67,8 @@ export interface RequestClient {
   readonly apiVersion: number;
   /** For example `User:alice`. */
   readonly principal: string;
+  /** The client is connected to the controller, so no broker has checked the request. */
+  readonly isDirect?: boolean;
   /** Undefined if the client has no quota. */
   readonly partitionQuota?: PartitionChangeQuota | undefined;
 }

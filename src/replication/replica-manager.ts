@@ -2,8 +2,9 @@
  * All partitions that have a replica on this broker. Opens their logs and makes them leader or
  * follower as the metadata image says. The work is proportional to what changed in the image.
  */
-import { invariant } from '../base/invariant';
+
 import type { BrokerEpoch, NodeId } from '../base/ids';
+import { invariant } from '../base/invariant';
 import { isActive } from '../metadata/image/brokers';
 import { resourceKey } from '../metadata/image/config-resources';
 import type { MetadataDelta } from '../metadata/image/delta';
@@ -98,11 +99,9 @@ export class ReplicaManager {
       quota: moveQuota,
       assign: ({ topicId, index }, directoryId) =>
         this.#assignmentsManager.assign(topicId, index, directoryId),
-      moved: (partition) => {
-        if (partition.registration !== undefined) {
-          this.#reportFolder(partition, partition.registration);
-        }
-        this.#notify('changed', partition);
+      ended: (partition) => {
+        this.#reportFolder(partition);
+        this.#notify(partition.isOffline ? 'removed' : 'changed', partition);
       },
     });
     this.#context = {
@@ -158,7 +157,7 @@ export class ReplicaManager {
 
   /** The log folders of this broker, including offline ones. */
   get folders(): readonly LogFolder[] {
-    return this.options.logs.folders;
+    return this.options.logs.replicaFolders;
   }
 
   /** Moves a replica to another log folder of this broker. Returns Kafka's error code. */
@@ -166,6 +165,7 @@ export class ReplicaManager {
     const folder = this.folders.find((candidate) => candidate.path === path);
     if (folder === undefined) return Errors.LOG_DIR_NOT_FOUND;
     if (folder.isOffline) return Errors.KAFKA_STORAGE_ERROR;
+    if (folder.isCordoned) return Errors.INVALID_REPLICA_ASSIGNMENT;
     const partition = this.get(topic, index);
     if (partition === undefined) {
       const errorCode = this.missingPartitionError(topic, index);
@@ -175,12 +175,17 @@ export class ReplicaManager {
       return Errors.REPLICA_NOT_AVAILABLE;
     }
     // The partition could have another log in an offline folder.
-    if (this.folders.some(({ isOffline }) => isOffline)) return Errors.KAFKA_STORAGE_ERROR;
+    const needsCopy = partition.log?.folder !== folder;
+    if (needsCopy && this.folders.some(({ isOffline }) => isOffline))
+      return Errors.KAFKA_STORAGE_ERROR;
     try {
       const isPossible = this.#moves.start(partition, folder);
       return isPossible ? Errors.NONE : Errors.INVALID_TOPIC_EXCEPTION;
     } catch (error) {
       return storageErrorCode(error);
+    } finally {
+      // The controller may know the folder of a move that was cancelled now.
+      this.#reportFolder(partition);
     }
   }
 
@@ -265,7 +270,7 @@ export class ReplicaManager {
     partition ??= this.#open(topic, index, registration);
     partition.applyRegistration(registration, this.options.clock.monotonicMs());
     if (partition.lacksRole) this.#openLater(partition);
-    this.#reportFolder(partition, registration);
+    this.#reportFolder(partition);
     if (registration.isr.length > 1 && partition.isLeader) this.#scheduleIsrCheck();
     this.#notify('changed', partition);
   }
@@ -303,9 +308,9 @@ export class ReplicaManager {
   }
 
   /** The controller must know which replicas fail with a log folder (KIP-858). */
-  #reportFolder(partition: Partition, registration: PartitionRegistration): void {
-    const { log, topicId, index } = partition;
-    if (log === undefined) return;
+  #reportFolder(partition: Partition): void {
+    const { log, topicId, index, registration } = partition;
+    if (log === undefined || registration === undefined) return;
     const { directoryId } = log.folder;
     const known = directoryOf(registration, this.options.nodeId);
     // The controller hears of a move before the replica is in the new folder.

@@ -26,12 +26,13 @@ export interface ReplicaMovesOptions {
   readonly quota: ReplicationQuotaManager;
   /** Tells the controller that the replica is in that folder. */
   readonly assign: (partition: Partition, directoryId: Uuid) => void;
-  /** The partition has a new log. */
-  readonly moved: (partition: Partition) => void;
+  /** The move is complete or has failed. The partition may have a new log. */
+  readonly ended: (partition: Partition) => void;
 }
 
 interface Move {
   readonly partition: Partition;
+  readonly log: Log;
   readonly future: Log;
 }
 
@@ -40,10 +41,10 @@ const CHUNK_BYTES = 1024 * 1024;
 /** How often a complete copy looks for new records while it waits for the controller. */
 const FOLLOW_INTERVAL_MS = 20;
 /**
- * With constant writes, a flush never covers the whole copy. After this many attempts the move ends
- * anyway, and the last records are flushed like all others.
+ * A move ends when the copy is as durable as the log. With constant writes and `flush.messages=1`
+ * that may never happen. Then it ends after this many flushes, and flushes the last records next.
  */
-const FLUSH_ATTEMPTS = 10;
+const FLUSH_ATTEMPTS = 100;
 
 export class ReplicaMoves {
   readonly #moves = new Map<Partition, Move>();
@@ -67,7 +68,7 @@ export class ReplicaMoves {
     if (log.folder === folder) return true;
     const future = this.options.logs.createFuture(log, folder);
     if (future === undefined) return false;
-    const move = { partition, future };
+    const move = { partition, log, future };
     this.#moves.set(partition, move);
     this.#log('moving a replica to another log folder', move);
     this.#run(move).catch((error: unknown) => crash(this.options.clock, error));
@@ -79,7 +80,7 @@ export class ReplicaMoves {
     const move = this.#moves.get(partition);
     if (move === undefined) return;
     this.#moves.delete(partition);
-    this.options.logs.deleteFuture(move.future);
+    this.options.logs.deleteFuture(move.log);
   }
 
   /** Stops all moves. The next start begins them again. */
@@ -92,7 +93,7 @@ export class ReplicaMoves {
       try {
         await this.#continue(move);
       } catch (error) {
-        if (isTooManyOpenFiles(error)) {
+        if (isTooManyOpenFiles(error) && !move.log.isClosed) {
           await this.options.clock.sleep(TOO_MANY_OPEN_FILES_RETRY_MS);
         } else if (error instanceof StorageError || error instanceof CorruptLogError) {
           if (this.#isCurrent(move)) this.#fail(move, error);
@@ -106,35 +107,44 @@ export class ReplicaMoves {
   /** Copies until the copy is complete, then replaces the log. */
   async #continue(move: Move): Promise<void> {
     const { clock, quota } = this.options;
+    const { log, future } = move;
     let flushes = 0;
+    // Only a flush writes the leader epochs to their file.
+    let savedEpoch: number | undefined;
+    const isDurable = (): boolean =>
+      future.latestEpoch === savedEpoch &&
+      (future.flushedEndOffset >= log.flushedEndOffset || flushes >= FLUSH_ATTEMPTS);
     while (this.#isCurrent(move)) {
       if (quota.isQuotaExceeded) {
         await clock.sleep(quota.throttleTimeMs());
-      } else if (!this.#copy(move)) {
-        await nextTurn(clock);
+        continue;
+      }
+      const bytes = this.#copy(move);
+      if (future.endOffset !== log.endOffset) {
+        await (bytes > 0 ? nextTurn(clock) : clock.sleep(FOLLOW_INTERVAL_MS));
       } else if (!this.#isAssigned(move)) {
-        this.options.assign(move.partition, move.future.folder.directoryId);
+        this.options.assign(move.partition, future.folder.directoryId);
         await clock.sleep(FOLLOW_INTERVAL_MS);
-      } else if (isFlushed(move.future) || flushes === FLUSH_ATTEMPTS) {
+      } else if (flushes > 0 && isDurable()) {
         this.#finish(move);
       } else {
         flushes++;
-        await move.future.flush();
+        savedEpoch = future.latestEpoch;
+        await future.flush();
       }
     }
   }
 
-  /** Copies the next records. Returns whether the copy is complete. */
-  #copy({ partition, future }: Move): boolean {
-    const log = partition.log as Log;
+  /** Copies the next records. Returns their size in bytes. */
+  #copy({ log, future }: Move): number {
+    future.updateSettings(log.settings);
     truncateToCommonEnd(future, log);
     const from = Math.max(future.endOffset, log.startOffset);
     const read = log.readBytes(from, { maxBytes: CHUNK_BYTES, atLeastOneBatch: true });
-    if (read !== undefined && read.bytes.length > 0) {
-      appendFetched(future, read.bytes);
-      this.options.quota.record(read.bytes.length);
-    }
-    return future.endOffset === log.endOffset;
+    if (read === undefined || read.bytes.length === 0) return 0;
+    appendFetched(future, read.bytes);
+    this.options.quota.record(read.bytes.length);
+    return read.bytes.length;
   }
 
   /** Whether the controller knows that the replica will be in the new folder. */
@@ -147,16 +157,16 @@ export class ReplicaMoves {
 
   /** In the same turn of the event loop as the last copy, so that no record is missing. */
   #finish(move: Move): void {
-    const { logs, clock, moved } = this.options;
+    const { logs, clock, ended } = this.options;
     const { partition, future } = move;
+    const log = logs.replaceWithFuture(move.log, future);
     this.#moves.delete(partition);
-    const log = logs.replaceWithFuture(partition.log as Log, future);
     partition.replaceLog(log, clock.monotonicMs());
     this.#log('moved a replica to another log folder', move);
-    moved(partition);
+    ended(partition);
   }
 
-  #fail({ partition, future }: Move, error: Error): void {
+  #fail({ partition, log, future }: Move, error: Error): void {
     const { logger } = this.options;
     const { topic, index } = partition;
     const { path } = future;
@@ -164,6 +174,8 @@ export class ReplicaMoves {
       ...{ topic, partition: index, path, error },
     });
     this.cancel(partition);
+    if (log.isClosed) partition.goOffline();
+    this.options.ended(partition);
   }
 
   #isCurrent(move: Move): boolean {
@@ -178,8 +190,6 @@ export class ReplicaMoves {
   }
 }
 
-const isFlushed = ({ flushedEndOffset, endOffset }: Log): boolean => flushedEndOffset >= endOffset;
-
 /** The log may have been truncated since the last copy, or its oldest records deleted. */
 function truncateToCommonEnd(future: Log, log: Log): void {
   const { latestEpoch } = future;
@@ -187,6 +197,12 @@ function truncateToCommonEnd(future: Log, log: Log): void {
   if (common !== undefined) {
     const end = truncationOffset(future, common);
     if (end < future.endOffset) future.truncateTo(end);
+  } else if (
+    future.endOffset > log.endOffset ||
+    (latestEpoch ?? -1) > (log.latestEpoch ?? Infinity)
+  ) {
+    // The log has lost the whole last epoch of the copy.
+    future.truncateFullyAndStartAt(log.startOffset);
   }
   if (future.endOffset < log.startOffset) future.truncateFullyAndStartAt(log.startOffset);
 }

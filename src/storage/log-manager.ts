@@ -35,6 +35,8 @@ export interface LogManagerOptions extends BackgroundTaskIntervals {
    * The folders in `log.dirs` and `metadata.log.dir`, as absolute paths. They must be formatted.
    */
   readonly folders: readonly string[];
+  /** `metadata.log.dir` if it is not in `log.dirs`. It gets no replicas. */
+  readonly metadataOnlyFolder?: string | undefined;
   /** The settings of a topic, as far as they are known when its logs are opened or created. */
   readonly settingsOf: (topic: string) => LogSettings;
   /** `producer.id.expiration.ms` */
@@ -69,8 +71,8 @@ export class LogManager {
   readonly #tasks: BackgroundTasks;
   readonly #cleaner: LogCleaner | undefined;
   readonly #logs = new LogTable();
-  /** Copies of logs that move to another folder. They are not in `#logs`. */
-  readonly #futures = new Set<Log>();
+  /** The logs that move to another folder, and their copies, which are not in `#logs`. */
+  readonly #futures = new Map<Log, Log>();
   readonly #interruptedMoves: InterruptedMove[] = [];
   #locked: LockedFolder[] = [];
   #isOpen = false;
@@ -92,9 +94,10 @@ export class LogManager {
       const locked = this.#locked.find((other) => other.folder === folder);
       if (locked !== undefined) await this.#tasks.cleanCheckpoints(locked);
     };
+    const isMoving = (log: Log): boolean => this.#futures.has(log);
     this.#cleaner =
       options.cleaner &&
-      new LogCleaner(this.#context, options.cleaner, { ...targets, writeCheckpoints });
+      new LogCleaner(this.#context, options.cleaner, { ...targets, writeCheckpoints, isMoving });
   }
 
   /**
@@ -125,6 +128,11 @@ export class LogManager {
     return this.#locked.map(({ folder }) => folder);
   }
 
+  /** The folders in `log.dirs`. */
+  get replicaFolders(): readonly LogFolder[] {
+    return this.folders.filter(({ path }) => path !== this.#options.metadataOnlyFolder);
+  }
+
   /** From the last clean shutdown. Undefined if there was none, or if the folders differ. */
   get previousBrokerEpoch(): BrokerEpoch | undefined {
     const [first, ...others] = this.#locked.map(({ brokerEpoch }) => brokerEpoch);
@@ -148,14 +156,20 @@ export class LogManager {
       });
     }
     const state = { logsOpened: 0, logsTotal: found.length, bytesScanned: 0 };
-    for (const { locked, log, options } of found) {
+    // Copies come last, when it is known whether their originals exist.
+    found.sort(
+      (one, other) => Number(one.log.state === 'future') - Number(other.log.state === 'future'),
+    );
+    for (const { locked, log, options: given } of found) {
       await this.#unlessFolderFails(locked, async () => {
-        if (log.state !== 'current') {
-          this.#skip(log, locked.folder, options.settings);
+        const options =
+          log.state === 'current' ? given : this.#adoptCopy(log, locked.folder, given);
+        if (options === undefined) {
+          this.#skip(log, locked.folder, given.settings);
           return;
         }
         const opening = openLog(this.#context, locked.folder, options);
-        const opened = await this.#runInTurns(opening, log.path, (bytes) => {
+        const opened = await this.#runInTurns(opening, options.path, (bytes) => {
           state.bytesScanned += bytes;
           progress({ ...state });
         });
@@ -213,7 +227,7 @@ export class LogManager {
 
   /**
    * Creates an empty log in the folder with `directoryId`, or else in the online folder with the
-   * fewest logs. Throws StorageError if no folder is online.
+   * fewest logs that is not cordoned. Throws StorageError if no folder is online.
    */
   create(partition: TopicPartition, topicId: Uuid, directoryId?: Uuid): Log {
     invariant(this.#logs.get(partition) === undefined, 'a log is created once');
@@ -221,10 +235,18 @@ export class LogManager {
     const path = `${folder.path}/${partitionFolderName(partition)}`;
     const settings = this.#options.settingsOf(partition.topic);
     this.#removeLeftovers(folder, path, partition);
-    const log = createLog(this.#context, folder, partition, path, topicId, settings);
-    this.#logs.add(log);
-    this.#tasks.scheduleCheckpoints();
-    return log;
+    try {
+      const log = createLog(this.#context, folder, partition, path, topicId, settings);
+      this.#logs.add(log);
+      this.#tasks.scheduleCheckpoints();
+      return log;
+    } catch (error) {
+      if (this.replicaFolders.every(({ isOffline }) => isOffline)) throw error;
+      if (!folder.isOffline || directoryId !== undefined) throw error;
+      // The disk is full or broken. The next start must not find the log in two folders.
+      this.#context.deleteLater(path, 'folder', 0);
+      return this.create(partition, topicId);
+    }
   }
 
   /** Copies that were not complete when the broker stopped. */
@@ -249,49 +271,47 @@ export class LogManager {
     folder.assertAvailable(this.#context.disk);
     const path = `${folder.path}/${name}`;
     const future = createLog(this.#context, folder, { topic, partition }, path, topicId, settings);
-    this.#futures.add(future);
+    this.#futures.set(log, future);
     return future;
   }
 
-  deleteFuture(future: Log): void {
-    this.#futures.delete(future);
+  /** Deletes the copy of a log, unless `replaceWithFuture` has made it the only one. */
+  deleteFuture(log: Log): void {
+    const future = this.#futures.get(log);
+    if (future === undefined) return;
+    this.#futures.delete(log);
     future.closeWithoutFlush();
     this.#context.deleteLater(future.path, 'folder', 0);
   }
 
   /**
-   * Deletes a log and uses its complete copy instead. Returns the new log. Like Kafka, it does not
-   * wait until both renamed folders are durable.
+   * Deletes a log and uses its complete copy instead. Returns the new log. As in Kafka, the old
+   * folder is renamed first. After a crash or an error in between, the next start adopts the copy.
    */
   replaceWithFuture(log: Log, future: Log): Log {
     const { topic, partition, startOffset, highWatermark, settings } = log;
     const { folder } = future;
-    const { disk } = this.#context;
     // The new segment comes with a snapshot of the producers, so that opening the log is quick.
     future.roll();
     future.writeIndexes();
-    this.#futures.delete(future);
+    folder.assertAvailable(this.#context.disk);
+    const oldPath = this.#closeAndRename(log, 'delete');
+    this.#futures.delete(log);
     future.closeWithoutFlush();
-    const path = `${folder.path}/${partitionFolderName(log)}`;
-    try {
-      disk.rename(future.path, path);
-    } catch (error) {
-      throw folder.fail(`renaming ${future.path}`, error);
-    }
+    const path = this.#renameCopy(future, folder);
     const moved = openLogSync(this.#context, folder, {
       ...{ topic, partition, path, settings, startOffset, highWatermark },
       recoveryPoint: future.flushedEndOffset,
       isClean: true,
+      isMoved: true,
     });
-    disk.syncFolder(folder.path).catch((error) => folder.fail(`flushing ${folder.path}`, error));
-    try {
-      this.delete(log);
-    } catch (error) {
-      // The old folder has failed just now, but the partition no longer needs it.
-      ignoreStorageError(error);
-    }
     this.#logs.add(moved);
-    this.#tasks.scheduleCheckpoints();
+    moved.flush().catch(ignoreStorageError);
+    for (const changed of [log.folder, folder]) {
+      const syncing = this.#context.disk.syncFolder(changed.path);
+      syncing.catch((error) => changed.toStorageError(`flushing ${changed.path}`, error));
+    }
+    this.#context.deleteLater(oldPath, 'folder', settings.fileDeleteDelayMs);
     return moved;
   }
 
@@ -350,7 +370,7 @@ export class LogManager {
   }
 
   async #stopTasks(): Promise<void> {
-    for (const future of this.#futures) future.closeWithoutFlush();
+    for (const future of this.#futures.values()) future.closeWithoutFlush();
     this.#futures.clear();
     await this.#cleaner?.stop();
     await this.#tasks.stop();
@@ -445,6 +465,26 @@ export class LogManager {
     }
   }
 
+  /** A copy whose original is gone becomes the log. Returns the options to open it with. */
+  #adoptCopy(found: FoundLog, folder: LogFolder, options: LogOptions): LogOptions | undefined {
+    if (found.state !== 'future' || this.#logs.get(found) !== undefined) return undefined;
+    // The original could be in an offline folder.
+    if (this.folders.some(({ isOffline }) => isOffline)) return undefined;
+    const path = this.#renameCopy(found, folder);
+    this.#context.log.warn('completed an interrupted move to another log folder', { path });
+    return { ...options, path, isClean: false };
+  }
+
+  #renameCopy(copy: Log | FoundLog, folder: LogFolder): string {
+    const path = `${folder.path}/${partitionFolderName(copy)}`;
+    try {
+      this.#context.disk.rename(copy.path, path);
+    } catch (error) {
+      throw folder.fail(`renaming ${copy.path}`, error);
+    }
+    return path;
+  }
+
   #chooseFolder(directoryId: Uuid | undefined): LogFolder {
     const { disk } = this.#context;
     const requested = this.folders.find((folder) => folder.directoryId === directoryId);
@@ -452,10 +492,11 @@ export class LogManager {
       requested.assertAvailable(disk);
       return requested;
     }
-    const online = this.folders.filter((folder) => folder.checkAvailable(disk));
-    const [least] = online.sort(
-      (one, other) => this.#logs.countIn(one) - this.#logs.countIn(other),
-    );
+    const online = this.replicaFolders.filter((folder) => folder.checkAvailable(disk));
+    // The controller may assign a replica just before the last folder is cordoned.
+    const [least = online[0]] = online
+      .filter(({ isCordoned }) => !isCordoned)
+      .sort((one, other) => this.#logs.countIn(one) - this.#logs.countIn(other));
     if (least === undefined) throw new StorageError('no log folder is online');
     return least;
   }
@@ -518,7 +559,7 @@ export class LogManager {
   }
 
   #assertAnyOnline(): void {
-    const failures = this.folders.map(({ failure }) => failure);
+    const failures = this.replicaFolders.map(({ failure }) => failure);
     const [first] = failures;
     if (first !== undefined && failures.every((failure) => failure !== undefined)) throw first;
   }

@@ -2,6 +2,7 @@
 import { propertiesOf } from '../../src/cli/start/properties';
 import { Produce } from '../../src/protocol/apis/produce';
 import { Errors } from '../../src/protocol/errors';
+import { decodeRawResponse } from '../server/support/raw-client';
 import { WholeNode } from '../server/support/whole-node';
 import { FaultyDisk } from '../storage/faulty-disk';
 import { batchOf, range } from '../storage/support';
@@ -22,31 +23,36 @@ describe.each([1, -1])('writes with acks=%d', (acks) => {
     await node.createTopic('t');
     const topicData = [{ name: 't', partitionData: [{ index: 0, records: batchOf(1) }] }];
     const send = () => node.client.send(Produce, 7, { acks, timeoutMs: 1000, topicData });
-    const result = () =>
-      node.client.response(Produce, 7).responses[0]?.partitionResponses[0]?.errorCode;
-    return { disk, world: node.world, send, result };
+    const results = () =>
+      node.client
+        .responses()
+        .map(
+          (raw) =>
+            decodeRawResponse(Produce, 7, raw).responses[0]?.partitionResponses[0]?.errorCode,
+        );
+    return { disk, world: node.world, send, results };
   }
 
   test.each([
     ['isSyncHeld', 'REQUEST_TIMED_OUT'],
     ['isSyncFailing', 'KAFKA_STORAGE_ERROR'],
   ] as const)('are not acknowledged without an fsync (%s)', async (fault, error) => {
-    const { disk, world, send, result } = await started();
+    const { disk, world, send, results } = await started();
     disk[fault] = true;
     send();
     await world.advance(2000);
-    expect(result()).toBe(Errors[error]);
+    expect(results()).toEqual([Errors[error]]);
   });
 
   test('share one fsync if they arrive during another', async () => {
-    const { disk, world, send, result } = await started();
+    const { disk, world, send, results } = await started();
     disk.isSyncHeld = true;
     range(0, 5).forEach(send);
     await world.advance(100);
     disk.isSyncHeld = false;
     disk.releaseSyncs();
     await world.advance(100);
-    expect(range(0, 5).map(result)).toEqual([0, 0, 0, 0, 0]);
+    expect(results()).toEqual([0, 0, 0, 0, 0]);
     expect(disk.synced.filter((path) => /\/t-0\/\d+\.log$/.test(path))).toHaveLength(2);
   });
 });

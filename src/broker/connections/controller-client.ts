@@ -108,7 +108,13 @@ export class ControllerClient implements ControllerAccess {
     const { apiVersion, session } = context;
     const { quotas } = this.#options;
     const partitionQuota = quotas.isActive ? quotas.partitionQuota(api, context) : undefined;
-    const client = { apiVersion, principal: principalText(session.principal), partitionQuota };
+    const isDirect = session.listenerType === 'controller' && !session.isForwarded;
+    const client = {
+      apiVersion,
+      principal: principalText(session.principal),
+      partitionQuota,
+      isDirect,
+    };
     const response = await this.#handleAsController(api, request, client);
     const throttleTimeMs = partitionQuota?.throttleTimeMs ?? 0;
     if (throttleTimeMs === 0) return response;

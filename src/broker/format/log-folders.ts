@@ -21,9 +21,18 @@ type InitialQuorum = NonNullable<FormatOptions['initial']>;
 
 const METADATA_FOLDER = `${METADATA_TOPIC}-0`;
 
+/** The absolute paths of the folders for replicas. */
+const replicaFolders = (settings: Settings): readonly string[] =>
+  (settings.get('log.dirs') ?? settings.get('log.dir')).map((folder) => resolve(folder));
+
+/** `metadata.log.dir`, unless it is also a folder for replicas. */
+export function metadataOnlyFolder(settings: Settings): string | undefined {
+  const { metadata } = logFolders(settings);
+  return replicaFolders(settings).includes(metadata) ? undefined : metadata;
+}
+
 export function logFolders(settings: Settings): LogFolders {
-  const named = settings.get('log.dirs') ?? settings.get('log.dir');
-  const folders = named.map((folder) => resolve(folder));
+  const folders = replicaFolders(settings);
   const [first] = folders;
   if (first === undefined)
     throw new OperatorError('log.dirs is empty: set it to the folder for the logs.');

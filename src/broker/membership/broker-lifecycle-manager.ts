@@ -55,6 +55,8 @@ export class BrokerLifecycleManager {
   #brokerEpoch: BrokerEpoch = -1;
   #wantsFence = true;
   #wantsShutDown = false;
+  /** Null until a log folder is cordoned for the first time. */
+  #cordoned: readonly Uuid[] | null = null;
   #timer: Timer | undefined;
   #heartbeat: Promise<void> | undefined;
   /** Something changed during a heartbeat: send the next one immediately after it. */
@@ -111,6 +113,12 @@ export class BrokerLifecycleManager {
     const unfenced = this.#whenUnfenced();
     this.sendHeartbeat();
     await unfenced;
+  }
+
+  /** The controller gives no new replicas to a broker whose log folders are all cordoned. */
+  reportCordoned(directoryIds: readonly Uuid[]): void {
+    this.#cordoned = directoryIds;
+    if (this.#brokerEpoch >= 0) this.sendHeartbeat();
   }
 
   /** Sends a heartbeat now instead of at the next interval, for example after a folder failed. */
@@ -209,6 +217,7 @@ export class BrokerLifecycleManager {
       wantFence: fence,
       wantShutDown: shutDown,
       offlineLogDirs: [...directories().offline],
+      cordonedLogDirs: this.#cordoned,
     };
     const response = await controller.sendAsNode(BrokerHeartbeat, request, 'heartbeat');
     if (response.errorCode === Errors.STALE_BROKER_EPOCH) return this.#registerAgain();

@@ -23,10 +23,16 @@ import {
   CLIENT_METRICS_SETTINGS,
   validateClientMetricsSettings,
 } from '../../settings/client-metrics-settings';
+import { folderList } from '../../settings/cordoned-folders';
 import type { SettingProblem, SettingsTable } from '../../settings/definition';
 import { GROUP_SETTINGS, validateGroupSettings } from '../../settings/group-settings';
 import { TOPIC_SETTINGS, validateTopicSettings } from '../../settings/topic-settings';
-import { type ControllerContext, type ControllerResult, MIN_INSYNC_REPLICAS } from '../context';
+import {
+  type ControllerContext,
+  type ControllerResult,
+  MIN_INSYNC_REPLICAS,
+  type RequestClient,
+} from '../context';
 import { checkRecordCount, isRejected, type Rejected, rejected } from '../rejections';
 import { topicNameError } from '../topic-names';
 
@@ -48,8 +54,9 @@ const LONGEST_VALUE = 32_767;
 export function incrementalAlterConfigs(
   context: ControllerContext,
   request: RequestOf<typeof IncrementalAlterConfigs>,
+  client: RequestClient,
 ): ControllerResult<ResponseDraft<typeof IncrementalAlterConfigs>> {
-  return alterEach(context, request, (resource, { configs }) => {
+  return alterEach(context, request, client, (resource, { configs }) => {
     const alterations = configs.map(({ name, configOperation, value }) => {
       const operation = OPERATIONS[configOperation];
       if (operation === undefined) return rejected('INVALID_REQUEST', 'Unknown operation.');
@@ -63,8 +70,9 @@ export function incrementalAlterConfigs(
 export function alterConfigs(
   context: ControllerContext,
   request: RequestOf<typeof AlterConfigs>,
+  client: RequestClient,
 ): ControllerResult<ResponseDraft<typeof AlterConfigs>> {
-  return alterEach(context, request, (resource, { configs }) => {
+  return alterEach(context, request, client, (resource, { configs }) => {
     const current = context.image.configOf(resource);
     const wanted = new Map(configs.map(({ name, value }) => [name, value]));
     const altered = [...wanted]
@@ -115,6 +123,7 @@ interface ResourceResponse extends RequestedResource, Rejected {}
 function alterEach<R extends RequestedResource>(
   context: ControllerContext,
   request: { readonly resources: readonly R[]; readonly validateOnly: boolean },
+  { isDirect }: RequestClient,
   decide: (resource: ConfigResource, requested: R) => readonly ConfigRecord[] | Rejected,
 ): ControllerResult<{ readonly responses: readonly ResourceResponse[] }> {
   const records: MetadataRecord[] = [];
@@ -122,7 +131,11 @@ function alterEach<R extends RequestedResource>(
   const repeated = repeatedOf(request.resources);
   for (const requested of request.resources) {
     const { resourceType, resourceName } = requested;
-    const outcome = outcomeOf(requested, repeated, decide);
+    const outcome = outcomeOf(requested, repeated, (resource) => {
+      const decided = decide(resource, requested);
+      if (isDirect !== true || isRejected(decided)) return decided;
+      return rejectNewCordon(context.image.configOf(resource), decided) ?? decided;
+    });
     if (outcome === undefined) continue;
     const failed = isRejected(outcome);
     if (!failed) records.push(...outcome);
@@ -132,6 +145,18 @@ function alterEach<R extends RequestedResource>(
   checkRecordCount(records.length);
   records.push(...clearElrRecords(context, records));
   return { records: request.validateOnly ? [] : records, response: { responses } };
+}
+
+/** Only a broker knows the paths of its log folders, so only it can check new ones (KIP-1066). */
+function rejectNewCordon(
+  current: Overrides,
+  records: readonly ConfigRecord[],
+): Rejected | undefined {
+  const name = 'cordoned.log.dirs';
+  const before = folderList(current.get(name) ?? '');
+  const after = folderList(records.find(({ value }) => value.name === name)?.value.value ?? '');
+  if (after.every((folder) => before.includes(folder))) return undefined;
+  return rejected('INVALID_CONFIG', `To add folders to ${name}, send the request to the broker.`);
 }
 
 /**

@@ -2,9 +2,11 @@
  * The checks that a broker makes before it sends changed settings of brokers to the controller:
  * whether they can change while brokers run, and whether a broker can work with the new values.
  */
+
 import { changedList } from '../../controller/requests/alter-configs';
 import { type ErrorCode, Errors } from '../../protocol/errors';
 import { BROKER_SETTINGS } from '../../settings/broker-settings';
+import { cordonProblem, folderList } from '../../settings/cordoned-folders';
 import { isSettingProblem, parseSetting } from '../../settings/definition';
 import { listenerPrefix, settingOfListener } from '../../settings/listener-settings';
 import { Settings } from '../../settings/settings';
@@ -203,7 +205,10 @@ function workingProblem(
       'property is set.'
     );
   }
-  return cordonProblem(after('cordoned.log.dirs'), after('log.dirs') || after('log.dir'));
+  return cordonProblem(
+    folderList(after('cordoned.log.dirs')),
+    folderList(after('log.dirs') || after('log.dir')),
+  );
 }
 
 /** An open listener can only change its certificates and limits. */
@@ -238,17 +243,6 @@ function threadsProblem(name: string, before: number, after: number): string | u
   }
   if (after <= before * 2) return undefined;
   return `${subject} not be greater than double the current value ${before}`;
-}
-
-function cordonProblem(cordoned: string, folders: string): string | undefined {
-  const elements = (text: string): string[] => text.split(',').map((element) => element.trim());
-  const all = elements(folders);
-  const missing = elements(cordoned).filter((folder) => folder !== '' && !all.includes(folder));
-  if (missing.length === 0) return undefined;
-  return (
-    'All entries in cordoned.log.dirs must be present in log.dirs or log.dir. ' +
-    `Missing entries : ${missing.join(', ')}`
-  );
 }
 
 const invalidRequest = (errorMessage: string): ConfigError => ({

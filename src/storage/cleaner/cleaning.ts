@@ -32,7 +32,7 @@ export interface CleaningTools {
   readonly readBytes: number;
   /** Resolves when the current offsets of the log are durable in the checkpoints of its folder. */
   readonly writeCheckpoints: (log: Log) => Promise<void>;
-  /** The broker is stopping. */
+  /** The broker is stopping, or the log has begun to move to another folder. */
   readonly isStopped: () => boolean;
 }
 

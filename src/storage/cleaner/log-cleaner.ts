@@ -25,6 +25,8 @@ export interface CleanerOptions {
 
 interface CleanerTargets {
   readonly logs: () => Iterable<Log>;
+  /** A copy must not get an old value of a key and then miss its tombstone. */
+  readonly isMoving: (log: Log) => boolean;
   readonly writeCheckpoints: (log: Log) => Promise<void>;
 }
 
@@ -162,7 +164,7 @@ export class LogCleaner {
       map: this.#newMap(plan, thread, Math.min(mapBytes, MAX_MAP_BYTES)),
       readBytes: Math.min(readBytes, MAX_READ_BYTES),
       writeCheckpoints: this.#targets.writeCheckpoints,
-      isStopped: () => this.#isStopped,
+      isStopped: () => this.#isStopped || this.#targets.isMoving(plan.log),
     };
     return new Cleaning(tools, plan);
   }
@@ -189,7 +191,7 @@ export class LogCleaner {
   }
 
   #isCleanable(log: Log): boolean {
-    if (!log.settings.isCompacting || this.#isStopped) return false;
+    if (!log.settings.isCompacting || this.#isStopped || this.#targets.isMoving(log)) return false;
     return !log.isClosed && log.failure === undefined && !this.#uncleanable.has(log);
   }
 

@@ -20,6 +20,8 @@ export class LogFolder {
   readonly path: string;
   /** The `directory.id` in its meta.properties. */
   readonly directoryId: Uuid;
+  /** It is in `cordoned.log.dirs`, and gets no new replicas (KIP-1066). */
+  isCordoned = false;
   readonly flushes = new FlushQueue();
   readonly #listeners = new Set<LogFolderListener>();
   #failure: StorageError | undefined;

@@ -122,4 +122,6 @@ export interface LogOptions extends TopicPartition {
   readonly firstDirtyOffset?: Offset | undefined;
   /** The broker was shut down cleanly, so no recovery is needed. */
   readonly isClean: boolean;
+  /** See `RecoveryOptions.isMoved`. */
+  readonly isMoved?: boolean;
 }

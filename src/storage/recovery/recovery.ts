@@ -35,6 +35,8 @@ export interface RecoveryOptions {
   readonly firstDirtyOffset?: Offset | undefined;
   /** The broker was shut down cleanly. */
   readonly isClean: boolean;
+  /** This process wrote the files. They are complete, but durable only to the recovery point. */
+  readonly isMoved?: boolean;
 }
 
 /** Everything that a `Log` starts with. */
@@ -47,7 +49,7 @@ export interface LoadedLog {
   readonly endOffset: Offset;
   readonly recoveryPoint: Offset;
   readonly firstDirtyOffset: Offset | undefined;
-  /** The log was just created, and nothing of it is durable yet. */
+  /** The partition's folder was just created or renamed, which is not durable yet. */
   readonly isNew: boolean;
 }
 
@@ -135,6 +137,9 @@ class Recovery {
     this.#epochs.truncateFromEnd(endOffset);
     this.#epochs.truncateFromStart(this.#options.startOffset);
     yield* this.#loadProducerState(startOffset, endOffset);
+    const { isMoved = false, recoveryPoint } = this.#options;
+    if (isMoved) this.#markUnsyncedFrom(recoveryPoint);
+    const durableUntil = isMoved ? recoveryPoint : endOffset;
     this.#segments[this.#segments.length - 1]?.activate();
     return {
       segments: this.#segments,
@@ -143,9 +148,9 @@ class Recovery {
       snapshots: this.#snapshots,
       startOffset,
       endOffset,
-      recoveryPoint: isRecovering ? Math.min(recoveredFrom, endOffset) : endOffset,
+      recoveryPoint: isRecovering ? Math.min(recoveredFrom, endOffset) : durableUntil,
       firstDirtyOffset: this.#firstDirtyOffset,
-      isNew: false,
+      isNew: isMoved,
     };
   }
 
@@ -154,6 +159,15 @@ class Recovery {
     const { firstDirtyOffset } = this.#options;
     if (firstDirtyOffset === undefined) return this.#lastGapEnd > 0 ? 0 : undefined;
     return firstDirtyOffset > (this.#segments.at(-1)?.baseOffset ?? 0) ? 0 : firstDirtyOffset;
+  }
+
+  /** Indexes count as unsynced when they are written. */
+  #markUnsyncedFrom(offset: Offset): void {
+    for (const segment of this.#segments.slice(this.#indexBefore(offset))) {
+      segment.data.markUnsynced();
+      segment.prepareChange(true);
+      segment.deactivate(this.#context.clock.wallMs());
+    }
   }
 
   get #startOffset(): Offset {

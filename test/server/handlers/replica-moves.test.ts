@@ -1,5 +1,6 @@
 /** Moving replicas between the log folders of a broker, while clients use them. */
 
+import { diskError } from '../../../src/platform/disk-error';
 import { memoryDisk } from '../../../src/platform/memory-disk';
 import type { Disk } from '../../../src/platform/platform';
 import { AlterReplicaLogDirs } from '../../../src/protocol/apis/alter-replica-log-dirs';
@@ -7,12 +8,15 @@ import { DeleteRecords } from '../../../src/protocol/apis/delete-records';
 import { DescribeLogDirs } from '../../../src/protocol/apis/describe-log-dirs';
 import { Fetch } from '../../../src/protocol/apis/fetch';
 import { FindCoordinator } from '../../../src/protocol/apis/find-coordinator';
+import { IncrementalAlterConfigs } from '../../../src/protocol/apis/incremental-alter-configs';
 import { InitProducerId } from '../../../src/protocol/apis/init-producer-id';
 import { OffsetCommit } from '../../../src/protocol/apis/offset-commit';
 import { Produce } from '../../../src/protocol/apis/produce';
 import { Errors } from '../../../src/protocol/errors';
 import { buildBatch } from '../../../src/protocol/records/builder';
 import { readAllRecords } from '../../../src/protocol/records/record';
+import { FaultyDisk } from '../../storage/faulty-disk';
+import { RawClient } from '../support/raw-client';
 import { WholeNode } from '../support/whole-node';
 
 const TWO_FOLDERS = { 'log.dirs': '/data,/other' };
@@ -116,6 +120,7 @@ test('a move continues after a restart', async () => {
   await move(node, to);
   await node.world.outcome(node.node.stop());
   const again = await WholeNode.start(TWO_FOLDERS, disk);
+  await again.world.advance(100);
   expect(await foldersOf(again)).toEqual({ current: to });
   expect(await read(again, 4)).toEqual(['4:v4']);
   const copies = ['/data', '/other'].flatMap((folder) =>
@@ -156,4 +161,118 @@ test('a replica cannot move to an unknown folder, and an unknown one cannot move
   const { node, to } = await startWithTopic();
   expect(await move(node, '/nowhere')).toBe(Errors.LOG_DIR_NOT_FOUND);
   expect(await move(node, to, 'unknown')).toBe(Errors.UNKNOWN_TOPIC_OR_PARTITION);
+});
+
+test('a move that ended between its two renames is completed at the next start', async () => {
+  const disk = memoryDisk();
+  const { node, to } = await startWithTopic({}, disk);
+  await produce(node, 'kept');
+  const rename = disk.rename.bind(disk);
+  const failing = jest.spyOn(disk, 'rename').mockImplementation((from, target) => {
+    if (from.endsWith('-future')) throw diskError('EIO', 'rename', from);
+    rename(from, target);
+  });
+  await move(node, to);
+  expect(await produce(node, 'refused')).toBe(Errors.KAFKA_STORAGE_ERROR);
+  await node.world.outcome(node.node.stop());
+  failing.mockRestore();
+  const again = await WholeNode.start(TWO_FOLDERS, disk);
+  expect(await foldersOf(again)).toEqual({ current: to });
+  expect(await read(again, 0)).toEqual(['0:kept']);
+});
+
+test('a partition stays available if the new folder fails at the end of a move', async () => {
+  const disk = new FaultyDisk();
+  const { node, from, to } = await startWithTopic({}, disk);
+  await produce(node, 'v0');
+  disk.failingFolder = to;
+  await move(node, to);
+  expect(await foldersOf(node)).toEqual({ current: from });
+  expect(await produce(node, 'v1')).toBe(Errors.NONE);
+});
+
+test('the next flush after a move makes the files of the copy durable', async () => {
+  const disk = new FaultyDisk();
+  const { node, to } = await startWithTopic({ 'log.flush.interval.messages': '1' }, disk);
+  await produce(node, 'v0');
+  await move(node, to);
+  await produce(node, 'v1');
+  expect(disk.synced).toContain(`${to}/t-0/`);
+  expect(disk.synced).toContain(`${to}/t-0/00000000000000000000.timeindex`);
+});
+
+test('a log is not compacted while it moves', async () => {
+  const { node, to } = await startWithTopic({
+    'replica.alter.log.dirs.io.max.bytes.per.second': '1',
+    'log.cleanup.policy': 'compact',
+    'log.cleaner.backoff.ms': '100',
+  });
+  const partition = node.node.replicas.get('t', 0);
+  for (const value of ['old', 'new']) {
+    partition?.appendAsLeader(buildBatch([{ key: 'k', value, timestamp: 1 }]), true);
+  }
+  await move(node, to);
+  partition?.log?.roll();
+  await node.world.advance(1000);
+  expect(partition?.log?.sizeInBytes).toBe(144);
+  await node.world.advance(300_000);
+  expect(await foldersOf(node)).toEqual({ current: to });
+  expect(await read(node, 0)).toEqual(['1:new']);
+});
+
+test('a separate metadata.log.dir gets no replicas', async () => {
+  const { node } = await startWithTopic({ 'log.dirs': '/data', 'metadata.log.dir': '/other' });
+  await node.createTopic('second');
+  expect(node.machine.disk.exists('/data/second-0')).toBe(true);
+  expect(await move(node, '/other')).toBe(Errors.LOG_DIR_NOT_FOUND);
+});
+
+test('a new replica goes to another folder if the disk of the emptiest one is full', async () => {
+  const disk = memoryDisk();
+  const { node, from, to } = await startWithTopic({}, disk);
+  jest.spyOn(disk, 'makeFolder').mockImplementationOnce((path) => {
+    throw diskError('ENOSPC', 'mkdir', path);
+  });
+  await node.createTopic('second');
+  expect(node.node.replicas.get('second', 0)?.log?.folder.path).toBe(from);
+  expect(await produce(node, 'v0')).toBe(Errors.NONE);
+  expect(await move(node, to)).toBe(Errors.KAFKA_STORAGE_ERROR);
+});
+
+describe('cordoned.log.dirs', () => {
+  async function cordon(node: WholeNode, value: string, client = node.client) {
+    const configs = [{ name: 'cordoned.log.dirs', configOperation: 0, value }];
+    const resources = [{ resourceType: 4, resourceName: '1', configs }];
+    client.send(IncrementalAlterConfigs, 1, { resources, validateOnly: false });
+    await node.world.advance(100);
+    return client.response(IncrementalAlterConfigs, 1).responses[0]?.errorCode;
+  }
+
+  test('keeps new and moving replicas out of a folder', async () => {
+    const { node, from } = await startWithTopic({ 'cordoned.log.dirs': '/data' });
+    expect(from).toBe('/other');
+    expect(await move(node, '/data')).toBe(Errors.INVALID_REPLICA_ASSIGNMENT);
+    const { results } = await node.ask(DescribeLogDirs, 5, {});
+    expect(results.map(({ isCordoned }) => isCordoned)).toEqual([true, false]);
+    expect(await cordon(node, '/other')).toBe(Errors.NONE);
+    expect(await move(node, '/data')).toBe(Errors.NONE);
+  });
+
+  test('with all folders, keeps new partitions away from the broker', async () => {
+    const { node } = await startWithTopic();
+    expect(await cordon(node, '*')).toBe(Errors.NONE);
+    expect(await node.createTopic('second')).toBe(Errors.INVALID_REPLICATION_FACTOR);
+    expect(await produce(node, 'v0')).toBe(Errors.NONE);
+    const direct = new RawClient(node.machine.network, 'localhost', 9093);
+    expect(await cordon(node, '/data', direct)).toBe(Errors.INVALID_CONFIG);
+    expect(await cordon(node, '', direct)).toBe(Errors.NONE);
+    expect(await node.createTopic('second')).toBe(Errors.NONE);
+  });
+
+  test.each(['/nowhere', '*,/data'])('cannot be %s', async (value) => {
+    await expect(WholeNode.start({ 'cordoned.log.dirs': value })).rejects.toThrow(
+      'cordoned.log.dirs',
+    );
+    expect(await cordon(await WholeNode.start(), value)).toBe(Errors.INVALID_REQUEST);
+  });
 });

@@ -1,6 +1,6 @@
 /**
  * DescribeLogDirs 1–5 (KIP-113, KIP-827): the log folders of this broker, the replicas in them,
- * also those that are moving there, and the space on their disks. Not supported: cordoned folders.
+ * also those that are moving there, the space on their disks, and which are cordoned (KIP-1066).
  */
 import { systemErrorCode } from '../../../base/system-error';
 import type { DiskSpace } from '../../../platform/platform';
@@ -60,6 +60,7 @@ function describe(folder: LogFolder, isRequested: Filter, services: Services): R
     errorCode: Errors.NONE,
     logDir,
     topics: [...topics].map(([name, partitions]) => ({ name, partitions })),
+    isCordoned: folder.isCordoned,
     totalBytes: knownSize(space.totalBytes),
     usableBytes: knownSize(space.usableBytes),
   };

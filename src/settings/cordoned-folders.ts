@@ -1,0 +1,33 @@
+/** `cordoned.log.dirs`: the log folders that get no new replicas (KIP-1066). */
+import { resolve } from 'node:path';
+
+const ALL = '*';
+
+/** `path` is absolute. */
+export const isCordoned = (cordoned: readonly string[], path: string): boolean =>
+  cordoned.some((entry) => entry === ALL || resolve(entry) === path);
+
+/** The entries of the setting's text. */
+export const folderList = (text: string): string[] =>
+  text
+    .split(',')
+    .map((entry) => entry.trim())
+    .filter((entry) => entry !== '');
+
+/** Why the value does not fit `log.dirs`; undefined if it does. */
+export function cordonProblem(
+  cordoned: readonly string[],
+  folders: readonly string[],
+): string | undefined {
+  if (cordoned.includes(ALL)) {
+    return cordoned.length === 1 ? undefined : 'cordoned.log.dirs cannot have both * and folders.';
+  }
+  const missing = cordoned.filter(
+    (entry) => !folders.some((one) => resolve(one) === resolve(entry)),
+  );
+  if (missing.length === 0) return undefined;
+  return (
+    'All entries in cordoned.log.dirs must be present in log.dirs or log.dir. ' +
+    `Missing entries : ${missing.join(', ')}`
+  );
+}
