@@ -5,12 +5,12 @@ import http from 'node:http';
 import https from 'node:https';
 import type { Socket } from 'node:net';
 import timers from 'node:timers';
-import type { DownloadLimits } from './platform';
+import type { DownloadOptions } from './platform';
 
 /** `connecting` is called with the new socket. */
 export function download(
   url: string,
-  { maxBytes, timeoutMs }: DownloadLimits,
+  { maxBytes, timeoutMs, post }: DownloadOptions,
   connecting: (socket: Socket) => void,
 ): Promise<Buffer> {
   return new Promise((resolve, reject) => {
@@ -18,9 +18,10 @@ export function download(
       reject(new Error(reason));
       request.destroy();
     };
-    const { get } = url.startsWith('https:') ? https : http;
+    const client = /^https:/i.test(url) ? https : http;
+    const options = post && { method: 'POST', headers: post.headers };
     // Without an agent, the connection closes after the response.
-    const request = get(url, { agent: false }, (response) => {
+    const request = client.request(url, { ...options, agent: false }, (response) => {
       response.on('error', reject);
       const { statusCode, headers } = response;
       if (statusCode !== 200) {
@@ -43,5 +44,6 @@ export function download(
     request.on('socket', connecting);
     request.on('error', reject);
     request.on('close', () => timers.clearTimeout(timer));
+    request.end(post?.body);
   });
 }

@@ -5,7 +5,7 @@ import { FileDescriptors } from './file-descriptors';
 import { type LinkAddresses, NodeLink } from './node-link';
 import type {
   ConnectOptions,
-  DownloadLimits,
+  DownloadOptions,
   Link,
   LinkOwner,
   ListeningSocket,
@@ -106,9 +106,9 @@ class NodeNetwork implements Network {
     return link;
   }
 
-  download(url: string, limits: DownloadLimits): Promise<Buffer> {
+  download(url: string, options: DownloadOptions): Promise<Buffer> {
     const { download }: typeof import('./download') = require('./download');
-    return download(url, limits, (socket) => this.#release(socket));
+    return download(url, options, (socket) => this.#release(socket));
   }
 
   #plainServer(accept: Accept): net.Server {

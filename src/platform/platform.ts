@@ -197,10 +197,12 @@ export interface Network {
    * Returns the body of a small file from an `http:` or `https:` URL. Does not follow redirects.
    * Rejects if the status is not 200.
    */
-  download(url: string, limits: DownloadLimits): Promise<Buffer>;
+  download(url: string, options: DownloadOptions): Promise<Buffer>;
 }
 
-export interface DownloadLimits {
+export interface DownloadOptions {
+  /** Sends a POST request instead of GET. */
+  readonly post?: { readonly headers: Readonly<Record<string, string>>; readonly body: string };
   readonly maxBytes: number;
   /** Includes the time to connect. */
   readonly timeoutMs: number;

@@ -26,9 +26,11 @@ export type ClientOptions = Pick<
 
 export class ClientFactory {
   readonly #context: NetworkClientContext;
+  /** By listener. Its clients share one login, so that they share an OAUTHBEARER token. */
+  readonly #logins = new Map<string, NetworkClientOptions['sasl']>();
 
   constructor(
-    private readonly platform: Pick<Platform, 'clock' | 'network' | 'random' | 'log'>,
+    private readonly platform: Pick<Platform, 'clock' | 'network' | 'random' | 'log' | 'files'>,
     private readonly settings: Settings,
     private readonly tls: Pick<NodeTls, 'ofListener'>,
     private readonly image: () => MetadataImage,
@@ -58,7 +60,9 @@ export class ClientFactory {
     const setupTimeoutMs = this.settings.get('socket.connection.setup.timeout.ms');
     const connectTimeoutMs = Math.min(setupTimeoutMs, options.requestTimeoutMs);
     const tls = () => this.tls.ofListener(listenerName)?.client;
-    const sasl = nodeLogin(this.settings, listenerName, this.platform.random);
+    const sasl =
+      this.#logins.get(listenerName) ?? nodeLogin(this.settings, listenerName, this.platform);
+    this.#logins.set(listenerName, sasl);
     return new NetworkClient(this.#context, {
       ...options,
       connectTimeoutMs,

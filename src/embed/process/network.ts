@@ -4,7 +4,7 @@
  */
 import type {
   ConnectOptions,
-  DownloadLimits,
+  DownloadOptions,
   Link,
   LinkOwner,
   ListeningSocket,
@@ -51,8 +51,8 @@ export class ProcessNetwork implements Network {
     return link;
   }
 
-  download(url: string, limits: DownloadLimits): Promise<Buffer> {
-    return this.base.download(url, limits);
+  download(url: string, options: DownloadOptions): Promise<Buffer> {
+    return this.base.download(url, options);
   }
 
   async #listen(

@@ -37,16 +37,27 @@ interface Token {
 
 /**
  * `setting` is the name of the setting, for the error message. The message contains nothing of the
- * value, because that is secret.
+ * value, because that is secret. A section of a JAAS file can have one module for each mechanism.
+ * Then one of them must have the name `wanted`.
  */
-export function parseJaasConfig(setting: string, text: string): LoginModule {
+export function parseJaasConfig(setting: string, text: string, wanted?: string): LoginModule {
   const invalid = (why: string): OperatorError =>
     new OperatorError(
       `${setting} is invalid: ${why}. Write it like this: ` +
         'org.apache.kafka.common.security.plain.PlainLoginModule required user_alice="secret";',
     );
   const tokens = tokenize(text);
-  const [module, flag, ...rest] = tokens;
+  const first = takeModule(tokens, invalid);
+  if (tokens.length === 0) return first;
+  let module = first;
+  while (module.name !== wanted && tokens.length > 0) module = takeModule(tokens, invalid);
+  if (module.name === wanted) return module;
+  throw invalid('it contains more than one login module');
+}
+
+/** Removes the first module from the tokens. */
+function takeModule(rest: Token[], invalid: (why: string) => Error): LoginModule {
+  const [module, flag] = rest.splice(0, 2);
   if (module?.text === undefined) throw invalid('it does not start with a login module');
   if (!FLAGS.includes(flag?.text?.toLowerCase() ?? '')) {
     throw invalid("'required' is missing after the login module");
@@ -59,8 +70,7 @@ export function parseJaasConfig(setting: string, text: string): LoginModule {
     }
     options.set(key.text, value.text);
   }
-  if (rest.length === 0) throw invalid('the semicolon at the end is missing');
-  if (rest.length > 1) throw invalid('it contains more than one login module');
+  if (rest.shift() === undefined) throw invalid('the semicolon at the end is missing');
   return { name: module.text.slice(module.text.lastIndexOf('.') + 1), options };
 }
 

@@ -1,10 +1,13 @@
 /** How this node logs in to other nodes, if their listener uses SASL. */
 import { OperatorError } from '../../base/operator-error';
-import type { Random } from '../../platform/platform';
+import type { Platform } from '../../platform/platform';
 import { securityProtocolOf, usesSasl } from '../../settings/listeners';
 import type { Settings } from '../../settings/settings';
 import { jaasSetting, parseJaasConfig } from './jaas';
-import { type Login, passwordClient, type SaslClient } from './sasl-client';
+import { type TokenPlatform, tokenLogin } from './oauthbearer/token-login';
+import { passwordClient, type SaslClient } from './sasl-client';
+
+type LoginPlatform = TokenPlatform & Pick<Platform, 'random'>;
 
 /**
  * Creates the client for each authentication at the listener. Undefined if the listener does not
@@ -13,7 +16,7 @@ import { type Login, passwordClient, type SaslClient } from './sasl-client';
 export function nodeLogin(
   settings: Settings,
   listener: string,
-  random: Pick<Random, 'bytes'>,
+  platform: LoginPlatform,
 ): (() => SaslClient) | undefined {
   if (!usesSasl(securityProtocolOf(settings, listener))) return undefined;
   const isForControllers = settings.get('controller.listener.names').includes(listener);
@@ -21,33 +24,47 @@ export function nodeLogin(
     ? 'sasl.mechanism.controller.protocol'
     : 'sasl.mechanism.inter.broker.protocol';
   const mechanism = settings.get(mechanismSetting);
-  const ofListener = settings.ofListener(listener);
-  const setting = jaasSetting(listener, mechanism);
-  const createClient = (): SaslClient => {
-    const text = ofListener.ofMechanism(mechanism).get('sasl.jaas.config');
-    const login = text === null ? undefined : readLogin(setting, text);
-    const client = passwordClient(mechanism, login ?? NO_LOGIN, random);
-    if (client === undefined) {
-      throw new OperatorError(
-        `${mechanismSetting} is ${mechanism}: set it to PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512.`,
-      );
-    }
-    if (login !== undefined) return client;
-    throw new OperatorError(
-      `This node needs a username and password to log in to other nodes: add them to ${setting}.`,
-    );
-  };
+  const read = () => readLogin(settings, listener, mechanism, mechanismSetting, platform);
   // A single node does not connect to others.
   const isSingleNode =
     settings.roles.length === 2 && settings.get('controller.quorum.voters').length <= 1;
-  if (!isSingleNode) createClient();
-  return createClient;
+  let createClient = isSingleNode ? undefined : read();
+  return () => {
+    createClient ??= read();
+    return createClient();
+  };
 }
 
-const NO_LOGIN = { username: '', password: '' };
+const LOGIN_MODULES = new Map([
+  ['PLAIN', 'PlainLoginModule'],
+  ['SCRAM-SHA-256', 'ScramLoginModule'],
+  ['SCRAM-SHA-512', 'ScramLoginModule'],
+  ['OAUTHBEARER', 'OAuthBearerLoginModule'],
+]);
 
-function readLogin(setting: string, text: string): Login | undefined {
-  const { options } = parseJaasConfig(setting, text);
+function readLogin(
+  allSettings: Settings,
+  listener: string,
+  mechanism: string,
+  mechanismSetting: string,
+  platform: LoginPlatform,
+): () => SaslClient {
+  const module = LOGIN_MODULES.get(mechanism);
+  if (module === undefined) {
+    const known = [...LOGIN_MODULES.keys()].join(', ');
+    throw new OperatorError(`${mechanismSetting} is ${mechanism}: set it to one of ${known}.`);
+  }
+  const settings = allSettings.ofListener(listener).ofMechanism(mechanism);
+  const setting = jaasSetting(listener, mechanism);
+  const text = settings.get('sasl.jaas.config');
+  const options =
+    text === null ? new Map<string, string>() : parseJaasConfig(setting, text, module).options;
+  if (mechanism === 'OAUTHBEARER') return tokenLogin(settings, setting, options, platform);
   const [username, password] = [options.get('username'), options.get('password')];
-  return username === undefined || password === undefined ? undefined : { username, password };
+  if (username === undefined || password === undefined) {
+    throw new OperatorError(
+      `This node needs a username and password to log in to other nodes: add them to ${setting}.`,
+    );
+  }
+  return () => passwordClient(mechanism, { username, password }, platform.random) as SaslClient;
 }

@@ -18,7 +18,7 @@ export function plain({ listener, settings }: SaslContext): SaslMechanism {
           'org.apache.kafka.common.security.plain.PlainLoginModule required user_alice="secret";',
       );
     }
-    const { name, options } = parseJaasConfig(setting, text);
+    const { name, options } = parseJaasConfig(setting, text, 'PlainLoginModule');
     if (name === 'PlainLoginModule') return options;
     throw new OperatorError(`${setting} has the login module ${name}: use PlainLoginModule.`);
   };
@@ -48,7 +48,10 @@ class PlainServer implements SaslServer {
     const [authorizationId, user = '', password = ''] = tokens;
     if (tokens.length !== 3) {
       const text = `Invalid SASL/PLAIN response: expected 3 tokens, got ${tokens.length}`;
-      throw new SaslError('the message is malformed', { clientMessage: text });
+      throw new SaslError('the message is malformed', {
+        fix: 'check how the client is configured for PLAIN',
+        clientMessage: text,
+      });
     }
     const refuse = (reason: string, text: string, fix: string): SaslError =>
       new SaslError(reason, { user, fix, clientMessage: `Authentication failed: ${text}` });

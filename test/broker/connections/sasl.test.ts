@@ -77,6 +77,22 @@ test('brokers log in to each other with SCRAM', async () => {
   expect(rejections(cluster)).toEqual([]);
 });
 
+test('nodes log in to each other with OAUTHBEARER, also after their first token', async () => {
+  const cluster = await startCluster({
+    'sasl.enabled.mechanisms': 'PLAIN,OAUTHBEARER',
+    'sasl.mechanism.inter.broker.protocol': 'OAUTHBEARER',
+    'sasl.mechanism.controller.protocol': 'OAUTHBEARER',
+    // Like the section of a JAAS file, with a module for each mechanism.
+    'sasl.jaas.config':
+      `${MODULES}.plain.PlainLoginModule required user_node="node-secret"; ` +
+      `${MODULES}.oauthbearer.OAuthBearerLoginModule required ` +
+      'unsecuredLoginStringClaim_sub="node" unsecuredLoginLifetimeSeconds="10";',
+  });
+  await cluster.advance(20_000);
+  expect(await writeToAllNodes(cluster)).toBe(Errors.NONE);
+  expect(rejections(cluster)).toEqual([]);
+});
+
 test('nodes authenticate again before their session ends', async () => {
   const cluster = await startCluster({ 'connections.max.reauth.ms': '2000' });
   await cluster.advance(20_000);
