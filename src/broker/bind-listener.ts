@@ -111,10 +111,6 @@ function refusal(plan: Plan, error: unknown): unknown {
       return new OperatorError(
         `The listener ${plan.name} has the host ${plan.host}, which this machine does not have.`,
       );
-    case 'ERR_SSL_NO_CIPHER_MATCH':
-      return new OperatorError(
-        `ssl.cipher.suites of the listener ${plan.name} contains no suite that Node.js supports.`,
-      );
     default:
       return error;
   }

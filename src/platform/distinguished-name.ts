@@ -16,8 +16,9 @@ const OBJECT_IDS: Readonly<Record<string, string>> = {
 /**
  * Converts `X509Certificate.subject`, which has one attribute per line (`CN=a`), to an RFC 2253
  * name with the attributes in reverse order. Attributes without a short name have their object id.
+ * Node has no subject for a certificate with only alternative names.
  */
-export function distinguishedName(subject: string): string {
+export function distinguishedName(subject = ''): string {
   return subject
     .split('\n')
     .filter((line) => line !== '')
@@ -40,8 +41,11 @@ function attribute(text: string): string {
   return `${objectId}=#${derText(value, name).toString('hex')}`;
 }
 
-/** Removes Node's escapes, so that nothing is escaped twice. */
-const unescaped = (value: string): string => value.replace(/\\(.)/g, '$1');
+/** Removes Node's escapes, so that nothing is escaped twice. Control characters are in hex. */
+const unescaped = (value: string): string =>
+  value.replace(/\\([0-9A-F]{2}|.)/g, (_all, escaped: string) =>
+    escaped.length === 2 ? String.fromCharCode(Number.parseInt(escaped, 16)) : escaped,
+  );
 
 function escaped(value: string): string {
   return value

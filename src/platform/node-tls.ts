@@ -48,6 +48,7 @@ export class TlsAcceptor {
       ...(process.versions.bun === undefined && { dhparam: 'auto' }),
       handshakeTimeout: HANDSHAKE_TIMEOUT_MS,
     });
+    if (settings.ca !== undefined) allowPartialTrustChain(server);
     server.on('secureConnection', (socket) => {
       const link = this.#linkOf(socket);
       const { authorized, authorizationError } = socket;
@@ -79,6 +80,15 @@ export class TlsAcceptor {
   }
 }
 
+/**
+ * Trusts each certificate in the trust store, also without its root CA, as Java does. Node has an
+ * option for this, but its servers do not pass it on.
+ */
+function allowPartialTrustChain(server: tls.Server): void {
+  const { _sharedCreds } = server as { readonly _sharedCreds?: tls.SecureContext };
+  _sharedCreds?.context?.setAllowPartialTrustChain?.();
+}
+
 /** Node has no documented way from a TLS socket to the socket that it uses. */
 const socketBelow = (socket: tls.TLSSocket): Socket =>
   (socket as unknown as { readonly _parent: Socket })._parent;
@@ -88,12 +98,20 @@ function withCode(code: unknown): Error {
   return Object.assign(new Error('the certificate of the client is invalid'), { code });
 }
 
+/** Throws if OpenSSL rejects the settings, for example because the key is too short. */
+export function checkTlsSettings(settings: TlsSettings): void {
+  tls.createSecureContext(settings);
+}
+
 const contexts = new WeakMap<TlsSettings, tls.SecureContext>();
 
 export function connectWithTls({ host, port }: ConnectOptions, settings: TlsSettings): Socket {
   let secureContext = contexts.get(settings);
   if (secureContext === undefined) {
-    secureContext = tls.createSecureContext(settings);
+    secureContext = tls.createSecureContext({
+      ...settings,
+      allowPartialTrustChain: settings.ca !== undefined,
+    });
     contexts.set(settings, secureContext);
   }
   return tls.connect({

@@ -7,6 +7,8 @@ test.each([
     '1.2.840.113549.1.9.1=#16057840792e7a,CN=a\\#b,O=Big\\, Inc,C=DE',
   ],
   ['CN=client', 'CN=client'],
+  // A control character must not turn into the name of the user node01.
+  ['CN=node\\01', 'CN=node\x01'],
   [
     'O=Big=\\, \\"q\\" \\<x\\>\\;\\\\\\\\ end\nOU=\\ lead + UID=u1\nCN=Müller #1\\ ',
     'CN=Müller \\#1\\ ,OU=\\ lead+UID=u1,O=Big\\=\\, \\"q\\" \\<x\\>\\;\\\\\\\\ end',

@@ -2,8 +2,10 @@
  * TLS of one listener: for the connections that it accepts, and for those of this node to the same
  * listener of other nodes. `reload` lets new connections use changed certificates.
  */
+
 import { createHash, type X509Certificate } from 'node:crypto';
 import { OperatorError } from '../../base/operator-error';
+import { errorMessage, systemErrorCode } from '../../base/system-error';
 import type { Platform, TlsSettings, TlsVersion } from '../../platform/platform';
 import { BROKER_SETTINGS, type BrokerSettingName } from '../../settings/broker-settings';
 import type { ScopedSettings } from '../../settings/listener-settings';
@@ -116,6 +118,7 @@ export class ListenerTls {
           }),
       ...(trusted === undefined ? {} : { ca: trusted.join('') }),
     };
+    checkUsable(name, common);
     // As in Kafka, SASL users need a certificate only if the setting is that of the listener.
     const hasAuth = protocol === 'SSL' || settings.isOverridden('ssl.client.auth');
     const clientAuth = hasAuth ? settings.get('ssl.client.auth') : 'none';
@@ -159,6 +162,19 @@ export class ListenerTls {
   }
 }
 
+function checkUsable(listener: string, settings: TlsSettings): void {
+  const tls: typeof import('../../platform/node-tls') = require('../../platform/node-tls');
+  try {
+    tls.checkTlsSettings(settings);
+  } catch (error) {
+    throw new OperatorError(
+      systemErrorCode(error) === 'ERR_SSL_NO_CIPHER_MATCH'
+        ? `ssl.cipher.suites of the listener ${listener} contains no suite that Node.js supports.`
+        : `The TLS settings of the listener ${listener} are wrong: ${errorMessage(error)}.`,
+    );
+  }
+}
+
 function versions(listener: string, settings: ScopedSettings): TlsSettings {
   const enabled = settings.get('ssl.enabled.protocols');
   const unknown = enabled.find((version) => !VERSIONS.some((known) => known === version));
@@ -187,7 +203,7 @@ function changeProblem(
       ? undefined
       : 'a key store cannot be added or removed without a restart';
   }
-  const isSameName = before.subject.toLowerCase() === after.subject.toLowerCase();
+  const isSameName = oneLine(before.subject).toLowerCase() === oneLine(after.subject).toLowerCase();
   if (!isSameName && !settings.get('ssl.allow.dn.changes')) {
     return (
       `the new certificate has the name ${oneLine(after.subject)} instead of ` +
@@ -202,6 +218,7 @@ function changeProblem(
   );
 }
 
-const oneLine = (subject: string): string => subject.split('\n').join(', ');
+/** A certificate with only alternative names has no subject. */
+const oneLine = (subject = ''): string => subject.split('\n').join(', ');
 const hostsOf = ({ subjectAltName }: X509Certificate): readonly string[] =>
   subjectAltName?.split(', ') ?? [];

@@ -1,11 +1,12 @@
 /** What happens to clients that do not connect as the listener expects. */
 import { connect as connectPlain, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import { AUTHORITY, CLIENT, STRANGER } from '../../support/certificates';
+import { AUTHORITY, CLIENT, NAMELESS, STRANGER } from '../../support/certificates';
 import { eventually } from '../../support/eventually';
 import { TlsNode } from './tls-node';
 
 const node = new TlsNode();
+node.files.set('/ca.pem', `${AUTHORITY}\n${NAMELESS.cert}\n`);
 beforeAll(() => node.start({ 'listener.name.ssl.ssl.client.auth': 'required' }));
 afterAll(() => node.stop());
 beforeEach(() => void node.lines.splice(0));
@@ -65,10 +66,15 @@ test('a client that repeats its mistake causes one line', async () => {
   expect(node.closedConnections.length).toBeLessThanOrEqual(1);
 });
 
+test('a certificate in the trust store needs neither its CA nor a subject', async () => {
+  await useBroker(NAMELESS);
+  expect(node.closedConnections).toEqual([]);
+});
+
 /** Other clients do not notice the mistakes. */
-async function useBroker(): Promise<void> {
-  const socket = await node.connect(CLIENT);
+async function useBroker(identity = CLIENT): Promise<void> {
+  const socket = await node.connect(identity);
   socket.write(KAFKA_REQUEST);
-  await new Promise((resolve) => socket.once('data', resolve));
+  await new Promise((resolve, reject) => socket.once('data', resolve).once('close', reject));
   socket.destroy();
 }

@@ -81,3 +81,8 @@ test('other settings of an open listener cannot change', async () => {
     /cannot be updated dynamically for existing listener ListenerName\(SSL\)/,
   );
 });
+
+test('settings that OpenSSL rejects do not reach the next connection', async () => {
+  expect(await alter({ 'ssl.cipher.suites': 'NONSENSE' })).toMatch('contains no suite');
+  expect(await presented()).toBe(SERVER.cert);
+});
