@@ -2,10 +2,13 @@
  * Passwords and TLS for the clients of nodes that ottla configures itself: `ottla start --user` and
  * `--tls`, `startBroker` and `startCluster`.
  */
+import { OperatorError } from '../base/operator-error';
 import type { GeneratedCertificate } from '../platform/generate-certificate';
 import type { Random } from '../platform/platform';
-import { parseJaasConfig } from '../security/sasl/jaas';
+import { jaasSetting, parseJaasConfig } from '../security/sasl/jaas';
+import { listenerPrefix } from '../settings/listener-settings';
 import type { Properties } from '../settings/settings';
+import { listenersIn } from './sole-node';
 
 export interface ClientAccess {
   /** Passwords by user name. If it is empty, clients do not authenticate. */
@@ -23,8 +26,8 @@ const PLAIN_MODULE = 'org.apache.kafka.common.security.plain.PlainLoginModule';
 export const randomPassword = (random: Random): string => random.bytes(18).toString('base64url');
 
 /**
- * The properties of a node whose clients need what is in `access`. Before, the listener for clients
- * must be PLAINTEXT, and that for controllers CONTROLLER. Without `access`, nothing changes.
+ * The properties of a node whose clients need what is in `access`. This applies to all listeners
+ * for clients. Without `access`, nothing changes. Throws OperatorError.
  */
 export function withClientAccess(
   properties: Properties,
@@ -34,18 +37,17 @@ export function withClientAccess(
   const { passwords, certificate, nodePassword } = access;
   const hasUsers = passwords.size > 0;
   const protocol = protocolOf(access);
-  const secured = new Map(properties);
-  for (const name of ['listeners', 'advertised.listeners']) {
-    const text = properties.get(name);
-    if (text !== undefined) secured.set(name, text.replace('PLAINTEXT://', `${protocol}://`));
-  }
-  secured.set('inter.broker.listener.name', protocol);
+  const secured = withListenerRenamed(properties, protocol);
+  const { controller, clients, protocolOfListener } = listenersIn(secured);
+  for (const listener of clients) checkIsKept(listener, protocolOfListener(listener), protocol);
   // Controllers listen on this machine alone, so they need no TLS.
-  const controllerProtocol = hasUsers ? 'SASL_PLAINTEXT' : 'PLAINTEXT';
-  secured.set(
-    'listener.security.protocol.map',
-    `${protocol}:${protocol},CONTROLLER:${controllerProtocol}`,
-  );
+  const given = protocolOfListener(controller) ?? 'PLAINTEXT';
+  const ofController = hasUsers ? given.replace(/^(SASL_)?/, 'SASL_') : given;
+  const protocols = [...new Set([protocol, ...clients])].map((name) => `${name}:${protocol}`);
+  secured.set('listener.security.protocol.map', `${protocols},${controller}:${ofController}`);
+  if (passwords.has(NODE_USER)) {
+    throw new OperatorError(`The user ${NODE_USER} is reserved for nodes: choose another name.`);
+  }
   if (hasUsers) {
     const jaasConfig = (users: ReadonlyMap<string, string>): string =>
       plainLoginModule([
@@ -54,12 +56,13 @@ export function withClientAccess(
         [`user_${NODE_USER}`, nodePassword],
         ...[...users].map(([user, password]) => [`user_${user}`, password] as const),
       ]);
-    const clients = `listener.name.${protocol.toLowerCase()}.plain`;
-    secured.set('sasl.enabled.mechanisms', 'PLAIN');
+    const mechanisms = properties.get('sasl.enabled.mechanisms')?.match(/[\w-]+/g) ?? [];
+    secured.set('sasl.enabled.mechanisms', [...new Set(['PLAIN', ...mechanisms])].join(','));
+    secured.set(`${listenerPrefix(controller)}sasl.enabled.mechanisms`, 'PLAIN');
     secured.set('sasl.mechanism.inter.broker.protocol', 'PLAIN');
     secured.set('sasl.mechanism.controller.protocol', 'PLAIN');
-    secured.set(`${clients}.sasl.jaas.config`, jaasConfig(passwords));
-    secured.set('listener.name.controller.plain.sasl.jaas.config', jaasConfig(new Map()));
+    for (const name of clients) secured.set(jaasSetting(name, 'PLAIN'), jaasConfig(passwords));
+    secured.set(jaasSetting(controller, 'PLAIN'), jaasConfig(new Map()));
   }
   if (certificate !== undefined) {
     secured.set('ssl.keystore.type', 'PEM');
@@ -69,6 +72,28 @@ export function withClientAccess(
     secured.set('ssl.truststore.certificates', certificate.authority);
   }
   return secured;
+}
+
+/** The name PLAINTEXT would mislead, so that listener gets the name of its protocol. */
+function withListenerRenamed(properties: Properties, protocol: string): Map<string, string> {
+  const renamed = new Map(properties);
+  if (listenersIn(properties).clients.includes(protocol)) return renamed;
+  if (!renamed.has('inter.broker.listener.name'))
+    renamed.set('inter.broker.listener.name', protocol);
+  for (const name of ['listeners', 'advertised.listeners', 'inter.broker.listener.name']) {
+    const text = properties.get(name);
+    if (text !== undefined) renamed.set(name, text.replace(/\bPLAINTEXT\b/i, protocol));
+  }
+  return renamed;
+}
+
+/** The options must not make a listener less secure than its settings. */
+function checkIsKept(listener: string, before: string | undefined, after: string): void {
+  const lost = ['SASL', 'SSL'].find((part) => before?.includes(part) && !after.includes(part));
+  if (lost === undefined) return;
+  throw new OperatorError(
+    `The listener ${listener} uses ${before}: give both users and tls, or neither of them.`,
+  );
 }
 
 /** With an authorizer, nodes must be super users. Clients do not know this user. */
@@ -124,4 +149,5 @@ export function plainLoginModule(options: readonly (readonly [string, string])[]
   return `${PLAIN_MODULE} required ${texts.join(' ')};`;
 }
 
-const quote = (text: string): string => `"${text.replace(/["\\]/g, '\\$&')}"`;
+const quote = (text: string): string =>
+  `"${text.replace(/["\\]/g, '\\$&').replaceAll('\n', '\\n').replaceAll('\r', '\\r')}"`;

@@ -1,8 +1,11 @@
 /**
  * What a node runs with that is started without a properties file: a cluster of one, for anyone.
  */
+
 import type { NodeId } from '../base/ids';
-import { bracketIpv6 } from '../settings/listeners';
+import { jaasSetting } from '../security/sasl/jaas';
+import { listenerPrefix } from '../settings/listener-settings';
+import { bracketIpv6, SECURITY_PROTOCOLS } from '../settings/listeners';
 import type { Properties } from '../settings/settings';
 
 export interface SingleNodeOptions {
@@ -45,23 +48,53 @@ export function singleNodeProperties(node: SingleNodeOptions): Properties {
  * controllers if there is none, and chooses the listener for brokers.
  */
 export function withInternalListeners(properties: Properties): Properties {
-  const listeners = properties.get('listeners') ?? '';
-  const names = listeners.split(',').map((text) => text.trim().split(':')[0]?.toUpperCase() ?? '');
-  const controllerName = properties.get('controller.listener.names') ?? '';
+  const { controller, hasController, clients, protocolOfListener } = listenersIn(properties);
   const result = new Map(properties);
-  if (!names.includes(controllerName)) {
-    result.set('listeners', `${listeners},${controllerName}://localhost:0`);
+  if (!hasController) {
+    result.set('listeners', `${properties.get('listeners')},${controller}://localhost:0`);
   }
   const protocols = properties.get('listener.security.protocol.map');
-  if (protocols !== undefined && !protocols.toUpperCase().includes(`${controllerName}:`)) {
-    result.set('listener.security.protocol.map', `${protocols},${controllerName}:PLAINTEXT`);
+  const isLeftOut = !hasController || protocols !== undefined;
+  if (isLeftOut && protocolOfListener(controller) === undefined) {
+    // A controller can create users and delete topics, so it must not be a way around security.
+    const isOpen = clients.some((name) => protocolOfListener(name) === 'PLAINTEXT');
+    const others = protocols ?? SECURITY_PROTOCOLS.map((name) => `${name}:${name}`);
+    const protocol = isOpen ? 'PLAINTEXT' : 'SASL_PLAINTEXT';
+    result.set('listener.security.protocol.map', `${others},${controller}:${protocol}`);
+    if (!isOpen) {
+      result.set(`${listenerPrefix(controller)}sasl.enabled.mechanisms`, 'PLAIN');
+      result.set(jaasSetting(controller, 'PLAIN'), WITHOUT_USERS);
+    }
   }
   const isChosen =
     properties.has('inter.broker.listener.name') ||
     properties.has('security.inter.broker.protocol');
-  const [first] = names.filter((name) => name !== controllerName);
-  if (!isChosen && first !== undefined && !names.includes('PLAINTEXT')) {
+  const [first] = clients;
+  if (!isChosen && first !== undefined && !clients.includes('PLAINTEXT')) {
     result.set('inter.broker.listener.name', first);
   }
   return result;
+}
+
+const WITHOUT_USERS = 'org.apache.kafka.common.security.plain.PlainLoginModule required;';
+
+/** The listeners in properties that are not complete yet. `readListeners` validates them later. */
+export function listenersIn(properties: Properties) {
+  const partsOf = (setting: string) =>
+    (properties.get(setting) ?? '')
+      .split(',')
+      .map((text) => text.split(':').map((part) => part.trim().toUpperCase()));
+  const names = partsOf('listeners').map(([name = '']) => name);
+  const controller = properties.get('controller.listener.names') ?? '';
+  const addresses = `${properties.get('advertised.listeners')},${properties.get('listeners')}`;
+  return {
+    controller,
+    hasController: names.includes(controller),
+    clients: names.filter((name) => name !== controller),
+    /** The advertised ones come first. An empty host means all network interfaces. */
+    hosts: Array.from(addresses.matchAll(/:\/\/\[?([^,\]]*)\]?:\d+/g), ([, host = '']) => host),
+    protocolOfListener: (listener: string): string | undefined =>
+      partsOf('listener.security.protocol.map').find(([name]) => name === listener)?.[1] ??
+      SECURITY_PROTOCOLS.find((protocol) => protocol === listener),
+  };
 }

@@ -2,8 +2,10 @@
  * `--user`, `--users-file` and `--tls`: who may connect, and the files in the data folder with
  * which clients do. The next start reads these files, so passwords and certificates stay the same.
  */
+
 import { X509Certificate } from 'node:crypto';
 import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { wallMs } from '../base/times';
 import {
@@ -12,6 +14,7 @@ import {
   passwordIn,
   randomPassword,
 } from '../broker/client-access';
+import { listenersIn } from '../broker/sole-node';
 import { type GeneratedCertificate, generateCertificate } from '../platform/generate-certificate';
 import type { Random } from '../platform/platform';
 import { isWildcardAddress } from '../settings/listeners';
@@ -55,9 +58,10 @@ export function clientAccess(
   }
   const nodePassword = randomPassword(random);
   if (!tls) return { passwords, nodePassword };
-  const { host = 'localhost', 'advertised-host': advertisedHost = host } = options;
-  const advertised = isWildcardAddress(advertisedHost) ? localHost() : advertisedHost;
-  const hosts = [...new Set([advertised, 'localhost', '127.0.0.1', '::1'])];
+  const advertised = listenersIn(properties).hosts.map((host) =>
+    isWildcardAddress(host) ? localHost() : host,
+  );
+  const hosts = [...new Set([...advertised, 'localhost', '127.0.0.1', '::1'])];
   const certificate =
     certificateIn(folder, hosts) ?? generateCertificate(hosts, wallMs(Date.now()));
   return { passwords, nodePassword, certificate };
@@ -89,18 +93,11 @@ export function writeClientFiles(
   };
 }
 
-function refuseContradictions({
-  file,
-  env,
-  memory,
-  user: users = [],
-  tls,
-  set = [],
-}: StartOptions): void {
+function refuseContradictions({ file, env, memory, user: users = [], tls }: StartOptions): void {
   const refuse = (reason: string): ExitError => new ExitError(USAGE, `ottla: ${reason}`);
-  if (file !== undefined || env === true || set.some((pair) => pair.startsWith('listeners='))) {
+  if (file !== undefined || env === true) {
     throw refuse(
-      '--user, --users-file and --tls cannot be used with listeners of your own: set their ' +
+      '--user, --users-file and --tls cannot be used with a properties file or --env: set the ' +
         'security in the properties, see docs/security.md.',
     );
   }
@@ -128,7 +125,9 @@ function certificateIn(folder: string, hosts: readonly string[]): GeneratedCerti
     const certificate = new X509Certificate(server.slice(start));
     const isUsable =
       Date.parse(certificate.validTo) > Date.now() + MIN_VALID_MS &&
-      hosts.every((host) => certificate.checkHost(host) ?? certificate.checkIP(host)) &&
+      hosts.every((host) =>
+        isIP(host) === 0 ? certificate.checkHost(host) : certificate.checkIP(host),
+      ) &&
       certificate.checkIssued(new X509Certificate(authority));
     if (!isUsable) return undefined;
   } catch {

@@ -118,12 +118,11 @@ async function start(options: StartBrokerOptions): Promise<RunningBroker> {
   });
   const cluster = singleNodeCluster(
     { ...platform, disk },
-    withInternalListeners(
-      new Map([
-        ...TEST_SETTINGS,
-        ...withClientAccess(properties, access),
-        ...brokerSettings(options.settings),
-      ]),
+    withClientAccess(
+      withInternalListeners(
+        new Map([...TEST_SETTINGS, ...properties, ...brokerSettings(options.settings)]),
+      ),
+      access,
     ),
     () => 'localhost',
   );

@@ -1,3 +1,4 @@
+import { X509Certificate } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { Kafka, logLevel } from 'kafkajs';
 import { passwordIn } from '../../src/broker/client-access';
@@ -49,9 +50,12 @@ test('--user and --tls write what clients need, and a restart keeps it', async (
   }
   const before = contents();
   await first.stop();
-  await place.start(...options);
+  const second = await place.start(...options, '--set', 'listeners=PLAINTEXT://localhost:0');
   expect(contents()).toEqual(before);
   expect(await topicsOfAlice()).toEqual([]);
+  await second.stop();
+  await place.start(...options, '--advertised-host', 'kafka.test');
+  expect(new X509Certificate(contents()[1] ?? '').checkHost('kafka.test')).toBeDefined();
 });
 
 test('--users-file takes users with their passwords', async () => {
@@ -72,7 +76,7 @@ test('--users-file takes users with their passwords', async () => {
 test.each([
   [['--user', '../alice'], /--user needs a name/],
   [['--memory', '--tls'], /use --data instead of --memory/],
-  [['--tls', '--set', 'listeners=PLAINTEXT://localhost:0'], /cannot be used with listeners/],
+  [['--tls', '--env'], /cannot be used with a properties file or --env/],
   [['--users-file', 'missing.properties'], /cannot read the properties file/],
 ])('the command refuses %j', async (options, message) => {
   const { exitCode, stderr } = await place.run('start', '--port', '0', ...options);

@@ -91,3 +91,33 @@ test('with an authorizer, the users of a cluster need ACLs, but its nodes do not
   expect(await seenBy('admin')).toEqual(['orders']);
   expect(await seenBy('bob')).toEqual([]);
 });
+
+test('users close all listeners to anonymous clients, whatever their passwords contain', async () => {
+  const broker = await startBroker({
+    users: { alice: 'a\n"b' },
+    settings: {
+      listeners: 'PLAINTEXT://localhost:0,OTHER://localhost:0',
+      'listener.security.protocol.map': 'PLAINTEXT:PLAINTEXT,OTHER:PLAINTEXT',
+    },
+  });
+  const topicsAt = (address: string, security: object) => {
+    const options = { brokers: [address], logLevel: logLevel.NOTHING, retry: { retries: 0 } };
+    const admin = new Kafka({ ...options, connectionTimeout: 60_000, ...security }).admin();
+    return admin
+      .connect()
+      .then(() => admin.listTopics())
+      .finally(() => admin.disconnect());
+  };
+  expect(broker.brokers).toHaveLength(2);
+  for (const address of broker.brokers) {
+    expect(await topicsAt(address, broker.security.kafkajs)).toEqual([]);
+    await expect(topicsAt(address, {})).rejects.toThrow();
+  }
+  await broker.stop();
+});
+
+test('the options neither weaken a listener nor give a client the name of the nodes', async () => {
+  const settings = { listeners: 'SASL_PLAINTEXT://localhost:0' };
+  await expect(startBroker({ tls: true, settings })).rejects.toThrow('give both users and tls');
+  await expect(startBroker({ users: ['ottla-node'] })).rejects.toThrow('reserved');
+});
