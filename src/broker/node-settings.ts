@@ -1,4 +1,5 @@
 /** Converts the node's settings into the options of the other modules. */
+import { normalizedIp } from '../base/ip-address';
 import { OperatorError } from '../base/operator-error';
 import type { ControllerSettings } from '../controller/context';
 import type { Destination } from '../raft/core/voter-set';
@@ -135,7 +136,8 @@ function ipOverrides(settings: Settings): ReadonlyMap<string, number> {
   return new Map(
     pairs.map((pair) => {
       const colon = pair.lastIndexOf(':');
-      return [pair.slice(0, colon).trim(), Number(pair.slice(colon + 1))];
+      const address = pair.slice(0, colon).replace(/[[\]\s]/g, '');
+      return [normalizedIp(address) ?? address, Number(pair.slice(colon + 1))];
     }),
   );
 }

@@ -94,7 +94,7 @@ function loggerWith(
     error: (event, fields) => log('error', event, fields),
     recurring: (level, event, fields, subject = '') => {
       const ended = (times: number): void => log(level, `resolved: ${event}`, { ...fields, times });
-      if (conditions?.isMetAgain(`${event}\n${subject}`, ended) !== true) log(level, event, fields);
+      if (conditions?.isMetAgain(event, subject, ended) !== true) log(level, event, fields);
     },
     warnOncePerMinute: (event, fields, kind = '') => {
       if (conditions?.mute(event, kind) !== false) log('warn', event, fields);
@@ -110,6 +110,9 @@ const MUTED_MS = 60_000;
 /** Clients can invent kinds, for example user names. An event gets this many lines per minute. */
 const MAX_MUTED_KINDS = 100;
 
+/** Clients choose many subjects. Above this number, all new ones of an event count as one. */
+const MAX_SUBJECTS = 1_000;
+
 /** The recurring problems that were reported recently. */
 class Conditions {
   readonly #timesMet = new Map<string, number>();
@@ -119,7 +122,9 @@ class Conditions {
   constructor(private readonly timers: Timers) {}
 
   /** False for the first report. Calls `ended` later, unless it was the only report. */
-  isMetAgain(key: string, ended: (times: number) => void): boolean {
+  isMetAgain(event: string, subject: string, ended: (times: number) => void): boolean {
+    const own = `${event}\n${subject}`;
+    const key = this.#timesMet.size < MAX_SUBJECTS || this.#timesMet.has(own) ? own : event;
     const times = (this.#timesMet.get(key) ?? 0) + 1;
     this.#timesMet.set(key, times);
     if (times === 1) this.#lookLater(key, 1, ended);

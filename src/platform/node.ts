@@ -1,4 +1,5 @@
 /** Combines the real clock, disk, network, worker thread and logger. */
+import { readFileSync, statSync } from 'node:fs';
 import { FileDescriptors } from './file-descriptors';
 import { inlineOffload } from './inline-offload';
 import { nodeLogger } from './logger';
@@ -32,10 +33,19 @@ export function nodePlatform(options: NodePlatformOptions = {}): Platform {
     clock,
     random: nodeRandom,
     disk,
-    files: disk,
+    files: { readFile: readSmallFile },
     network: nodeNetwork({ log, keepsProcessAlive, descriptors }),
     offload:
       workerFile === undefined ? inlineOffload(clock) : nodeOffload(clock, { entry: workerFile }),
     log,
   };
+}
+
+const MAX_FILE_MIB = 16;
+
+/** Dynamic settings can name any path. A device or pipe would block the process forever. */
+function readSmallFile(path: string): Buffer {
+  const stats = statSync(path);
+  if (stats.isFile() && stats.size <= MAX_FILE_MIB * 1024 * 1024) return readFileSync(path);
+  throw new Error(`it is not a regular file of at most ${MAX_FILE_MIB} MiB`);
 }

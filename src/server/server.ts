@@ -78,7 +78,8 @@ export interface ListenerOptions {
 
 export class Server {
   readonly #connections = new Set<Connection>();
-  readonly #sockets: ListeningSocket[] = [];
+  /** With the names of their listeners. */
+  readonly #sockets = new Map<ListeningSocket, string>();
   readonly #dependencies: ConnectionDependencies;
   readonly #dispatcher: Dispatcher;
   /** Connections that were accepted before `start`. */
@@ -125,7 +126,7 @@ export class Server {
     const socket = await this.options.network.listen(address, (link) => {
       return this.#accept(listener, link);
     });
-    this.#sockets.push(socket);
+    this.#sockets.set(socket, listener.name);
     if (this.#isClosed) {
       await this.stopAccepting();
       throw new Error('the server was closed before it listened');
@@ -146,7 +147,21 @@ export class Server {
 
   /** Closes the listeners. Open connections stay. */
   async stopAccepting(): Promise<void> {
-    await Promise.all(this.#sockets.splice(0).map((socket) => socket.close()));
+    await this.#closeSockets(() => true);
+  }
+
+  /** Closes one listener and its connections. */
+  async closeListener(name: string): Promise<void> {
+    await this.#closeSockets((listener) => listener === name);
+    for (const connection of this.#connections) {
+      if (connection.session.listener === name) connection.destroy();
+    }
+  }
+
+  #closeSockets(isClosing: (listener: string) => boolean): Promise<unknown> {
+    const closing = [...this.#sockets].filter(([, listener]) => isClosing(listener));
+    for (const [socket] of closing) this.#sockets.delete(socket);
+    return Promise.all(closing.map(([socket]) => socket.close()));
   }
 
   /** Closes the listeners and all connections. */
@@ -243,6 +258,9 @@ export class Server {
       : INCOMPLETE_REQUEST_TIMEOUT_WITHOUT_MEMORY_MS;
     if (connection.isClosing && idleMs >= CLOSING_TIMEOUT_MS) {
       connection.destroy();
+    } else if (connection.session.authenticator?.isOverdue(nowMs) === true) {
+      const fix = 'configure SASL in the client';
+      connection.closeWithReason('the client did not authenticate in time', { fix });
     } else if (connection.isRequestIncomplete && idleMs >= requestTimeoutMs) {
       connection.closeWithReason('the rest of a request did not arrive', { idleMs });
     } else if (!connection.hasRequestsInFlight && idleMs >= this.options.limits.maxIdleMs) {

@@ -103,7 +103,7 @@ export class Session implements AclClient {
   /** For log lines about this client. */
   get logFields() {
     const { listener, clientHost, clientPort } = this;
-    const clientSoftware = `${this.clientSoftwareName} ${this.clientSoftwareVersion}`;
+    const clientSoftware = `${this.clientSoftwareName} ${this.clientSoftwareVersion}`.slice(0, 100);
     return { listener, clientHost, clientPort, clientSoftware };
   }
 }

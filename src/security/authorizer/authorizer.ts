@@ -8,7 +8,7 @@ import type { Acl } from '../../metadata/image/access';
 import type { MetadataDelta } from '../../metadata/image/delta';
 import type { MetadataImage } from '../../metadata/image/image';
 import type { Logger } from '../../platform/platform';
-import { type Principal, principalText } from '../principal';
+import { ANONYMOUS, type Principal, principalText } from '../principal';
 import { AclIndex } from './acl-index';
 import {
   type AclOperation,
@@ -37,18 +37,26 @@ export interface StandardAuthorizerOptions {
   readonly superUsers: ReadonlySet<string>;
   /** `allow.everyone.if.no.acl.found` */
   readonly allowsWithoutAcl: boolean;
+  /** The listener for controllers does not authenticate anyone. */
+  readonly areNodesAnonymous?: boolean;
   readonly logger: Logger;
 }
 
 export class StandardAuthorizer implements Authorizer {
   readonly #index = new AclIndex();
+  #hasLoadedAcls = false;
 
   constructor(private readonly options: StandardAuthorizerOptions) {}
 
   isAllowed({ principal, clientHost }: AclClient, operation: AclOperation, resource: Resource) {
-    const { superUsers, allowsWithoutAcl } = this.options;
+    const { superUsers, allowsWithoutAcl, areNodesAnonymous } = this.options;
     const user = principalText(principal);
     if (superUsers.has(user)) return true;
+    if (!this.#hasLoadedAcls) {
+      // Any ACL may exist. Only what nodes need to elect a controller and load the ACLs is allowed.
+      const isNode = areNodesAnonymous === true && user === principalText(ANONYMOUS);
+      return allowsWithoutAcl && isNode && operation === 'clusterAction';
+    }
     const verdict = this.#index.find(user, clientHost, operation, resource);
     return verdict === 'allowed' || (verdict === 'no-acls' && allowsWithoutAcl);
   }
@@ -91,6 +99,7 @@ export class StandardAuthorizer implements Authorizer {
 
   /** Applies the ACLs that were created or deleted. */
   apply(image: MetadataImage, { before, acls }: Pick<MetadataDelta, 'before' | 'acls'>): void {
+    this.#hasLoadedAcls = true;
     for (const id of acls) {
       const old = before.aclsById.get(id);
       if (old !== undefined) this.#index.remove(old);

@@ -1,6 +1,8 @@
 /** The authorizer that a node's settings ask for. */
+
 import { OperatorError } from '../../base/operator-error';
 import type { Logger } from '../../platform/platform';
+import { securityProtocolOf } from '../../settings/listeners';
 import type { Settings } from '../../settings/settings';
 import { StandardAuthorizer } from './authorizer';
 
@@ -21,7 +23,10 @@ export function createAuthorizer(
   if (name !== STANDARD && !OLD_NAMES.includes(name)) {
     throw new OperatorError(`authorizer.class.name is ${name}: set it to ${STANDARD}.`);
   }
+  const [controllers] = settings.get('controller.listener.names');
   return new StandardAuthorizer({
+    areNodesAnonymous:
+      controllers !== undefined && securityProtocolOf(settings, controllers) === 'PLAINTEXT',
     superUsers: readSuperUsers(settings.get('super.users')),
     allowsWithoutAcl: settings.get('allow.everyone.if.no.acl.found'),
     logger,

@@ -7,7 +7,7 @@
 import { timingSafeEqual } from 'node:crypto';
 import { type WallMs, wallMs } from '../../base/times';
 import { isExpired, tokenHmac } from '../../metadata/delegation-tokens';
-import { type ScramCredential, scramKey } from '../../metadata/image/access';
+import { type DelegationToken, type ScramCredential, scramKey } from '../../metadata/image/access';
 import { ANONYMOUS, type Principal, parsePrincipal } from '../principal';
 import { type SaslContext, SaslError, type SaslMechanism, type SaslServer } from './sasl-server';
 import {
@@ -32,11 +32,16 @@ const CLIENT_FINAL = new RegExp(
   `^(?<withoutProof>c=${BASE64},r=(?<nonce>${NONCE})${EXTENSIONS}),p=(?<proof>${BASE64})$`,
 );
 
+/** The server keeps the first message of a client that it does not know yet. */
+const MAX_MESSAGE_LENGTH = 4096;
+const CHECK_CLIENT = 'check how the client is configured for SCRAM';
+
 export const scram =
   (mechanism: ScramMechanism) =>
-  (context: SaslContext): SaslMechanism => ({
-    createServer: () => new ScramServer(mechanism, context),
-  });
+  (context: SaslContext): SaslMechanism => {
+    const tokenCredentials = new WeakMap<DelegationToken, ScramCredential>();
+    return { createServer: () => new ScramServer(mechanism, context, tokenCredentials) };
+  };
 
 /** Whom the client claims to be, and how it must prove that. */
 interface Claim {
@@ -47,7 +52,8 @@ interface Claim {
 
 /** What the server keeps between the two messages of the client. */
 interface FirstExchange extends Claim {
-  readonly nonce: string;
+  /** The client must send one of these back. */
+  readonly nonces: readonly string[];
   /** Both first messages, as they become part of the proofs. */
   readonly messages: string;
 }
@@ -59,6 +65,8 @@ class ScramServer implements SaslServer {
   constructor(
     private readonly mechanism: ScramMechanism,
     private readonly context: SaslContext,
+    /** Each takes milliseconds to compute, and anyone who knows the id of a token can ask. */
+    private readonly tokenCredentials: WeakMap<DelegationToken, ScramCredential>,
   ) {}
 
   get isComplete(): boolean {
@@ -98,14 +106,18 @@ class ScramServer implements SaslServer {
     const { salt, iterations } = claim.credential;
     const bothNonces = `${nonce}${this.context.random.bytes(24).toString('base64')}`;
     const response = `r=${bothNonces},s=${Buffer.from(salt).toString('base64')},i=${iterations}`;
-    this.#first = { ...claim, nonce: bothNonces, messages: `${bare},${response}` };
+    // librdkafka before 2.6.1 repeats its own nonce. That is safe: ours is still in the proof.
+    const nonces = [bothNonces, `${nonce}${bothNonces}`];
+    this.#first = { ...claim, nonces, messages: `${bare},${response}` };
     return response;
   }
 
-  #finish(message: string, { nonce, messages, ...claim }: FirstExchange): string {
+  #finish(message: string, { nonces, messages, ...claim }: FirstExchange): string {
     const final = groupsOf(CLIENT_FINAL, message);
     const user = claim.principal.name;
-    if (final.nonce !== nonce) throw new SaslError('the client sent another nonce', { user });
+    if (!nonces.includes(final.nonce ?? '')) {
+      throw new SaslError('the client sent another nonce', { user, fix: CHECK_CLIENT });
+    }
     const { hash, keyBytes, name } = this.mechanism;
     const authMessage = `${messages},${final.withoutProof}`;
     const proof = Buffer.from(final.proof ?? '', 'base64');
@@ -133,12 +145,17 @@ class ScramServer implements SaslServer {
       const fix = 'create a new one with kafka-delegation-tokens.sh';
       throw new SaslError(reason, { user: tokenId, fix });
     }
-    const password = tokenHmac(secretKey, tokenId).toString('base64');
-    const salt = random.bytes(24);
-    const salted = saltedPassword(this.mechanism, password, salt, MIN_ITERATIONS);
+    let credential = this.tokenCredentials.get(token);
+    if (credential === undefined) {
+      const password = tokenHmac(secretKey, tokenId).toString('base64');
+      const salt = random.bytes(24);
+      const salted = saltedPassword(this.mechanism, password, salt, MIN_ITERATIONS);
+      credential = scramCredential(this.mechanism, tokenId, salt, MIN_ITERATIONS, salted);
+      this.tokenCredentials.set(token, credential);
+    }
     return {
       principal: { ...parsePrincipal(token.owner), isTokenAuthenticated: true },
-      credential: scramCredential(this.mechanism, tokenId, salt, MIN_ITERATIONS, salted),
+      credential,
       expiresAtMs: wallMs(Number(token.expirationTimestampMs)),
     };
   }
@@ -160,7 +177,7 @@ class ScramServer implements SaslServer {
 }
 
 function groupsOf(pattern: RegExp, message: string): Readonly<Record<string, string | undefined>> {
-  const groups = pattern.exec(message)?.groups;
-  if (groups === undefined) throw new SaslError('the message is malformed');
+  const groups = message.length > MAX_MESSAGE_LENGTH ? undefined : pattern.exec(message)?.groups;
+  if (groups === undefined) throw new SaslError('the message is malformed', { fix: CHECK_CLIENT });
   return groups;
 }

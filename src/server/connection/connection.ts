@@ -277,6 +277,10 @@ export class Connection implements LinkOwner, RequestConnection {
       this.#closeAfterError(error);
     }
     this.#sendQueue.add(dispatcher.take());
+    if (authenticator !== undefined && !this.#isClosed) {
+      const bytes = authenticator.hasAuthenticated ? 0 : this.#frames.bufferedBytes;
+      requestMemory.setUnauthenticatedBytes(this, bytes);
+    }
     if (this.#isClosed) return;
     this.#sendQueue.flush();
     requestMemory.notifyIfAvailable();

@@ -21,6 +21,8 @@ import { CloseConnection } from '../close-connection';
 /** A client can start to authenticate again at most once in this time, as in Kafka. */
 const MIN_REAUTH_INTERVAL_MS = 1_000;
 
+const AUTHENTICATION_TIMEOUT_MS = 30_000;
+
 /** An authentication that has begun: SaslHandshake has chosen the mechanism. */
 interface Exchange {
   readonly mechanism: string;
@@ -58,11 +60,23 @@ export class SaslAuthenticator {
   /** When the client must have authenticated again. */
   #expiresAtMs: MonotonicMs | undefined;
   #lastReauthMs: MonotonicMs | undefined;
+  readonly #connectedAtMs: MonotonicMs;
 
   constructor({ clock, logger, listener }: AuthenticatorDependencies) {
     this.#clock = clock;
     this.#logger = logger;
     this.#listener = listener;
+    this.#connectedAtMs = clock.monotonicMs();
+  }
+
+  get hasAuthenticated(): boolean {
+    return this.#authenticated !== undefined;
+  }
+
+  /** The client takes too long to authenticate. Otherwise anyone could keep connections forever. */
+  isOverdue(nowMs: MonotonicMs): boolean {
+    if (this.hasAuthenticated && !this.isAuthenticating) return false;
+    return nowMs - (this.#lastReauthMs ?? this.#connectedAtMs) >= AUTHENTICATION_TIMEOUT_MS;
   }
 
   /** The largest request that the client may send; undefined once it has authenticated. */
@@ -198,7 +212,8 @@ export class SaslAuthenticator {
     this.#expiresAtMs = isLimited ? after(this.#clock.monotonicMs(), lifetimeMs) : undefined;
     this.#authenticated = { mechanism, principal };
     this.#exchange = undefined;
-    return isLimited ? lifetimeMs : 0;
+    // The expiry of a token can be any number, but the response needs a positive integer.
+    return isLimited ? Math.min(Math.max(1, Math.floor(lifetimeMs)), Number.MAX_SAFE_INTEGER) : 0;
   }
 
   /**
@@ -206,14 +221,16 @@ export class SaslAuthenticator {
    * passwords, and closes the connection.
    */
   async #fail<Response>(error: SaslError, response: Response, context: Context): Promise<Response> {
-    this.#log(error, context);
+    // The rejection of a token was logged when the client learned of it.
+    if (error !== this.#exchange?.server.rejection) this.#log(error, context);
     context.closeAfterResponse();
     await this.#clock.sleep(this.#listener.failureDelayMs);
     return response;
   }
 
   #log(error: SaslError, context: Context): void {
-    const { message: reason, fix } = error;
+    const { fix } = error;
+    const reason = shorten(error.message);
     const user = error.user === undefined ? {} : { user: shorten(error.user) };
     const mechanism = this.#exchange?.mechanism;
     const fields = { ...context.session.logFields, mechanism, ...user, reason, fix };

@@ -68,8 +68,9 @@ export function changeLoggerLevels(
   { nodeId, logger }: Pick<Services, 'nodeId' | 'logger'>,
 ): Outcome {
   const { resourceName, configs } = resource;
+  const operation = session.listenerType === 'controller' ? 'clusterAction' : 'alterConfigs';
   const error =
-    configAclError('alterConfigs', resource, session) ??
+    configAclError(operation, resource, session) ??
     nodeError(resourceName, nodeId) ??
     configs.map(changeError).find((each) => each !== undefined);
   if (error !== undefined) return error;

@@ -2,10 +2,13 @@
  * Changes settings: a broker checks the request and the settings of brokers, and changes its own
  * log levels. It sends the rest to the controller.
  */
+
 import { resourceTypeOf } from '../../metadata/image/config-resources';
 import { type ErrorCode, Errors } from '../../protocol/errors';
 import type { Services } from '../services';
+import type { Session } from '../session';
 import { type BrokerConfigChange, brokerConfigError } from './broker-config-changes';
+import { configAclError } from './config-acls';
 
 export interface ConfigResourceChange {
   readonly resourceType: number;
@@ -31,6 +34,7 @@ type Outcome = Pick<ConfigResourceResult, 'errorCode' | 'errorMessage'>;
  */
 export async function changeConfigs<R extends ConfigResourceChange>(
   resources: readonly R[],
+  session: Session,
   services: Services,
   sendToController: (valid: readonly R[]) => Promise<readonly ConfigResourceResult[]>,
   changeLoggers?: (resource: R) => Outcome,
@@ -40,7 +44,10 @@ export async function changeConfigs<R extends ConfigResourceChange>(
   const outcomes = new Map(
     resources.map((resource) => {
       const isRepeated = (counts.get(keyOf(resource)) ?? 0) > 1;
-      return [resource, isRepeated ? REPEATED : outcomeHere(resource, services, changeLoggers)];
+      return [
+        resource,
+        isRepeated ? REPEATED : outcomeHere(resource, session, services, changeLoggers),
+      ];
     }),
   );
   const valid = resources.filter((resource) => outcomes.get(resource) === undefined);
@@ -63,6 +70,7 @@ const keyOf = ({
 /** Undefined if the controller decides. */
 function outcomeHere<R extends ConfigResourceChange>(
   resource: R,
+  session: Session,
   services: Services,
   changeLoggers: ((resource: R) => Outcome) | undefined,
 ): Outcome | undefined {
@@ -82,7 +90,12 @@ function outcomeHere<R extends ConfigResourceChange>(
   if (type === undefined || type === 'brokerLogger') {
     return invalidRequest(`Unknown resource type ${resourceType}`);
   }
-  return type === 'broker' ? brokerConfigError(resourceName, configs, services) : undefined;
+  if (type !== 'broker') return undefined;
+  // The ACL comes first, because the checks read files that the client names.
+  return (
+    configAclError('alterConfigs', resource, session) ??
+    brokerConfigError(resourceName, configs, services)
+  );
 }
 
 const invalidRequest = (errorMessage: string): Outcome => ({

@@ -160,6 +160,8 @@ const clientOf = ({
 
 /** Requests between the nodes of a cluster and authentication do not count. */
 function isExempt(api: AnyApi, { session }: RequestContext): boolean {
+  // Each client id has a meter, so strangers could fill the memory with them.
+  if (session.authenticator?.hasAuthenticated === false) return true;
   if (session.listenerType === 'controller') return !api.isForwardable;
   return EXEMPT.has(api.key);
 }

@@ -52,7 +52,7 @@ test('changing the settings of many resources takes linear time', async () => {
     errorMessage: null,
   }));
   const resources = requested.all as unknown as readonly ConfigResourceChange[];
-  const responses = await changeConfigs(resources, {} as Services, async () =>
+  const responses = await changeConfigs(resources, {} as never, {} as Services, async () =>
     Promise.resolve(results.all as never),
   );
   expect(responses.map(({ errorCode }) => errorCode)).toEqual(resources.map(() => 0));

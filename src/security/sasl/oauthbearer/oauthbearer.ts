@@ -4,7 +4,7 @@
  */
 import { OperatorError } from '../../../base/operator-error';
 import type { Principal } from '../../principal';
-import { parseJaasConfig } from '../jaas';
+import { jaasSetting, parseJaasConfig } from '../jaas';
 import { type SaslContext, SaslError, type SaslMechanism, type SaslServer } from '../sasl-server';
 import { signedTokens } from './signed-tokens';
 import type { TokenValidator, ValidToken } from './token-validator';
@@ -43,9 +43,10 @@ function createValidator(context: SaslContext): TokenValidator {
 /** As in Kafka, unsecured tokens are accepted only if `sasl.jaas.config` has the login module. */
 function withLoginModule(context: SaslContext): TokenValidator {
   const { listener, settings } = context;
-  const setting = `listener.name.${listener.toLowerCase()}.oauthbearer.sasl.jaas.config`;
+  const setting = jaasSetting(listener, 'OAUTHBEARER');
   const text = settings.get('sasl.jaas.config');
-  const module = text === null ? undefined : parseJaasConfig(setting, text);
+  const module =
+    text === null ? undefined : parseJaasConfig(setting, text, 'OAuthBearerLoginModule');
   if (module?.name === 'OAuthBearerLoginModule') return unsecuredTokens(context, module.options);
   throw new OperatorError(
     `The listener ${listener} cannot verify OAUTHBEARER tokens: set ` +
@@ -82,8 +83,8 @@ class OAuthBearerServer implements SaslServer {
 
   async respond(message: Uint8Array): Promise<Uint8Array> {
     const text = Buffer.from(message).toString();
-    if (this.#rejection !== undefined && text === SEPARATOR) throw this.#rejection;
-    this.#rejection = undefined;
+    // A second token would avoid `connection.failed.authentication.delay.ms`.
+    if (this.#rejection !== undefined) throw this.#rejection;
     const { token, authorizationId } = parseFirstMessage(text);
     try {
       const valid = await this.validator.validate(token);

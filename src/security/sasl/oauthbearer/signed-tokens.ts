@@ -9,7 +9,7 @@ import { errorMessage, systemErrorCode } from '../../../base/system-error';
 import { wallMs } from '../../../base/times';
 import { clientWallMs } from '../../../platform/platform';
 import { toDate } from '../../../platform/to-date';
-import type { SaslContext } from '../sasl-server';
+import { type SaslContext, SaslError } from '../sasl-server';
 import { JsonWebKeys } from './json-web-keys';
 import { loadJose } from './load-jose';
 import { invalidToken, type TokenValidator, type ValidToken } from './token-validator';
@@ -54,7 +54,8 @@ export function signedTokens(context: SaslContext): TokenValidator {
         }
         return { user: user.trim(), expiresAtMs: wallMs((payload.exp ?? 0) * 1000) };
       } catch (error) {
-        throw systemErrorCode(error)?.startsWith('ERR_J') ? rejectionOf(error) : error;
+        // jose also throws a TypeError, for example if the token names a key that is too short.
+        throw error instanceof SaslError ? error : rejectionOf(error);
       }
     },
   };

@@ -87,4 +87,6 @@ function decode(text: string): Claims | undefined {
 
 /** As in Kafka, a string is one scope, even if it contains spaces. */
 const scopesOf = (claim: unknown): readonly string[] =>
-  (Array.isArray(claim) ? claim : [claim]).map((scope) => String(scope ?? '').trim());
+  (Array.isArray(claim) ? claim : [claim]).flatMap((scope) =>
+    typeof scope === 'string' ? [scope.trim()] : [],
+  );

@@ -25,11 +25,16 @@ export const alterConfigs = serve({
       });
       return { responses: allowed };
     }
-    const responses = await changeConfigs(request.resources, services, async (resources) => {
-      const changed = { ...request, resources };
-      const response = await controller.send(AlterConfigs, changed, context, services);
-      return response.responses as readonly ConfigResourceResult[];
-    });
+    const responses = await changeConfigs(
+      request.resources,
+      session,
+      services,
+      async (resources) => {
+        const changed = { ...request, resources };
+        const response = await controller.send(AlterConfigs, changed, context, services);
+        return response.responses as readonly ConfigResourceResult[];
+      },
+    );
     return { responses };
   },
 });

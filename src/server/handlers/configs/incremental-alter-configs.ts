@@ -3,6 +3,7 @@
  * client-metrics subscriptions. The active controller validates and stores them. Log levels
  * (KIP-412) apply only to this node, until it restarts.
  */
+import { RESOURCE_TYPES } from '../../../metadata/image/config-resources';
 import { IncrementalAlterConfigs } from '../../../protocol/apis/incremental-alter-configs';
 import { serve } from '../../handler';
 import { changeLoggerLevels } from '../../helpers/broker-loggers';
@@ -16,20 +17,28 @@ export const incrementalAlterConfigs = serve({
     'ALTER_CONFIGS on the group': 'GROUP_AUTHORIZATION_FAILED for the group',
     'ALTER_CONFIGS on the cluster, for brokers, loggers and client metrics':
       'CLUSTER_AUTHORIZATION_FAILED for the resource',
+    'CLUSTER_ACTION on the cluster, for loggers on the listener of a controller':
+      'CLUSTER_AUTHORIZATION_FAILED for the resource',
   },
   async handle(request, context, services) {
     const { controller } = services;
     const { session } = context;
     if (session.listenerType === 'controller') {
-      const allowed = await alterAllowed(request.resources, session, async (resources) => {
+      const loggers = request.resources.filter(isLogger).map((resource) => ({
+        ...resource,
+        ...changeLoggerLevels(resource, request.validateOnly, session, services),
+      }));
+      const others = request.resources.filter((resource) => !isLogger(resource));
+      const allowed = await alterAllowed(others, session, async (resources) => {
         const changes = { ...request, resources };
         return (await controller.handleLocally(IncrementalAlterConfigs, changes, context))
           .responses;
       });
-      return { responses: allowed };
+      return { responses: [...allowed, ...loggers] };
     }
     const responses = await changeConfigs(
       request.resources,
+      session,
       services,
       async (resources) => {
         const changed = { ...request, resources };
@@ -41,3 +50,6 @@ export const incrementalAlterConfigs = serve({
     return { responses };
   },
 });
+
+const isLogger = ({ resourceType }: { readonly resourceType: number }): boolean =>
+  resourceType === RESOURCE_TYPES.brokerLogger;

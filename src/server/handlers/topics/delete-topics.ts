@@ -2,10 +2,12 @@
  * DeleteTopics 1–6: the active controller deletes topics in `controller/requests/`. Clients must
  * not learn from a response whether a topic exists that they may not describe.
  */
+
 import { type Uuid, ZERO_UUID } from '../../../base/ids';
 import { splitDuplicates } from '../../../controller/requests/duplicates';
 import type { RequestOf, ResponseDraft } from '../../../protocol/api';
 import { DeleteTopics } from '../../../protocol/apis/delete-topics';
+import { Errors } from '../../../protocol/errors';
 import { CLUSTER } from '../../../security/authorizer/operations';
 import type { RequestContext } from '../../context';
 import { serve } from '../../handler';
@@ -53,6 +55,9 @@ function deniedTopics(
   const ids = topics.filter(({ name }) => name === null).map(({ topicId }) => topicId);
   for (const topicId of splitDuplicates(ids, (id) => id).unique) {
     const name = image.topicById(topicId)?.name;
+    if (name === undefined && topicId !== ZERO_UUID) {
+      denied.set(topicId, { name: null, topicId, errorCode: Errors.UNKNOWN_TOPIC_ID });
+    }
     if (name === undefined || may('delete', name)) continue;
     const shownName = may('describe', name) ? name : null;
     denied.set(topicId, { name: shownName, topicId, ...ACL_ERRORS.topic });
@@ -61,9 +66,12 @@ function deniedTopics(
     name === null || topicId !== ZERO_UUID ? [] : [name],
   );
   for (const name of splitDuplicates([...topicNames, ...named], (each) => each).unique) {
-    const isMissing = image.topicByName(name) === undefined;
-    if (may('describe', name) && (isMissing || may('delete', name))) continue;
-    denied.set(name, { name, topicId: ZERO_UUID, ...ACL_ERRORS.topic });
+    const mayDescribe = may('describe', name);
+    if (mayDescribe && may('delete', name)) continue;
+    // The controller must not get even a missing topic, because it may be creating it right now.
+    const isMissing = mayDescribe && image.topicByName(name) === undefined;
+    const error = isMissing ? { errorCode: Errors.UNKNOWN_TOPIC_OR_PARTITION } : ACL_ERRORS.topic;
+    denied.set(name, { name, topicId: ZERO_UUID, ...error });
   }
   return denied;
 }
