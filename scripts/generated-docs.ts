@@ -124,8 +124,7 @@ function settingsText(): string {
   );
   for (const setting of brokerSettings.filter(({ isIgnored }) => isIgnored !== true)) {
     const { name, type, documentation } = setting;
-    const effect =
-      setting.update === undefined || setting.ignoresUpdates ? 'after a restart' : 'at once';
+    const effect = setting.update === undefined ? 'after a restart' : 'at once';
     lines.push(`| \`${name}\` | ${type} | ${defaultOf(setting)} | ${effect} | ${documentation} |`);
   }
   lines.push('', '## Topic settings', '', 'Changes take effect at once.', '');

@@ -13,7 +13,6 @@ import { Errors, errorName } from '../protocol/errors';
 import type { ReplicaManager } from '../replication/replica-manager';
 import type { StandardAuthorizer } from '../security/authorizer/authorizer';
 import { createAuthorizer } from '../security/authorizer/create-authorizer';
-import { SaslListener } from '../security/sasl/sasl-listener';
 import { NodeTls } from '../security/tls/node-tls';
 import type { RequestInterceptor } from '../server/dispatch';
 import { handlers } from '../server/handlers';
@@ -22,12 +21,12 @@ import { ConnectionQuotas } from '../server/quotas/connection-quotas';
 import { Registry } from '../server/registry';
 import { Server } from '../server/server';
 import type { Services } from '../server/services';
-import { type ListenerConfig, usesSasl } from '../settings/listeners';
+import type { ListenerConfig } from '../settings/listeners';
 import type { Settings } from '../settings/settings';
 import { StorageError } from '../storage/errors';
 import type { LogFolder } from '../storage/folder/log-folder';
 import { LogManager } from '../storage/log-manager';
-import { type BoundListener, bindListener } from './bind-listener';
+import type { BoundListener } from './bind-listener';
 import { BrokerRole } from './broker-role';
 import { ClientFactory } from './connections/client-factory';
 import { ControllerClient } from './connections/controller-client';
@@ -42,6 +41,7 @@ import {
 } from './format/log-folders';
 import { guardedClock } from './guarded-clock';
 import { MetadataQuorum } from './metadata-quorum';
+import { NodeListeners } from './node-listeners';
 import { connectionQuotaOptions, logManagerSettings, serverLimits } from './node-settings';
 import { openLogs } from './open-logs';
 import { PartitionSettingsCache } from './partition-settings-cache';
@@ -76,7 +76,7 @@ export interface NodeOptions {
 export class KafkaNode {
   readonly nodeId: NodeId;
   /** The open listeners. */
-  readonly listeners: BoundListener[] = [];
+  readonly listeners: readonly BoundListener[];
   /** Rejects if a bug has stopped this node. Never resolves. */
   readonly failed: Promise<never>;
   readonly #options: NodeOptions;
@@ -88,6 +88,7 @@ export class KafkaNode {
   readonly #connectionQuotas: ConnectionQuotas;
   readonly #server: Server;
   readonly #tls: NodeTls;
+  readonly #listeners: NodeListeners;
   #clusterId = '';
   #quorum: MetadataQuorum | undefined;
   #controller: ControllerClient | undefined;
@@ -153,6 +154,9 @@ export class KafkaNode {
       interceptor: options.interceptor,
       overwritesLentBytes: overwritesLentBytes === true,
     });
+    const image = () => this.#metadata.image;
+    this.#listeners = new NodeListeners(platform, settings, this.#server, this.#tls, image);
+    this.listeners = this.#listeners.open;
   }
 
   /**
@@ -257,14 +261,14 @@ export class KafkaNode {
     // Other nodes have to learn the ports of these listeners. Their connections wait until the
     // server starts.
     try {
-      await this.#bind(listeners.filter(({ isForControllers }) => isForControllers));
+      await this.#listeners.bind(listeners.filter(({ isForControllers }) => isForControllers));
     } catch (error) {
       // If another broker has both ports, report the one that users know.
-      await this.#bind(clientListeners);
+      await this.#listeners.bind(clientListeners);
       throw error;
     }
     const controllerEndpoints = this.listeners.map(({ advertised }) => advertised);
-    await this.#bind(clientListeners.filter(({ port }) => port === 0));
+    await this.#listeners.bind(clientListeners.filter(({ port }) => port === 0));
 
     await formatNewFolders(platform, settings, this.#folders, controllerEndpoints[0]);
     const metadataFolder = this.#folders.metadata;
@@ -298,8 +302,11 @@ export class KafkaNode {
     this.#metadata.subscribe((image, { configs }) => {
       const self = { type: 'broker', name: String(this.nodeId) } as const;
       settings.applyDynamic(image.configOf(self), image.configOf({ type: 'broker', name: '' }));
+      this.#logs.setProducerIdExpirationMs(settings.get('producer.id.expiration.ms'));
       // As in Kafka, a setting that is set to the same file again means that the file has changed.
-      if (configs.has(resourceKey(self))) this.#tls.reload();
+      if (!configs.has(resourceKey(self))) return;
+      this.#tls.reload();
+      if (this.#hasStarted) void this.#listeners.update();
     });
     this.#metadata.subscribe((image, delta) => {
       quotas.onMetadataUpdate(image, delta);
@@ -325,36 +332,17 @@ export class KafkaNode {
       ...context,
       registry: REGISTRY,
       authorizer: this.#authorizer,
-      tls: this.#tls,
+      listeners: this.#listeners,
       broker: this.#brokerRole,
       heartbeats: this.#controllerRole?.heartbeats,
     });
     this.#server.start(this.#services);
 
     await this.#brokerRole?.start();
-    await this.#bind(clientListeners.filter(({ port }) => port !== 0));
+    await this.#listeners.bind(clientListeners.filter(({ port }) => port !== 0));
     this.#hasStarted = true;
-  }
-
-  async #bind(listeners: readonly ListenerConfig[]): Promise<void> {
-    for (const listener of listeners) {
-      const security = {
-        tls: this.#tls.ofListener(listener.name),
-        sasl: usesSasl(listener.protocol) ? this.#sasl(listener) : undefined,
-      };
-      this.listeners.push(await bindListener(this.#server, listener, security));
-    }
-  }
-
-  #sasl({ name }: ListenerConfig): SaslListener {
-    const { platform, settings } = this.#options;
-    return new SaslListener({
-      listener: name,
-      settings: settings.ofListener(name),
-      ...platform,
-      logger: platform.log,
-      image: () => this.#metadata.image,
-    });
+    const areDynamic = settings.currentText('listeners') !== settings.properties.get('listeners');
+    if (areDynamic) await this.#listeners.update();
   }
 
   get #metadataFolder(): LogFolder | undefined {

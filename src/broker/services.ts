@@ -18,7 +18,7 @@ export interface ServicesContext {
   readonly settings: Settings;
   readonly registry: Registry;
   readonly authorizer: Authorizer | undefined;
-  readonly tls: Services['tls'];
+  readonly listeners: Services['listeners'];
   readonly clusterId: string;
   readonly quorum: MetadataQuorum;
   readonly quotas: ClientQuotas;
@@ -30,7 +30,7 @@ export interface ServicesContext {
 }
 
 export function createServices(context: ServicesContext): Services {
-  const { platform, settings, registry, authorizer, tls, clusterId, quorum, quotas, controller } =
+  const { platform, settings, registry, authorizer, clusterId, quorum, quotas, controller } =
     context;
   const { clock, log, offload, disk } = platform;
   // Without the role, these services are missing. The node then does not serve the APIs that use
@@ -49,7 +49,7 @@ export function createServices(context: ServicesContext): Services {
       return quotas.isActive ? quotas : undefined;
     },
     authorizer,
-    tls,
+    listeners: context.listeners,
     image: () => quorum.metadata.image,
     controller,
     forwardedRequests: new ForwardedRequestHandler(registry),

@@ -17,7 +17,6 @@ import type { TxnMarkerEntry } from '../replication/partition/transaction-marker
 import type { Purgatory } from '../replication/purgatory';
 import type { ReplicaManager } from '../replication/replica-manager';
 import type { Authorizer } from '../security/authorizer/authorizer';
-import type { NodeTls } from '../security/tls/node-tls';
 import type { Settings } from '../settings/settings';
 import type { RequestContext } from './context';
 import type { GroupCoordinator, TransactionCoordinator } from './coordinators';
@@ -34,7 +33,8 @@ export interface Services {
   readonly nodeId: NodeId;
   readonly clusterId: string;
   readonly settings: Settings;
-  readonly tls: Pick<NodeTls, 'problemOf'>;
+  /** Says why the listeners could not work with changed settings; undefined if they can. */
+  readonly listeners: { problemOf(settings: Settings): string | undefined };
   /** Undefined while no client has a quota. */
   readonly quotas: ClientQuotas | undefined;
   /** Undefined if everyone may do everything. Handlers ask `context.session.isAllowed`. */

@@ -68,7 +68,7 @@ export interface SettingOptions {
    * changed while the broker runs. If absent, a change takes effect after a restart.
    */
   readonly update?: 'per-broker' | 'cluster-wide';
-  /** Kafka applies changes while the broker runs, ottla reads the setting only at the start. */
+  /** `Settings.get` keeps the value from the start. Only `currentText` has the dynamic one. */
   readonly ignoresUpdates?: true;
   /** Kafka has this setting; ottla accepts any value and ignores it. */
   readonly isIgnored?: true;

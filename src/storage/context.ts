@@ -44,7 +44,7 @@ export class StorageContext {
   readonly openFiles: OpenFiles;
   readonly indexes: IndexCache;
   readonly readBuffer: ReadBuffer;
-  readonly producerIdExpirationMs: number;
+  producerIdExpirationMs: number;
   readonly checkpointsChanged: () => void;
   readonly recoveryPointDecreased: () => void;
   readonly #deletion: DelayedDeletion;

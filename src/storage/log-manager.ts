@@ -124,6 +124,11 @@ export class LogManager {
     this.#locked = [];
   }
 
+  /** `producer.id.expiration.ms` can change while the broker runs. */
+  setProducerIdExpirationMs(expirationMs: number): void {
+    this.#context.producerIdExpirationMs = expirationMs;
+  }
+
   get folders(): readonly LogFolder[] {
     return this.#locked.map(({ folder }) => folder);
   }

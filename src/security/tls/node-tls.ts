@@ -7,26 +7,35 @@ import {
   usesTls,
 } from '../../settings/listeners';
 import type { Settings } from '../../settings/settings';
-import { ListenerTls, type TlsPlatform } from './listener-tls';
+import { ListenerTls, type TlsListener, type TlsPlatform } from './listener-tls';
 
 export class NodeTls {
   readonly #listeners = new Map<string, ListenerTls>();
 
   /** Throws an OperatorError that says which setting or file is wrong. */
-  constructor(platform: TlsPlatform, settings: Settings, listeners: readonly ListenerConfig[]) {
-    const names = new Set(listeners.map(({ name }) => name));
-    for (const name of [...names, ...listenersOfNodes(settings)]) {
-      const protocol = securityProtocolOf(settings, name);
-      if (!usesTls(protocol) || this.#listeners.has(name)) continue;
-      const tls = new ListenerTls(platform, settings, { name, protocol });
-      if (names.has(name) && tls.server.cert === undefined) {
-        throw new OperatorError(
-          `The listener ${name} uses ${protocol}, but has no certificate: set ` +
-            'ssl.keystore.location and ssl.keystore.password, or use PEM files (docs/security.md).',
-        );
-      }
-      this.#listeners.set(name, tls);
+  constructor(
+    private readonly platform: TlsPlatform,
+    private readonly settings: Settings,
+    listeners: readonly ListenerConfig[],
+  ) {
+    for (const listener of listeners) this.add(listener);
+    for (const name of listenersOfNodes(settings)) {
+      this.#load({ name, protocol: securityProtocolOf(settings, name) });
     }
+  }
+
+  /** Returns TLS for a listener that this node opens. Throws like the constructor. */
+  add(listener: TlsListener): ListenerTls | undefined {
+    const tls = this.#load(listener);
+    if (tls === undefined || tls.server.cert !== undefined) return tls;
+    throw new OperatorError(
+      `The listener ${listener.name} uses ${listener.protocol}, but has no certificate: set ` +
+        'ssl.keystore.location and ssl.keystore.password, or use PEM files (docs/security.md).',
+    );
+  }
+
+  remove(name: string): void {
+    this.#listeners.delete(name);
   }
 
   /** Undefined if the listener does not use TLS. */
@@ -39,15 +48,17 @@ export class NodeTls {
     for (const tls of this.#listeners.values()) tls.reload();
   }
 
-  /** Why `reload` could not change to these settings; undefined if it can. */
-  problemOf(settings: Settings): string | undefined {
-    try {
-      for (const tls of this.#listeners.values()) tls.check(settings);
-      return undefined;
-    } catch (error) {
-      if (error instanceof OperatorError) return error.message;
-      throw error;
-    }
+  /** Throws an OperatorError if `reload` could not change to these settings. */
+  check(settings: Settings): void {
+    for (const tls of this.#listeners.values()) tls.check(settings);
+  }
+
+  #load(listener: TlsListener): ListenerTls | undefined {
+    if (!usesTls(listener.protocol)) return undefined;
+    const tls =
+      this.ofListener(listener.name) ?? new ListenerTls(this.platform, this.settings, listener);
+    this.#listeners.set(listener.name, tls);
+    return tls;
   }
 }
 

@@ -173,7 +173,7 @@ const THREADS = [
 function workingProblem(
   changes: Texts,
   isOneBroker: boolean,
-  { image, nodeId, settings, tls }: Services,
+  { image, nodeId, settings, listeners }: Services,
 ): string | undefined {
   const ofBroker = isOneBroker
     ? changes
@@ -186,7 +186,7 @@ function workingProblem(
   const next = new Settings(settings.properties);
   next.applyDynamic(ofBroker, ofCluster);
   const listenerProblem =
-    tls.problemOf(next) ??
+    listeners.problemOf(next) ??
     fixedListenerProblem(changes, (name) => before(name) === after(name), next);
   if (listenerProblem !== undefined) return listenerProblem;
   for (const name of THREADS) {

@@ -54,7 +54,7 @@ class Node {
     return {
       nodeId: 1,
       clusterId: 'cluster',
-      tls: { problemOf: () => undefined },
+      listeners: { problemOf: () => undefined },
       image: () => controller.image,
       settings: testSettings({
         'auto.create.topics.enable': this.autoCreate,
