@@ -2,6 +2,8 @@
 
 export interface Job {
   readonly port: number;
+  /** The connections use TLS and trust this certificate. */
+  readonly ca?: string;
   readonly connections: number;
   /** The number of requests in flight on each connection. */
   readonly depth: number;

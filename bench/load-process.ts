@@ -3,7 +3,9 @@
  * response. So it needs little CPU time, and the broker is the bottleneck. `bench/load.ts` starts
  * it and communicates with it over the IPC channel.
  */
+
 import { connect, type Socket } from 'node:net';
+import { connect as connectTls } from 'node:tls';
 import { type Job, type JobReport, percentiles, type TransactionJob } from './job';
 import { runTransactions } from './transactions';
 
@@ -72,20 +74,23 @@ class Line {
   ) {
     this.#next = at % load.frames.length;
     const buffer = Buffer.allocUnsafe(1 << 18);
-    this.#socket = connect({
+    const options = {
       port: load.job.port,
       host: '127.0.0.1',
       noDelay: true,
       onread: {
         buffer,
-        callback: (length) => {
+        callback: (length: number) => {
           this.#take(buffer, length);
           return true;
         },
       },
-    });
+    };
+    const { ca } = load.job;
+    this.#socket =
+      ca === undefined ? connect(options) : connectTls({ ...options, ca }).setNoDelay();
     this.opened = new Promise((resolve, reject) => {
-      this.#socket.once('connect', resolve);
+      this.#socket.once(ca === undefined ? 'connect' : 'secureConnect', resolve);
       this.#socket.once('error', reject);
     });
     this.#socket.on('error', () => undefined);

@@ -3,6 +3,7 @@
  * Measurements of the two alternate. The output contains the medians and the ratio of ottla to
  * Kafka.
  */
+
 import { execFileSync } from 'node:child_process';
 import { commandLine } from '../compat-tests/support/command-line';
 import { measureFloor } from './against-floor';
@@ -12,10 +13,11 @@ import { measureFailover } from './failover';
 import { LoadProcess } from './load';
 import { median } from './median';
 import { parseOptions, type RowsCommand, USAGE } from './options';
-import { type Figure, type Row, replicatedRows, rows } from './rows';
+import { type Figure, type Row, replicatedRows, rows, tlsRows } from './rows';
 import { startAndMeasure } from './start';
 import { measureStorage } from './storage';
 import { KAFKA, OTTLA, type Target, type TargetKind } from './targets';
+import { withTls } from './tls';
 import { measureValidation } from './validation';
 
 /** The values of one figure for each target, one per repetition. */
@@ -54,11 +56,14 @@ async function measureRows({ isBesideKafka, repetitions, only }: RowsCommand): P
   const second = new LoadProcess();
   try {
     const named = ({ name }: Row): boolean => only === undefined || name.includes(only);
+    const encrypted = tlsRows().filter(named);
     const alone = rows(second).filter(named);
     const replicated = replicatedRows().filter(named);
-    if (alone.length + replicated.length === 0) throw new Error(`no row's name has '${only}'`);
+    if (alone.length + encrypted.length + replicated.length === 0)
+      throw new Error(`no row's name has '${only}'`);
     if (only === undefined) await measureStarts(kinds, repetitions, load);
     await measureAll(kinds, alone, repetitions, load);
+    await measureAll(kinds.map(withTls), encrypted, repetitions, load);
     await measureAll(clusters, replicated, repetitions, load);
     if (only === undefined) for (const line of measureValidation()) say(line);
   } finally {

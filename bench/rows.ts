@@ -93,9 +93,9 @@ async function measure(
   job: Load,
   seconds = target.pids.length === 1 ? WARM_UP_SECONDS : CLUSTER_WARM_UP_SECONDS,
 ): Promise<Measured> {
-  await load.run({ ...job, port: target.port, seconds });
+  await load.run({ ...job, port: target.port, ...target.tls, seconds });
   const before = cpuSeconds(target.pids);
-  const report = await load.run({ ...job, port: target.port, seconds: SECONDS });
+  const report = await load.run({ ...job, port: target.port, ...target.tls, seconds: SECONDS });
   return { report, cpuSeconds: cpuSeconds(target.pids) - before };
 }
 
@@ -304,6 +304,16 @@ function transactionRow(producers: number): Row {
         ];
       }),
   };
+}
+
+export function tlsRows(): readonly Row[] {
+  const rows = [
+    produceRow(KIB, 16 * KIB),
+    produceRow(KIB, MIB),
+    fetchRow(KIB, 16 * KIB),
+    fetchRow(KIB, MIB),
+  ];
+  return rows.map((row) => ({ ...row, name: `TLS: ${row.name}` }));
 }
 
 /** The rows for clusters of three nodes, where each node has a replica of each partition. */

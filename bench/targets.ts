@@ -15,6 +15,8 @@ import { startOttla, temporaryFolder } from '../compat-tests/support/ottla';
 export interface Target {
   readonly name: string;
   readonly port: number;
+  /** The listener for the load, if it uses TLS. `ca` is the certificate to trust. */
+  readonly tls?: { readonly port: number; readonly ca: string };
   /** The process id of each node. */
   readonly pids: readonly number[];
   readonly admin: Admin;

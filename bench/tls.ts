@@ -1,0 +1,41 @@
+/** Brokers whose load uses TLS 1.3. Both kinds get the same properties and choose their cipher. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import {
+  formatKafka,
+  freePort,
+  kafkaProperties,
+  startKafka,
+  untilOpen,
+} from '../compat-tests/support/apache-kafka';
+import { formatOttla, startOttlaNode, temporaryFolder } from '../compat-tests/support/ottla';
+import type { Server } from '../compat-tests/support/process';
+import { wallMs } from '../src/base/times';
+import { generateCertificate } from '../src/platform/generate-certificate';
+import { KAFKA, type TargetKind, target } from './targets';
+
+export const withTls = (kind: TargetKind): TargetKind => ({
+  ...kind,
+  prepare: async () => {
+    const folder = temporaryFolder();
+    const [port, tlsPort, controllerPort] = [await freePort(), await freePort(), await freePort()];
+    const { key, certificate, authority } = generateCertificate(['127.0.0.1'], wallMs(Date.now()));
+    const [file, keyStore] = [join(folder.path, 'server.properties'), join(folder.path, 'key.pem')];
+    const node = { folder: join(folder.path, 'logs'), port, controllerPort, hasStaticVoters: true };
+    const properties = kafkaProperties(node)
+      .replace(/listeners=/g, `$&SSL://localhost:${tlsPort},`)
+      .replace('protocol.map=', '$&SSL:SSL,');
+    writeFileSync(keyStore, key + certificate);
+    writeFileSync(file, `${properties}ssl.keystore.type=PEM\nssl.keystore.location=${keyStore}\n`);
+    await (kind === KAFKA ? formatKafka(file) : formatOttla(file, 'benchmark-with-tls-00A'));
+    return async () => {
+      const server: Server =
+        kind === KAFKA ? startKafka(file, ['-Xmx1g', '-Xms1g']) : await startOttlaNode(file);
+      await untilOpen(port, server);
+      const plain = await target(kind.name, port, [server.pid], () =>
+        server.stop().then(folder.end),
+      );
+      return { ...plain, tls: { port: tlsPort, ca: authority } };
+    };
+  },
+});
