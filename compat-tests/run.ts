@@ -3,6 +3,7 @@
  * missing, it is skipped and the reason is printed. Prints `N passed, N failed, N skipped` at the
  * end.
  */
+
 import { execFileSync } from 'node:child_process';
 import { parseArgs } from 'node:util';
 import { suite as cluster } from './cluster/suite';
@@ -17,6 +18,7 @@ import { suite as kcat } from './kcat/suite';
 import { suite as librdkafka } from './librdkafka/suite';
 import { suite as mixed } from './mixed/suite';
 import { suites as reset } from './reset/suite';
+import { suites as security } from './security/suite';
 import { commandLine, numberOf } from './support/command-line';
 import { startOttla, temporaryFolder } from './support/ottla';
 import type {
@@ -40,6 +42,7 @@ const SUITES: readonly (ForeignSuite | OwnBrokersSuite | ClientTestsSuite)[] = [
   librdkafka,
   java,
   mixed,
+  ...security,
   ...fire,
 ];
 const USAGE = `npm run compat -- [SUITE …] [--checkout DIR] [--only PATTERN] [--oauth] [--rounds N]
@@ -79,6 +82,9 @@ function parse(args: readonly string[]): Command | undefined {
     },
   });
   if (values.help) return undefined;
+  if (values['write-docs'] && values.only !== undefined) {
+    throw new Error('--write-docs needs the results of all tests: remove --only');
+  }
   const known = SUITES.map(({ name }) => name);
   const unknown = names.find((name) => !known.includes(name));
   if (unknown !== undefined) throw new Error(`there is no suite '${unknown}'`);

@@ -58,21 +58,25 @@ export const suite: ClientTestsSuite = {
       ports: (id) => Object.fromEntries(LISTENERS.map((name, index) => [name, portOf(id, index)])),
       scramUsers: SCRAM_USERS,
     });
-    const all: Comparison[] = [];
+    const all: Comparison[][] = [];
     try {
       for (let round = 0; round < options.rounds; round++) {
         const compared = await runRound(checkout, folder.path, options);
         process.stdout.write(`${reportOf(compared)}\n`);
-        all.push(...compared);
+        all.push(compared);
       }
     } finally {
       await cluster.stop();
     }
-    const counts = countsOf(all);
+    const counts = countsOf(all.flat());
     if (counts.failed === 0) folder.end();
     else process.stdout.write(`The data and logs of the nodes are in ${folder.path}.\n`);
     if (options.writesDocs) {
-      writeResults(options.usesOauth ? 'kafkajs with OAUTHBEARER' : 'kafkajs', VERSION, counts);
+      writeResults(
+        options.usesOauth ? 'kafkajs with OAUTHBEARER' : 'kafkajs',
+        VERSION,
+        countsOf(all.at(-1) ?? []),
+      );
     }
     return counts;
   },

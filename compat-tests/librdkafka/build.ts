@@ -105,7 +105,7 @@ export async function runTests(
       return { name, state, seconds, message: message.trim() };
     })
     // The table also contains tests that did not start, or that need no broker.
-    .filter(({ state, name }) => state !== 'DNS' && !name.endsWith('_local'));
+    .filter(({ state, name }) => state !== 'DNS' && !/_(local|mock)$/.test(name));
   const missing = numbers.filter((number) => !results.some(({ name }) => name.startsWith(number)));
   if (missing.length > 0) throw new Error(`${missing} did not run:\n${stderr}\n${printed}`);
   return results;

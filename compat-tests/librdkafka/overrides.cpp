@@ -3,6 +3,9 @@
 #include <cstdio>
 #include <cstring>
 
+// After a failure the runner can abort. A buffer would then lose the table of results.
+static const int line_buffered = setvbuf(stdout, nullptr, _IOLBF, 0);
+
 // 0098 runs each test twice: with a producer in Java, and with librdkafka's. Only the second run is
 // kept, so that no JDK is needed.
 #define main_0098_consumer_txn with_both_producers

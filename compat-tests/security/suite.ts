@@ -1,0 +1,39 @@
+/** TLS, SASL and ACLs with the tools and nodes of Apache Kafka. */
+import { missingKafka } from '../support/apache-kafka';
+import { temporaryFolder } from '../support/ottla';
+import { isInstalled } from '../support/process';
+import type { OwnBrokersSuite } from '../support/suite';
+import { type MixedSecurity, useMixedCluster } from './mixed-cluster';
+import { useAllTools } from './tools';
+
+const CLUSTERS: readonly MixedSecurity[] = [
+  { controller: 'Kafka', controllerProtocol: 'SSL', brokerMechanism: 'SCRAM-SHA-512' },
+  { controller: 'ottla', controllerProtocol: 'SASL_SSL', brokerMechanism: 'OAUTHBEARER' },
+];
+
+export const suites: readonly OwnBrokersSuite[] = [
+  {
+    name: 'security',
+    broker: 'own',
+    missing: missingKafka,
+    cases: [
+      { name: "Kafka's 14 tools work with TLS, users and ACLs", run: () => inFolder(useAllTools) },
+    ],
+  },
+  {
+    name: 'mixed-security',
+    broker: 'own',
+    isLong: true,
+    missing: async () =>
+      (await isInstalled('openssl')) ? missingKafka() : 'openssl is not installed',
+    cases: CLUSTERS.map((each) => ({
+      name: `${each.controller} controls over ${each.controllerProtocol}, and brokers use ${each.brokerMechanism}`,
+      run: () => inFolder((folder) => useMixedCluster(folder, each)),
+    })),
+  },
+];
+
+function inFolder(body: (folder: string) => Promise<void>): Promise<void> {
+  const folder = temporaryFolder();
+  return body(folder.path).finally(folder.end);
+}
