@@ -17,6 +17,7 @@ import { suite as kafkajs } from './kafkajs/suite';
 import { suite as kcat } from './kcat/suite';
 import { suite as librdkafka } from './librdkafka/suite';
 import { suite as mixed } from './mixed/suite';
+import { suite as oldClients } from './old-clients/suite';
 import { suites as reset } from './reset/suite';
 import { suites as security } from './security/suite';
 import { commandLine, numberOf } from './support/command-line';
@@ -40,6 +41,7 @@ const SUITES: readonly (ForeignSuite | OwnBrokersSuite | ClientTestsSuite)[] = [
   kcat,
   kafkajs,
   librdkafka,
+  oldClients,
   java,
   mixed,
   ...security,
@@ -51,7 +53,7 @@ const USAGE = `npm run compat -- [SUITE …] [--checkout DIR] [--only PATTERN] [
   SUITE         one of: ${[...new Set(SUITES.map(({ name }) => name))].join(', ')}
   --all         without SUITE: also runs the long suites
 
-The suite kafkajs also has these options:
+The suite kafkajs has these options, and librdkafka has --only and --write-docs:
   --checkout    a clone of kafkajs; by default, one is created in the cache folder
   --only        runs only the files that match this regular expression
   --oauth       runs the tests of OAUTHBEARER instead of all others

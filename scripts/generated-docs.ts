@@ -45,8 +45,8 @@ function apisText(): string {
   const lines = [
     '# APIs',
     '',
-    'Derived from the code by `npm run docs`. Versions are those that ApiVersions advertises; Produce',
-    'is advertised from 0, as Apache Kafka does, and versions 0 to 2 close the connection.',
+    'Derived from the code by `npm run docs`. ottla also serves the versions that Kafka 4 has removed,',
+    'but advertises them only to [old clients](compatibility.md#old-clients).',
     '',
     '| key | API | Kafka 4.4 | here | listeners |',
     '|---|---|---|---|---|',
@@ -63,7 +63,7 @@ function here(api: AnyApi): string {
   const handler = handlers.find((one) => one.api.key === api.key);
   if (handler === undefined) return NOT_SERVED[api.name] ?? '';
   if (handler.advertised === 'never') return `${range(servedVersions(handler))}, not advertised`;
-  return range(handler.advertised ?? servedVersions(handler));
+  return range(servedVersions(handler));
 }
 
 function where(api: AnyApi): string {

@@ -14,6 +14,8 @@ const ON_THREE_NODES = [
   ...['0034', '0041', '0054', '0059', '0061', '0073', '0090', '0094', '0098', '0099'],
   ...['0102', '0103', '0109', '0112', '0115', '0119', '0129', '0130', '0140'],
 ];
+/** These use old message formats only if the broker is older than Kafka 4. */
+const AS_KAFKA_3 = ['0052', '0092'];
 const WITH_A_USER = ['0081', '0135', '0142'];
 const WITH_A_CERTIFICATE = ['0097'];
 const USER = {
@@ -83,6 +85,7 @@ async function runOnThreeNodes(isWanted: (test: string) => boolean): Promise<Tes
     const client = await clientCertificate(folder.path);
     return [
       ...(await run(ON_THREE_NODES, 'PLAINTEXT')),
+      ...(await run(AS_KAFKA_3, 'PLAINTEXT', {}, { TEST_KAFKA_VERSION: '3.9.0' })),
       ...(await run(WITH_A_USER, 'SASL_PLAINTEXT', USER)),
       ...(await run(WITH_A_CERTIFICATE, 'SSL', client.properties, client.env)),
     ];

@@ -7,7 +7,7 @@ import { errorMessage } from '../base/system-error';
 import type { MetadataImage } from '../metadata/image/image';
 import type { Platform } from '../platform/platform';
 import { nodeLogin } from '../security/sasl/node-login';
-import { SaslListener } from '../security/sasl/sasl-listener';
+import type * as Sasl from '../security/sasl/sasl-listener';
 import { NodeTls } from '../security/tls/node-tls';
 import type { Server } from '../server/server';
 import {
@@ -112,9 +112,10 @@ export class NodeListeners {
     };
   }
 
-  #sasl({ name, protocol }: ListenerConfig, settings: Settings): SaslListener | undefined {
+  #sasl({ name, protocol }: ListenerConfig, settings: Settings): Sasl.SaslListener | undefined {
     if (!usesSasl(protocol)) return undefined;
     const { platform, image } = this;
+    const { SaslListener }: typeof Sasl = require('../security/sasl/sasl-listener');
     return new SaslListener({
       ...platform,
       listener: name,

@@ -1,6 +1,8 @@
 /** The CPU-intensive tasks that run on a worker thread, and the program of that thread. */
+
 import { computeTargetsTask } from '../group/consumer/assignors/compute';
 import type { OffloadTask } from '../platform/platform';
+import { downConvertTask } from '../protocol/records/message-set';
 import { validateAppendTask } from '../protocol/records/validate';
 import { collectKeysTask, filterRecordsTask } from '../storage/cleaner/record-filter';
 
@@ -9,6 +11,7 @@ export const offloadTasks: readonly OffloadTask<never, unknown>[] = [
   collectKeysTask,
   filterRecordsTask,
   validateAppendTask,
+  downConvertTask,
 ];
 
 /** Undefined if ottla runs from its TypeScript sources. The tasks then run on the main thread. */

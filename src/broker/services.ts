@@ -63,7 +63,8 @@ export function createServices(context: ServicesContext): Services {
     transactions: broker.transactions,
     clientMetrics: broker.clientMetrics,
     apiVersionManager: {
-      apis: (listener) => supportedApis(registry, listener, controller),
+      apis: (listener, isOldClient) =>
+        supportedApis(registry.advertised(listener, isOldClient), listener, controller),
       supportedFeatures: FEATURES,
     },
   };
@@ -74,17 +75,18 @@ export function createServices(context: ServicesContext): Services {
  * support.
  */
 function supportedApis(
-  registry: Registry,
+  apis: readonly ApiVersionRange[],
   listener: ApiListener,
   { apiVersions }: ControllerClient,
 ): readonly ApiVersionRange[] {
-  const apis = registry.advertised(listener);
   if (listener === 'controller' || apiVersions === undefined) return apis;
   return apis.flatMap((api) => {
     const { apiKey } = api;
-    if (apiByKey(apiKey)?.isForwardable !== true) return [api];
+    const known = apiByKey(apiKey);
+    if (known?.isForwardable !== true) return [api];
     const [first, last] = apiVersions.get(apiKey) ?? [0, -1];
-    const minVersion = Math.max(api.minVersion, first);
+    // The broker forwards old versions as the first one of Kafka 4.
+    const minVersion = first <= known.servedVersions[0] ? api.minVersion : first;
     const maxVersion = Math.min(api.maxVersion, last);
     return minVersion > maxVersion ? [] : [{ apiKey, minVersion, maxVersion }];
   });

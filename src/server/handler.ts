@@ -26,7 +26,7 @@ export type RequiredAcls = {
 
 export interface Handler<A extends AnyApi> {
   readonly api: A;
-  /** First and last version that works. Default: `api.servedVersions`. */
+  /** First and last version that works. Default: see `servedVersions` in `registry.ts`. */
   readonly versions?: Versions;
   /** What ApiVersions reports, if it is not `versions`. */
   readonly advertised?: Versions | 'never';

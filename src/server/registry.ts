@@ -4,6 +4,15 @@ import type { ApiListener, Versions } from '../protocol/api';
 import type { AnyHandler } from './handler';
 import type { ApiVersionRange } from './services';
 
+/** Kafka 4 has removed the first versions of these APIs (KIP-896). ottla still serves them. */
+// biome-ignore format: a table
+const WITH_OLD_VERSIONS: ReadonlySet<string> = new Set([
+  'Produce', 'Fetch', 'ListOffsets', 'OffsetForLeaderEpoch', 'OffsetCommit', 'OffsetFetch',
+  'CreateTopics', 'DeleteTopics', 'DescribeConfigs', 'AlterReplicaLogDirs', 'DescribeLogDirs',
+  'DescribeAcls', 'CreateAcls', 'DeleteAcls', 'WriteTxnMarkers', 'CreateDelegationToken',
+  'RenewDelegationToken', 'ExpireDelegationToken', 'DescribeDelegationToken',
+]);
+
 export class Registry {
   readonly #byListener: Readonly<Record<ApiListener, ReadonlyMap<number, AnyHandler>>>;
   readonly #advertised: Readonly<Record<ApiListener, readonly ApiVersionRange[]>>;
@@ -19,15 +28,20 @@ export class Registry {
     return this.#byListener[listener].get(apiKey);
   }
 
-  /** What ApiVersions reports, sorted by API key. */
-  advertised(listener: ApiListener): readonly ApiVersionRange[] {
-    return this.#advertised[listener];
+  /** What ApiVersions reports, sorted by API key. Only old clients learn of old versions. */
+  advertised(listener: ApiListener, isOldClient = false): readonly ApiVersionRange[] {
+    const apis = this.#advertised[listener];
+    if (!isOldClient) return apis;
+    return apis.map((api) => {
+      const [minVersion] = servedVersions(this.find(api.apiKey, listener) as AnyHandler);
+      return { ...api, minVersion };
+    });
   }
 }
 
 /** The versions that work. */
-export const servedVersions = (handler: AnyHandler): Versions =>
-  handler.versions ?? handler.api.servedVersions;
+export const servedVersions = ({ api, versions }: AnyHandler): Versions =>
+  versions ?? (WITH_OLD_VERSIONS.has(api.name) ? api.versions : api.servedVersions);
 
 export function isServed(handler: AnyHandler, version: number): boolean {
   const [first, last] = servedVersions(handler);
@@ -53,7 +67,7 @@ function servedOn(
 function advertise(handlers: ReadonlyMap<number, AnyHandler>): ApiVersionRange[] {
   return [...handlers.values()]
     .flatMap((handler) => {
-      const advertised = handler.advertised ?? servedVersions(handler);
+      const advertised = handler.advertised ?? handler.versions ?? handler.api.servedVersions;
       if (advertised === 'never') return [];
       const [minVersion, maxVersion] = advertised;
       return [{ apiKey: handler.api.key, minVersion, maxVersion }];

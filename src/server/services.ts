@@ -148,7 +148,7 @@ export interface NewProducer {
 
 /** What ApiVersions reports. */
 export interface ApiVersionManager {
-  apis(listener: 'broker' | 'controller'): readonly ApiVersionRange[];
+  apis(listener: 'broker' | 'controller', isOldClient: boolean): readonly ApiVersionRange[];
   readonly supportedFeatures: readonly {
     readonly name: string;
     readonly minVersion: number;

@@ -157,13 +157,13 @@ const ROWS = [
     { isInternal: true }),
 ] as const;
 
-/** Only with `ottla.compatibility.level=2.4`. Later versions of Kafka no longer have them. */
+/** Kafka 4 no longer has them. They are listed only with `ottla.compatibility.level=2.4`. */
 // biome-ignore format: a table
 const OLD_ROWS = [
   string('message.format.version', '2.4-IV1', 'medium', 'The version of the record batches.',
     { isIgnored: true }),
   bool('message.downconversion.enable', 'true', 'low',
-    'Whether old consumers get record batches in an older format.', { isIgnored: true }),
+    'Whether old consumers get record batches in an older format.'),
   long('message.timestamp.difference.max.ms', '9223372036854775807', 'medium',
     "How far the timestamp of a new record may differ from the broker's clock.",
     { valid: atLeast(0) }),
@@ -179,7 +179,7 @@ const TOPIC_SETTINGS_2_4 = new SettingsTable<SettingDefinition>([...ROWS, ...OLD
 
 type Texts = ReadonlyMap<string, string>;
 
-/** The settings that topics have if the properties of the broker are these. */
+/** The topic settings that clients see if the properties of the broker are these. */
 export const topicSettingsOf = (brokerProperties: Texts): SettingsTable =>
   brokerProperties.has('ottla.compatibility.level') ? TOPIC_SETTINGS_2_4 : TOPIC_SETTINGS;
 
@@ -236,7 +236,7 @@ export function validateTopicSettings(
   existing: Texts,
   brokerProperties: Texts,
 ): SettingProblem | undefined {
-  const table = topicSettingsOf(brokerProperties);
+  const table = TOPIC_SETTINGS_2_4;
   for (const name of topic.keys()) {
     if (!table.has(name)) return invalidSetting(`Unknown topic config name: ${name}`);
   }

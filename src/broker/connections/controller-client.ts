@@ -144,6 +144,9 @@ export class ControllerClient implements ControllerAccess {
     services: Services,
   ): Promise<ResponseDraft<A> | EncodedResponse> {
     const { apiVersion } = context;
+    const [firstOfKafka] = api.servedVersions;
+    // The controller may be Apache Kafka, which does not have the versions of old clients.
+    if (apiVersion < firstOfKafka) return this.send(api, request, context, services, firstOfKafka);
     const errorResponse = (errorCode: number) =>
       api.errorResponse(request, errorCode, apiVersion) as ResponseDraft<A>;
     const response = await this.#untilHandled<ResponseDraft<A> | EncodedResponse>({

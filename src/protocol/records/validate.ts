@@ -10,6 +10,7 @@
  * One small record takes 0.3 µs, and 16 KiB of records take 3 to 5 µs (8 to 33 µs if compressed).
  * About half of that is the CRC.
  */
+
 import type { WallMs } from '../../base/times';
 import { Errors } from '../errors';
 import * as batch from './batch';
@@ -18,6 +19,7 @@ import { encodeRecords, wrapRecords } from './builder';
 import { asBuffer } from './bytes';
 import { ZstdUnavailableError } from './compression/zstd';
 import { CorruptRecordError, DecompressionLimitError } from './corrupt-record-error';
+import { MAX_MESSAGE_SET_BYTES, toRecordBatch } from './message-set';
 import { decompressedRecords, type RecordsBytes, readAllRecords } from './record';
 import { type Walk, walkRecords } from './walk';
 
@@ -88,14 +90,19 @@ export interface OffloadedBatch {
 const INLINE_BATCH_BYTES = 2 * 1024 * 1024;
 const INLINE_DECOMPRESSED_BYTES = 1024 * 1024;
 const INLINE_REBUILT_BYTES = 256 * 1024;
+const INLINE_MESSAGE_SET_BYTES = 64 * 1024;
 
-/** The record set must be exactly one batch of magic 2. An incomplete second batch is ignored. */
+/**
+ * The record set must be exactly one batch of magic 2, or before version 3 a message set. An
+ * incomplete second batch is ignored.
+ */
 export function checkFraming(records: Buffer, produceVersion: number): RejectedBatch | undefined {
   const size = batchSizeAt(records, 0, records.length);
   if (size === TORN) return reject(Errors.INVALID_RECORD, 'There is no complete record batch.');
   if (size === CORRUPT) return reject(Errors.CORRUPT_MESSAGE, 'This is not a record batch.');
   const magic = batch.magic(records, 0);
   if (magic !== 2) {
+    if (produceVersion < 3) return undefined;
     return reject(Errors.INVALID_RECORD, `Record batches must have magic 2, not ${magic}.`);
   }
   if (produceVersion < 7 && batch.compression(records, 0) === 'zstd') {
@@ -146,6 +153,7 @@ function validate(
   nowMs: WallMs,
   isInline: boolean,
 ): ValidationOutcome | OffloadedBatch {
+  if (batch.magic(records, 0) < 2) return validateMessageSet(records, settings, nowMs, isInline);
   const size = batch.sizeInBytes(records, 0);
   const isLarge = size > INLINE_BATCH_BYTES && size <= settings.maxMessageBytes;
   if (isInline && isLarge) return { outcome: 'offload' };
@@ -172,6 +180,32 @@ function validate(
   const isLong = payload.end - payload.start > INLINE_REBUILT_BYTES;
   if (isInline && isLong) return { outcome: 'offload' };
   return rebuild(whole, payload, walk, target, settings, nowMs);
+}
+
+/** Converts the messages of an old producer to a batch, and validates that. */
+function validateMessageSet(
+  messageSet: Buffer,
+  settings: ValidationSettings,
+  nowMs: WallMs,
+  isInline: boolean,
+): ValidationOutcome | OffloadedBatch {
+  let converted: Buffer;
+  try {
+    converted = toRecordBatch(
+      messageSet,
+      isInline ? INLINE_MESSAGE_SET_BYTES : MAX_MESSAGE_SET_BYTES,
+    );
+  } catch (error) {
+    if (error instanceof DecompressionLimitError) {
+      return isInline ? { outcome: 'offload' } : rejectCompressed(error);
+    }
+    if (!(error instanceof CorruptRecordError)) throw error;
+    return reject(Errors.CORRUPT_MESSAGE, `The messages are malformed: ${error.message}.`);
+  }
+  const result = validate(converted, settings, nowMs, isInline);
+  // These clients do not know INVALID_RECORD.
+  const isInvalid = result.outcome === 'rejected' && result.errorCode === Errors.INVALID_RECORD;
+  return isInvalid ? reject(Errors.CORRUPT_MESSAGE, result.message) : result;
 }
 
 function checkHeader(records: Buffer, settings: ValidationSettings): RejectedBatch | undefined {

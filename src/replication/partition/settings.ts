@@ -13,6 +13,8 @@ export interface PartitionSettings {
   readonly leaderThrottledReplicas: ThrottledReplicas;
   /** `follower.replication.throttled.replicas` (KIP-73). */
   readonly followerThrottledReplicas: ThrottledReplicas;
+  /** `message.downconversion.enable`. */
+  readonly isDownConversionEnabled: boolean;
   /** For the batches that producers send. */
   readonly validation: ValidationSettings;
 }
@@ -48,6 +50,7 @@ export function partitionSettings(topic: TopicSettings): PartitionSettings {
     followerThrottledReplicas: parseThrottledReplicas(
       topic.get('follower.replication.throttled.replicas'),
     ),
+    isDownConversionEnabled: topic.get('message.downconversion.enable'),
     validation,
   };
 }

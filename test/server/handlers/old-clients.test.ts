@@ -1,7 +1,9 @@
 /** Responses for clients from the time when Kafka behaved differently (docs/compatibility.md). */
+import { ApiVersions } from '../../../src/protocol/apis/api-versions';
 import { DescribeConfigs } from '../../../src/protocol/apis/describe-configs';
 import { FindCoordinator } from '../../../src/protocol/apis/find-coordinator';
 import { ListOffsets } from '../../../src/protocol/apis/list-offsets';
+import { OffsetCommit } from '../../../src/protocol/apis/offset-commit';
 import { OffsetFetch } from '../../../src/protocol/apis/offset-fetch';
 import { Produce } from '../../../src/protocol/apis/produce';
 import { TxnOffsetCommit } from '../../../src/protocol/apis/txn-offset-commit';
@@ -34,6 +36,41 @@ test('DescribeConfigs has no error message before version 4, then an empty one',
   await node.createTopic('t');
   expect((await describeTopic(node, 3, null))?.errorMessage).toBeNull();
   expect((await describeTopic(node, 4, null))?.errorMessage).toBe('');
+});
+
+test('only ApiVersions 0 to 2 list the versions that Kafka 4 has removed', async () => {
+  const node = await WholeNode.start();
+  const firstVersions = async (version: number) => {
+    const software = { clientSoftwareName: 'a', clientSoftwareVersion: '1' };
+    const { apiKeys } = await node.ask(ApiVersions, version, software);
+    return apiKeys.slice(0, 3).map(({ minVersion }) => minVersion);
+  };
+  expect(await firstVersions(2)).toEqual([0, 0, 0]);
+  expect(await firstVersions(3)).toEqual([0, 4, 1]);
+});
+
+test('DescribeConfigs 0 says which values are defaults', async () => {
+  const node = await WholeNode.start();
+  await node.createTopic('t', { 'retention.ms': '5' });
+  const isDefault = async (name: string) =>
+    (await describeTopic(node, 0, [name]))?.configs[0]?.isDefault;
+  expect([await isDefault('retention.ms'), await isDefault('segment.ms')]).toEqual([false, true]);
+});
+
+test('OffsetCommit 0 and OffsetFetch 0 work without FindCoordinator', async () => {
+  const node = await WholeNode.start();
+  await node.createTopic('t');
+  const committed = async () => {
+    const topics = [{ name: 't', partitionIndexes: [0] }];
+    return (await node.ask(OffsetFetch, 0, { groupId: 'g', topics })).topics[0]?.partitions;
+  };
+  expect(await committed()).toMatchObject([{ errorCode: 0, committedOffset: -1n }]);
+  for (const version of [0, 1]) {
+    const committedOffset = BigInt(5 + version);
+    const partitions = [{ partitionIndex: 0, committedOffset, committedMetadata: '' }];
+    await node.ask(OffsetCommit, version, { groupId: 'g', topics: [{ name: 't', partitions }] });
+    expect(await committed()).toMatchObject([{ errorCode: 0, committedOffset }]);
+  }
 });
 
 test('ListOffsets 0 returns where segments start, the newest first', async () => {
@@ -106,9 +143,11 @@ describe('ottla.compatibility.level=2.4', () => {
     expect(await produce(node, 't', now + 120_000)).toBe(Errors.INVALID_TIMESTAMP);
   });
 
-  test('without it, the old settings are unknown', async () => {
+  test('without it, the old settings work but are not listed', async () => {
     const node = await WholeNode.start();
     const settings = { 'message.timestamp.difference.max.ms': '60000' };
-    expect(await node.createTopic('t', settings)).toBe(Errors.INVALID_CONFIG);
+    expect(await node.createTopic('t', settings)).toBe(Errors.NONE);
+    expect(await produce(node, 't', 0)).toBe(Errors.INVALID_TIMESTAMP);
+    expect((await describeTopic(node, 2, Object.keys(settings)))?.configs).toEqual([]);
   });
 });

@@ -13,7 +13,7 @@ import { Errors } from '../../../src/protocol/errors';
 import { type BatchOptions, buildBatch } from '../../../src/protocol/records/builder';
 import { readAllRecords } from '../../../src/protocol/records/record';
 import { DataBroker, idOf } from '../support/data-broker';
-import type { RawClient } from '../support/raw-client';
+import { type RawClient, requestBytes } from '../support/raw-client';
 
 const V = 12;
 type FetchRequest = RequestDraft<typeof Fetch>;
@@ -741,14 +741,16 @@ describe('ApiVersions', () => {
     expect((await broker.ask(client, ApiVersions, 5, request)).errorCode).toBe(errorCode);
   });
 
-  test('a Produce request before version 3 closes the connection and logs one line', async () => {
+  test('a request of an unknown version closes the connection and logs one line', async () => {
     const broker = await DataBroker.start([{ name: 't' }]);
     const client = await broker.connect();
-    client.send(Produce, 2, { acks: 1, timeoutMs: 1, topicData: [] });
+    const bytes = requestBytes(Produce, 13, { acks: 1, timeoutMs: 1, topicData: [] });
+    bytes.writeInt16BE(99, 6);
+    client.link.write(bytes);
     await broker.world.advance(100);
     expect(client.isClosed).toBe(true);
     expect(broker.machine.lines.map(({ fields }) => fields.reason)).toEqual([
-      expect.stringMatching(/version 2 of Produce is not served/),
+      expect.stringMatching(/version 99 of Produce is not served/),
     ]);
   });
 });

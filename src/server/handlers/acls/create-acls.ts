@@ -1,4 +1,4 @@
-/** CreateAcls 1–3 (KIP-140): the active controller creates ACLs in `controller/requests/`. */
+/** CreateAcls 0–3 (KIP-140): the active controller creates ACLs in `controller/requests/`. */
 import { CreateAcls } from '../../../protocol/apis/create-acls';
 import { serve } from '../../handler';
 import { checkAuthorizer, checkCodes } from '../../helpers/acl-requests';

@@ -1,4 +1,4 @@
-/** DeleteAcls 1–3 (KIP-140): the active controller deletes ACLs in `controller/requests/`. */
+/** DeleteAcls 0–3 (KIP-140): the active controller deletes ACLs in `controller/requests/`. */
 import { DeleteAcls } from '../../../protocol/apis/delete-acls';
 import { serve } from '../../handler';
 import { checkAuthorizer, checkCodes } from '../../helpers/acl-requests';

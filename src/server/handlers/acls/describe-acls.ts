@@ -1,4 +1,4 @@
-/** DescribeAcls 1–3 (KIP-140): the ACLs that match a filter, sorted and grouped by resource. */
+/** DescribeAcls 0–3 (KIP-140): the ACLs that match a filter, sorted and grouped by resource. */
 import { matchesFilter } from '../../../metadata/acls/filter';
 import type { Acl } from '../../../metadata/image/access';
 import type { ResponseDraft } from '../../../protocol/api';

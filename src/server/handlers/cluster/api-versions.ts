@@ -39,7 +39,7 @@ export const apiVersions = serve({
     const { supportedFeatures } = services.apiVersionManager;
     return {
       errorCode: Errors.NONE,
-      apiKeys: services.apiVersionManager.apis(session.listenerType),
+      apiKeys: services.apiVersionManager.apis(session.listenerType, apiVersion < 3),
       // Older clients cannot read features whose minimum level is 0 (KAFKA-17492).
       supportedFeatures:
         apiVersion >= 4

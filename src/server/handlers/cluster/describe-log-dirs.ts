@@ -1,5 +1,5 @@
 /**
- * DescribeLogDirs 1–5 (KIP-113, KIP-827): the log folders of this broker, the replicas in them,
+ * DescribeLogDirs 0–5 (KIP-113, KIP-827): the log folders of this broker, the replicas in them,
  * also those that are moving there, the space on their disks, and which are cordoned (KIP-1066).
  */
 import { systemErrorCode } from '../../../base/system-error';

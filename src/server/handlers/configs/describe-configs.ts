@@ -1,5 +1,5 @@
 /**
- * DescribeConfigs 1–4: the settings of topics, brokers, groups and client-metrics subscriptions,
+ * DescribeConfigs 0–4: the settings of topics, brokers, groups and client-metrics subscriptions,
  * where each value comes from (KIP-133, KIP-226, KIP-569), and log levels (KIP-412).
  */
 import { topicNameError } from '../../../controller/topic-names';
@@ -60,7 +60,7 @@ export const describeConfigs = serve({
       return error === undefined;
     });
     const described = allowed.map((resource) => describe(resource, request, services));
-    const results = [...described, ...denied];
+    const results = [...(apiVersion === 0 ? described.map(withIsDefault) : described), ...denied];
     if (apiVersion >= FIRST_WITH_EMPTY_MESSAGE) return { results };
     return {
       results: results.map((result) => ({ ...result, errorMessage: result.errorMessage || null })),
@@ -70,6 +70,18 @@ export const describeConfigs = serve({
 
 /** Without an error, older clients expect null instead of an empty message. */
 const FIRST_WITH_EMPTY_MESSAGE = 4;
+
+/** Version 0 has no sources. For a topic, each value that is not its own is a default. */
+function withIsDefault(result: Result): Result {
+  const isTopic = resourceTypeOf(result.resourceType) === 'topic';
+  const isDefault = (source: number | undefined) =>
+    isTopic ? source !== SETTING_SOURCES.topic : source === SETTING_SOURCES.default;
+  const configs = result.configs.map((each) => ({
+    ...each,
+    isDefault: isDefault(each.configSource),
+  }));
+  return { ...result, configs };
+}
 
 /** Joins the keys of a resource that is requested more than once. No keys means all keys. */
 function withoutDuplicates(resources: readonly Resource[]): readonly Resource[] {

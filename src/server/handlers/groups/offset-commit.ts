@@ -1,14 +1,18 @@
 /**
- * OffsetCommit 2–10: stores the committed offsets of a group. Versions 2 to 4 can set a retention
+ * OffsetCommit 0–10: stores the committed offsets of a group. Versions 2 to 4 can set a retention
  * time, and version 10 uses topic ids (KIP-848).
  */
 
 import { whenReady } from '../../../base/when-ready';
 import type { CommitResponse } from '../../../group/offsets';
+import type { RequestOf } from '../../../protocol/api';
 import { OffsetCommit } from '../../../protocol/apis/offset-commit';
+import type { RequestContext } from '../../context';
 import { serve } from '../../handler';
+import { coordinatorTopic } from '../../helpers/auto-topic-creation';
 import { callerOf } from '../../helpers/caller';
 import { existingPartitions } from '../../helpers/existing-partitions';
+import type { Services } from '../../services';
 
 const FIRST_WITH_IDS = 10;
 
@@ -17,15 +21,26 @@ export const offsetCommit = serve({
   requires: { group: 'read' },
   checks: { 'READ on the topic': 'TOPIC_AUTHORIZATION_FAILED for the topic' },
   handle(request, context, services) {
-    const usesIds = context.apiVersion >= FIRST_WITH_IDS;
-    const known = existingPartitions(request.topics, services.image(), usesIds, context.session);
-    const valid = { ...request, topics: known.topics };
-    if (valid.topics.length === 0) return { topics: known.respond([]) };
-    const response = services.groups.handle<CommitResponse>(
-      request.groupId,
-      (all, ticket, now) => all.commitOffsets(valid, callerOf(context), ticket, now),
-      (errorCode) => OffsetCommit.errorResponse(valid, errorCode, 0),
-    );
-    return whenReady(response, ({ topics }) => ({ topics: known.respond(topics) }));
+    if (context.apiVersion > 0) return commit(request, context, services);
+    // Version 0 used ZooKeeper, so the client has not sent FindCoordinator.
+    const created = coordinatorTopic(services.groups.topic.name, services);
+    return created.then(() => commit(request, context, services));
   },
 });
+
+function commit(
+  request: RequestOf<typeof OffsetCommit>,
+  context: RequestContext,
+  services: Services,
+) {
+  const usesIds = context.apiVersion >= FIRST_WITH_IDS;
+  const known = existingPartitions(request.topics, services.image(), usesIds, context.session);
+  const valid = { ...request, topics: known.topics };
+  if (valid.topics.length === 0) return { topics: known.respond([]) };
+  const response = services.groups.handle<CommitResponse>(
+    request.groupId,
+    (all, ticket, now) => all.commitOffsets(valid, callerOf(context), ticket, now),
+    (errorCode) => OffsetCommit.errorResponse(valid, errorCode, 0),
+  );
+  return whenReady(response, ({ topics }) => ({ topics: known.respond(topics) }));
+}

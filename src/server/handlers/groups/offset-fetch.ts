@@ -1,8 +1,9 @@
 /**
- * OffsetFetch 1–10: returns the committed offsets of a group. Version 2 can return all topics,
+ * OffsetFetch 0–10: returns the committed offsets of a group. Version 2 can return all topics,
  * version 7 only stable offsets, version 8 several groups (KIP-709), and version 10 uses topic ids
  * (KIP-848).
  */
+
 import { ZERO_UUID } from '../../../base/ids';
 import type { FetchRequest, FetchResponse } from '../../../group/offsets';
 import type { MetadataImage } from '../../../metadata/image/image';
@@ -11,6 +12,7 @@ import { OffsetFetch } from '../../../protocol/apis/offset-fetch';
 import { type ErrorCode, Errors } from '../../../protocol/errors';
 import type { Element } from '../../../protocol/schema';
 import { serve } from '../../handler';
+import { coordinatorTopic } from '../../helpers/auto-topic-creation';
 import { errorCodeOf } from '../../helpers/error-code';
 import type { Services } from '../../services';
 import type { Session } from '../../session';
@@ -61,6 +63,8 @@ async function fetchGroup(
   if (!session.isAllowed('describe', { type: 'group', name: groupId })) {
     return { groupId, topics: [], errorCode: Errors.GROUP_AUTHORIZATION_FAILED };
   }
+  // Version 0 used ZooKeeper, so the client has not sent FindCoordinator.
+  if (apiVersion === 0) await coordinatorTopic(services.groups.topic.name, services);
   const image = services.image();
   const usesIds = apiVersion >= FIRST_WITH_IDS;
   const each = asked.topics === null ? null : eachOnce(asked.topics, usesIds);

@@ -1,4 +1,4 @@
-/** AlterReplicaLogDirs 1–2 (KIP-113): moves replicas between the log folders of this broker. */
+/** AlterReplicaLogDirs 0–2 (KIP-113): moves replicas between the log folders of this broker. */
 import { AlterReplicaLogDirs } from '../../../protocol/apis/alter-replica-log-dirs';
 import { serve } from '../../handler';
 

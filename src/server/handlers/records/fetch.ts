@@ -1,9 +1,10 @@
 /**
- * Fetch 4–18 for consumers and followers: record batches exactly as the log stores them. Supports
+ * Fetch 0–18 for consumers and followers: record batches exactly as the log stores them. Supports
  * size limits (KIP-74), sessions (KIP-227), leader epochs (KIP-320), reads from followers
  * (KIP-392), topic ids (KIP-516), diverging epochs (KIP-595) and new leaders (KIP-951). Not
  * supported: tiered storage.
  */
+
 import type { NodeId } from '../../../base/ids';
 import { ZERO_UUID } from '../../../base/ids';
 import { endpointOf } from '../../../metadata/image/brokers';
@@ -33,6 +34,7 @@ import { CLUSTER } from '../../../security/authorizer/operations';
 import type { RequestContext } from '../../context';
 import { serve } from '../../handler';
 import { currentLeader, NodeEndpoints } from '../../helpers/current-leader';
+import type * as DownConversion from '../../helpers/down-conversion';
 import type { Services } from '../../services';
 
 type Request = RequestOf<typeof Fetch>;
@@ -44,6 +46,8 @@ type Session = Extract<FetchContext, { kind: 'fetch' }>;
 /** The replica id of consumers. Followers send their node id, tools for debugging -2. */
 const CONSUMER = -1;
 const READ_COMMITTED = 1;
+/** Older versions return message sets: helpers/down-conversion.ts. */
+const FIRST_WITH_BATCHES = 4;
 
 export const fetch = serve({
   api: Fetch,
@@ -54,21 +58,33 @@ export const fetch = serve({
     'CLUSTER_ACTION on the cluster, for followers': 'TOPIC_AUTHORIZATION_FAILED for all topics',
   },
   handle(request, context, services) {
-    const image = services.image();
-    const topicName = (id: string) => image.topicById(id)?.name;
-    const session = services.fetchSessions.newContext(
-      sessionRequest(request, context.apiVersion, topicName),
-      topicName,
-      services.clock.monotonicMs(),
+    if (context.apiVersion >= FIRST_WITH_BATCHES) return fetchBatches(request, context, services);
+    const { fetchMessages }: typeof DownConversion = require('../../helpers/down-conversion');
+    return fetchMessages(request, context, services, (next) =>
+      fetchBatches(next, context, services),
     );
-    if (session.kind === 'error') {
-      return { errorCode: session.errorCode, sessionId: 0, responses: [] };
-    }
-    const fetching = new PartitionsFetch(session, request, context, services);
-    fetching.read();
-    return fetching.isEnough() ? fetching.respond() : fetching.waitAndRespond();
   },
 });
+
+function fetchBatches(
+  request: Request,
+  context: RequestContext,
+  services: Services,
+): Response | Promise<Response> {
+  const image = services.image();
+  const topicName = (id: string) => image.topicById(id)?.name;
+  const session = services.fetchSessions.newContext(
+    sessionRequest(request, context.apiVersion, topicName),
+    topicName,
+    services.clock.monotonicMs(),
+  );
+  if (session.kind === 'error') {
+    return { errorCode: session.errorCode, sessionId: 0, responses: [] };
+  }
+  const fetching = new PartitionsFetch(session, request, context, services);
+  fetching.read();
+  return fetching.isEnough() ? fetching.respond() : fetching.waitAndRespond();
+}
 
 /** From version 15 on the replica id is in another field. */
 const replicaIdOf = ({ replicaId, replicaState }: Request): NodeId =>
@@ -165,9 +181,10 @@ class PartitionsFetch {
     this.#partitions = this.session.partitions();
     this.#reads = this.#partitions.map((wanted) => {
       const read = this.#readOne(wanted, Math.min(remainingBytes, wanted.maxBytes), isFirst);
-      // The first batch is returned even if it exceeds the limits (KIP-74).
-      if (read.sizeInBytes > 0) isFirst = false;
       remainingBytes = Math.max(0, remainingBytes - read.sizeInBytes);
+      // The first batch is returned even if it exceeds the limits (KIP-74). Clients before version
+      // 3 never put another partition first, so this applies to each of their partitions.
+      if (read.sizeInBytes > 0) isFirst = this.context.apiVersion < 3 && remainingBytes > 0;
       return read;
     });
   }

@@ -2,8 +2,7 @@
  * ListOffsets 0–11: an offset by timestamp, or by a special one (latest −1, earliest −2, greatest
  * timestamp −3, earliest local −4, latest tiered −5, earliest pending upload −6). There is no
  * tiered storage, so −5 and −6 find nothing, as on a Kafka without it. Version 0 returns start
- * offsets of segments. Kafka 4 no longer has it, so it is not advertised, but old clients use it
- * anyway.
+ * offsets of segments.
  */
 import type { RequestOf } from '../../../protocol/api';
 import { ListOffsets } from '../../../protocol/apis/list-offsets';
@@ -39,8 +38,6 @@ const DEBUGGING_CONSUMER = -2;
 
 export const listOffsets = serve({
   api: ListOffsets,
-  versions: [0, 11],
-  advertised: ListOffsets.servedVersions,
   checks: { 'DESCRIBE on the topic': 'TOPIC_AUTHORIZATION_FAILED for the topic' },
   handle(request, context, services) {
     const duplicates = duplicatesIn(request);

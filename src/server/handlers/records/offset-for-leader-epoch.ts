@@ -1,5 +1,5 @@
 /**
- * OffsetForLeaderEpoch 2–4 (KIP-101, KIP-279, KIP-320): returns the end offset of a leader epoch.
+ * OffsetForLeaderEpoch 0–4 (KIP-101, KIP-279, KIP-320): returns the end offset of a leader epoch.
  */
 import { OffsetForLeaderEpoch } from '../../../protocol/apis/offset-for-leader-epoch';
 import { Errors } from '../../../protocol/errors';

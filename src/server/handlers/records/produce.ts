@@ -1,14 +1,14 @@
 /**
- * Produce 3–13: appends one record batch to each partition (KIP-98, KIP-467, KIP-516, KIP-951).
- * ApiVersions reports version 0 on, because librdkafka would otherwise not compress. Requests of
- * versions 0 to 2 close the connection.
+ * Produce 0–13: appends one record batch to each partition (KIP-98, KIP-467, KIP-516, KIP-951).
+ * ApiVersions reports version 0 on, because librdkafka would otherwise not compress. Versions 0 to
+ * 2 contain message sets, which the validation converts to a batch.
  */
 import { types } from 'node:util';
 import type { Offset, Uuid } from '../../../base/ids';
 import type { RequestOf, ResponseDraft } from '../../../protocol/api';
 import { Produce } from '../../../protocol/apis/produce';
 import { ApiError, Errors, errorName } from '../../../protocol/errors';
-import { BATCH_OVERHEAD, isTransactional } from '../../../protocol/records/batch';
+import { BATCH_OVERHEAD, isTransactional, magic } from '../../../protocol/records/batch';
 import {
   checkFraming,
   type RejectedBatch,
@@ -118,7 +118,7 @@ function partitionsOf(
 }
 
 const isMarkedTransactional = ({ records }: ProducedRecords): boolean =>
-  records.length >= BATCH_OVERHEAD && isTransactional(records, 0);
+  records.length >= BATCH_OVERHEAD && magic(records, 0) === 2 && isTransactional(records, 0);
 
 /**
  * Appends the records to all partitions. Only a long validation on another thread needs a promise.

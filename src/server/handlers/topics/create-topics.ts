@@ -1,4 +1,4 @@
-/** CreateTopics 2–7: the active controller creates topics in `controller/requests/`. */
+/** CreateTopics 0–7: the active controller creates topics in `controller/requests/`. */
 import { METADATA_TOPIC } from '../../../base/ids';
 import { splitDuplicates } from '../../../controller/requests/duplicates';
 import type { ResponseDraft } from '../../../protocol/api';

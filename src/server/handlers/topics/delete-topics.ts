@@ -1,5 +1,5 @@
 /**
- * DeleteTopics 1–6: the active controller deletes topics in `controller/requests/`. Clients must
+ * DeleteTopics 0–6: the active controller deletes topics in `controller/requests/`. Clients must
  * not learn from a response whether a topic exists that they may not describe.
  */
 

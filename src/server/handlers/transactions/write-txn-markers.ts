@@ -1,5 +1,5 @@
 /**
- * WriteTxnMarkers 1–2: a transaction coordinator, or a tool that ends a hanging transaction, writes
+ * WriteTxnMarkers 0–2: a transaction coordinator, or a tool that ends a hanging transaction, writes
  * transaction markers to partitions that this broker leads (KIP-98, KIP-664). Version 2 contains
  * the transaction version of the client (KIP-890).
  */

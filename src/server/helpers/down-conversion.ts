@@ -1,0 +1,161 @@
+/**
+ * Fetch 0–3: these consumers do not know record batches. The broker fetches batches for them as
+ * usual, and converts these to messages on the worker thread.
+ */
+import { ZERO_UUID } from '../../base/ids';
+import type { RequestOf, ResponseDraft } from '../../protocol/api';
+import type { Fetch } from '../../protocol/apis/fetch';
+import { Errors } from '../../protocol/errors';
+import { downConvertTask } from '../../protocol/records/message-set';
+import { NO_BYTES } from '../../protocol/schema';
+import type { FileSlice } from '../../storage/segment/data-file';
+import { CloseConnection } from '../close-connection';
+import type { RequestContext } from '../context';
+import type { Services } from '../services';
+
+type Request = RequestOf<typeof Fetch>;
+type Response = ResponseDraft<typeof Fetch>;
+type PartitionResponse = NonNullable<Response['responses']>[number]['partitions'][number];
+type Wanted = Request['topics'][number]['partitions'][number];
+
+/** Unlike batches, messages are in memory until they are sent. So the responses are smaller. */
+const MAX_RESPONSE_BYTES = 16 * 1024 * 1024;
+const MAX_PARTITION_BYTES = 1024 * 1024;
+
+/** `fetchBatches` handles a request as for a newer client. */
+export async function fetchMessages(
+  request: Request,
+  context: RequestContext,
+  services: Services,
+  fetchBatches: (request: Request) => Response | Promise<Response>,
+): Promise<Response> {
+  const { clock } = services;
+  const untilMs = clock.monotonicMs() + request.maxWaitMs;
+  const conversion = new Conversion(request, context, services);
+  for (;;) {
+    const maxWaitMs = Math.ceil(untilMs - clock.monotonicMs());
+    const batches = await fetchBatches({ ...request, topics: conversion.topics, maxWaitMs });
+    const slices = (batches.responses ?? []).flatMap(({ partitions }) =>
+      partitions.flatMap((partition) => sliceOf(partition) ?? []),
+    );
+    try {
+      const response = await conversion.convert(batches);
+      // If the batches were only transaction markers, or empty after compaction, the client cannot
+      // learn that it has to skip them. So the broker reads on.
+      if (slices.length === 0 || conversion.hasResult) return response;
+    } finally {
+      for (const slice of slices) slice.release();
+    }
+  }
+}
+
+class Conversion {
+  /** The response has a message or an error. */
+  hasResult = false;
+  /** By topic and partition. The fetch offsets advance past batches without messages. */
+  readonly #wanted = new Map<string, Map<number, Wanted>>();
+  readonly #maxBytes: number;
+  #sizeInBytes = 0;
+
+  constructor(
+    { topics, maxBytes }: Request,
+    private readonly context: RequestContext,
+    private readonly services: Services,
+  ) {
+    this.#maxBytes = Math.min(maxBytes, MAX_RESPONSE_BYTES);
+    // Old clients always list their partitions in the same order, so each needs its own share.
+    const count = topics.reduce((sum, { partitions }) => sum + partitions.length, 0);
+    const share = Math.min(MAX_PARTITION_BYTES, Math.ceil(MAX_RESPONSE_BYTES / count));
+    for (const { topic, partitions } of topics) {
+      const ofTopic = this.#wanted.get(topic) ?? new Map<number, Wanted>();
+      this.#wanted.set(topic, ofTopic);
+      for (const wanted of partitions) {
+        const partitionMaxBytes = Math.min(wanted.partitionMaxBytes, share);
+        ofTopic.set(wanted.partition, { ...wanted, partitionMaxBytes });
+      }
+    }
+  }
+
+  /** What to fetch next. */
+  get topics(): Request['topics'] {
+    return Array.from(this.#wanted, ([topic, ofTopic]) => ({
+      topic,
+      topicId: ZERO_UUID,
+      partitions: [...ofTopic.values()],
+    }));
+  }
+
+  async convert(batches: Response): Promise<Response> {
+    const responses = [];
+    for (const { topic = '', partitions: unconverted } of batches.responses ?? []) {
+      const partitions = [];
+      for (const each of unconverted) partitions.push(await this.#convert(topic, each));
+      responses.push({ topic, partitions });
+    }
+    return { ...batches, responses };
+  }
+
+  async #convert(topic: string, response: PartitionResponse): Promise<PartitionResponse> {
+    const { replicas, offload } = this.services;
+    const { partitionIndex } = response;
+    if (response.errorCode !== Errors.NONE) return response;
+    const empty = { ...response, records: NO_BYTES };
+    if (replicas.get(topic, partitionIndex)?.settings.isDownConversionEnabled === false) {
+      const reason = 'message.downconversion.enable is false: update the client';
+      return this.#fail(topic, empty, Errors.UNSUPPORTED_VERSION, reason);
+    }
+    const slice = sliceOf(response);
+    const wanted = this.#wanted.get(topic)?.get(partitionIndex);
+    const isFirst = this.#sizeInBytes === 0;
+    const remainingBytes = this.#maxBytes - this.#sizeInBytes;
+    if (slice === undefined || wanted === undefined) return empty;
+    if (remainingBytes <= 0 && !isFirst) return empty;
+    const { messageSet, nextOffset, problem } = await offload.run(downConvertTask, {
+      batches: readSlice(slice),
+      magic: this.context.apiVersion < 2 ? 0 : 1,
+      fetchOffset: Number(wanted.fetchOffset),
+      maxBytes: Math.min(wanted.partitionMaxBytes, remainingBytes),
+    });
+    if (messageSet.length > remainingBytes && !isFirst) return empty;
+    if (messageSet.length > 0) {
+      this.hasResult = true;
+      this.#sizeInBytes += messageSet.length;
+      return { ...response, records: messageSet };
+    }
+    if (problem !== undefined || nextOffset <= wanted.fetchOffset) {
+      // Also for zstd, because these clients do not know UNSUPPORTED_COMPRESSION_TYPE.
+      return this.#fail(topic, empty, Errors.CORRUPT_MESSAGE, problem ?? 'the log is damaged');
+    }
+    this.#wanted.get(topic)?.set(partitionIndex, { ...wanted, fetchOffset: BigInt(nextOffset) });
+    return empty;
+  }
+
+  #fail(topic: string, empty: PartitionResponse, errorCode: number, reason: string) {
+    const { session, clientId } = this.context;
+    const fields = {
+      ...session.logFields,
+      clientId,
+      topic,
+      partition: empty.partitionIndex,
+      reason,
+    };
+    this.services.logger.recurring('warn', 'an old client cannot read records', fields, topic);
+    this.hasResult = true;
+    return { ...empty, errorCode };
+  }
+}
+
+const sliceOf = ({ records }: PartitionResponse): FileSlice | undefined =>
+  records && 'release' in records ? (records as FileSlice) : undefined;
+
+function readSlice({ file, position, length }: FileSlice): Buffer {
+  const bytes = Buffer.allocUnsafeSlow(length);
+  let readBytes: number;
+  try {
+    readBytes = file.read(bytes, 0, length, position);
+  } catch (error) {
+    throw new CloseConnection('the log could not be read', { fields: { error } });
+  }
+  if (readBytes < length) throw new CloseConnection('the log was truncated while it was read');
+  return bytes;
+}
