@@ -96,11 +96,14 @@ export async function withHelpers<Broker extends object>(
 
 async function takeLeaveOfClients(cluster: EmbeddedCluster, isInMemory: boolean): Promise<void> {
   const { traffic, platform, nodes } = cluster;
-  const clients: typeof import('./traffic/stopping') = require('./traffic/stopping');
+  const {
+    remainingClients,
+    dismissConsumers,
+  }: typeof import('./traffic/stopping') = require('./traffic/stopping');
   for (const node of nodes) node.resume();
-  const line = await clients.remainingClients(traffic, platform.clock);
+  const line = await remainingClients(traffic, platform.clock);
   if (line === undefined) return;
   printWarning(line);
   // With a data folder, the test may start the broker again, and its consumers should continue.
-  if (isInMemory) await clients.dismissConsumers(traffic, platform.clock);
+  if (isInMemory) await dismissConsumers(traffic, platform.clock);
 }

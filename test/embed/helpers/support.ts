@@ -21,7 +21,7 @@ const clients: { disconnect(): Promise<void> }[] = [];
 
 afterEach(() => Promise.all(clients.splice(0).map((client) => client.disconnect())));
 
-export const kafkaOf = ({ brokers, security }: Target): Kafka =>
+const kafkaOf = ({ brokers, security }: Target): Kafka =>
   new Kafka({
     brokers,
     ...security.kafkajs,
