@@ -6,6 +6,7 @@ import type { ProducerId } from '../../base/ids';
 import * as batch from '../../protocol/records/batch';
 import { batchPositions } from '../../protocol/records/batches';
 import type { AbortedTransaction, Log } from '../log/log';
+import type { LastRecord } from '../producers/state-manager';
 import * as header from '../segment/batch-header';
 
 /** The batch has records of an aborted transaction. */
@@ -24,11 +25,13 @@ export interface ClassifiedBatches {
 
 export class BatchClassifier {
   readonly #log: Log;
+  readonly #producers: ReadonlyMap<ProducerId, LastRecord>;
   /** The producers that had transactional batches since their last marker. */
   readonly #inTransaction = new Set<ProducerId>();
 
-  constructor(log: Log) {
+  constructor(log: Log, producers: ReadonlyMap<ProducerId, LastRecord>) {
     this.#log = log;
+    this.#producers = producers;
   }
 
   /** Takes one or more complete batches. Each call must continue where the last one ended. */
@@ -74,10 +77,9 @@ export class BatchClassifier {
     const lastOffset = header.lastOffset(bytes, at);
     if (lastOffset + 1 === this.#log.highWatermark) return true;
     if (!header.hasProducerId(bytes, at)) return false;
-    const producer = this.#log.producerState(batch.producerId(bytes, at));
+    const producer = this.#producers.get(batch.producerId(bytes, at));
     if (producer === undefined) return false;
-    const last = producer.batches.at(-1);
-    if (last !== undefined) return last.lastOffset === lastOffset;
+    if (producer.lastDataOffset !== undefined) return producer.lastDataOffset === lastOffset;
     return batch.isControl(bytes, at) && batch.producerEpoch(bytes, at) === producer.producerEpoch;
   }
 }

@@ -68,10 +68,12 @@ export class Cleaning {
     const { context, writeCheckpoints } = this.#tools;
     segments.cleaning = this;
     try {
+      // Before the flush: a power loss can take later batches, and then these are the last again.
+      const producers = this.#log.lastRecordsOfProducers();
       await this.#prepare();
-      const endOffset = await this.#collectKeys();
+      const endOffset = await this.#collectKeys(new BatchClassifier(this.#log, producers));
       this.#throwIfAborted();
-      const classifier = new BatchClassifier(this.#log);
+      const classifier = new BatchClassifier(this.#log, producers);
       for (const group of groupSegments(this.#log, endOffset)) {
         await this.#cleanGroup(group, classifier, endOffset);
         this.#throwIfAborted();
@@ -112,11 +114,10 @@ export class Cleaning {
   }
 
   /** Fills the map. Returns the offset up to which it has all keys. */
-  async #collectKeys(): Promise<Offset> {
+  async #collectKeys(classifier: BatchClassifier): Promise<Offset> {
     const { firstDirtyOffset, endOffset } = this.#plan;
     const { segments } = this.#log;
     const { map } = this.#tools;
-    const classifier = new BatchClassifier(this.#log);
     const dirty = segments.list.slice(
       segments.indexOf(firstDirtyOffset),
       segments.indexOf(endOffset),

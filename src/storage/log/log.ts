@@ -15,7 +15,7 @@ import {
   beginVerification,
   ProducerAppendInfo,
 } from '../producers/append-info';
-import type { ProducerStateEntry, ProducerStateManager } from '../producers/state-manager';
+import type { LastRecord, ProducerStateManager } from '../producers/state-manager';
 import { truncateProducers } from '../recovery/producer-recovery';
 import type { LoadedLog } from '../recovery/recovery';
 import { MAX_RELATIVE_OFFSET } from '../segment/segment';
@@ -405,8 +405,8 @@ export class Log implements LogFolderListener {
     return this.#producers.activeProducers();
   }
 
-  producerState(producerId: ProducerId): Readonly<ProducerStateEntry> | undefined {
-    return this.#producers.get(producerId);
+  lastRecordsOfProducers(): ReadonlyMap<ProducerId, LastRecord> {
+    return this.#producers.lastRecords();
   }
 
   removeExpiredProducers(now: WallMs): void {

@@ -34,6 +34,13 @@ export interface ActiveProducer extends Omit<Readonly<ProducerStateEntry>, 'batc
   readonly lastSequence: number;
 }
 
+/** What compaction must keep of a producer. */
+export interface LastRecord {
+  readonly producerEpoch: ProducerEpoch;
+  /** The last offset of its last batch. Undefined if this epoch has only markers. */
+  readonly lastDataOffset: Offset | undefined;
+}
+
 /** A transaction that an append started or ended. */
 export type TransactionUpdate =
   | { readonly kind: 'begin'; readonly producerId: ProducerId; readonly firstOffset: Offset }
@@ -69,6 +76,14 @@ export class ProducerStateManager {
       const { batches: _, ...rest } = state;
       return { ...rest, lastSequence: lastSequenceOf(state) ?? NO_SEQUENCE };
     });
+  }
+
+  lastRecords(): ReadonlyMap<ProducerId, LastRecord> {
+    const last = new Map<ProducerId, LastRecord>();
+    for (const { producerId, producerEpoch, batches } of this.all()) {
+      last.set(producerId, { producerEpoch, lastDataOffset: batches.at(-1)?.lastOffset });
+    }
+    return last;
   }
 
   get(producerId: ProducerId): ProducerStateEntry | undefined {

@@ -327,6 +327,17 @@ describe('during a cleaning', () => {
       expect(bytesOf(read)).toEqual(expected);
     }));
 
+  test('a new batch does not replace the last batch of its producer, because it may get lost', async () => {
+    const table = await start();
+    table.write('a=1', by(7, 0));
+    table.writeSegments('a=2');
+    const compacting = table.logs.compactNow();
+    await table.world.settle();
+    table.write('b=1', by(7, 1));
+    await table.world.outcome(compacting);
+    expect(table.contents).toBe('0:empty 1:a=2 2:b=1');
+  });
+
   test('the log can be truncated', () =>
     atEachStep(async (table) => {
       table.log.truncateTo(3);
