@@ -568,9 +568,10 @@ export class Log implements LogFolderListener {
 
   /** Lowers the end offset, or moves it after all segments were deleted. */
   #setEndOffset(offset: Offset): void {
-    if (offset < this.flushedEndOffset) this.#context.recoveryPointDecreased();
+    const wasFlushed = offset < this.flushedEndOffset;
     this.#endOffset = offset;
     this.#flusher.truncated(offset);
+    if (wasFlushed) this.#context.recoveryPointDecreased();
   }
 
   #increaseStartOffset(offset: Offset): void {

@@ -372,6 +372,17 @@ describe('during a cleaning', () => {
     }));
 });
 
+test('a truncation lowers the recovery point and the offset of the cleaner at once', async () => {
+  const table = await start({ segmentBytes: 100 });
+  table.writeSegments('a=1', 'b=1', 'c=1');
+  await table.compact();
+  table.log.truncateTo(2);
+  await table.world.settle();
+  for (const file of [CHECKPOINT, RECOVERY_POINTS]) {
+    expect(table.disk.readFile(file).toString()).toBe('0\n1\ntable 0 2\n');
+  }
+});
+
 describe('a segment that compaction emptied', () => {
   async function crashed(settings = {}): Promise<CleanerFixture> {
     const table = await start({ segmentBytes: 100, ...settings });
