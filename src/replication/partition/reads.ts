@@ -148,9 +148,10 @@ export function readableBytes(log: Log, waiting: WaitingRead, until: Offset): nu
   const fetchOffset = Number(waiting.fetchOffset);
   if (!isWithin(log, fetchOffset)) return Infinity;
   if (findDivergence(log, lastFetchedEpoch, fetchOffset) !== undefined) return Infinity;
-  // Most fetches wait for any record at all, so that no position is needed.
-  if (minBytes <= 1) return fetchOffset < until ? 1 : 0;
   try {
+    if (isGapUntil(log, fetchOffset, until)) return 0;
+    // Most fetches wait for any record at all, so that no position is needed.
+    if (minBytes <= 1) return fetchOffset < until ? 1 : 0;
     waiting.position ??= log.positionOf(fetchOffset);
     if (fetchOffset >= until) return 0;
     const end = log.positionOf(until);
@@ -161,6 +162,12 @@ export function readableBytes(log: Log, waiting: WaitingRead, until: Offset): nu
     storageErrorCode(error);
     return Infinity;
   }
+}
+
+/** Compaction can remove all batches between a consumer and an open transaction. */
+function isGapUntil(log: Log, from: Offset, until: Offset): boolean {
+  if (!log.settings.isCompacting || from >= until || until >= log.highWatermark) return false;
+  return log.read(from, { maxBytes: 0, until })?.isFirstBatchTooLarge === false;
 }
 
 const isWithin = ({ startOffset, endOffset }: Log, offset: Offset): boolean =>

@@ -471,6 +471,17 @@ describe('a read that waits', () => {
     expect(partition.readableBytes(waiting({ minBytes: 1 }))).toBe(1);
   });
 
+  test('keeps waiting if compaction left nothing between it and an open transaction', () => {
+    const { partition, log, applyRegistration } = setUp({ 'cleanup.policy': 'compact' });
+    const open = { producerId: 1, producerEpoch: 0, baseSequence: 0, isTransactional: true };
+    log.appendAsFollower(batch(1));
+    log.appendAsFollower(buildBatch([{ timestamp: 1, key: 'k' }], { ...open, baseOffset: 5 }));
+    applyRegistration();
+    const from = (fetchOffset: bigint) =>
+      waiting({ fetchOffset, minBytes: 1, upTo: 'last-stable' });
+    expect([0n, 1n].map((offset) => partition.readableBytes(from(offset)))).toEqual([1, 0]);
+  });
+
   test('completes with the rest of a segment once the next one has begun', () => {
     const { partition, applyRegistration } = setUp();
     applyRegistration();
