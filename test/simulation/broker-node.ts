@@ -54,6 +54,7 @@ export const startBrokerNode: StartNode = async (platform, nodeId, scenario, ope
     properties: new Map([
       ...(isAlone ? soleProperties(nodeId) : clusterProperties(nodeId, scenario)),
       ...(scenario.transactions === undefined ? [] : OFTEN),
+      ...compactionProperties(scenario),
       ...(flushes(scenario) ? [['log.flush.interval.messages', '1'] as const] : []),
     ]),
     localHost: () => host,
@@ -69,6 +70,16 @@ export const startBrokerNode: StartNode = async (platform, nodeId, scenario, ope
 
 const flushes = ({ crash, protection }: Scenario): boolean =>
   crash === 'power-loss' && protection === undefined;
+
+function compactionProperties({ compaction }: Scenario): Iterable<readonly [string, string]> {
+  if (compaction === undefined) return [];
+  return [
+    ['log.roll.ms', String(compaction.segmentMs)],
+    ['log.cleaner.dedupe.buffer.size', String(compaction.dedupeBufferBytes)],
+    ['log.cleaner.backoff.ms', '500'],
+    ['log.cleaner.min.cleanable.ratio', '0.1'],
+  ];
+}
 
 const soleProperties = (nodeId: number): Iterable<readonly [string, string]> =>
   singleNodeProperties({

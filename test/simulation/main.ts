@@ -5,6 +5,8 @@
 import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { startBrokerNode } from './broker-node';
+import { searchCrashes } from './compaction/crash-search';
+import { CI_COMPACTION_SEED, COMPACTION_PLANTS, findCompactionPlant } from './compaction/planted';
 import { growth, longRun } from './long-run';
 import { withPlanted } from './planted/plant';
 import { PLANTS, plantOf } from './planted/plants';
@@ -28,6 +30,7 @@ const USAGE = `Usage: npm run simulate -- [options]
   --nodes N       how many nodes a world has; 1 by default, or 1, 3 and 5 in turn with --hours
   --days D        lets three nodes be for D days, and tells what they keep; a week is --days 7
   --plant NAME    plants that bug of planted/ before it runs what else is said
+  --compaction    with --seeds: crashes a compacted log at each of its disk operations
   --twice         runs each seed twice, comparing traces
   --no-shrink     does not look for a shorter list of faults when a seed fails
 `;
@@ -47,6 +50,7 @@ interface Totals {
   failed: number;
   events: number;
   crashes: number;
+  cleanings: number;
   acknowledged: number;
   commits: number;
   transactions: TransactionCounts;
@@ -64,6 +68,7 @@ async function main(): Promise<void> {
       nodes: { type: 'string' },
       plant: { type: 'string' },
       ci: { type: 'boolean', default: false },
+      compaction: { type: 'boolean', default: false },
       twice: { type: 'boolean', default: false },
       'no-shrink': { type: 'boolean', default: false },
       help: { type: 'boolean', default: false },
@@ -79,7 +84,9 @@ async function main(): Promise<void> {
   const isVerbose = values.seed !== undefined || values.replay !== undefined;
   const run = new Run(!values['no-shrink'], values.twice || values.ci, isVerbose);
   const runAll = async (): Promise<void> => {
-    for (const options of worlds(search)) await run.world(options);
+    for (const options of worlds(search)) {
+      await (values.compaction ? crashCompaction(run, options.seed) : run.world(options));
+    }
   };
   await (plant === undefined ? runAll() : withPlanted(plant, runAll));
   if (values.ci) await runSearches(run);
@@ -97,6 +104,13 @@ async function runSearches(run: Run): Promise<void> {
       return `found with seed ${seed}: ${failure?.message}`;
     });
   }
+  await crashCompaction(run, CI_COMPACTION_SEED);
+  for (const plant of COMPACTION_PLANTS) {
+    await run.check(
+      `planted bug ${plant.name}`,
+      async () => `found with ${await findCompactionPlant(plant)}`,
+    );
+  }
   for (const search of FLAWS) {
     await run.check(`toy node that ${search.flaw}`, async () => {
       const { seed, failure } = await findFlaw(search);
@@ -111,6 +125,9 @@ async function runSearches(run: Run): Promise<void> {
     });
   }
 }
+
+const crashCompaction = (run: Run, seed: number): Promise<void> =>
+  run.check(`compaction, seed ${seed}`, async () => `${await searchCrashes(seed)} crashes`);
 
 async function beForDays(days: number): Promise<void> {
   const [first, ...later] = await longRun(days, (sample) => print(JSON.stringify(sample)));
@@ -135,7 +152,7 @@ function* worlds(values: {
   const world = (seed: number, nodes = Number(values.nodes ?? 1)): WorldOptions => ({
     seed,
     startNode: startBrokerNode,
-    limits: { ...USUAL_LIMITS, nodes },
+    limits: { ...USUAL_LIMITS, nodes, hasCompaction: true },
   });
   if (values.replay !== undefined) {
     const story = JSON.parse(readFileSync(values.replay, 'utf8')) as Story;
@@ -169,6 +186,7 @@ class Run {
     failed: 0,
     events: 0,
     crashes: 0,
+    cleanings: 0,
     acknowledged: 0,
     commits: 0,
     transactions: { committed: 0, aborted: 0, unknown: 0, fenced: 0 },
@@ -218,7 +236,7 @@ class Run {
     const seconds = (performance.now() - this.#startMs) / 1000;
     print(
       `${seeds} seeds: ${events} events, ${crashes} crashes, ${acknowledged} acknowledged records, ` +
-        `${commits} commits, ${describeCounts(this.#totals.transactions)}, ${(simulatedMs / 3_600_000).toFixed(1)} simulated hours, ` +
+        `${this.#totals.cleanings} cleanings, ${commits} commits, ${describeCounts(this.#totals.transactions)}, ${(simulatedMs / 3_600_000).toFixed(1)} simulated hours, ` +
         `${runs} runs, ${(seconds / Math.max(runs, 1)).toFixed(2)} s a run`,
     );
     const { user, system } = process.cpuUsage();
@@ -231,6 +249,7 @@ class Run {
     const totals = this.#totals;
     totals.runs += 1;
     totals.events += report.events;
+    totals.cleanings += report.cleanings;
     totals.crashes += report.crashes;
     totals.acknowledged += report.counts.acknowledged;
     totals.commits += report.counts.commits;

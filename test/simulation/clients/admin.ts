@@ -5,6 +5,7 @@ import type { ReadRecord } from '../world/history';
 import { type Scenario, shapeOf } from '../world/scenario';
 import { type ClusterView, expectNone } from './cluster-view';
 import { endOffset, readFrom } from './reader';
+import { TABLE_TOPIC } from './table-writer';
 
 /** Creates the topics of the scenario and waits until all nodes have them. */
 export async function createTopics(cluster: ClusterView, scenario: Scenario): Promise<void> {
@@ -21,6 +22,18 @@ export async function createTopics(cluster: ClusterView, scenario: Scenario): Pr
       { name: 'internal.segment.bytes', value: String(segmentBytes) },
     ],
   }));
+  if (scenario.compaction !== undefined) {
+    topics.push({
+      name: TABLE_TOPIC,
+      numPartitions: 1,
+      replicationFactor: shapeOf(scenario).replicationFactor,
+      assignments: [],
+      configs: [
+        { name: 'cleanup.policy', value: 'compact' },
+        { name: 'internal.segment.bytes', value: '1000' },
+      ],
+    });
+  }
   await cluster.persist(async () => {
     const channel = await cluster.any();
     const answer = await channel.request(CreateTopics, 5, { topics, timeoutMs: 5000 });

@@ -28,6 +28,17 @@ export async function readFrom(
   offset: number,
   options: ReadOptions,
 ): Promise<readonly ReadRecord[]> {
+  return recordsIn(await fetchBatches(cluster, topic, partition, offset, options), offset);
+}
+
+/** Returns the bytes that one Fetch from the leader returns. */
+export async function fetchBatches(
+  cluster: ClusterView,
+  topic: string,
+  partition: number,
+  offset: number,
+  options: ReadOptions,
+): Promise<Buffer | null> {
   const channel = await cluster.leader(topic, partition);
   const currentLeaderEpoch = cluster.leaderEpoch(topic, partition);
   const wanted = { partition, currentLeaderEpoch, fetchOffset: BigInt(offset) };
@@ -41,9 +52,9 @@ export async function readFrom(
   });
   expectNone(answer.errorCode, 'Fetch');
   const result = answer.responses[0]?.partitions[0];
-  if (result === undefined) return [];
+  if (result === undefined) return null;
   expectNone(result.errorCode, `Fetch of ${topic}-${partition} from ${offset}`);
-  return recordsIn(result.records, offset);
+  return result.records;
 }
 
 /** Returns the offset after the last record that consumers can read. */

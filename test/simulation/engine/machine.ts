@@ -100,8 +100,11 @@ export class Machine {
     return { life, platform };
   }
 
-  /** Ends the process. `doPart` completes a part of the current disk operation. */
-  crash(kind: CrashKind, doPart: () => void = () => undefined): void {
+  /**
+   * Ends the process. `doPart` completes a part of the current disk operation. `chance` decides
+   * what survives a power loss.
+   */
+  crash(kind: CrashKind, doPart: () => void = () => undefined, chance = this.#chance): void {
     const life = this.#life;
     if (life === undefined || life.isOver) return;
     doPart();
@@ -109,7 +112,7 @@ export class Machine {
     const { image } = this.#machineDisk;
     if (kind === 'power-loss') this.#networks.powerLost(this.name);
     this.#machineDisk.image =
-      kind === 'power-loss' ? image.afterPowerLoss(this.#chance) : image.afterProcessCrash();
+      kind === 'power-loss' ? image.afterPowerLoss(chance) : image.afterProcessCrash();
     this.#machineDisk.locked.clear();
     life.end();
     this.#life = undefined;

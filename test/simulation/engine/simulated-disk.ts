@@ -216,7 +216,8 @@ export class SimulatedDisk implements Disk {
     const { locked } = this.#machine;
     if (locked.has(path)) return undefined;
     this.open(path, 'create').close();
-    locked.add(path);
+    // The process may have crashed while it created the file.
+    if (!this.#life.isOver) locked.add(path);
     let isHeld = true;
     return {
       isEnforced: true,

@@ -34,6 +34,8 @@ export interface Scenario {
   readonly shape?: Shape;
   /** The maximum pause of an administrator that moves replicas and elects leaders. */
   readonly moverPauseMs?: number;
+  /** A table and the logs of the coordinators roll so often that they are compacted. */
+  readonly compaction?: { readonly segmentMs: number; readonly dedupeBufferBytes: number };
 }
 
 export const shapeOf = ({ nodes, shape }: Scenario): Shape => shape ?? plainShape(nodes);
@@ -51,6 +53,7 @@ export interface ScenarioLimits {
   readonly maxMembers: number;
   readonly maxAdmins: number;
   readonly maxTransactors: number;
+  readonly hasCompaction?: boolean;
   readonly minSafetyMs: number;
   readonly maxSafetyMs: number;
 }
@@ -65,6 +68,13 @@ export const USUAL_LIMITS: ScenarioLimits = {
 };
 
 export function drawScenario(chance: Stream, limits: ScenarioLimits): Scenario {
+  const scenario = drawWithoutCompaction(chance, limits);
+  if (limits.hasCompaction !== true || chance.chance(0.6)) return scenario;
+  const segmentMs = chance.pick([1000, 3000]);
+  return { ...scenario, compaction: { segmentMs, dedupeBufferBytes: chance.pick([240, 1e6]) } };
+}
+
+function drawWithoutCompaction(chance: Stream, limits: ScenarioLimits): Scenario {
   const partitions = chance.between(1, 4);
   const topic = {
     name: 'records',

@@ -6,7 +6,9 @@
 import type { MetadataImage } from '../../../src/metadata/image/image';
 import { baseOffset, crc, lastOffset, leaderEpoch } from '../../../src/protocol/records/batch';
 import { batchPositions } from '../../../src/protocol/records/batches';
+import { fetchedRecords } from '../../../src/protocol/records/fetched';
 import type { Partition } from '../../../src/replication/partition/partition';
+import type { Log } from '../../../src/storage/log/log';
 import { Violation } from './history';
 import { type MetadataLog, MetadataReplay } from './metadata-replay';
 
@@ -35,6 +37,10 @@ export class Watch {
   /** For each partition, the batches below the high watermark, by base offset. */
   readonly #committed = new Map<string, Map<number, string>>();
   readonly #ends = new Map<string, number>();
+  /** The partitions of which some replica was compacted. Their batches can differ. */
+  readonly #compacted = new Set<string>();
+  /** The newest committed record of each key, by partition and last stable offset. */
+  readonly #tables = new Map<string, string>();
 
   /** Checks that a log has one leader per epoch. */
   leads(log: string, epoch: number, nodeId: number): void {
@@ -75,6 +81,20 @@ export class Watch {
     for (const partition of inside.partitions()) this.#compare(nodeId, partition);
   }
 
+  /** Replicas compact at different times, but must have the same values. Call this at the end. */
+  compareCompacted(nodeId: number, inside: Inside): void {
+    for (const partition of inside.partitions()) {
+      const { log } = partition;
+      if (log === undefined || log.isClosed || !this.#compacted.has(nameOf(partition))) continue;
+      const name = `${nameOf(partition)} up to ${log.lastStableOffset}`;
+      const table = tableOf(log);
+      if ((this.#tables.get(name) ?? table) !== table) {
+        throw new Violation(`node ${nodeId} has other values in ${name} than another replica`);
+      }
+      this.#tables.set(name, table);
+    }
+  }
+
   /** Compares a node's image with the metadata log. Call this regularly. */
   compareImage(nodeId: number, log: MetadataLog): void {
     this.#replay.hold(nodeId, log);
@@ -87,6 +107,7 @@ export class Watch {
 
   #lookAt(nodeId: number, partition: Partition): void {
     if (partition.isOffline) return;
+    if (partition.log?.segments.cleaning !== undefined) this.#compacted.add(nameOf(partition));
     const { leaderEpoch: epoch, highWatermark } = partition;
     const seen = this.#seen(partition);
     if (seen.leaderEpoch !== epoch) {
@@ -111,6 +132,7 @@ export class Watch {
     const { log } = partition;
     if (log === undefined || log.isClosed || log.failure !== undefined) return;
     const name = nameOf(partition);
+    if (this.#compacted.has(name)) return;
     const seen = this.#seen(partition);
     const until = log.highWatermark;
     let next = Math.max(seen.comparedTo, log.startOffset);
@@ -157,6 +179,26 @@ export class Watch {
     }
     return seen;
   }
+}
+
+function tableOf(log: Log): string {
+  const table = new Map<string | undefined, string>();
+  const until = log.lastStableOffset;
+  for (let next = log.startOffset; next < until; ) {
+    const bytes = log.readBytes(next, {
+      maxBytes: READ_BYTES,
+      until,
+      atLeastOneBatch: true,
+    })?.bytes;
+    if (bytes === undefined || bytes.length === 0) break;
+    const read = fetchedRecords(bytes, next, log.abortedTransactions(next, until));
+    for (const { offset, key, value } of read.records) {
+      table.delete(key?.toString('hex'));
+      if (value !== null) table.set(key?.toString('hex'), `${offset} ${value.toString('hex')}`);
+    }
+    next = read.nextOffset;
+  }
+  return [...table].join();
 }
 
 /** Includes the id, because a topic can be recreated with the same name. */

@@ -14,6 +14,7 @@ import { SimulatedConsumer } from '../clients/consumer';
 import { SimulatedMember } from '../clients/group-member';
 import { SimulatedMover } from '../clients/mover';
 import { SimulatedProducer } from '../clients/producer';
+import { SimulatedTableWriter, TABLE_TOPIC } from '../clients/table-writer';
 import { SimulatedAdmin } from '../clients/topic-admin';
 import { Machine, USUAL_TRAITS } from '../engine/machine';
 import { SimulatedNetworks } from '../engine/simulated-network';
@@ -63,6 +64,8 @@ export interface WorldReport extends Story {
   readonly events: number;
   readonly simulatedMs: number;
   readonly crashes: number;
+  /** How often a node compacted a log. */
+  readonly cleanings: number;
   readonly counts: HistoryCounts;
   readonly transactions: TransactionCounts;
 }
@@ -88,6 +91,7 @@ export class World {
   readonly #transactions: WorldTransactions;
   readonly #log: (line: string) => void;
   #machines = 0;
+  #cleanings = 0;
   #compareAtMs = 0;
   readonly #compareImagesAtMs = new WeakMap<MetadataLog, number>();
   #failure: Error | undefined;
@@ -154,6 +158,7 @@ export class World {
       events,
       simulatedMs: nowMs,
       crashes: this.#nodes.reduce((sum, node) => sum + node.crashes, 0),
+      cleanings: this.#cleanings,
       counts: this.#history.counts,
       transactions: this.#transactions.counts,
     };
@@ -164,7 +169,7 @@ export class World {
     await this.#until(() => this.#areUp(), SETUP_LIMIT_MS, 'all nodes start');
     await this.#perform(createTopics(this.#client('admin'), this.#scenario), 'topics are created');
 
-    const producers = this.#producers();
+    const producers = [...this.#producers(), ...this.#tableWriters()];
     const transactors = this.#transactions.transactors();
     const readers = [...this.#readers(), ...this.#transactions.readers()];
     const admins = [...this.#admins(), ...this.#transactions.admins()];
@@ -183,7 +188,8 @@ export class World {
       await this.#comeToRest(clients);
     }
     await this.#verify();
-    for (const { id, metadataLog } of this.#nodes) {
+    for (const { id, inside, metadataLog } of this.#nodes) {
+      if (inside !== undefined) this.#watch.compareCompacted(id, inside);
       if (metadataLog !== undefined) this.#watch.compareAtRest(id, metadataLog);
     }
     const stopped = Promise.all(this.#nodes.map((node) => node.stop()));
@@ -223,6 +229,12 @@ export class World {
     });
   }
 
+  #tableWriters(): readonly Client[] {
+    if (this.#scenario.compaction === undefined) return [];
+    const { platform, cluster } = this.#clientProcess('table');
+    return [new SimulatedTableWriter(platform, cluster)];
+  }
+
   #readers(): readonly Client[] {
     const consumers = this.#scenario.consumers.map((plan, index) => {
       const { platform, cluster } = this.#clientProcess(`c${index}`);
@@ -240,8 +252,9 @@ export class World {
       const { platform, cluster } = this.#clientProcess(`a${index}`);
       return new SimulatedAdmin(platform, cluster, maxPauseMs, this.#nodes.length === 1);
     });
-    const { moverPauseMs, topics } = this.#scenario;
-    const [topic] = topics;
+    const { moverPauseMs, topics, compaction } = this.#scenario;
+    // New replicas of the table copy a log that has gaps.
+    const topic = compaction === undefined ? topics[0] : { name: TABLE_TOPIC, partitions: 1 };
     if (moverPauseMs === undefined || topic === undefined) return admins;
     const { platform, cluster } = this.#clientProcess('mover');
     const mover = new SimulatedMover(platform, cluster, {
@@ -310,7 +323,9 @@ export class World {
     const at = this.#simulation.nowMs.toFixed(3).padStart(12);
     this.#log(`${at} node ${node.id} ${level} ${event} ${details}`);
     this.#noteLeader(node, event, fields);
-    if (error instanceof InvariantError) this.fail(error, `node ${node.id} logged "${event}"`);
+    if (event === 'compacted a log') this.#cleanings += 1;
+    const isBug = error instanceof InvariantError || event.startsWith('log cannot be compacted');
+    if (isBug) this.fail(error, `node ${node.id} logged "${event}"`);
   }
 
   /**
