@@ -10,6 +10,8 @@ import { type Job, type JobReport, percentiles, type TransactionJob } from './jo
 import { runTransactions } from './transactions';
 
 const MAX_SAMPLES = 2_000_000;
+/** A connection handles what it has read before the next one reads. */
+const READ_BUFFER = Buffer.allocUnsafe(1 << 18);
 
 process.on('message', (job: Job | TransactionJob) => {
   const running = 'producers' in job ? runTransactions(job) : run(job);
@@ -41,12 +43,18 @@ class Load {
 
 async function run(job: Job): Promise<JobReport> {
   const load = new Load(job);
-  const lines = Array.from({ length: job.connections }, (_, at) => new Line(load, at));
-  await Promise.all(lines.map((line) => line.opened));
+  const lines: Line[] = [];
+  // One at a time, because Kafka's backlog holds only 50 connections.
+  while (lines.length < job.connections) {
+    const line = new Line(load, lines.length);
+    lines.push(line);
+    await line.opened;
+  }
   const startedAt = performance.now();
   await new Promise<void>((resolve) => {
     load.enough = resolve;
-    for (const line of lines) line.start();
+    if (job.rate === undefined) for (const line of lines) line.send(job.depth);
+    else sendPaced(load, lines, job.rate);
     setTimeout(resolve, job.seconds * 1000);
   });
   load.isOver = true;
@@ -56,6 +64,20 @@ async function run(job: Job): Promise<JobReport> {
   for (const line of lines) line.close();
   const latency = percentiles(load.samples.slice(0, Math.min(requests, MAX_SAMPLES)));
   return { requests, receivedBytes, seconds, latency, errors: load.errors };
+}
+
+/** Sends `rate` requests per second, on each connection in turn. Latency counts from the plan. */
+function sendPaced(load: Load, lines: readonly Line[], rate: number): void {
+  let dueMs = performance.now();
+  let sent = 0;
+  const sendDue = (): void => {
+    if (load.isOver) return;
+    for (const now = performance.now(); dueMs <= now; dueMs += 1000 / rate) {
+      lines[sent++ % lines.length]?.send(1, dueMs);
+    }
+    setImmediate(sendDue);
+  };
+  sendDue();
 }
 
 /** One connection to the broker. */
@@ -72,8 +94,10 @@ class Line {
     readonly load: Load,
     at: number,
   ) {
-    this.#next = at % load.frames.length;
-    const buffer = Buffer.allocUnsafe(1 << 18);
+    // Connections start far apart, so that they do not profit from each other's cached work.
+    const distance = Math.max(1, Math.floor(load.frames.length / load.job.connections) - 1);
+    this.#next = (at * distance) % load.frames.length;
+    const buffer = READ_BUFFER;
     const options = {
       port: load.job.port,
       host: '127.0.0.1',
@@ -96,39 +120,18 @@ class Line {
     this.#socket.on('error', () => undefined);
   }
 
-  start(): void {
-    const { rate, connections, depth } = this.load.job;
-    if (rate === undefined) this.#send(depth);
-    else this.#sendPaced(performance.now(), (1000 * connections) / rate);
-  }
-
   close(): void {
     this.#socket.destroy();
   }
 
-  #send(count: number): void {
-    const now = performance.now();
+  send(count: number, sentAt = performance.now()): void {
     const { frames } = this.load;
     for (let at = 0; at < count; at++) {
-      this.#sentAt.push(now);
+      this.#sentAt.push(sentAt);
       const frame = frames[this.#next] as Buffer;
       this.#next = (this.#next + 1) % frames.length;
       this.#socket.write(frame);
     }
-  }
-
-  /** Sends requests at a fixed rate. The latency counts from the planned time of a request. */
-  #sendPaced(dueMs: number, everyMs: number): void {
-    if (this.load.isOver) return;
-    let due = dueMs;
-    for (const now = performance.now(); due <= now; due += everyMs) {
-      this.#sentAt.push(due);
-      const frame = this.load.frames[this.#next] as Buffer;
-      this.#next = (this.#next + 1) % this.load.frames.length;
-      this.#socket.write(frame);
-    }
-    const next = due;
-    setImmediate(() => this.#sendPaced(next, everyMs));
   }
 
   #take(buffer: Buffer, length: number): void {
@@ -166,6 +169,6 @@ class Line {
   #answered(count: number): void {
     const now = performance.now();
     for (const sentAt of this.#sentAt.splice(0, count)) this.load.note(now - sentAt);
-    if (this.load.job.rate === undefined) this.#send(count);
+    if (this.load.job.rate === undefined) this.send(count);
   }
 }

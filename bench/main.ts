@@ -8,6 +8,7 @@ import { execFileSync } from 'node:child_process';
 import { commandLine } from '../compat-tests/support/command-line';
 import { measureFloor } from './against-floor';
 import { KAFKA_CLUSTER, OTTLA_CLUSTER } from './clusters';
+import { measureCurves } from './curves/measure';
 import { measureEmbedded } from './embedded';
 import { measureFailover } from './failover';
 import { LoadProcess } from './load';
@@ -32,6 +33,8 @@ async function main(): Promise<void> {
   const command = commandLine(USAGE, parseOptions);
   execFileSync(process.execPath, ['scripts/build.js'], { stdio: 'inherit' });
   switch (command.measures) {
+    case 'curves':
+      return measureCurves(command);
     case 'embedded':
       return measureEmbedded(command);
     case 'failover':

@@ -7,6 +7,7 @@ export const USAGE = `npm run bench -- [--against kafka] [--repetitions 5] [--on
 npm run bench -- --against floor [--repetitions 5]
 npm run bench -- --failover [--fault kill|stop|freeze] [--times 30] [--profile FILE] [--client wire|kafkajs]
                  [--against kafka] [--kafka-times 10]
+npm run bench -- --curves [--repetitions 3] [--only NAME]
 npm run bench -- --embedded [--repetitions 20]
 npm run bench -- --storage [--partitions 10000] [--only partitions|large|durable]
 
@@ -14,6 +15,7 @@ npm run bench -- --storage [--partitions 10000] [--only partitions|large|durable
                  floor: compares ottla with a minimal Node server and with \`node -e 0\`
   --repetitions  how often each row is measured; medians are printed
   --only         the rows whose name has that text
+  --curves       measures how ottla and Kafka scale, and draws the charts of docs/performance.md
   --embedded     how long one embedded node and three take to start and to stop
   --storage      restart and stop with many partitions and with a log of 100 GiB; the cost of --durable
   --failover     how long writes wait when a node of three goes
@@ -52,6 +54,13 @@ export interface RowsCommand {
   readonly only: string | undefined;
 }
 
+export interface CurvesCommand {
+  readonly measures: 'curves';
+  readonly repetitions: number;
+  /** Measures only the curves whose names contain this text. */
+  readonly only: string | undefined;
+}
+
 export interface EmbeddedCommand {
   readonly measures: 'embedded';
   /** The number of repetitions after the first time, which is printed separately. */
@@ -66,14 +75,37 @@ export interface StorageCommand {
 
 const STORAGE_PARTS = ['partitions', 'large', 'durable'] as const;
 
-type Command = StorageCommand | EmbeddedCommand | FailoverCommand | FloorCommand | RowsCommand;
+type Command =
+  | CurvesCommand
+  | StorageCommand
+  | EmbeddedCommand
+  | FailoverCommand
+  | FloorCommand
+  | RowsCommand;
 
 /** Parses the command line. Returns undefined for --help, and throws if an option is invalid. */
 export function parseOptions(args: readonly string[]): Command | undefined {
   if (args.includes('--help')) return undefined;
   if (args.includes('--storage')) return storageCommand(args);
+  if (args.includes('--curves')) return curvesCommand(args);
   if (args.includes('--embedded')) return embeddedCommand(args);
   return args.includes('--failover') ? failoverCommand(args) : rowsCommand(args);
+}
+
+function curvesCommand(args: readonly string[]): CurvesCommand {
+  const { values } = parseArgs({
+    args: [...args],
+    options: {
+      curves: { type: 'boolean' },
+      repetitions: { type: 'string', default: '3' },
+      only: { type: 'string' },
+    },
+  });
+  return {
+    measures: 'curves',
+    repetitions: numberOf('repetitions', values.repetitions),
+    only: values.only,
+  };
 }
 
 function embeddedCommand(args: readonly string[]): EmbeddedCommand {

@@ -67,13 +67,13 @@ async function withTopic<T>(target: Target, body: (topic: string) => Promise<T>)
  * Waits until the leader knows the topic. With Apache Kafka, it may learn of it later than other
  * brokers.
  */
-async function untilLed({ admin }: Target, topic: string): Promise<void> {
-  for (const attempt of Array.from({ length: 100 }, (_, index) => index)) {
+export async function untilLed({ admin }: Target, topic: string): Promise<void> {
+  for (const attempt of Array.from({ length: 1000 }, (_, index) => index)) {
     try {
       await admin.fetchTopicOffsets(topic);
       return;
     } catch (error) {
-      if (attempt === 99) throw error;
+      if (attempt === 999) throw error;
       await new Promise((resolve) => setTimeout(resolve, 50));
     }
   }

@@ -26,8 +26,8 @@ export async function prepareSmallRequests(port: number): Promise<readonly Small
   const client = new WireClient([port], 30_000);
   const topics = [{ name: TOPIC }, { name: EMPTY_TOPIC }];
   await client.askAny(Metadata, { topics, allowAutoTopicCreation: true });
-  const member = await joinGroup(client, 'small-requests');
   client.close();
+  const [member] = (await classicGroup(port, 'small-requests', 1)) as [Member];
   const batch = batchOf(100, 1);
   const commit = frame(OffsetCommit, 7, {
     groupId: member.groupId,
@@ -61,45 +61,77 @@ export async function prepareSmallRequests(port: number): Promise<readonly Small
       frames: [fetchFrame(EMPTY_TOPIC, 0, 0, 1024 * 1024, 0)],
       errorAt: fetchErrorAt(EMPTY_TOPIC),
     },
-    {
-      name: 'Heartbeat',
-      isWrite: false,
-      frames: [frame(Heartbeat, 3, member)],
-      errorAt: HEARTBEAT_ERROR_AT,
-    },
+    { name: 'Heartbeat', isWrite: false, ...heartbeatLoad([member]) },
     // The response starts with the throttle time. The rest has the layout of a Produce response.
     { name: 'OffsetCommit', isWrite: true, frames: [commit], errorAt: 4 + produceErrorAt(TOPIC) },
   ];
 }
 
-/** After the length, the correlation id and the throttle time. */
-const HEARTBEAT_ERROR_AT = 4 + 4 + 4;
+interface Member {
+  readonly groupId: string;
+  readonly memberId: string;
+  readonly generationId: number;
+}
 
-/** Creates a stable classic group with one member. */
-async function joinGroup(client: WireClient, groupId: string) {
-  await client.askAny(FindCoordinator, { coordinatorKeys: [groupId] });
-  let memberId = '';
+export const heartbeatLoad = (members: readonly Member[]): Pick<Job, 'frames' | 'errorAt'> => ({
+  frames: members.map((member) => frame(Heartbeat, 3, member)),
+  // After the length, the correlation id and the throttle time.
+  errorAt: 4 + 4 + 4,
+});
+
+/** Creates a stable classic group. Its members stay for ten minutes without a heartbeat. */
+export async function classicGroup(port: number, groupId: string, size: number): Promise<Member[]> {
+  const joining: { readonly client: WireClient; readonly memberId: string }[] = [];
+  let members: Member[] = [];
+  while (joining.length < size) {
+    const client = new WireClient([port], 60_000);
+    joining.push({ client, memberId: await newMemberId(client, groupId) });
+    // Only a later rebalance waits for all who have an id, so the first member starts alone.
+    if (joining.length > 1 && joining.length < size) continue;
+    members = await Promise.all(joining.map((one) => rebalance(one.client, groupId, one.memberId)));
+  }
+  for (const { client } of joining) client.close();
+  return members;
+}
+
+const joinGroup = (client: WireClient, groupId: string, memberId: string) =>
+  client.askAny(JoinGroup, {
+    groupId,
+    memberId,
+    sessionTimeoutMs: SESSION_TIMEOUT_MS,
+    rebalanceTimeoutMs: SESSION_TIMEOUT_MS,
+    protocolType: 'bench',
+    protocols: [{ name: 'none', metadata: Buffer.alloc(0) }],
+  });
+
+/** Waits until the coordinator is ready. */
+async function newMemberId(client: WireClient, groupId: string): Promise<string> {
   for (let attempt = 1; ; attempt++) {
-    const joined = await client.askAny(JoinGroup, {
-      groupId,
-      memberId,
-      sessionTimeoutMs: SESSION_TIMEOUT_MS,
-      rebalanceTimeoutMs: SESSION_TIMEOUT_MS,
-      protocolType: 'bench',
-      protocols: [{ name: 'none', metadata: Buffer.alloc(0) }],
-    });
-    memberId = joined.memberId;
-    if (joined.errorCode === Errors.NONE) {
-      const member = { groupId, memberId, generationId: joined.generationId };
-      await client.askAny(SyncGroup, {
-        ...member,
-        protocolType: 'bench',
-        protocolName: 'none',
-        assignments: [{ memberId, assignment: Buffer.alloc(1) }],
-      });
-      return member;
-    }
-    if (attempt === 100) throw new Error(`JoinGroup failed: ${errorName(joined.errorCode)}`);
+    const { errorCode, memberId } = await joinGroup(client, groupId, '');
+    if (errorCode === Errors.MEMBER_ID_REQUIRED) return memberId;
+    if (attempt === 600) throw new Error(`JoinGroup failed: ${errorName(errorCode)}`);
+    await client.askAny(FindCoordinator, { coordinatorKeys: [groupId] });
     await new Promise((resolve) => setTimeout(resolve, 50));
   }
+}
+
+async function rebalance(client: WireClient, groupId: string, memberId: string): Promise<Member> {
+  const { generationId, protocolType, protocolName, members } = await joinGroup(
+    client,
+    groupId,
+    memberId,
+  );
+  const member = { groupId, memberId, generationId };
+  const assignments = members.map((one) => ({
+    memberId: one.memberId,
+    assignment: Buffer.alloc(1),
+  }));
+  const { errorCode } = await client.askAny(SyncGroup, {
+    ...member,
+    protocolType,
+    protocolName,
+    assignments,
+  });
+  if (errorCode !== Errors.NONE) throw new Error(`SyncGroup failed: ${errorName(errorCode)}`);
+  return member;
 }
