@@ -40,7 +40,7 @@ describe.each([1, -1])('writes with acks=%d', (acks) => {
     const { disk, world, send, results } = await started();
     disk[fault] = true;
     send();
-    await world.advance(2000);
+    await world.advance(acks === 1 ? 31_000 : 2000);
     expect(results()).toEqual([Errors[error]]);
   });
 
@@ -48,7 +48,8 @@ describe.each([1, -1])('writes with acks=%d', (acks) => {
     const { disk, world, send, results } = await started();
     disk.isSyncHeld = true;
     range(0, 5).forEach(send);
-    await world.advance(100);
+    // The timeout of the request is only for replication.
+    await world.advance(acks === 1 ? 2000 : 100);
     disk.isSyncHeld = false;
     disk.releaseSyncs();
     await world.advance(100);

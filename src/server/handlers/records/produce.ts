@@ -336,6 +336,9 @@ function failedWithLeader(
   return new AppendResult(topic, response, undefined, endpoints.list());
 }
 
+/** Kafka ignores the timeout of a request with `acks=1`, so clients may send a tiny one. */
+const FLUSH_TIMEOUT_MS = 30_000;
+
 /** The response waits for the in-sync replicas (`acks=all`) and for fsync (`flush.messages=1`). */
 function respond(
   results: readonly AppendResult[],
@@ -351,7 +354,8 @@ function respond(
   if (pending.length === 0) return responseOf(results, request);
   context.allowNextRequest();
   return new Promise((resolve) => {
-    const operation = services.purgatory.newOperation(pending.length, request.timeoutMs, () => {
+    const timeoutMs = Math.max(request.timeoutMs, request.acks === ALL ? 0 : FLUSH_TIMEOUT_MS);
+    const operation = services.purgatory.newOperation(pending.length, timeoutMs, () => {
       removeCloseCallback();
       for (const result of pending)
         if (!result.isAcknowledged(request.acks, services)) result.timeOut();
