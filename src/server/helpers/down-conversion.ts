@@ -33,7 +33,7 @@ export async function fetchMessages(
   const untilMs = clock.monotonicMs() + request.maxWaitMs;
   const conversion = new Conversion(request, context, services);
   for (;;) {
-    const maxWaitMs = Math.ceil(untilMs - clock.monotonicMs());
+    const maxWaitMs = conversion.hasResult ? 0 : Math.ceil(untilMs - clock.monotonicMs());
     const batches = await fetchBatches({ ...request, topics: conversion.topics, maxWaitMs });
     const slices = (batches.responses ?? []).flatMap(({ partitions }) =>
       partitions.flatMap((partition) => sliceOf(partition) ?? []),
@@ -42,7 +42,7 @@ export async function fetchMessages(
       const response = await conversion.convert(batches);
       // If the batches were only transaction markers, or empty after compaction, the client cannot
       // learn that it has to skip them. So the broker reads on.
-      if (slices.length === 0 || conversion.hasResult) return response;
+      if (!conversion.hasSkipped) return response;
     } finally {
       for (const slice of slices) slice.release();
     }
@@ -50,9 +50,13 @@ export async function fetchMessages(
 }
 
 class Conversion {
-  /** The response has a message or an error. */
+  /** The response has a message or an error, so it must not wait any longer. */
   hasResult = false;
-  /** By topic and partition. The fetch offsets advance past batches without messages. */
+  /** In the last call of `convert`, a partition had only batches without messages. */
+  hasSkipped = false;
+  /** The response so far, by topic and partition. */
+  readonly #converted = new Map<string, Map<number, PartitionResponse>>();
+  /** Partitions without a result. Their fetch offsets advance past batches without messages. */
   readonly #wanted = new Map<string, Map<number, Wanted>>();
   readonly #maxBytes: number;
   #sizeInBytes = 0;
@@ -86,12 +90,18 @@ class Conversion {
   }
 
   async convert(batches: Response): Promise<Response> {
-    const responses = [];
-    for (const { topic = '', partitions: unconverted } of batches.responses ?? []) {
-      const partitions = [];
-      for (const each of unconverted) partitions.push(await this.#convert(topic, each));
-      responses.push({ topic, partitions });
+    this.hasSkipped = false;
+    for (const { topic = '', partitions } of batches.responses ?? []) {
+      const ofTopic = this.#converted.get(topic) ?? new Map<number, PartitionResponse>();
+      this.#converted.set(topic, ofTopic);
+      for (const each of partitions) {
+        ofTopic.set(each.partitionIndex, await this.#convert(topic, each));
+      }
     }
+    const responses = Array.from(this.#converted, ([topic, ofTopic]) => ({
+      topic,
+      partitions: [...ofTopic.values()],
+    }));
     return { ...batches, responses };
   }
 
@@ -118,7 +128,7 @@ class Conversion {
     });
     if (messageSet.length > remainingBytes && !isFirst) return empty;
     if (messageSet.length > 0) {
-      this.hasResult = true;
+      this.#finish(topic, partitionIndex);
       this.#sizeInBytes += messageSet.length;
       return { ...response, records: messageSet };
     }
@@ -127,7 +137,13 @@ class Conversion {
       return this.#fail(topic, empty, Errors.CORRUPT_MESSAGE, problem ?? 'the log is damaged');
     }
     this.#wanted.get(topic)?.set(partitionIndex, { ...wanted, fetchOffset: BigInt(nextOffset) });
+    this.hasSkipped = true;
     return empty;
+  }
+
+  #finish(topic: string, partition: number): void {
+    this.hasResult = true;
+    this.#wanted.get(topic)?.delete(partition);
   }
 
   #fail(topic: string, empty: PartitionResponse, errorCode: number, reason: string) {
@@ -140,7 +156,7 @@ class Conversion {
       reason,
     };
     this.services.logger.recurring('warn', 'an old client cannot read records', fields, topic);
-    this.hasResult = true;
+    this.#finish(topic, empty.partitionIndex);
     return { ...empty, errorCode };
   }
 }

@@ -1,48 +1,23 @@
 /** Produce 0–2 and Fetch 0–3, whose records have the formats before Kafka 0.11. */
-import { crc32 } from 'node:zlib';
 import { Fetch } from '../../../src/protocol/apis/fetch';
 import { Produce } from '../../../src/protocol/apis/produce';
 import { WriteTxnMarkers } from '../../../src/protocol/apis/write-txn-markers';
 import { Errors } from '../../../src/protocol/errors';
 import * as batch from '../../../src/protocol/records/batch';
 import { buildBatch } from '../../../src/protocol/records/builder';
-import { compress } from '../../../src/protocol/records/compression/compression';
 import { downConvertTask } from '../../../src/protocol/records/message-set';
 import { readAllRecords } from '../../../src/protocol/records/record';
+import {
+  compressed,
+  field,
+  framed,
+  int,
+  message,
+  messages,
+  TIME,
+  VALUES,
+} from '../../support/message-sets';
 import { WholeNode } from '../support/whole-node';
-
-const TIME = 1000;
-const int = (bytes: number, value: number): Buffer =>
-  Buffer.from(
-    BigInt.asUintN(bytes * 8, BigInt(value))
-      .toString(16)
-      .padStart(bytes * 2, '0'),
-    'hex',
-  );
-const field = (value: Buffer | string | null): Buffer =>
-  value === null ? int(4, -1) : Buffer.concat([int(4, value.length), Buffer.from(value)]);
-const framed = (offset: number, body: Buffer): Buffer =>
-  Buffer.concat([int(8, offset), field(Buffer.concat([int(4, crc32(body)), body]))]);
-
-function message(magic: number, offset: number, value: Buffer | string | null, attributes = 0) {
-  const time = magic === 0 ? [] : [int(8, TIME)];
-  return framed(
-    offset,
-    Buffer.concat([Buffer.of(magic, attributes), ...time, field('k'), field(value)]),
-  );
-}
-
-const VALUES = ['a', null, 'c'];
-const messages = (magic: number, from = 0): Buffer =>
-  Buffer.concat(VALUES.map((value, index) => message(magic, from + index, value)));
-
-function compressed(magic: number, type: batch.CompressionType, inner: Buffer, offset = 0) {
-  if (type === 'none') return inner;
-  const value = compress(type, inner);
-  // Clients with magic 0 get the checksum of the frame header wrong.
-  if (type === 'lz4' && magic === 0) value[6] = 0x1a;
-  return message(magic, offset, value, batch.COMPRESSION_TYPES.indexOf(type));
-}
 
 const batchOf = (compression: batch.CompressionType = 'none') =>
   buildBatch(
@@ -159,7 +134,7 @@ test('each partition gets a message despite its limit, but version 3 limits the 
   expect(await fetchAll(names, 3, 0, 1000, 1)).toEqual([first, Buffer.alloc(0)]);
 });
 
-test('a consumer gets past transaction markers that fill its limit', async () => {
+test('a consumer gets past transaction markers that fill its limit, also next to a busy partition', async () => {
   const topic = await newTopic();
   const topics = [{ name: topic.name, partitionIndexes: [0] }];
   const marker = {
@@ -173,6 +148,14 @@ test('a consumer gets past transaction markers that fill its limit', async () =>
   expect(await topic.fetch(2)).toHaveLength(0);
   await topic.produce(7, batchOf());
   expect(await topic.fetch(2, 0, 1)).toEqual(message(1, 2, 'a'));
+  const busy = await newTopic();
+  await busy.produce(7, batchOf());
+  for (const version of [2, 3]) {
+    expect(await fetchAll([busy.name, topic.name], version, 0, 140)).toEqual([
+      messages(1),
+      messages(1, 2),
+    ]);
+  }
 });
 
 test('a consumer gets the records before a batch with zstd, and then an error', async () => {
