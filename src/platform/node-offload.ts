@@ -3,8 +3,10 @@
  * has been idle for a while. More threads would compete with the event loop for the CPU.
  */
 import type { Worker } from 'node:worker_threads';
+import { errorMessage } from '../base/system-error';
 import type { OffloadReply, OffloadRequest } from './offload-worker';
 import type { Clock, Offload, OffloadTask, Timer } from './platform';
+import { WorkerLostError } from './worker-lost-error';
 
 export interface NodeOffloadOptions {
   /** The file that the thread runs; it must call `serveOffload`. */
@@ -89,7 +91,8 @@ class NodeOffload implements Offload {
   }
 
   /** Rejects all running tasks. The next task starts a new thread. */
-  #lose(error: unknown): void {
+  #lose(cause: unknown): void {
+    const error = new WorkerLostError(errorMessage(cause), { cause });
     this.#worker = undefined;
     const waiting = [...this.#waiting.values()];
     this.#waiting.clear();

@@ -67,7 +67,10 @@ describe.each([
 test('one thread runs all tasks, and is replaced after it was idle or died', async () => {
   const first = await worker.run(task('thread'), null);
   expect(await worker.run(task('thread'), null)).toBe(first);
-  await expect(worker.run(task('die'), null)).rejects.toThrow('the worker ended with code 3');
+  await expect(worker.run(task('die'), null)).rejects.toMatchObject({
+    name: 'WorkerLostError',
+    message: 'the worker ended with code 3',
+  });
   const second = await worker.run(task('thread'), null);
   expect(second).not.toBe(first);
   await eventually(async () => {

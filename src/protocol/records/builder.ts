@@ -3,6 +3,7 @@ import type { LeaderEpoch, Offset, ProducerEpoch } from '../../base/ids';
 import { invariant } from '../../base/invariant';
 import * as batch from './batch';
 import { compress } from './compression/compression';
+import type { BatchRecord } from './record';
 import { sizeOfVarint, sizeOfVarlong, writeVarint, writeVarlong } from './varint';
 
 /** Strings are encoded as UTF-8. */
@@ -59,7 +60,7 @@ export function buildBatch(records: readonly RecordIn[], options: BatchOptions =
   const baseTimestamp =
     toBigInt(options.deleteHorizonMs) ?? toBigInt(records[0]?.timestamp) ?? NO_TIMESTAMP;
   const plan = planRecords(records, baseTimestamp, options);
-  const whole = writeRecords(plan, batch.BATCH_OVERHEAD);
+  const whole = writeRecords(plan);
   const fields: batch.BatchHeaderFields = {
     sizeInBytes: whole.length,
     baseOffset: options.baseOffset ?? 0,
@@ -81,9 +82,30 @@ export function buildBatch(records: readonly RecordIn[], options: BatchOptions =
   return whole;
 }
 
-/** Encodes records without a header and without compression. Offset deltas start at 0. */
-export const encodeRecords = (records: readonly RecordIn[], baseTimestamp: bigint): Buffer =>
-  writeRecords(planRecords(records, baseTimestamp, {}), 0);
+/**
+ * Encodes the records of another batch with new deltas, for `wrapRecords`. It keeps no object for a
+ * record or a header, because a small compressed batch can have millions of them.
+ */
+export function copyRecords(
+  records: Iterable<BatchRecord>,
+  baseTimestamp: bigint,
+  offsets: 'unchanged' | 'consecutive',
+): Buffer {
+  let into = Buffer.allocUnsafe(1024);
+  let at = 0;
+  let count = 0;
+  for (const record of records) {
+    const { content } = record;
+    const offsetDelta = offsets === 'unchanged' ? record.offsetDelta : count++;
+    const timestampDelta = BigInt.asIntN(64, record.exactTimestamp - baseTimestamp);
+    const bodySize = 1 + sizeOfVarlong(timestampDelta) + sizeOfVarint(offsetDelta) + content.length;
+    const end = at + sizeOfVarint(bodySize) + bodySize;
+    if (end > into.length) into = Buffer.concat([into], Math.max(end, 2 * into.length));
+    into.set(content, writeRecordStart(into, at, { bodySize, timestampDelta, offsetDelta }));
+    at = end;
+  }
+  return into.subarray(0, at);
+}
 
 /**
  * The header fields that `wrapRecords` cannot compute. It sets the compression in the attributes.
@@ -169,20 +191,29 @@ function planRecord(record: RecordIn, timestampDelta: bigint, offsetDelta: numbe
   return { bodySize, timestampDelta, offsetDelta, key, value, headers };
 }
 
-/** Encodes all records, leaving `free` bytes before them. */
-function writeRecords(plan: Plan, free: number): Buffer {
-  const into = Buffer.allocUnsafe(free + plan.sizeInBytes);
-  let at = free;
+/** Encodes all records, leaving room for the header of the batch. */
+function writeRecords(plan: Plan): Buffer {
+  const into = Buffer.allocUnsafe(batch.BATCH_OVERHEAD + plan.sizeInBytes);
+  let at = batch.BATCH_OVERHEAD;
   for (const record of plan.records) at = writeRecord(into, at, record);
   invariant(at === into.length, 'encoded records must have the computed size');
   return into;
 }
 
-function writeRecord(into: Uint8Array, position: number, record: PlannedRecord): number {
+/** Writes everything before the key. */
+function writeRecordStart(
+  into: Uint8Array,
+  position: number,
+  record: Pick<PlannedRecord, 'bodySize' | 'timestampDelta' | 'offsetDelta'>,
+): number {
   let at = writeVarint(into, position, record.bodySize);
   into[at++] = 0;
   at = writeVarlong(into, at, record.timestampDelta);
-  at = writeVarint(into, at, record.offsetDelta);
+  return writeVarint(into, at, record.offsetDelta);
+}
+
+function writeRecord(into: Uint8Array, position: number, record: PlannedRecord): number {
+  let at = writeRecordStart(into, position, record);
   at = writeField(into, at, record.key);
   at = writeField(into, at, record.value);
   at = writeVarint(into, at, record.headers.length);

@@ -45,6 +45,26 @@ export function toRecordBatch(messageSet: Buffer, limitBytes: number): Buffer {
   return buildBatch(records, { compression });
 }
 
+/**
+ * Converts a message in a log to a batch with the same offsets, timestamps and compression. Throws
+ * CorruptRecordError.
+ */
+export function storedMessageToBatch(bytes: Buffer): Buffer {
+  const records = readMessages(bytes, { remainingBytes: MAX_MESSAGE_SET_BYTES }).map(
+    ({ offset, exactTimestamp, key, value }) => ({ offset, timestamp: exactTimestamp, key, value }),
+  );
+  const [first] = records;
+  const isInOrder = records.every(({ offset }, at) => offset > (records[at - 1]?.offset ?? -1));
+  if (first === undefined || !isInOrder || records.at(-1)?.offset !== lastOffsetOf(bytes)) {
+    throw new CorruptRecordError('the offsets in a compressed message are wrong');
+  }
+  return buildBatch(records, {
+    baseOffset: first.offset,
+    compression: compressionOf(bytes),
+    ...(isLogAppendTime(bytes) ? { logAppendTimeMs: first.timestamp } : {}),
+  });
+}
+
 /** Like Kafka, ignores an incomplete message at the end. */
 function split(messageSet: Buffer): Buffer[] {
   const messages: Buffer[] = [];

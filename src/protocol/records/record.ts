@@ -30,6 +30,8 @@ export interface BatchRecord {
   readonly key: Buffer | null;
   readonly value: Buffer | null;
   readonly headers: readonly RecordHeader[];
+  /** Key, value and headers as they are encoded in the record. */
+  readonly content: Buffer;
 }
 
 /** The decompressed records of a batch: [start, end) of `bytes`. */
@@ -111,6 +113,7 @@ class RecordView implements BatchRecord {
   readonly #context: BatchContext;
   readonly #bytes: Buffer;
   readonly #timestampDelta: bigint;
+  readonly #contentAt: number;
   readonly #keyAt: number;
   readonly #keyLength: number;
   readonly #valueAt: number;
@@ -128,7 +131,8 @@ class RecordView implements BatchRecord {
     this.sizeInBytes = end - position;
     this.#timestampDelta = readVarlong(bytes, bodyAt + 1);
     this.offsetDelta = readVarint(bytes, cursor());
-    this.#keyLength = readVarint(bytes, cursor());
+    this.#contentAt = cursor();
+    this.#keyLength = readVarint(bytes, this.#contentAt);
     this.#keyAt = cursor();
     this.#valueLength = readVarint(bytes, fieldEnd(this.#keyAt, this.#keyLength, end));
     this.#valueAt = cursor();
@@ -152,6 +156,10 @@ class RecordView implements BatchRecord {
     const { baseSequence } = this.#context;
     if (baseSequence < 0) return batch.NO_SEQUENCE;
     return batch.incrementSequence(baseSequence, this.offsetDelta);
+  }
+
+  get content(): Buffer {
+    return this.#bytes.subarray(this.#contentAt, this.#end);
   }
 
   get key(): Buffer | null {

@@ -15,12 +15,12 @@ import type { WallMs } from '../../base/times';
 import { Errors } from '../errors';
 import * as batch from './batch';
 import { batchSizeAt, CORRUPT, TORN } from './batches';
-import { encodeRecords, wrapRecords } from './builder';
+import { copyRecords, wrapRecords } from './builder';
 import { asBuffer } from './bytes';
 import { ZstdUnavailableError } from './compression/zstd';
 import { CorruptRecordError, DecompressionLimitError } from './corrupt-record-error';
 import { MAX_MESSAGE_SET_BYTES, toRecordBatch } from './message-set';
-import { decompressedRecords, type RecordsBytes, readAllRecords } from './record';
+import { decompressedRecords, type RecordsBytes, readRecords } from './record';
 import { type Walk, walkRecords } from './walk';
 
 /** Topic settings. */
@@ -409,14 +409,10 @@ function encodeAgain(
   whole: Buffer,
   settings: ValidationSettings,
 ): { readonly records: Uint8Array; readonly baseTimestamp: bigint } {
-  const records = readAllRecords(whole, 0, settings.maxDecompressedBytes).map((record) => ({
-    timestamp: record.exactTimestamp,
-    key: record.key,
-    value: record.value,
-    headers: record.headers,
-  }));
-  const baseTimestamp = records[0]?.timestamp ?? BigInt(batch.NO_TIMESTAMP);
-  return { records: encodeRecords(records, baseTimestamp), baseTimestamp };
+  const records = readRecords(whole, 0, settings.maxDecompressedBytes);
+  const [first] = readRecords(whole, 0, settings.maxDecompressedBytes);
+  const baseTimestamp = first?.exactTimestamp ?? BigInt(batch.NO_TIMESTAMP);
+  return { records: copyRecords(records, baseTimestamp, 'consecutive'), baseTimestamp };
 }
 
 function accept(

@@ -8,6 +8,7 @@ import { errorMessage } from '../../base/system-error';
 import type { WallMs } from '../../base/times';
 import { crashOnBug } from '../../platform/crash';
 import type { Offload, OffloadTask } from '../../platform/platform';
+import { WorkerLostError } from '../../platform/worker-lost-error';
 import { walkBatches } from '../../protocol/records/batches';
 import { asBuffer } from '../../protocol/records/bytes';
 import type { StorageContext } from '../context';
@@ -61,7 +62,7 @@ export class Cleaning {
 
   /**
    * Ends before the plan's end offset if the map gets full. Rejects with CleaningAbortedError,
-   * CorruptLogError or an error of the disk. The segments that were swapped until then stay.
+   * CorruptLogError, WorkerLostError or an error of the disk. Finished swaps stay.
    */
   async run(): Promise<void> {
     const { segments, path } = this.#log;
@@ -118,10 +119,9 @@ export class Cleaning {
     const { firstDirtyOffset, endOffset } = this.#plan;
     const { segments } = this.#log;
     const { map } = this.#tools;
-    const dirty = segments.list.slice(
-      segments.indexOf(firstDirtyOffset),
-      segments.indexOf(endOffset),
-    );
+    const dirty = segments.list
+      .slice(segments.indexOf(firstDirtyOffset))
+      .filter(({ baseOffset }) => baseOffset < endOffset);
     let keyCount: number | undefined;
     for (const bytes of this.#read(dirty)) {
       const { flags } = classifier.classify(bytes);
@@ -157,9 +157,11 @@ export class Cleaning {
         this.#bytesAfter += kept.length;
         await this.#throttle(bytes.length + kept.length);
       }
+      this.#throwIfAborted();
       cleaned.deactivate(group.at(-1)?.modifiedAt ?? this.#startedAt);
       // These snapshots can have open transactions whose markers the new segment no longer has.
-      for (const old of group) segments.snapshots.remove(old.baseOffset);
+      const next = segments.at(segments.indexOf(baseOffset) + group.length);
+      segments.snapshots.removeWhere((offset) => offset < next.baseOffset);
       await this.#step(cleaned.sync());
       await this.#step(context.disk.syncFolder(path));
       this.#throwIfAborted();
@@ -223,6 +225,7 @@ export class Cleaning {
   #inWorker<Input, Output>(task: OffloadTask<Input, Output>, input: Input): Promise<Output> {
     // Errors lose their class between threads. None of them is the fault of the disk.
     const running = this.#tools.offload.run(task, input).catch((cause: unknown) => {
+      if (cause instanceof WorkerLostError) throw cause;
       throw new CorruptLogError(errorMessage(cause), { cause });
     });
     return this.#step(running);

@@ -7,6 +7,7 @@ import { OperatorError } from '../../base/operator-error';
 import { coalesceCalls } from '../../platform/coalesce-calls';
 import { crash, crashOnBug } from '../../platform/crash';
 import type { Offload, Timer } from '../../platform/platform';
+import { WorkerLostError } from '../../platform/worker-lost-error';
 import type { Settings } from '../../settings/settings';
 import { nextTurn } from '../background-tasks';
 import type { StorageContext } from '../context';
@@ -36,6 +37,8 @@ const LOGS_PER_TURN = 256;
 const MAX_READ_BYTES = 1024 * 1024;
 /** For one cleaning, as in Kafka. */
 const MAX_MAP_BYTES = 2 ** 31 - 1;
+/** If the worker thread ends in this many cleanings of a log in a row, the log is the cause. */
+const MAX_LOST_WORKERS = 3;
 const COORDINATOR_TOPICS = [OFFSETS_TOPIC, TRANSACTIONS_TOPIC];
 /** About 10,000 commits. */
 const COORDINATOR_ROLL_BYTES = 1024 * 1024;
@@ -46,6 +49,7 @@ export class LogCleaner {
   readonly #targets: CleanerTargets;
   readonly #throttler: Throttler;
   readonly #uncleanable = new WeakSet<Log>();
+  readonly #lostWorkers = new WeakMap<Log, number>();
   /**
    * The memory of each thread's map. The garbage collector frees shared memory late, so cleanings
    * reuse it while it exists.
@@ -145,6 +149,7 @@ export class LogCleaner {
         if (plan === undefined || plan.firstDirtyOffset >= endOffset) break;
         await this.#newCleaning(plan, thread).run();
         this.#cleanings++;
+        this.#lostWorkers.delete(log);
       }
     } catch (error) {
       this.#failed(log, error);
@@ -195,6 +200,13 @@ export class LogCleaner {
     return !log.isClosed && log.failure === undefined && !this.#uncleanable.has(log);
   }
 
+  #mayTryNewWorker(log: Log, error: unknown): boolean {
+    if (!(error instanceof WorkerLostError)) return false;
+    const count = (this.#lostWorkers.get(log) ?? 0) + 1;
+    this.#lostWorkers.set(log, count);
+    return count < MAX_LOST_WORKERS;
+  }
+
   #failed(log: Log, cause: unknown): void {
     crashOnBug(this.#context.clock, cause);
     if (cause instanceof CleaningAbortedError || log.isClosed) return;
@@ -202,7 +214,7 @@ export class LogCleaner {
     const error = folder.toStorageError(`compacting ${path}`, cause);
     // A folder that went offline has logged why.
     if (folder.isOffline) return;
-    if (error instanceof StorageError) {
+    if (error instanceof StorageError || this.#mayTryNewWorker(log, error)) {
       this.#context.log.recurring('warn', 'compaction is delayed', { path, error });
       return;
     }

@@ -8,9 +8,10 @@ import type { WallMs } from '../../base/times';
 import type { OffloadTask } from '../../platform/platform';
 import * as batch from '../../protocol/records/batch';
 import { batchPositions } from '../../protocol/records/batches';
-import { encodeRecords, wrapRecords } from '../../protocol/records/builder';
+import { copyRecords, wrapRecords } from '../../protocol/records/builder';
 import { asBuffer } from '../../protocol/records/bytes';
 import { CorruptRecordError } from '../../protocol/records/corrupt-record-error';
+import { storedMessageToBatch } from '../../protocol/records/message-set';
 import { type BatchRecord, readRecords } from '../../protocol/records/record';
 import { hasValidCrc } from '../segment/batch-header';
 import { ABORTED, KEEPS_HEADER, UNUSED_MARKER } from './batch-classifier';
@@ -61,6 +62,7 @@ function collectKeys(input: KeysInput): KeysOutput {
   let keyCount = input.keyCount ?? 0;
   for (const [bytes, flags] of checkedBatches(input)) {
     if (flags & ABORTED || batch.isControl(bytes, 0)) continue;
+    if (batch.lastOffset(bytes, 0) < input.firstDirtyOffset) continue;
     for (const { key, offset } of readRecords(bytes)) {
       if (key === null || offset < input.firstDirtyOffset) continue;
       if (keyCount === input.map.capacity) return { keyCount, fullAt: offset };
@@ -76,7 +78,10 @@ function filterRecords(input: FilterInput): Uint8Array {
   const output: Uint8Array[] = [];
   for (const [bytes, flags] of checkedBatches(input)) {
     const records = neededRecords(bytes, flags, map, input);
-    const willExpire = flags & UNUSED_MARKER || records.some(({ value }) => value === null);
+    // A tombstone beyond the map has not removed the old values yet, so its time must not start.
+    const isInMap = batch.lastOffset(bytes, 0) < input.mapEndOffset;
+    const willExpire =
+      flags & UNUSED_MARKER || (isInMap && records.some(({ value }) => value === null));
     if (records.length === 0) {
       if (flags & KEEPS_HEADER) output.push(withoutRecords(bytes));
     } else if (willExpire && !batch.hasDeleteHorizon(bytes, 0)) {
@@ -119,11 +124,13 @@ function* checkedBatches(input: Batches): Generator<[bytes: Buffer, flags: numbe
   const all = asBuffer(input.bytes);
   for (const [index, at] of batchPositions(all).entries()) {
     const bytes = all.subarray(at, at + batch.sizeInBytes(all, at));
-    if (!hasValidCrc(bytes, 0, bytes.length) || batch.magic(bytes, 0) < 2) {
+    if (!hasValidCrc(bytes, 0, bytes.length)) {
       const offset = batch.baseOffset(bytes, 0);
       throw new CorruptRecordError(`the batch at offset ${offset} has a wrong checksum`);
     }
-    yield [bytes, input.flags[index] as number];
+    // As in Kafka 4, compaction converts the formats from before Kafka 0.11.
+    const converted = batch.magic(bytes, 0) < 2 ? storedMessageToBatch(bytes) : bytes;
+    yield [converted, input.flags[index] as number];
   }
 }
 
@@ -133,13 +140,12 @@ function withRecords(bytes: Buffer, records: readonly BatchRecord[], newHorizon?
   const horizon = newHorizon ?? header.deleteHorizonMs;
   const baseTimestamp = horizon ?? (records[0] as BatchRecord).exactTimestamp;
   let maxTimestamp = BigInt(batch.NO_TIMESTAMP);
-  const relative = records.map(({ offsetDelta, exactTimestamp, key, value, headers }) => {
+  for (const { exactTimestamp } of records) {
     if (exactTimestamp > maxTimestamp) maxTimestamp = exactTimestamp;
-    return { offset: offsetDelta, timestamp: exactTimestamp, key, value, headers };
-  });
+  }
   const attributes = header.attributes | (horizon === undefined ? 0 : batch.DELETE_HORIZON_FLAG);
   return wrapRecords(
-    encodeRecords(relative, baseTimestamp),
+    copyRecords(records, baseTimestamp, 'unchanged'),
     { ...header, attributes, baseTimestamp, maxTimestamp, recordCount: records.length },
     header.compression as batch.CompressionType,
   );
