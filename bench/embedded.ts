@@ -40,23 +40,24 @@ async function measure(
   process.stdout.write(`  reset  ${described(await resetCosts(await start(), repetitions))}\n`);
 }
 
-/** Before each reset, a test has created a topic, written records and committed an offset. */
+/** Before each reset, a test has created a topic, and a connected member has read records. */
 async function resetCosts(embedded: Embedded, repetitions: number): Promise<Cost[]> {
   const { Kafka, logLevel }: typeof import('kafkajs') = require('kafkajs');
-  const admin = new Kafka({ brokers: embedded.brokers, logLevel: logLevel.NOTHING }).admin();
+  const consumer = new Kafka({ brokers: embedded.brokers, logLevel: logLevel.NOTHING }).consumer({
+    groupId: 'g',
+    maxWaitTimeInMs: 50,
+  });
   const messages = Array.from({ length: 100 }, (_, value) => ({ value }));
   const costs: Cost[] = [];
-  await admin.connect();
+  await consumer.connect();
+  await consumer.subscribe({ topic: 't', fromBeginning: true });
+  await consumer.run({ eachMessage: async () => undefined });
   for (let round = 0; round <= repetitions; round++) {
     for (const topic of ['t', 'other']) await embedded.produce(topic, messages);
-    await admin.setOffsets({
-      groupId: 'g',
-      topic: 't',
-      partitions: [{ partition: 0, offset: '1' }],
-    });
+    await embedded.waitForLag('g');
     costs.push(await costOf(() => embedded.reset()));
   }
-  await admin.disconnect();
+  await consumer.disconnect();
   await embedded.stop();
   return costs;
 }

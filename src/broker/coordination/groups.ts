@@ -59,7 +59,8 @@ export class GroupCoordinatorService extends CoordinatorRuntime<
     super.onMetadataUpdate(image, delta);
     const topics = [...delta.deletedTopics.values()].filter(({ name }) => name !== OFFSETS_TOPIC);
     if (topics.length === 0) return;
-    for (const partition of this.partitions()) {
+    for (const [partition, { decider, runner }] of this.terms) {
+      if (runner.phase === 'leading' && decider.state.lastOffset < 0) continue;
       this.#removeOffsets(partition, topics).catch(this.#context.failed);
     }
   }

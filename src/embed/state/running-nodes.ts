@@ -76,6 +76,7 @@ export class RunningNodes {
 
   /** Waits for work of the nodes. If a node is killed or paused, its promises never settle. */
   finish(work: readonly Promise<unknown>[]): Promise<unknown> {
+    if (work.length === 0) return Promise.resolve();
     const started = this.all;
     return new Promise((resolve, reject) => {
       const check = (): void => {

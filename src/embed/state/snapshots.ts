@@ -62,6 +62,12 @@ export async function restore(
 ): Promise<void> {
   const { nodes, time } = parts;
   await nodes.until(() => fencedNode(nodes));
+  const kept = new Set(saved.topics.map(({ id }) => id));
+  for (const { topic, topicId, log } of nodes.replicas) {
+    if (kept.has(topicId) || isInternalTopic(topic)) continue;
+    // Otherwise the records of all tests of the last minute would stay in memory.
+    log?.updateSettings({ ...log.settings, fileDeleteDelayMs: 0 });
+  }
   await nodes.changeMetadata((image) => deletionRecords(image, saved));
   await nodes.changeMetadata((image) => restoringRecords(image, saved));
   await nodes.when(
@@ -71,12 +77,14 @@ export async function restore(
       return replaceState(parts, saved);
     },
   );
-  // After a crash, old checkpoints would apply to the new logs.
-  await nodes.finish(
-    nodes.all.flatMap(({ logs }) => logs.folders.map((folder) => folder.checkpointsCleaned())),
-  );
+  if ([...saved.logs.values()].some(({ startOffset }) => startOffset > 0)) {
+    // A start offset survives a kill only if it is in a checkpoint.
+    const folders = nodes.all.flatMap(({ logs }) => logs.folders);
+    await nodes.finish(folders.map((folder) => folder.checkpointsCleaned()));
+  }
   await answerEarlierFetches(time.clock);
-  await nodes.until(() => nodes.unsettled());
+  // Coordinators load the saved offsets.
+  if (saved.logs.size > 0) await nodes.until(() => nodes.unsettled());
 }
 
 /** Changes everything in one turn, so that no request sees a part of it. */

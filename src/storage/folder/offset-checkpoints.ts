@@ -102,6 +102,8 @@ export class OffsetCheckpoints {
     const key = checkpointKey(partition);
     for (const [file, written] of this.#written) {
       if (!written.includes(`\n${key} `)) continue;
+      // Offset 0 is right for the new log too. In the cleaner's file it says that there are gaps.
+      if (file !== CLEANER_OFFSET_FILE && written.includes(`\n${key} 0\n`)) continue;
       const kept = [...decodeOffsets(written)].filter(([other]) => other !== key);
       this.#overwrite(file, encodeCheckpoint(kept.map(([other, offset]) => `${other} ${offset}`)));
     }
