@@ -2,6 +2,7 @@
 import type { KafkaNode } from '../../broker/node';
 import { keepProcessAlive } from '../../platform/keep-alive';
 import type { Platform } from '../../platform/platform';
+import { checkFields, rule } from '../helpers/arguments';
 import { advanceTime, parseDuration } from './advance-time';
 import { type BrokerTime, REAL_TIME } from './broker-time';
 import type { LiveClients } from './live-clients';
@@ -63,11 +64,10 @@ export class ClusterState implements StateHelpers {
 
   async advanceTime(duration: number | string, options: AdvanceTimeOptions = {}): Promise<void> {
     const durationMs = parseDuration(duration);
-    const { sessions = false, ...others } = options;
-    if (typeof sessions !== 'boolean' || Object.keys(others).length > 0) {
-      throw new TypeError('The only option of advanceTime is `sessions`, which is true or false.');
-    }
-    await this.#inOrder(() => advanceTime(this.#parts, durationMs, sessions));
+    checkFields('advanceTime', 'options', options, {
+      sessions: rule('true or false', (value) => typeof value === 'boolean'),
+    });
+    await this.#inOrder(() => advanceTime(this.#parts, durationMs, options.sessions === true));
   }
 
   #restore(saved: SavedState): Promise<void> {

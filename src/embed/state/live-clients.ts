@@ -9,9 +9,10 @@ import type { RequestOf, ResponseDraft } from '../../protocol/api';
 import type { ConsumerGroupHeartbeat } from '../../protocol/apis/consumer-group-heartbeat';
 import type { EndTxn } from '../../protocol/apis/end-txn';
 import type { LeaveGroup } from '../../protocol/apis/leave-group';
+import { OffsetCommit } from '../../protocol/apis/offset-commit';
 import type { OffsetFetch } from '../../protocol/apis/offset-fetch';
 import type { SyncGroup } from '../../protocol/apis/sync-group';
-import { Errors } from '../../protocol/errors';
+import { type ErrorCode, Errors } from '../../protocol/errors';
 import type { Partition } from '../../replication/partition/partition';
 import type { InFlightRequest } from '../../server/connection/in-flight-request';
 import { handleRequest, type RequestInterceptor } from '../../server/dispatch';
@@ -45,8 +46,8 @@ interface Member extends MemberIds {
   session: Session;
   /** The broker epoch of that coordinator. */
   brokerEpoch: BrokerEpoch | undefined;
-  /** At the reset, it had not come back from a restart of its coordinator. */
-  isReconnecting?: boolean;
+  /** Its client was a member before a reset, too. */
+  readonly hasRejoined: boolean;
   /** In monotonic time. Undefined until a reset ends its group. */
   withheldUntilMs?: number;
 }
@@ -57,6 +58,8 @@ export class LiveClients implements RequestInterceptor {
   readonly #awaited = new Set<Member>();
   /** The offsets that OffsetFetch has returned since the last reset. */
   readonly #resumeOffsets = new Map<string, bigint>();
+  /** Where a client was before the reset, until it reads the partition again. */
+  readonly #oldOffsets = new Map<string, bigint>();
   /** The latest connection of each transactional id. */
   readonly #producers = new Map<string, Session>();
   /** The transactional ids whose producers do not know that a reset ended their transaction. */
@@ -72,10 +75,7 @@ export class LiveClients implements RequestInterceptor {
   handle(request: InFlightRequest, services: Services): unknown {
     switch (request.handler.api.name) {
       case 'Fetch':
-        if (this.#awaited.size > 0) request.session.fetchGuard ??= this.#guardOfNewConnections;
-        break;
-      case 'JoinGroup':
-        this.#joins(request);
+        if (this.#wasReset) request.session.fetchGuard ??= this.#guardOfNewConnections;
         break;
       case 'LeaveGroup':
         this.#leaves(request.body as RequestOf<typeof LeaveGroup>);
@@ -84,8 +84,9 @@ export class LiveClients implements RequestInterceptor {
         return this.#sync(request, services);
       case 'ConsumerGroupHeartbeat':
         return this.#consumerGroupHeartbeat(request, services);
-      case 'Heartbeat':
       case 'OffsetCommit':
+        return this.#commit(request, services);
+      case 'Heartbeat':
       case 'TxnOffsetCommit':
         return this.#refuseEnded(request, services) ?? run(request, services);
       case 'OffsetFetch':
@@ -109,13 +110,16 @@ export class LiveClients implements RequestInterceptor {
     const nowMs = this.clock.monotonicMs();
     this.#wasReset = true;
     this.#resumeOffsets.clear();
+    const awaitedBefore = new Set(this.#awaited);
     this.#awaited.clear();
     for (const member of this.#members.values()) {
       member.withheldUntilMs ??= nowMs + NOTICE_TIMEOUT_MS;
-      member.isReconnecting = !nodes.some(
+      // It has not come back yet from a restart of its coordinator.
+      const isReconnecting = !nodes.some(
         (node) => node.brokerRole.brokerEpoch === member.brokerEpoch,
       );
-      const mayReturn = member.isReconnecting && nowMs < member.withheldUntilMs;
+      const mayReturn =
+        (isReconnecting || awaitedBefore.has(member)) && nowMs < member.withheldUntilMs;
       if (mayReturn || this.open.has(member.session)) this.#awaited.add(member);
     }
     for (const id of transactionalIds) remember(this.#endedTransactions, id, true);
@@ -135,36 +139,44 @@ export class LiveClients implements RequestInterceptor {
       rejects: (partition, fetchOffset, clientId) => {
         if (fetched.has(partition)) return false;
         fetched.add(partition);
-        const { topic, index, startOffset } = partition;
-        const resumeOffset = this.#resumeOffsets.get(`${topic} ${index} ${clientId}`);
-        return fetchOffset > startOffset && fetchOffset !== resumeOffset;
+        const key = readerKey(partition.topic, partition.index, clientId);
+        const isOld =
+          fetchOffset > partition.startOffset && fetchOffset !== this.#resumeOffsets.get(key);
+        if (isOld) remember(this.#oldOffsets, key, fetchOffset);
+        return isOld;
       },
       withholds: (partition, clientId) => this.#withholds(partition, clientId, true),
     };
   }
 
-  /** A member that got new records before it joins again would then read them a second time. */
   #withholds(partition: Partition, clientId: string | null, isOldConnection: boolean): boolean {
+    if (this.#awaitsMember(partition, clientId, isOldConnection)) return true;
+    this.#oldOffsets.delete(readerKey(partition.topic, partition.index, clientId));
+    return false;
+  }
+
+  /** A member that got new records before it joins again would then read them a second time. */
+  #awaitsMember(partition: Partition, clientId: string | null, isOldConnection: boolean): boolean {
     if (this.#awaited.size === 0) return false;
     const nowMs = this.clock.monotonicMs();
     const isOwner = (member: Member) => member.clientId === clientId && owns(member, partition);
     const owners = [...this.#awaited].filter(
       (one) => nowMs < (one.withheldUntilMs ?? 0) && isOwner(one),
     );
-    const isConnected = owners.some(({ session }) => this.open.has(session));
-    if (isConnected && isOldConnection) return true;
-    if (!isConnected && !owners.some(({ isReconnecting }) => isReconnecting)) return false;
+    if (owners.length === 0) return false;
+    if (isOldConnection && owners.some(({ session }) => this.open.has(session))) return true;
     // If a new member may have sent the Fetch, it must not wait for one that may never come back.
     return ![...this.#members.values()].some(
       (one) => one.withheldUntilMs === undefined && isOwner(one),
     );
   }
 
-  /**
-   * All clients join again after UNKNOWN_MEMBER_ID. The coordinator would say GROUP_ID_NOT_FOUND,
-   * which some treat as fatal, or accept old offsets from a client that has dropped its member id.
-   */
-  #refuseEnded(request: InFlightRequest, services: Services): unknown {
+  /** Makes the client join again. The coordinator may say GROUP_ID_NOT_FOUND, which is fatal. */
+  #refuseEnded(
+    request: InFlightRequest,
+    services: Services,
+    errorCode: ErrorCode = Errors.UNKNOWN_MEMBER_ID,
+  ): unknown {
     const { handler, body, apiVersion } = request;
     const member = this.#senderOf(request);
     if (member === undefined) return undefined;
@@ -174,19 +186,40 @@ export class LiveClients implements RequestInterceptor {
     if (member.withheldUntilMs === undefined) return undefined;
     const untilMs = this.clock.monotonicMs() + REJOIN_TIMEOUT_MS;
     if (isOwn) member.withheldUntilMs = Math.min(member.withheldUntilMs, untilMs);
-    return handler.api.errorResponse(body, Errors.UNKNOWN_MEMBER_ID, apiVersion);
+    return handler.api.errorResponse(body, errorCode, apiVersion);
+  }
+
+  /**
+   * A commit of offsets from before the reset succeeds without an effect, as if it had come just
+   * before. An error would end many services. Some clients send it after they have joined again.
+   */
+  #commit(request: InFlightRequest, services: Services): unknown {
+    const member = this.#wasReset ? this.#senderOf(request) : undefined;
+    if (member === undefined) return run(request, services);
+    const body = request.body as RequestOf<typeof OffsetCommit>;
+    const hasOffset = (matches: (offset: bigint, key: string) => boolean): boolean =>
+      body.topics.some((topic) =>
+        topic.partitions.some(({ partitionIndex, committedOffset }) =>
+          matches(
+            committedOffset,
+            readerKey(nameOf(topic, services), partitionIndex, request.clientId),
+          ),
+        ),
+      );
+    const isEnded = member.withheldUntilMs !== undefined;
+    // kafkajs commits -1 or -2 after OFFSET_OUT_OF_RANGE. An error makes it join at once.
+    if (isEnded && hasOffset((offset) => offset < 0)) return this.#refuseEnded(request, services);
+    const isOld =
+      isEnded ||
+      (member.hasRejoined && hasOffset((offset, key) => this.#oldOffsets.get(key) === offset));
+    if (!isOld) return run(request, services);
+    return OffsetCommit.errorResponse(body, Errors.NONE, request.apiVersion);
   }
 
   #senderOf({ body, session }: InFlightRequest): Member | undefined {
     const ids = body as MemberIds;
     if (ids.memberId !== '') return this.#members.get(memberKey(ids));
     return [...this.#awaited].find((one) => one.session === session && one.groupId === ids.groupId);
-  }
-
-  #joins(request: InFlightRequest): void {
-    const member = this.#senderOf(request);
-    // A member of a living group stays known: it may keep its partitions during a rebalance.
-    if (member?.withheldUntilMs !== undefined) this.#forget(member);
   }
 
   #leaves({ groupId, memberId, members }: RequestOf<typeof LeaveGroup>): void {
@@ -214,8 +247,11 @@ export class LiveClients implements RequestInterceptor {
 
   async #consumerGroupHeartbeat(request: InFlightRequest, services: Services): Promise<unknown> {
     const body = request.body as RequestOf<typeof ConsumerGroupHeartbeat>;
-    if (body.memberEpoch === 0) this.#joins(request);
-    const result = this.#refuseEnded(request, services) ?? run(request, services);
+    const refusal =
+      body.memberEpoch === 0
+        ? undefined
+        : this.#refuseEnded(request, services, Errors.FENCED_MEMBER_EPOCH);
+    const result = refusal ?? run(request, services);
     if (body.memberEpoch < 0) this.#forget(body);
     const response = (await result) as ResponseDraft<typeof ConsumerGroupHeartbeat>;
     if (response.assignment && body.memberEpoch >= 0) {
@@ -232,12 +268,20 @@ export class LiveClients implements RequestInterceptor {
     assignment: Assignment,
   ): void {
     const { groupId, memberId } = ids;
-    const { clientId } = request;
+    const { clientId, session } = request;
+    let hasRejoined = this.#members.get(memberKey(ids))?.hasRejoined ?? false;
+    for (const member of this.#awaited) {
+      const isSame = member.session === session || member.memberId === memberId;
+      if (!isSame || member.groupId !== groupId) continue;
+      this.#forget(member);
+      hasRejoined = true;
+    }
     remember(this.#members, memberKey(ids), {
       groupId,
       memberId,
       clientId,
       assignment,
+      hasRejoined,
       ...contactOf(request, services),
     });
   }
@@ -249,10 +293,8 @@ export class LiveClients implements RequestInterceptor {
     if (!isMember) return response;
     for (const { topics = [] } of [response, ...(response.groups ?? [])]) {
       for (const topic of topics) {
-        const { name, topicId = '' } = { topicId: undefined, ...topic };
-        const topicName = name || services.image().topicById(topicId)?.name;
         for (const { partitionIndex, committedOffset } of topic.partitions) {
-          const key = `${topicName} ${partitionIndex} ${request.clientId}`;
+          const key = readerKey(nameOf(topic, services), partitionIndex, request.clientId);
           remember(this.#resumeOffsets, key, committedOffset);
         }
       }
@@ -295,6 +337,18 @@ const owns = ({ assignment }: Member, { topic, topicId, index }: Partition): boo
   assignment.some(
     (one) => (one.topic === topic || one.topicId === topicId) && one.partitions.includes(index),
   );
+
+const readerKey = (topic: string | undefined, index: number, clientId: string | null): string =>
+  `${topic} ${index} ${clientId}`;
+
+/** New versions of requests have the id of a topic instead of its name. */
+const nameOf = (
+  {
+    name,
+    topicId = '',
+  }: { readonly name?: string | undefined; readonly topicId?: Uuid | undefined },
+  services: Services,
+): string | undefined => name || services.image().topicById(topicId)?.name;
 
 const memberKey = ({ groupId, memberId }: MemberIds): string => JSON.stringify([groupId, memberId]);
 

@@ -1,4 +1,5 @@
 /** `advanceTime`, with clients that stay connected and use the real time. */
+import { Kafka, logLevel } from 'kafkajs';
 import { parseDuration } from '../../../src/embed/state/advance-time';
 import { DescribeProducers } from '../../../src/protocol/apis/describe-producers';
 import { ListTransactions } from '../../../src/protocol/apis/list-transactions';
@@ -164,6 +165,32 @@ test('a partition remembers an idempotent producer for a day after its last reco
     });
     expect(topics[0]?.partitions[0]?.activeProducers).toHaveLength(count);
   }
+});
+
+test('a new OAuth token is valid although the clock of the broker is past its expiry', async () => {
+  const broker = await oneBroker({
+    settings: {
+      listeners: 'SASL_PLAINTEXT://localhost:0,PLAINTEXT://localhost:0',
+      'sasl.enabled.mechanisms': 'OAUTHBEARER',
+      'connections.max.reauth.ms': DAY_MS,
+      'listener.name.sasl_plaintext.oauthbearer.sasl.jaas.config':
+        'org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required;',
+    },
+  });
+  await broker.advanceTime('8d');
+  const parts = [{ alg: 'none' }, { sub: 'alice', exp: Date.now() / 1000 + 3600 }];
+  const value = parts
+    .map((part) => `${Buffer.from(JSON.stringify(part)).toString('base64url')}.`)
+    .join('');
+  const sasl = { mechanism: 'oauthbearer', oauthBearerProvider: async () => ({ value }) } as const;
+  const admin = new Kafka({
+    brokers: [`localhost:${broker.port}`],
+    sasl,
+    logLevel: logLevel.NOTHING,
+  }).admin();
+  atEnd(() => admin.disconnect());
+  await admin.connect();
+  expect(await admin.listTopics()).toEqual(['t']);
 });
 
 test('a duration is a number of milliseconds or a text with units', () => {

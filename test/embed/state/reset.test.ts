@@ -1,4 +1,5 @@
 /** `reset`, `snapshot` and `restore`, with clients that stay connected. */
+import { readdirSync } from 'node:fs';
 import {
   AclOperationTypes,
   AclPermissionTypes,
@@ -9,12 +10,15 @@ import {
 import { connectBroker, startBroker } from '../../../src';
 import { AlterClientQuotas } from '../../../src/protocol/apis/alter-client-quotas';
 import { AlterUserScramCredentials } from '../../../src/protocol/apis/alter-user-scram-credentials';
+import { ConsumerGroupHeartbeat } from '../../../src/protocol/apis/consumer-group-heartbeat';
 import { DeleteRecords } from '../../../src/protocol/apis/delete-records';
 import { DescribeClientQuotas } from '../../../src/protocol/apis/describe-client-quotas';
 import { DescribeUserScramCredentials } from '../../../src/protocol/apis/describe-user-scram-credentials';
 import { Fetch } from '../../../src/protocol/apis/fetch';
+import { FindCoordinator } from '../../../src/protocol/apis/find-coordinator';
 import { ListTransactions } from '../../../src/protocol/apis/list-transactions';
 import { Metadata } from '../../../src/protocol/apis/metadata';
+import { OffsetCommit } from '../../../src/protocol/apis/offset-commit';
 import { errorName } from '../../../src/protocol/errors';
 import { eventually } from '../../support/eventually';
 import { ask, connect, inSync } from '../cluster-requests';
@@ -149,6 +153,60 @@ describe('after a reset', () => {
     expect(received).toEqual([...'abcd']);
   });
 
+  test('a member of a KIP-848 group is fenced, and its old offset counts only after it has read again', async () => {
+    const broker = await oneBroker();
+    const channel = await connect(broker.port);
+    atEnd(() => channel.close());
+    const ids = { groupId: 'g', memberId: 'm' };
+    const subscription = {
+      rebalanceTimeoutMs: 300_000,
+      subscribedTopicNames: ['t'],
+      topicPartitions: [],
+    };
+    const heartbeat = (memberEpoch: number) =>
+      channel.request(ConsumerGroupHeartbeat, 1, { ...ids, ...subscription, memberEpoch });
+    const commit = async (generationIdOrMemberEpoch: number) => {
+      const topics = [
+        {
+          name: 't',
+          partitions: [{ partitionIndex: 0, committedOffset: 2n, committedMetadata: '' }],
+        },
+      ];
+      const response = await channel.request(OffsetCommit, 9, {
+        ...ids,
+        generationIdOrMemberEpoch,
+        topics,
+      });
+      const [group] = await broker.groups();
+      return [
+        errorName(response.topics[0]?.partitions[0]?.errorCode ?? -1),
+        group?.partitions[0]?.committedOffset ?? null,
+      ];
+    };
+    await channel.request(FindCoordinator, 0, { key: 'g' });
+    const before = await eventually(async () => (await heartbeat(0)).memberEpoch || undefined);
+    const fetch = await fetcherOf(broker.port);
+    await broker.reset();
+    await broker.produce('t', messages(...'abc'));
+    expect(errorName((await heartbeat(before)).errorCode)).toBe('FENCED_MEMBER_EPOCH');
+    expect(await fetch(2n)).toBe('OFFSET_OUT_OF_RANGE');
+    expect(await commit(before)).toEqual(['NONE', null]);
+    const { memberEpoch } = await heartbeat(0);
+    expect(await commit(memberEpoch)).toEqual(['NONE', null]);
+    await fetch(0n);
+    expect(await commit(memberEpoch)).toEqual(['NONE', 2]);
+  });
+
+  test('a member that then loses the connection to its coordinator reads each new record once', async () => {
+    const broker = await oneBroker();
+    const { received } = await consumerOf(broker);
+    await broker.reset();
+    await broker.inject({ api: 'Heartbeat', times: 1, resetConnection: true });
+    await broker.produce('t', messages('a'));
+    await broker.waitForLag('g', 0, PATIENT);
+    expect(received).toEqual(['a']);
+  });
+
   test('injected faults and the journal are gone', async () => {
     const broker = await oneBroker();
     const producer = await producerOf(broker, { idempotent: false });
@@ -169,6 +227,15 @@ describe('after a reset', () => {
     await broker.kill();
     await broker.restart();
     expect(await contents(broker)).toEqual(['0:d', '1:e', '2:f']);
+  });
+
+  test('the data folder has no files of earlier tests', async () => {
+    const options = withFolder();
+    const broker = await oneBroker(options);
+    for (const topic of ['t', 'other']) await broker.produce(topic, messages('a'));
+    await broker.reset();
+    const names = readdirSync(options.dataFolder as string);
+    expect(names.filter((name) => /^(t|other)-/.test(name))).toEqual(['t-0']);
   });
 
   test('all nodes run, and each replica has only the new records', async () => {
@@ -312,7 +379,7 @@ describe('a single broker', () => {
     expect(await contents(local)).toEqual(['0:a']);
     await broker.reset();
     expect(await contents(local)).toEqual([]);
-    await expect(broker.advanceTime(1, { session: true } as never)).rejects.toThrow('`sessions`');
+    await expect(broker.advanceTime(1, { session: true } as never)).rejects.toThrow('sessions');
   });
 
   test('refuses connections after a kill, and keeps its port and records after a restart', async () => {

@@ -140,6 +140,8 @@ class PartitionsFetch {
   #partitions: readonly FetchRequestPartition[] = [];
   #reads: PartitionRead[] = [];
   #hasWaited = false;
+  /** See `FetchGuard`. */
+  #withheld: Set<Partition> | undefined;
   /** Partitions that the consumer should read from another replica (KIP-392). */
   #preferredReplicas: Map<FetchRequestPartition, NodeId> | undefined;
   #allowedTopics: Map<string, boolean> | undefined;
@@ -221,7 +223,10 @@ class PartitionsFetch {
     if (session.fetchGuard.rejects(partition, fetchOffset, clientId)) {
       return { ...EMPTY_READ, errorCode: Errors.OFFSET_OUT_OF_RANGE };
     }
-    if (!session.fetchGuard.withholds(partition, clientId)) return undefined;
+    // A member that joins while this request waits may discard the response.
+    const wasWithheld = this.#withheld?.has(partition) === true;
+    if (!wasWithheld && !session.fetchGuard.withholds(partition, clientId)) return undefined;
+    this.#withheld = (this.#withheld ?? new Set<Partition>()).add(partition);
     const { highWatermark, lastStableOffset, startOffset } = partition;
     return { ...EMPTY_READ, highWatermark, lastStableOffset, startOffset };
   }
@@ -395,8 +400,7 @@ class PartitionsFetch {
       minBytes: this.#minBytes,
       upTo: this.#upTo,
     };
-    const { session, clientId } = this.context;
-    if (session.fetchGuard?.withholds(partition, clientId) === true) return () => 0;
+    if (this.#withheld?.has(partition) === true) return () => 0;
     if (!this.#isFromFollower) return () => partition.readableBytes(read);
     return () =>
       BigInt(partition.highWatermark) > wanted.highWatermark
