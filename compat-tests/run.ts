@@ -12,9 +12,11 @@ import { suite as crash } from './crash/suite';
 import { suites as nodeVersions } from './embed/node-versions';
 import { suite as embed } from './embed/suite';
 import { suites as fire } from './fire/suite';
+import { suites as groups } from './groups/suite';
 import { suite as java } from './java/suite';
 import { suite as kafkajs } from './kafkajs/suite';
 import { suite as kcat } from './kcat/suite';
+import { suites as librdkafkaGroups } from './librdkafka/consumer-protocol';
 import { suite as librdkafka } from './librdkafka/suite';
 import { suite as mixed } from './mixed/suite';
 import { suite as oldClients } from './old-clients/suite';
@@ -43,6 +45,8 @@ const SUITES: readonly (ForeignSuite | OwnBrokersSuite | ClientTestsSuite)[] = [
   librdkafka,
   oldClients,
   java,
+  ...groups,
+  ...librdkafkaGroups,
   mixed,
   ...security,
   ...fire,

@@ -16,6 +16,7 @@ import { Load, PARTITIONS } from './load';
 import { Reader } from './reader';
 import { committedOffsets, endOffsets, openTransactions } from './rest';
 import { Storm } from './storm';
+import type { GroupProtocol } from './workers/task';
 
 /**
  * Faults begin after each client has committed this many transactions, because some start slowly.
@@ -30,6 +31,7 @@ const SAFE_DOWNGRADE = 2;
 export interface FireOptions {
   readonly clients: readonly FireClient[];
   readonly transactionVersion: 1 | 2;
+  readonly groupProtocol: GroupProtocol;
   readonly nodes: number;
   readonly seconds: number;
   readonly seed: number;
@@ -84,6 +86,9 @@ const SETTINGS = {
   'offsets.topic.num.partitions': '12',
   'transaction.state.log.num.partitions': '12',
   'transaction.abort.timed.out.transaction.cleanup.interval.ms': '1000',
+  // What workers of the classic protocol choose themselves.
+  'group.consumer.session.timeout.ms': '6000',
+  'group.consumer.heartbeat.interval.ms': '1000',
 };
 
 const clientOf = (cluster: LocalCluster): Kafka =>
@@ -104,14 +109,14 @@ async function setVersion(cluster: LocalCluster, maxVersionLevel: number): Promi
 }
 
 async function makeLoads(cluster: LocalCluster, options: FireOptions): Promise<Load[]> {
-  const { folder, rate, seed } = options;
+  const { folder, rate, seed, groupProtocol } = options;
   const kafka = clientOf(cluster);
   const loads: Load[] = [];
   for (const client of options.clients) {
     const classes = join(folder, 'classes');
     mkdirSync(classes, { recursive: true });
     const command = await client.prepare(classes);
-    const load = new Load({ client, command, kafka, cluster, folder, rate, seed });
+    const load = new Load({ client, command, kafka, cluster, folder, rate, seed, groupProtocol });
     await cluster.ask(CreateTopics, 7, {
       topics: [load.input, load.output].map((topic) => ({
         ...{ name: topic, numPartitions: PARTITIONS, replicationFactor: -1 },

@@ -9,7 +9,7 @@ import { Feed } from './feed';
 import { Reader } from './reader';
 import { Slot } from './slot';
 import { Worker, type WorkerCounts } from './worker';
-import type { WorkerTask } from './workers/task';
+import type { GroupProtocol, WorkerTask } from './workers/task';
 
 export const PARTITIONS = 4;
 const TRANSACTION_TIMEOUT_MS = 8_000;
@@ -25,6 +25,7 @@ export interface LoadOptions {
   readonly kafka: Kafka;
   readonly cluster: LocalCluster;
   readonly folder: string;
+  readonly groupProtocol: GroupProtocol;
   readonly rate: number;
   readonly seed: number;
 }
@@ -42,12 +43,13 @@ export class Load {
   /** Reads the output from the beginning during the test. */
   readonly reader: Reader;
   readonly #command: WorkerCommand;
+  readonly #groupProtocol: GroupProtocol;
   readonly #folder: string;
   readonly #servers: string;
   readonly #slots: readonly Slot[];
   readonly #pick: (bound: number) => number;
 
-  constructor({ client, command, kafka, cluster, folder, rate, seed }: LoadOptions) {
+  constructor({ client, command, kafka, cluster, folder, rate, seed, groupProtocol }: LoadOptions) {
     const { name } = client;
     this.client = client;
     this.input = `${name}-input`;
@@ -62,6 +64,7 @@ export class Load {
     const perPartition = Array.from({ length: PARTITIONS }, (_, at) => `${this.group}-${at}`);
     this.transactionalIds = [...workers, ...perPartition];
     this.#command = command;
+    this.#groupProtocol = groupProtocol;
     this.#folder = folder;
     this.#servers = cluster.bootstrapServers;
     this.#slots = workers.map((worker) => {
@@ -121,6 +124,7 @@ export class Load {
       servers: this.#servers,
       worker,
       group: this.group,
+      groupProtocol: this.#groupProtocol,
       input: this.input,
       output: this.output,
       partitions: PARTITIONS,

@@ -29,7 +29,8 @@ async function main(): Promise<void> {
   const folder = typed.folder === undefined ? temporaryFolder() : keptFolder(typed.folder);
   say(
     `${clients.map(({ name }) => name).join(', ')} on ${typed.nodes} nodes for ` +
-      `${typed.seconds} s, transaction.version ${typed.transactionVersion}, seed ${typed.seed}`,
+      `${typed.seconds} s, transaction.version ${typed.transactionVersion}, ` +
+      `${typed.groupProtocol} groups, seed ${typed.seed}`,
   );
   const { figures, violations } = await fire({
     ...typed,

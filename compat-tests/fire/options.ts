@@ -2,10 +2,12 @@
 import { parseArgs } from 'node:util';
 import { numberOf, oneOf } from '../support/command-line';
 import { CLIENTS, type FireClient } from './clients';
+import type { GroupProtocol } from './workers/task';
 
 export interface FireCommand {
   readonly clients: readonly FireClient[];
   readonly transactionVersion: 1 | 2;
+  readonly groupProtocol: GroupProtocol;
   readonly nodes: 1 | 3;
   readonly seconds: number;
   readonly seed: number;
@@ -17,9 +19,11 @@ export interface FireCommand {
 
 export const USAGE = `npm run fire -- [--client kafkajs|librdkafka|java …] [--transaction-version 1|2] [--nodes 1|3]
                [--minutes M | --seconds S] [--seed S] [--rate RECORDS] [--folder KEPT]
+               [--group-protocol classic|consumer]
 
   --client               whose transactions; several work side by side, kafkajs by default
   --transaction-version  the version that is finalized; 2 by default
+  --group-protocol       of the consumers; classic by default, and kafkajs has no other
   --nodes                how many nodes; 3 by default
   --minutes, --seconds   how long workers and brokers are killed; 60 seconds by default
   --seed                 which faults come in which order; 1 by default
@@ -33,6 +37,7 @@ export function parseOptions(args: readonly string[]): FireCommand | undefined {
     options: {
       client: { type: 'string', multiple: true, default: ['kafkajs'] },
       'transaction-version': { type: 'string', default: '2' },
+      'group-protocol': { type: 'string', default: 'classic' },
       nodes: { type: 'string', default: '3' },
       minutes: { type: 'string' },
       seconds: { type: 'string', default: '60' },
@@ -43,7 +48,12 @@ export function parseOptions(args: readonly string[]): FireCommand | undefined {
     },
   });
   if (values.help) return undefined;
+  const groupProtocol = oneOf('group-protocol', ['classic', 'consumer'], values['group-protocol']);
+  if (groupProtocol === 'consumer' && values.client.includes('kafkajs')) {
+    throw new Error('kafkajs has only the classic group protocol: use --client java or librdkafka');
+  }
   return {
+    groupProtocol,
     clients: values.client.map(clientOf),
     transactionVersion:
       oneOf('transaction-version', ['1', '2'], values['transaction-version']) === '1' ? 1 : 2,

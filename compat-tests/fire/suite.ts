@@ -29,6 +29,7 @@ async function underFire(client: FireClient, transactionVersion: 1 | 2): Promise
     const { violations, figures } = await fire({
       clients: [client],
       transactionVersion,
+      groupProtocol: 'classic',
       nodes: 3,
       seconds: SECONDS,
       seed: SEED,

@@ -7,6 +7,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync
 import { availableParallelism, homedir } from 'node:os';
 import { join, parse, resolve } from 'node:path';
 import { isInstalled, run, runWell } from '../support/process';
+import type { Counts } from '../support/suite';
 
 const PACKAGE = '@confluentinc/kafka-javascript';
 /** This version contains librdkafka 2.15.1. */
@@ -18,6 +19,9 @@ const TESTS = [
   ...['0034', '0041', '0052', '0054', '0059', '0061', '0073', '0077', '0081', '0090', '0092'],
   ...['0094', '0097', '0099', '0102', '0103', '0109', '0112', '0115', '0119', '0129', '0130'],
   ...['0135', '0140', '0142'],
+  // Only for the consumer group protocol.
+  ...['0018', '0019', '0026', '0029', '0042', '0045', '0050', '0056', '0069', '0083', '0084'],
+  ...['0089', '0091', '0093', '0113', '0118', '0122', '0132', '0137', '0153'],
 ];
 /** Files that all tests need. */
 const COMMON = 'test rusage testcpp tinycthread tinycthread_extra rdlist sockem sockem_ctrl';
@@ -77,12 +81,13 @@ export async function runTests(
   properties: Readonly<Record<string, string>>,
   folder: string,
   env: Readonly<Record<string, string>> = {},
+  atOnce = 4,
 ): Promise<TestResult[]> {
   if (numbers.length === 0) return [];
   const configuration = join(folder, 'test.conf');
   const lines = Object.entries({ ...properties, 'test.timeout.multiplier': '4' });
   writeFileSync(configuration, lines.map((line) => `${line.join('=')}\n`).join(''));
-  const { stdout, stderr } = await run(runner, ['-L', '-p4'], {
+  const { stdout, stderr } = await run(runner, ['-L', `-p${atOnce}`], {
     // Some tests read files from there.
     cwd: tests,
     timeoutMs: TEST_TIMEOUT_MS,
@@ -109,6 +114,16 @@ export async function runTests(
   const missing = numbers.filter((number) => !results.some(({ name }) => name.startsWith(number)));
   if (missing.length > 0) throw new Error(`${missing} did not run:\n${stderr}\n${printed}`);
   return results;
+}
+
+/** Prints a line for each test, and counts the results. */
+export function printResults(suite: string, results: readonly TestResult[]): Counts {
+  for (const { name, state, seconds, message } of results) {
+    process.stdout.write(`${suite}: ${state} ${name} (${seconds} s) ${message}\n`);
+  }
+  const count = (wanted: string): number => results.filter(({ state }) => state === wanted).length;
+  const [passed, skipped] = [count('PASSED'), count('SKIPPED')];
+  return { passed, skipped, failed: results.length - passed - skipped };
 }
 
 async function fetchSources(): Promise<void> {

@@ -6,7 +6,7 @@ import { writeResults } from '../support/docs';
 import { startOttla, temporaryFolder } from '../support/ottla';
 import { startSecureCluster } from '../support/secure-cluster';
 import type { ClientTestsSuite } from '../support/suite';
-import { missingTests, runTests, type TestResult } from './build';
+import { missingTests, printResults, runTests, type TestResult } from './build';
 
 const ON_ONE_NODE = ['0090', '0094', '0129'];
 const ON_THREE_NODES = [
@@ -35,13 +35,7 @@ export const suite: ClientTestsSuite = {
       ...(await runOnOneNode(ON_ONE_NODE.filter(isWanted))),
       ...(await runOnThreeNodes(isWanted)),
     ];
-    for (const { name, state, seconds, message } of results) {
-      process.stdout.write(`librdkafka: ${state} ${name} (${seconds} s) ${message}\n`);
-    }
-    const count = (wanted: string): number =>
-      results.filter(({ state }) => state === wanted).length;
-    const [passed, skipped] = [count('PASSED'), count('SKIPPED')];
-    const counts = { passed, skipped, failed: results.length - passed - skipped };
+    const counts = printResults('librdkafka', results);
     if (writesDocs) writeResults('librdkafka', VERSION, counts);
     return counts;
   },

@@ -44,8 +44,11 @@ public final class FireWorker {
         reading.put("isolation.level", "read_committed");
         reading.put("enable.auto.commit", "false");
         reading.put("auto.offset.reset", "earliest");
-        reading.put("session.timeout.ms", "6000");
-        reading.put("heartbeat.interval.ms", "1000");
+        reading.put("group.protocol", args[11]);
+        if (args[11].equals("classic")) {
+            reading.put("session.timeout.ms", "6000");
+            reading.put("heartbeat.interval.ms", "1000");
+        }
         reading.put("max.poll.interval.ms", "60000");
         reading.put("max.poll.records", args[8]);
         reading.put("fetch.max.wait.ms", "200");

@@ -10,6 +10,7 @@ from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
 
 (role, servers, worker, group, source, target) = sys.argv[1:7]
 (partitions, timeout_ms, largest, abort_percent, seed) = map(int, sys.argv[7:12])
+protocol = sys.argv[12]
 chance = random.Random(seed)
 shared = {
     'bootstrap.servers': servers,
@@ -48,8 +49,8 @@ consumer = Consumer({
     'isolation.level': 'read_committed',
     'enable.auto.commit': False,
     'auto.offset.reset': 'earliest',
-    'session.timeout.ms': 6000,
-    'heartbeat.interval.ms': 1000,
+    'group.protocol': protocol,
+    **({'session.timeout.ms': 6000, 'heartbeat.interval.ms': 1000} if protocol == 'classic' else {}),
     'fetch.wait.max.ms': 200,
 })
 metadata = None

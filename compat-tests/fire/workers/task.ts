@@ -1,5 +1,7 @@
 /** The arguments of a worker process. They are the same for all languages. */
 
+export type GroupProtocol = 'classic' | 'consumer';
+
 export interface WorkerTask {
   /**
    * `work` processes records. `read` prints the output as lines with `read partition offset value`.
@@ -20,6 +22,7 @@ export interface WorkerTask {
   /** The percentage of transactions that are aborted without a reason. */
   readonly abortPercent: number;
   readonly seed: number;
+  readonly groupProtocol: GroupProtocol;
 }
 
 export const workerArguments = (task: WorkerTask): string[] => [
@@ -27,6 +30,7 @@ export const workerArguments = (task: WorkerTask): string[] => [
   ...[task.partitions, task.transactionTimeoutMs, task.largest, task.abortPercent, task.seed].map(
     String,
   ),
+  task.groupProtocol,
 ];
 
 /** Parses `process.argv`. */
@@ -42,6 +46,7 @@ export function workerTask(argv: readonly string[]): WorkerTask {
     group,
     input,
     output,
+    groupProtocol: argv.at(-1) === 'consumer' ? 'consumer' : 'classic',
   } as const;
   return { ...texts, partitions, transactionTimeoutMs, largest, abortPercent, seed };
 }

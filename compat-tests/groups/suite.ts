@@ -1,0 +1,122 @@
+/** Groups of Java consumers with both protocols (GroupScenarios.java), on ottla and on Kafka. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { tool } from '../java/tools';
+import {
+  compileWithKafka,
+  freePort,
+  kafkaProperties,
+  missingKafka,
+  startKafka,
+  untilOpen,
+} from '../support/apache-kafka';
+import { startOttla, temporaryFolder } from '../support/ottla';
+import { runWell, Server } from '../support/process';
+import type { OwnBrokersSuite } from '../support/suite';
+
+const TIMEOUT_MS = 600_000;
+const SETTINGS = [
+  'group.consumer.heartbeat.interval.ms=100',
+  'group.consumer.min.heartbeat.interval.ms=100',
+  'group.consumer.assignment.interval.ms=50',
+  'offsets.topic.num.partitions=2',
+];
+
+export const suites: readonly OwnBrokersSuite[] = [
+  {
+    name: 'groups',
+    broker: 'own',
+    missing: missingKafka,
+    cases: [
+      {
+        name: 'Java consumers of both protocols share partitions, and migrate in both directions',
+        run: () => withOttla(runScenarios),
+      },
+    ],
+  },
+  {
+    name: 'groups-kafka',
+    isLong: true,
+    broker: 'own',
+    missing: missingKafka,
+    cases: [
+      {
+        name: 'the same scenarios pass on Apache Kafka',
+        run: () =>
+          withOttla(async (setup) => {
+            await setup.replaceBroker('kafka');
+            await runScenarios(setup);
+          }),
+      },
+      {
+        name: 'members keep their partitions when Kafka takes over their group, and then ottla again',
+        run: () => withOttla(takeOver),
+      },
+    ],
+  },
+];
+
+interface Setup {
+  readonly server: string;
+  /** The arguments of `java` that run a scenario. */
+  java(scenario: string): string[];
+  /** Stops the broker, and starts another with the same folder and port. */
+  replaceBroker(kind: 'ottla' | 'kafka'): Promise<void>;
+}
+
+async function runScenarios({ java }: Setup): Promise<void> {
+  const run = (scenario: string) => runWell('java', java(scenario), { timeoutMs: TIMEOUT_MS });
+  await Promise.all(['classic', 'consumer', 'migration'].map(run));
+}
+
+async function takeOver({ server, java, replaceBroker }: Setup): Promise<void> {
+  const consumers = new Server('java', java('takeover'));
+  try {
+    for (const [index, kind] of (['kafka', 'ottla'] as const).entries()) {
+      await consumers.until(new RegExp(`waiting for broker ${index + 1}`), TIMEOUT_MS);
+      await replaceBroker(kind);
+      await tool('TopicCommand', server, '--create', '--topic', `broker-${index + 1}`);
+    }
+    await consumers.until(/^done$/m, TIMEOUT_MS);
+  } finally {
+    await consumers.stop();
+  }
+}
+
+async function withOttla(body: (setup: Setup) => Promise<void>): Promise<void> {
+  const temporary = temporaryFolder();
+  const folder = join(temporary.path, 'data');
+  const java = await compileWithKafka(join(__dirname, 'GroupScenarios.java'), temporary.path);
+  const port = await freePort();
+  const start = {
+    ottla: () =>
+      startOttla(
+        folder,
+        SETTINGS.flatMap((setting) => ['--set', setting]),
+        port,
+      ),
+    kafka: async () => {
+      const file = join(temporary.path, 'kafka.properties');
+      const node = { folder, port, controllerPort: await freePort(), hasStaticVoters: false };
+      writeFileSync(file, kafkaProperties(node) + SETTINGS.join('\n'));
+      const kafka = startKafka(file);
+      await untilOpen(port, kafka);
+      return kafka;
+    },
+  };
+  let broker: { stop(): Promise<void> } = await start.ottla();
+  try {
+    const server = `localhost:${port}`;
+    await body({
+      server,
+      java: (scenario) => java('GroupScenarios', [server, scenario]),
+      replaceBroker: async (kind) => {
+        await broker.stop();
+        broker = await start[kind]();
+      },
+    });
+  } finally {
+    await broker.stop();
+    temporary.end();
+  }
+}

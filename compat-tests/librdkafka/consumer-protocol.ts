@@ -1,0 +1,46 @@
+/** librdkafka's own tests of groups, with the consumer group protocol (KIP-848). */
+import { join } from 'node:path';
+import { freePort } from '../support/apache-kafka';
+import { temporaryFolder } from '../support/ottla';
+import { startSecureCluster } from '../support/secure-cluster';
+import type { ClientTestsSuite } from '../support/suite';
+import { missingTests, printResults, runTests } from './build';
+
+const QUICK = ['0018', '0019', '0029', '0050', '0056', '0069', '0109', '0118', '0119', '0122'];
+/** These wait for many heartbeats, or for sessions to time out. */
+const SLOW = [
+  ...['0026', '0030', '0033', '0042', '0045', '0081', '0083', '0084', '0089', '0091', '0093'],
+  ...['0099', '0102', '0103', '0112', '0113', '0130', '0132', '0137', '0140', '0153'],
+];
+/** The tests wait most of the time. */
+const AT_ONCE = 10;
+
+export const suites: readonly ClientTestsSuite[] = [
+  suiteOf('groups', QUICK),
+  { ...suiteOf('groups-librdkafka', SLOW), isLong: true },
+];
+
+function suiteOf(name: string, tests: readonly string[]): ClientTestsSuite {
+  return {
+    name,
+    missing: missingTests,
+    runTests: async ({ only = '' }) => {
+      const folder = temporaryFolder();
+      const port = await freePort();
+      const cluster = await startSecureCluster(folder.path, {
+        settingsFile: join(__dirname, 'cluster.properties'),
+        ports: (id) => ({ PLAINTEXT: id === 0 ? port : 0, SSL: 0, SASL_PLAINTEXT: 0 }),
+        scramUsers: [],
+      });
+      try {
+        const wanted = tests.filter((test) => new RegExp(only).test(test));
+        const properties = { 'bootstrap.servers': `localhost:${port}` };
+        const env = { TEST_CONSUMER_GROUP_PROTOCOL: 'consumer' };
+        return printResults(name, await runTests(wanted, properties, folder.path, env, AT_ONCE));
+      } finally {
+        await cluster.stop();
+        folder.end();
+      }
+    },
+  };
+}
