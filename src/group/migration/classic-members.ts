@@ -30,6 +30,7 @@ import {
   startRebalanceTimer,
   stopRebalanceTimer,
 } from '../consumer/membership';
+import { keysOf } from '../consumer/partitions';
 import { nextAssignment, reconcile } from '../consumer/reconciliation';
 import { updateEpoch, updateMember } from '../consumer/subscription';
 import { updateTargets } from '../consumer/target-assignment';
@@ -54,6 +55,10 @@ export function join(
   if (!hasId && instanceId === null && caller.apiVersion >= 4)
     return joinError(memberId, Errors.MEMBER_ID_REQUIRED);
   const { member, owned } = readMember(update, { ...request, memberId }, caller);
+  // A member that was removed must learn that its partitions are lost. Else it commits for them.
+  if (hasId && !update.group.members.has(memberId) && keysOf(owned).length > 0) {
+    throw new ApiError(Errors.UNKNOWN_MEMBER_ID);
+  }
   updateMember(update, before, member);
   updateEpoch(update);
   updateTargets(update);

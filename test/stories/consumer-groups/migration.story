@@ -568,3 +568,28 @@
 > time 10s
   info rebalance started: session of member timed out (B-1)
   g is Assigning 4/3 [A@3 t:0+1]
+
+# a cooperative member that was removed cannot rejoin with its old partitions
+> A joins
+  A: generationId 1, leader A-1
+  info rebalance started: member joined (A-1)
+  g is classic, CompletingRebalance 1 [A-1]
+> A syncs A=t:0+1+2+3
+  A: gets t:0+1+2+3
+  g is classic, Stable 1 [A-1]
+> B enters
+  B: epoch 2, gets nothing
+  info rebalance started: member joined (B)
+  g is Reconciling 2/2 [A-1@1 t:0+1+2+3 -> t:0+1; B@2 nothing waits -> t:2+3]
+> time 10s
+  info rebalance started: session of member timed out (A-1)
+  g is Assigning 3/2 [B@2 nothing waits -> t:2+3]
+> B pings
+  B: epoch 3, gets t:0+1+2+3
+  g is Stable 3/3 [B@3 t:0+1+2+3]
+> A joins owns=t:0+1+2+3
+  A: UNKNOWN_MEMBER_ID
+> A joins id=
+  A: generationId 4
+  info rebalance started: member joined (A-2)
+  g is Reconciling 4/4 [A-2@4 nothing waits -> t:2+3; B@3 t:0+1+2+3 -> t:0+1]
