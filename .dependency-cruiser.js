@@ -40,6 +40,12 @@ module.exports = {
     { name: 'no-cycles', severity: 'error', from: {}, to: { circular: true } },
     ...rules,
     {
+      name: 'only-migration-knows-both-group-protocols',
+      severity: 'error',
+      from: { path: '^src/group/(classic|consumer)/', pathNot: '^src/group/consumer/groups\\.ts$' },
+      to: { path: '^src/group/(classic|consumer|migration)/', pathNot: '^src/group/$1/' },
+    },
+    {
       name: 'handlers-never-import-each-other',
       severity: 'error',
       from: { path: '^src/server/handlers/(?!index\\.ts$)' },
