@@ -55,6 +55,7 @@ export const startBrokerNode: StartNode = async (platform, nodeId, scenario, ope
       ...(isAlone ? soleProperties(nodeId) : clusterProperties(nodeId, scenario)),
       ...(scenario.transactions === undefined ? [] : OFTEN),
       ...compactionProperties(scenario),
+      ...Object.entries(scenario.group?.settings ?? {}),
       ...(flushes(scenario) ? [['log.flush.interval.messages', '1'] as const] : []),
     ]),
     localHost: () => host,

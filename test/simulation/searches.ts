@@ -24,7 +24,11 @@ async function firstFailure(
 
 /** Returns the options of a simulation in which the real broker has this bug. */
 export function plantedWorld(plant: Plant, seed: number): WorldOptions {
-  const limits = { ...USUAL_LIMITS, nodes: plant.nodes };
+  const limits = {
+    ...USUAL_LIMITS,
+    nodes: plant.nodes,
+    consumerGroupProbability: plant.needsConsumerGroup ? 1 : 0,
+  };
   const scenario = drawScenario(new Stream(seed, 'scenario'), limits);
   return {
     seed,

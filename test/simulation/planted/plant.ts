@@ -10,6 +10,8 @@ export interface Plant {
   readonly nodes: number;
   /** The search must find the bug within this number of seeds. */
   readonly maxSeeds: number;
+  /** Each simulation has a group with the consumer protocol. Otherwise none has, to save time. */
+  readonly needsConsumerGroup?: true;
   /** Changes the scenario so that the bug has an effect more often. */
   tailor?(scenario: Scenario): Scenario;
   /** Adds the bug to this process, and returns how to remove it. */

@@ -1,5 +1,6 @@
 /** All planted bugs, by name. */
 import { acknowledgesBeforeReplication } from './acknowledges-before-replication';
+import { assignsBeforeRevoking } from './assigns-before-revoking';
 import { keepsEpochAfterTimeout } from './keeps-epoch-after-timeout';
 import { keepsWhatItShouldCut } from './keeps-what-it-should-cut';
 import { marksBeforeDeciding } from './marks-before-deciding';
@@ -12,6 +13,7 @@ export const PLANTS: readonly Plant[] = [
   votesTwice,
   marksBeforeDeciding,
   keepsEpochAfterTimeout,
+  assignsBeforeRevoking,
 ];
 
 export function plantOf(name: string): Plant {

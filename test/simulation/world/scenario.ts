@@ -4,6 +4,7 @@ import type { MemberPlan } from '../clients/group-member';
 import type { ProducerPlan } from '../clients/producer';
 import type { Stream } from '../engine/seeds';
 import type { CrashKind } from '../engine/simulated-disk';
+import { drawGroup, GROUP, type GroupPlan } from '../groups/plan';
 import { drawTransactions, type TransactionsPlan } from '../transactions/plan';
 import { brokersOf, drawShape, plainShape, type Shape } from './shape';
 
@@ -26,6 +27,7 @@ export interface Scenario {
   /** The maximum pauses of the administrators that create, change and delete topics. */
   readonly adminPausesMs: readonly number[];
   readonly transactions?: TransactionsPlan;
+  readonly group?: GroupPlan;
   /** The usual maximum duration of an fsync. */
   readonly syncUs: number;
   readonly safetyMs: number;
@@ -54,6 +56,8 @@ export interface ScenarioLimits {
   readonly maxAdmins: number;
   readonly maxTransactors: number;
   readonly hasCompaction?: boolean;
+  /** Of a group with the consumer protocol; 0 by default. */
+  readonly consumerGroupProbability?: number;
   readonly minSafetyMs: number;
   readonly maxSafetyMs: number;
 }
@@ -63,18 +67,30 @@ export const USUAL_LIMITS: ScenarioLimits = {
   maxMembers: 3,
   maxAdmins: 1,
   maxTransactors: 3,
+  consumerGroupProbability: 0.5,
   minSafetyMs: 10_000,
   maxSafetyMs: 40_000,
 };
 
 export function drawScenario(chance: Stream, limits: ScenarioLimits): Scenario {
-  const scenario = drawWithoutCompaction(chance, limits);
+  return withGroup(chance, withCompaction(chance, drawBasics(chance, limits), limits), limits);
+}
+
+function withCompaction(chance: Stream, scenario: Scenario, limits: ScenarioLimits): Scenario {
   if (limits.hasCompaction !== true || chance.chance(0.6)) return scenario;
   const segmentMs = chance.pick([1000, 3000]);
   return { ...scenario, compaction: { segmentMs, dedupeBufferBytes: chance.pick([240, 1e6]) } };
 }
 
-function drawWithoutCompaction(chance: Stream, limits: ScenarioLimits): Scenario {
+function withGroup(chance: Stream, scenario: Scenario, limits: ScenarioLimits): Scenario {
+  if (!chance.chance(limits.consumerGroupProbability ?? 0)) return scenario;
+  const group = drawGroup(chance);
+  const { partitions } = group;
+  const topic = { name: GROUP, partitions, segmentMs: 60_000, segmentBytes: 2 ** 20 };
+  return { ...scenario, group, topics: [...scenario.topics, topic] };
+}
+
+function drawBasics(chance: Stream, limits: ScenarioLimits): Scenario {
   const partitions = chance.between(1, 4);
   const topic = {
     name: 'records',

@@ -19,6 +19,8 @@ import { SimulatedAdmin } from '../clients/topic-admin';
 import { Machine, USUAL_TRAITS } from '../engine/machine';
 import { SimulatedNetworks } from '../engine/simulated-network';
 import { Simulation } from '../engine/simulation';
+import { SimulatedGroup } from '../groups/group';
+import { Ownership } from '../groups/ownership';
 import type { TransactionCounts } from '../transactions/transaction-history';
 import { WorldTransactions } from '../transactions/world-transactions';
 import { Casualties } from './casualties';
@@ -85,6 +87,7 @@ export class World {
   readonly #scenario: Scenario;
   readonly #faults: readonly Fault[];
   readonly #history = new History();
+  readonly #ownership = new Ownership();
   readonly #watch = new Watch();
   readonly #nodes: readonly SimulatedNode[];
   readonly #strikes: Strikes;
@@ -171,7 +174,7 @@ export class World {
 
     const producers = [...this.#producers(), ...this.#tableWriters()];
     const transactors = this.#transactions.transactors();
-    const readers = [...this.#readers(), ...this.#transactions.readers()];
+    const readers = [...this.#readers(), ...this.#transactions.readers(), ...this.#groups()];
     const admins = [...this.#admins(), ...this.#transactions.admins()];
     for (const client of [...producers, ...transactors, ...readers, ...admins]) {
       client.run().catch((error: unknown) => this.fail(error, 'a client'));
@@ -245,6 +248,14 @@ export class World {
       return new SimulatedMember(platform, cluster, this.#history, plan);
     });
     return [...consumers, ...members];
+  }
+
+  #groups(): readonly Client[] {
+    const { group } = this.#scenario;
+    if (group === undefined) return [];
+    const start = (name: string) => this.#clientProcess(name);
+    const failed = (error: unknown) => this.fail(error, 'a client');
+    return [new SimulatedGroup(group, this.#ownership, start, failed)];
   }
 
   #admins(): readonly Client[] {
@@ -322,6 +333,7 @@ export class World {
     );
     const at = this.#simulation.nowMs.toFixed(3).padStart(12);
     this.#log(`${at} node ${node.id} ${level} ${event} ${details}`);
+    if (event.startsWith('group now uses')) this.#ownership.protocolChanged();
     this.#noteLeader(node, event, fields);
     if (event === 'compacted a log') this.#cleanings += 1;
     const isBug = error instanceof InvariantError || event.startsWith('log cannot be compacted');
