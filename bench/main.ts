@@ -11,6 +11,7 @@ import { KAFKA_CLUSTER, OTTLA_CLUSTER } from './clusters';
 import { measureCurves } from './curves/measure';
 import { measureEmbedded } from './embedded';
 import { measureFailover } from './failover';
+import { groupRows } from './groups';
 import { LoadProcess } from './load';
 import { median } from './median';
 import { parseOptions, type RowsCommand, USAGE } from './options';
@@ -43,12 +44,18 @@ async function main(): Promise<void> {
       return measureFloor(command.repetitions);
     case 'storage':
       return measureStorage(command);
+    case 'groups':
     case 'rows':
       return measureRows(command);
   }
 }
 
-async function measureRows({ isBesideKafka, repetitions, only }: RowsCommand): Promise<void> {
+async function measureRows({
+  measures,
+  isBesideKafka,
+  repetitions,
+  only,
+}: RowsCommand): Promise<void> {
   const kinds = [OTTLA, ...(isBesideKafka ? [KAFKA] : [])];
   const clusters = [OTTLA_CLUSTER, ...(isBesideKafka ? [KAFKA_CLUSTER] : [])];
   for (const kind of kinds) {
@@ -60,6 +67,9 @@ async function measureRows({ isBesideKafka, repetitions, only }: RowsCommand): P
   try {
     const named = ({ name }: Row): boolean => only === undefined || name.includes(only);
     const encrypted = tlsRows().filter(named);
+    if (measures === 'groups') {
+      return await measureAll(kinds, groupRows().filter(named), repetitions, load);
+    }
     const alone = rows(second).filter(named);
     const replicated = replicatedRows().filter(named);
     if (alone.length + encrypted.length + replicated.length === 0)

@@ -8,6 +8,7 @@ npm run bench -- --against floor [--repetitions 5]
 npm run bench -- --failover [--fault kill|stop|freeze] [--times 30] [--profile FILE] [--client wire|kafkajs]
                  [--against kafka] [--kafka-times 10]
 npm run bench -- --curves [--repetitions 3] [--only NAME]
+npm run bench -- --groups [--against kafka] [--repetitions 5] [--only TEXT]
 npm run bench -- --embedded [--repetitions 20]
 npm run bench -- --storage [--partitions 10000] [--only partitions|large|durable]
 
@@ -18,6 +19,7 @@ npm run bench -- --storage [--partitions 10000] [--only partitions|large|durable
   --curves       measures how ottla and Kafka scale, and draws the charts of docs/performance.md
   --embedded     how long one embedded node and three take to start and to stop
   --storage      restart and stop with many partitions and with a log of 100 GiB; the cost of --durable
+  --groups       how consumer groups scale with their members and partitions
   --failover     how long writes wait when a node of three goes
   --fault        how it goes: SIGKILL, SIGTERM or SIGSTOP
   --times        how often the active controller goes, and how often another node
@@ -47,7 +49,7 @@ export interface FloorCommand {
 }
 
 export interface RowsCommand {
-  readonly measures: 'rows';
+  readonly measures: 'rows' | 'groups';
   readonly isBesideKafka: boolean;
   readonly repetitions: number;
   /** Measures only the rows whose names contain this text. */
@@ -163,13 +165,14 @@ function rowsCommand(args: readonly string[]): FloorCommand | RowsCommand {
     options: {
       against: { type: 'string' },
       repetitions: { type: 'string', default: '5' },
+      groups: { type: 'boolean' },
       only: { type: 'string' },
     },
   });
   const repetitions = numberOf('repetitions', values.repetitions);
   if (values.against === 'floor') return { measures: 'floor', repetitions };
   return {
-    measures: 'rows',
+    measures: values.groups ? 'groups' : 'rows',
     isBesideKafka: isBesideKafka(values.against),
     repetitions,
     only: values.only,
