@@ -6,7 +6,7 @@ import { errorMessage } from '../base/system-error';
 import { ApiError, Errors } from './errors';
 
 const MAX_LENGTH = 4_096;
-const MAX_SIZE = 10_000;
+const MAX_SIZE = 5_000;
 /** A class such as `\pL` has hundreds of ranges. */
 const UNICODE_CLASS_SIZE = 200;
 /** To ignore case in a range, RE2 visits each of its characters. There can be 100,000. */
@@ -29,15 +29,15 @@ export function compilePattern(pattern: string): Pattern {
   const { RE2JS }: typeof import('re2js') = require('re2js');
   try {
     const compiled = RE2JS.compile(pattern);
-    return { matches: (text) => compiled.testExact(text), size: compiled.programSize() };
+    // `testExact` builds an automaton. For hostile expressions that takes ten times as long.
+    return { matches: (text) => compiled.matcher(text).matches(), size: compiled.programSize() };
   } catch (error) {
     throw invalid(errorMessage(error));
   }
 }
 
 /**
- * RE2 compiles `x{n}` to n copies of x, so a short expression can take seconds to compile. This
- * estimate errs on the large side.
+ * RE2 compiles `x{n}` to n copies of x, so a short expression can take seconds to compile.
  */
 function estimatedSize(pattern: string): number {
   const count = (part: RegExp): number => pattern.match(part)?.length ?? 0;
@@ -50,8 +50,10 @@ function estimatedSize(pattern: string): number {
   for (const [token, min, max] of pattern.matchAll(TOKEN)) {
     if (min !== undefined) {
       const copies = Math.max(Number(min), Number(max ?? 0), 1);
-      size += last * (copies - 1);
-      last *= copies;
+      // Each optional copy needs one more instruction.
+      const repeated = last * copies + copies - Number(min);
+      size += repeated - last;
+      last = repeated;
     } else if (token === '(') starts.push(size++);
     else if (token === ')') last = ++size - (starts.pop() ?? 0);
     else if (/^([*+?]|\(\?|\\Q)/.test(token)) {
