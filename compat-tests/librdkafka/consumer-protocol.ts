@@ -6,11 +6,11 @@ import { startSecureCluster } from '../support/secure-cluster';
 import type { ClientTestsSuite } from '../support/suite';
 import { missingTests, printResults, runTests } from './build';
 
-const QUICK = ['0018', '0019', '0029', '0050', '0056', '0069', '0109', '0118', '0119', '0122'];
+const QUICK = ['0019', '0029', '0042', '0056', '0069', '0083', '0099', '0102', '0118', '0130'];
 /** These wait for many heartbeats, or for sessions to time out. */
 const SLOW = [
-  ...['0026', '0030', '0033', '0042', '0045', '0081', '0083', '0084', '0089', '0091', '0093'],
-  ...['0099', '0102', '0103', '0112', '0113', '0130', '0132', '0137', '0140', '0153'],
+  ...['0018', '0026', '0030', '0033', '0045', '0050', '0081', '0089', '0091', '0093', '0103'],
+  ...['0109', '0112', '0113', '0119', '0122', '0137', '0140'],
 ];
 /** The tests wait most of the time. */
 const AT_ONCE = 10;

@@ -36,11 +36,11 @@ export function heartbeat(
   if (request.memberEpoch < JOIN_EPOCH) return leave(update, request);
   const before = senderOf(update, request);
   const member = withChanges(before, request, caller);
-  const { memberId, subscribedTopicRegex } = member;
+  const { memberId } = member;
   extendSession(update, member);
 
   const hasOtherTopics = updateMember(update, before, member);
-  if (subscribedTopicRegex) resolveRegex(update, subscribedTopicRegex, caller.mayDescribeTopic);
+  resolveRegex(update, member, caller.mayDescribeTopic);
   updateEpoch(update);
   updateTargets(update);
   const isBehind = hasOtherTopics || !update.group.isReconciled(memberId);
@@ -63,7 +63,7 @@ export function checkHeartbeat(
   apiVersion: number,
   settings: Settings,
 ): void {
-  const problem = problemOf(request, apiVersion);
+  const problem = problemOf(request, apiVersion) ?? sizeProblem(request, settings);
   if (problem !== undefined) throw new ApiError(Errors.INVALID_REQUEST, problem);
   if (request.serverAssignor === null) return;
   const names = assignorNames(settings.get('group.consumer.assignors'));
@@ -89,6 +89,13 @@ function problemOf(request: ConsumerHeartbeatRequest, apiVersion: number): strin
     return 'To join, send a rebalance timeout, a subscription and an empty list of partitions.';
   }
   return undefined;
+}
+
+/** The log accepts larger records of groups, but the coordinator keeps this one in memory. */
+function sizeProblem(request: ConsumerHeartbeatRequest, settings: Settings): string | undefined {
+  const size = request.subscribedTopicNames?.reduce((sum, name) => sum + name.length + 1, 0) ?? 0;
+  if (size <= settings.get('message.max.bytes')) return undefined;
+  return 'The topic names exceed message.max.bytes. Subscribe with a regular expression.';
 }
 
 /** Clients send all fields when they join, and when they may have missed a response. */

@@ -4,6 +4,7 @@
  */
 import { compilePattern } from '../../protocol/patterns';
 import { regexTimer } from '../timers';
+import type { Member } from './member';
 import { areSame } from './partitions';
 import { regexRecord } from './record';
 import type { TopicSearch } from './soft-state';
@@ -14,21 +15,26 @@ const PART_STEPS = 200_000;
 const PART_PAUSE_MS = 10;
 
 /**
- * Starts a search unless the last one is still valid. It finds only topics that the client may
- * describe. Throws INVALID_REGULAR_EXPRESSION.
+ * Starts a search for the member's expression, unless the last one is still valid. It finds only
+ * topics that the client may describe. Throws INVALID_REGULAR_EXPRESSION.
  */
 export function resolveRegex(
   update: ConsumerGroupUpdate,
-  regex: string,
+  member: Member,
   mayDescribe: (topic: string) => boolean,
 ): void {
+  const regex = member.subscribedTopicRegex;
+  if (!regex) return;
   const last = update.soft.searches.get(regex);
   if (last !== undefined && (last.progress !== undefined || isCurrent(update, last))) return;
   const { image, nowMs } = update.now;
   const pattern = compilePattern(regex);
   const names = [...image.topicIdsByName.keys()];
   const progress = { pattern, mayDescribe, names, next: 0, found: [] };
-  searchPart(update, regex, { image, startedAtMs: nowMs, progress });
+  const search = { image, startedAtMs: nowMs, progress };
+  // As in Kafka, a member first gets the topics that it names. librdkafka's tests rely on that.
+  if (last === undefined && member.subscribedTopicNames.length > 0) keep(update, regex, search);
+  else searchPart(update, regex, search);
 }
 
 /** The timer for the next part of a search has expired. */
@@ -67,11 +73,14 @@ function searchPart(update: ConsumerGroupUpdate, regex: string, search: TopicSea
     steps += name.length * pattern.size;
   }
   const progress = next < names.length ? { ...search.progress, next, found } : undefined;
-  update.changeSoft({
-    searches: new Map(update.soft.searches).set(regex, { ...search, progress }),
-  });
+  keep(update, regex, { ...search, progress });
   if (progress === undefined) store(update, regex, found.sort(), search.image.offset);
-  else update.setTimer(regexTimer(update.groupId, regex), PART_PAUSE_MS);
+}
+
+/** A search that is not complete continues after a pause. */
+function keep(update: ConsumerGroupUpdate, regex: string, search: TopicSearch): void {
+  update.changeSoft({ searches: new Map(update.soft.searches).set(regex, search) });
+  if (search.progress) update.setTimer(regexTimer(update.groupId, regex), PART_PAUSE_MS);
 }
 
 function store(

@@ -153,3 +153,21 @@
 > A pings
   A: epoch 3, gets axxxxxxxxxxx:0,bxxxxxxxxxxx:0
   g is Stable 3/3 [A@3 axxxxxxxxxxx:0,bxxxxxxxxxxx:0]
+
+# a member gets the topics that it names before those of its regular expression
+> topic u 1
+> A enters topics=t regex=u
+  A: epoch 2, gets t:0+1+2+3
+  info rebalance started: member joined (A)
+  g is Stable 2/2 [A@2 t:0+1+2+3]
+> time 10ms
+  info rebalance started: the topics that match u changed
+  g is Assigning 3/2 [A@2 t:0+1+2+3]
+> A pings
+  A: epoch 3, gets t:0+1+2+3,u:0
+  g is Stable 3/3 [A@3 t:0+1+2+3,u:0]
+
+# a subscription must fit into a message
+> set message.max.bytes=10
+> A enters topics=orders,payments
+  A: INVALID_REQUEST: The topic names exceed message.max.bytes. Subscribe with a regular expression.
