@@ -14,6 +14,8 @@ const SLOW = [
 ];
 /** The tests wait most of the time. */
 const AT_ONCE = 10;
+/** It gives some requests only 300 ms, so it runs alone. */
+const ADMIN = '0081';
 
 export const suites: readonly ClientTestsSuite[] = [
   suiteOf('groups', QUICK),
@@ -36,7 +38,10 @@ function suiteOf(name: string, tests: readonly string[]): ClientTestsSuite {
         const wanted = tests.filter((test) => new RegExp(only).test(test));
         const properties = { 'bootstrap.servers': `localhost:${port}` };
         const env = { TEST_CONSUMER_GROUP_PROTOCOL: 'consumer' };
-        return printResults(name, await runTests(wanted, properties, folder.path, env, AT_ONCE));
+        const run = (numbers: string[]) => runTests(numbers, properties, folder.path, env, AT_ONCE);
+        const others = await run(wanted.filter((test) => test !== ADMIN));
+        const admin = await run(wanted.filter((test) => test === ADMIN));
+        return printResults(name, [...others, ...admin]);
       } finally {
         await cluster.stop();
         folder.end();
