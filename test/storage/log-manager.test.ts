@@ -118,11 +118,11 @@ describe('a folder with many logs', () => {
     const seen: unknown[] = [];
     const { host, logs, syncsOfLogs } = await written(async () => {
       seen.push(host.text('/d/t-129/leader-epoch-checkpoint'));
-      seen.push(host.disk.exists('/d/recovery-point-offset-checkpoint'));
+      seen.push(host.text('/d/recovery-point-offset-checkpoint'));
       return true;
     });
     await host.close(logs);
-    expect(seen).toEqual(['0\n1\n0 0\n', false]);
+    expect(seen).toEqual(['0\n1\n0 0\n', '0\n0\n']);
     expect(syncsOfLogs()).toEqual([]);
     expect(host.text('/d/recovery-point-offset-checkpoint')).toContain('t 129 1\n');
     expect(host.disk.exists('/d/.kafka_cleanshutdown')).toBe(true);

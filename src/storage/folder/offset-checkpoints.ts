@@ -73,11 +73,17 @@ export class OffsetCheckpoints {
     }
   }
 
+  exists(file: CheckpointFile): boolean {
+    return this.#disk.exists(this.#pathOf(file));
+  }
+
   /** The file survives a power loss when this resolves. */
   async write(file: CheckpointFile, entries: readonly CheckpointEntry[]): Promise<void> {
     const bytes = encodeOffsets(entries);
     const written = this.#written.get(file);
-    if (this.#folder.isOffline || (written === undefined && entries.length === 0)) return;
+    // Recovery must be able to tell a new folder from one whose checkpoints were deleted.
+    const isNeeded = file === RECOVERY_POINT_FILE || written !== undefined || entries.length > 0;
+    if (this.#folder.isOffline || !isNeeded) return;
     const isChanged = !written?.equals(bytes) || this.#unsynced.has(file);
     if (isChanged) {
       this.#folder.assertAvailable(this.#disk);

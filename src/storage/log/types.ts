@@ -122,6 +122,8 @@ export interface LogOptions extends TopicPartition {
   readonly firstDirtyOffset?: Offset | undefined;
   /** The broker was shut down cleanly, so no recovery is needed. */
   readonly isClean: boolean;
+  /** See `RecoveryOptions.isCheckpointMissing`. */
+  readonly isCheckpointMissing?: boolean;
   /** See `RecoveryOptions.isMoved`. */
   readonly isMoved?: boolean;
 }

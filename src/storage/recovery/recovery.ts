@@ -33,6 +33,8 @@ export interface RecoveryOptions {
   readonly startOffset: Offset;
   /** From the checkpoint. Undefined if no compaction of the log has ever begun. */
   readonly firstDirtyOffset?: Offset | undefined;
+  /** Somebody has deleted the recovery points of the folder, so any gap can be from compaction. */
+  readonly isCheckpointMissing?: boolean;
   /** The broker was shut down cleanly. */
   readonly isClean: boolean;
   /** This process wrote the files. They are complete, but durable only to the recovery point. */
@@ -311,6 +313,7 @@ class Recovery {
     if (next === undefined || next.baseOffset <= Math.max(endOffset, this.#gapsAllowedUntil)) {
       return false;
     }
+    if (this.#options.isCheckpointMissing === true) return false;
     // Kafka does not wait for the checkpoint before it compacts.
     if (this.#wasOpenInKafka()) return false;
     // A follower of a compacted log has gaps within its segments, and can lose a tail as well.

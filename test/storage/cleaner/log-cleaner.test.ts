@@ -392,11 +392,11 @@ describe('a segment that compaction emptied', () => {
     return table;
   }
 
-  test.each([CHECKPOINT, RECOVERY_POINTS])(
+  test.each([[[CHECKPOINT]], [[RECOVERY_POINTS]], [[CHECKPOINT, RECOVERY_POINTS]]])(
     'is no lost tail, after many crashes and without %s',
-    async (file) => {
+    async (files) => {
       const table = await crashed();
-      table.disk.remove(file);
+      for (const file of files) table.disk.remove(file);
       for (let crashes = 0; crashes < 4; crashes++) {
         await table.open();
         expect(table.contents).toBe('1:a=2');
