@@ -13,7 +13,12 @@ export type {
   NewMessage,
   TestHelpers,
 } from './embed/helpers/types';
-export { type RunningBroker, type StartBrokerOptions, startBroker } from './embed/start-broker';
+export {
+  type RunnerOptions,
+  type RunningBroker,
+  type StartBrokerOptions,
+  startBroker,
+} from './embed/start-broker';
 export {
   type RunningCluster,
   type StartClusterOptions,

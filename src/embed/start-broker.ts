@@ -57,6 +57,14 @@ const OPTION_NAMES: OptionNames<StartBrokerOptions> = {
   onLog: true,
 };
 
+/** The options of `ottla/jest`, `ottla/vitest` and `ottla/node-test`. */
+export interface RunnerOptions extends Omit<StartBrokerOptions, 'control' | 'onLog'> {
+  /** All workers use one broker, which is never reset. By default, each worker has its own. */
+  readonly shared?: boolean;
+  /** Calls `reset()` before each test. By default, only each test file gets a clean broker. */
+  readonly resetBeforeEach?: boolean;
+}
+
 /** A running broker. */
 export interface RunningBroker extends WithHelpers {
   /** `host:port` of each listener: the `brokers` option of KafkaJS. */
@@ -95,6 +103,16 @@ export function startBroker(options: StartBrokerOptions = {}): Promise<RunningBr
   return keepProcessAlive(() => start(options));
 }
 
+/**
+ * Kafka's 50 partitions spread the coordinators over many brokers. With one broker, they only make
+ * the first group, the first transaction and each restart take twice as long. A data folder keeps
+ * Kafka's defaults, because it may later be part of a cluster.
+ */
+const SMALL_INTERNAL_TOPICS: readonly [string, string][] = [
+  ['offsets.topic.num.partitions', '1'],
+  ['transaction.state.log.num.partitions', '1'],
+];
+
 async function start(options: StartBrokerOptions): Promise<RunningBroker> {
   checkOptions('startBroker()', options, OPTION_NAMES);
   const platform = nodePlatform({
@@ -120,7 +138,12 @@ async function start(options: StartBrokerOptions): Promise<RunningBroker> {
     { ...platform, disk },
     withClientAccess(
       withInternalListeners(
-        new Map([...TEST_SETTINGS, ...properties, ...brokerSettings(options.settings)]),
+        new Map([
+          ...TEST_SETTINGS,
+          ...(dataFolder === undefined ? SMALL_INTERNAL_TOPICS : []),
+          ...properties,
+          ...brokerSettings(options.settings),
+        ]),
       ),
       access,
     ),

@@ -29,6 +29,11 @@ export interface WithHelpers extends TestHelpers, StateHelpers, AsyncDisposable 
   readonly controlUrl: string | undefined;
   readonly controlToken: string | undefined;
   /**
+   * Environment variables for the application: `KAFKA_BOOTSTRAP_SERVERS` and `KAFKA_BROKERS`, and
+   * with the option `control` also `OTTLA_URL` and `OTTLA_TOKEN`.
+   */
+  readonly env: Readonly<Record<string, string>>;
+  /**
    * Closes all connections and stops cleanly. If clients are still connected, prints a line with
    * their names. Can be called twice.
    */
@@ -36,7 +41,7 @@ export interface WithHelpers extends TestHelpers, StateHelpers, AsyncDisposable 
 }
 
 /** Changes and returns `broker`. If it rejects, the cluster is stopped. */
-export async function withHelpers<Broker extends object>(
+export async function withHelpers<Broker extends { readonly bootstrapServers: string }>(
   cluster: EmbeddedCluster,
   { control, seed = 0, dataFolder }: HelperOptions & { readonly dataFolder?: string },
   broker: Broker,
@@ -88,6 +93,11 @@ export async function withHelpers<Broker extends object>(
     ...cluster.stateHelpers,
     controlUrl: port?.url,
     controlToken: port?.token,
+    env: {
+      KAFKA_BOOTSTRAP_SERVERS: broker.bootstrapServers,
+      KAFKA_BROKERS: broker.bootstrapServers,
+      ...(port !== undefined && { OTTLA_URL: port.url, OTTLA_TOKEN: port.token }),
+    },
     stop,
     [Symbol.asyncDispose]: stop,
   };

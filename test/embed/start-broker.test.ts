@@ -51,6 +51,24 @@ async function produce({ brokers }: RunningBroker, topic: string, value: string)
 }
 
 describe('a broker in this process', () => {
+  test('has variables for the control port only if it is open', async () => {
+    const { env, bootstrapServers: address } = await start();
+    expect(env).toStrictEqual({ KAFKA_BOOTSTRAP_SERVERS: address, KAFKA_BROKERS: address });
+    const open = await start({ control: true });
+    expect(open.env).toMatchObject({ OTTLA_URL: open.controlUrl, OTTLA_TOKEN: open.controlToken });
+  });
+
+  test.each([
+    [{}, 1],
+    [{ 'offsets.topic.num.partitions': 3 }, 3],
+  ])('with the settings %j has %i partitions for offsets', async (settings, count) => {
+    const { topics } = await adminOf(await start({ settings }), async (admin) => {
+      await admin.describeGroups(['billing']);
+      return admin.fetchTopicMetadata({ topics: ['__consumer_offsets'] });
+    });
+    expect(topics[0]?.partitions).toHaveLength(count);
+  });
+
   test('returns its address in the forms that clients need', async () => {
     const broker = await start();
     const { host, port, bootstrapServers, brokers } = broker;

@@ -49,12 +49,7 @@ export async function execCommand(args: readonly string[]): Promise<void> {
   broker.failed.catch((error: unknown) => {
     crashCode = reportCrash(error);
   });
-  const exitCode = await run(command, {
-    KAFKA_BOOTSTRAP_SERVERS: broker.bootstrapServers,
-    KAFKA_BROKERS: broker.bootstrapServers,
-    OTTLA_URL: broker.controlUrl,
-    OTTLA_TOKEN: broker.controlToken,
-  });
+  const exitCode = await run(command, broker.env);
   process.exitCode = exitCode || crashCode;
   // The broker needs no stop: its data is in memory, and it does not keep the process alive.
   if (exitCode === 0) return;

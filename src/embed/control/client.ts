@@ -28,6 +28,8 @@ export interface RemoteBroker extends TestHelpers, StateHelpers {
   /** The same as one string: the `bootstrap.servers` option of other clients. */
   readonly bootstrapServers: string;
   readonly clusterId: string;
+  /** `KAFKA_BOOTSTRAP_SERVERS`, `KAFKA_BROKERS`, `OTTLA_URL` and `OTTLA_TOKEN`. */
+  readonly env: Readonly<Record<string, string>>;
   /** What clients need to connect. */
   readonly security: ClientSecurity;
   createTopics(topics: readonly (string | TopicOptions)[]): Promise<void>;

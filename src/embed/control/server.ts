@@ -97,8 +97,8 @@ function call(cluster: EmbeddedCluster, broker: Fields, name: MethodName, fields
   const values = argumentsOf(name, withBytes(name, fields));
   switch (name) {
     case 'info': {
-      const { brokers, bootstrapServers, clusterId, security } = broker;
-      return { brokers, bootstrapServers, clusterId, security };
+      const { brokers, bootstrapServers, clusterId, security, env } = broker;
+      return { brokers, bootstrapServers, clusterId, security, env };
     }
     case 'kill':
     case 'restart':
