@@ -19,6 +19,7 @@ const lower = Object.keys(allowed);
 allowed.server = lower;
 allowed.broker = [...lower, 'server'];
 allowed.embed = [...allowed.broker, 'broker'];
+allowed.runners = [];
 allowed.console = ['base', 'broker', 'client', 'protocol', 'platform', 'settings'];
 allowed.cli = [...allowed.console, 'embed', 'console', 'storage', 'metadata', 'machine'];
 
@@ -30,6 +31,7 @@ const rules = Object.entries(allowed).map(([module, others]) => ({
     path: '^src/',
     pathNot: [
       `^src/(${[module, ...others].join('|')})/`,
+      ...(module === 'runners' ? ['^src/index\\.ts$'] : []),
       ...(module === 'cli' ? ['^src/[a-z-]+/(share/)?records\\.ts$'] : []),
     ],
   },
@@ -75,7 +77,7 @@ module.exports = {
     {
       name: 'no-development-package-in-the-product',
       severity: 'error',
-      from: { path: '^src/' },
+      from: { path: '^src/', pathNot: '^src/runners/vitest/' },
       to: { dependencyTypes: ['npm-dev'] },
     },
   ],

@@ -72,6 +72,15 @@ async function main() {
         'offload-worker': 'src/broker/offload-worker.ts',
       },
     }),
+    // The integrations of test runners are not bundled, so they all load the same dist/index.js.
+    filesOf({ ...common, entryPoints: ['src/runners/**/*.ts'], outbase: 'src', format: 'cjs' }),
+    filesOf({
+      ...common,
+      entryPoints: ['src/runners/**/*.mts'],
+      outbase: 'src',
+      format: 'esm',
+      outExtension: { '.js': '.mjs' },
+    }),
   ]);
   for (const file of [...files.flat(), stamp]) write(file);
 }

@@ -34,7 +34,7 @@ function filesBelow(folder: string): string[] {
 }
 
 const sources: readonly SourceFile[] = filesBelow('src')
-  .filter((path) => path.endsWith('.ts'))
+  .filter((path) => /\.m?ts$/.test(path))
   .map((path) => parse(path, read(path)));
 
 describe('every module', () => {
@@ -91,8 +91,8 @@ describe('sources', () => {
     expect(silent.map(({ path }) => path)).toEqual([]);
   });
 
-  test('use the operating system, clocks and random numbers only in platform and cli', () => {
-    const inside = sources.filter(({ path }) => !/^src\/(platform|cli)\//.test(path));
+  test('use the operating system, clocks and random numbers only in platform, cli and runners', () => {
+    const inside = sources.filter(({ path }) => !/^src\/(platform|cli|runners)\//.test(path));
     expect(inside.flatMap(forbiddenUses)).toEqual([]);
   });
 

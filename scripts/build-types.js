@@ -1,0 +1,54 @@
+/** Writes one file of type declarations for each export of the package. */
+const { posix, resolve } = require('node:path');
+const { rollup } = require('rollup');
+const { dts } = require('rollup-plugin-dts');
+const ts = require('typescript');
+const manifest = require('../package.json');
+
+const root = resolve(__dirname, '..');
+const files = Object.values(manifest.exports).flatMap(
+  ({ types }) => types?.replace('./dist/', '') ?? [],
+);
+const sourceOf = (file) => resolve(root, 'src', file.replace('.d.', '.'));
+
+const { options } = ts.convertCompilerOptionsFromJson(
+  require('../tsconfig.json').compilerOptions,
+  root,
+);
+// `npm run types` checks the types.
+const overrides = { noCheck: true, noEmit: false, declaration: true, types: ['node'] };
+const program = ts.createProgram(files.map(sourceOf), { ...options, ...overrides });
+
+/** Creates the declarations with one compiler. `dts` would start several, which is slower. */
+const declarations = {
+  name: 'declarations',
+  resolveId(name, importer) {
+    if (importer === undefined) return name;
+    if (!name.startsWith('.')) return { id: name, external: true };
+    const path = posix.join(importer, '..', name.replace(/\.js$/, ''));
+    // The integrations of test runners refer to the library's types instead of copying them.
+    if (path === 'index') return { id: manifest.name, external: true };
+    return [`${path}.d.ts`, `${path}/index.d.ts`].find((id) => program.getSourceFile(sourceOf(id)));
+  },
+  load(file) {
+    const texts = [];
+    program.emit(
+      program.getSourceFile(sourceOf(file)),
+      (_, text) => texts.push(text),
+      undefined,
+      true,
+    );
+    return texts[0];
+  },
+};
+
+void rollup({
+  input: Object.fromEntries(files.map((file) => [file, file])),
+  plugins: [declarations, dts()],
+}).then((bundle) =>
+  bundle.write({
+    dir: resolve(root, 'dist'),
+    entryFileNames: '[name]',
+    chunkFileNames: 'runners/[name].ts',
+  }),
+);

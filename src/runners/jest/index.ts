@@ -1,0 +1,11 @@
+/** `ottla/jest` as test files import it. */
+import type { RemoteBroker } from '../../index';
+import { currentBroker } from '../test-broker';
+
+const current = currentBroker();
+if (current === undefined) {
+  throw new Error("There is no broker. Add preset: 'ottla/jest' to the configuration of Jest.");
+}
+
+/** The broker of this test file, with all test helpers. */
+export const broker: RemoteBroker = current;

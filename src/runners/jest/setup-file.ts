@@ -1,0 +1,18 @@
+/** Connects a test file to the broker of its worker, before Jest loads the application. */
+import { connectBroker, type RunnerOptions } from '../../index';
+import { makeCurrent } from '../test-broker';
+
+// Jest waits for a set-up file only if the whole module is a function.
+module.exports = async (): Promise<void> => {
+  const { ottla: options } = globalThis as { readonly ottla?: RunnerOptions };
+  const { OTTLA_JEST_BROKERS = '[]', JEST_WORKER_ID } = process.env;
+  const env = JSON.parse(OTTLA_JEST_BROKERS)[options?.shared ? 0 : Number(JEST_WORKER_ID) - 1];
+  if (env === undefined) {
+    throw new Error(
+      'ottla has no broker for this worker. If you have a globalSetup of your own, ' +
+        "call the default export of 'ottla/jest/global-setup' in it, with both arguments.",
+    );
+  }
+  const broker = makeCurrent(await connectBroker(env.OTTLA_URL, { token: env.OTTLA_TOKEN }));
+  if (!options?.shared) await broker.reset();
+};

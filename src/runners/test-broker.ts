@@ -1,0 +1,28 @@
+/** What the integrations of all test runners have in common. */
+import { type RemoteBroker, type RunnerOptions, type RunningBroker, startBroker } from '../index';
+
+/** Starts a broker that `connectBroker()` can reach. Rejects if the options are wrong. */
+export async function startTestBroker(options: RunnerOptions = {}): Promise<RunningBroker> {
+  const { shared, resetBeforeEach, ...brokerOptions } = options;
+  if (shared && resetBeforeEach) {
+    throw new Error(
+      "Remove ottla's option 'shared' or 'resetBeforeEach': " +
+        'a reset would delete the data of tests that run in other workers.',
+    );
+  }
+  return startBroker({ ...brokerOptions, control: true });
+}
+
+/** A global, because test runners load a module several times. */
+const CURRENT = Symbol.for('ottla.broker');
+const globals = globalThis as { [CURRENT]?: RemoteBroker };
+
+/** The broker of this test file; undefined before `makeCurrent`. */
+export const currentBroker = (): RemoteBroker | undefined => globals[CURRENT];
+
+/** Makes the broker known to the tests, and through `process.env` to the application. */
+export function makeCurrent<Broker extends RemoteBroker>(broker: Broker): Broker {
+  globals[CURRENT] = broker;
+  Object.assign(process.env, broker.env);
+  return broker;
+}

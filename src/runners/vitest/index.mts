@@ -1,0 +1,22 @@
+/** `ottla/vitest` as test files import it. */
+import { test as base, type TestAPI } from 'vitest';
+import type { RemoteBroker, RunnerOptions } from '../../index.js';
+import { currentBroker, makeCurrent, startTestBroker } from '../test-broker.js';
+
+declare module 'vitest' {
+  interface ProvidedContext {
+    /** The addresses of the shared broker; undefined without the option `shared`. */
+    ottla: Pick<RemoteBroker, 'brokers' | 'bootstrapServers' | 'env'> | undefined;
+    /** The options of the plugin in `ottla/vitest/config`. */
+    ottlaOptions: RunnerOptions;
+  }
+}
+
+/**
+ * Vitest's `test` with the fixture `broker`. It is the broker of the plugin in
+ * `ottla/vitest/config`. Without the plugin, the first test starts one with default options.
+ */
+export const test: TestAPI<{ broker: RemoteBroker }> = base.extend<{ broker: RemoteBroker }>({
+  // biome-ignore lint/correctness/noEmptyPattern: Vitest finds a fixture's dependencies here.
+  broker: async ({}, use) => use(currentBroker() ?? makeCurrent(await startTestBroker())),
+});
