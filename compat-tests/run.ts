@@ -9,6 +9,7 @@ import { parseArgs } from 'node:util';
 import { suite as cluster } from './cluster/suite';
 import { suites as commands } from './commands/suite';
 import { suite as crash } from './crash/suite';
+import { suites as examples } from './embed/examples';
 import { suites as nodeVersions } from './embed/node-versions';
 import { suite as embed } from './embed/suite';
 import { suites as fire } from './fire/suite';
@@ -40,6 +41,7 @@ const SUITES: readonly (ForeignSuite | OwnBrokersSuite | ClientTestsSuite)[] = [
   ...nodeVersions,
   ...commands,
   ...reset,
+  ...examples,
   kcat,
   kafkajs,
   librdkafka,
@@ -56,12 +58,12 @@ const USAGE = `npm run compat -- [SUITE …] [--checkout DIR] [--only PATTERN] [
 
   SUITE         one of: ${[...new Set(SUITES.map(({ name }) => name))].join(', ')}
   --all         without SUITE: also runs the long suites
+  --only        runs only the tests (kafkajs: the files) that match this regular expression
+  --rounds      kafkajs and examples: runs the tests several times on the same brokers
 
 The suite kafkajs has these options, and librdkafka has --only and --write-docs:
   --checkout    a clone of kafkajs; by default, one is created in the cache folder
-  --only        runs only the files that match this regular expression
   --oauth       runs the tests of OAUTHBEARER instead of all others
-  --rounds      runs the tests several times on the same cluster
   --write-docs  writes the results into docs/compatibility.md`;
 const tally = { passed: 0, failed: 0, skipped: 0 };
 
@@ -110,7 +112,7 @@ function parse(args: readonly string[]): Command | undefined {
 
 async function main({ suites, options }: Command): Promise<void> {
   execFileSync(process.execPath, ['scripts/build.js'], { stdio: 'inherit' });
-  for (const suite of suites) {
+  for (const suite of suites.flatMap((each) => matching(each, options.only))) {
     const reason = await suite.missing(options);
     const cases = 'cases' in suite ? suite.cases : [suite];
     if (reason !== undefined) {
@@ -121,12 +123,19 @@ async function main({ suites, options }: Command): Promise<void> {
     } else if (suite.broker === 'shared') {
       await runShared(suite);
     } else {
-      for (const one of suite.cases) await runCase(suite.name, one.name, () => one.run());
+      for (const one of suite.cases) await runCase(suite.name, one.name, () => one.run(options));
     }
   }
   say(`${tally.passed} passed, ${tally.failed} failed, ${tally.skipped} skipped`);
   // After a failed test, a client that still retries would keep the process running.
   process.exit(tally.failed === 0 ? 0 : 1);
+}
+
+/** The suite with only the tests whose names match; nothing if there are none. */
+function matching<Suite extends (typeof SUITES)[number]>(suite: Suite, pattern = ''): Suite[] {
+  if (!('cases' in suite)) return [suite];
+  const cases = suite.cases.filter(({ name }) => new RegExp(pattern).test(name));
+  return cases.length === 0 ? [] : [{ ...suite, cases }];
 }
 
 async function runClientTests(suite: ClientTestsSuite, options: SuiteOptions): Promise<void> {

@@ -4,57 +4,48 @@
  * user's cache.
  */
 import { match } from 'node:assert';
-import { existsSync, rmSync, writeFileSync } from 'node:fs';
-import { homedir } from 'node:os';
 import { join } from 'node:path';
+import { cacheFolder, installOnce } from '../support/cache';
 import { isInstalled, runWell } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';
 import { inProject } from './project';
 
 const VERSIONS = [20, 22, 24, 26];
-const cache = process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache');
 
 /** There is a suite for each version, because each may be unavailable. */
-export const suites: readonly OwnBrokersSuite[] = VERSIONS.map((version) => {
-  const folder = join(cache, `ottla-node-${version}`);
-  const isThisOne = process.versions.node.startsWith(`${version}.`);
-  const program = isThisOne ? process.execPath : join(folder, 'bin', 'node');
-  return {
-    name: 'node',
-    broker: 'own',
-    missing: async () => (isThisOne ? undefined : missingNode(version, folder)),
-    cases: [
-      {
-        name: `the command and the library run on Node ${version}`,
-        run: () =>
-          inProject(
-            'node-test',
-            async (node) => {
-              match(await node('--test', '--test-reporter=tap'), /# pass 8\n/);
-            },
-            program,
-          ),
-      },
-    ],
-  };
-});
+export const suites: readonly OwnBrokersSuite[] = VERSIONS.map((version) => ({
+  name: 'node',
+  broker: 'own',
+  missing: () => missingNode(version),
+  cases: [
+    {
+      name: `the command and the library run on Node ${version}`,
+      run: () =>
+        inProject(
+          'node-test',
+          async (node) => {
+            match(await node('--test', '--test-reporter=tap'), /# pass 13\n/);
+          },
+          nodeProgram(version),
+        ),
+    },
+  ],
+}));
+
+const isRunning = (version: number): boolean => process.versions.node.startsWith(`${version}.`);
+
+/** The path of this version of Node.js, once `missingNode` has installed it. */
+export const nodeProgram = (version: number): string =>
+  isRunning(version) ? process.execPath : join(cacheFolder(`node-${version}`), 'bin', 'node');
 
 /** Returns why this Node.js version is not available here, or undefined. */
-async function missingNode(version: number, folder: string): Promise<string | undefined> {
-  const isComplete = join(folder, 'complete');
-  if (existsSync(isComplete)) return undefined;
-  if (!(await isInstalled('micromamba'))) {
-    return `micromamba, which installs Node ${version}, is not installed`;
-  }
-  rmSync(folder, { recursive: true, force: true });
-  const channel = ['--channel', 'conda-forge', '--override-channels'];
-  const create = ['create', '--yes', '--quiet', '--prefix', folder, ...channel];
-  try {
+export async function missingNode(version: number): Promise<string | undefined> {
+  if (isRunning(version)) return undefined;
+  const folder = cacheFolder(`node-${version}`);
+  return installOnce(`Node ${version}`, folder, async () => {
+    if (!(await isInstalled('micromamba'))) throw new Error('micromamba is missing');
+    const channel = ['--channel', 'conda-forge', '--override-channels'];
+    const create = ['create', '--yes', '--quiet', '--prefix', folder, ...channel];
     await runWell('micromamba', [...create, `nodejs=${version}`], { timeoutMs: 120_000 });
-  } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
-    return `Node ${version} could not be installed: ${reason}`;
-  }
-  writeFileSync(isComplete, '');
-  return undefined;
+  });
 }

@@ -1,69 +1,99 @@
 /** Installs the package in small projects, like npm does. */
-import {
-  cpSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  symlinkSync,
-} from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join, resolve } from 'node:path';
-import { run, runWell } from '../support/process';
+import { basename, dirname, join, resolve } from 'node:path';
+import { runWell } from '../support/process';
 
 export const ROOT = resolve(__dirname, '../..');
-/** The packages that the projects need besides ottla. */
+/** The packages of this repository that the projects need besides ottla. */
 const TOOLS = [
   ...['vitest', 'jest', 'typescript', 'kafkajs', '@types/node'],
   ...['jest-environment-jsdom', '@happy-dom/jest-environment', 'jsdom', 'happy-dom'],
 ];
-const ENV = { NODE_EXTRA_CA_CERTS: '', KAFKAJS_NO_PARTITIONER_WARNING: '1', NO_COLOR: '1' };
+export const QUIET_ENV = { KAFKAJS_NO_PARTITIONER_WARNING: '1', NO_COLOR: '1' };
 
-/** The dependencies of ottla. The project cannot load other packages of this repository. */
-function dependencies(): readonly string[] {
-  const manifest = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as {
-    readonly dependencies: Readonly<Record<string, string>>;
-  };
-  return Object.keys(manifest.dependencies);
+interface Manifest {
+  readonly dependencies: Readonly<Record<string, string>>;
+  readonly devDependencies: Readonly<Record<string, string>>;
+  readonly bin?: string | Readonly<Record<string, string>>;
 }
 
-/** Copies a project and installs ottla in it, like npm does. */
-async function install(project: string): Promise<string> {
-  const folder = mkdtempSync(join(tmpdir(), 'ottla-embed-'));
-  cpSync(join(__dirname, 'projects', project), folder, { recursive: true });
-  const modules = join(folder, 'node_modules');
-  mkdirSync(modules);
-  await runWell('npm', ['pack', '--silent', '--ignore-scripts', '--pack-destination', folder], {
-    cwd: ROOT,
-  });
-  const tarball = readdirSync(folder).find((name) => name.endsWith('.tgz')) ?? '';
-  await runWell('tar', ['-xzf', tarball, '-C', modules], { cwd: folder });
-  cpSync(join(modules, 'package'), join(modules, 'ottla'), { recursive: true });
-  for (const name of [...dependencies(), ...TOOLS]) {
-    mkdirSync(dirname(join(modules, name)), { recursive: true });
-    symlinkSync(join(ROOT, 'node_modules', name), join(modules, name));
-  }
-  return folder;
+export const manifestIn = (folder: string): Manifest =>
+  JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
+
+let packed: Promise<string> | undefined;
+
+/** Builds and packs the package once. Returns the path of the archive. */
+export function packedPackage(): Promise<string> {
+  packed ??= pack();
+  return packed;
+}
+
+async function pack(): Promise<string> {
+  const folder = mkdtempSync(join(tmpdir(), 'ottla-package-'));
+  process.on('exit', () => rmSync(folder, { recursive: true, force: true }));
+  const args = ['pack', '--silent', '--pack-destination', folder];
+  const { stdout } = await runWell('npm', args, { cwd: ROOT, timeoutMs: 600_000 });
+  return join(folder, stdout.trim());
 }
 
 /**
- * Copies the project to a temporary folder and installs ottla in it. `use` runs Node.js there and
- * gets its output. `program` is the Node.js to run.
+ * Calls `use` with a temporary copy of a project, in which ottla is installed. The project can load
+ * only ottla's dependencies, the `TOOLS`, and the `packages`, which map names to folders.
  */
-export async function inProject(
+export async function inCopyOf<T>(
+  project: string,
+  packages: ReadonlyMap<string, string>,
+  use: (folder: string) => Promise<T>,
+): Promise<T> {
+  const folder = mkdtempSync(join(tmpdir(), 'ottla-embed-'));
+  const modules = join(folder, 'node_modules');
+  try {
+    cpSync(project, folder, {
+      recursive: true,
+      filter: (path) => basename(path) !== 'node_modules',
+    });
+    const ottla = join(modules, 'ottla');
+    mkdirSync(ottla, { recursive: true });
+    await runWell('tar', ['-xzf', await packedPackage(), '--strip-components=1', '-C', ottla]);
+    linkCommands(modules, 'ottla');
+    const names = [...Object.keys(manifestIn(ROOT).dependencies), ...TOOLS, ...packages.keys()];
+    for (const name of new Set(names)) {
+      link(packages.get(name) ?? join(ROOT, 'node_modules', name), join(modules, name));
+      linkCommands(modules, name);
+    }
+    return await use(folder);
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+function linkCommands(modules: string, name: string): void {
+  const { bin = {} } = manifestIn(join(modules, name));
+  for (const [command, file] of Object.entries(typeof bin === 'string' ? { [name]: bin } : bin)) {
+    link(join(modules, name, file), join(modules, '.bin', command));
+  }
+}
+
+function link(target: string, path: string): void {
+  mkdirSync(dirname(path), { recursive: true });
+  symlinkSync(target, path);
+}
+
+/**
+ * Installs ottla in a copy of a folder of `projects/`. `use` runs Node.js there and gets its output.
+ * `program` is the Node.js to run.
+ */
+export function inProject(
   project: string,
   use: (node: (...args: string[]) => Promise<string>) => Promise<void>,
   program = process.execPath,
 ): Promise<void> {
-  const folder = await install(project);
-  try {
-    await use(async (...args) => {
-      const { exitCode, stdout, stderr } = await run(program, args, { cwd: folder, env: ENV });
-      if (exitCode !== 0) throw new Error(`exit code ${exitCode}:\n${stdout}\n${stderr}`);
+  const env = { ...QUIET_ENV, NODE_EXTRA_CA_CERTS: '' };
+  return inCopyOf(join(__dirname, 'projects', project), new Map(), (cwd) =>
+    use(async (...args) => {
+      const { stdout, stderr } = await runWell(program, args, { cwd, env });
       return stdout + stderr;
-    });
-  } finally {
-    rmSync(folder, { recursive: true, force: true });
-  }
+    }),
+  );
 }

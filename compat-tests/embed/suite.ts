@@ -2,14 +2,15 @@
  * Tests the package in small projects with Vitest and Jest, and tests its types. `node-versions.ts`
  * does the same with node:test.
  */
-import { match } from 'node:assert';
+import { deepEqual, equal, match, rejects } from 'node:assert';
+import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { runWell } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';
-import { inProject, ROOT } from './project';
+import { inCopyOf, inProject, packedPackage, QUIET_ENV } from './project';
 
 const TSC = join('node_modules', 'typescript', 'bin', 'tsc');
-const STRICT = ['--noEmit', '--strict', '--target', 'es2022', '--types', 'node', 'consumer.ts'];
+const STRICT = ['--noEmit', '--strict', '--target', 'es2022', '--types', 'node'];
 
 /** The names of the test environments in Vitest and Jest. */
 const ENVIRONMENTS = [
@@ -32,21 +33,13 @@ export const suite: OwnBrokersSuite = {
     {
       name: 'the package has its types and programs, and nothing of the tests',
       run: async () => {
-        await runWell('npm', ['run', '--silent', 'build'], { cwd: ROOT });
-        const { stdout } = await runWell(
-          'npm',
-          ['pack', '--dry-run', '--json', '--ignore-scripts'],
-          {
-            cwd: ROOT,
-          },
-        );
-        const [{ files }] = JSON.parse(stdout) as [{ files: { path: string }[] }];
-        const paths = files.map(({ path }) => path).join('\n');
+        const { stdout } = await runWell('tar', ['-tzf', await packedPackage()]);
+        const paths = stdout.replace(/^package\//gm, '');
         for (const wanted of [
           /^dist\/index\.js$/m,
           /^dist\/ottla\.js$/m,
           /^dist\/offload-worker\.js$/m,
-          /^dist\/types\/index\.d\.ts$/m,
+          /^dist\/index\.d\.ts$/m,
           /^LICENSE$/m,
         ]) {
           match(paths, wanted);
@@ -76,8 +69,60 @@ export const suite: OwnBrokersSuite = {
       name: `its types are found with moduleResolution ${resolution}`,
       run: () =>
         inProject('types', async (node) => {
-          await node(TSC, ...STRICT, '--module', module, '--moduleResolution', resolution);
+          await node(
+            TSC,
+            ...STRICT,
+            '--module',
+            module,
+            '--moduleResolution',
+            resolution,
+            'consumer.ts',
+          );
         }),
     })),
+    {
+      name: 'the fixture, the plugin and inject() of Vitest have types',
+      run: () =>
+        inProject('types', async (node) => {
+          await node(TSC, ...STRICT, '--module', 'node16', '--skipLibCheck', 'vitest.mts');
+        }),
+    },
+    ...(['jest', 'vitest'] as const).flatMap((runner) => [
+      {
+        name: `ottla/${runner} gives each worker a broker, and cleans it for each file`,
+        run: async () => {
+          const { workers, brokers, offsets } = await runThreeFiles(runner, {});
+          equal(brokers, workers);
+          deepEqual(offsets, [0, 0, 0]);
+        },
+      },
+      {
+        name: `ottla/${runner} can share one broker, and never resets it`,
+        run: async () => {
+          const { brokers, offsets } = await runThreeFiles(runner, { shared: true });
+          equal(brokers, 1);
+          deepEqual(offsets, [0, 1, 2]);
+          const both = { shared: true, resetBeforeEach: true };
+          await rejects(runThreeFiles(runner, both), /'shared' or 'resetBeforeEach'/);
+        },
+      },
+    ]),
   ],
 };
+
+/** Runs three test files that each write a message, on two workers. Counts workers and brokers. */
+function runThreeFiles(runner: 'jest' | 'vitest', options: object) {
+  return inCopyOf(join(__dirname, 'projects', 'workers'), new Map(), async (cwd) => {
+    const file = runner === 'jest' ? 'orders.test.js' : 'orders.test.mjs';
+    for (const copy of ['b', 'c']) copyFileSync(join(cwd, file), join(cwd, `${copy}-${file}`));
+    const env = { ...QUIET_ENV, OPTIONS: JSON.stringify({ topics: ['orders'], ...options }) };
+    const args = ['--maxWorkers=2', '--watch=false', '--silent=false'];
+    const { stdout, stderr } = await runWell(`node_modules/.bin/${runner}`, args, { cwd, env });
+    const reports = [...(stdout + stderr).matchAll(/worker (\d+) wrote to (\S+) at (\d+)/g)];
+    return {
+      workers: new Set(reports.map(([, worker]) => worker)).size,
+      brokers: new Set(reports.map(([, , broker]) => broker)).size,
+      offsets: reports.map(([, , , offset]) => Number(offset)).sort(),
+    };
+  });
+}

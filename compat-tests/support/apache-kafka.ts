@@ -4,8 +4,8 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
-import { homedir } from 'node:os';
 import { delimiter, join, resolve } from 'node:path';
+import { cacheFolder } from './cache';
 import { JavaTools } from './java-tools';
 import { isInstalled, type RunOptions, runWell, Server, wellFinished } from './process';
 
@@ -16,10 +16,9 @@ const ARTIFACTS = [
   ['org.apache.logging.log4j', 'log4j-core', '2.24.3'],
   ['org.apache.logging.log4j', 'log4j-slf4j-impl', '2.24.3'],
 ] as const;
-const home = join(
-  process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache'),
-  `ottla-kafka-${VERSION}`,
-);
+const home = cacheFolder(`kafka-${VERSION}`);
+/** The folder with the jars of the broker and its tools. */
+export const kafkaJars = join(home, 'libs');
 const LOGGING_OPTION = `-Dlog4j2.configurationFile=${join(home, 'log4j2.xml')}`;
 /** The compiled classes of this project. */
 const classes = join(home, 'classes');

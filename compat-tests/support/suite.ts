@@ -23,7 +23,7 @@ export interface ForeignSuite extends Suite<[ottla: OttlaProcess]> {
 }
 
 /** A suite whose tests start their own brokers. */
-export interface OwnBrokersSuite extends Suite<[]> {
+export interface OwnBrokersSuite extends Suite<[options: SuiteOptions]> {
   readonly broker: 'own';
 }
 

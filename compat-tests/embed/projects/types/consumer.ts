@@ -1,4 +1,6 @@
 import { type RunningBroker, type StartBrokerOptions, startBroker, type TopicOptions } from 'ottla';
+import type { broker as jestBroker } from 'ottla/jest';
+import { useBroker } from 'ottla/node-test';
 
 const topic: TopicOptions = {
   topic: 'orders',
@@ -14,6 +16,8 @@ export async function use(): Promise<readonly string[]> {
   await broker.stop();
   return brokers;
 }
+
+export const ofRunner: Promise<typeof jestBroker> = useBroker({ resetBeforeEach: true });
 
 // @ts-expect-error a port is a number
 export const wrong: StartBrokerOptions = { port: '9092' };

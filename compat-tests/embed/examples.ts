@@ -1,0 +1,174 @@
+/** Runs the scripts of examples/package.json with the packed package, and tests Bun and Deno. */
+import { equal, match } from 'node:assert';
+import { createHash } from 'node:crypto';
+import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
+import { delimiter, dirname, join } from 'node:path';
+import { cacheFolder, installOnce } from '../support/cache';
+import { confluentPython, missingConfluentKafka } from '../support/confluent-kafka';
+import { isInstalled, runWell } from '../support/process';
+import type { OwnBrokersSuite } from '../support/suite';
+import { missingNode, nodeProgram } from './node-versions';
+import { inCopyOf, inProject, manifestIn, QUIET_ENV, ROOT } from './project';
+
+type Case = OwnBrokersSuite['cases'][number];
+
+const EXAMPLES = join(ROOT, 'examples');
+/** @platformatic/kafka and the latest Vitest do not run on Node 20. */
+const NEW_NODE = 24;
+
+/** The npm packages of the examples that this repository does not have. */
+const downloads = Object.entries(manifestIn(EXAMPLES).devDependencies).filter(
+  ([name, version]) => manifestIn(ROOT).devDependencies[name] !== version,
+);
+const cache = cacheFolder(
+  `examples-${createHash('sha256').update(downloads.join()).digest('hex').slice(0, 8)}`,
+);
+
+function missingDownloads(): Promise<string | undefined> {
+  return installOnce('the npm packages of the examples', cache, async () => {
+    mkdirSync(cache, { recursive: true });
+    const dependencies = Object.fromEntries(downloads);
+    // The install scripts of Bun and Deno choose the program for this machine.
+    const manifest = { dependencies, allowScripts: { bun: true, deno: true } };
+    writeFileSync(join(cache, 'package.json'), JSON.stringify(manifest));
+    await runWell('npm', ['install', '--no-audit', '--no-fund'], {
+      cwd: cache,
+      timeoutMs: 600_000,
+    });
+  });
+}
+
+const missingProgram = async (program: string): Promise<string | undefined> =>
+  (await isInstalled(program)) ? undefined : `${program} is not installed`;
+
+function inExamples(use: (folder: string) => Promise<void>): Promise<void> {
+  const packages = new Map(downloads.map(([name]) => [name, join(cache, 'node_modules', name)]));
+  return inCopyOf(EXAMPLES, packages, use);
+}
+
+interface Script {
+  readonly script: string;
+  readonly args?: readonly string[];
+  /** A program whose folder comes first in the PATH. */
+  readonly program?: string;
+}
+
+async function runScript(cwd: string, script: Script, rounds = 1): Promise<string> {
+  const { args = [], program = process.execPath } = script;
+  const env = {
+    ...QUIET_ENV,
+    PATH: [dirname(program), process.env.PATH].join(delimiter),
+    JAVA_TOOL_OPTIONS: '-XX:TieredStopAtLevel=1 -XX:+UseSerialGC',
+  };
+  const command = ['run', '--silent', script.script, '--', ...args];
+  const timeoutMs = 600_000 + rounds * 60_000;
+  const { stdout, stderr } = await runWell('npm', command, { cwd, env, timeoutMs });
+  return stdout + stderr;
+}
+
+/** `passed` matches the output only if the tests have really run. */
+const recipe = (script: string, passed: RegExp, ...args: string[]): Case => ({
+  name: `the recipe '${script}' works`,
+  run: () => inExamples(async (folder) => match(await runScript(folder, { script, args }), passed)),
+});
+
+interface ShopTests extends Script {
+  readonly file: string;
+  /** Matches a passed test in the output, with the groups `test`, and `ms` or `seconds`. */
+  readonly result: RegExp;
+}
+
+/** Each round is a copy of the test file, so that the test runner starts only once. */
+const shop = (tests: ShopTests): Case => ({
+  name: `the ten tests of the shop pass with ${tests.script}`,
+  run: ({ rounds }) =>
+    inExamples(async (folder) => {
+      const path = (file: string): string => join(folder, tests.script, file);
+      for (let round = 2; round <= rounds; round++) {
+        copyFileSync(path(tests.file), path(tests.file.replace('shop', `shop${round}`)));
+      }
+      const output = await runScript(folder, tests, rounds);
+      const results = [...output.matchAll(tests.result)];
+      equal(results.length, 10 * rounds, output);
+      if (rounds > 1) printTimes(results);
+    }),
+});
+
+function printTimes(results: readonly RegExpMatchArray[]): void {
+  const times = new Map<string, number[]>();
+  for (const { groups: { test = '', ms, seconds } = {} } of results) {
+    const durationMs = Math.round(Number(ms ?? Number(seconds) * 1000));
+    times.set(test, [...(times.get(test) ?? []), durationMs]);
+  }
+  for (const [test, all] of times) {
+    all.sort((one, other) => one - other);
+    process.stdout.write(
+      `  median ${all[all.length >> 1]} ms, longest ${all.at(-1)} ms: ${test}\n`,
+    );
+  }
+}
+
+const runtime = (name: string, passed: RegExp, ...args: string[]): Case => ({
+  name: `sockets, TLS, files, threads and the control port work in ${name}`,
+  run: () =>
+    inProject(
+      'runtimes',
+      async (run) => match(await run('test', ...args), passed),
+      join(cache, 'node_modules', '.bin', name),
+    ),
+});
+
+const needing = (missing: OwnBrokersSuite['missing'], ...cases: Case[]): OwnBrokersSuite => ({
+  name: 'examples',
+  broker: 'own',
+  missing: async () => (await missingDownloads()) ?? missing(),
+  cases,
+});
+
+export const suites: readonly OwnBrokersSuite[] = [
+  needing(
+    async () => undefined,
+    recipe('first-test', /Tests:\s+2 passed/),
+    shop({
+      script: 'jest',
+      args: ['--runInBand', '--verbose', '--reporters=default'],
+      file: 'shop.test.js',
+      result: /✓ (?<test>[^:\n]+):.* \((?<ms>\d+) ms\)/g,
+    }),
+    recipe('node-test', /pass 1\n/),
+    recipe('mocha', /1 passing/, '--timeout=60000'),
+    recipe('mocha-shared', /1 passing/, '--timeout=60000'),
+    recipe('playwright', /1 passed/),
+    recipe('playwright-shared', /1 passed/),
+    recipe('bun', /1 pass\n/),
+    recipe('deno', /1 passed/),
+    runtime('bun', /6 pass\n/, '--timeout=60000'),
+    runtime('deno', /6 passed/, '--allow-all', '--no-check'),
+  ),
+  needing(
+    () => missingNode(NEW_NODE),
+    shop({
+      script: 'vitest',
+      args: ['--maxWorkers=1', '--no-isolate', '--reporter=verbose'],
+      program: nodeProgram(NEW_NODE),
+      file: 'shop.test.mjs',
+      result: /✓ .* > (?<test>[^:\n]+):.* (?<ms>\d+)ms/g,
+    }),
+  ),
+  needing(
+    missingConfluentKafka,
+    shop({
+      script: 'pytest',
+      args: ['--durations=0', '--durations-min=0'],
+      program: confluentPython,
+      file: 'test_shop.py',
+      result: /(?<seconds>[\d.]+)s call +test_shop.*::(?<test>\w+)/g,
+    }),
+  ),
+  // Without optimization, Go compiles its libraries faster.
+  needing(
+    () => missingProgram('go'),
+    recipe('go', /--- PASS/, '-v', '-vet=off', '-gcflags=all=-N -l'),
+  ),
+  needing(() => missingProgram('mvn'), recipe('junit', /Tests run: 2, Failures: 0/)),
+];

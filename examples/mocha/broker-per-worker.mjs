@@ -1,0 +1,6 @@
+import { startBroker } from 'ottla';
+
+const broker = await startBroker({ topics: ['orders'], control: true });
+Object.assign(process.env, broker.env);
+
+export const mochaHooks = { beforeEach: () => broker.reset() };
