@@ -5,6 +5,7 @@
  */
 
 import { execFileSync } from 'node:child_process';
+import { kafkaJars } from '../compat-tests/support/apache-kafka';
 import { commandLine } from '../compat-tests/support/command-line';
 import { measureFloor } from './against-floor';
 import { KAFKA_CLUSTER, OTTLA_CLUSTER } from './clusters';
@@ -12,6 +13,7 @@ import { measureCurves } from './curves/measure';
 import { measureEmbedded } from './embedded';
 import { measureFailover } from './failover';
 import { groupRows } from './groups';
+import { folderMebibytes, installedPackageMebibytes } from './install-size';
 import { LoadProcess } from './load';
 import { median } from './median';
 import { parseOptions, type RowsCommand, USAGE } from './options';
@@ -27,6 +29,8 @@ interface Series {
   readonly figure: Figure;
   readonly values: Map<string, number[]>;
 }
+
+const START_ROW = 'footprint: start on an empty folder';
 
 void main();
 
@@ -72,9 +76,11 @@ async function measureRows({
     }
     const alone = rows(second).filter(named);
     const replicated = replicatedRows().filter(named);
-    if (alone.length + encrypted.length + replicated.length === 0)
+    const measuresStart = START_ROW.includes(only ?? '');
+    if (alone.length + encrypted.length + replicated.length === 0 && !measuresStart) {
       throw new Error(`no row's name has '${only}'`);
-    if (only === undefined) await measureStarts(kinds, repetitions, load);
+    }
+    if (measuresStart) await measureStarts(kinds, repetitions, load);
     await measureAll(kinds, alone, repetitions, load);
     await measureAll(kinds.map(withTls), encrypted, repetitions, load);
     await measureAll(clusters, replicated, repetitions, load);
@@ -120,7 +126,11 @@ async function measureStarts(
       note(series, kind.name, figures);
     }
   }
-  print('start on an empty folder', series);
+  for (const kind of kinds) {
+    const value = kind === KAFKA ? folderMebibytes(kafkaJars) : await installedPackageMebibytes();
+    note(series, kind.name, [{ name: 'install size', unit: 'MiB', value, isBetterWhen: 'less' }]);
+  }
+  print(START_ROW, series);
 }
 
 function note(series: Map<string, Series>, target: string, figures: readonly Figure[]): void {
