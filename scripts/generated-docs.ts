@@ -1,5 +1,7 @@
-/** The texts of docs/apis.md and docs/settings.md. */
+/** The texts of docs/apis.md and docs/settings.md, and the examples in other documents. */
 
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import type { AnyApi } from '../src/protocol/api';
 import { APIS } from '../src/protocol/apis';
 import type { ErrorName } from '../src/protocol/errors';
@@ -32,9 +34,20 @@ export const NOT_SERVED: Readonly<Record<string, string>> = {
   StreamsGroupTopologyDescriptionUpdate: 'streams groups are not served yet',
 };
 
+/** Fills each code block after `<!-- examples/FILE -->` with that file, which CI runs. */
+function withExamples(document: string): string {
+  const read = (path: string): string => readFileSync(join(__dirname, '..', path), 'utf8');
+  return read(document).replace(
+    /^(<!-- (examples\/\S+) -->\n```\w+\n).*?(?=^```)/gms,
+    (_, start: string, path: string) => start + read(path),
+  );
+}
+
 /** Returns the file names in docs/ and their texts. */
 export function generatedDocs(): ReadonlyMap<string, string> {
   return new Map([
+    ['../README.md', withExamples('README.md')],
+    ['testing.md', withExamples('docs/testing.md')],
     ['apis.md', apisText()],
     ['authorization.md', authorizationText()],
     ['settings.md', settingsText()],
