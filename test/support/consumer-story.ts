@@ -87,6 +87,8 @@ export class ConsumerStory {
     if (text !== this.#shown) this.#lines.push(`g is ${text}`);
     this.#shown = text;
     expect(base.context.failures).toEqual([]);
+    const owners = base.machine.state.consumerGroup(groupId)?.owned.values() ?? [];
+    expect(owners.filter((count) => count > 1)).toEqual([]);
     // The cleaner may have come to any point of the log.
     for (const end of records.length > seen ? [seen >> 1, seen, records.length] : []) {
       expect(this.#stored(replayCompacted(records, end))).toBe(this.#stored(base.machine.state));
