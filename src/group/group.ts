@@ -46,7 +46,7 @@ export interface Caller {
 
 /** A change to the soft state. */
 export type GroupChange =
-  /** The new version of a classic group; undefined if a group of any kind was removed. */
+  /** A classic group has changed. Without `group`, a group of either kind was removed. */
   | { readonly kind: 'group'; readonly groupId: string; readonly group: Group | undefined }
   | { readonly kind: 'consumer'; readonly groupId: string; readonly soft: ConsumerSoftState }
   | { readonly kind: 'rebalance'; readonly groupId: string; readonly rebalance: LastRebalance }

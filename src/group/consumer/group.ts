@@ -10,7 +10,7 @@ import type { PartitionList } from './partitions';
 import { assignmentFromRecord, type ConsumerRecord } from './record';
 import { Counts, Table } from './table';
 
-/** As in Kafka, so the first member gets the epoch 2. */
+/** The epoch of a new group, as in Kafka. Its first member raises it to 2. */
 export const FIRST_EPOCH = 1;
 
 /** Only `replay` may change the fields. */
@@ -21,7 +21,7 @@ export class ConsumerGroup implements Group {
 
   /** Rises whenever the group needs a new target assignment. */
   epoch: number;
-  /** Of the subscribed topics as they were at that epoch. */
+  /** A hash of the subscribed topics at that epoch. It shows when they change. */
   metadataHash: bigint;
   /** The group epoch for which the targets were computed. */
   assignmentEpoch: number;
@@ -38,7 +38,7 @@ export class ConsumerGroup implements Group {
   readonly #memberIdsByInstance: Table<string>;
   /** The partitions that have an owner. */
   readonly owned: Counts;
-  /** By name or by regular expression. */
+  /** The topics that members subscribe to, by name or by regular expression. */
   readonly subscribedTopics: Counts;
   /** How many members use each regular expression, assignor, rack and group protocol. */
   readonly regexes: Counts;

@@ -116,7 +116,7 @@ export class ConsumerGroups implements GroupKind {
   ): GroupDecision {
     const update = this.#update(groupId, now);
     update.respond(ticket, classicMembers.leave(update, members));
-    return this.#decided(update);
+    return this.#finish(update);
   }
 
   commitError(request: CommitRequest, caller: Caller, isTransactional: boolean): ErrorCode {
@@ -168,7 +168,7 @@ export class ConsumerGroups implements GroupKind {
       const member = update.group.members.get(timer.memberId);
       if (member !== undefined) removeMember(update, member, TIMEOUT_REASONS[timer.kind]);
     }
-    return this.#decided(update);
+    return this.#finish(update);
   }
 
   /** The worker thread has computed a target assignment, or has failed. */
@@ -176,7 +176,7 @@ export class ConsumerGroups implements GroupKind {
     const [groupId, jobId] = JSON.parse(id);
     const update = this.#update(groupId, now);
     completeJob(update, jobId, result);
-    return this.#decided(update);
+    return this.#finish(update);
   }
 
   /** If `handle` throws an ApiError, nothing changes, and `reject` gives the response. */
@@ -190,17 +190,18 @@ export class ConsumerGroups implements GroupKind {
     const update = this.#update(groupId, now);
     try {
       update.respond(ticket, handle(update));
-      return this.#decided(update);
+      return this.#finish(update);
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       const rejection = this.#update(groupId, now);
       rejection.log('debug', 'request of member rejected', { reason: error.message });
       rejection.respond(ticket, reject(error.code, error.message));
-      return this.#decided(rejection);
+      return this.#finish(rejection);
     }
   }
 
-  #decided(update: ConsumerGroupUpdate): GroupDecision {
+  /** The last step of each input: downgrades the group or raises its epoch, if that is due. */
+  #finish(update: ConsumerGroupUpdate): GroupDecision {
     if (update.hasRecords && shouldDowngrade(update)) downgrade(update);
     else if (update.cause !== undefined) updateEpoch(update);
     return update.decision(this.state.metadataOffsetOf(update.groupId));

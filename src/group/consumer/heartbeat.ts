@@ -39,11 +39,11 @@ export function heartbeat(
   const { memberId } = member;
   extendSession(update, member);
 
-  const hasOtherTopics = updateMember(update, before, member);
+  const hasNewSubscription = updateMember(update, before, member);
   resolveRegex(update, member, caller.mayDescribeTopic);
   updateEpoch(update);
   updateTargets(update);
-  const isBehind = hasOtherTopics || !update.group.isReconciled(memberId);
+  const isBehind = hasNewSubscription || !update.group.isReconciled(memberId);
   const hasChanged = isBehind && reconcile(update, member, request.topicPartitions);
 
   const { memberEpoch, assigned } = update.group.assignmentOf(memberId);

@@ -115,7 +115,7 @@ export function leaveTemporarily(
   { memberId, instanceId }: Member,
 ): void {
   const assignment = update.group.assignmentOf(memberId);
-  // Its successor starts with the epoch 0.
+  // Its successor starts with the epoch 0, and must be able to commit for these partitions.
   const assigned = new Map(Array.from(assignment.assigned.keys(), (key) => [key, JOIN_EPOCH]));
   const away = { ...assignment, memberEpoch: AWAY_EPOCH, assigned, revoking: NO_PARTITIONS };
   update.write(assignmentRecord(update.groupId, memberId, away));

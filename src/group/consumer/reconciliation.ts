@@ -60,6 +60,7 @@ export function nextAssignment(
   const previousMemberEpoch = current.memberEpoch;
   const unrevoked = { ...current, previousMemberEpoch, state: MemberState.unrevoked };
 
+  // The client has not confirmed the last revocation yet.
   if (stillOwns(current.revoking)) {
     const [assigned, unsubscribed] = split(current.assigned, isSubscribed);
     return { ...unrevoked, assigned, revoking: new Map([...current.revoking, ...unsubscribed]) };
@@ -69,6 +70,7 @@ export function nextAssignment(
   const [assigned, revoking] = split(current.assigned, (key) => target.has(key));
   if (stillOwns(revoking)) return { ...unrevoked, assigned, revoking };
 
+  // Nothing is left to revoke. The member takes what is free, and what it has just freed itself.
   const memberEpoch = group.assignmentEpoch;
   for (const key of target) {
     if (!group.owned.has(key) || current.revoking.has(key)) assigned.set(key, memberEpoch);

@@ -16,16 +16,16 @@ export function updateMember(update: ConsumerGroupUpdate, before: Member, member
   const assignor = assignorOf(update);
   update.write(memberRecord(update.groupId, member.memberId, member));
   forgetRegexIfUnused(update, before.subscribedTopicRegex);
-  const hasOtherTopics =
+  const hasNewSubscription =
     !areSame(before.subscribedTopicNames, member.subscribedTopicNames) ||
     (before.subscribedTopicRegex ?? '') !== (member.subscribedTopicRegex ?? '');
   const rebalanceFor = (change: string): void => {
     update.cause ??= { member, reason: isNew ? 'member joined' : `member changed its ${change}` };
   };
-  if (hasOtherTopics) rebalanceFor('subscription');
+  if (hasNewSubscription) rebalanceFor('subscription');
   else if (assignor !== assignorOf(update)) rebalanceFor('assignor');
   else if (before.rackId !== member.rackId) rebalanceFor('rack');
-  return hasOtherTopics;
+  return hasNewSubscription;
 }
 
 /** Raises the group epoch if the update has a cause, or if the subscribed topics have changed. */

@@ -7,7 +7,10 @@ import { ConsumerGroup } from './group';
 import type { ConsumerRecord } from './record';
 import type { AssignmentJob, ConsumerSoftState } from './soft-state';
 
-/** The stored group changes only when the log has accepted the records. Until then a draft does. */
+/**
+ * `write` applies each record to a draft of the group, so the next step sees its effect. The stored
+ * group changes only when the log has accepted the records.
+ */
 export class ConsumerGroupUpdate extends GroupUpdate {
   readonly config: ConsumerGroupConfig;
   /** Set this if the group needs a new target assignment. `updateEpoch` acts on it. */

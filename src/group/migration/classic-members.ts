@@ -168,7 +168,7 @@ function senderOf({ group }: ConsumerGroupUpdate, request: HeartbeatRequest): Me
   return member;
 }
 
-/** To rejoin interrupts a member. So one that waits for partitions rejoins when all are free. */
+/** A client stops reading to rejoin. So it waits until all its new partitions are free. */
 function mustRejoin(update: ConsumerGroupUpdate, member: Member): boolean {
   const { group } = update;
   if (group.isReconciled(member.memberId)) return false;
