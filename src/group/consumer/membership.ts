@@ -8,13 +8,21 @@ import { assignmentRecord, memberRecord, memberTombstones, targetRecord } from '
 import { forgetRegexIfUnused } from './regex';
 import type { ConsumerGroupUpdate } from './update';
 
+/** The instance id decides if there is one. So the result can have another member id. */
+export const findMember = (
+  group: ConsumerGroup,
+  memberId: string,
+  instanceId: string | null,
+): Member | undefined =>
+  instanceId === null ? group.members.get(memberId) : group.staticMember(instanceId);
+
 /** The member that a client claims to be. Throws UNKNOWN_MEMBER_ID or FENCED_INSTANCE_ID. */
 export function identify(
   group: ConsumerGroup,
   memberId: string,
   instanceId: string | null,
 ): Member {
-  const member = instanceId === null ? group.members.get(memberId) : group.staticMember(instanceId);
+  const member = findMember(group, memberId, instanceId);
   if (member === undefined) {
     const id = instanceId === null ? `id ${memberId}` : `instance id ${instanceId}`;
     throw new ApiError(

@@ -25,6 +25,7 @@ import { type Member, MemberState } from '../consumer/member';
 import {
   admit,
   extendSession,
+  findMember,
   identify,
   removeMember,
   startRebalanceTimer,
@@ -116,15 +117,13 @@ export function leave(
   members: LeaveRequest['members'],
 ): LeaveResponse {
   const responses = members.map(({ memberId, groupInstanceId, reason }) => {
-    const id = memberId || (update.group.staticMember(groupInstanceId)?.memberId ?? '');
-    try {
-      const member = identify(update.group, id, groupInstanceId);
-      removeMember(update, member, withClientReason('member left', reason));
-      return { memberId, groupInstanceId, errorCode: Errors.NONE };
-    } catch (error) {
-      if (!(error instanceof ApiError)) throw error;
-      return { memberId, groupInstanceId, errorCode: error.code };
-    }
+    // A request can list very many members. An ApiError for each would block the event loop.
+    const result = (errorCode: ErrorCode) => ({ memberId, groupInstanceId, errorCode });
+    const member = findMember(update.group, memberId, groupInstanceId);
+    if (member === undefined) return result(Errors.UNKNOWN_MEMBER_ID);
+    if (memberId !== '' && memberId !== member.memberId) return result(Errors.FENCED_INSTANCE_ID);
+    removeMember(update, member, withClientReason('member left', reason));
+    return result(Errors.NONE);
   });
   return { errorCode: Errors.NONE, members: responses };
 }
