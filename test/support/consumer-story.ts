@@ -166,7 +166,7 @@ export class ConsumerStory {
         instanceId: groupInstanceId,
         rackId: fields.rack ?? null,
         rebalanceTimeoutMs: Number(fields.rebalance ?? -1),
-        subscribedTopicNames: fields.topics === undefined ? null : list(fields.topics),
+        subscribedTopicNames: fields.topics === undefined ? null : topicNames(fields.topics),
         subscribedTopicRegex: fields.regex ?? null,
         serverAssignor: fields.assignor ?? null,
         topicPartitions: fields.owns === undefined ? owned : this.#parse(fields.owns),
@@ -187,7 +187,7 @@ export class ConsumerStory {
       // The classic protocol.
       joins: () => {
         const subscription = {
-          topics: list(named.topics ?? 't'),
+          topics: topicNames(named.topics ?? 't'),
           ownedPartitions: this.#parse(named.owns),
         };
         const metadata = named.metadata
@@ -346,6 +346,14 @@ export class ConsumerStory {
     ].join('');
   }
 }
+
+/** `x*3` stands for `x0,x1,x2`. */
+const topicNames = (text: string): string[] =>
+  list(text).flatMap((word) => {
+    const [name = '', count] = word.split('*');
+    if (count === undefined) return name;
+    return Array.from({ length: Number(count) }, (_, index) => `${name}${index}`);
+  });
 
 /** Encodes the records, and keeps only the newest value of each key before `end`. */
 function replayCompacted(records: readonly GroupRecord[], end: number): GroupState {

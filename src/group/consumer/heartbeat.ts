@@ -18,7 +18,7 @@ import {
 import { listOf } from './partitions';
 import { reconcile } from './reconciliation';
 import { resolveRegex } from './regex';
-import { updateEpoch, updateMember } from './subscription';
+import { checkedTopicNames, updateEpoch, updateMember } from './subscription';
 import { updateTargets } from './target-assignment';
 import type { ConsumerGroupUpdate } from './update';
 
@@ -35,7 +35,7 @@ export function heartbeat(
 ): ConsumerHeartbeatResponse {
   if (request.memberEpoch < JOIN_EPOCH) return leave(update, request);
   const before = senderOf(update, request);
-  const member = withChanges(before, request, caller);
+  const member = withChanges(update, before, request, caller);
   const { memberId } = member;
   extendSession(update, member);
 
@@ -63,7 +63,7 @@ export function checkHeartbeat(
   apiVersion: number,
   settings: Settings,
 ): void {
-  const problem = problemOf(request, apiVersion) ?? sizeProblem(request, settings);
+  const problem = problemOf(request, apiVersion);
   if (problem !== undefined) throw new ApiError(Errors.INVALID_REQUEST, problem);
   if (request.serverAssignor === null) return;
   const names = assignorNames(settings.get('group.consumer.assignors'));
@@ -91,13 +91,6 @@ function problemOf(request: ConsumerHeartbeatRequest, apiVersion: number): strin
   return undefined;
 }
 
-/** The log accepts larger records of groups, but the coordinator keeps this one in memory. */
-function sizeProblem(request: ConsumerHeartbeatRequest, settings: Settings): string | undefined {
-  const size = request.subscribedTopicNames?.reduce((sum, name) => sum + name.length + 1, 0) ?? 0;
-  if (size <= settings.get('message.max.bytes')) return undefined;
-  return 'The topic names exceed message.max.bytes. Subscribe with a regular expression.';
-}
-
 /** Clients send all fields when they join, and when they may have missed a response. */
 const isFullRequest = (request: ConsumerHeartbeatRequest): boolean =>
   request.rebalanceTimeoutMs !== UNCHANGED_TIMEOUT &&
@@ -116,7 +109,12 @@ function senderOf(update: ConsumerGroupUpdate, request: ConsumerHeartbeatRequest
 }
 
 /** Clients leave out the fields that have not changed. */
-function withChanges(member: Member, request: ConsumerHeartbeatRequest, caller: Caller): Member {
+function withChanges(
+  update: ConsumerGroupUpdate,
+  member: Member,
+  request: ConsumerHeartbeatRequest,
+  caller: Caller,
+): Member {
   const { subscribedTopicNames: names, rebalanceTimeoutMs: timeoutMs } = request;
   return {
     ...member,
@@ -124,7 +122,8 @@ function withChanges(member: Member, request: ConsumerHeartbeatRequest, caller: 
     rackId: request.rackId ?? member.rackId,
     clientId: caller.clientId,
     clientHost: caller.clientHost,
-    subscribedTopicNames: names === null ? member.subscribedTopicNames : [...new Set(names)].sort(),
+    subscribedTopicNames:
+      names === null ? member.subscribedTopicNames : checkedTopicNames(update, names),
     subscribedTopicRegex: request.subscribedTopicRegex ?? member.subscribedTopicRegex,
     rebalanceTimeoutMs: timeoutMs === UNCHANGED_TIMEOUT ? member.rebalanceTimeoutMs : timeoutMs,
     serverAssignor: request.serverAssignor ?? member.serverAssignor,

@@ -151,7 +151,7 @@ function checkClassicJoin({ group, settings }: ConsumerGroupUpdate, request: Joi
 function readMember(update: ConsumerGroupUpdate, request: JoinRequest, caller: Caller) {
   try {
     const joined = { ...request, ...caller, ...timeoutsOf({ request, caller }) };
-    return consumerMemberOf(joined, update.now.image);
+    return consumerMemberOf(update, joined);
   } catch (error) {
     if (!(error instanceof MalformedFrameError)) throw error;
     throw new ApiError(Errors.INCONSISTENT_GROUP_PROTOCOL, 'The subscription is malformed.');

@@ -11,6 +11,8 @@ import type { ClassicMember } from '../classic/group';
 import { withNames } from '../consumer/description';
 import { type Member, newMember } from '../consumer/member';
 import { listOf, type PartitionKey, type PartitionList } from '../consumer/partitions';
+import { checkedTopicNames } from '../consumer/subscription';
+import type { ConsumerGroupUpdate } from '../consumer/update';
 
 export function policyAllows(settings: Settings, direction: 'upgrade' | 'downgrade'): boolean {
   const policy = settings.get('group.consumer.migration.policy').toLowerCase();
@@ -30,11 +32,11 @@ type JoinedMember = Pick<
 
 /**
  * `owned`: the partitions that the client kept when it joined (KIP-429). Throws
- * MalformedFrameError if its metadata is not a subscription.
+ * MalformedFrameError if its metadata is not a subscription, and an ApiError if it is too large.
  */
 export function consumerMemberOf(
+  update: ConsumerGroupUpdate,
   classic: JoinedMember,
-  image: MetadataImage,
 ): { readonly member: Member; readonly owned: PartitionList } {
   const { clientId, clientHost, rebalanceTimeoutMs, sessionTimeoutMs, protocols } = classic;
   const subscription = decodeSubscription(protocols[0]?.metadata ?? Buffer.alloc(0));
@@ -44,25 +46,27 @@ export function consumerMemberOf(
     rackId: subscription.rackId || null,
     clientId,
     clientHost,
-    subscribedTopicNames: [...new Set(subscription.topics)].sort(),
+    subscribedTopicNames: checkedTopicNames(update, subscription.topics),
     rebalanceTimeoutMs,
     classicMemberMetadata: { sessionTimeoutMs, supportedProtocols: protocols },
   };
-  return { member, owned: withIds(subscription.ownedPartitions, image) };
+  return { member, owned: withIds(subscription.ownedPartitions, update.now.image) };
 }
 
 /** In the member's order of preference. Empty for a member of the consumer protocol. */
 export const protocolsOf = (member: Member): ClassicMember['protocols'] =>
   member.classicMemberMetadata?.supportedProtocols ?? [];
 
-/** Leaves out topics that do not exist. */
+/** Leaves out topics and partitions that do not exist. */
 export const withIds = (
   topics: ConsumerAssignment['assignedPartitions'],
   image: MetadataImage,
 ): PartitionList =>
   topics.flatMap(({ topic, partitions }) => {
-    const topicId = image.topicByName(topic)?.id;
-    return topicId === undefined ? [] : [{ topicId, partitions }];
+    const known = image.topicByName(topic);
+    if (known === undefined) return [];
+    const exists = (index: number): boolean => index >= 0 && index < known.partitions.length;
+    return [{ topicId: known.id, partitions: partitions.filter(exists) }];
   });
 
 /** Uses the version of the member's subscription, which the client is sure to know. */

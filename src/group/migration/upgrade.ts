@@ -59,31 +59,40 @@ function checkUpgrade({ settings }: ConsumerGroupUpdate, classic: ClassicGroup):
 
 function writeMembers(update: ConsumerGroupUpdate, classic: ClassicGroup): void {
   const { groupId, generationId: epoch } = classic;
+  // A classic leader can assign a partition twice. The first member keeps it.
   const taken = new Set<PartitionKey>();
   const take = (list: PartitionList): PartitionKey[] =>
     keysOf(list).filter((key) => !taken.has(key) && taken.add(key));
   // New members own nothing and may not know their id yet. They join again.
   const members = [...classic.members.values()]
     .filter(({ isNew }) => !isNew)
-    .map((member) => read(update, member))
-    .map(({ assignment, ...rest }) => ({ ...rest, target: take(assignment) }));
+    .map((one) => {
+      const { member, assignment, owned } = read(update, one, classic.protocolName);
+      update.write(memberRecord(groupId, member.memberId, member));
+      return { member, owned, target: take(assignment) };
+    });
   for (const { member, target, owned } of members) {
     const { memberId } = member;
     // During a rebalance, a cooperative member still reads partitions that are assigned to nobody.
     const assigned = new Map([...target, ...take(owned)].map((key) => [key, epoch]));
     const epochs = { memberEpoch: epoch, previousMemberEpoch: epoch };
-    update.write(memberRecord(groupId, memberId, member));
     update.write(targetRecord(groupId, memberId, listOf(target)));
     update.write(assignmentRecord(groupId, memberId, { ...FIRST_ASSIGNMENT, ...epochs, assigned }));
     extendSession(update, member);
   }
 }
 
-function read({ now: { image } }: ConsumerGroupUpdate, classic: ClassicMember) {
+function read(update: ConsumerGroupUpdate, classic: ClassicMember, assignor: string | null) {
   try {
     const { assignedPartitions, userData } = decodeAssignment(classic.assignment);
-    if (userData?.length) throw cannotUpgrade('its assignor sends user data, which would be lost');
-    return { ...consumerMemberOf(classic, image), assignment: withIds(assignedPartitions, image) };
+    // librdkafka's sticky assignor only sends each member's own user data back. Nothing reads it.
+    if (userData?.length && assignor !== 'cooperative-sticky') {
+      throw cannotUpgrade('its assignor sends user data, which would be lost');
+    }
+    return {
+      ...consumerMemberOf(update, classic),
+      assignment: withIds(assignedPartitions, update.now.image),
+    };
   } catch (error) {
     if (!(error instanceof MalformedFrameError)) throw error;
     throw cannotUpgrade(`the subscription or assignment of ${classic.memberId} is malformed`);

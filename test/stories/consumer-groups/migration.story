@@ -593,3 +593,37 @@
   A: generationId 4
   info rebalance started: member joined (A-2)
   g is Reconciling 4/4 [A-2@4 nothing waits -> t:2+3; B@3 t:0+1+2+3 -> t:0+1]
+
+# a group is not upgraded if it subscribes to too many names
+> A joins topics=x*10002
+  A: generationId 1, leader A-1
+  info rebalance started: member joined (A-1)
+  g is classic, CompletingRebalance 1 [A-1]
+> X enters
+  X: INVALID_REQUEST: The group subscribes to over 10000 topics that do not exist. Use a regular expression.
+
+# the user data of librdkafka's cooperative-sticky assignor does not prevent an upgrade
+> A joins protocol=cooperative-sticky
+  A: generationId 1, leader A-1
+  info rebalance started: member joined (A-1)
+  g is classic, CompletingRebalance 1 [A-1]
+> A syncs A=t:0+1+2+3 userData=x
+  A: gets t:0+1+2+3
+  g is classic, Stable 1 [A-1]
+> X enters
+  X: epoch 2, gets nothing
+  info rebalance started: member joined (X)
+  g is Reconciling 2/2 [A-1@1 t:0+1+2+3 -> t:0+1; X@2 nothing waits -> t:2+3]
+
+# an upgrade drops assigned partitions that do not exist
+> A joins
+  A: generationId 1, leader A-1
+  info rebalance started: member joined (A-1)
+  g is classic, CompletingRebalance 1 [A-1]
+> A syncs A=t:-1+0+1+4
+  A: gets t:-1+0+1+4
+  g is classic, Stable 1 [A-1]
+> X enters
+  X: epoch 2, gets t:2+3
+  info rebalance started: the group changed its protocol during a rebalance
+  g is Reconciling 2/2 [A-1@1 t:0+1; X@2 t:2+3]

@@ -171,3 +171,19 @@
 > set message.max.bytes=10
 > A enters topics=orders,payments
   A: INVALID_REQUEST: The topic names exceed message.max.bytes. Subscribe with a regular expression.
+
+# the names that a group subscribes to are limited, with either protocol
+> A enters topics=t,x*10000
+  A: epoch 2, gets t:0+1+2+3
+  info rebalance started: member joined (A)
+  g is Stable 2/2 [A@2 t:0+1+2+3]
+> B enters topics=y
+  B: INVALID_REQUEST: The group subscribes to over 10000 topics that do not exist. Use a regular expression.
+> C joins topics=y
+  C: INVALID_REQUEST
+> A pings topics=t,y
+  A: INVALID_REQUEST: The group subscribes to over 10000 topics that do not exist. Use a regular expression.
+> B enters topics=t
+  B: epoch 3, gets nothing
+  info rebalance started: member joined (B)
+  g is Reconciling 3/3 [A@2 t:0+1+2+3 -> t:0+1; B@3 nothing waits -> t:2+3]
