@@ -108,6 +108,8 @@ export class Cleaning {
   async #prepare(): Promise<void> {
     const log = this.#log;
     await this.#step(log.segments.deletionsDone());
+    // Kafka reports an error if a segment that starts below the recovery point has no index files.
+    log.writeIndexes();
     await this.#step(log.flush());
     await this.#step(this.#tools.context.disk.syncFolder(log.path));
     log.segments.firstDirtyOffset = this.#plan.firstDirtyOffset;

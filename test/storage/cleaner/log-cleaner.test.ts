@@ -36,6 +36,8 @@ describe('records', () => {
     expect(await table.compact()).toBe('1:b=1 3:a=2 5:c=2 6:a=3 7:a=4');
     expect(table.log).toMatchObject({ startOffset: 0, endOffset: 8, segmentCount: 2 });
     expect(table.disk.readFile(CHECKPOINT).toString()).toBe('0\n1\ntable 0 6\n');
+    // Kafka expects it after a crash, because the recovery point is in this segment.
+    expect(table.disk.exists(segmentPath(table.log.path, 6, '.index'))).toBe(true);
     expect(temporaryFiles(table.disk)).toEqual([]);
   });
 
