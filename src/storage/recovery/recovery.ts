@@ -114,8 +114,11 @@ class Recovery {
     this.#snapshots = new ProducerSnapshots(context.disk, path, this.#contents.snapshots);
     const { firstDirtyOffset = 0 } = options;
     this.#gapsAllowedUntil = Math.max(recoveryPoint, firstDirtyOffset);
-    // A compacted segment is durable with all its indexes, even if it ends at the recovery point.
-    const trusted = firstDirtyOffset === recoveryPoint ? recoveryPoint + 1 : recoveryPoint;
+    const compactedUntil = this.#firstDirtyOffset ?? 0;
+    // Kafka keeps these snapshots, with open transactions whose markers it has removed since.
+    this.#snapshots.removeWhere((offset) => offset < compactedUntil);
+    // A compacted segment is durable with all its indexes, whatever the recovery point says.
+    const trusted = Math.max(recoveryPoint, compactedUntil + 1);
     this.#recoverFrom = isClean ? this.#segments.length : this.#indexBefore(trusted);
   }
 

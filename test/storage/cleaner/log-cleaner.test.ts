@@ -385,6 +385,29 @@ test('a truncation lowers the recovery point and the offset of the cleaner at on
   }
 });
 
+test.each([6, 3])(
+  'a snapshot that Kafka kept opens no old transaction (compacted up to %i)',
+  async (offset) => {
+    const table = await start({ segmentBytes: 150, deleteRetentionMs: 0 });
+    table.write('a=1', inTransaction(1));
+    table.writeSegments('b=1');
+    const snapshot = segmentPath(table.log.path, 2, '.snapshot');
+    const withOpenTransaction = table.disk.readFile(snapshot);
+    table.end(1, 'commit', 1);
+    for (const text of ['a=2', 'c=1', 'c=2']) {
+      table.writeSegments(text);
+      await table.compact();
+    }
+    expect(table.contents).toBe('1:b=1 2:empty 3:a=2 5:c=2');
+    await table.stop(false);
+    await table.disk.replace(snapshot, withOpenTransaction);
+    await table.disk.replace(RECOVERY_POINTS, Buffer.from('0\n1\ntable 0 3\n'));
+    await table.disk.replace(CHECKPOINT, Buffer.from(`0\n1\ntable 0 ${offset}\n`));
+    await table.open();
+    expect(table.log.lastStableOffset).toBe(6);
+  },
+);
+
 describe('a segment that compaction emptied', () => {
   async function crashed(settings = {}): Promise<CleanerFixture> {
     const table = await start({ segmentBytes: 100, ...settings });
