@@ -146,7 +146,8 @@ export class Cleaning {
     const { path, settings, segments } = this.#log;
     const { baseOffset } = group[0] as LogSegment;
     const { deleteRetentionMs } = settings;
-    const rules = { map, mapEndOffset, deleteRetentionMs, now: this.#startedAt };
+    const { firstDirtyOffset } = this.#plan;
+    const rules = { map, firstDirtyOffset, mapEndOffset, deleteRetentionMs, now: this.#startedAt };
     this.#throwIfAborted();
     const cleaned = LogSegment.create(context, path, baseOffset, settings, '.cleaned');
     try {

@@ -23,10 +23,10 @@ interface Batches {
   /** For each batch, from `BatchClassifier`. */
   readonly flags: Uint8Array;
   readonly map: SharedOffsetMap;
+  readonly firstDirtyOffset: Offset;
 }
 
 interface KeysInput extends Batches {
-  readonly firstDirtyOffset: Offset;
   /** How many keys the map has. Undefined: it still has those of another cleaning. */
   readonly keyCount: number | undefined;
 }
@@ -77,14 +77,18 @@ function filterRecords(input: FilterInput): Uint8Array {
   const newHorizon = Math.min(input.now + input.deleteRetentionMs, Number.MAX_SAFE_INTEGER);
   const output: Uint8Array[] = [];
   for (const [bytes, flags] of checkedBatches(input)) {
-    const records = neededRecords(bytes, flags, map, input);
-    // A tombstone beyond the map has not removed the old values yet, so its time must not start.
-    const isInMap = batch.lastOffset(bytes, 0) < input.mapEndOffset;
-    const willExpire =
-      flags & UNUSED_MARKER || (isInMap && records.some(({ value }) => value === null));
+    const hasHorizon = batch.hasDeleteHorizon(bytes, 0);
+    // A dirty tombstone has a horizon if it did not fit into the last map, or if the leader has
+    // compacted it. It removes its old values only now, so its time starts again.
+    const isDirty = batch.lastOffset(bytes, 0) >= input.firstDirtyOffset;
+    const isRenewed = isDirty && !batch.isControl(bytes, 0);
+    const horizon = isRenewed ? newHorizon : batch.baseTimestamp(bytes, 0);
+    const isExpired = hasHorizon && horizon <= input.now;
+    const records = neededRecords(bytes, flags, map, input.mapEndOffset, isExpired);
+    const willExpire = flags & UNUSED_MARKER || records.some(({ value }) => value === null);
     if (records.length === 0) {
       if (flags & KEEPS_HEADER) output.push(withoutRecords(bytes));
-    } else if (willExpire && !batch.hasDeleteHorizon(bytes, 0)) {
+    } else if (willExpire && (!hasHorizon || isRenewed)) {
       output.push(withRecords(bytes, records, BigInt(Math.floor(newHorizon))));
     } else {
       const isUnchanged = records.length === batch.recordCount(bytes, 0);
@@ -102,9 +106,9 @@ function neededRecords(
   bytes: Buffer,
   flags: number,
   map: OffsetMap,
-  { mapEndOffset, now }: FilterInput,
+  mapEndOffset: Offset,
+  isExpired: boolean,
 ): BatchRecord[] {
-  const isExpired = batch.hasDeleteHorizon(bytes, 0) && batch.baseTimestamp(bytes, 0) <= now;
   if (flags & ABORTED || (flags & UNUSED_MARKER && isExpired)) return [];
   const isMarker = batch.isControl(bytes, 0);
   const needed: BatchRecord[] = [];

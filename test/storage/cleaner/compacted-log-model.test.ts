@@ -86,6 +86,9 @@ test('a compacted log returns the same as a list after appends, truncations, del
           const boundary = list.boundaries[at % list.boundaries.length] ?? list.endOffset;
           log.truncateTo(boundary);
           list.keep(0, boundary);
+          // The segment is active and dirty again, so the time of its tombstones starts anew.
+          const { baseOffset } = log.segments.active;
+          for (const entry of list.entries) if (entry.offset >= baseOffset) delete entry.cleanedAt;
         }
         // A follower fetches after a truncation, and a cleaning needs something new.
         if (kind === 'append' || kind === 'truncate' || kind === 'compact') {
