@@ -8,6 +8,7 @@ import { execFileSync } from 'node:child_process';
 import { parseArgs } from 'node:util';
 import { suite as cluster } from './cluster/suite';
 import { suites as commands } from './commands/suite';
+import { suite as compaction } from './compaction/suite';
 import { suite as crash } from './crash/suite';
 import { suites as examples } from './embed/examples';
 import { suites as nodeVersions } from './embed/node-versions';
@@ -51,6 +52,7 @@ const SUITES: readonly (ForeignSuite | OwnBrokersSuite | ClientTestsSuite)[] = [
   ...librdkafkaGroups,
   mixed,
   ...security,
+  compaction,
   ...fire,
 ];
 const USAGE = `npm run compat -- [SUITE …] [--checkout DIR] [--only PATTERN] [--oauth] [--rounds N]
