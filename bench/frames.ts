@@ -22,6 +22,14 @@ export function batchOf(recordBytes: number, batchBytes: number): Buffer {
   return buildBatch(Array.from({ length: count }, () => ({ timestamp, value })));
 }
 
+/** Returns a batch of about 16 KiB. Its keys are different for each `number`. */
+export function keyedBatchOf(number: number, timestamp: number): Buffer {
+  const value = Buffer.alloc(100, 'ottla measures bytes and not words. ');
+  return buildBatch(
+    Array.from({ length: 140 }, (_, index) => ({ timestamp, key: `${number}-${index}`, value })),
+  );
+}
+
 export function produceFrame(topic: string, index: number, acks: number, batch: Buffer): string {
   return frame(Produce, PRODUCE_VERSION, {
     transactionalId: null,

@@ -1,8 +1,10 @@
 /** The rows of the benchmark. Each row is one kind of load. */
+import { ConfigResourceTypes } from 'kafkajs';
 import {
   batchOf,
   fetchErrorAt,
   fetchFrame,
+  keyedBatchOf,
   METADATA_ERROR_AT,
   metadataFrame,
   produceErrorAt,
@@ -10,6 +12,7 @@ import {
 } from './frames';
 import type { Job, JobReport, TransactionJob } from './job';
 import type { LoadProcess } from './load';
+import { median } from './median';
 import type { Target } from './targets';
 import { cpuSeconds } from './usage';
 
@@ -271,6 +274,79 @@ const firstWriteRow: Row = {
     }),
 };
 
+/** 65 MB of records with 70,000 different keys. */
+const COMPACTED = { batches: 4000, differentBatches: 500 };
+const MONTH_MS = 30 * 86_400_000;
+
+/** Compares the latencies of one topic before and while the broker compacts another one. */
+const compactionRow: Row = {
+  name: 'compaction beside 20 MB/s of 16 KiB batches',
+  run: (target, load) =>
+    withTopic(target, (topic) =>
+      withTopic(target, async (table) => {
+        const { admin, port } = target;
+        const set = (type: ConfigResourceTypes, resource: string, name: string, value: string) =>
+          admin.alterConfigs({
+            validateOnly: false,
+            resources: [{ type, name: resource, configEntries: [{ name, value }] }],
+          });
+        await set(ConfigResourceTypes.BROKER, '1', 'log.cleaner.backoff.ms', '100');
+        await set(ConfigResourceTypes.TOPIC, table, 'cleanup.policy', 'compact');
+        const write = (requests: number, batches: readonly Buffer[]) =>
+          load.run({
+            ...{ port, connections: 1, depth: 1, seconds: 600, requests },
+            frames: batches.map((batch) => produceFrame(table, 0, -1, batch)),
+            errorAt: produceErrorAt(table),
+          });
+        const length = COMPACTED.differentBatches;
+        const old = Array.from({ length }, (_, at) => keyedBatchOf(at, Date.now() - MONTH_MS));
+        await write(COMPACTED.batches, old);
+        let rounds = 0;
+        const before = await latenciesUntil(target, load, topic, async () => ++rounds === 5);
+        // The new timestamp rolls the segment, so the cleaner begins.
+        await write(1, [keyedBatchOf(0, Date.now())]);
+        const startedMs = performance.now();
+        const during = await latenciesUntil(target, load, topic, async () => {
+          const oldest = await admin.fetchTopicOffsetsByTimestamp(table, 1);
+          return oldest.some(({ offset }) => Number(offset) > 0);
+        });
+        const bytes = COMPACTED.batches * median(old.map((batch) => batch.length));
+        const value = bytes / 1000 / (performance.now() - startedMs);
+        return [
+          ...before.map((figure) => ({ ...figure, name: `${figure.name} before` })),
+          ...during.map((figure) => ({ ...figure, name: `${figure.name} during` })),
+          { name: 'cleaning', unit: 'MB/s', value, isBetterWhen: 'more' },
+        ];
+      }),
+    ),
+};
+
+/** Produces and fetches in turns. Returns the medians of all turns. */
+async function latenciesUntil(
+  { port }: Target,
+  load: LoadProcess,
+  topic: string,
+  isDone: () => Promise<boolean>,
+): Promise<Figure[]> {
+  const batch = batchOf(1000, 16 * KIB);
+  const job = { port, connections: 4, depth: 1, rate: 1250, seconds: 0.25 };
+  const produce = { frames: [produceFrame(topic, 0, -1, batch)], errorAt: produceErrorAt(topic) };
+  const fetch = { frames: [fetchFrame(topic, 0, 0, batch.length)], errorAt: fetchErrorAt(topic) };
+  const reports = { produce: [] as JobReport[], fetch: [] as JobReport[] };
+  do {
+    reports.produce.push(await load.run({ ...job, ...produce }));
+    reports.fetch.push(await load.run({ ...job, ...fetch }));
+  } while (!(await isDone()));
+  return Object.entries(reports).flatMap(([request, all]) =>
+    (['p50', 'p99'] as const).map((share) => ({
+      name: `${request} ${share}`,
+      unit: 'ms',
+      value: median(all.map(({ latency }) => latency[share])),
+      isBetterWhen: 'less',
+    })),
+  );
+}
+
 const RECORDS_A_TRANSACTION = 100;
 
 function transactionRow(producers: number): Row {
@@ -341,6 +417,7 @@ export function rows(second: LoadProcess): readonly Row[] {
     latencyRow('one connection, one 1 kB record at a time', { connections: 1, depth: 1 }, 1000),
     latencyRow('20 MB/s of 16 KiB batches', { connections: 4, depth: 1, rate: 1250 }, 16 * KIB),
     loopLagRow(second),
+    compactionRow,
     transactionRow(1),
     transactionRow(8),
   ];
