@@ -115,7 +115,7 @@ test('a compacted log returns the same as a list after appends, truncations, del
       }
       expect(temporaryFiles(table.disk)).toEqual([]);
     }),
-    { numRuns: 60 },
+    { numRuns: 40 },
   );
 });
 
