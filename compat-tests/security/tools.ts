@@ -29,7 +29,7 @@ const toolsOf =
   ({ folder, bootstrapServers }: OttlaProcess, user: string) =>
   (command: string, ...more: string[]): Promise<string> => {
     const [name, ...args] = command.split(' ');
-    const className = `${name === 'ConfigCommand' ? 'kafka.admin' : 'org.apache.kafka.tools'}.${name}`;
+    const className = `org.apache.kafka.tools.${name}`;
     const file = join(folder, `client-${user}.properties`);
     const connection = ['--bootstrap-server', bootstrapServers, '--command-config', file];
     return kafkaTool(className, [...connection, ...args, ...more], {
