@@ -85,7 +85,7 @@ export async function runTests(
 ): Promise<TestResult[]> {
   if (numbers.length === 0) return [];
   const configuration = join(folder, 'test.conf');
-  const lines = Object.entries({ ...properties, 'test.timeout.multiplier': '4' });
+  const lines = Object.entries({ 'test.timeout.multiplier': '4', ...properties });
   writeFileSync(configuration, lines.map((line) => `${line.join('=')}\n`).join(''));
   const { stdout, stderr } = await run(runner, ['-L', `-p${atOnce}`], {
     // Some tests read files from there.
@@ -169,7 +169,7 @@ async function buildTests(): Promise<void> {
     timeoutMs: BUILD_TIMEOUT_MS,
   });
   // The table of all tests also refers to tests that are not built here. They are never called.
-  const link = ['-no-pie', '-Wl,--unresolved-symbols=ignore-in-object-files,--wrap=test_sub_start'];
+  const link = ['-no-pie', '-Wl,--unresolved-symbols=ignore-in-object-files', '-Wl,--wrap=test_sub_start,--wrap=SSL_connect'];
   const libraries = ['-L../src-cpp', '-L../src', '-lrdkafka++', '-lrdkafka'];
   const system = ['-lssl', '-lcrypto', '-lm', '-ldl', '-lpthread', '-lrt'];
   await runWell(

@@ -2,6 +2,7 @@
 #include <cstdarg>
 #include <cstdio>
 #include <cstring>
+#include <openssl/ssl.h>
 
 // After a failure the runner can abort. A buffer would then lose the table of results.
 static const int line_buffered = setvbuf(stdout, nullptr, _IOLBF, 0);
@@ -28,4 +29,18 @@ extern "C" int __wrap_test_sub_start(const char *function, int line, int is_quic
   vsnprintf(text, sizeof(text), format, arguments);
   va_end(arguments);
   return __real_test_sub_start(function, line, is_quick, "%s", text);
+}
+
+// If the broker's certificate arrives during the first call of SSL_connect, librdkafka reports a
+// failed handshake with another error code than 0097 expects. That happens only if both share a
+// busy machine. So the first call reads nothing, as on a real network.
+extern "C" int __real_SSL_connect(SSL *);
+extern "C" int __wrap_SSL_connect(SSL *ssl) {
+  BIO *socket = SSL_get_rbio(ssl);
+  BIO_up_ref(socket);
+  SSL_set0_rbio(ssl, BIO_new(BIO_s_mem()));
+  int result = __real_SSL_connect(ssl);
+  SSL_set0_rbio(ssl, socket);
+  BIO_set_retry_read(socket);
+  return result;
 }

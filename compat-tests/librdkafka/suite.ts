@@ -23,6 +23,8 @@ const USER = {
   'sasl.mechanism': 'PLAIN',
   'sasl.username': 'admin',
   'sasl.password': 'admin-secret',
+  // After each change of ACLs, 0081 sleeps two seconds times this number.
+  'test.timeout.multiplier': '1',
 };
 const VERSION = '2.15.1';
 
@@ -31,10 +33,13 @@ export const suite: ClientTestsSuite = {
   missing: missingTests,
   runTests: async ({ only, writesDocs }) => {
     const isWanted = (test: string): boolean => only === undefined || new RegExp(only).test(test);
-    const results = [
-      ...(await runOnOneNode(ON_ONE_NODE.filter(isWanted))),
-      ...(await runOnThreeNodes(isWanted)),
-    ];
+    // The tests mostly wait, so several clusters run at the same time.
+    const groups = await Promise.all([
+      runOnOneNode(ON_ONE_NODE.filter(isWanted)),
+      runOnThreeNodes((test) => isWanted(test) && ON_THREE_NODES.includes(test)),
+      runOnThreeNodes((test) => isWanted(test) && !ON_THREE_NODES.includes(test)),
+    ]);
+    const results = groups.flat();
     const counts = printResults('librdkafka', results);
     if (writesDocs) writeResults('librdkafka', VERSION, counts);
     return counts;
