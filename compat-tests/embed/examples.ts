@@ -14,17 +14,17 @@ type Case = OwnBrokersSuite['cases'][number];
 
 const EXAMPLES = join(ROOT, 'examples');
 /** @platformatic/kafka and the latest Vitest do not run on Node 20. */
-const NEW_NODE = 24;
+export const NEW_NODE = 24;
 
 /** The npm packages of the examples that this repository does not have. */
 const downloads = Object.entries(manifestIn(EXAMPLES).devDependencies).filter(
   ([name, version]) => manifestIn(ROOT).devDependencies[name] !== version,
 );
-const cache = cacheFolder(
+export const cache = cacheFolder(
   `examples-${createHash('sha256').update(downloads.join()).digest('hex').slice(0, 8)}`,
 );
 
-function missingDownloads(): Promise<string | undefined> {
+export function missingDownloads(): Promise<string | undefined> {
   return installOnce('the npm packages of the examples', cache, async () => {
     mkdirSync(cache, { recursive: true });
     const dependencies = Object.fromEntries(downloads);

@@ -7,6 +7,8 @@
 import { deepStrictEqual } from 'node:assert/strict';
 import { join } from 'node:path';
 import { type RunningBroker, type RunningCluster, startBroker, startCluster } from '../../src';
+import { cache, missingDownloads, NEW_NODE } from '../embed/examples';
+import { missingNode, nodeProgram } from '../embed/node-versions';
 import { compileWithKafka, type JavaClass, missingKafka } from '../support/apache-kafka';
 import { confluentPython, missingConfluentKafka } from '../support/confluent-kafka';
 import { temporaryFolder } from '../support/ottla';
@@ -26,6 +28,8 @@ const OPTIONS = {
 
 interface Client {
   readonly name: string;
+  /** By default, all. */
+  readonly modes?: readonly string[];
   missing(): Promise<string | undefined>;
   start(args: readonly string[]): Promise<Server>;
 }
@@ -51,6 +55,13 @@ const CLIENTS: readonly Client[] = [
       compiled ??= compile();
       return new Server('java', (await compiled)('Service', args));
     },
+  },
+  {
+    name: '@platformatic/kafka',
+    modes: ['classic', 'consumer'],
+    missing: async () => (await missingNode(NEW_NODE)) ?? missingDownloads(),
+    start: async (args) =>
+      new Server(nodeProgram(NEW_NODE), [join(__dirname, 'service.mjs'), ...args], {}, cache),
   },
 ];
 
@@ -101,7 +112,7 @@ function suiteOf(
   client: Client,
   start: typeof startBroker | typeof startCluster,
 ): OwnBrokersSuite {
-  const cases = MODES.map((mode) => ({
+  const cases = (client.modes ?? MODES).map((mode) => ({
     name: `${client.name} (${mode}) gets each record once after reset, restore and advanceTime`,
     async run() {
       const target = await start(OPTIONS);
