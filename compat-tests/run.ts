@@ -16,6 +16,7 @@ import { suite as embed } from './embed/suite';
 import { suites as fire } from './fire/suite';
 import { suites as groups } from './groups/suite';
 import { suite as java } from './java/suite';
+import { suites as kafkaFolders } from './kafka-folders/suite';
 import { suite as kafkajs } from './kafkajs/suite';
 import { suite as kcat } from './kcat/suite';
 import { suites as librdkafkaGroups } from './librdkafka/consumer-protocol';
@@ -24,6 +25,7 @@ import { suite as mixed } from './mixed/suite';
 import { suite as oldClients } from './old-clients/suite';
 import { suites as reset } from './reset/suite';
 import { suites as security } from './security/suite';
+import { suite as streams } from './streams/suite';
 import { commandLine, numberOf } from './support/command-line';
 import { startOttla, temporaryFolder } from './support/ottla';
 import type {
@@ -53,6 +55,8 @@ const SUITES: readonly (ForeignSuite | OwnBrokersSuite | ClientTestsSuite)[] = [
   mixed,
   ...security,
   compaction,
+  ...kafkaFolders,
+  streams,
   ...fire,
 ];
 const USAGE = `npm run compat -- [SUITE …] [--checkout DIR] [--only PATTERN] [--oauth] [--rounds N]

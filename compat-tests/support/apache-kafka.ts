@@ -19,6 +19,7 @@ const ARTIFACTS = [
 const home = cacheFolder(`kafka-${VERSION}`);
 /** The folder with the jars of the broker and its tools. */
 export const kafkaJars = join(home, 'libs');
+const extra = join(home, 'extra');
 const LOGGING_OPTION = `-Dlog4j2.configurationFile=${join(home, 'log4j2.xml')}`;
 /** The compiled classes of this project. */
 const classes = join(home, 'classes');
@@ -32,17 +33,32 @@ export async function missingKafka(): Promise<string | undefined> {
   }
   mkdirSync(home, { recursive: true });
   writeFileSync(join(home, 'log4j2.xml'), LOGGING);
-  if (existsSync(join(home, 'complete'))) return undefined;
+  return missingJars(home, ARTIFACTS);
+}
+
+/** The same for Kafka Streams and Connect's file connectors. RocksDB makes them large. */
+export const missingExtraJars = (): Promise<string | undefined> =>
+  missingJars(
+    extra,
+    ['kafka-streams', 'connect-file'].map((name) => ['org.apache.kafka', name, VERSION]),
+  );
+
+/** Group, name and version of each. */
+type Artifacts = readonly (readonly string[])[];
+
+async function missingJars(folder: string, artifacts: Artifacts): Promise<string | undefined> {
+  if (existsSync(join(folder, 'complete'))) return undefined;
   if (!(await isInstalled('mvn'))) return 'Maven is not installed';
-  writeFileSync(join(home, 'pom.xml'), pom());
+  mkdirSync(folder, { recursive: true });
+  writeFileSync(join(folder, 'pom.xml'), pom(artifacts));
   try {
     const args = ['-q', '-B', 'dependency:copy-dependencies', '-DoutputDirectory=libs'];
-    await runWell('mvn', args, { cwd: home, timeoutMs: 600_000 });
+    await runWell('mvn', args, { cwd: folder, timeoutMs: 600_000 });
   } catch (error) {
     const reason = error instanceof Error ? error.message.split('\n')[0] : String(error);
     return `Apache Kafka could not be fetched: ${reason}`;
   }
-  writeFileSync(join(home, 'complete'), '');
+  writeFileSync(join(folder, 'complete'), '');
   return undefined;
 }
 
@@ -93,7 +109,7 @@ export async function formatKafka(
 
 /** Compiles a class with Kafka's clients on the class path, and returns how to run it. */
 export async function compileWithKafka(source: string, folder: string): Promise<JavaClass> {
-  const libs = join(home, 'libs', '*');
+  const libs = [home, extra].map((path) => join(path, 'libs', '*')).join(delimiter);
   await runWell('javac', ['-cp', libs, '-d', folder, source], { timeoutMs: 120_000 });
   return (className, args) => [
     ...['-Xmx128m', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC'],
@@ -184,8 +200,8 @@ function java(heap: readonly string[], className: string, args: readonly string[
   ];
 }
 
-function pom(): string {
-  const dependencies = ARTIFACTS.map(
+function pom(artifacts: Artifacts): string {
+  const dependencies = artifacts.map(
     ([group, artifact, version]) =>
       `<dependency><groupId>${group}</groupId><artifactId>${artifact}</artifactId>` +
       `<version>${version}</version></dependency>`,
