@@ -118,12 +118,13 @@ export class BrokerLifecycleManager {
   /** The controller gives no new replicas to a broker whose log folders are all cordoned. */
   reportCordoned(directoryIds: readonly Uuid[]): void {
     this.#cordoned = directoryIds;
-    if (this.#brokerEpoch >= 0) this.sendHeartbeat();
+    this.sendHeartbeat();
   }
 
   /** Sends a heartbeat now instead of at the next interval, for example after a folder failed. */
   sendHeartbeat(): void {
-    if (this.#isStopped) return;
+    // Before the registration, the controller would take it for a stale one.
+    if (this.#isStopped || this.#brokerEpoch < 0) return;
     this.#timer?.cancel();
     if (this.#heartbeat !== undefined) {
       this.#isHeartbeatDue = true;

@@ -76,6 +76,12 @@ const settled = async (): Promise<void> => {
 };
 
 describe('a broker', () => {
+  test('sends no heartbeat for a log folder that fails before the registration', () => {
+    const cluster = new Cluster(new ControllerHarness());
+    cluster.registration.sendHeartbeat();
+    expect(cluster.requests).toEqual([]);
+  });
+
   test('is unfenced after it has applied its registration, and learns that from its own image', async () => {
     const cluster = new Cluster(new ControllerHarness());
     await cluster.registration.register();
