@@ -7,6 +7,8 @@ import { verify } from '../../src/cli/log/verify';
 import { setCrc } from '../../src/protocol/records/batch';
 import { batchPositions } from '../../src/protocol/records/batches';
 import { crc32c } from '../../src/protocol/records/crc32c';
+import { downConvertTask } from '../../src/protocol/records/message-set';
+import { batchOf } from '../storage/support';
 import { readyOf, Workplace } from './command';
 
 const place = new Workplace();
@@ -147,6 +149,18 @@ test.each([
 ])('dump decodes the records of %s', (topic, wanted, expected) => {
   const records = dump(`clean/${topic}-0/00000000000000000000.log`).flatMap((one) => one.records);
   expect(records.find(({ type }) => type === wanted)).toMatchObject(expected);
+});
+
+test('dump shows messages of the old formats', () => {
+  const batches = batchOf(2);
+  const { messageSet } = downConvertTask.work({
+    batches,
+    magic: 1,
+    fetchOffset: 0,
+    maxBytes: 1000,
+  });
+  writeFileSync(place.path('old.log'), messageSet);
+  expect(dump('old.log')[1]).toMatchObject({ magic: 1, records: [{ offset: 1, key: 'k1' }] });
 });
 
 test('both commands read every kind of file, and no damage makes them throw', async () => {

@@ -8,6 +8,7 @@ import { readMetaProperties } from '../../storage/folder/meta-properties';
 import { decodeOffsets } from '../../storage/folder/offset-checkpoints';
 import { decodeEpochs } from '../../storage/log/leader-epochs';
 import { decodePartitionMetadata } from '../../storage/log/partition-metadata';
+import { hasProducerId, leaderEpoch } from '../../storage/segment/batch-header';
 import { table, timeOf } from '../admin/command';
 import { ExitError, USAGE } from '../output';
 import {
@@ -125,8 +126,8 @@ const recordRow = (
 ) => ({
   offset,
   time: timeOf(timestamp),
-  epoch: batch.leaderEpoch(bytes, 0),
-  producer: batch.hasProducerId(bytes, 0) ? batch.exactProducerId(bytes, 0) : undefined,
+  epoch: leaderEpoch(bytes, 0),
+  producer: hasProducerId(bytes, 0) ? batch.exactProducerId(bytes, 0) : undefined,
   type,
   key,
   headers: headers.length > 0 ? headers : undefined,

@@ -7,6 +7,7 @@ import { decodeMetadataRecord } from '../../metadata/records/metadata-record';
 import * as batch from '../../protocol/records/batch';
 import { parseControlRecord } from '../../protocol/records/control';
 import { CorruptRecordError } from '../../protocol/records/corrupt-record-error';
+import { storedMessageToBatch } from '../../protocol/records/message-set';
 import { type BatchRecord, readRecords } from '../../protocol/records/record';
 import { NO_BYTES } from '../../protocol/schema';
 import { hasValidCrc } from '../../storage/segment/batch-header';
@@ -49,18 +50,18 @@ const DECODERS: ReadonlyMap<string, Decoder> = new Map([
 ]);
 
 export interface DecodedBatch {
-  /** As many as can be read. None for the message formats 0 and 1. */
+  /** As many as can be read. */
   readonly records: readonly DecodedRecord[];
   /** Continues the sentence "The batch …". */
   readonly problem: string | undefined;
 }
 
-export function decodeBatch(bytes: Buffer, topic: string): DecodedBatch {
+export function decodeBatch(stored: Buffer, topic: string): DecodedBatch {
   const records: DecodedRecord[] = [];
-  const problem = hasValidCrc(bytes, 0, bytes.length) ? undefined : 'has a wrong CRC';
-  if (batch.magic(bytes, 0) < 2) return { records, problem };
-  const decode = batch.isControl(bytes, 0) ? asControl : (DECODERS.get(topic) ?? asBytes);
+  const problem = hasValidCrc(stored, 0, stored.length) ? undefined : 'has a wrong CRC';
   try {
+    const bytes = batch.magic(stored, 0) < 2 ? storedMessageToBatch(stored) : stored;
+    const decode = batch.isControl(bytes, 0) ? asControl : (DECODERS.get(topic) ?? asBytes);
     let least = 0;
     for (const record of readRecords(bytes)) {
       const { offset, offsetDelta, timestamp, headers } = record;

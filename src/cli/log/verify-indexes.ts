@@ -58,7 +58,10 @@ export class IndexCheck {
     const lastOffset = header.lastOffset(bytes, 0);
     const timestamp = header.maxTimestamp(bytes, 0);
     this.#offsets.confirm((entry) => entry.position === position && entry.offset === lastOffset);
-    if (timestamp >= this.#maxTimestamp) {
+    if (header.recordCount(bytes, 0) < 0) {
+      // Kafka indexes the timestamps of message format 1, which storage does not read.
+      this.#times.confirm((entry) => entry.offset <= lastOffset);
+    } else if (timestamp >= this.#maxTimestamp) {
       this.#maxTimestamp = timestamp;
       const isInBatch = (offset: Offset) =>
         offset >= header.baseOffset(bytes, 0) && offset <= lastOffset;
