@@ -38,10 +38,11 @@ export async function missingKafka(): Promise<string | undefined> {
 
 /** The same for Kafka Streams and Connect's file connectors. RocksDB makes them large. */
 export const missingExtraJars = (): Promise<string | undefined> =>
-  missingJars(
-    extra,
-    ['kafka-streams', 'connect-file'].map((name) => ['org.apache.kafka', name, VERSION]),
-  );
+  missingJars(extra, [
+    ['org.apache.kafka', 'kafka-streams', VERSION],
+    // Only the two connectors are older. The worker that runs them is among Kafka's own jars.
+    ['org.apache.kafka', 'connect-file', '4.1.0'],
+  ]);
 
 /** Group, name and version of each. */
 type Artifacts = readonly (readonly string[])[];
