@@ -90,6 +90,14 @@ test.each(['clean', 'killed', 'clean/orders-0', '.'])('verify finds nothing in %
   expect(checked.records).toBeGreaterThan(10);
 });
 
+// Apache Kafka 4.4 leaves it like this after a clean stop.
+test('verify accepts an incomplete index at the end of the metadata log', () =>
+  whileDamaged(
+    '__cluster_metadata-0/00000000000000000000.timeindex',
+    () => '',
+    () => expect(verify(place.path('clean')).problems).toEqual([]),
+  ));
+
 const SNAPSHOT = 'orders-0/00000000000000000004.snapshot';
 
 test.each<[string, string, Change]>([

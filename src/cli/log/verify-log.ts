@@ -62,11 +62,13 @@ class LogCheck {
     const bases = this.#offsetsOf('.log');
     // The next start finishes a compaction that was interrupted. Until then, files do not match.
     const isSwapping = this.#files.some(({ state }) => state === '.swap');
+    // Each start recovers the metadata log, and Kafka can leave its last indexes incomplete.
+    const isClosed = isClean && log.topic !== METADATA_TOPIC;
     for (const [at, baseOffset] of bases.entries()) {
       const isFlushed = (bases[at + 1] ?? Number.POSITIVE_INFINITY) < log.recoveryPoint;
       const indexes = isSwapping
         ? undefined
-        : new IndexCheck(findings, log.path, baseOffset, isClean || isFlushed);
+        : new IndexCheck(findings, log.path, baseOffset, isClosed || isFlushed);
       this.#checkSegment(baseOffset, indexes);
     }
     const endOffset = bases.length === 0 ? 0 : this.#nextOffset;
