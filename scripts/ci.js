@@ -3,17 +3,22 @@
  * line themselves count with its numbers, other steps count as one.
  */
 const { spawn, spawnSync } = require('node:child_process');
+const { constants, setPriority } = require('node:os');
 
 const SPEED = 'speed';
-const steps = [
+const script = (name, ...args) => ['npm', ['run', '--silent', name, '--', ...args]];
+const firstSteps = [
   ['tests', 'npm', ['test', '--silent']],
-  ['lint and types', 'npm', ['run', '--silent', 'lint']],
-  ['layers', 'npm', ['run', '--silent', 'layers']],
-  ['package', 'npm', ['run', '--silent', 'build']],
+  ['package', ...script('build')],
   // Only prints the ratios next to those in bench/floor.json. It never fails.
-  [SPEED, 'npm', ['run', '--silent', 'bench', '--', '--against', 'floor', '--repetitions', '2']],
-  ['simulation', 'npm', ['run', '--silent', 'simulate', '--', '--ci']],
-  ['client compatibility', 'npm', ['run', '--silent', 'compat']],
+  [SPEED, ...script('bench', '--against', 'floor', '--repetitions', '2')],
+];
+const clientSteps = [['client compatibility', ...script('compat')]];
+/** These never wait and have no timeouts, so they use the CPU time that the clients leave. */
+const backgroundSteps = [
+  ['lint and types', ...script('lint')],
+  ['layers', ...script('layers')],
+  ['simulation', ...script('simulate', '--ci')],
 ];
 /** The other steps must not change or leave files. */
 const treeSteps = [
@@ -22,32 +27,42 @@ const treeSteps = [
 ];
 const closingLine = /^(\d+) passed, (\d+) failed(?:, (\d+) skipped)?$/;
 
+const total = { passed: 0, failed: 0, skipped: 0 };
+const print = (line) => process.stdout.write(`${line}\n`);
+
 void main();
 
 async function main() {
-  const total = { passed: 0, failed: 0, skipped: 0 };
-  const isCheckout = spawnSync('git', ['rev-parse', 'HEAD']).status === 0;
-  if (!isCheckout) total.skipped += treeSteps.length;
-  for (const [name, command, args] of isCheckout ? [...steps, ...treeSteps] : steps) {
-    process.stdout.write(`\n== ${name}: ${command} ${args.join(' ')}\n`);
-    const startedAt = Date.now();
-    const { exitCode, counts } = await run(command, args);
-    const step = counts ?? { passed: exitCode === 0 ? 1 : 0, failed: 0, skipped: 0 };
-    if (exitCode !== 0 && step.failed === 0 && name !== SPEED) step.failed = 1;
-    for (const key of Object.keys(total)) total[key] += step[key];
-    const seconds = ((Date.now() - startedAt) / 1000).toFixed(0);
-    process.stdout.write(`== ${name}: exit ${exitCode} after ${seconds} s\n`);
-  }
-  process.stdout.write(
-    `\n${total.passed} passed, ${total.failed} failed, ${total.skipped} skipped\n`,
-  );
+  await runSteps(firstSteps, print);
+  const lines = [];
+  await Promise.all([
+    runSteps(clientSteps, print),
+    runSteps(backgroundSteps, (line) => lines.push(line), constants.priority.PRIORITY_LOW),
+  ]);
+  lines.forEach(print);
+  if (spawnSync('git', ['rev-parse', 'HEAD']).status === 0) await runSteps(treeSteps, print);
+  else total.skipped += treeSteps.length;
+  print(`\n${total.passed} passed, ${total.failed} failed, ${total.skipped} skipped`);
   process.exitCode = total.failed === 0 ? 0 : 1;
 }
 
+async function runSteps(steps, say, priority) {
+  for (const [name, command, args] of steps) {
+    say(`\n== ${name}: ${command} ${args.join(' ')}`);
+    const startedAt = Date.now();
+    const { exitCode, counts } = await run(command, args, say, priority);
+    const step = counts ?? { passed: exitCode === 0 ? 1 : 0, failed: 0, skipped: 0 };
+    if (exitCode !== 0 && step.failed === 0 && name !== SPEED) step.failed = 1;
+    for (const key of Object.keys(total)) total[key] += step[key];
+    say(`== ${name}: exit ${exitCode} after ${((Date.now() - startedAt) / 1000).toFixed(0)} s`);
+  }
+}
+
 /** Runs one step and shows its output. Resolves with the exit code and the last counts. */
-function run(command, args) {
+function run(command, args, say, priority) {
   return new Promise((resolve) => {
     const child = spawn(command, args, { stdio: ['ignore', 'pipe', 'inherit'] });
+    if (priority !== undefined && child.pid !== undefined) setPriority(child.pid, priority);
     let counts;
     let rest = '';
     child.stdout.on('data', (chunk) => {
@@ -57,7 +72,7 @@ function run(command, args) {
       for (const line of lines) {
         const match = closingLine.exec(line.trim());
         if (match) counts = toCounts(match);
-        else process.stdout.write(`${line}\n`);
+        else say(line);
       }
     });
     child.on('error', () => resolve({ exitCode: 127, counts }));
