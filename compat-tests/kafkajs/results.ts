@@ -73,7 +73,7 @@ export function compare(
   return compared;
 }
 
-export function isAsExpected({ status, expected }: Comparison): boolean {
+function isAsExpected({ status, expected }: Comparison): boolean {
   return status === (expected === 'slow' ? 'passed' : expected);
 }
 

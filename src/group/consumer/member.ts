@@ -10,7 +10,7 @@ export type Member = MessageOf<typeof ConsumerGroupMemberMetadataValue> & {
 
 /** Member epochs with a special meaning. */
 export const JOIN_EPOCH = 0;
-export const LEAVE_EPOCH = -1;
+const LEAVE_EPOCH = -1;
 /** A static member has left, and keeps its partitions until its session times out. */
 export const AWAY_EPOCH = -2;
 

@@ -71,7 +71,7 @@ export function decodeQuorumState(bytes: Uint8Array): ElectionState {
 }
 
 /** The file is damaged. The node cannot start before somebody replaces it. */
-export class QuorumStateFileError extends OperatorError {
+class QuorumStateFileError extends OperatorError {
   override readonly name = 'VoteFileError';
 }
 

@@ -9,7 +9,6 @@ import type { LogFolder } from '../folder/log-folder';
 import type { LogPosition } from '../log/types';
 import type { ProducerSnapshots } from '../producers/snapshots';
 import type { ProducerStateManager } from '../producers/state-manager';
-import type { LoadedLog } from '../recovery/recovery';
 import type { LogSettings } from '../settings';
 import { LogSegment } from './segment';
 import { swapSteps } from './swap';
@@ -42,7 +41,9 @@ export class LogSegments {
     context: StorageContext,
     folder: LogFolder,
     path: string,
-    loaded: Pick<LoadedLog, 'segments' | 'snapshots' | 'firstDirtyOffset'>,
+    loaded: Pick<LogSegments, 'snapshots' | 'firstDirtyOffset'> & {
+      readonly segments: readonly LogSegment[];
+    },
   ) {
     this.#context = context;
     this.#folder = folder;
