@@ -65,11 +65,16 @@ async function measureJoin(group: Group): Promise<readonly Figure[]> {
 }
 
 async function measureHeartbeats({ members, target }: Group): Promise<readonly Figure[]> {
+  const delayMs = (at: number): number => (at / members.length) * HEARTBEAT_INTERVAL_MS;
+  const threeRounds = async (): Promise<void> => {
+    for (let round = 0; round < 3; round++) {
+      await Promise.all(members.map((one, at) => sleep(delayMs(at)).then(() => one.heartbeat())));
+    }
+  };
+  // At first the broker still compiles code and collects the garbage of the joins.
+  await threeRounds();
   const [startMs, startCpu] = [performance.now(), cpuSeconds(target.pids)];
-  for (let round = 0; round < 2; round++) {
-    const delayMs = (at: number): number => (at / members.length) * HEARTBEAT_INTERVAL_MS;
-    await Promise.all(members.map((one, at) => sleep(delayMs(at)).then(() => one.heartbeat())));
-  }
+  await threeRounds();
   const seconds = (performance.now() - startMs) / 1_000;
   return [figure('CPU', '% of a core', (100 * (cpuSeconds(target.pids) - startCpu)) / seconds)];
 }
