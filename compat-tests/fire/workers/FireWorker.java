@@ -1,10 +1,12 @@
 import java.time.Duration;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import java.util.Random;
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
+import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -113,7 +115,14 @@ public final class FireWorker {
 
     private void work() {
         retried(producer::initTransactions);
-        consumer.subscribe(List.of(source));
+        // With a listener, partitions are revoked only within poll(), never during a transaction.
+        consumer.subscribe(List.of(source), new ConsumerRebalanceListener() {
+            @Override
+            public void onPartitionsRevoked(Collection<TopicPartition> revoked) {}
+
+            @Override
+            public void onPartitionsAssigned(Collection<TopicPartition> assigned) {}
+        });
         say("ready");
         while (true) {
             ConsumerRecords<String, String> records = consumer.poll(POLL);
