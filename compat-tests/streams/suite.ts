@@ -3,7 +3,7 @@
  * killed after compaction has removed records. Then they must continue exactly once.
  */
 import { deepStrictEqual, ok } from 'node:assert';
-import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Kafka, logLevel, Partitioners } from 'kafkajs';
@@ -11,7 +11,7 @@ import { Fetch } from '../../src/protocol/apis/fetch';
 import { batchPositions } from '../../src/protocol/records/batches';
 import { readAllRecords } from '../../src/protocol/records/record';
 import { consume } from '../java/tools';
-import { freePort, type JavaClass } from '../support/apache-kafka';
+import { compileWithKafka, freePort, type JavaClass } from '../support/apache-kafka';
 import { COMMAND, type OttlaProcess, startOttla, temporaryFolder } from '../support/ottla';
 import { runWell, Server } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';
@@ -160,15 +160,15 @@ async function connect(stage: Stage): Promise<void> {
     });
   const startWorker = () =>
     stage.startApplication('org.apache.kafka.connect.cli.ConnectDistributed', worker);
-  const toFile = { 'connector.class': 'FileStreamSink', topics: 'lines' };
+  const toFile = { 'connector.class': 'Lines$Sink', topics: 'lines' };
 
+  await installConnectors(stage.root);
   addLine();
   startWorker();
   await call('PUT', 'deleted/config', { ...toFile, file: `${sink}.deleted` });
   await call('DELETE', 'deleted');
   await call('PUT', 'source/config', {
-    'connector.class': 'FileStreamSource',
-    topic: 'lines',
+    'connector.class': 'Lines$Source',
     file: source,
   });
   await stage.untilCompacted('connect-offset', addLine);
@@ -186,6 +186,14 @@ async function connect(stage: Stage): Promise<void> {
   const connectors = (await (await fetch(`${url}/connectors`)).json()) as string[];
   deepStrictEqual(connectors.sort(), ['sink', 'source']);
   await stage.expectCommitted('lines', lines);
+}
+
+async function installConnectors(classPath: string): Promise<void> {
+  await compileWithKafka(join(__dirname, 'Lines.java'), classPath);
+  const services = join(classPath, 'META-INF', 'services');
+  mkdirSync(services, { recursive: true });
+  writeFileSync(join(services, 'org.apache.kafka.connect.source.SourceConnector'), 'Lines$Source');
+  writeFileSync(join(services, 'org.apache.kafka.connect.sink.SinkConnector'), 'Lines$Sink');
 }
 
 const workerProperties = (server: string, url: string): string =>

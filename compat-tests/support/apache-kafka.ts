@@ -36,13 +36,9 @@ export async function missingKafka(): Promise<string | undefined> {
   return missingJars(home, ARTIFACTS);
 }
 
-/** The same for Kafka Streams and Connect's file connectors. RocksDB makes them large. */
+/** The same for Kafka Streams. RocksDB makes it a large download. */
 export const missingExtraJars = (): Promise<string | undefined> =>
-  missingJars(extra, [
-    ['org.apache.kafka', 'kafka-streams', VERSION],
-    // Only the two connectors are older. The worker that runs them is among Kafka's own jars.
-    ['org.apache.kafka', 'connect-file', '4.1.0'],
-  ]);
+  missingJars(extra, [['org.apache.kafka', 'kafka-streams', VERSION]]);
 
 /** Group, name and version of each. */
 type Artifacts = readonly (readonly string[])[];
