@@ -54,6 +54,8 @@ export class BatchIterator {
     const size =
       this.#at >= 0 ? batchSizeAt(this.#buffer, this.#at, this.#at + this.#end - position) : TORN;
     if (size === TORN || size === CORRUPT) {
+      // The file may be repaired, so the next attempt must read it again.
+      this.#block.clear();
       throw new CorruptLogError(`no valid batch at position ${position} of ${this.#file.path}`);
     }
     this.#position = position;

@@ -34,11 +34,15 @@ export class ReadBuffer {
   /** Reads the block that starts at `position`, but not beyond `end`. */
   fill(file: AppendOnlyFile, position: number, end: number): void {
     // If the read throws, the bytes belong to no file.
-    this.#file = undefined;
+    this.clear();
     this.#length = file.readAt(this.bytes, 0, Math.min(BLOCK_BYTES, end - position), position);
     this.#file = file;
     this.#truncationCount = file.truncationCount;
     this.#start = position;
+  }
+
+  clear(): void {
+    this.#file = undefined;
   }
 
   /** The same as `file.readAt`, without a system call if the buffer contains the bytes. */
