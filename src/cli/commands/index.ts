@@ -42,10 +42,19 @@ export async function runWithYargs(args: readonly string[]): Promise<void> {
     .fail((message, error) => {
       // yargs reports some mistakes in options as errors of its own.
       if (error && error.name !== 'YError') throw error;
-      const unknown = message.startsWith('Did you mean') ? 'ottla: unknown command. ' : '';
+      // With a suggestion, yargs does not say what was wrong.
+      const unknown = message.startsWith('Did you mean')
+        ? `Unknown argument: ${commandOf(args)}. `
+        : '';
       throw new ExitError(USAGE, `${unknown}${message}\nSee \`ottla --help\`.`);
     })
     .parseAsync();
+}
+
+/** The words before the first option. */
+function commandOf(args: readonly string[]): string {
+  const end = args.findIndex((word) => word.startsWith('-'));
+  return args.slice(0, end < 0 ? undefined : end).join(' ');
 }
 
 function startFlags(yargs: Argv): Argv {
