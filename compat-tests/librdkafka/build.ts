@@ -169,7 +169,11 @@ async function buildTests(): Promise<void> {
     timeoutMs: BUILD_TIMEOUT_MS,
   });
   // The table of all tests also refers to tests that are not built here. They are never called.
-  const link = ['-no-pie', '-Wl,--unresolved-symbols=ignore-in-object-files', '-Wl,--wrap=test_sub_start,--wrap=SSL_connect'];
+  const link = [
+    '-no-pie',
+    '-Wl,--unresolved-symbols=ignore-in-object-files',
+    '-Wl,--wrap=test_sub_start,--wrap=SSL_connect',
+  ];
   const libraries = ['-L../src-cpp', '-L../src', '-lrdkafka++', '-lrdkafka'];
   const system = ['-lssl', '-lcrypto', '-lm', '-ldl', '-lpthread', '-lrt'];
   await runWell(

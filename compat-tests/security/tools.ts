@@ -103,7 +103,10 @@ async function manageUsers(ottla: OttlaProcess): Promise<void> {
   const [, id = '', hmac = ''] = /^(\S+)\s+(\S+)\s+User:carol/m.exec(created) ?? [];
   const job = withScram(ottla, 'job', `username="${id}" password="${hmac}" tokenauth="true"`);
   match(await job('TopicCommand --list'), /orders/);
-  match(await carol('DelegationTokenCommand --describe --owner-principal User:carol'), new RegExp(id));
+  match(
+    await carol('DelegationTokenCommand --describe --owner-principal User:carol'),
+    new RegExp(id),
+  );
   match(
     await carol('DelegationTokenCommand --renew --renew-time-period -1 --hmac', hmac),
     /Completed renew/,

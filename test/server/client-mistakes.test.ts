@@ -19,13 +19,18 @@ import { RawClient, requestBytes } from './support/raw-client';
 const request = <A extends AnyApi>(api: A, version: number, body: Partial<RequestDraft<A>> = {}) =>
   requestBytes(api, version, withDefaults(api.request, body as never) as RequestDraft<A>);
 
+function withVersion(bytes: Buffer, version: number): Buffer {
+  bytes.writeInt16BE(version, 6);
+  return bytes;
+}
+
 const JOIN = { groupId: 'g', sessionTimeoutMs: 10_000, protocolType: 'consumer', protocols: [] };
 
 test.each([
   ['TLS', 9092, Buffer.from('1603010200', 'hex'), /security\.protocol=PLAINTEXT/],
   ['HTTP', 9092, Buffer.from('GET / HTTP/1.1\r\n'), /use a Kafka client/],
   ['SASL', 9092, request(SaslHandshake, 1, { mechanism: 'PLAIN' }), /remove its SASL settings/],
-  ['an old version', 9092, request(Produce, 2), /sends version 3 to/],
+  ['an unknown version', 9092, withVersion(request(Produce, 9), 99), /sends version 0 to/],
   ['the port for controllers', 9093, request(Metadata, 9), /the port for clients/],
   ['a share group', 9092, request(ShareGroupHeartbeat, 1), /use a consumer group/],
   ['a streams group', 9092, request(StreamsGroupHeartbeat, 0), /group\.protocol=classic/],

@@ -8,9 +8,8 @@ export type Member = MessageOf<typeof ConsumerGroupMemberMetadataValue> & {
   readonly memberId: string;
 };
 
-/** Member epochs with a special meaning. */
+/** Member epochs with a special meaning. A member that leaves for good sends -1. */
 export const JOIN_EPOCH = 0;
-const LEAVE_EPOCH = -1;
 /** A static member has left, and keeps its partitions until its session times out. */
 export const AWAY_EPOCH = -2;
 

@@ -369,7 +369,8 @@ test('waiting requests are notified when retention advances the log start offset
   changes.length = 0;
   expect(log.deleteOldSegments(wallMs(1e12))).toBe(1);
   await world.settle();
-  expect([partition.startOffset, changes]).toEqual([5, [Change.logStart]]);
+  // Deleting the last segment rolls the log, and a roll flushes.
+  expect([partition.startOffset, changes]).toEqual([5, [Change.flushed, Change.logStart]]);
 });
 
 describe('deleting records', () => {
