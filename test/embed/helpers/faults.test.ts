@@ -116,9 +116,7 @@ test('a fault hits a Fetch that already waits', async () => {
   const channel = await channelTo(broker);
   await broker.produce(topic, withValues('too little'));
   const response = channel.request(Fetch, 12, { ...fetchOf(topic), minBytes: 1000 });
-  await eventually(async () =>
-    (await broker.requests({ api: 'Fetch', topic })).length > 0,
-  );
+  await eventually(async () => (await broker.requests({ api: 'Fetch', topic })).length > 0);
   await broker.inject({ api: 'Fetch', error: 'KAFKA_STORAGE_ERROR' });
   await broker.produce(topic, [{ value: Buffer.alloc(1000) }]);
   expect((await response).responses[0]?.partitions[0]?.errorCode).toBe(Errors.KAFKA_STORAGE_ERROR);

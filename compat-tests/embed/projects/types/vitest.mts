@@ -3,9 +3,9 @@ import { ottla } from 'ottla/vitest/config';
 import { inject } from 'vitest';
 import { defineConfig } from 'vitest/config';
 
-export default defineConfig({ plugins: [ottla({ topics: ['orders'], shared: true })] });
+defineConfig({ plugins: [ottla({ topics: ['orders'], shared: true })] });
 
-export const brokers: string[] | undefined = inject('ottla')?.brokers;
+inject('ottla')?.brokers satisfies string[] | undefined;
 
 test('the fixture has a type', async ({ broker }) => {
   await broker.waitForMessages('orders', 1);
