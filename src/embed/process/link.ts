@@ -8,6 +8,8 @@ export class ProcessLink implements Link, LinkOwner {
   #remote = { address: '', port: 0 };
   /** Calls and events during the time in which the link was blocked. */
   #held: (() => void)[] = [];
+  /** The socket asks for the memory of its first read at once, even if there is no owner yet. */
+  #firstByte: Uint8Array | undefined;
   #isPaused = false;
   #isDestroyed = false;
   #isOver = false;
@@ -119,11 +121,16 @@ export class ProcessLink implements Link, LinkOwner {
   }
 
   buffer(): Uint8Array {
-    return this.#owner?.buffer() ?? new Uint8Array(1);
+    this.#firstByte = undefined;
+    if (this.#owner !== undefined) return this.#owner.buffer();
+    this.#firstByte = new Uint8Array(1);
+    return this.#firstByte;
   }
 
   received(length: number): void {
-    if (!this.#isOver) this.#owner?.received(length);
+    if (this.#isOver) return;
+    if (this.#firstByte !== undefined) this.#owner?.buffer().set(this.#firstByte);
+    this.#owner?.received(length);
   }
 
   ended(): void {

@@ -1,7 +1,10 @@
+import { connect } from 'node:net';
 import { NetworkPartitions } from '../../../src/embed/network-partitions';
 import { processPlatform } from '../../../src/embed/process/platform';
 import { VirtualProcess } from '../../../src/embed/process/virtual-process';
+import { nodePlatform } from '../../../src/platform/node';
 import type { Link, Platform } from '../../../src/platform/platform';
+import { eventually } from '../../support/eventually';
 import { TestWorld } from '../../support/world';
 
 /** Two nodes in one process. The test controls the time. */
@@ -73,6 +76,34 @@ describe('a frozen process', () => {
     await world.advance(1_000);
     expect(fired[0]).toBeGreaterThanOrEqual(5_750);
     expect(fired[0]).toBeLessThan(5_800);
+  });
+
+  test('receives every byte of a real connection that was opened during the pause', async () => {
+    const real = nodePlatform({ keepsProcessAlive: false });
+    const life = new VirtualProcess(real.clock);
+    const listen = real.network.listen.bind(real.network);
+    jest.spyOn(real.network, 'listen').mockImplementation((options, accept) =>
+      listen(options, (link) => {
+        setImmediate(() => life.resume());
+        return accept(link);
+      }),
+    );
+    const { network } = processPlatform(real, life, 1, new NetworkPartitions());
+    const into = Buffer.alloc(100, '?');
+    let received = '';
+    const { host, port } = await network.listen({ host: '127.0.0.1', port: 0 }, () => ({
+      buffer: () => into,
+      received: (length) => {
+        received += into.toString('utf8', 0, length);
+      },
+      ended: () => undefined,
+      closed: () => undefined,
+    }));
+    life.pause();
+    connect(port, host).end('hello');
+    await eventually(async () => received.length === 5);
+    life.kill();
+    expect(received).toBe('hello');
   });
 
   test('receives what was sent to it when it continues', async () => {
