@@ -201,9 +201,9 @@ export class LogManager {
     this.#cleaner?.start();
   }
 
-  /** Compacts all logs that are due, without waiting for `log.cleaner.backoff.ms`. */
-  async compactNow(): Promise<void> {
-    await this.#cleaner?.cleanNow();
+  /** Compacts `forced` and all logs that are due, without waiting for `log.cleaner.backoff.ms`. */
+  async compactNow(forced?: readonly Log[]): Promise<void> {
+    await this.#cleaner?.cleanNow(forced);
   }
 
   /** Calls `listener` once for each folder that goes offline. */

@@ -135,13 +135,11 @@ function repeat(timers: NamedTimers, name: string, progress: () => object | unde
 }
 
 async function runLogTasks({ nodes, time }: StateParts): Promise<void> {
-  const compact = () => nodes.finish(nodes.all.map(({ logs }) => logs.compactNow()));
-  if (nodes.replicas.some(({ log }) => log?.segments.cleaning !== undefined)) await compact();
-  // The cleaner waits for new records, however old the tombstones are. A test writes too few.
-  for (const { topic, log } of nodes.replicas) {
-    if (log !== undefined && !isInternalTopic(topic)) log.segments.firstDirtyOffset &&= 0;
-  }
-  await compact();
+  // The cleaner would wait for new records, however old the tombstones are. A test writes too few.
+  const forced = nodes.replicas.flatMap(({ topic, log }) =>
+    log?.settings.isCompacting && !isInternalTopic(topic) ? [log] : [],
+  );
+  await nodes.finish(nodes.all.map(({ logs }) => logs.compactNow(forced)));
   const nowMs = time.clock.wallMs();
   for (const { log } of nodes.replicas) {
     log?.deleteOldSegments(nowMs);

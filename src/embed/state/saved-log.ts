@@ -19,6 +19,8 @@ const PRODUCER_ID_SHIFT = 2 ** 32;
 
 export interface SavedLog {
   readonly startOffset: Offset;
+  /** Without it, the cleaner would take all tombstones for new, and keep them longer. */
+  readonly firstDirtyOffset?: Offset | undefined;
   /** The batches of each segment. The last segment may be empty. */
   readonly segments: readonly Buffer[];
 }
@@ -41,7 +43,7 @@ export function saveRecords(log: Log, nowMs: WallMs): SavedLog {
   const isRolled = log.positionOf(endOffset).position === 0;
   if (isRolled || markers.length > 0) segments.push(segmentOf(markers, endOffset, log));
   for (const bytes of segments) shiftProducerIds(bytes);
-  return { startOffset, segments };
+  return { startOffset, firstDirtyOffset: log.segments.firstDirtyOffset, segments };
 }
 
 /** For a partition of `__consumer_offsets`: only the committed offsets, without the members. */
@@ -60,11 +62,14 @@ export function saveOffsets(log: Log, state: GroupState, timestamp: WallMs): Sav
 }
 
 /** `log` must be new. */
-export function fillLog(log: Log, { startOffset, segments }: SavedLog): void {
+export function fillLog(log: Log, { startOffset, firstDirtyOffset, segments }: SavedLog): void {
   if (startOffset > 0) log.truncateFullyAndStartAt(startOffset);
   for (const bytes of segments) {
     log.roll();
     appendFetched(log, bytes);
+  }
+  if (firstDirtyOffset !== undefined) {
+    log.segments.firstDirtyOffset = Math.min(firstDirtyOffset, log.segments.active.baseOffset);
   }
   log.setHighWatermark(log.endOffset);
   // The first batch may begin before the start offset.

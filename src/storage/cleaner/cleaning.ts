@@ -19,7 +19,7 @@ import type { Log } from '../log/log';
 import * as header from '../segment/batch-header';
 import { LogSegment } from '../segment/segment';
 import { BatchClassifier } from './batch-classifier';
-import type { SharedOffsetMap } from './offset-map';
+import { OffsetMap, type SharedOffsetMap } from './offset-map';
 import { type CleaningPlan, groupSegments } from './plan';
 import { collectKeysTask, filterRecordsTask } from './record-filter';
 import type { Throttler } from './throttler';
@@ -133,6 +133,8 @@ export class Cleaning {
       if (collected.fullAt !== undefined) return collected.fullAt;
       keyCount = collected.keyCount;
     }
+    // Without dirty batches, the map would still have the keys of another cleaning.
+    if (keyCount === undefined) new OffsetMap(map).clear();
     return endOffset;
   }
 

@@ -49,6 +49,7 @@ export class LogCleaner {
   readonly #targets: CleanerTargets;
   readonly #throttler: Throttler;
   readonly #uncleanable = new WeakSet<Log>();
+  readonly #forced = new WeakSet<Log>();
   readonly #lostWorkers = new WeakMap<Log, number>();
   /**
    * The memory of each thread's map. The garbage collector frees shared memory late, so cleanings
@@ -79,8 +80,16 @@ export class LogCleaner {
     this.#schedule(backoffMs);
   }
 
-  /** Waits for the cleanings that are running, then compacts all logs that are due. */
-  readonly cleanNow = coalesceCalls(() => this.#cleanDueLogs(), false);
+  /**
+   * Waits for the cleanings that are running, then compacts all logs that are due. The `forced`
+   * logs are due however few of their records are dirty.
+   */
+  cleanNow(forced: readonly Log[] = []): Promise<void> {
+    for (const log of forced) this.#forced.add(log);
+    return this.#cleanInTurn();
+  }
+
+  readonly #cleanInTurn = coalesceCalls(() => this.#cleanDueLogs(), false);
 
   /** Aborts the cleanings. Resolves when they have removed their temporary files. */
   stop(): Promise<void> {
@@ -128,8 +137,9 @@ export class LogCleaner {
         // Retention skips a log during a cleaning, so it might never get to a busy one.
         log.deleteOldSegments(clock.wallMs());
         if (shouldRollEarly(log)) log.roll();
-        const plan = planCleaning(log, clock.wallMs(), this.#context.brokerTimeIn(log));
-        if (plan !== undefined) due.push(plan);
+        const plan = this.#plan(log, this.#forced.has(log));
+        if (plan === undefined) this.#forced.delete(log);
+        else due.push(plan);
       } catch (error) {
         this.#failed(log, error);
       }
@@ -139,21 +149,24 @@ export class LogCleaner {
 
   /** Cleans several times if the keys do not fit into the map. */
   async #clean({ log, endOffset }: CleaningPlan, thread: number): Promise<void> {
+    const isForced = this.#forced.delete(log);
     try {
       while (this.#isCleanable(log)) {
-        const plan = planCleaning(
-          log,
-          this.#context.clock.wallMs(),
-          this.#context.brokerTimeIn(log),
-        );
-        if (plan === undefined || plan.firstDirtyOffset >= endOffset) break;
+        const plan = this.#plan(log, isForced);
+        if (plan === undefined) break;
         await this.#newCleaning(plan, thread).run();
         this.#cleanings++;
         this.#lostWorkers.delete(log);
+        if ((log.segments.firstDirtyOffset ?? 0) >= Math.min(endOffset, plan.endOffset)) break;
       }
     } catch (error) {
       this.#failed(log, error);
     }
+  }
+
+  #plan(log: Log, isForced: boolean): CleaningPlan | undefined {
+    const context = this.#context;
+    return planCleaning(log, context.clock.wallMs(), context.brokerTimeIn(log), isForced);
   }
 
   #newCleaning(plan: CleaningPlan, thread: number): Cleaning {
@@ -185,7 +198,7 @@ export class LogCleaner {
           'or log.cleaner.io.buffer.load.factor.',
       );
     }
-    const capacity = Math.min(maxKeys, plan.endOffset - plan.firstDirtyOffset);
+    const capacity = Math.min(maxKeys, Math.max(plan.endOffset - plan.firstDirtyOffset, 1));
     const slots = Math.min(maxSlots, 2 ** Math.ceil(Math.log2(capacity * 1.5)));
     let memory = this.#memories[thread]?.deref();
     if (memory === undefined || memory.byteLength < slots * SLOT_BYTES) {

@@ -18,11 +18,12 @@ export interface CleaningPlan {
   readonly dirtyRatio: number;
 }
 
-/** Undefined if the log is not due. */
+/** Undefined if the log is not due. With `isForced`, it is due even without dirty records. */
 export function planCleaning(
   log: Log,
   now: WallMs,
   brokerTimeOf = SAME_TIME,
+  isForced = false,
 ): CleaningPlan | undefined {
   const { segments, settings } = log;
   const firstDirtyOffset = Math.max(segments.firstDirtyOffset ?? 0, log.startOffset);
@@ -36,6 +37,10 @@ export function planCleaning(
     if (young >= 0) dirty.length = young;
   }
   const dirtyBytes = sizeOf(dirty);
+  const endOffset = segments.at(first + dirty.length).baseOffset;
+  if (isForced && endOffset >= firstDirtyOffset && endOffset > log.startOffset) {
+    return { log, firstDirtyOffset, endOffset, dirtyRatio: 1 };
+  }
   if (dirtyBytes === 0) return undefined;
   const clean = segments.list.filter(({ baseOffset }) => baseOffset < firstDirtyOffset);
   const dirtyRatio = dirtyBytes / (dirtyBytes + sizeOf(clean));
@@ -43,7 +48,6 @@ export function planCleaning(
     firstTimestamp > 0 &&
     now - brokerTimeOf(baseOffset, firstTimestamp) > settings.maxCompactionLagMs;
   if (dirtyRatio <= settings.minCleanableDirtyRatio && !dirty.some(isOverdue)) return undefined;
-  const endOffset = segments.at(first + dirty.length).baseOffset;
   return { log, firstDirtyOffset, endOffset, dirtyRatio };
 }
 

@@ -100,6 +100,25 @@ test('one call compacts a log and removes its tombstones when their time is over
   expect(await contents(broker)).toEqual(['1:2', '3:3']);
 });
 
+test.each(TARGETS)(
+  'on %s, neither small steps nor a restore give a tombstone more time',
+  async (_name, start) => {
+    const settings = { 'cleanup.policy': 'compact' };
+    const target = await start({ topics: ['t', 'other'].map((topic) => ({ topic, settings })) });
+    await target.produce('t', [
+      { key: 'a', value: '1' },
+      { key: 'b', value: null },
+    ]);
+    for (const expected of [['0:1', '1:null'], ['0:1', '1:null'], ['0:1']]) {
+      await target.restore(await target.snapshot());
+      // The cleaner uses the same memory for the keys of both topics.
+      await target.produce('other', [{ key: 'a', value: '2' }]);
+      await target.advanceTime('9h');
+      expect(await contents(target)).toEqual(expected);
+    }
+  },
+);
+
 test('live members, their offsets and connections survive, unless sessions end', async () => {
   const broker = await oneBroker();
   const channel = await connect(broker.port);
