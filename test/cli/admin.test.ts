@@ -121,6 +121,29 @@ test('consume --follow continues at the new leader', async () => {
   expect(output).toBe('first\nsecond\n');
 });
 
+test('consume ends at an open transaction, although compaction has removed the offsets before it', async () => {
+  const topic = 'gap';
+  await using broker = await startBroker({
+    topics: [{ topic, settings: { 'cleanup.policy': 'compact', 'delete.retention.ms': 1000 } }],
+  });
+  await broker.produce(topic, [{ key: 'a', value: 'kept' }]);
+  await broker.produce(topic, [{ key: 'b', value: null }]);
+  await broker.advanceTime(0);
+  const producer = new Kafka({ brokers: broker.brokers, logLevel: logLevel.NOTHING }).producer({
+    transactionalId: 'open',
+    transactionTimeout: 900_000,
+  });
+  await producer.connect();
+  await (await producer.transaction()).send({ topic, messages: [{ key: 'c', value: 'open' }] });
+  await producer.disconnect();
+  await broker.advanceTime('1m');
+  expect(await broker.messages(topic)).toHaveLength(1);
+  place.write('empty.properties', '');
+  const commandConfig = place.path('empty.properties');
+  const args = { topic, bootstrapServer: broker.bootstrapServers, commandConfig };
+  expect(await run(CONSUME, args)).toBe('kept\n');
+});
+
 test('a reset changes offsets only with --execute, and stays within the partition', async () => {
   await run(PRODUCE, { topic: 'bills', values: ['a', 'b', 'c'] });
   const group = 'billing';

@@ -3,6 +3,8 @@ import type { Offset } from '../../base/ids';
 import type { ResponseOf } from '../../protocol/api';
 import { Fetch } from '../../protocol/apis/fetch';
 import { Errors } from '../../protocol/errors';
+import { baseOffset } from '../../protocol/records/batch';
+import { batchPositions } from '../../protocol/records/batches';
 import { prepareZstd } from '../../protocol/records/compression/zstd';
 import { fetchedRecords } from '../../protocol/records/fetched';
 import type { BatchRecord } from '../../protocol/records/record';
@@ -46,6 +48,7 @@ export async function* consume(
       const records = consumer.advance(result);
       if (records.length > 0) yield { partition: result.partitionIndex, records };
     }
+    if (isIdle && !options.follows) await client.retry(() => consumer.skipFinalGaps());
   } while (!consumer.isDone);
 }
 
@@ -70,13 +73,15 @@ class Consumer {
   }
 
   /** Fetches once from all leaders. Moves no cursor, so a failure loses no record. */
-  async fetch(maxWaitMs: number): Promise<Fetched[]> {
+  async fetch(maxWaitMs: number, isCommitted = this.options.isCommitted): Promise<Fetched[]> {
     try {
       if (this.client.platform.clock.monotonicMs() >= this.#refreshAtMs) await this.#refresh();
       // The first partitions of a request can fill the response, so they take turns.
       this.#partitions.push(...this.#partitions.splice(0, 1));
       const byLeader = groupBy(this.#unfinished, ({ leader }) => leader);
-      const fetches = byLeader.map(([leader, led]) => this.#fetchFrom(leader, led, maxWaitMs));
+      const fetches = byLeader.map(([leader, led]) =>
+        this.#fetchFrom(leader, led, maxWaitMs, isCommitted),
+      );
       return (await Promise.all(fetches)).flat();
     } catch (error) {
       this.#refreshAtMs = 0;
@@ -97,6 +102,19 @@ class Consumer {
     const read = fetchedRecords(records ?? NO_BYTES, cursor.offset, abortedTransactions ?? []);
     cursor.offset = read.nextOffset;
     return read.records.filter(({ offset }) => offset < cursor.end);
+  }
+
+  /**
+   * Finishes the partitions whose remaining offsets compaction has removed. If an open transaction
+   * follows them, only a Fetch of uncommitted records shows that.
+   */
+  async skipFinalGaps(): Promise<void> {
+    for (const { partitionIndex, records } of await this.fetch(0, false)) {
+      const cursor = this.#cursors.get(partitionIndex);
+      if (cursor === undefined || records === null || batchPositions(records).length === 0)
+        continue;
+      if (baseOffset(records, 0) >= cursor.end) cursor.offset = cursor.end;
+    }
   }
 
   get #unfinished(): PartitionState[] {
@@ -127,8 +145,9 @@ class Consumer {
     leader: number,
     led: readonly PartitionState[],
     maxWaitMs: number,
+    isCommitted: boolean,
   ): Promise<Fetched[]> {
-    const { topic, isCommitted } = this.options;
+    const { topic } = this.options;
     const partitions = led.map(({ partition }) => ({
       partition,
       fetchOffset: BigInt(this.#cursors.get(partition)?.offset ?? 0),
