@@ -78,10 +78,13 @@ export function withClientAccess(
 function withListenerRenamed(properties: Properties, protocol: string): Map<string, string> {
   const renamed = new Map(properties);
   if (listenersIn(properties).clients.includes(protocol)) return renamed;
+  // Both settings name the listener for brokers, and only one of them may be set.
+  const byProtocol = properties.get('security.inter.broker.protocol') ?? 'PLAINTEXT';
+  renamed.delete('security.inter.broker.protocol');
   if (!renamed.has('inter.broker.listener.name'))
-    renamed.set('inter.broker.listener.name', protocol);
+    renamed.set('inter.broker.listener.name', byProtocol);
   for (const name of ['listeners', 'advertised.listeners', 'inter.broker.listener.name']) {
-    const text = properties.get(name);
+    const text = renamed.get(name);
     if (text !== undefined) renamed.set(name, text.replace(/\bPLAINTEXT\b/i, protocol));
   }
   return renamed;

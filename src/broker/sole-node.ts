@@ -1,6 +1,4 @@
-/**
- * What a node runs with that is started without a properties file: a cluster of one, for anyone.
- */
+/** The default properties of a single node that is started without a complete properties file. */
 
 import type { NodeId } from '../base/ids';
 import { jaasSetting } from '../security/sasl/jaas';
@@ -21,7 +19,7 @@ export interface SingleNodeOptions {
   readonly dataFolder: string;
 }
 
-/** The properties of a sole node: Kafka's defaults, but for what needs more than one node. */
+/** Kafka's defaults, except for the settings that need more than one node. */
 export function singleNodeProperties(node: SingleNodeOptions): Properties {
   const host = bracketIpv6(node.host);
   const advertised = node.advertisedHost;

@@ -14,11 +14,12 @@ import {
   passwordIn,
   randomPassword,
 } from '../broker/client-access';
+import { isSingleNodeCluster, logFolders } from '../broker/format/log-folders';
 import { listenersIn } from '../broker/sole-node';
 import { type GeneratedCertificate, generateCertificate } from '../platform/generate-certificate';
 import type { Random } from '../platform/platform';
 import { isWildcardAddress } from '../settings/listeners';
-import type { Properties } from '../settings/settings';
+import { type Properties, Settings } from '../settings/settings';
 import type { StartOptions } from './commands/start-options';
 import { ExitError, USAGE } from './output';
 import { formatProperties, readProperties } from './properties-file';
@@ -45,7 +46,7 @@ export function clientAccess(
 ): ClientAccess | undefined {
   const { user: users = [], 'users-file': usersFile, tls = false } = options;
   if (users.length === 0 && usersFile === undefined && !tls) return undefined;
-  refuseContradictions(options);
+  refuseContradictions(options, properties);
   const folder = dataFolder(properties);
   const passwords = new Map(usersFile === undefined ? [] : readProperties(usersFile));
   for (const user of users) {
@@ -93,13 +94,20 @@ export function writeClientFiles(
   };
 }
 
-function refuseContradictions({ file, env, memory, user: users = [], tls }: StartOptions): void {
+function refuseContradictions(
+  { memory, user: users = [], tls }: StartOptions,
+  properties: Properties,
+): void {
   const refuse = (reason: string): ExitError => new ExitError(USAGE, `ottla: ${reason}`);
-  if (file !== undefined || env === true) {
+  if (!isSingleNodeCluster(new Settings(properties))) {
     throw refuse(
-      '--user, --users-file and --tls cannot be used with a properties file or --env: set the ' +
-        'security in the properties, see docs/security.md.',
+      '--user, --users-file and --tls are only for single nodes, because other nodes would not ' +
+        'know the generated secrets. Set the security in the properties: see docs/security.md.',
     );
+  }
+  const store = [...properties.keys()].find((name) => /\bssl\.(key|trust)store\./.test(name));
+  if (tls === true && store !== undefined) {
+    throw refuse(`--tls generates its own certificates: remove either --tls or ${store}.`);
   }
   if (memory === true && (users.length > 0 || tls === true)) {
     throw refuse('--user and --tls write files for clients: use --data instead of --memory.');
@@ -110,7 +118,8 @@ function refuseContradictions({ file, env, memory, user: users = [], tls }: Star
   }
 }
 
-const dataFolder = (properties: Properties): string => properties.get('log.dirs') ?? '';
+const dataFolder = (properties: Properties): string =>
+  logFolders(new Settings(properties)).all[0] ?? '';
 
 const propertiesFile = (folder: string, user: string): string =>
   join(folder, `client-${user}.properties`);

@@ -58,6 +58,21 @@ test('--user and --tls write what clients need, and a restart keeps it', async (
   expect(new X509Certificate(contents()[1] ?? '').checkHost('kafka.test')).toBeDefined();
 });
 
+test('--user and --tls also secure the listeners of a properties file', async () => {
+  const lines = [
+    'process.roles=broker,controller',
+    'node.id=4',
+    'listeners=PLAINTEXT://localhost:9092,QUORUM://localhost:9093',
+    'controller.listener.names=QUORUM',
+    'controller.quorum.voters=4@localhost:9093',
+    'security.inter.broker.protocol=PLAINTEXT',
+    'log.dir=ottla-data',
+  ];
+  place.write('server.properties', lines.join('\n'));
+  await place.start('server.properties', '--port=0', '--user=alice', '--tls', '--topics=t');
+  expect(await topicsOfAlice()).toEqual(['t']);
+});
+
 test('--users-file takes users with their passwords', async () => {
   place.write('users.properties', 'carol=secret\n');
   const server = await place.start('--memory', '--port', '0', '--users-file', 'users.properties');
@@ -76,7 +91,8 @@ test('--users-file takes users with their passwords', async () => {
 test.each([
   [['--user', '../alice'], /--user needs a name/],
   [['--memory', '--tls'], /use --data instead of --memory/],
-  [['--tls', '--env'], /cannot be used with a properties file or --env/],
+  [['--tls', '--set', 'controller.quorum.voters=1@a:1,2@b:1'], /only for single nodes/],
+  [['--tls', '--set', 'ssl.keystore.location=a.jks'], /remove either --tls or ssl.keystore/],
   [['--users-file', 'missing.properties'], /cannot read the properties file/],
 ])('the command refuses %j', async (options, message) => {
   const { exitCode, stderr } = await place.run('start', '--port', '0', ...options);
