@@ -50,8 +50,8 @@ export class EmbeddedCluster {
     });
     // It may reject although nobody waits for it.
     this.failed.catch(() => undefined);
-    const faults = new NetworkPartitions();
-    const handOvers = new ControlledShutdowns(() => this.#hasMajority);
+    const networkPartitions = new NetworkPartitions();
+    const shutdowns = new ControlledShutdowns(() => this.#hasMajority);
     const nodeIds = plans.map(({ nodeId }) => nodeId);
     this.#time = new BrokerTime(platform.clock);
     this.#clients = new LiveClients(platform.clock, this.traffic.connections);
@@ -62,8 +62,8 @@ export class EmbeddedCluster {
       isStopped: () => this.isStopped,
     };
     this.nodes = plans.map((plan) => {
-      for (const port of plan.ports) faults.addPort(plan.nodeId, port);
-      return new EmbeddedNode(plan, { ...shared, nodeIds, faults, handOvers, failed });
+      for (const port of plan.ports) networkPartitions.addPort(plan.nodeId, port);
+      return new EmbeddedNode(plan, { ...shared, nodeIds, networkPartitions, shutdowns, failed });
     });
   }
 

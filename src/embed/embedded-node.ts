@@ -18,7 +18,7 @@ export interface ClusterNode {
   readonly nodeId: number;
   readonly host: string;
   readonly port: number;
-  /** Also `stopped` if the node has failed. */
+  /** `frozen` after `pause()`. `stopped` after `stop()`, `kill()` or a failure. */
   readonly state: 'running' | 'frozen' | 'stopped';
   /** Ends the node immediately, like SIGKILL. */
   kill(): void;
@@ -57,8 +57,8 @@ export interface NodePlan {
 interface NodeOptions {
   readonly base: Platform;
   readonly nodeIds: readonly NodeId[];
-  readonly faults: NetworkPartitions;
-  readonly handOvers: ControlledShutdowns;
+  readonly networkPartitions: NetworkPartitions;
+  readonly shutdowns: ControlledShutdowns;
   readonly traffic: Traffic;
   /** Whether the whole cluster was stopped. */
   readonly isStopped: () => boolean;
@@ -71,7 +71,7 @@ export class EmbeddedNode implements ClusterNode {
   readonly #plan: NodePlan;
   readonly #options: NodeOptions;
   #listeners: readonly BoundListener[] = [];
-  #life: VirtualProcess | undefined;
+  #process: VirtualProcess | undefined;
   /** The process before this one. Its ports may not be free yet. */
   #former: VirtualProcess | undefined;
   #broker: KafkaNode | undefined;
@@ -81,7 +81,7 @@ export class EmbeddedNode implements ClusterNode {
   /** Resolves when no start is under way. */
   #starts: Promise<void> | undefined;
   /** How often the node was stopped or killed. */
-  #endings = 0;
+  #stopCount = 0;
 
   constructor(plan: NodePlan, options: NodeOptions) {
     this.nodeId = plan.nodeId;
@@ -108,8 +108,8 @@ export class EmbeddedNode implements ClusterNode {
   }
 
   get state(): ClusterNode['state'] {
-    if (this.#broker === undefined || this.#life === undefined) return 'stopped';
-    return this.#life.isPaused ? 'frozen' : 'running';
+    if (this.#broker === undefined || this.#process === undefined) return 'stopped';
+    return this.#process.isPaused ? 'frozen' : 'running';
   }
 
   get isController(): boolean {
@@ -122,15 +122,15 @@ export class EmbeddedNode implements ClusterNode {
   }
 
   kill(): void {
-    this.#endings += 1;
-    this.#life?.kill();
-    this.#former = this.#life ?? this.#former;
-    this.#life = undefined;
+    this.#stopCount += 1;
+    this.#process?.kill();
+    this.#former = this.#process ?? this.#former;
+    this.#process = undefined;
     this.#broker = undefined;
   }
 
   stop(): Promise<void> {
-    this.#endings += 1;
+    this.#stopCount += 1;
     this.#stopping ??= keepProcessAlive(() => this.#stop()).finally(() => {
       this.#stopping = undefined;
     });
@@ -139,30 +139,30 @@ export class EmbeddedNode implements ClusterNode {
 
   async #stop(): Promise<void> {
     const broker = this.#broker;
-    const life = this.#life;
+    const nodeProcess = this.#process;
     this.#broker = undefined;
-    this.#life = undefined;
+    this.#process = undefined;
     // A paused node could not stop.
-    life?.resume();
-    this.#former = life ?? this.#former;
+    nodeProcess?.resume();
+    this.#former = nodeProcess ?? this.#former;
     if (broker !== undefined) {
       this.#isLeaving = true;
-      await this.#options.handOvers.join(() => broker.controlledShutdown());
+      await this.#options.shutdowns.join(() => broker.controlledShutdown());
       this.#isLeaving = false;
       await broker.close();
     }
-    life?.kill();
+    nodeProcess?.kill();
   }
 
   createTopics(topics: readonly (string | TopicOptions)[]): Promise<void> {
     const broker = this.#broker;
-    const life = this.#life;
-    if (broker === undefined || life === undefined) {
+    const nodeProcess = this.#process;
+    if (broker === undefined || nodeProcess === undefined) {
       throw new Error(`Node ${this.nodeId} is not running.`);
     }
-    const sentence = `Node ${this.nodeId} was stopped before it had created the topics.`;
+    const message = `Node ${this.nodeId} was stopped before it had created the topics.`;
     return keepProcessAlive(() =>
-      life.runUnlessKilled(() => createTopics(broker, topics), sentence),
+      nodeProcess.runUnlessKilled(() => createTopics(broker, topics), message),
     );
   }
 
@@ -180,40 +180,45 @@ export class EmbeddedNode implements ClusterNode {
   }
 
   async #restart(): Promise<void> {
-    const endings = this.#endings;
-    const sentence = `Node ${this.nodeId} was stopped before it had started.`;
+    const stopCount = this.#stopCount;
+    const message = `Node ${this.nodeId} was stopped before it had started.`;
     if (this.#stopping !== undefined) await this.#stopping;
-    if (this.#endings !== endings) throw new Error(sentence);
+    if (this.#stopCount !== stopCount) throw new Error(message);
     if (this.#options.isStopped()) throw new Error('Nothing can start again after stop().');
-    if (this.#life !== undefined) throw new Error(`Node ${this.nodeId} is already running.`);
-    const life = new VirtualProcess(this.#options.base.clock);
+    if (this.#process !== undefined) throw new Error(`Node ${this.nodeId} is already running.`);
+    const nodeProcess = new VirtualProcess(this.#options.base.clock);
     const former = this.#former;
-    this.#life = life;
+    this.#process = nodeProcess;
     try {
-      const broker = await life.runUnlessKilled(async () => {
+      const broker = await nodeProcess.runUnlessKilled(async () => {
         await former?.cleanedUp();
-        return this.#startNode(life);
-      }, sentence);
-      if (life.isKilled) throw new Error(sentence);
+        return this.#startNode(nodeProcess);
+      }, message);
+      if (nodeProcess.isKilled) throw new Error(message);
       this.#broker = broker;
       const { settings } = broker.services;
       this.#options.traffic.journal.limit = settings.get('ottla.request.journal.size');
       this.#listeners = broker.listeners.filter(({ isForControllers }) => !isForControllers);
-      broker.failed.catch((error: unknown) => this.#gaveUp(life, error));
+      broker.failed.catch((error: unknown) => this.#onFailure(nodeProcess, error));
     } catch (error) {
-      life.kill();
-      this.#former = life;
-      if (this.#life === life) this.#life = undefined;
+      nodeProcess.kill();
+      this.#former = nodeProcess;
+      if (this.#process === nodeProcess) this.#process = undefined;
       throw error;
     }
   }
 
-  async #startNode(life: VirtualProcess): Promise<KafkaNode> {
-    const { base, faults, traffic } = this.#options;
+  async #startNode(nodeProcess: VirtualProcess): Promise<KafkaNode> {
+    const { base, networkPartitions, traffic } = this.#options;
     const { disk, format, properties, localHost } = this.#plan;
-    const platform = processPlatform({ ...base, disk }, life, this.nodeId, faults);
+    const platform = processPlatform(
+      { ...base, disk },
+      nodeProcess,
+      this.nodeId,
+      networkPartitions,
+    );
     await format?.(platform);
-    life.addListener({ killed: () => traffic.onNodeEnded(this.nodeId) });
+    nodeProcess.addListener({ killed: () => traffic.onNodeEnded(this.nodeId) });
     return startNode({
       platform,
       interceptor: traffic,
@@ -223,27 +228,28 @@ export class EmbeddedNode implements ClusterNode {
   }
 
   pause(): void {
-    this.#life?.pause();
+    this.#process?.pause();
   }
 
   resume(): void {
-    this.#life?.resume();
+    this.#process?.resume();
   }
 
   partition(...from: readonly number[]): void {
     for (const other of from.length === 0 ? this.#options.nodeIds : from) {
-      this.#options.faults.separate(this.nodeId, other);
+      this.#options.networkPartitions.separate(this.nodeId, other);
     }
   }
 
   heal(): void {
-    for (const other of this.#options.nodeIds) this.#options.faults.heal(this.nodeId, other);
+    for (const other of this.#options.nodeIds)
+      this.#options.networkPartitions.heal(this.nodeId, other);
   }
 
-  #gaveUp(life: VirtualProcess, error: unknown): void {
+  #onFailure(nodeProcess: VirtualProcess, error: unknown): void {
     // After a kill, the node's work fails because it has lost its disk. That is no bug.
-    if (life.isKilled) return;
-    if (this.#life === life) this.kill();
+    if (nodeProcess.isKilled) return;
+    if (this.#process === nodeProcess) this.kill();
     this.#options.failed(error);
   }
 }

@@ -3,28 +3,28 @@ import { after, type MonotonicMs, monotonicMs } from '../../base/times';
 import { type Clock, type Timer, TOLERATED_LATENESS_MS } from '../../platform/platform';
 import type { VirtualProcess } from './virtual-process';
 
-export function processClock(base: Clock, life: VirtualProcess): Clock {
-  return new LifeClock(base, life);
+export function processClock(base: Clock, nodeProcess: VirtualProcess): Clock {
+  return new ProcessClock(base, nodeProcess);
 }
 
-class LifeClock implements Clock {
+class ProcessClock implements Clock {
   readonly #gapListeners = new Set<(gapMs: number) => void>();
-  #frozenAtMs: MonotonicMs | undefined;
+  #pausedAtMs: MonotonicMs | undefined;
   #leftOutMs = 0;
 
   constructor(
     private readonly base: Clock,
-    private readonly life: VirtualProcess,
+    private readonly nodeProcess: VirtualProcess,
   ) {
-    const stopListening = base.onGap((gapMs) => this.life.run(() => this.#tellGap(gapMs)));
-    life.addListener({
-      pauseChanged: (isFrozen) => (isFrozen ? this.#freeze() : this.#thaw()),
+    const stopListening = base.onGap((gapMs) => this.nodeProcess.run(() => this.#reportGap(gapMs)));
+    nodeProcess.addListener({
+      pauseChanged: (isPaused) => (isPaused ? this.#pause() : this.#resume()),
       killed: stopListening,
     });
   }
 
   monotonicMs(): MonotonicMs {
-    return monotonicMs((this.#frozenAtMs ?? this.base.monotonicMs()) - this.#leftOutMs);
+    return monotonicMs((this.#pausedAtMs ?? this.base.monotonicMs()) - this.#leftOutMs);
   }
 
   preciseMs(): number {
@@ -50,7 +50,7 @@ class LifeClock implements Clock {
       else arm(leftMs);
     };
     const arm = (leftMs: number): void => {
-      timer = this.base.setTimer(leftMs, () => this.life.run(fire));
+      timer = this.base.setTimer(leftMs, () => this.nodeProcess.run(fire));
     };
     arm(delayMs);
     return {
@@ -66,11 +66,11 @@ class LifeClock implements Clock {
   }
 
   afterTurn(callback: () => void): void {
-    this.base.afterTurn(() => this.life.run(callback));
+    this.base.afterTurn(() => this.nodeProcess.run(callback));
   }
 
   nextTurn(callback: () => void): void {
-    this.base.nextTurn(() => this.life.run(callback));
+    this.base.nextTurn(() => this.nodeProcess.run(callback));
   }
 
   onGap(listener: (gapMs: number) => void): () => void {
@@ -78,20 +78,20 @@ class LifeClock implements Clock {
     return () => void this.#gapListeners.delete(listener);
   }
 
-  #freeze(): void {
-    this.#frozenAtMs = this.base.monotonicMs();
+  #pause(): void {
+    this.#pausedAtMs = this.base.monotonicMs();
   }
 
-  #thaw(): void {
-    if (this.#frozenAtMs === undefined) return;
-    const frozenMs = this.base.monotonicMs() - this.#frozenAtMs;
-    this.#frozenAtMs = undefined;
-    if (frozenMs <= TOLERATED_LATENESS_MS) return;
-    this.#leftOutMs += frozenMs - TOLERATED_LATENESS_MS;
-    this.#tellGap(frozenMs);
+  #resume(): void {
+    if (this.#pausedAtMs === undefined) return;
+    const pausedMs = this.base.monotonicMs() - this.#pausedAtMs;
+    this.#pausedAtMs = undefined;
+    if (pausedMs <= TOLERATED_LATENESS_MS) return;
+    this.#leftOutMs += pausedMs - TOLERATED_LATENESS_MS;
+    this.#reportGap(pausedMs);
   }
 
-  #tellGap(gapMs: number): void {
+  #reportGap(gapMs: number): void {
     for (const listener of [...this.#gapListeners]) listener(gapMs);
   }
 }

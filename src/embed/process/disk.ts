@@ -2,67 +2,67 @@
 import type { Disk, DiskFile, DiskLock } from '../../platform/platform';
 import type { VirtualProcess } from './virtual-process';
 
-export function processDisk(disk: Disk, life: VirtualProcess): Disk {
+export function processDisk(disk: Disk, nodeProcess: VirtualProcess): Disk {
   const files = new Set<DiskFile>();
   const locks = new Set<DiskLock>();
-  const relievers = new Set<() => void>();
-  life.addListener({
+  const unsubscribes = new Set<() => void>();
+  nodeProcess.addListener({
     killed: () => {
       for (const file of files) file.close();
       for (const lock of locks) lock.unlock();
-      for (const stop of relievers) stop();
+      for (const stop of unsubscribes) stop();
     },
   });
-  const alive = <Value>(act: () => Value): Value => {
-    if (life.isKilled) throw new Error('the node was killed');
+  const ifAlive = <Value>(act: () => Value): Value => {
+    if (nodeProcess.isKilled) throw new Error('the node was killed');
     return act();
   };
   return {
     descriptorLimit: disk.descriptorLimit,
     onShortage: (relieve) => {
       const stop = disk.onShortage(relieve);
-      relievers.add(stop);
+      unsubscribes.add(stop);
       return stop;
     },
-    assertCanOpen: (count) => alive(() => disk.assertCanOpen(count)),
+    assertCanOpen: (count) => ifAlive(() => disk.assertCanOpen(count)),
     open: (path, mode) => {
-      const file = alive(() => disk.open(path, mode));
+      const file = ifAlive(() => disk.open(path, mode));
       files.add(file);
-      return lifeFile(file, life, alive, () => files.delete(file));
+      return processFile(file, nodeProcess, ifAlive, () => files.delete(file));
     },
-    exists: (path) => alive(() => disk.exists(path)),
-    readFile: (path) => alive(() => disk.readFile(path)),
-    list: (path) => alive(() => disk.list(path)),
-    makeFolder: (path) => alive(() => disk.makeFolder(path)),
-    rename: (from, to) => alive(() => disk.rename(from, to)),
-    remove: (path) => alive(() => disk.remove(path)),
-    removeFolder: (path) => alive(() => disk.removeFolder(path)),
-    syncFolder: (path) => later(life, () => disk.syncFolder(path)),
-    syncFileSystem: (path) => later(life, async () => disk.syncFileSystem?.(path) ?? false),
-    replace: (path, bytes) => later(life, () => disk.replace(path, bytes)),
-    space: (path) => alive(() => disk.space(path)),
+    exists: (path) => ifAlive(() => disk.exists(path)),
+    readFile: (path) => ifAlive(() => disk.readFile(path)),
+    list: (path) => ifAlive(() => disk.list(path)),
+    makeFolder: (path) => ifAlive(() => disk.makeFolder(path)),
+    rename: (from, to) => ifAlive(() => disk.rename(from, to)),
+    remove: (path) => ifAlive(() => disk.remove(path)),
+    removeFolder: (path) => ifAlive(() => disk.removeFolder(path)),
+    syncFolder: (path) => later(nodeProcess, () => disk.syncFolder(path)),
+    syncFileSystem: (path) => later(nodeProcess, async () => disk.syncFileSystem?.(path) ?? false),
+    replace: (path, bytes) => later(nodeProcess, () => disk.replace(path, bytes)),
+    space: (path) => ifAlive(() => disk.space(path)),
     lock: (path) => {
-      const lock = alive(() => disk.lock(path));
+      const lock = ifAlive(() => disk.lock(path));
       if (lock !== undefined) locks.add(lock);
       return lock;
     },
   };
 }
 
-function lifeFile(
+function processFile(
   file: DiskFile,
-  life: VirtualProcess,
-  alive: <Value>(act: () => Value) => Value,
+  nodeProcess: VirtualProcess,
+  ifAlive: <Value>(act: () => Value) => Value,
   forget: () => void,
 ): DiskFile {
   return {
     path: file.path,
     read: (into, offset, length, position) =>
-      alive(() => file.read(into, offset, length, position)),
-    write: (parts, position) => alive(() => file.write(parts, position)),
-    truncate: (length) => alive(() => file.truncate(length)),
-    length: () => alive(() => file.length()),
-    sync: () => later(life, () => file.sync()),
+      ifAlive(() => file.read(into, offset, length, position)),
+    write: (parts, position) => ifAlive(() => file.write(parts, position)),
+    truncate: (length) => ifAlive(() => file.truncate(length)),
+    length: () => ifAlive(() => file.length()),
+    sync: () => later(nodeProcess, () => file.sync()),
     close: () => {
       forget();
       file.close();
@@ -71,12 +71,12 @@ function lifeFile(
 }
 
 /** Completes the operation on the disk, but notifies the process only if it is alive. */
-function later<Value>(life: VirtualProcess, act: () => Promise<Value>): Promise<Value> {
+function later<Value>(nodeProcess: VirtualProcess, act: () => Promise<Value>): Promise<Value> {
   return new Promise((resolve, reject) => {
-    if (life.isKilled) return;
+    if (nodeProcess.isKilled) return;
     act().then(
-      (value) => life.run(() => resolve(value)),
-      (error: unknown) => life.run(() => reject(error)),
+      (value) => nodeProcess.run(() => resolve(value)),
+      (error: unknown) => nodeProcess.run(() => reject(error)),
     );
   });
 }

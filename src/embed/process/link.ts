@@ -12,10 +12,10 @@ export class ProcessLink implements Link, LinkOwner {
   #firstByte: Uint8Array | undefined;
   #isPaused = false;
   #isDestroyed = false;
-  #isOver = false;
+  #isKilled = false;
 
   constructor(
-    private readonly life: VirtualProcess,
+    private readonly nodeProcess: VirtualProcess,
     private readonly isBlocked: () => boolean,
     private readonly forget: () => void,
   ) {}
@@ -58,7 +58,7 @@ export class ProcessLink implements Link, LinkOwner {
 
   /** The process was killed: the other side loses the connection. */
   break(): void {
-    this.#isOver = true;
+    this.#isKilled = true;
     this.#held = [];
     this.#base?.destroy();
     this.forget();
@@ -113,7 +113,7 @@ export class ProcessLink implements Link, LinkOwner {
     }
     // The other side learns this when the link is not blocked any more.
     this.#held = base === undefined ? [] : [() => base.destroy()];
-    this.life.runLater(() => this.#closedOnce(undefined));
+    this.nodeProcess.runLater(() => this.#closedOnce(undefined));
   }
 
   opened(): void {
@@ -128,7 +128,7 @@ export class ProcessLink implements Link, LinkOwner {
   }
 
   received(length: number): void {
-    if (this.#isOver) return;
+    if (this.#isKilled) return;
     if (this.#firstByte !== undefined) this.#owner?.buffer().set(this.#firstByte);
     this.#owner?.received(length);
   }
@@ -145,12 +145,12 @@ export class ProcessLink implements Link, LinkOwner {
     const owner = this.#owner;
     this.#owner = undefined;
     if (this.#held.length === 0) this.forget();
-    if (!this.#isOver) owner?.closed(error);
+    if (!this.#isKilled) owner?.closed(error);
   }
 
   /** Runs `action` as soon as the link is not blocked. */
   #pass(action: () => void): void {
-    if (this.#isOver) return;
+    if (this.#isKilled) return;
     if (this.isBlocked() || this.#held.length > 0) this.#held.push(action);
     else action();
   }

@@ -21,14 +21,14 @@ export class ProcessNetwork implements Network {
 
   constructor(
     private readonly base: Network,
-    private readonly life: VirtualProcess,
+    private readonly nodeProcess: VirtualProcess,
     private readonly reach: Reachability,
   ) {
     const update = (): void => {
       for (const link of [...this.#links]) link.update();
     };
     const stopListening = reach.onChange(update);
-    life.addListener({
+    nodeProcess.addListener({
       pauseChanged: update,
       killed: () => {
         stopListening();
@@ -38,14 +38,14 @@ export class ProcessNetwork implements Network {
   }
 
   listen(options: ListenOptions, accept: (link: Link) => LinkOwner): Promise<ListeningSocket> {
-    return this.life.trackCleanup(this.#listen(options, accept));
+    return this.nodeProcess.trackCleanup(this.#listen(options, accept));
   }
 
   connect(options: ConnectOptions, owner: LinkOwner): Link {
-    const { life, reach } = this;
+    const { nodeProcess, reach } = this;
     const node = reach.nodeAt(options.port);
     const isBlocked = (): boolean =>
-      life.isPaused || (node !== undefined && reach.isCutOffFrom(node));
+      nodeProcess.isPaused || (node !== undefined && reach.isCutOffFrom(node));
     const link = this.#add(isBlocked);
     link.connecting(options, owner, (inner) => this.base.connect(options, inner));
     return link;
@@ -59,13 +59,13 @@ export class ProcessNetwork implements Network {
     options: ListenOptions,
     accept: (link: Link) => LinkOwner,
   ): Promise<ListeningSocket> {
-    const { life } = this;
+    const { nodeProcess } = this;
     const listening = await this.base.listen(options, (base) => {
-      const link = this.#add(() => life.isPaused);
+      const link = this.#add(() => nodeProcess.isPaused);
       link.accepted(base, accept);
       return link;
     });
-    if (life.isKilled) await listening.close();
+    if (nodeProcess.isKilled) await listening.close();
     this.#listening.add(listening);
     const { host, port } = listening;
     const close = async (): Promise<void> => {
@@ -76,7 +76,7 @@ export class ProcessNetwork implements Network {
   }
 
   #add(isBlocked: () => boolean): ProcessLink {
-    const link = new ProcessLink(this.life, isBlocked, () => void this.#links.delete(link));
+    const link = new ProcessLink(this.nodeProcess, isBlocked, () => void this.#links.delete(link));
     this.#links.add(link);
     return link;
   }

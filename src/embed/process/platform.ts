@@ -10,27 +10,27 @@ import type { VirtualProcess } from './virtual-process';
 
 export function processPlatform(
   base: Platform,
-  life: VirtualProcess,
+  nodeProcess: VirtualProcess,
   nodeId: NodeId,
-  faults: NetworkPartitions,
+  networkPartitions: NetworkPartitions,
 ): Platform {
-  const clock = processClock(base.clock, life);
+  const clock = processClock(base.clock, nodeProcess);
   return {
     clock,
     random: base.random,
-    disk: processDisk(base.disk, life),
+    disk: processDisk(base.disk, nodeProcess),
     files: base.files,
-    network: new ProcessNetwork(base.network, life, faults.seenFrom(nodeId)),
-    offload: lifeOffload(base.offload, life),
+    network: new ProcessNetwork(base.network, nodeProcess, networkPartitions.seenFrom(nodeId)),
+    offload: processOffload(base.offload, nodeProcess),
     log: createLogger(base.log.log, clock, base.log.levels).with({ nodeId }),
   };
 }
 
-function lifeOffload(offload: Offload, life: VirtualProcess): Offload {
+function processOffload(offload: Offload, nodeProcess: VirtualProcess): Offload {
   return {
     run: async (task, input) => {
       const output = await offload.run(task, input);
-      await new Promise<void>((resolve) => life.run(resolve));
+      await new Promise<void>((resolve) => nodeProcess.run(resolve));
       return output;
     },
     // The other nodes use the same worker thread.

@@ -6,7 +6,7 @@ import type { Clock } from '../../platform/platform';
 
 export interface ProcessListener {
   /** The process was paused or resumed. */
-  pauseChanged?(isFrozen: boolean): void;
+  pauseChanged?(isPaused: boolean): void;
   /** The process was killed. */
   killed?(): void;
 }
@@ -15,10 +15,10 @@ export class VirtualProcess {
   readonly #clock: Pick<Clock, 'nextTurn'>;
   readonly #listeners = new Set<ProcessListener>();
   /** Work that continues after the process was killed, such as closing a port. */
-  readonly #remains = new Set<Promise<unknown>>();
+  readonly #cleanups = new Set<Promise<unknown>>();
   #held: (() => void)[] = [];
-  #isOver = false;
-  #isFrozen = false;
+  #isKilled = false;
+  #isPaused = false;
 
   /** `clock` is the real clock, which is never paused. */
   constructor(clock: Pick<Clock, 'nextTurn'>) {
@@ -26,11 +26,11 @@ export class VirtualProcess {
   }
 
   get isKilled(): boolean {
-    return this.#isOver;
+    return this.#isKilled;
   }
 
   get isPaused(): boolean {
-    return this.#isFrozen;
+    return this.#isPaused;
   }
 
   addListener(listener: ProcessListener): void {
@@ -39,12 +39,12 @@ export class VirtualProcess {
 
   /**
    * The result of `work`, which runs in this process. If the process is killed before, rejects with
-   * an Error with the message `sentence`.
+   * an Error with this `message`.
    */
-  runUnlessKilled<T>(work: () => Promise<T>, sentence: string): Promise<T> {
+  runUnlessKilled<T>(work: () => Promise<T>, message: string): Promise<T> {
     return new Promise((resolve, reject) => {
-      const listener = { killed: () => reject(new Error(sentence)) };
-      if (this.#isOver) listener.killed();
+      const listener = { killed: () => reject(new Error(message)) };
+      if (this.#isKilled) listener.killed();
       this.#listeners.add(listener);
       const done = () => this.#listeners.delete(listener);
       work().then(resolve, reject).finally(done);
@@ -53,23 +53,23 @@ export class VirtualProcess {
 
   /** Waits for `work`, which continues even if the process is killed. */
   async trackCleanup<T>(work: Promise<T>): Promise<T> {
-    this.#remains.add(work);
+    this.#cleanups.add(work);
     try {
       return await work;
     } finally {
-      this.#remains.delete(work);
+      this.#cleanups.delete(work);
     }
   }
 
   /** After a kill: resolves when the next process can use the ports. */
   async cleanedUp(): Promise<void> {
-    await Promise.allSettled(this.#remains);
+    await Promise.allSettled(this.#cleanups);
   }
 
   /** Runs `action` now. If the process is paused, waits until `resume`; if it was killed, never. */
   run(action: () => void): void {
-    if (this.#isOver) return;
-    if (this.#isFrozen) this.#held.push(action);
+    if (this.#isKilled) return;
+    if (this.#isPaused) this.#held.push(action);
     else action();
   }
 
@@ -80,26 +80,26 @@ export class VirtualProcess {
 
   /** Like SIGKILL: files stay as they are, and connections break. */
   kill(): void {
-    if (this.#isOver) return;
-    this.#isOver = true;
+    if (this.#isKilled) return;
+    this.#isKilled = true;
     this.#held = [];
-    for (const { killed: over } of [...this.#listeners]) over?.();
+    for (const { killed } of [...this.#listeners]) killed?.();
   }
 
   /** Like SIGSTOP. */
   pause(): void {
-    if (this.#isOver || this.#isFrozen) return;
-    this.#isFrozen = true;
-    for (const { pauseChanged: frozen } of this.#listeners) frozen?.(true);
+    if (this.#isKilled || this.#isPaused) return;
+    this.#isPaused = true;
+    for (const { pauseChanged } of this.#listeners) pauseChanged?.(true);
   }
 
   /** Like SIGCONT. Handles data from connections before timers, as `Clock` requires. */
   resume(): void {
-    if (this.#isOver || !this.#isFrozen) return;
-    this.#isFrozen = false;
+    if (this.#isKilled || !this.#isPaused) return;
+    this.#isPaused = false;
     const held = this.#held;
     this.#held = [];
-    for (const { pauseChanged: frozen } of this.#listeners) frozen?.(false);
+    for (const { pauseChanged } of this.#listeners) pauseChanged?.(false);
     for (const action of held) this.runLater(action);
   }
 }
