@@ -1,5 +1,5 @@
 /** Encodes, decodes, filters and awaits messages, for a broker in this process or in another. */
-import { types } from 'node:util';
+import { isDeepStrictEqual, types } from 'node:util';
 import { errorMessage } from '../../base/system-error';
 import type { Clock } from '../../platform/platform';
 import {
@@ -165,13 +165,15 @@ export async function waitForMessages(
   check('waitForMessages', 'count', count, integer(0));
   checkMessagesOptions('waitForMessages', topic, options);
   const { isolation = 'read_committed' } = options;
-  const from = { ...options.from };
+  const reader = new TopicReader(source, topic, options.from);
   let found: Message<Decoding>[] = [];
   let readCount = 0;
   const progress = () => `${found.length} of ${counted(count, 'message')}`;
   const explain = async () => {
     const [hidden, groups] = await Promise.all([
-      source.read(topic, { from, isolation: 'read_uncommitted' }).catch(noneIfUnavailable),
+      source
+        .read(topic, { from: reader.nextOffsets, isolation: 'read_uncommitted' })
+        .catch(noneIfUnavailable),
       source.groups({ timeout: 0 }).catch(noneIfUnavailable),
     ]);
     return [
@@ -183,15 +185,56 @@ export async function waitForMessages(
   };
   const call = `waitForMessages('${topic}', ${count})`;
   return await waitFor({ ...options, clock: source.clock, call, explain }, async () => {
-    const added = await source.read(topic, { from, isolation }).catch((error: unknown) => {
+    const { added, hasRestarted } = await reader.readNew(isolation).catch((error: unknown) => {
       throw error instanceof NotYet ? new NotYet(`${progress()}; ${error.message}`) : error;
     });
-    for (const { partition, offset } of added) from[partition] = offset + 1;
+    if (hasRestarted) [found, readCount] = [[], 0];
     readCount += added.length;
     if (added.length > 0) found = found.concat(selectMessages(topic, added, options));
     if (found.length < count) throw new NotYet(progress());
     return found.sort((one, other) => one.partition - other.partition);
   });
+}
+
+/** Reads what was added to a topic since the last time. */
+class TopicReader {
+  /** The last message that it has read of each partition. */
+  readonly #last = new Map<number, Message>();
+
+  constructor(
+    private readonly source: MessageSource,
+    private readonly topic: string,
+    private readonly from: MessagesOptions['from'],
+  ) {}
+
+  get nextOffsets() {
+    return this.#lastOffsetsPlus(1);
+  }
+
+  /** Starts again if a last message has changed or is gone, for example after a reset. */
+  async readNew(
+    isolation: NonNullable<ReadOptions['isolation']>,
+  ): Promise<{ added: Message[]; hasRestarted: boolean }> {
+    const { source, topic } = this;
+    const read = await source.read(topic, { from: this.#lastOffsetsPlus(0), isolation });
+    let added = read.filter((one) => {
+      const last = this.#last.get(one.partition);
+      return one.offset !== last?.offset || !isDeepStrictEqual(one, last);
+    });
+    const hasRestarted = read.length - added.length < this.#last.size;
+    if (hasRestarted) {
+      added = await source.read(topic, { from: { ...this.from }, isolation });
+      this.#last.clear();
+    }
+    for (const message of added) this.#last.set(message.partition, message);
+    return { added, hasRestarted };
+  }
+
+  #lastOffsetsPlus(count: number): Record<number, number> {
+    const offsets = { ...this.from };
+    for (const [partition, { offset }] of this.#last) offsets[partition] = offset + count;
+    return offsets;
+  }
 }
 
 /** An explanation leaves out what it cannot find out. */

@@ -207,6 +207,17 @@ describe('after a reset', () => {
     expect(received).toEqual(['a']);
   });
 
+  test('a wait that began before it returns only the new messages, and all of them', async () => {
+    const broker = await oneBroker();
+    await broker.produce('t', messages(...'ab'));
+    const where = jest.fn(() => true);
+    const waiting = broker.waitForMessages('t', 3, { as: 'string', where, ...PATIENT });
+    await eventually(async () => where.mock.calls.length === 2);
+    await broker.reset();
+    await broker.produce('t', messages(...'cde'));
+    expect((await waiting).map(({ value }) => value)).toEqual([...'cde']);
+  });
+
   test('injected faults and the journal are gone', async () => {
     const broker = await oneBroker();
     const producer = await producerOf(broker, { idempotent: false });
