@@ -26,7 +26,7 @@ import {
   selectMessages,
   waitForMessages,
 } from './messages';
-import { moveLeader } from './move-leader';
+import { GROUP_APIS, LEADER_APIS, moveLeader, TRANSACTION_APIS } from './move-leader';
 import { MissingTopic, Nodes } from './nodes';
 import { readMessages, writeMessages } from './records';
 import type {
@@ -183,7 +183,7 @@ export class LocalHelpers implements MessageSource {
     }
     // Throws if there is no such node.
     if (fault.node !== undefined) this.cluster.node(fault.node);
-    if (fault.staleMetadata !== true) return { id: this.#faults.add({ ...fault }, undefined) };
+    if (fault.staleMetadata !== true) return { id: this.#faults.add({ ...fault }) };
     const { api = 'Metadata' } = fault;
     check(
       'inject',
@@ -191,7 +191,7 @@ export class LocalHelpers implements MessageSource {
       api,
       rule('Metadata', () => api === 'Metadata'),
     );
-    return { id: this.#faults.add({ ...fault, api }, this.#nodes.image) };
+    return { id: this.#faults.add({ ...fault, api }, { staleImage: this.#nodes.image }) };
   }
 
   async removeFaults(id?: number) {
@@ -208,7 +208,9 @@ export class LocalHelpers implements MessageSource {
     check('moveLeader', 'partition', partition, integer(0));
     checkFields('moveLeader', 'options', options, MOVE_OPTIONS);
     const wait = this.#wait(`moveLeader('${topic}', ${partition})`, options);
-    return await this.#move(`leader of ${topic}-${partition}`, topic, partition, wait);
+    const to = await this.#move(`leader of ${topic}-${partition}`, topic, partition, wait);
+    this.#imitateMove({ topic, error: 'NOT_LEADER_OR_FOLLOWER' }, LEADER_APIS);
+    return to;
   }
 
   async moveCoordinator(options: MoveOptions & { group?: string; transactionalId?: string }) {
@@ -229,7 +231,16 @@ export class LocalHelpers implements MessageSource {
       if (partition === undefined) throw new NotYet(`topic ${topic} could not be created`);
       return { topic, partition };
     });
-    return await this.#move(`coordinator of ${key}`, topic, partition, wait);
+    const to = await this.#move(`coordinator of ${key}`, topic, partition, wait);
+    const error = 'NOT_COORDINATOR';
+    if (group === undefined) this.#imitateMove({ transactionalId: key, error }, TRANSACTION_APIS);
+    else this.#imitateMove({ group, error }, GROUP_APIS);
+    return to;
+  }
+
+  /** On a single broker nothing can move, but its clients get the error that a move causes. */
+  #imitateMove(fault: Fault, apis: readonly string[]): void {
+    if (this.#nodes.isSingle) this.#faults.addForOpenConnections(fault, apis);
   }
 
   async #move(what: string, topic: string, partition: number, wait: Wait & MoveOptions) {

@@ -5,7 +5,25 @@ import { firstErrorCode } from '../traffic/journal';
 import { expectNoError, type Nodes } from './nodes';
 import { NotYet, type Wait, waitFor } from './wait';
 
-/** Resolves with the new leader when it serves the partition. */
+/** The requests in which a client notices that a leader or a coordinator has moved. */
+export const LEADER_APIS = ['Produce', 'Fetch', 'ListOffsets'];
+export const GROUP_APIS = [
+  'JoinGroup',
+  'SyncGroup',
+  'Heartbeat',
+  'ConsumerGroupHeartbeat',
+  'OffsetCommit',
+  'OffsetFetch',
+  'TxnOffsetCommit',
+];
+export const TRANSACTION_APIS = [
+  'InitProducerId',
+  'AddPartitionsToTxn',
+  'AddOffsetsToTxn',
+  'EndTxn',
+];
+
+/** Resolves with the new leader when it serves the partition. A single broker stays the leader. */
 export function moveLeader(
   nodes: Nodes,
   topic: string,
@@ -18,11 +36,9 @@ export function moveLeader(
     const partition = nodes.topic(topic).partitions.get(index);
     if (partition === undefined) throw new Error(`${wait.call}: there is no partition ${name}.`);
     const { leader, replicas, isr } = partition;
-    if (replicas.length === 1) {
-      throw new Error(
-        `${wait.call}: ${name} has only one replica. Use startCluster(), or inject the error ` +
-          'that clients get after a move: NOT_LEADER_OR_FOLLOWER or NOT_COORDINATOR.',
-      );
+    if (nodes.isSingle) to ??= replicas[0];
+    else if (replicas.length === 1) {
+      throw new Error(`${wait.call}: ${name} has only one replica. Create the topic with more.`);
     }
     const isReady = (id: number) =>
       isr.includes(id) && nodes.running.some(({ nodeId }) => nodeId === id);

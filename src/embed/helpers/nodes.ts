@@ -46,6 +46,10 @@ export class Nodes {
     this.clock = cluster.platform.clock;
   }
 
+  get isSingle(): boolean {
+    return this.cluster.nodes.length === 1;
+  }
+
   get running(): Services[] {
     if (this.cluster.isStopped) throw new Error('The broker has been stopped with stop().');
     const running = this.cluster.nodes.flatMap(({ state, broker }) =>

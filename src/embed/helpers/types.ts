@@ -46,9 +46,12 @@ export interface TestHelpers {
   removeFaults(id?: number): Promise<void>;
   /** What the faults have done, oldest first: `console.table(await broker.faults())`. */
   faults(): Promise<FaultEvent[]>;
-  /** Makes another in-sync replica the leader, and returns its node id. Needs a cluster. */
+  /**
+   * Makes another in-sync replica the leader, and returns its node id. A single broker stays the
+   * leader, but each open connection gets NOT_LEADER_OR_FOLLOWER once for the topic.
+   */
   moveLeader(topic: string, partition?: number, options?: MoveOptions): Promise<number>;
-  /** Makes another broker the coordinator, and returns its node id. Needs a cluster. */
+  /** The same for a coordinator. The error on a single broker is NOT_COORDINATOR. */
   moveCoordinator(
     of: ({ readonly group: string } | { readonly transactionalId: string }) & MoveOptions,
   ): Promise<number>;

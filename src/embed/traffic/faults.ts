@@ -25,6 +25,14 @@ export const EFFECTS = [
   'truncateResponse',
 ] as const satisfies readonly (keyof FaultEffects)[];
 
+/** What a fault needs besides the fields that a test gives. */
+interface FaultContext {
+  /** For `staleMetadata`. */
+  readonly staleImage?: MetadataImage;
+  /** The last word on a request that matches. */
+  readonly selects?: (call: ClientRequest) => boolean;
+}
+
 type Run = (services: Services) => unknown;
 
 export class Faults {
@@ -40,8 +48,8 @@ export class Faults {
     private readonly seed: number,
   ) {}
 
-  /** Returns the id. `staleImage` is for `staleMetadata`. */
-  add(fault: Fault, staleImage: MetadataImage | undefined): number {
+  /** Returns the id. */
+  add(fault: Fault, context: FaultContext = {}): number {
     this.#faults = this.#faults.filter(({ isOver }) => !isOver);
     if (this.#faults.length >= MAX_FAULTS) {
       throw new Error(`There are already ${MAX_FAULTS} faults. Call removeFaults() or reset().`);
@@ -49,10 +57,18 @@ export class Faults {
     const id = ++this.#lastId;
     // A test gets the same faults whether it runs alone or after others.
     const seed = String(fault.seed ?? `${this.seed} ${id - this.#lastIdBeforeReset}`);
-    this.#faults.push(new ActiveFault(id, fault, seed, staleImage));
+    this.#faults.push(new ActiveFault(id, fault, seed, context));
     this.#faults.sort((one, other) => EFFECTS.indexOf(one.effect) - EFFECTS.indexOf(other.effect));
     this.traffic.disturb = (call, run) => this.#disturb(call, run);
     return id;
+  }
+
+  /** Hits each connection that is open now once, in its next matching request of these APIs. */
+  addForOpenConnections(fault: Fault, apis: readonly string[]): void {
+    const open = new Set(this.traffic.connections.values());
+    const selects = ({ entry, connection }: ClientRequest) =>
+      apis.includes(entry.api) && open.delete(connection);
+    this.add({ ...fault, times: open.size }, { selects });
   }
 
   /** Without an id, removes all faults. */
@@ -119,7 +135,7 @@ class ActiveFault {
     readonly id: number,
     private readonly fault: Fault,
     private readonly seed: string,
-    private readonly staleImage: MetadataImage | undefined,
+    private readonly context: FaultContext,
   ) {
     this.effect = EFFECTS.find((name) => fault[name] !== undefined) as keyof FaultEffects;
     const value = fault[this.effect];
@@ -137,9 +153,10 @@ class ActiveFault {
   }
 
   /** Counts the request. */
-  hits({ entry }: ClientRequest): boolean {
+  hits(call: ClientRequest): boolean {
     const { nth = 1, probability = 1 } = this.fault;
-    if (this.#hitsLeft === 0 || !matches(entry, this.fault)) return false;
+    if (this.#hitsLeft === 0 || !matches(call.entry, this.fault)) return false;
+    if (this.context.selects?.(call) === false) return false;
     this.matchCount += 1;
     if (this.matchCount < nth) return false;
     // The draw depends only on the seed and the count, not on other faults or requests.
@@ -164,7 +181,7 @@ class ActiveFault {
     // `break` closes the connection. As in Kafka, that is how a producer with acks=0 sees an error.
     switch (this.effect) {
       case 'staleMetadata':
-        return run({ ...services, image: () => this.staleImage as MetadataImage });
+        return run({ ...services, image: () => this.context.staleImage as MetadataImage });
       case 'error': {
         const response = await failedResponse(call, respond, Errors[error], topic);
         if (hasResponse) return response;

@@ -173,3 +173,24 @@ test('stale metadata lacks a new topic', async () => {
   expect(await names()).not.toContain('new');
   expect(await names()).toContain('new');
 });
+
+test('a move on a single broker gives each connected client one error, from which it recovers', async () => {
+  const producer = await producerOf(broker);
+  const { values } = await consume(broker, 'moved', topic);
+  const exchange = async (value: string) => {
+    await producer.send({ topic, messages: [{ value }] });
+    await broker.waitForLag('moved', 0, PATIENT);
+  };
+  const errorsOf = async (filter: object) =>
+    (await broker.requests(filter)).filter(({ fault }) => fault).map(({ error }) => error);
+  await exchange('a');
+  expect(await broker.moveLeader(topic)).toBe(1);
+  await exchange('b');
+  for (const api of ['Produce', 'Fetch']) {
+    expect(await errorsOf({ api, topic })).toEqual(['NOT_LEADER_OR_FOLLOWER']);
+  }
+  expect(await broker.moveCoordinator({ group: 'moved' })).toBe(1);
+  await exchange('c');
+  expect(await errorsOf({ group: 'moved' })).toContain('NOT_COORDINATOR');
+  expect([...new Set(values)]).toEqual([...'abc']);
+});

@@ -134,7 +134,7 @@ describe.each(['in this process', 'over the control port'])('%s, with TLS and AC
     ['inject', [{ api: 'Fetch', error: 'NOT_CORDINATOR' }], "'NOT_COORDINATOR'"],
     ['inject', [{ api: 'Fetch', group: 'a', latency: 1 }], 'Fetch requests name no group'],
     ['inject', [{ node: 7, latency: 1 }], 'no node 7'],
-    ['moveCoordinator', [{ group: 'a' }], 'Use startCluster()'],
+    ['moveCoordinator', [{ group: 'a', to: 2 }], 'only the nodes 1 have'],
   ])('%s%j is rejected with an explanation', async (name, values, text) => {
     await expect(Reflect.apply(helpers[name], undefined, values)).rejects.toThrow(text);
   });
