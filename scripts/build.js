@@ -45,6 +45,9 @@ function write({ path, text }) {
   const name = basename(path);
   // src/cli/launcher.ts compares the hash with that of its cache.
   const end = name === 'command.js' ? `// ${hashOf(text)}` : '';
+  if (name === 'command.js' && /\P{ASCII}/u.test(text)) {
+    throw new Error('command.js must be ASCII: use \\u escapes in regular expressions');
+  }
   mkdirSync(dirname(path), { recursive: true });
   // Write to a temporary name first, so that a starting broker never reads an incomplete file.
   const temporary = join(folder, `.${name}.${process.pid}`);

@@ -12,6 +12,8 @@ type Command = typeof import('./main');
 const BUNDLE = `${__dirname}/command.js`;
 /** The bundle ends with its hash. V8 itself only checks that cached code is for the same length. */
 const HASH_BYTES = 64;
+const BEFORE = Buffer.from('(function (module, require, __filename, __dirname) {');
+const AFTER = Buffer.from('\n})');
 /** By then V8 has compiled all functions that a start needs. */
 const SAVE_AFTER_MS = 1000;
 
@@ -32,11 +34,13 @@ function canCache(): boolean {
 /** The cache is next to the bundle, so only users who can change the code can change it. */
 function loadWithCache(): Command {
   const path = `${__dirname}/${args[0]}-${process.version}-${process.arch}.cache`;
-  const source = readFileSync(BUNDLE, 'utf8');
-  const hash = Buffer.from(source.slice(-HASH_BYTES));
+  const bundle = readFileSync(BUNDLE);
+  const hash = Buffer.from(bundle.subarray(-HASH_BYTES));
+  // The build checks that the bundle is ASCII. So this needs no decoding and no copy on the heap.
+  const source = Buffer.concat([BEFORE, bundle, AFTER]).toString('latin1');
   const cache = ifPossible(() => readFileSync(path));
   const isCurrent = cache?.subarray(0, HASH_BYTES).equals(hash) === true;
-  const script = new Script(`(function (module, require, __filename, __dirname) {${source}\n})`, {
+  const script = new Script(source, {
     filename: BUNDLE,
     cachedData: isCurrent ? cache.subarray(HASH_BYTES) : undefined,
   });

@@ -6,33 +6,38 @@
 import * as fs from 'node:fs';
 import type { DiskLock } from './platform';
 
+const WHOLE_FILE = 0;
+
 /** Returns undefined if another process or broker has locked the file. */
 export function lockFile(path: string): DiskLock | undefined {
   const native = loadNative();
   if (native === undefined) return { isEnforced: false, unlock: () => undefined };
   const descriptor = fs.openSync(path, fs.constants.O_RDWR | fs.constants.O_CREAT);
   try {
-    if (!native.tryLock(descriptor)) {
-      fs.closeSync(descriptor);
-      return undefined;
-    }
+    native.tryLock(descriptor, 0, WHOLE_FILE, true);
   } catch (error) {
     fs.closeSync(descriptor);
+    if ((error as NodeJS.ErrnoException).code === 'EAGAIN') return undefined;
     throw error;
   }
   return { isEnforced: true, unlock: onlyOnce(() => fs.closeSync(descriptor)) };
 }
 
 interface NativeLocks {
-  tryLock(descriptor: number): boolean;
+  /** Throws EAGAIN if somebody else has the lock. */
+  tryLock(descriptor: number, offset: number, length: number, isExclusive: boolean): void;
 }
 
 /** Undefined if the package has no build for this machine, for example with musl. */
 function loadNative(): NativeLocks | undefined {
   // The package calls a function of libuv that Deno lacks, which would end the process.
   if (process.versions.deno !== undefined) return undefined;
+  // The builds for Linux need glibc.
+  if (fs.existsSync('/etc/alpine-release')) return undefined;
   try {
-    return require('fs-native-extensions');
+    // The package's own loader reads 15 files to find this one, which takes a tenth of a start.
+    const { platform, arch } = process;
+    return require(`fs-native-extensions/prebuilds/${platform}-${arch}/fs-native-extensions.node`);
   } catch {
     // The caller sees `isEnforced: false`, and the broker logs a warning at the start.
     return undefined;
