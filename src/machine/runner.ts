@@ -440,6 +440,7 @@ export class MachineRunner<R, S, N extends Now = Now> {
   }
 
   #release(): void {
+    if (this.#deferred.isEmpty) return;
     for (const { offset, effects } of this.#deferred.takeBelow(this.#context.log.highWatermark)) {
       this.#sendAll(effects, offset);
     }

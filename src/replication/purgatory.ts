@@ -81,17 +81,17 @@ export class Purgatory {
 
   /** @internal */
   noteChanged(watchers: Watchers): void {
-    if (!this.#hasWork) this.clock.afterTurn(() => this.drain());
+    if (!this.#hasWork()) this.clock.afterTurn(() => this.drain());
     this.#changed.push(watchers);
   }
 
   /** @internal */
   noteCompletable(operation: DelayedOperation): void {
-    if (!this.#hasWork) this.clock.afterTurn(() => this.drain());
+    if (!this.#hasWork()) this.clock.afterTurn(() => this.drain());
     this.#completable.push(operation);
   }
 
-  get #hasWork(): boolean {
+  #hasWork(): boolean {
     return this.#isDraining || this.#changed.length > 0 || this.#completable.length > 0;
   }
 
@@ -113,7 +113,7 @@ export class Purgatory {
     } finally {
       this.#isDraining = false;
       // If a callback throws, the remaining operations must still complete.
-      if (this.#hasWork) this.clock.afterTurn(() => this.drain());
+      if (this.#hasWork()) this.clock.afterTurn(() => this.drain());
     }
   }
 

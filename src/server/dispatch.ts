@@ -90,7 +90,7 @@ export class Dispatcher {
     if (handler.needsRequestBytes === true) {
       request.requestBytes = Buffer.from(buffer.subarray(start, end));
     }
-    const { quotas } = this.#services;
+    const { quotas } = this.#services();
     if (quotas !== undefined) {
       request.sizeInBytes = end - start;
       request.stopwatch = quotas.startStopwatch();
@@ -99,8 +99,8 @@ export class Dispatcher {
     else if (isAllowed) {
       request.result =
         this.interceptor === undefined
-          ? handleRequest(handler, request.body, request, this.#services)
-          : this.interceptor.handle(request, this.#services);
+          ? handleRequest(handler, request.body, request, this.#services())
+          : this.interceptor.handle(request, this.#services());
     } else request.result = authenticator?.refuse(api, request.body, request);
     request.stopwatch?.stop();
     return request;
@@ -124,10 +124,10 @@ export class Dispatcher {
 
   /** The response to a request whose promise was rejected; see `errorResponse`. */
   errorResponse(request: InFlightRequest, error: unknown): unknown {
-    return errorResponse(request.handler, request.body, request, error, this.#services);
+    return errorResponse(request.handler, request.body, request, error, this.#services());
   }
 
-  get #services(): Services {
+  #services(): Services {
     invariant(this.services !== undefined, 'requests wait until the server starts');
     return this.services;
   }
@@ -135,7 +135,7 @@ export class Dispatcher {
   /** Adds a response to the encoded bytes. Every response that is sent passes here. */
   encode(request: InFlightRequest, result: unknown): void {
     const { handler, apiVersion, correlationId } = request;
-    const { quotas } = this.#services;
+    const { quotas } = this.#services();
     const response = quotas === undefined ? result : quotas.throttle(request, result);
     if (response === undefined) return;
     if (response instanceof EncodedResponse) writeEncoded(this.#writer, response);

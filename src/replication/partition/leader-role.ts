@@ -192,7 +192,7 @@ export class LeaderRole {
    * KIP-73: counts the bytes for a throttled replica, and removes them if the quota is exceeded.
    */
   applyQuota(id: NodeId, read: PartitionRead): PartitionRead {
-    if (!this.#isThrottled) return read;
+    if (!this.#isThrottled()) return read;
     if (this.isQuotaExceededFor(id)) {
       read.slice?.release();
       return { ...read, slice: undefined, sizeInBytes: 0 };
@@ -203,11 +203,11 @@ export class LeaderRole {
 
   /** Only replicas outside the ISR wait: a slow ISR member would delay every acks=all write. */
   isQuotaExceededFor(id: NodeId): boolean {
-    if (!this.#isThrottled || this.#state.isr.has(id)) return false;
+    if (!this.#isThrottled() || this.#state.isr.has(id)) return false;
     return this.#options.context.leaderQuota.isQuotaExceeded;
   }
 
-  get #isThrottled(): boolean {
+  #isThrottled(): boolean {
     const { settings, index, context } = this.#options;
     return isThrottled(settings().leaderThrottledReplicas, index, context.nodeId);
   }

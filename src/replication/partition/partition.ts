@@ -343,10 +343,10 @@ export class Partition {
     const errorCode = this.checkLeaderEpoch(request);
     const log = this.#log;
     if (errorCode !== Errors.NONE || log === undefined) return failedRead(errorCode);
-    return readLog(log, request, this.#bound(request.upTo), this.#visibleOffsets);
+    return readLog(log, request, this.#bound(request.upTo), this.#visibleOffsets());
   }
 
-  get #visibleOffsets(): VisibleOffsets {
+  #visibleOffsets(): VisibleOffsets {
     const { highWatermark, lastStableOffset, startOffset } = this;
     return { highWatermark, lastStableOffset, startOffset };
   }
@@ -405,7 +405,7 @@ export class Partition {
     }
     // This fetch may have advanced the high watermark. The response already contains the new one.
     const hasAdvanced = this.highWatermark > read.highWatermark;
-    return leaderRole.applyQuota(id, hasAdvanced ? { ...read, ...this.#visibleOffsets } : read);
+    return leaderRole.applyQuota(id, hasAdvanced ? { ...read, ...this.#visibleOffsets() } : read);
   }
 
   /** Removes lagging followers from the ISR; called at intervals. */

@@ -175,7 +175,7 @@ export class Connection implements LinkOwner, RequestConnection {
     this.#isTurnOver =
       this.#requestsThisTurn >= MAX_REQUESTS_PER_TURN ||
       clock.monotonicMs() - this.#turnStartedMs >= MAX_TURN_MS;
-    return this.#canHandleRequest;
+    return this.#canHandleRequest();
   }
 
   allowNextRequest(request: InFlightRequest): void {
@@ -246,20 +246,20 @@ export class Connection implements LinkOwner, RequestConnection {
     this.#updateReading();
   }
 
-  get #canHandleRequest(): boolean {
+  #canHandleRequest(): boolean {
     return (
       !this.#isClosed &&
       !this.#isClosing &&
       this.#blockingRequest === undefined &&
       this.#throttleTimer === undefined &&
       this.#inFlight.length < MAX_IN_FLIGHT &&
-      this.#responseBytes < this.dependencies.maxResponseBytes() &&
+      this.#responseBytes() < this.dependencies.maxResponseBytes() &&
       !this.#isTurnOver
     );
   }
 
   /** Size of all responses that have not been sent. */
-  get #responseBytes(): number {
+  #responseBytes(): number {
     const { encodedBytes } = this.dependencies.dispatcher;
     return encodedBytes + this.#waitingResponseBytes + this.#sendQueue.queuedBytes;
   }
@@ -286,7 +286,7 @@ export class Connection implements LinkOwner, RequestConnection {
     requestMemory.notifyIfAvailable();
     this.#updateReading();
     // If the responses were sent immediately, no callback resumes the requests that still wait.
-    const canContinue = this.#frames.isPaused && this.#canHandleRequest;
+    const canContinue = this.#frames.isPaused && this.#canHandleRequest();
     if (canContinue || this.#isTurnOver) this.#continueNextTurn();
     else this.#requestsThisTurn = 0;
   }
@@ -306,7 +306,7 @@ export class Connection implements LinkOwner, RequestConnection {
 
   /** Handles requests that have arrived and waited, if possible now. */
   #resume(): void {
-    if (!this.#frames.isPaused || !this.#canHandleRequest) return;
+    if (!this.#frames.isPaused || !this.#canHandleRequest()) return;
     this.#turnStartedMs = this.dependencies.clock.monotonicMs();
     this.#handleRequests(() => this.#frames.resume());
   }
@@ -414,12 +414,12 @@ export class Connection implements LinkOwner, RequestConnection {
     const protocol = detectProtocol(firstBytes);
     if (protocol === undefined) return false;
     const reason = `the client speaks ${protocol} instead of Kafka's protocol in plain text`;
-    this.closeWithReason(reason, this.#howToConnect);
+    this.closeWithReason(reason, this.#howToConnect());
     return true;
   }
 
   /** For clients that may not be Kafka clients, or have the wrong settings. */
-  get #howToConnect(): LogFields {
+  #howToConnect(): LogFields {
     return { fix: `use a Kafka client with security.protocol=${this.session.securityProtocol}` };
   }
 
@@ -428,7 +428,7 @@ export class Connection implements LinkOwner, RequestConnection {
     const isExpected = error instanceof CloseConnection || error instanceof MalformedFrameError;
     if (isExpected && error.cause === undefined) {
       const fix = 'use the APIs in docs/apis.md, and at most socket.request.max.bytes per request';
-      const fields = this.#hasHandledRequest ? { fix } : this.#howToConnect;
+      const fields = this.#hasHandledRequest ? { fix } : this.#howToConnect();
       this.closeWithReason(error.message, 'fields' in error ? error.fields : fields);
       return;
     }

@@ -108,7 +108,7 @@ export class SaslAuthenticator {
     }
     const expiresAtMs = this.#expiresAtMs ?? Number.POSITIVE_INFINITY;
     if (this.#clock.monotonicMs() <= expiresAtMs) return true;
-    if (isHandshake && this.#canReauthenticate) return true;
+    if (isHandshake && this.#canReauthenticate()) return true;
     const fields = {
       user: this.#authenticated.principal.name,
       fix: 'use a client that can authenticate again (KIP-368), or raise connections.max.reauth.ms',
@@ -133,7 +133,8 @@ export class SaslAuthenticator {
     context: Context,
   ): ResponseDraft<typeof SaslHandshake> | Promise<ResponseDraft<typeof SaslHandshake>> {
     if (this.#authenticated !== undefined) {
-      if (!this.#canReauthenticate) return { errorCode: Errors.ILLEGAL_SASL_STATE, mechanisms: [] };
+      if (!this.#canReauthenticate())
+        return { errorCode: Errors.ILLEGAL_SASL_STATE, mechanisms: [] };
       this.#lastReauthMs = this.#clock.monotonicMs();
     }
     const { mechanisms } = this.#listener;
@@ -183,7 +184,7 @@ export class SaslAuthenticator {
     }
   }
 
-  get #canReauthenticate(): boolean {
+  #canReauthenticate(): boolean {
     if (this.#expiresAtMs === undefined) return false;
     const lastMs = this.#lastReauthMs ?? Number.NEGATIVE_INFINITY;
     return this.#clock.monotonicMs() - lastMs >= MIN_REAUTH_INTERVAL_MS;

@@ -113,7 +113,10 @@ export class LogFlusher {
       // Each start begins a new epoch in every log. Without records, loading drops it anyway.
       const { epochs } = this.#options;
       if (!epochs.hasUnsavedChangesBelow(upTo)) epochs.markSaved();
-      if (!this.#hasUnsyncedChanges || (syncAll !== undefined && (await this.#syncWith(syncAll)))) {
+      if (
+        !this.#hasUnsyncedChanges() ||
+        (syncAll !== undefined && (await this.#syncWith(syncAll)))
+      ) {
         this.#increaseFlushedEndOffset(upTo);
         return;
       }
@@ -139,7 +142,7 @@ export class LogFlusher {
     this.#isStopped = true;
   }
 
-  get #hasUnsyncedChanges(): boolean {
+  #hasUnsyncedChanges(): boolean {
     const { segments, epochs } = this.#options;
     if (segments.hasUnsyncedNames || epochs.hasUnsavedChanges) return true;
     return segments.list.some((segment) => segment.hasUnsyncedChanges);

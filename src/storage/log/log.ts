@@ -292,7 +292,7 @@ export class Log implements LogFolderListener {
    */
   offsetForTimestamp(timestamp: number): OffsetAndTimestamp | undefined {
     this.#assertUsable();
-    return this.#attempt('reading', () => findOffsetByTimestamp(this.#searchable, timestamp));
+    return this.#attempt('reading', () => findOffsetByTimestamp(this.#searchable(), timestamp));
   }
 
   /**
@@ -301,10 +301,10 @@ export class Log implements LogFolderListener {
    */
   segmentOffsets(timestamp: number): readonly Offset[] {
     this.#assertUsable();
-    return findSegmentOffsets(this.#searchable, timestamp, this.#context.clock.wallMs());
+    return findSegmentOffsets(this.#searchable(), timestamp, this.#context.clock.wallMs());
   }
 
-  get #searchable(): SearchableLog {
+  #searchable(): SearchableLog {
     const { startOffset, endOffset } = this;
     return { segments: this.segments, epochs: this.#epochs, startOffset, endOffset };
   }

@@ -28,7 +28,7 @@ export class OngoingTransactions {
 
   /** The lowest first offset of an ongoing or unreplicated transaction; undefined without one. */
   get firstUnstableOffset(): Offset | undefined {
-    const ongoing = this.#firstOngoing;
+    const ongoing = this.#firstOngoing();
     const unreplicated = this.#unreplicated[0]?.firstOffset;
     if (ongoing === undefined || unreplicated === undefined) return ongoing ?? unreplicated;
     return Math.min(ongoing, unreplicated);
@@ -51,7 +51,7 @@ export class OngoingTransactions {
       unreplicated.pop();
     }
     unreplicated.push({ firstOffset, lastOffset });
-    return this.#firstOngoing ?? lastOffset + 1;
+    return this.#firstOngoing() ?? lastOffset + 1;
   }
 
   /** Markers below the high watermark cannot be lost any more. */
@@ -60,7 +60,7 @@ export class OngoingTransactions {
     while ((unreplicated[0]?.lastOffset ?? highWatermark) < highWatermark) unreplicated.shift();
   }
 
-  get #firstOngoing(): Offset | undefined {
+  #firstOngoing(): Offset | undefined {
     for (const firstOffset of this.#ongoing.keys()) return firstOffset;
     return undefined;
   }

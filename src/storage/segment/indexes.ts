@@ -35,11 +35,11 @@ export class SegmentIndexes {
   }
 
   get offsets(): IndexEntries {
-    return this.#loaded?.offsets ?? this.#cache.entries(this.#offsetPath, OFFSET_ENTRY_BYTES);
+    return this.#loaded?.offsets ?? this.#cache.entries(this.#offsetPath(), OFFSET_ENTRY_BYTES);
   }
 
   get times(): IndexEntries {
-    return this.#loaded?.times ?? this.#cache.entries(this.#timePath, TIME_ENTRY_BYTES);
+    return this.#loaded?.times ?? this.#cache.entries(this.#timePath(), TIME_ENTRY_BYTES);
   }
 
   get areInMemory(): boolean {
@@ -57,8 +57,8 @@ export class SegmentIndexes {
   /** Reads the indexes into memory, so that entries can be added. */
   load(): void {
     this.#loaded ??= {
-      offsets: this.#read(this.#offsetPath, OFFSET_ENTRY_BYTES),
-      times: this.#read(this.#timePath, TIME_ENTRY_BYTES),
+      offsets: this.#read(this.#offsetPath(), OFFSET_ENTRY_BYTES),
+      times: this.#read(this.#timePath(), TIME_ENTRY_BYTES),
     };
   }
 
@@ -106,8 +106,8 @@ export class SegmentIndexes {
     if (this.#loaded === undefined) return;
     addTimeEntry(this.#loaded.times, maxTimestamp, relativeOffsetOfMaxTimestamp);
     this.forget();
-    writeFile(this.#disk, this.#offsetPath, this.#loaded.offsets.bytes());
-    writeFile(this.#disk, this.#timePath, this.#loaded.times.bytes());
+    writeFile(this.#disk, this.#offsetPath(), this.#loaded.offsets.bytes());
+    writeFile(this.#disk, this.#timePath(), this.#loaded.times.bytes());
     this.#hasUnsyncedFiles = true;
   }
 
@@ -118,7 +118,7 @@ export class SegmentIndexes {
   async sync(): Promise<void> {
     if (!this.#hasUnsyncedFiles) return;
     this.#hasUnsyncedFiles = false;
-    const paths = [this.#offsetPath, this.#timePath];
+    const paths = [this.#offsetPath(), this.#timePath()];
     try {
       await awaitSyncs(paths.map((path) => syncFile(this.#disk, path)));
     } catch (error) {
@@ -129,8 +129,8 @@ export class SegmentIndexes {
 
   /** Removes the files from the index cache. */
   forget(): void {
-    this.#cache.forget(this.#offsetPath);
-    this.#cache.forget(this.#timePath);
+    this.#cache.forget(this.#offsetPath());
+    this.#cache.forget(this.#timePath());
   }
 
   setFileState(state: FileState): void {
@@ -138,11 +138,11 @@ export class SegmentIndexes {
     this.#state = state;
   }
 
-  get #offsetPath(): string {
+  #offsetPath(): string {
     return `${this.#pathWithoutSuffix}.index${this.#state}`;
   }
 
-  get #timePath(): string {
+  #timePath(): string {
     return `${this.#pathWithoutSuffix}.timeindex${this.#state}`;
   }
 

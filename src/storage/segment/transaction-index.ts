@@ -56,7 +56,7 @@ export class TransactionIndex {
    * cannot have more of them, because every transaction below `until` had ended.
    */
   collect(from: Offset, until: Offset, found: AbortedTransaction[]): boolean {
-    const entries = this.#entries;
+    const entries = this.#entries();
     if (entries === undefined) return false;
     const isBefore = (entry: number): boolean => entries.int64(entry, LAST_OFFSET) < from;
     for (let entry = lastIndexWhere(entries.count, isBefore) + 1; entry < entries.count; entry++) {
@@ -86,7 +86,7 @@ export class TransactionIndex {
 
   /** Removes the transactions whose marker is at or above `offset`. */
   truncate(offset: Offset): void {
-    const entries = this.#entries;
+    const entries = this.#entries();
     if (entries === undefined) return;
     const isKept = (entry: number): boolean => entries.int64(entry, LAST_OFFSET) < offset;
     const kept = lastIndexWhere(entries.count, isKept) + 1;
@@ -141,7 +141,7 @@ export class TransactionIndex {
     this.#path = path;
   }
 
-  get #entries(): IndexEntries | undefined {
+  #entries(): IndexEntries | undefined {
     if (this.#changed !== undefined) return this.#changed;
     return this.#checkFile() ? this.#cache.entries(this.#path, TRANSACTION_ENTRY_BYTES) : undefined;
   }

@@ -41,6 +41,7 @@ type Request = RequestOf<typeof Fetch>;
 type Response = ResponseDraft<typeof Fetch>;
 type TopicResponse = NonNullable<Response['responses']>[number];
 type PartitionResponse = TopicResponse['partitions'][number];
+type GrowingTopic = { topic: string; topicId: string; partitions: PartitionResponse[] };
 type Session = Extract<FetchContext, { kind: 'fetch' }>;
 
 /** The replica id of consumers. Followers send their node id, tools for debugging -2. */
@@ -162,18 +163,18 @@ class PartitionsFetch {
     this.#maxBytes = Math.min(
       request.maxBytes,
       services.settings.get('fetch.max.bytes'),
-      this.#isFromFollower ? Number.POSITIVE_INFINITY : maxBytesOfQuota(context, services),
+      this.#isFromFollower() ? Number.POSITIVE_INFINITY : maxBytesOfQuota(context, services),
     );
     this.#minBytes = Math.min(request.minBytes, this.#maxBytes);
     const isConsumer = this.#replicaId === CONSUMER;
     // Consumers may read from followers from version 11 on (KIP-392).
-    this.#isLeaderRequired = this.#isFromFollower || (isConsumer && context.apiVersion < 11);
+    this.#isLeaderRequired = this.#isFromFollower() || (isConsumer && context.apiVersion < 11);
     if (!isConsumer) this.#upTo = 'end';
     else if (request.isolationLevel === READ_COMMITTED) this.#upTo = 'last-stable';
     else this.#upTo = 'high-watermark';
   }
 
-  get #isFromFollower(): boolean {
+  #isFromFollower(): boolean {
     return this.#replicaId >= 0;
   }
 
@@ -210,7 +211,7 @@ class PartitionsFetch {
       brokerEpoch: this.request.replicaState.replicaEpoch,
       isFirstRead: !this.#hasWaited,
     };
-    if (this.#isFromFollower) return partition.readForFollower(this.#replicaId, read);
+    if (this.#isFromFollower()) return partition.readForFollower(this.#replicaId, read);
     return (
       this.#guard(partition, wanted) ?? this.#redirect(partition, wanted) ?? partition.read(read)
     );
@@ -280,7 +281,7 @@ class PartitionsFetch {
     this.#allowedTopics ??= new Map();
     let isAllowed = this.#allowedTopics.get(topic);
     if (isAllowed === undefined) {
-      isAllowed = this.#isFromFollower
+      isAllowed = this.#isFromFollower()
         ? session.isAllowed('clusterAction', CLUSTER)
         : session.isAllowed('read', { type: 'topic', name: topic });
       this.#allowedTopics.set(topic, isAllowed);
@@ -327,7 +328,7 @@ class PartitionsFetch {
   #maxWaitMs(): number {
     const { maxWaitMs } = this.request;
     const limitMs = this.services.settings.get('ottla.fetch.max.wait.ms');
-    if (maxWaitMs <= limitMs || this.#isFromFollower) return maxWaitMs;
+    if (maxWaitMs <= limitMs || this.#isFromFollower()) return maxWaitMs;
     return this.#reads.some(({ sizeInBytes }) => sizeInBytes > 0) ? maxWaitMs : limitMs;
   }
 
@@ -382,7 +383,7 @@ class PartitionsFetch {
   #changesToWaitFor(): Changes {
     const always = Change.role | Change.logStart;
     // Followers also wait for a new high watermark (KIP-1166).
-    if (this.#isFromFollower) return always | Change.end | Change.highWatermark;
+    if (this.#isFromFollower()) return always | Change.end | Change.highWatermark;
     if (this.#upTo === 'end') return always | Change.end;
     return always | (this.#upTo === 'last-stable' ? Change.lastStable : Change.highWatermark);
   }
@@ -401,7 +402,7 @@ class PartitionsFetch {
       upTo: this.#upTo,
     };
     if (this.#withheld?.has(partition) === true) return () => 0;
-    if (!this.#isFromFollower) return () => partition.readableBytes(read);
+    if (!this.#isFromFollower()) return () => partition.readableBytes(read);
     return () =>
       BigInt(partition.highWatermark) > wanted.highWatermark
         ? Number.POSITIVE_INFINITY
@@ -415,21 +416,19 @@ class PartitionsFetch {
       for (const { slice } of this.#reads) slice?.release();
       return { ...this.session.finishEmpty(), throttleTimeMs, responses: [] };
     }
-    const partitions = this.#partitions.map((wanted, index) => {
-      const read = this.#reads[index] ?? EMPTY_READ;
-      return { wanted, read, response: this.#partitionResponse(wanted, read) };
-    });
     const nowMs = this.services.clock.monotonicMs();
     const result = this.session.finish(this.#sessionResults(), nowMs);
-    const included = partitions.filter(({ read }, index) => {
-      const isIncluded = result.included(index);
-      if (!isIncluded) read.slice?.release();
-      return isIncluded;
+    const responses: GrowingTopic[] = [];
+    this.#partitions.forEach((wanted, index) => {
+      const read = this.#reads[index] ?? EMPTY_READ;
+      if (result.included(index))
+        addPartition(responses, wanted, this.#partitionResponse(wanted, read));
+      else read.slice?.release();
     });
     return {
       errorCode: result.errorCode,
       sessionId: result.sessionId,
-      responses: byTopic(included),
+      responses,
       nodeEndpoints: this.#nodeEndpoints?.list(),
     };
   }
@@ -437,7 +436,7 @@ class PartitionsFetch {
   /** If the client has exceeded its quota, it gets an empty response and has to wait. */
   #throttleTimeMs(): number {
     const { quotas } = this.services;
-    if (quotas === undefined || this.#isFromFollower) return 0;
+    if (quotas === undefined || this.#isFromFollower()) return 0;
     const bytes = this.#reads.reduce((sum, { sizeInBytes }) => sum + sizeInBytes, 0);
     return quotas.throttleFetch(this.context, bytes);
   }
@@ -459,12 +458,12 @@ class PartitionsFetch {
     if (!read.isAtEnd || wanted === undefined) return undefined;
     // Consumers must learn of new ACLs even if the partition does not change.
     const { authorizer } = this.context.session;
-    if (authorizer !== undefined && !this.#isFromFollower) return undefined;
+    if (authorizer !== undefined && !this.#isFromFollower()) return undefined;
     const partition = this.#find(wanted);
     if (typeof partition === 'number') return undefined;
     // Any fetch of a follower that is out of sync may add it to the in-sync replicas.
     const isOutOfSync =
-      this.#isFromFollower && partition.leaderState?.isr.has(this.#replicaId) !== true;
+      this.#isFromFollower() && partition.leaderState?.isr.has(this.#replicaId) !== true;
     return isOutOfSync ? undefined : partition.watchers;
   }
 
@@ -522,19 +521,13 @@ const isUnavailable = (errorCode: number): boolean =>
   errorCode === Errors.TOPIC_AUTHORIZATION_FAILED;
 
 /** Like Kafka, joins consecutive partitions of the same topic and does not sort them. */
-function byTopic(
-  partitions: readonly {
-    readonly wanted: FetchRequestPartition;
-    readonly response: PartitionResponse;
-  }[],
-): TopicResponse[] {
-  const topics: { topic: string; topicId: string; partitions: PartitionResponse[] }[] = [];
-  for (const { wanted, response } of partitions) {
-    const { topic, topicId } = wanted;
-    const last = topics.at(-1);
-    const isSame = last?.topicId === topicId && (topicId !== ZERO_UUID || last.topic === topic);
-    if (last !== undefined && isSame) last.partitions.push(response);
-    else topics.push({ topic, topicId, partitions: [response] });
-  }
-  return topics;
+function addPartition(
+  topics: GrowingTopic[],
+  { topic, topicId }: FetchRequestPartition,
+  response: PartitionResponse,
+): void {
+  const last = topics.at(-1);
+  const isSame = last?.topicId === topicId && (topicId !== ZERO_UUID || last.topic === topic);
+  if (last !== undefined && isSame) last.partitions.push(response);
+  else topics.push({ topic, topicId, partitions: [response] });
 }
