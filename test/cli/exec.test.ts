@@ -1,6 +1,6 @@
 import { Kafka, logLevel } from 'kafkajs';
 import { run, Server } from '../../compat-tests/support/process';
-import { connectBroker } from '../../src';
+import { connectBroker, startBroker } from '../../src';
 import { COMMAND, ENV, Workplace } from './command';
 
 const place = new Workplace();
@@ -56,6 +56,13 @@ async function leaveUnfinishedWork(brokers: string[]): Promise<void> {
   await second.send({ topic: 'orders', messages: [{ value: 'b', partition: 1 }] });
   await producer.disconnect();
 }
+
+test('the broker uses the port of --port, and no other if that is in use', async () => {
+  const other = await startBroker();
+  const { stderr } = await place.run('exec', '--port', String(other.port), 'unused');
+  await other.stop();
+  expect(stderr).toContain(`cannot use port ${other.port}`);
+});
 
 test('a command that does not exist has the exit code of a shell', async () => {
   expect(await place.run('exec', 'no-such-command', '--flag')).toMatchObject({

@@ -14,6 +14,7 @@ import { logLevelOf, START_OPTIONS, settingsOf, topicsOf, wholeNumber } from './
 export const EXEC_OPTIONS = {
   topics: START_OPTIONS.topics,
   set: START_OPTIONS.set,
+  port: { type: 'string', describe: 'port of a single broker (a free one)' },
   nodes: { type: 'string', describe: 'number of brokers (1)' },
   'log-level': { type: 'string', describe: 'of the log that is printed after a failure (info)' },
 } as const;
@@ -30,6 +31,10 @@ const NOT_FOUND = 127;
 export async function execCommand(args: readonly string[]): Promise<void> {
   const { options, command } = parseExec(args);
   const brokers = wholeNumber('--nodes', options.nodes ?? '1', MOST_NODES, 1);
+  const port = wholeNumber('--port', options.port ?? '0', 65_535);
+  if (port !== 0 && brokers > 1) {
+    throw new ExitError(USAGE, 'ottla: --port and --nodes cannot be used together.');
+  }
   let log: string[] = [];
   const common = {
     topics: topicsOf(options.topics),
@@ -40,7 +45,9 @@ export async function execCommand(args: readonly string[]): Promise<void> {
       if (log.push(line) > MAX_LOG_LINES) log.shift();
     },
   };
-  const broker = await (brokers === 1 ? startBroker(common) : startCluster({ ...common, brokers }));
+  const broker = await (brokers === 1
+    ? startBroker(port === 0 ? common : { ...common, port })
+    : startCluster({ ...common, brokers }));
   // How the quorum elected its leader does not explain why a test failed.
   log = log.filter((line) => /"level":"(warn|error)"/.test(line));
   const ready = { level: 'info', event: 'broker is ready', address: broker.bootstrapServers };
