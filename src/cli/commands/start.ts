@@ -16,8 +16,8 @@ import { Settings } from '../../settings/settings';
 import { type ClientFiles, clientAccess, writeClientFiles } from '../client-files';
 import { ExitError, printLine, reportCrash, USAGE } from '../output';
 import { type Signals, stopOnSignals } from '../signals';
-import { propertiesOf } from '../start/properties';
-import { logLevelOf, type StartOptions, topicsOf } from './start-options';
+import { nodeSetup } from '../start/properties';
+import { logLevelOf, type StartOptions } from './start-options';
 
 type StartedNode = Pick<KafkaNode, 'nodeId' | 'clusterId' | 'listeners' | 'failed' | 'stop'> & {
   readonly controlUrl?: string | undefined;
@@ -26,8 +26,7 @@ type StartedNode = Pick<KafkaNode, 'nodeId' | 'clusterId' | 'listeners' | 'faile
 
 export async function startCommand(options: StartOptions): Promise<void> {
   const platform = nodePlatform({ level: logLevelOf(options['log-level'] ?? 'warn'), workerFile });
-  const properties = await propertiesOf(options, process.env, platform.log);
-  const topics = topicsToCreate(options);
+  const { properties, topics } = await nodeSetup(options, process.env, platform.log);
   for (const flag of ['memory', 'control'] as const) {
     if (options[flag] !== true || isSingleNodeCluster(new Settings(properties))) continue;
     const source = options.file ?? (options.env === true ? '--env' : '--set');
@@ -64,15 +63,6 @@ export async function startCommand(options: StartOptions): Promise<void> {
   signals.nodeRuns(broker);
   void warnOfUnknownHosts(broker.listeners, platform.log);
   preferFastestCrc32c();
-}
-
-function topicsToCreate(options: StartOptions): TopicOptions[] {
-  const topics = topicsOf(options.topics);
-  if (options.env !== true) return topics;
-  const { environmentTopics }: typeof import('../start/environment') =
-    require('../start/environment');
-  const all = [...environmentTopics(process.env), ...topics];
-  return [...new Map(all.map((one) => [one.topic, one])).values()];
 }
 
 async function startWithTopics(

@@ -5,10 +5,11 @@
 import { resolve } from 'node:path';
 import { folderProperties } from '../../broker/format/existing-folder';
 import { singleNodeProperties, withInternalListeners } from '../../broker/sole-node';
+import type { TopicOptions } from '../../embed/topics';
 import { nodeDisk } from '../../platform/node-disk';
 import type { Logger } from '../../platform/platform';
-import type { Properties } from '../../settings/settings';
-import { type StartOptions, settingsOf, wholeNumber } from '../commands/start-options';
+import { isKnownSetting, type Properties } from '../../settings/settings';
+import { type StartOptions, settingsOf, topicsOf, wholeNumber } from '../commands/start-options';
 import { ExitError, USAGE } from '../output';
 import { readProperties } from '../properties-file';
 import { hasOtherNodes } from './lists';
@@ -24,6 +25,39 @@ const ALTERNATIVES = [
   ['log.dirs', 'log.dir'],
   ['inter.broker.listener.name', 'security.inter.broker.protocol'],
 ];
+
+/** The properties and the topics to create. The file can also be a docker-compose file. */
+export async function nodeSetup(
+  options: StartOptions,
+  shell: NodeJS.ProcessEnv,
+  log: Logger,
+): Promise<{ properties: Properties; topics: TopicOptions[] }> {
+  const { file = '', ...flags } = options;
+  if (!/\.ya?ml$/i.test(file)) {
+    const properties = await propertiesOf(options, shell, log);
+    return { properties, topics: topicsToCreate(options, shell) };
+  }
+  const {
+    onLocalhost,
+    readComposeFile,
+  }: typeof import('./compose-file') = require('./compose-file');
+  const service = readComposeFile(file, shell);
+  const variables = { ...service.variables, ...(flags.env === true ? shell : {}) };
+  const { properties, topics } = await nodeSetup({ ...flags, env: true }, variables, log);
+  const keepsHosts =
+    (flags.host ?? flags['advertised-host']) !== undefined ||
+    flags.set?.some((pair) => /^(advertised\.)?listeners=/.test(pair)) ||
+    hasOtherNodes(properties);
+  return { properties: keepsHosts ? properties : onLocalhost(properties, service), topics };
+}
+
+function topicsToCreate(options: StartOptions, variables: NodeJS.ProcessEnv): TopicOptions[] {
+  const topics = topicsOf(options.topics);
+  if (options.env !== true) return topics;
+  const { environmentTopics }: typeof import('./environment') = require('./environment');
+  const all = [...environmentTopics(variables), ...topics];
+  return [...new Map(all.map((one) => [one.topic, one])).values()];
+}
 
 /** Rejects with an ExitError or OperatorError that says which option or setting is wrong. */
 export async function propertiesOf(
@@ -78,6 +112,14 @@ function merge(...sources: readonly Properties[]): Properties {
 
 function fileProperties(file: string): Properties {
   const properties = readProperties(file);
+  const names = [...properties.keys()];
+  if (names.some((name) => name.startsWith('KAFKA_')) && !names.some(isKnownSetting)) {
+    throw new ExitError(
+      USAGE,
+      `ottla: ${file} contains KAFKA_* variables instead of settings. Export them and run ` +
+        '`ottla start --env`, or name a docker-compose file that ends with .yml or .yaml.',
+    );
+  }
   if (!properties.has('zookeeper.connect') || properties.has('process.roles')) return properties;
   const { linesToDelete }: typeof import('./zookeeper') = require('./zookeeper');
   throw new ExitError(USAGE, linesToDelete(file));
