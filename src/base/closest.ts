@@ -2,7 +2,12 @@
 
 /** The candidate that is spelled most like `name`, ignoring case. */
 export function closest(name: string, candidates: readonly string[]): string {
-  const distances = candidates.map((one) => editDistance(name.toLowerCase(), one.toLowerCase()));
+  const typed = name.toLowerCase();
+  const distances = candidates.map((candidate) => {
+    const one = candidate.toLowerCase();
+    // A missing end counts as less than two mistakes, and a short one as less than a long one.
+    return one.startsWith(typed) ? 2 - (2 * typed.length) / one.length : editDistance(typed, one);
+  });
   return candidates[distances.indexOf(Math.min(...distances))] ?? '';
 }
 

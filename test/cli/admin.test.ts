@@ -221,6 +221,10 @@ test.each([
   await expect(run(TOPICS.list, { commandConfig })).rejects.toThrow(message);
 });
 
+test('a client without --command-config is told to add it', async () => {
+  await expect(run(TOPICS.list, { commandConfig: '' })).rejects.toThrow('add --command-config');
+});
+
 test('OAUTHBEARER gets its token with client credentials', async () => {
   const broker = await startBroker({
     settings: {

@@ -249,7 +249,7 @@ describe('ottla start exits with code 2 and explains why', () => {
       /--data and --memory cannot be used together/,
     ],
     ['a missing file', ['absent.properties'], /cannot read the properties file/],
-    ['an unknown option', ['--bogus'], /Unknown argument: bogus\nSee `ottla --help`/],
+    ['an unknown option', ['--bogus'], /Unknown argument: bogus\nSee `ottla start --help`/],
     ['two files', ['one', 'two'], /Unknown argument: two/],
   ])('if the options are invalid: %s', async (_what, args, message) => {
     expect(await errorOf('--memory', ...args)).toMatch(message);

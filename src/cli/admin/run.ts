@@ -45,7 +45,7 @@ export async function runAdmin<Args>(
   try {
     await keepProcessAlive(() => command.run(args, { client, isJson, input, write, print }));
   } catch (error) {
-    const sentence = explain(error, client);
+    const sentence = explain(error, client, args);
     throw sentence === undefined ? error : new ExitError(FAILED, `ottla: ${sentence}.`);
   } finally {
     client.close();
@@ -78,7 +78,11 @@ function parseAddress(address: string): { host: string; port: number } {
 }
 
 /** Undefined if the error is a bug or already has a message for the user. */
-function explain(error: unknown, { hasConnected }: ClusterClient): string | undefined {
+function explain(
+  error: unknown,
+  { hasConnected }: ClusterClient,
+  { commandConfig }: CommonArgs,
+): string | undefined {
   if (error instanceof ApiError || error instanceof NotFoundError) return error.message;
   if (error instanceof CorruptRecordError) return `a batch cannot be read: ${error.message}`;
   if (!(error instanceof ChannelError)) return undefined;
@@ -93,6 +97,9 @@ function explain(error: unknown, { hasConnected }: ClusterClient): string | unde
   if (hasConnected) return `${what}: check that this broker runs, and its advertised.listeners`;
   if (failure === 'unreachable' && !/SSL|ECONNRESET/.test(code)) {
     return `${what}: start a broker, or give its address with --bootstrap-server`;
+  }
+  if (!commandConfig) {
+    return `${what}: if the broker needs TLS or a login, add --command-config FILE`;
   }
   return `${what}: check that security.protocol in --command-config is that of the listener`;
 }

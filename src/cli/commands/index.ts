@@ -46,7 +46,10 @@ export async function runWithYargs(args: readonly string[]): Promise<void> {
       const unknown = message.startsWith('Did you mean')
         ? `Unknown argument: ${commandOf(args)}. `
         : '';
-      throw new ExitError(USAGE, `${unknown}${message}\nSee \`ottla --help\`.`);
+      const [command = '-'] = args;
+      const isKnown = !command.startsWith('-') && !`${unknown}${message}`.includes(`: ${command}`);
+      const help = isKnown ? `ottla ${command} --help` : 'ottla --help';
+      throw new ExitError(USAGE, `${unknown}${message}\nSee \`${help}\`.`);
     })
     .parseAsync();
 }
@@ -58,7 +61,7 @@ function commandOf(args: readonly string[]): string {
 }
 
 function startFlags(yargs: Argv): Argv {
-  yargs.positional('file', { type: 'string', describe: 'a server.properties file, as for Kafka' });
+  yargs.positional('file', { type: 'string', describe: 'server.properties or docker-compose.yml' });
   for (const [name, option] of Object.entries(START_OPTIONS)) {
     const { type, describe } = option;
     yargs.option(name, { type, describe, array: 'multiple' in option });

@@ -62,7 +62,9 @@ function refusal({ method, path, headers }: HttpRequest, token: string): HttpRes
     const meant = closest(path.slice(1, 100), Object.keys(METHODS));
     return failure(404, `There is no ${path}. Did you mean /${meant}?`);
   }
-  return method === 'POST' ? undefined : failure(405, 'Use POST.', { allow: 'POST' });
+  return method === 'POST'
+    ? undefined
+    : failure(405, 'Use POST. With curl, add -X POST.', { allow: 'POST' });
 }
 
 /** Null counts as missing, because many languages write optional arguments that way. */

@@ -71,7 +71,10 @@ test.each([
 });
 
 test('only POST is allowed', async () => {
-  expect(await send('/groups', '', {}, 'GET')).toEqual([405, { error: 'Use POST.' }]);
+  expect(await send('/groups', '', {}, 'GET')).toEqual([
+    405,
+    { error: 'Use POST. With curl, add -X POST.' },
+  ]);
 });
 
 test('the reference has each method with its arguments', () => {
