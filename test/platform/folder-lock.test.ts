@@ -80,7 +80,8 @@ const hasJava = spawnSync('java', ['-version']).status === 0;
 
 test('if the system has no such locks, the folder is used without one and a warning is logged', () => {
   jest.isolateModules(() => {
-    jest.doMock('fs-native-extensions', () => {
+    const build = `prebuilds/${process.platform}-${process.arch}/fs-native-extensions.node`;
+    jest.doMock(`fs-native-extensions/${build}`, () => {
       throw new Error('no native build was found for this machine');
     });
     const unlocked =
