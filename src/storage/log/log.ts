@@ -374,6 +374,7 @@ export class Log implements LogFolderListener {
   deleteOldSegments(now: WallMs): number {
     this.#assertUsable();
     return this.#attempt('deleting segments of', () => {
+      this.segments.snapshots.removeStray(this.segments.list.map(({ baseOffset }) => baseOffset));
       const { startOffset, endOffset, highWatermark } = this;
       const view = { segments: this.segments.list, startOffset, endOffset, highWatermark };
       const count = deletableSegments(view, this.#settings, now, this.#context.brokerTimeIn(this));
@@ -494,9 +495,7 @@ export class Log implements LogFolderListener {
     }
   }
 
-  /**
-   * Appends batch by batch if the leader has larger segments and the fetch doesn't fit into one.
-   */
+  /** Appends batch by batch if the fetch does not fit into one of this log's segments. */
   #appendFetched(batches: Buffer, info: AppendInfo, producers: ProducerAppendInfo): void {
     const isSmall = batches.length <= this.#settings.segmentBytes;
     if (isSmall && info.lastOffset - info.baseOffset <= MAX_RELATIVE_OFFSET) {

@@ -286,6 +286,21 @@ test('a damaged producer snapshot is replaced by reading the log', async () => {
   expect(again.activeProducers()).toMatchObject([{ producerId: 7, lastSequence: 39 }]);
 });
 
+test('retention deletes the snapshots of earlier shutdowns, so that a start does not wait for it', async () => {
+  const fixture = new StorageFixture();
+  let log = fixture.create();
+  for (const sequence of range(0, 3)) {
+    log.appendAsLeader(batchBy(7, 0, sequence, 1), 0, 'client');
+    await fixture.done(log.close());
+    log = fixture.reopen({}, { isClean: true });
+  }
+  const snapshots = () =>
+    namesIn(fixture.disk, PARTITION_PATH).filter((name) => name.endsWith('.snapshot'));
+  expect(snapshots()).toHaveLength(3);
+  log.deleteOldSegments(fixture.machine.clock.wallMs());
+  expect(snapshots()).toEqual(['00000000000000000003.snapshot']);
+});
+
 test('a log has the same end offset however often it is opened', () => {
   const { fixture } = killedLog();
   for (let at = 0; at < 5; at++) {
