@@ -7,13 +7,13 @@ import { NotYet, type Wait, waitFor } from './wait';
 
 /** The requests in which a client notices that a leader or a coordinator has moved. */
 export const LEADER_APIS = ['Produce', 'Fetch', 'ListOffsets'];
+/** Without OffsetFetch: after this error there, librdkafka may never start to read. */
 export const GROUP_APIS = [
   'JoinGroup',
   'SyncGroup',
   'Heartbeat',
   'ConsumerGroupHeartbeat',
   'OffsetCommit',
-  'OffsetFetch',
   'TxnOffsetCommit',
 ];
 export const TRANSACTION_APIS = [
