@@ -15,6 +15,10 @@ import type { StateHelpers } from './state/types';
 export const TEST_SETTINGS: readonly [string, string][] = [
   ['ottla.fetch.max.wait.ms', '50'],
   ['ottla.request.journal.size', '10000'],
+  // Clients of KIP-848 cannot choose these. Kafka's 5 s would make a reset or a rebalance take
+  // longer than a test may.
+  ['group.consumer.heartbeat.interval.ms', '100'],
+  ['group.consumer.assignment.interval.ms', '0'],
 ];
 
 export interface HelperOptions {
