@@ -59,6 +59,7 @@ export class EmbeddedCluster {
     const shared = {
       base: { ...platform, clock: this.#time.clock },
       traffic: this.traffic,
+      beforeOutage: (nodeId: number) => this.#clients.beforeOutage(nodeId),
       isStopped: () => this.isStopped,
     };
     this.nodes = plans.map((plan) => {

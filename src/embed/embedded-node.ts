@@ -60,6 +60,8 @@ interface NodeOptions {
   readonly networkPartitions: NetworkPartitions;
   readonly shutdowns: ControlledShutdowns;
   readonly traffic: Traffic;
+  /** Called before a stop or a kill, while the clients are still connected. */
+  readonly beforeOutage: (nodeId: NodeId) => void;
   /** Whether the whole cluster was stopped. */
   readonly isStopped: () => boolean;
   /** Called if a bug has stopped the node. */
@@ -123,6 +125,7 @@ export class EmbeddedNode implements ClusterNode {
 
   kill(): void {
     this.#stopCount += 1;
+    this.#options.beforeOutage(this.nodeId);
     this.#process?.kill();
     this.#former = this.#process ?? this.#former;
     this.#process = undefined;
@@ -131,6 +134,7 @@ export class EmbeddedNode implements ClusterNode {
 
   stop(): Promise<void> {
     this.#stopCount += 1;
+    this.#options.beforeOutage(this.nodeId);
     this.#stopping ??= keepProcessAlive(() => this.#stop()).finally(() => {
       this.#stopping = undefined;
     });

@@ -9,6 +9,7 @@ import type { RequestOf, ResponseDraft } from '../../protocol/api';
 import type { ConsumerGroupHeartbeat } from '../../protocol/apis/consumer-group-heartbeat';
 import type { EndTxn } from '../../protocol/apis/end-txn';
 import type { LeaveGroup } from '../../protocol/apis/leave-group';
+import type { ListOffsets } from '../../protocol/apis/list-offsets';
 import { OffsetCommit } from '../../protocol/apis/offset-commit';
 import type { OffsetFetch } from '../../protocol/apis/offset-fetch';
 import type { SyncGroup } from '../../protocol/apis/sync-group';
@@ -18,14 +19,15 @@ import type { InFlightRequest } from '../../server/connection/in-flight-request'
 import { handleRequest, type RequestInterceptor } from '../../server/dispatch';
 import type { Services } from '../../server/services';
 import type { FetchGuard, Session } from '../../server/session';
+import type { ClientConnection } from '../traffic/client-connection';
 import { assignedPartitions } from '../traffic/traffic';
+import { ReaderPositions, readerKey, remember } from './reader-positions';
 
 /** How long records wait for a member that has not noticed the reset: two default heartbeats. */
 const NOTICE_TIMEOUT_MS = 10_000;
 /** How long they wait after it was told. A client rejoins at once, unless nobody polls it. */
 const REJOIN_TIMEOUT_MS = 2_000;
-/** The limit of each map. The oldest entry is forgotten first. */
-const MAX_ENTRIES = 10_000;
+const EARLIEST_TIMESTAMP = -2n;
 
 type Assignment = readonly {
   readonly topic?: string;
@@ -41,7 +43,7 @@ interface MemberIds {
 interface Member extends MemberIds {
   /** The only thing that connects the fetches of a client with its membership. */
   readonly clientId: string | null;
-  readonly assignment: Assignment;
+  assignment: Assignment;
   /** Its latest connection to the coordinator. */
   session: Session;
   /** The broker epoch of that coordinator. */
@@ -56,8 +58,7 @@ export class LiveClients implements RequestInterceptor {
   readonly #members = new Map<string, Member>();
   /** The members that the last reset has ended, and that have not joined again. */
   readonly #awaited = new Set<Member>();
-  /** The offsets that OffsetFetch has returned since the last reset. */
-  readonly #resumeOffsets = new Map<string, bigint>();
+  readonly #positions = new ReaderPositions();
   /** Where a client was before the reset, until it reads the partition again. */
   readonly #oldOffsets = new Map<string, bigint>();
   /** The latest connection of each transactional id. */
@@ -69,13 +70,16 @@ export class LiveClients implements RequestInterceptor {
   /** `open` has the open connections of clients. */
   constructor(
     private readonly clock: Pick<Clock, 'monotonicMs'>,
-    private readonly open: ReadonlyMap<Session, unknown>,
+    private readonly open: ReadonlyMap<Session, ClientConnection>,
   ) {}
 
   handle(request: InFlightRequest, services: Services): unknown {
     switch (request.handler.api.name) {
       case 'Fetch':
-        if (this.#wasReset) request.session.fetchGuard ??= this.#guardOfNewConnections;
+        if (this.#positions.isWatching) request.session.fetchGuard ??= this.#guardOfNewConnections;
+        break;
+      case 'ListOffsets':
+        if (this.#wasReset) this.#listsOffsets(request);
         break;
       case 'LeaveGroup':
         this.#leaves(request.body as RequestOf<typeof LeaveGroup>);
@@ -105,11 +109,18 @@ export class LiveClients implements RequestInterceptor {
     return session !== undefined && this.open.has(session);
   }
 
+  /** The clients of this node will come back on new connections, perhaps only after a reset. */
+  beforeOutage(nodeId: number): void {
+    for (const connection of this.open.values()) {
+      if (connection.nodeId === nodeId) this.#positions.onInterrupted(connection);
+    }
+  }
+
   /** A reset has replaced the logs, ended all groups and ended these transactions. */
   afterReset(nodes: readonly KafkaNode[], transactionalIds: Iterable<string>): void {
     const nowMs = this.clock.monotonicMs();
     this.#wasReset = true;
-    this.#resumeOffsets.clear();
+    this.#positions.onReset();
     const awaitedBefore = new Set(this.#awaited);
     this.#awaited.clear();
     for (const member of this.#members.values()) {
@@ -129,7 +140,7 @@ export class LiveClients implements RequestInterceptor {
   }
 
   readonly #guardOfNewConnections: FetchGuard = {
-    rejects: () => false,
+    rejects: (partition, offset, clientId) => this.#rejects(partition, offset, clientId, false),
     withholds: (partition, clientId) => this.#withholds(partition, clientId, false),
   };
 
@@ -137,16 +148,39 @@ export class LiveClients implements RequestInterceptor {
     const fetched = new WeakSet<Partition>();
     return {
       rejects: (partition, fetchOffset, clientId) => {
-        if (fetched.has(partition)) return false;
+        const isFirst = !fetched.has(partition);
         fetched.add(partition);
-        const key = readerKey(partition.topic, partition.index, clientId);
-        const isOld =
-          fetchOffset > partition.startOffset && fetchOffset !== this.#resumeOffsets.get(key);
-        if (isOld) remember(this.#oldOffsets, key, fetchOffset);
-        return isOld;
+        return this.#rejects(partition, fetchOffset, clientId, isFirst);
       },
       withholds: (partition, clientId) => this.#withholds(partition, clientId, true),
     };
+  }
+
+  #rejects(
+    partition: Partition,
+    offset: bigint,
+    clientId: string | null,
+    isFirstOnOldConnection: boolean,
+  ): boolean {
+    const key = readerKey(partition.topic, partition.index, clientId);
+    const isOld = this.#positions.isOld(key, partition, offset, isFirstOnOldConnection);
+    if (!isOld) return false;
+    remember(this.#oldOffsets, key, offset);
+    const isMember = [...this.#members.values()].some(
+      (one) => one.clientId === clientId && owns(one, partition),
+    );
+    if (isMember) this.#positions.keepRejecting(key, offset);
+    return true;
+  }
+
+  #listsOffsets({ body, clientId }: InFlightRequest): void {
+    for (const { name, partitions } of (body as RequestOf<typeof ListOffsets>).topics) {
+      for (const { partitionIndex, timestamp } of partitions) {
+        // The earliest offset is never rejected.
+        if (timestamp === EARLIEST_TIMESTAMP) continue;
+        this.#positions.onLookUp(readerKey(name, partitionIndex, clientId));
+      }
+    }
   }
 
   #withholds(partition: Partition, clientId: string | null, isOldConnection: boolean): boolean {
@@ -254,6 +288,14 @@ export class LiveClients implements RequestInterceptor {
     const result = refusal ?? run(request, services);
     if (body.memberEpoch < 0) this.#forget(body);
     const response = (await result) as ResponseDraft<typeof ConsumerGroupHeartbeat>;
+    // `advanceTime` can remove a member and then its empty group, and that error is fatal.
+    if (
+      response.errorCode === Errors.GROUP_ID_NOT_FOUND &&
+      body.memberEpoch > 0 &&
+      this.#members.has(memberKey(body))
+    ) {
+      return { ...response, errorCode: Errors.UNKNOWN_MEMBER_ID };
+    }
     if (response.assignment && body.memberEpoch >= 0) {
       const ids = { groupId: body.groupId, memberId: response.memberId ?? body.memberId };
       this.#assigned(request, services, ids, response.assignment.topicPartitions);
@@ -276,6 +318,11 @@ export class LiveClients implements RequestInterceptor {
       this.#forget(member);
       hasRejoined = true;
     }
+    // A member that has vanished without leaving must not hold up its successor after a reset.
+    for (const other of this.#members.values()) {
+      if (other.groupId !== groupId || other.withheldUntilMs !== undefined) continue;
+      other.assignment = without(other.assignment, assignment);
+    }
     remember(this.#members, memberKey(ids), {
       groupId,
       memberId,
@@ -295,7 +342,7 @@ export class LiveClients implements RequestInterceptor {
       for (const topic of topics) {
         for (const { partitionIndex, committedOffset } of topic.partitions) {
           const key = readerKey(nameOf(topic, services), partitionIndex, request.clientId);
-          remember(this.#resumeOffsets, key, committedOffset);
+          this.#positions.onOffsetFetch(key, committedOffset);
         }
       }
     }
@@ -333,13 +380,16 @@ const contactOf = ({ session }: InFlightRequest, services: Services) => ({
   brokerEpoch: services.image().broker(services.nodeId)?.epoch,
 });
 
+const without = (assignment: Assignment, taken: Assignment): Assignment =>
+  assignment.map((one) => {
+    const same = taken.find(({ topic, topicId }) => topic === one.topic && topicId === one.topicId);
+    return { ...one, partitions: one.partitions.filter((at) => !same?.partitions.includes(at)) };
+  });
+
 const owns = ({ assignment }: Member, { topic, topicId, index }: Partition): boolean =>
   assignment.some(
     (one) => (one.topic === topic || one.topicId === topicId) && one.partitions.includes(index),
   );
-
-const readerKey = (topic: string | undefined, index: number, clientId: string | null): string =>
-  `${topic} ${index} ${clientId}`;
 
 /** New versions of requests have the id of a topic instead of its name. */
 const nameOf = (
@@ -351,9 +401,3 @@ const nameOf = (
 ): string | undefined => name || services.image().topicById(topicId)?.name;
 
 const memberKey = ({ groupId, memberId }: MemberIds): string => JSON.stringify([groupId, memberId]);
-
-function remember<Value>(map: Map<string, Value>, key: string, value: Value): void {
-  map.delete(key);
-  map.set(key, value);
-  if (map.size > MAX_ENTRIES) map.delete(map.keys().next().value as string);
-}

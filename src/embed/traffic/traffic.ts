@@ -58,6 +58,9 @@ export class Traffic implements RequestInterceptor {
     this.#onRequest(call);
     this.journal.add(entry);
     const result = this.#run(call);
+    if (entry.api === 'Fetch' && (types.isPromise(result) || !isRefused(result))) {
+      this.firstFetches.onFetch(connection, services.image());
+    }
     if (!types.isPromise(result)) return this.#onResponse(call, result);
     return result.then(
       (response) => this.#onResponse(call, response),
@@ -114,7 +117,6 @@ export class Traffic implements RequestInterceptor {
       const fetch = body as RequestOf<typeof Fetch>;
       connection.onFetch(fetch, services.image());
       if (fetch.sessionEpoch > 0) entry.topics = [...connection.fetchOffsets.keys()];
-      this.firstFetches.onFetch(connection, services.image());
     } else if (entry.api === 'ListOffsets') {
       const [topic] = (body as RequestOf<typeof ListOffsets>).topics;
       connection.startsAtEnd = topic?.partitions[0]?.timestamp === -1n;
@@ -157,6 +159,17 @@ export class Traffic implements RequestInterceptor {
     }
     return result;
   }
+}
+
+/** The offsets of such a Fetch may be from before a reset, so no lag must count from them. */
+function isRefused(response: unknown): boolean {
+  const { errorCode = Errors.NONE, responses } = response as ResponseDraft<typeof Fetch>;
+  return (
+    errorCode !== Errors.NONE ||
+    responses.some(({ partitions }) =>
+      partitions.some((one) => one.errorCode === Errors.OFFSET_OUT_OF_RANGE),
+    )
+  );
 }
 
 function decoded({ handler, apiVersion }: InFlightRequest, { bytes }: EncodedResponse): unknown {

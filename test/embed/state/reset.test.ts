@@ -141,6 +141,71 @@ describe('after a reset', () => {
     expect(await (await open())(3n)).toBe('NONE');
   });
 
+  test.each(['kill', 'restart'] as const)(
+    'a consumer that reconnects after a %s does not continue at its old offset',
+    async (outage) => {
+      const broker = await oneBroker();
+      const reconnectAt3 = async () => (await fetcherOf(broker.port))(3n);
+      await broker.produce('t', messages(...'abc'));
+      await reconnectAt3();
+      await broker[outage]();
+      await broker.reset();
+      await broker.produce('t', messages(...'defgh'));
+      expect([await reconnectAt3(), await reconnectAt3()]).toEqual(['OFFSET_OUT_OF_RANGE', 'NONE']);
+      await broker.restart();
+      expect(await reconnectAt3()).toBe('NONE');
+    },
+  );
+
+  test('a consumer that follows a moved leader to an old connection keeps its new offset', async () => {
+    const cluster = await threeBrokers();
+    await cluster.moveLeader('t', 0, { to: 1, ...PATIENT });
+    const first = await fetcherOf(cluster.node(1).port);
+    const second = await fetcherOf(cluster.node(2).port);
+    await cluster.reset();
+    await cluster.produce('t', messages(...'abc'), PATIENT);
+    await first(0n);
+    await cluster.moveLeader('t', 0, { to: 2, ...PATIENT });
+    expect(await second(3n)).toBe('NONE');
+  });
+
+  test('no records wait for a member whose partitions another member had taken over', async () => {
+    const broker = await oneBroker();
+    await ask(broker.port, FindCoordinator, { coordinatorKeys: ['g'] });
+    const memberWith = async (memberId: string) => {
+      const channel = await connect(broker.port);
+      atEnd(() => channel.close());
+      const request = {
+        groupId: 'g',
+        memberId,
+        memberEpoch: 0,
+        rebalanceTimeoutMs: 300_000,
+        subscribedTopicNames: ['t'],
+        topicPartitions: [],
+      };
+      const join = () =>
+        eventually(async () => {
+          const { assignment } = await channel.request(ConsumerGroupHeartbeat, 1, request);
+          return assignment?.topicPartitions.length === 1;
+        });
+      await join();
+      return { channel, join };
+    };
+    await memberWith('vanished');
+    await broker.advanceTime('1m', { sessions: true });
+    const { channel, join } = await memberWith('successor');
+    await broker.reset();
+    await broker.produce('t', messages('a'));
+    await join();
+    const partitions = [{ partition: 0, fetchOffset: 0n, partitionMaxBytes: 1000 }];
+    const { responses } = await channel.request(Fetch, 11, {
+      maxWaitMs: 0,
+      minBytes: 1,
+      topics: [{ topic: 't', partitions }],
+    });
+    expect(responses[0]?.partitions[0]?.records?.length).toBeGreaterThan(0);
+  });
+
   test('a member that an outage has disconnected reads each new record once', async () => {
     const broker = await oneBroker();
     const { received } = await consumerOf(broker);
@@ -154,7 +219,7 @@ describe('after a reset', () => {
   });
 
   test('a member of a KIP-848 group is fenced, and its old offset counts only after it has read again', async () => {
-    const broker = await oneBroker();
+    const broker = await oneBroker({ settings: { 'connections.max.idle.ms': 2 ** 30 } });
     const channel = await connect(broker.port);
     atEnd(() => channel.close());
     const ids = { groupId: 'g', memberId: 'm' };
@@ -191,10 +256,19 @@ describe('after a reset', () => {
     expect(errorName((await heartbeat(before)).errorCode)).toBe('FENCED_MEMBER_EPOCH');
     expect(await fetch(2n)).toBe('OFFSET_OUT_OF_RANGE');
     expect(await commit(before)).toEqual(['NONE', null]);
-    const { memberEpoch } = await heartbeat(0);
+    const { memberEpoch, heartbeatIntervalMs } = await heartbeat(0);
+    // With Kafka's 5 s, a wait would time out before the member has noticed the reset.
+    expect(heartbeatIntervalMs).toBe(100);
     expect(await commit(memberEpoch)).toEqual(['NONE', null]);
+    // It has discarded the first error.
+    expect(await fetch(2n)).toBe('OFFSET_OUT_OF_RANGE');
+    expect(await broker.groups()).toMatchObject([{ lag: null }]);
     await fetch(0n);
+    expect(await broker.groups()).toMatchObject([{ lag: 3 }]);
     expect(await commit(memberEpoch)).toEqual(['NONE', 2]);
+    await broker.advanceTime('8d', { sessions: true });
+    expect(await broker.groups()).toEqual([]);
+    expect(errorName((await heartbeat(memberEpoch)).errorCode)).toBe('UNKNOWN_MEMBER_ID');
   });
 
   test('a member that then loses the connection to its coordinator reads each new record once', async () => {
