@@ -15,6 +15,6 @@ module.exports = {
   // More than there are cores, because some tests wait for processes, timers and clients.
   maxWorkers: Math.ceil(availableParallelism() * 1.5),
   // Each use of a global is slow in Jest's sandbox. These become local variables of every module.
-  sandboxInjectedGlobals: ['Array', 'BigInt', 'Map', 'Math', 'Number', 'Object', 'Set', 'String'],
+  sandboxInjectedGlobals: ['Array', 'Map', 'Math', 'Number', 'Object', 'Set', 'String'],
   reporters: ['default', '<rootDir>/test/support/closing-line.js'],
 };
