@@ -12,6 +12,7 @@ def shop(broker):
             "retry.backoff.ms": 10,
             "reconnect.backoff.ms": 10,
             "reconnect.backoff.max.ms": 20,
+            "metadata.recovery.strategy": "none",
             "enable.sparse.connections": False,
         },
         consumer={"heartbeat.interval.ms": 50, "fetch.error.backoff.ms": 10},
