@@ -5,11 +5,14 @@
  */
 
 import { connect, type Socket } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { connect as connectTls } from 'node:tls';
 import { type Job, type JobReport, percentiles, type TransactionJob } from './job';
 import { runTransactions } from './transactions';
 
 const MAX_SAMPLES = 2_000_000;
+const FIRST_RESPONSE_MS = 30_000;
+const ACCEPT_MS = 1000;
 /** A connection handles what it has read before the next one reads. */
 const READ_BUFFER = Buffer.allocUnsafe(1 << 18);
 
@@ -50,6 +53,8 @@ async function run(job: Job): Promise<JobReport> {
     lines.push(line);
     await line.opened;
   }
+  // The system completes a connection before the broker accepts it. Let the broker catch up.
+  await sleep(Math.min(job.connections - 1, ACCEPT_MS));
   const startedAt = performance.now();
   await new Promise<void>((resolve) => {
     load.enough = resolve;
@@ -57,6 +62,8 @@ async function run(job: Job): Promise<JobReport> {
     else sendPaced(load, lines, job.rate);
     setTimeout(resolve, job.seconds * 1000);
   });
+  // A Java virtual machine that has just started can need longer for its first response.
+  while (load.requests === 0 && performance.now() - startedAt < FIRST_RESPONSE_MS) await sleep(10);
   load.isOver = true;
   const seconds = (performance.now() - startedAt) / 1000;
   const requests = load.requests;

@@ -27,6 +27,8 @@ export interface Curve {
   readonly axis: string;
   readonly unit: 'requests/s' | 'MB/s';
   readonly points: readonly number[];
+  /** Before the first point. The first curve needs more than the others, because Kafka is cold. */
+  readonly warmUpSeconds?: number;
   prepare(point: number, target: Target, load: LoadProcess): Promise<PointLoad>;
 }
 
@@ -61,6 +63,7 @@ export const CURVES: readonly Curve[] = [
     axis: 'connections',
     unit: 'requests/s',
     points: [1, 10, 100, 1000, 5000],
+    warmUpSeconds: 45,
     async prepare(connections, target) {
       const topic = `connections-${connections}`;
       await createTopic(target, topic, 4);

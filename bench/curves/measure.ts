@@ -57,8 +57,10 @@ async function measurePoint(
 ): Promise<Measurement> {
   const prepared = await curve.prepare(point, target, load);
   const job = { ...prepared.job, port: target.port, seconds: SECONDS };
-  if (point === curve.points[0])
-    await load.run({ ...job, depth: 8, seconds: FIRST_WARM_UP_SECONDS });
+  if (point === curve.points[0]) {
+    const seconds = curve.warmUpSeconds ?? FIRST_WARM_UP_SECONDS;
+    await load.run({ ...job, depth: 8, seconds });
+  }
   // The first request for a partition or a segment may have to open files.
   await load.run({ ...job, requests: job.frames.length * 2, seconds: FIRST_WARM_UP_SECONDS });
   const rates: number[] = [];
