@@ -26,8 +26,8 @@ export async function startOttla(
     [
       COMMAND,
       'start',
-      '--data',
-      folder,
+      // The flag would override the setting.
+      ...(args.some((arg) => arg.startsWith('log.dirs=')) ? [] : ['--data', folder]),
       '--port',
       `${port}`,
       '--json',
