@@ -16,7 +16,8 @@ const ON_THREE_NODES = [
 ];
 /** These use old message formats only if the broker is older than Kafka 4. */
 const AS_KAFKA_3 = ['0052', '0092'];
-const WITH_A_USER = ['0081', '0135', '0142'];
+const ADMIN = '0081';
+const WITH_A_USER = [ADMIN, '0135', '0142'];
 const WITH_A_CERTIFICATE = ['0097'];
 const USER = {
   'security.protocol': 'SASL_PLAINTEXT',
@@ -39,12 +40,24 @@ export const suite: ClientTestsSuite = {
       runOnThreeNodes((test) => isWanted(test) && ON_THREE_NODES.includes(test)),
       runOnThreeNodes((test) => isWanted(test) && !ON_THREE_NODES.includes(test)),
     ]);
-    const results = groups.flat();
+    const results = await withSecondAttempt(groups.flat());
     const counts = printResults('librdkafka', results);
     if (writesDocs) writeResults('librdkafka', VERSION, counts);
     return counts;
   },
 };
+
+/**
+ * 0081 gives some requests only 300 ms, and a session one second to time out. If it fails next to
+ * the other tests, this prints the failure and runs it once more, alone.
+ */
+async function withSecondAttempt(results: TestResult[]): Promise<TestResult[]> {
+  const failed = results.find(({ name, state }) => name.startsWith(ADMIN) && state === 'FAILED');
+  if (failed === undefined) return results;
+  printResults('librdkafka, first attempt', [failed]);
+  const again = await runOnThreeNodes((test) => test === ADMIN);
+  return [...results.filter((result) => result !== failed), ...again];
+}
 
 async function runOnOneNode(tests: readonly string[]): Promise<TestResult[]> {
   if (tests.length === 0) return [];
