@@ -26,6 +26,7 @@ import { suite as oldClients } from './old-clients/suite';
 import { suites as reset } from './reset/suite';
 import { suites as security } from './security/suite';
 import { suite as streams } from './streams/suite';
+import { stopKafkaTools } from './support/apache-kafka';
 import { commandLine, numberOf } from './support/command-line';
 import { startOttla, temporaryFolder } from './support/ottla';
 import type {
@@ -131,6 +132,7 @@ async function main({ suites, options }: Command): Promise<void> {
     } else {
       for (const one of suite.cases) await runCase(suite.name, one.name, () => one.run(options));
     }
+    stopKafkaTools();
   }
   say(`${tally.passed} passed, ${tally.failed} failed, ${tally.skipped} skipped`);
   // After a failed test, a client that still retries would keep the process running.

@@ -85,6 +85,9 @@ const tools = newTools();
 const lasting = newTools();
 let compiled: Promise<unknown> | undefined;
 
+/** Some tools leave a client open. Once its broker is gone, its warnings would fail other tools. */
+export const stopKafkaTools = (): void => tools.stop();
+
 /**
  * Runs a class of Kafka or of `compat-tests/java` in a separate process. Its clients stay open
  * between calls, and warnings are allowed. Returns the output.

@@ -28,6 +28,11 @@ export class JavaTools {
     return done;
   }
 
+  /** Ends the Java process. The next tool starts a new one. */
+  stop(): void {
+    this.#end(new Error('the tools were stopped'));
+  }
+
   #runNow(
     className: string,
     args: readonly string[],
