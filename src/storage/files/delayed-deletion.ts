@@ -8,12 +8,17 @@ import type { Clock, Disk, Logger, Timer } from '../../platform/platform';
  * is first truncated in steps of this size, about 3 ms each.
  */
 const STEP_BYTES = 16 * 1024 * 1024;
+/** All partitions of a deleted topic are due at once. After this time, requests get a turn. */
+const TURN_MS = 10;
 
 export class DelayedDeletion {
   readonly #disk: Disk;
   readonly #clock: Clock;
   readonly #log: Logger;
   readonly #timers = new Map<string, Timer>();
+  readonly #due = new Map<string, 'file' | 'folder'>();
+  /** The time that deletions took since they last waited for a turn. */
+  #spentMs = 0;
   #isStopped = false;
 
   constructor(disk: Disk, clock: Clock, log: Logger) {
@@ -31,13 +36,15 @@ export class DelayedDeletion {
     // Each compaction deletes a segment with the same name. The newest file gets its full delay.
     this.#timers.get(path)?.cancel();
     this.#timers.delete(path);
+    this.#due.delete(path);
     if (delayMs === 0) {
       this.#attempt(path, () => this.#delete(path, kind));
       return;
     }
     const timer = this.#clock.setTimer(delayMs, () => {
       this.#timers.delete(path);
-      this.#attempt(path, () => this.#shrinkAndDelete(this.#filesOf(path, kind), path, kind));
+      this.#due.set(path, kind);
+      if (this.#spentMs < TURN_MS) this.#deleteDue();
     });
     this.#timers.set(path, timer);
   }
@@ -46,6 +53,22 @@ export class DelayedDeletion {
     this.#isStopped = true;
     for (const timer of this.#timers.values()) timer.cancel();
     this.#timers.clear();
+    this.#due.clear();
+  }
+
+  #deleteDue(): void {
+    for (const [path, kind] of this.#due) {
+      this.#due.delete(path);
+      const startMs = this.#clock.monotonicMs();
+      this.#attempt(path, () => this.#shrinkAndDelete(this.#filesOf(path, kind), path, kind));
+      this.#spentMs += this.#clock.monotonicMs() - startMs;
+      if (this.#spentMs < TURN_MS) continue;
+      this.#clock.nextTurn(() => {
+        this.#spentMs = 0;
+        this.#deleteDue();
+      });
+      return;
+    }
   }
 
   #filesOf(path: string, kind: 'file' | 'folder'): string[] {

@@ -1,5 +1,8 @@
 /** Deleted files are removed after a delay, and large ones step by step. */
-import { wallMs } from '../../../src/base/times';
+
+import { monotonicMs, wallMs } from '../../../src/base/times';
+import { DelayedDeletion } from '../../../src/storage/files/delayed-deletion';
+import { TestWorld } from '../../support/world';
 import { FaultyDisk } from '../faulty-disk';
 import { batchOf, namesIn, PARTITION_PATH, StorageFixture } from '../support';
 
@@ -73,4 +76,29 @@ test('a flush that starts after the log was closed does not use its files', asyn
   expect(waited).toMatchObject({ reason: { cause: { message: `${PARTITION_PATH} is closed` } } });
   expect(disk.synced).toHaveLength(length);
   expect(disk.exists(PARTITION_PATH)).toBe(false);
+});
+
+test('folders that are due together are deleted over several turns of the event loop', async () => {
+  const world = new TestWorld();
+  const { disk, clock, log } = world.machine('one');
+  const paths = ['/a', '/b', '/c', '/d', '/e'];
+  const deleted = () => paths.filter((path) => !disk.exists(path)).length;
+  const turns: (() => void)[] = [];
+  const slowClock: typeof clock = {
+    ...clock,
+    setTimer: (delayMs, callback) => clock.setTimer(delayMs, callback),
+    // Each deletion takes 5 ms.
+    monotonicMs: () => monotonicMs(5 * deleted()),
+    nextTurn: (turn) => void turns.push(turn),
+  };
+  const deletion = new DelayedDeletion(disk, slowClock, log);
+  for (const path of paths) disk.makeFolder(path);
+  for (const path of paths) deletion.schedule(path, 'folder', 1000);
+  await world.advance(2000);
+  const counts = [deleted()];
+  for (const turn of turns) {
+    turn();
+    counts.push(deleted());
+  }
+  expect(counts).toEqual([2, 4, 5]);
 });
