@@ -51,11 +51,13 @@ export async function advanceTime(parts: StateParts, durationMs: number, endsSes
     await runLogTasks(parts);
   };
   await step(0);
+  // This comes first, because members join again as soon as their sessions end. kafkajs stops for
+  // good if its connection closes while it looks for the coordinator.
+  if (endsSessions) closeIdleConnections(nodes, durationMs);
   while (leftMs > 0) await step(leftMs);
   if (nodes.image.tokensById.size > 0) {
     await nodes.changeMetadata((image) => removeExpiredTokens(image, time.clock.wallMs()).records);
   }
-  if (endsSessions) closeIdleConnections(nodes, durationMs);
 }
 
 /** In how many milliseconds something happens that starts another period. */
