@@ -170,10 +170,10 @@ export class BrokerRole {
 
   #updateCordons({ metadataVersion }: MetadataImage): void {
     if (!supports.cordonedDirectories(metadataVersion)) return;
-    const { settings, logs } = this.#options;
+    const { platform, settings, logs } = this.#options;
     const folders = logs.replicaFolders;
     const cordoned = folders.filter(({ path }) =>
-      isCordoned(settings.get('cordoned.log.dirs'), path),
+      isCordoned(settings.get('cordoned.log.dirs'), path, platform.disk),
     );
     if (folders.every((folder) => folder.isCordoned === cordoned.includes(folder))) return;
     for (const folder of folders) folder.isCordoned = cordoned.includes(folder);

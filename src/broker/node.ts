@@ -122,7 +122,7 @@ export class KafkaNode {
     this.#metadataLost.catch(() => undefined);
     this.#metadata = new MetadataCache((run) => clock.afterTurn(run));
     this.#tls = new NodeTls(platform, settings, options.listeners);
-    this.#folders = logFolders(settings);
+    this.#folders = logFolders(platform.disk, settings);
     this.#partitionSettings = new PartitionSettingsCache(settings);
     const log = platform.log.with({ module: 'storage' });
     this.#logs = new LogManager(
@@ -130,7 +130,7 @@ export class KafkaNode {
       {
         ...logManagerSettings(settings),
         folders: this.#folders.all,
-        metadataOnlyFolder: metadataOnlyFolder(settings),
+        metadataOnlyFolder: metadataOnlyFolder(platform.disk, settings),
         cleaner: settings.get('log.cleaner.enable')
           ? { offload: platform.offload, settings }
           : undefined,

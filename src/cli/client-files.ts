@@ -17,6 +17,7 @@ import {
 import { isSingleNodeCluster, logFolders } from '../broker/format/log-folders';
 import { listenersIn } from '../broker/sole-node';
 import { type GeneratedCertificate, generateCertificate } from '../platform/generate-certificate';
+import { nodeDisk } from '../platform/node-disk';
 import type { Random } from '../platform/platform';
 import { isWildcardAddress } from '../settings/listeners';
 import { type Properties, Settings } from '../settings/settings';
@@ -119,7 +120,7 @@ function refuseContradictions(
 }
 
 const dataFolder = (properties: Properties): string =>
-  logFolders(new Settings(properties)).all[0] ?? '';
+  logFolders(nodeDisk(), new Settings(properties)).all[0] ?? '';
 
 const propertiesFile = (folder: string, user: string): string =>
   join(folder, `client-${user}.properties`);

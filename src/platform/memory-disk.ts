@@ -1,6 +1,6 @@
 /**
  * A disk in memory, for embedded brokers and tests. It behaves like the real disk, including its
- * errors, but an fsync does nothing.
+ * errors, but an fsync does nothing. Its paths are POSIX paths on every system.
  */
 import { posix } from 'node:path';
 import { invariant } from '../base/invariant';
@@ -35,6 +35,10 @@ class MemoryDisk implements Disk {
 
   constructor(capacityBytes: number) {
     this.#space = new Space(capacityBytes);
+  }
+
+  resolve(path: string): string {
+    return posix.resolve('/', path);
   }
 
   /** Files in memory need no file descriptors. */
@@ -270,5 +274,4 @@ function assertReplaceable(moved: Inode, replaced: Inode, to: string): void {
   if (replaced.entries.size > 0) throw diskError('ENOTEMPTY', 'rename', to);
 }
 
-/** Also works for the absolute paths of this machine. */
 const segments = (path: string): readonly string[] => path.split('/').filter((name) => name !== '');

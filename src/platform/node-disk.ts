@@ -3,7 +3,7 @@
  * than Node's thread pool (2.5 µs instead of 7 to 8 µs for 1 KiB). Only an fsync is asynchronous.
  */
 import * as fs from 'node:fs';
-import { dirname } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import { invariant } from '../base/invariant';
 import { coalesceCalls } from './coalesce-calls';
 import { FileDescriptors } from './file-descriptors';
@@ -28,6 +28,7 @@ export function nodeDisk(descriptors = new FileDescriptors()): Disk {
   };
   return {
     descriptorLimit: descriptors.limit,
+    resolve: (path) => resolve(path),
     onShortage: (relieve) => descriptors.onShortage(relieve),
     assertCanOpen: (count) => descriptors.assertFree(count),
     open: (path, mode) => new NodeFile(path, mode, descriptors),

@@ -94,6 +94,12 @@ export interface Disk {
    */
   readonly descriptorLimit: number;
   /**
+   * The absolute form of a path on this disk. Use it instead of `node:path`: the real disk follows
+   * the rules of the operating system, but a disk in memory has POSIX paths everywhere. Every disk
+   * accepts `${folder}/${name}`.
+   */
+  resolve(path: string): string;
+  /**
    * Calls `relieve` when few file descriptors are left, during a call that opens a file. It should
    * close files that are not in use. Returns a function that removes the listener.
    */

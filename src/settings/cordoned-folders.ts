@@ -3,9 +3,12 @@ import { resolve } from 'node:path';
 
 const ALL = '*';
 
-/** `path` is absolute. */
-export const isCordoned = (cordoned: readonly string[], path: string): boolean =>
-  cordoned.some((entry) => entry === ALL || resolve(entry) === path);
+/** `path` is an absolute path on `disk`. */
+export const isCordoned = (
+  cordoned: readonly string[],
+  path: string,
+  disk: { resolve(path: string): string },
+): boolean => cordoned.some((entry) => entry === ALL || disk.resolve(entry) === path);
 
 /** The entries of the setting's text. */
 export const folderList = (text: string): string[] =>

@@ -31,6 +31,10 @@ export class FaultyDisk implements Disk {
   isSyncHeld = false;
   #held: (() => void)[] = [];
 
+  resolve(path: string): string {
+    return this.#disk.resolve(path);
+  }
+
   onShortage(relieve: () => void): () => void {
     this.#relievers.add(relieve);
     return () => this.#relievers.delete(relieve);

@@ -1,5 +1,4 @@
 /** Works out what a log folder needs that was written with other settings, or by Apache Kafka. */
-import { resolve } from 'node:path';
 import { METADATA_TOPIC, type NodeId, type Uuid } from '../../base/ids';
 import { OperatorError } from '../../base/operator-error';
 import { unsupportedFeatures } from '../../metadata/features';
@@ -15,7 +14,7 @@ import { staticVoters } from '../node-settings';
 
 /** The id of the node that a folder belongs to; 1 for a new folder. */
 export const nodeIdOf = (disk: Disk, folder: string): NodeId =>
-  readMetaProperties(disk, resolve(folder))?.nodeId ?? 1;
+  readMetaProperties(disk, disk.resolve(folder))?.nodeId ?? 1;
 
 /** The defaults of a node that is given a data folder instead of a properties file. */
 export const folderProperties = (disk: Disk, folder: string): Properties =>

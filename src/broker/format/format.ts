@@ -4,7 +4,6 @@
  * cluster.
  */
 
-import { dirname } from 'node:path';
 import { METADATA_TOPIC, type NodeId, type Uuid } from '../../base/ids';
 import { OperatorError } from '../../base/operator-error';
 import { KRAFT_VERSION, supports } from '../../metadata/features';
@@ -245,10 +244,17 @@ async function writeBootstrap(
 
 /** Creates a folder and its parents, so that they survive a power loss. */
 async function makeFolder(disk: Disk, path: string): Promise<void> {
-  const parents = [dirname(path)];
-  while (!disk.exists(parents[0] as string)) parents.unshift(dirname(parents[0] as string));
+  const parents = changedParents(disk, path);
   disk.makeFolder(path);
   for (const parent of parents) await disk.syncFolder(parent);
+}
+
+/** The missing parents of a path, after the nearest one that exists. */
+function changedParents(disk: Disk, path: string): readonly string[] {
+  const parent = disk.resolve(`${path}/..`);
+  // Even a root can be missing, for example the drive `X:\` on Windows.
+  if (parent.length >= path.length) return [];
+  return disk.exists(parent) ? [parent] : [...changedParents(disk, parent), parent];
 }
 
 function describe(options: FormatOptions, isMetadata: boolean, isVoter: boolean): string {

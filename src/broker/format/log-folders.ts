@@ -1,6 +1,5 @@
 /** The log folders of a node. New folders are formatted automatically if this is safe. */
 
-import { resolve } from 'node:path';
 import { METADATA_TOPIC } from '../../base/ids';
 import { OperatorError } from '../../base/operator-error';
 import type { Disk, Platform } from '../../platform/platform';
@@ -22,22 +21,22 @@ type InitialQuorum = NonNullable<FormatOptions['initial']>;
 const METADATA_FOLDER = `${METADATA_TOPIC}-0`;
 
 /** The absolute paths of the folders for replicas. */
-const replicaFolders = (settings: Settings): readonly string[] =>
-  (settings.get('log.dirs') ?? settings.get('log.dir')).map((folder) => resolve(folder));
+const replicaFolders = (disk: Disk, settings: Settings): readonly string[] =>
+  (settings.get('log.dirs') ?? settings.get('log.dir')).map((folder) => disk.resolve(folder));
 
 /** `metadata.log.dir`, unless it is also a folder for replicas. */
-export function metadataOnlyFolder(settings: Settings): string | undefined {
-  const { metadata } = logFolders(settings);
-  return replicaFolders(settings).includes(metadata) ? undefined : metadata;
+export function metadataOnlyFolder(disk: Disk, settings: Settings): string | undefined {
+  const { metadata } = logFolders(disk, settings);
+  return replicaFolders(disk, settings).includes(metadata) ? undefined : metadata;
 }
 
-export function logFolders(settings: Settings): LogFolders {
-  const folders = replicaFolders(settings);
+export function logFolders(disk: Disk, settings: Settings): LogFolders {
+  const folders = replicaFolders(disk, settings);
   const [first] = folders;
   if (first === undefined)
     throw new OperatorError('log.dirs is empty: set it to the folder for the logs.');
   const metadataFolder = settings.get('metadata.log.dir');
-  const metadata = metadataFolder === null ? first : resolve(metadataFolder);
+  const metadata = metadataFolder === null ? first : disk.resolve(metadataFolder);
   return { all: [...new Set([...folders, metadata])], metadata };
 }
 

@@ -56,7 +56,7 @@ export async function startCommand(options: StartOptions): Promise<void> {
   printLine(readyLine(broker, options.json === true, files));
   if (options.json !== true && process.stdout.isTTY) {
     const screen: typeof import('../start/first-screen') = require('../start/first-screen');
-    const folders = options.memory === true ? [] : logFolders(new Settings(properties)).all;
+    const folders = options.memory === true ? [] : logFolders(disk, new Settings(properties)).all;
     const command = process.env.npm_command === undefined ? 'ottla' : 'npx ottla';
     printLine(screen.firstScreen({ listeners: clientListeners(broker), folders, files, command }));
   }

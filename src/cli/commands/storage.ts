@@ -29,9 +29,9 @@ export interface FormatFlags {
 
 export async function storageFormat(flags: FormatFlags): Promise<void> {
   const settings = new Settings(readProperties(flags.config));
-  const folders = logFolders(settings);
-  const [controllerListenerName = ''] = settings.get('controller.listener.names');
   const platform = nodePlatform();
+  const folders = logFolders(platform.disk, settings);
+  const [controllerListenerName = ''] = settings.get('controller.listener.names');
   const report = await formatFolders(platform, {
     folders: folders.all,
     metadataFolder: folders.metadata,
@@ -52,8 +52,9 @@ export async function storageFormat(flags: FormatFlags): Promise<void> {
 }
 
 export function storageInfoCommand(config: string): void {
-  const { all } = logFolders(new Settings(readProperties(config)));
-  const { lines, hasProblems } = storageInfo(nodePlatform().disk, all);
+  const { disk } = nodePlatform();
+  const { all } = logFolders(disk, new Settings(readProperties(config)));
+  const { lines, hasProblems } = storageInfo(disk, all);
   for (const line of lines) printLine(line);
   if (hasProblems) process.exitCode = 1;
 }

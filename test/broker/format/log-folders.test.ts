@@ -2,6 +2,7 @@ import { OperatorError } from '../../../src/base/operator-error';
 import { formatNewFolders, logFolders } from '../../../src/broker/format/log-folders';
 import { singleNodeProperties } from '../../../src/broker/sole-node';
 import { silentLogger } from '../../../src/platform/logger';
+import { memoryDisk } from '../../../src/platform/memory-disk';
 import type { Disk, Platform } from '../../../src/platform/platform';
 import { type Properties, Settings } from '../../../src/settings/settings';
 import { readMetaProperties } from '../../../src/storage/folder/meta-properties';
@@ -28,7 +29,9 @@ function setUp() {
   const machine = world.machine('one');
   const start = (changes: Record<string, string> = {}) => {
     const settings = settingsWith(changes);
-    return world.outcome(formatNewFolders(machine, settings, logFolders(settings), CONTROLLER));
+    return world.outcome(
+      formatNewFolders(machine, settings, logFolders(machine.disk, settings), CONTROLLER),
+    );
   };
   const refusal = async (changes: Record<string, string> = {}): Promise<string> => {
     const error: unknown = await start(changes).then(
@@ -50,14 +53,17 @@ const write = (disk: Disk, path: string): void => {
 describe('which folders a node has', () => {
   test('log.dirs wins over log.dir, and the first holds the metadata log', () => {
     const settings = settingsWith({ 'log.dir': '/old', 'log.dirs': '/a,/b' });
-    expect(logFolders(settings)).toEqual({ all: ['/a', '/b'], metadata: '/a' });
+    expect(logFolders(memoryDisk(), settings)).toEqual({ all: ['/a', '/b'], metadata: '/a' });
   });
 
   test('metadata.log.dir is included exactly once', () => {
     const elsewhere = settingsWith({ 'log.dirs': '/a,/b', 'metadata.log.dir': '/m' });
-    expect(logFolders(elsewhere)).toEqual({ all: ['/a', '/b', '/m'], metadata: '/m' });
+    expect(logFolders(memoryDisk(), elsewhere)).toEqual({
+      all: ['/a', '/b', '/m'],
+      metadata: '/m',
+    });
     const among = settingsWith({ 'log.dirs': '/a,/b', 'metadata.log.dir': '/b' });
-    expect(logFolders(among)).toEqual({ all: ['/a', '/b'], metadata: '/b' });
+    expect(logFolders(memoryDisk(), among)).toEqual({ all: ['/a', '/b'], metadata: '/b' });
   });
 });
 
@@ -161,7 +167,7 @@ class TwoStarts {
     if (crash !== undefined) {
       disk?.crashAt(crash.at, (doPart) => this.#machine.crash(crash.kind, doPart));
     }
-    const folders = { ...logFolders(this.#settings), metadata: '/data/metadata' };
+    const folders = { ...logFolders(platform.disk, this.#settings), metadata: '/data/metadata' };
     let isDone = false;
     const formatting = formatNewFolders(platform, this.#settings, folders, CONTROLLER);
     formatting.then(

@@ -107,6 +107,10 @@ export class SimulatedDisk implements Disk {
     this.#isFull = isFull;
   }
 
+  resolve(path: string): string {
+    return posix.resolve('/', path);
+  }
+
   /** File descriptors only run out if `failAt` plans it. */
   onShortage(): () => void {
     return () => undefined;
