@@ -207,6 +207,7 @@ const CODES: Readonly<Record<Rejection, ErrorCode>> = {
   loading: Errors.NOT_CONTROLLER,
   'not-enough-replicas': Errors.NOT_CONTROLLER,
   'too-large': Errors.POLICY_VIOLATION,
+  invalid: Errors.INVALID_REQUEST,
   'timed-out': Errors.REQUEST_TIMED_OUT,
   // The metadata log has no producers.
   'producer-fenced': Errors.UNKNOWN_SERVER_ERROR,

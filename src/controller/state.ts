@@ -3,9 +3,9 @@
  * committed. It is built from the committed image when the controller becomes active.
  */
 import type { NodeId, Offset } from '../base/ids';
-import { invariant } from '../base/invariant';
+import { InvariantError, invariant } from '../base/invariant';
 import type { MonotonicMs } from '../base/times';
-import type { State } from '../machine/machine';
+import { AppendRejected, type State } from '../machine/machine';
 import type { MetadataImage } from '../metadata/image/image';
 import { ImageBuilder } from '../metadata/image/image-builder';
 import type { MetadataRecord } from '../metadata/records/metadata-record';
@@ -57,6 +57,23 @@ export class ControllerState implements State<MetadataRecord> {
   /** The offset of the broker's registration record. */
   registrationOffset(broker: NodeId): Offset | undefined {
     return this.registrations.get(broker);
+  }
+
+  /**
+   * Applies the records to a copy of the image. Once a record that cannot be replayed is in the
+   * metadata log, it stops every node at every start.
+   */
+  check(records: readonly MetadataRecord[]): void {
+    // Only a new controller aborts a transaction. Its other records apply to an older image.
+    if (this.hasOpenTransaction) return;
+    const builder = new ImageBuilder(this.image);
+    try {
+      for (const record of records) {
+        if (!record.type.endsWith('TransactionRecord')) builder.apply(record);
+      }
+    } catch (error) {
+      throw error instanceof InvariantError ? new AppendRejected('invalid', error.message) : error;
+    }
   }
 
   replay(record: MetadataRecord, at: { readonly offset: Offset }): void {

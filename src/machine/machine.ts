@@ -26,6 +26,8 @@ export const PART_BYTES = 128 * 1024;
 export interface State<R> {
   /** Accepts every record. One that makes no sense is a bug and fails an invariant. */
   replay(record: R, at: ReplayedAt): void;
+  /** Runs before an append, and changes nothing. Throws `AppendRejected` if `replay` would fail. */
+  check?(records: readonly R[]): void;
   /** A transaction ended at `offset`: what the producer wrote in it now counts, or is discarded. */
   replayMarker(
     producerId: ProducerId,
@@ -139,7 +141,10 @@ export interface StateMachine<R, S, N extends Now = Now> {
 
 /** The log of a machine. Only the machine's runner appends to it. */
 export interface MachineLog<R> {
-  /** Appends all records or none. Returns the offset of the first. Throws `AppendRejected`. */
+  /**
+   * Appends all records or none. Returns the offset of the first. Throws `AppendRejected`, or
+   * `EncodingError` if a value does not fit its field.
+   */
   append(records: readonly R[], as?: Producer): Offset;
   /**
    * Appends the control batch that ends a transaction. Returns its offset. Throws `AppendRejected`.
@@ -178,6 +183,8 @@ export type Rejection =
   | 'not-enough-replicas'
   /** The records do not fit into one batch. */
   | 'too-large'
+  /** A record cannot be encoded, or contradicts the state. */
+  | 'invalid'
   /** The records were appended but not committed in time. They remain in the log. */
   | 'timed-out'
   /** The log is still being replayed. */

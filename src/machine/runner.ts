@@ -7,6 +7,7 @@
 import type { Offset } from '../base/ids';
 import { invariant, unreachable } from '../base/invariant';
 import { after, type MonotonicMs } from '../base/times';
+import { EncodingError } from '../protocol/errors';
 import { DeferredEffects } from './deferred-effects';
 import {
   AppendRejected,
@@ -370,10 +371,12 @@ export class MachineRunner<R, S, N extends Now = Now> {
     if (records.length === 0) return { offset: readsAt };
     let baseOffset: Offset;
     try {
+      this.#machine.state.check?.(records);
       baseOffset = this.#context.log.append(records, as);
     } catch (error) {
-      if (!(error instanceof AppendRejected)) throw error;
-      const { rejection, message: reason } = error;
+      if (!(error instanceof AppendRejected || error instanceof EncodingError)) throw error;
+      const rejection = error instanceof AppendRejected ? error.rejection : 'invalid';
+      const reason = error.message;
       if (rejection === 'too-large' && canShrink) return { offset: -1, rejection };
       const { leadership, logger } = this.#context;
       const fields = { log: leadership.name, rejection, reason };

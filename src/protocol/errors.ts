@@ -176,6 +176,16 @@ export class ApiError extends Error {
 }
 
 /**
+ * A value does not fit its field, for example a name that became too long with a prefix. Encoding
+ * changes no state, so this fails only the request that the value came from.
+ */
+export class EncodingError extends ApiError {
+  constructor(message: string) {
+    super(Errors.INVALID_REQUEST, message);
+  }
+}
+
+/**
  * The bytes are not a valid message: a length exceeds the frame or a limit, a null is not allowed,
  * or a number is out of range. Only the connection that sent them is closed.
  */

@@ -283,6 +283,7 @@ const ERROR_CODES: Readonly<Record<Rejection, ErrorCode>> = {
   'not-enough-replicas': Errors.COORDINATOR_NOT_AVAILABLE,
   'timed-out': Errors.COORDINATOR_NOT_AVAILABLE,
   'too-large': Errors.UNKNOWN_SERVER_ERROR,
+  invalid: Errors.INVALID_REQUEST,
   'producer-fenced': Errors.INVALID_PRODUCER_EPOCH,
   'not-in-transaction': Errors.INVALID_TXN_STATE,
   'coordinator-fenced': Errors.TRANSACTION_COORDINATOR_FENCED,

@@ -42,6 +42,9 @@ import { reject } from '../rejections';
 type Registration = RequestOf<typeof BrokerRegistration>;
 type Heartbeat = RequestOf<typeof BrokerHeartbeat>;
 
+/** A snapshot has one record for a broker with all its log folders. That record must stay small. */
+const MAX_LOG_FOLDERS = 1000;
+
 export function registerBroker(
   context: ControllerContext,
   request: Registration,
@@ -86,6 +89,11 @@ export function heartbeat(
 ): ControllerResult<ResponseDraft<typeof BrokerHeartbeat>> {
   const { brokerId: broker, brokerEpoch: epoch, currentMetadataOffset } = request;
   const registered = checkBrokerEpoch(context, broker, epoch);
+  if (
+    Math.max(request.offlineLogDirs.length, request.cordonedLogDirs?.length ?? 0) > MAX_LOG_FOLDERS
+  ) {
+    reject('INVALID_REQUEST', `A broker can have at most ${MAX_LOG_FOLDERS} log folders`);
+  }
   const registeredAt = context.registrationOffset(broker) ?? epoch;
   const current = stateOf(context, registered);
   const lost = lostDirectories(context, registered, request);
@@ -304,6 +312,7 @@ function checkIdentity(
 function checkDirectories(context: ControllerContext, { brokerId, logDirs }: Registration): void {
   const invalid = (message: string): never => reject('INVALID_REGISTRATION', message);
   if (logDirs.length === 0) invalid('No directories specified in request');
+  if (logDirs.length > MAX_LOG_FOLDERS) invalid(`More than ${MAX_LOG_FOLDERS} directories`);
   if (logDirs.some(isReserved)) invalid('Reserved directory ID in request');
   if (new Set(logDirs).size < logDirs.length) invalid('Duplicate directory ID in request');
   for (const { id, directories } of context.image.brokers.values()) {

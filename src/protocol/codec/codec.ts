@@ -1,9 +1,9 @@
 /**
  * Encodes and decodes messages. The codec of each message version is compiled on first use.
  *
- * Decoding invalid bytes always throws MalformedFrameError. Encoding an invalid value is a bug and
- * throws InvariantError: a number out of range, an unexpected null, a missing required field, or a
- * value in a field that does not exist in the version and is not ignorable.
+ * Decoding invalid bytes always throws MalformedFrameError. Encoding an invalid value always throws
+ * EncodingError: a string that is too long, a number out of range, an unexpected null, a missing
+ * required field, or a value in a field that does not exist in the version and is not ignorable.
  */
 import { types } from 'node:util';
 import { InvariantError, invariant } from '../../base/invariant';
@@ -17,7 +17,7 @@ import type {
   ResponseDraft,
   ResponseOf,
 } from '../api';
-import { MalformedFrameError } from '../errors';
+import { EncodingError, MalformedFrameError } from '../errors';
 import { structWithDefaults } from '../schema';
 import { compileDecoder, type Decode } from './decoder';
 import { compileEncoder, type Encode } from './encoder';
@@ -168,7 +168,5 @@ function named(error: unknown, message: AnyMessage, version: number, value: unkn
   if (!(error instanceof InvariantError || isTypeError)) return error;
   const path = invalidFieldPath(message.shape, version, value);
   const where = path === undefined ? '' : ` ${path}:`;
-  return new InvariantError(`${message.name} ${version}:${where} ${error.message}`, {
-    cause: error,
-  });
+  return new EncodingError(`${message.name} ${version}:${where} ${error.message}`);
 }

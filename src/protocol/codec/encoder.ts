@@ -16,10 +16,7 @@ import { CodeGenerator, capitalize, FIXED_BYTES, hasVariableSize } from './code-
 import { isOptional } from './invalid-field';
 import type { Writer } from './writer';
 
-/**
- * Writes one message. A value that the definition or version does not allow is a bug and throws
- * InvariantError.
- */
+/** Writes one message. `writeMessage` turns the error for an invalid value into EncodingError. */
 export type Encode = (writer: Writer, value: unknown) => void;
 
 export function compileEncoder(message: AnyMessage, version: number): Encode {

@@ -20,6 +20,9 @@ import { quorumRecordsIn } from './control-records';
 /** The same limit as in Kafka. */
 export const MAX_BATCH_BYTES = 8 * 1024 * 1024;
 
+/** A snapshot merges later changes into a record, which must then still fit one batch. */
+const MAX_RECORD_BYTES = MAX_BATCH_BYTES / 2;
+
 /** The metadata log or a snapshot is damaged. */
 export class CorruptMetadataError extends OperatorError {
   override readonly name = 'CorruptMetadataError';
@@ -110,6 +113,9 @@ export function leaderBatches<R>(
     const part = records.slice(start, start + maxRecordsPerBatch);
     const first = options.baseOffset + start;
     const values = part.map((record) => serde.encode(record));
+    if (values.some(({ length }) => length > MAX_RECORD_BYTES)) {
+      throw new BatchTooLargeError(`a record has more than ${MAX_RECORD_BYTES} bytes`);
+    }
     const bytes = dataBatch(values, { baseOffset: first, epoch, timestampMs });
     if (bytes.length > MAX_BATCH_BYTES) {
       throw new BatchTooLargeError(`a batch of ${bytes.length} bytes is above ${MAX_BATCH_BYTES}`);
