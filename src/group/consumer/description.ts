@@ -5,6 +5,7 @@ import type { ConsumerGroupDescribe } from '../../protocol/apis/consumer-group-d
 import { Errors } from '../../protocol/errors';
 import type { Element } from '../../protocol/schema';
 import type { ConsumerGroup } from './group';
+import { ownedKeys } from './member';
 import { listOf, type PartitionList } from './partitions';
 
 export type DescribedConsumerGroup = Element<ResponseDraft<typeof ConsumerGroupDescribe>['groups']>;
@@ -18,17 +19,18 @@ export function describeGroup(
   image: MetadataImage,
 ): DescribedConsumerGroup {
   const members = group.members.values().map((member) => {
-    const { memberEpoch, assigned } = group.assignmentOf(member.memberId);
+    const assignment = group.assignmentOf(member.memberId);
     return {
       memberId: member.memberId,
       instanceId: member.instanceId,
       rackId: member.rackId,
-      memberEpoch,
+      memberEpoch: assignment.memberEpoch,
       clientId: member.clientId,
       clientHost: member.clientHost,
       subscribedTopicNames: member.subscribedTopicNames,
       subscribedTopicRegex: member.subscribedTopicRegex,
-      assignment: { topicPartitions: withNames(listOf(assigned.keys()), image) },
+      // The member still reads the partitions that it must revoke, until it confirms that.
+      assignment: { topicPartitions: withNames(listOf(ownedKeys(assignment)), image) },
       targetAssignment: { topicPartitions: withNames(group.targetOf(member.memberId), image) },
       memberType: member.classicMemberMetadata ? MEMBER_TYPES.classic : MEMBER_TYPES.consumer,
     };

@@ -137,3 +137,27 @@ test('a classic assignment may exceed max.message.bytes, but not a segment', asy
   const { groups } = await node.ask(DescribeGroups, 5, { groups: [groupId] });
   expect(groups).toMatchObject([{ groupState: 'Stable', lastRebalance: null }]);
 });
+
+test('a member is described with the partitions that it revokes, until it gives them up', async () => {
+  const node = await start({ 'group.consumer.assignment.interval.ms': '0' });
+  await node.createTopic('u');
+  const { memberEpoch, assignment } = await join(node);
+  const member = { groupId, memberId: 'A', memberEpoch };
+  const topicsOfMember = async () => {
+    const { groups } = await node.ask(ConsumerGroupDescribe, 1, { groupIds: [groupId] });
+    const { assignment, targetAssignment } = groups[0]?.members[0] ?? {};
+    return [assignment, targetAssignment].map((each) =>
+      each?.topicPartitions.map(({ topicName }) => topicName),
+    );
+  };
+  const topicPartitions = assignment?.topicPartitions;
+  await node.ask(ConsumerGroupHeartbeat, 1, {
+    ...member,
+    subscribedTopicNames: ['u'],
+    rebalanceTimeoutMs: 60_000,
+    topicPartitions,
+  });
+  expect(await topicsOfMember()).toEqual([['t'], ['u']]);
+  await node.ask(ConsumerGroupHeartbeat, 1, { ...member, topicPartitions: [] });
+  expect(await topicsOfMember()).toEqual([['u'], ['u']]);
+});
