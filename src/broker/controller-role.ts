@@ -3,7 +3,7 @@
  * registers, detects crashed brokers, and stops after them.
  */
 import type { Platform } from '../platform/platform';
-import type { Endpoint } from '../settings/listeners';
+import type { ListenerConfig } from '../settings/listeners';
 import type { Settings } from '../settings/settings';
 import type { ControllerClient } from './connections/controller-client';
 import { randomUuid } from './format/random-uuid';
@@ -21,8 +21,8 @@ export interface ControllerRoleOptions {
   readonly settings: Settings;
   readonly quorum: MetadataQuorum;
   readonly controller: ControllerClient;
-  /** The advertised addresses of this controller. */
-  readonly listeners: readonly Endpoint[];
+  /** The listeners of this controller, with their real ports. */
+  readonly listeners: readonly ListenerConfig[];
   /** Called for a bug. */
   readonly failed: (error: unknown) => void;
 }

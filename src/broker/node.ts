@@ -267,7 +267,8 @@ export class KafkaNode {
       await this.#listeners.bind(clientListeners);
       throw error;
     }
-    const controllerEndpoints = this.listeners.map(({ advertised }) => advertised);
+    const controllerListeners = [...this.listeners];
+    const controllerEndpoints = controllerListeners.map(({ advertised }) => advertised);
     await this.#listeners.bind(clientListeners.filter(({ port }) => port === 0));
 
     await formatNewFolders(platform, settings, this.#folders, controllerEndpoints[0]);
@@ -325,7 +326,7 @@ export class KafkaNode {
       });
     }
     if (settings.hasRole('controller')) {
-      this.#controllerRole = new ControllerRole({ ...context, listeners: controllerEndpoints });
+      this.#controllerRole = new ControllerRole({ ...context, listeners: controllerListeners });
     }
     quorum.reportAppliedMetadata();
     this.#services = createServices({

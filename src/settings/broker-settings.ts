@@ -177,7 +177,8 @@ const ROWS = [
   classOf('create.topic.policy.class.name', null, 'low',
     'The class that decides whether a topic may be created.', { isIgnored: true }),
   int('default.replication.factor', '1', 'medium',
-    'The number of replicas of a topic that is created without this number.'),
+    'The number of replicas of a topic that is created without this number. The value of the ' +
+    'controller applies, unless a broker that sets its own creates the topic automatically.'),
   long('delegation.token.expiry.check.interval.ms', '3600000', 'low',
     'How often the controller removes expired delegation tokens.', { valid: atLeast(1) }),
   long('delegation.token.expiry.time.ms', '86400000', 'medium',
@@ -616,7 +617,8 @@ const ROWS = [
     'The number of threads that read requests and write responses.',
     { valid: atLeast(1), update: 'cluster-wide', isIgnored: true }),
   int('num.partitions', '1', 'medium',
-    'The number of partitions of a topic that is created without this number.',
+    'The number of partitions of a topic that is created without this number. The value of the ' +
+    'controller applies, unless a broker that sets its own creates the topic automatically.',
     { valid: atLeast(1) }),
   int('num.recovery.threads.per.data.dir', '2', 'high',
     'The number of threads that check the logs of one folder at the start.',

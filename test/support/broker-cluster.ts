@@ -27,6 +27,10 @@ export interface ClusterOptions {
   /** Controllers that are observers at first, in a dynamic quorum. */
   readonly joining?: readonly number[];
   readonly settings?: Readonly<Record<string, string>>;
+  /** Further settings of single nodes, by their id. */
+  readonly settingsOfNodes?: Readonly<Record<number, Readonly<Record<string, string>>>>;
+  /** The first metadata.version, for example `3.6`. By default, the newest one. */
+  readonly releaseVersion?: string;
   readonly scramUsers?: readonly ScramCredential[];
   /** How the clients of `ask` log in. */
   readonly sasl?: () => SaslClient;
@@ -273,7 +277,7 @@ export class BrokerCluster {
       initial:
         !isDynamic || !isController ? undefined : joining.includes(id) ? { kind: 'none' } : initial,
       ignoreFormatted: false,
-      releaseVersion: undefined,
+      releaseVersion: this.#options.releaseVersion,
       features: new Map(),
       scramUsers: this.#options.scramUsers ?? [],
     });
@@ -308,6 +312,7 @@ export class BrokerCluster {
       ['log.dirs', FOLDER],
       ['offsets.topic.num.partitions', '3'],
       ...Object.entries(settings).filter(isTold),
+      ...Object.entries(this.#options.settingsOfNodes?.[id] ?? {}),
     ]);
   }
 

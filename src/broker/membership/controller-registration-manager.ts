@@ -3,11 +3,12 @@
  * supports. Repeats that after each change of the active controller until the image shows it.
  */
 import type { NodeId, Uuid } from '../../base/ids';
-import { SUPPORTED_FEATURES } from '../../metadata/features';
+import { SUPPORTED_FEATURES, supports } from '../../metadata/features';
+import { SECURITY_PROTOCOLS } from '../../metadata/image/brokers';
 import type { Clock, Logger, Timer } from '../../platform/platform';
 import { ControllerRegistration } from '../../protocol/apis/controller-registration';
 import { Errors, errorName } from '../../protocol/errors';
-import type { Endpoint } from '../../settings/listeners';
+import type { ListenerConfig } from '../../settings/listeners';
 import type { ControllerClient } from '../connections/controller-client';
 import type { MetadataQuorum } from '../metadata-quorum';
 
@@ -22,8 +23,8 @@ export interface ControllerRegistrationOptions {
   readonly nodeId: NodeId;
   /** A new one for each start of the process. */
   readonly incarnationId: Uuid;
-  /** The advertised addresses of this controller. */
-  readonly listeners: readonly Endpoint[];
+  /** The listeners of this controller, with their real ports. */
+  readonly listeners: readonly ListenerConfig[];
   /** Called for a bug. */
   readonly failed: (error: unknown) => void;
 }
@@ -63,8 +64,9 @@ export class ControllerRegistrationManager {
   #registerIfNeeded(): void {
     const { quorum, clock, failed } = this.#options;
     const hasLeader = quorum.leaderId !== undefined;
-    // An empty metadata log has no metadata.version yet, and registering needs one.
-    const isReady = hasLeader && quorum.metadata.image.metadataVersion > 0;
+    // An empty metadata log has no metadata.version yet, and old ones have no registrations.
+    const { metadataVersion } = quorum.metadata.image;
+    const isReady = hasLeader && supports.controllerRegistration(metadataVersion);
     if (this.#isStopped || !isReady || this.#isRegistered || this.#request !== undefined) return;
     this.#retry?.cancel();
     this.#request = this.#register().then(
@@ -83,11 +85,11 @@ export class ControllerRegistrationManager {
       controllerId: nodeId,
       incarnationId,
       zkMigrationReady: false,
-      listeners: listeners.map(({ name, host, port }) => ({
+      listeners: listeners.map(({ advertised: { name, host, port }, protocol }) => ({
         name,
         host,
         port,
-        securityProtocol: 0,
+        securityProtocol: SECURITY_PROTOCOLS.indexOf(protocol),
       })),
       features: [...SUPPORTED_FEATURES].map(([name, { min, max }]) => ({
         name,

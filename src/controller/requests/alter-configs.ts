@@ -1,6 +1,7 @@
 /**
  * AlterConfigs replaces all configs of a resource, IncrementalAlterConfigs changes individual ones.
  */
+import type { NodeId } from '../../base/ids';
 import { supports } from '../../metadata/features';
 import {
   type ConfigResource,
@@ -31,7 +32,7 @@ import {
   type ControllerContext,
   type ControllerResult,
   MIN_INSYNC_REPLICAS,
-  type RequestClient,
+  type RequestNow,
 } from '../context';
 import { checkRecordCount, isRejected, type Rejected, rejected } from '../rejections';
 import { topicNameError } from '../topic-names';
@@ -54,9 +55,9 @@ const LONGEST_VALUE = 32_767;
 export function incrementalAlterConfigs(
   context: ControllerContext,
   request: RequestOf<typeof IncrementalAlterConfigs>,
-  client: RequestClient,
+  now: RequestNow,
 ): ControllerResult<ResponseDraft<typeof IncrementalAlterConfigs>> {
-  return alterEach(context, request, client, (resource, { configs }) => {
+  return alterEach(context, request, now, (resource, { configs }) => {
     const alterations = configs.map(({ name, configOperation, value }) => {
       const operation = OPERATIONS[configOperation];
       if (operation === undefined) return rejected('INVALID_REQUEST', 'Unknown operation.');
@@ -70,9 +71,9 @@ export function incrementalAlterConfigs(
 export function alterConfigs(
   context: ControllerContext,
   request: RequestOf<typeof AlterConfigs>,
-  client: RequestClient,
+  now: RequestNow,
 ): ControllerResult<ResponseDraft<typeof AlterConfigs>> {
-  return alterEach(context, request, client, (resource, { configs }) => {
+  return alterEach(context, request, now, (resource, { configs }) => {
     const current = context.image.configOf(resource);
     const wanted = new Map(configs.map(({ name, value }) => [name, value]));
     const altered = [...wanted]
@@ -81,24 +82,16 @@ export function alterConfigs(
     const deleted = [...current.keys()]
       .filter((name) => !wanted.has(name))
       .map((name) => configRecord(resource, name, null));
-    return (
-      validateRecords(context, resource, [...altered, ...deleted], false) ?? [
-        ...altered,
-        ...deleted,
-      ]
-    );
+    const records = [...altered, ...deleted];
+    return validateRecords(context, resource, records) ?? records;
   });
 }
 
-/**
- * Returns the records that change configs of a resource, or an error. Set `isNew` if the same
- * request creates the resource.
- */
+/** Returns the records that change configs of a resource, which need not exist yet, or an error. */
 export function alterResource(
   context: ControllerContext,
   resource: ConfigResource,
   alterations: readonly Alteration[],
-  isNew = false,
 ): readonly ConfigRecord[] | Rejected {
   const current = context.image.configOf(resource);
   const records: ConfigRecord[] = [];
@@ -110,7 +103,7 @@ export function alterResource(
     // (KAFKA-14136).
     if (after !== before || isBroker(resource)) records.push(configRecord(resource, name, after));
   }
-  return validateRecords(context, resource, records, isNew) ?? records;
+  return validateRecords(context, resource, records) ?? records;
 }
 
 interface RequestedResource {
@@ -123,7 +116,7 @@ interface ResourceResponse extends RequestedResource, Rejected {}
 function alterEach<R extends RequestedResource>(
   context: ControllerContext,
   request: { readonly resources: readonly R[]; readonly validateOnly: boolean },
-  { isDirect }: RequestClient,
+  { isDirect, quorum }: RequestNow,
   decide: (resource: ConfigResource, requested: R) => readonly ConfigRecord[] | Rejected,
 ): ControllerResult<{ readonly responses: readonly ResourceResponse[] }> {
   const records: MetadataRecord[] = [];
@@ -133,7 +126,9 @@ function alterEach<R extends RequestedResource>(
     const { resourceType, resourceName } = requested;
     const outcome = outcomeOf(requested, repeated, (resource) => {
       const decided = decide(resource, requested);
-      if (isDirect !== true || isRejected(decided)) return decided;
+      if (isRejected(decided)) return decided;
+      const missing = validateExistence(context, resource, quorum.voters);
+      if (missing !== undefined || isDirect !== true) return missing ?? decided;
       return rejectNewCordon(context.image.configOf(resource), decided) ?? decided;
     });
     if (outcome === undefined) continue;
@@ -268,7 +263,6 @@ function validateRecords(
   context: ControllerContext,
   resource: ConfigResource,
   records: readonly ConfigRecord[],
-  isNew: boolean,
 ): Rejected | undefined {
   const existing = context.image.configOf(resource);
   const all = new Map<string, string>(existing);
@@ -278,10 +272,7 @@ function validateRecords(
     if (record.value === null) all.delete(record.name);
     else all.set(record.name, record.value);
   }
-  return (
-    validateResource(context, resource, all, existing) ??
-    validateExistence(context, resource, isNew)
-  );
+  return validateResource(context, resource, all, existing);
 }
 
 function validateRecord(
@@ -358,17 +349,16 @@ function validateResource(
 function validateExistence(
   context: ControllerContext,
   resource: ConfigResource,
-  isNew: boolean,
+  voters: readonly NodeId[],
 ): Rejected | undefined {
-  if (isNew) return undefined;
   if (resource.type === 'topic' && context.image.topicByName(resource.name) === undefined) {
     const message = `The topic '${resource.name}' does not exist.`;
     return rejected('UNKNOWN_TOPIC_OR_PARTITION', message);
   }
   if (!isBroker(resource) || resource.name === '') return undefined;
   const id = Number(resource.name);
-  const { image, settings } = context;
-  if (image.broker(id) !== undefined || image.controllers.has(id) || id === settings.nodeId) {
+  const { image } = context;
+  if (image.broker(id) !== undefined || image.controllers.has(id) || voters.includes(id)) {
     return undefined;
   }
   return rejected('BROKER_ID_NOT_REGISTERED', `No node with id ${id} found.`);

@@ -39,6 +39,9 @@ export function unregisterController(
   context: ControllerContext,
   { controllerId }: RequestOf<typeof UnregisterController>,
 ): ControllerResult<ResponseDraft<typeof UnregisterController>> {
+  if (controllerId === context.settings.nodeId) {
+    reject('INVALID_REQUEST', 'The active controller cannot unregister itself. Stop it first.');
+  }
   if (!supports.controllerUnregistration(context.metadataVersion)) {
     reject(
       'UNSUPPORTED_VERSION',

@@ -116,7 +116,7 @@ function configRecords(
 ): readonly RecordOf<'ConfigRecord'>[] | Rejected {
   if (configs.length === 0) return [];
   const alterations = configs.map((config) => ({ ...config, operation: 'SET' as const }));
-  return alterResource(context, { type: 'topic', name }, alterations, true);
+  return alterResource(context, { type: 'topic', name }, alterations);
 }
 
 function validateName(context: ControllerContext, name: string): Rejected | undefined {

@@ -103,7 +103,8 @@ function updateOne(
     return upgradeKraftVersion(update, now, true) ?? [noOp];
   }
   const feature = FEATURES.find((each) => each.name === name);
-  const needs = level === 0 ? 0 : (feature?.requires[level - 1] ?? 0);
+  if (feature === undefined) return invalidUpdate(name, level, 'There is no such feature.');
+  const needs = level === 0 ? 0 : (feature.requires[level - 1] ?? 0);
   if ((proposed.get(METADATA_VERSION) ?? 0) < needs) {
     const message =
       `${name} could not be set to ${level} because it depends on ${METADATA_VERSION} level ` +

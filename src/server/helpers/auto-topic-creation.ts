@@ -13,11 +13,16 @@ import { isInternalTopic, OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from './internal-t
 /** How long to wait for a new topic to appear in this node's image. */
 const TOPIC_TIMEOUT_MS = 1_000;
 const TOPIC_CHECK_INTERVAL_MS = 10;
+/** In CreateTopics, this number lets the controller use its own setting (KIP-464). */
+const DEFAULT_OF_CONTROLLER = -1;
 
 /** For each topic that could not be created, the error code for a Metadata response. */
 export type TopicCreationErrors = ReadonlyMap<string, ErrorCode>;
 
-/** Creates topics for a client, with the default settings of this broker. */
+/**
+ * Creates topics for a client. The controller's settings decide how many partitions and replicas
+ * they have, unless the properties of this broker contain these settings.
+ */
 export function createMissingTopics(
   names: readonly string[],
   context: RequestContext,
@@ -61,8 +66,10 @@ function newTopic(
   if (name === TRANSACTIONS_TOPIC) return { ...transactions.coordinator.topic, assignments };
   // Other internal topics need settings that only their own coordinators know.
   if (isInternalTopic(name) || name === METADATA_TOPIC) return Errors.UNKNOWN_TOPIC_OR_PARTITION;
-  const numPartitions = settings.get('num.partitions');
-  const replicationFactor = settings.get('default.replication.factor');
+  const ifSet = (setting: 'num.partitions' | 'default.replication.factor'): number =>
+    settings.isSet(setting) ? settings.get(setting) : DEFAULT_OF_CONTROLLER;
+  const numPartitions = ifSet('num.partitions');
+  const replicationFactor = ifSet('default.replication.factor');
   return { name, assignments, numPartitions, replicationFactor, configs: [] };
 }
 

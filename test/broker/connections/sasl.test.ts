@@ -57,6 +57,15 @@ async function writeToAllNodes(cluster: BrokerCluster): Promise<number | undefin
   return responses[0]?.partitionResponses[0]?.errorCode;
 }
 
+test('brokers and controllers register their listeners with the security protocol', async () => {
+  const cluster = await startCluster();
+  const image = () => cluster.broker(1).quorum.metadata.image;
+  await cluster.until(() => image().controllers.has(1));
+  const [ofBroker, ofController] = [image().broker(1), image().controllers.get(1)];
+  expect(ofBroker?.endpoints).toMatchObject([{ securityProtocol: 'SASL_PLAINTEXT' }]);
+  expect(ofController?.endpoints).toMatchObject([{ securityProtocol: 'SASL_PLAINTEXT' }]);
+});
+
 test('nodes log in to each other with PLAIN', async () => {
   const cluster = await startCluster();
   expect(await writeToAllNodes(cluster)).toBe(Errors.NONE);

@@ -46,6 +46,7 @@ describe('UpdateFeatures', () => {
     ['metadata.version', 34, 1, /Local controller 1 only supports versions 7-33/],
     ['share.version', 1, 1, /Local controller 1 does not support this feature/],
     ['nonsense', 1, 1, /does not support this feature/],
+    ['nonsense', 0, 2, /There is no such feature/],
     ['metadata.version', -1, 1, /cannot be less than 0/],
     ['metadata.version', 33, 0, /does not support the given upgrade type/],
     ['kraft.version', 0, 2, /Can't downgrade the version of this feature/],

@@ -483,7 +483,7 @@ describe('IncrementalAlterConfigs for brokers', () => {
 });
 
 describe('ListConfigResources', () => {
-  test('lists topics, brokers, and the groups and subscriptions that have settings', async () => {
+  test('lists topics, brokers, loggers, and the groups and subscriptions that have settings', async () => {
     const node = new Node();
     node.controller.createTopic('t', [1]);
     const set = (resourceType: number, resourceName: string, name: string, value: string) => ({
@@ -502,7 +502,8 @@ describe('ListConfigResources', () => {
       );
       return [errorName(response.errorCode), ...named];
     };
-    expect(await list([], 1)).toEqual(['NONE', '16 m', '4 1', '4 2', '2 t']);
+    expect(await list([], 1)).toEqual(['NONE', '16 m', '8 1', '8 2', '4 1', '4 2', '2 t']);
+    expect(await list([8], 1)).toEqual(['NONE', '8 1', '8 2']);
     expect(await list([2], 1)).toEqual(['NONE', '2 t']);
     expect(await list([], 0)).toEqual(['NONE', '16 m']);
     expect(await list([3], 1)).toEqual(['UNSUPPORTED_VERSION']);

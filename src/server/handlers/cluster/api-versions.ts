@@ -25,17 +25,15 @@ export const apiVersions = serve({
       session.clientSoftwareVersion = clientSoftwareVersion;
     }
     const isOtherNode = clusterId !== services.clusterId || nodeId !== services.nodeId;
-    if (apiVersion >= 5 && clusterId !== null && isOtherNode) {
+    if (apiVersion >= 5 && clusterId !== null && isOtherNode && session.listenerType === 'broker') {
       throw new ApiError(Errors.REBOOTSTRAP_REQUIRED, 'the client expects another node');
     }
     const { features, offset } = services.image();
     const levels = new Map(features);
     for (const name of unsupportedFeatures(features)) levels.delete(name);
     const { kraftVersion } = services.quorum;
-    // The quorum stores kraft.version outside the image. Controllers do not report it.
-    if (session.listenerType === 'broker' && kraftVersion > 0) {
-      levels.set(KRAFT_VERSION, kraftVersion);
-    }
+    // The quorum stores kraft.version outside the image.
+    if (kraftVersion > 0) levels.set(KRAFT_VERSION, kraftVersion);
     const { supportedFeatures } = services.apiVersionManager;
     return {
       errorCode: Errors.NONE,

@@ -2,6 +2,7 @@
  * DescribeCluster 0–2 (KIP-700, KIP-919): the brokers, or the controllers if it is sent to a
  * controller's listener.
  */
+import { supports } from '../../../metadata/features';
 import { type Broker, type Controller, endpointOf } from '../../../metadata/image/brokers';
 import type { ResponseDraft } from '../../../protocol/api';
 import { DescribeCluster } from '../../../protocol/apis/describe-cluster';
@@ -28,6 +29,11 @@ export const describeCluster = serve({
   handle(request, context, services) {
     const { session } = context;
     const { listenerType } = session;
+    const { metadataVersion } = services.image();
+    if (listenerType === 'controller' && !supports.controllerRegistration(metadataVersion)) {
+      const message = 'Controllers serve admin clients only from metadata.version 3.7 on.';
+      throw new ApiError(Errors.UNSUPPORTED_VERSION, message);
+    }
     if (listenerType === 'controller' && !session.isAllowed('alter', CLUSTER)) {
       throw new ApiError(Errors.CLUSTER_AUTHORIZATION_FAILED);
     }

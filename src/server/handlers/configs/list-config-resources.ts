@@ -1,7 +1,7 @@
 /**
- * ListConfigResources 0–1 (KIP-1142): the resources that have settings. These are all topics and
- * brokers, but only those groups and client-metrics subscriptions that have settings of their own.
- * Version 0 lists only subscriptions. Not supported: the loggers of brokers.
+ * ListConfigResources 0–1 (KIP-1142): the resources that have settings. These are all topics, all
+ * brokers and their loggers, but only those groups and client-metrics subscriptions that have
+ * settings of their own. Version 0 lists only subscriptions.
  */
 import { endpointOf } from '../../../metadata/image/brokers';
 import {
@@ -14,7 +14,13 @@ import { ListConfigResources } from '../../../protocol/apis/list-config-resource
 import { Errors } from '../../../protocol/errors';
 import { serve } from '../../handler';
 
-const LISTED: readonly ResourceType[] = ['group', 'clientMetrics', 'broker', 'topic'];
+const LISTED: readonly ResourceType[] = [
+  'group',
+  'clientMetrics',
+  'brokerLogger',
+  'broker',
+  'topic',
+];
 
 export const listConfigResources = serve({
   api: ListConfigResources,
@@ -42,6 +48,7 @@ function namesOf(type: ResourceType, image: MetadataImage, listener: string): re
     case 'topic':
       return Array.from(image.topics(), ({ name }) => name);
     case 'broker':
+    case 'brokerLogger':
       return [...image.brokers.values()]
         .filter((broker) => endpointOf(broker, listener) !== undefined)
         .map(({ id }) => String(id));
