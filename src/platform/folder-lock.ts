@@ -4,9 +4,12 @@
  * same time. The system releases the lock when the process ends, even after a crash.
  */
 import * as fs from 'node:fs';
+import { systemErrorCode } from '../base/system-error';
 import type { DiskLock } from './platform';
 
 const WHOLE_FILE = 0;
+/** POSIX allows the first two if somebody else has the lock. Windows answers EBUSY. */
+const LOCKED_CODES: readonly unknown[] = ['EAGAIN', 'EACCES', 'EBUSY'];
 
 /** Returns undefined if another process or broker has locked the file. */
 export function lockFile(path: string): DiskLock | undefined {
@@ -17,14 +20,14 @@ export function lockFile(path: string): DiskLock | undefined {
     native.tryLock(descriptor, 0, WHOLE_FILE, true);
   } catch (error) {
     fs.closeSync(descriptor);
-    if ((error as NodeJS.ErrnoException).code === 'EAGAIN') return undefined;
+    if (LOCKED_CODES.includes(systemErrorCode(error))) return undefined;
     throw error;
   }
   return { isEnforced: true, unlock: onlyOnce(() => fs.closeSync(descriptor)) };
 }
 
 interface NativeLocks {
-  /** Throws EAGAIN if somebody else has the lock. */
+  /** Throws if somebody else has the lock. */
   tryLock(descriptor: number, offset: number, length: number, isExclusive: boolean): void;
 }
 

@@ -8,10 +8,14 @@ import { invariant } from '../base/invariant';
 import { coalesceCalls } from './coalesce-calls';
 import { FileDescriptors } from './file-descriptors';
 import { lockFile } from './folder-lock';
-import type { Disk, DiskEntry, DiskFile, OpenMode } from './platform';
+import type { Disk, DiskEntry, OpenMode } from './platform';
 import { syncFileSystem } from './sync-file-system';
+import { type ClosableFile, type SystemDisk, windowsDisk } from './windows-disk';
 
-export function nodeDisk(descriptors = new FileDescriptors()): Disk {
+export function nodeDisk(
+  descriptors = new FileDescriptors(),
+  isWindows = process.platform === 'win32',
+): Disk {
   const replacing = new Map<string, Promise<void>>();
   const syncing = new Map<string, () => Promise<void>>();
 
@@ -26,7 +30,7 @@ export function nodeDisk(descriptors = new FileDescriptors()): Disk {
     }
     return sync();
   };
-  return {
+  const system: SystemDisk = {
     descriptorLimit: descriptors.limit,
     resolve: (path) => resolve(path),
     onShortage: (relieve) => descriptors.onShortage(relieve),
@@ -46,7 +50,7 @@ export function nodeDisk(descriptors = new FileDescriptors()): Disk {
       const before = replacing.get(path) ?? Promise.resolve();
       const replaced = before
         .catch(() => undefined)
-        .then(() => replaceFile(path, bytes, descriptors))
+        .then(() => replaceFile(disk, path, bytes))
         .then(() => syncFolder(dirname(path)));
       replacing.set(path, replaced);
       return replaced.finally(() => {
@@ -59,6 +63,8 @@ export function nodeDisk(descriptors = new FileDescriptors()): Disk {
     },
     lock: lockFile,
   };
+  const disk = isWindows ? windowsDisk(system) : system;
+  return disk;
 }
 
 /**
@@ -85,12 +91,14 @@ const FLAGS = {
   create: fs.constants.O_RDWR | fs.constants.O_CREAT,
 } as const;
 
-class NodeFile implements DiskFile {
+class NodeFile implements ClosableFile {
   readonly #descriptor: number;
   /** Fails forever after one failure, because the kernel may have dropped the unwritten data. */
   readonly #sync: () => Promise<void>;
   #waitingSyncs = 0;
   #isClosed = false;
+  /** Set if `closeNow` did the work of the waiting fsyncs. */
+  #lastSync: { readonly error: unknown } | undefined;
 
   constructor(
     readonly path: string,
@@ -138,6 +146,18 @@ class NodeFile implements DiskFile {
     this.#closeIfUnused();
   }
 
+  closeNow(): void {
+    this.close();
+    if (this.#waitingSyncs === 0 || this.#lastSync !== undefined) return;
+    try {
+      fs.fdatasyncSync(this.#descriptor);
+      this.#lastSync = { error: null };
+    } catch (error) {
+      this.#lastSync = { error };
+    }
+    fs.closeSync(this.#descriptor);
+  }
+
   /** The system may already have given the number of a closed descriptor to another file. */
   #assertOpen(): void {
     invariant(!this.#isClosed, 'a closed file is not used');
@@ -168,15 +188,19 @@ class NodeFile implements DiskFile {
 
   /** Waits for a pending fsync, which would otherwise run on a closed descriptor. */
   #closeIfUnused(): void {
-    if (this.#isClosed && this.#waitingSyncs === 0) fs.closeSync(this.#descriptor);
+    if (!this.#isClosed || this.#waitingSyncs > 0 || this.#lastSync !== undefined) return;
+    fs.closeSync(this.#descriptor);
   }
 
   #fdatasync(): Promise<void> {
     return new Promise<void>((resolve, reject) => {
-      fs.fdatasync(this.#descriptor, (error) => {
+      const end = (own: unknown): void => {
+        const error = this.#lastSync === undefined ? own : this.#lastSync.error;
         if (error) reject(error);
         else resolve();
-      });
+      };
+      if (this.#lastSync === undefined) fs.fdatasync(this.#descriptor, end);
+      else end(null);
     });
   }
 }
@@ -205,13 +229,9 @@ function listFolder(path: string): readonly DiskEntry[] {
     .sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-async function replaceFile(
-  path: string,
-  bytes: Uint8Array,
-  descriptors: FileDescriptors,
-): Promise<void> {
+async function replaceFile(disk: Disk, path: string, bytes: Uint8Array): Promise<void> {
   const temporary = `${path}.tmp`;
-  const file = new NodeFile(temporary, 'create', descriptors);
+  const file = disk.open(temporary, 'create');
   try {
     file.truncate(0);
     file.write([bytes], 0);
@@ -219,7 +239,7 @@ async function replaceFile(
   } finally {
     file.close();
   }
-  fs.renameSync(temporary, path);
+  disk.rename(temporary, path);
 }
 
 function fsyncFolder(path: string, descriptors: FileDescriptors): Promise<void> {

@@ -119,11 +119,11 @@ export function diskContract(name: string, make: () => DiskUnderTest): void {
 
     test('lists a folder in the order of names, and marks folders', () => {
       put('b', '');
-      put('B', '');
+      put('Z', '');
       put('a', '');
       disk.makeFolder(path('c', 'd'));
       expect(disk.list(world.root)).toEqual([
-        { name: 'B', isFolder: false },
+        { name: 'Z', isFolder: false },
         { name: 'a', isFolder: false },
         { name: 'b', isFolder: false },
         { name: 'c', isFolder: true },
@@ -172,6 +172,48 @@ export function diskContract(name: string, make: () => DiskUnderTest): void {
       expect(into.toString()).toBe('other');
       file.close();
       replaced.close();
+    });
+
+    test('an open file moves with its folder, also during an fsync', async () => {
+      disk.makeFolder(path('a'));
+      const file = disk.open(path('a', 'kept'), 'create');
+      const closed = disk.open(path('a', 'closed'), 'create');
+      file.write([text('one')], 0);
+      const syncs = [file.sync(), file.sync(), closed.sync(), closed.sync()];
+      closed.close();
+      disk.rename(path('a'), path('b'));
+      disk.makeFolder(path('a'));
+      put('a/kept', 'another file');
+      disk.rename(path('b', 'kept'), path('b', 'renamed'));
+      file.write([text(' two')], 3);
+      disk.rename(path('b'), path('c'));
+      file.write([text(' three')], 7);
+      await world.wait(Promise.all([...syncs, file.sync()]));
+      file.close();
+      expect([get('c/renamed'), get('a/kept')]).toEqual(['one two three', 'another file']);
+    });
+
+    test('an open file keeps neither its name nor its folder from being used again', () => {
+      disk.makeFolder(path('a'));
+      const files = ['removed', 'kept'].map((name) => {
+        put(`a/${name}`, name);
+        return disk.open(path('a', name), 'read');
+      });
+      disk.remove(path('a', 'removed'));
+      put('a/removed', 'new');
+      disk.rename(path('a'), path('b'));
+      disk.removeFolder(path('b'));
+      const into = Buffer.alloc(9);
+      const texts = files.map((file) => into.toString('utf8', 0, file.read(into, 0, 9, 0)));
+      for (const file of files) file.close();
+      expect(texts).toEqual(['removed', 'kept']);
+      expect(disk.list(world.root)).toEqual([]);
+    });
+
+    test('resolves a path to a form that it accepts, without `..`', () => {
+      put('a', 'here');
+      const resolved = disk.resolve(`${world.root}/folder/../a`);
+      expect([resolved, `${disk.readFile(resolved)}`]).toEqual([disk.resolve(path('a')), 'here']);
     });
 
     test('removes files, and folders with their contents', () => {

@@ -5,17 +5,29 @@ import { silentLogger } from '../../src/platform/logger';
 import { memoryDisk } from '../../src/platform/memory-disk';
 import { nodeDisk } from '../../src/platform/node-disk';
 import { Machine } from '../simulation/engine/machine';
+import { WindowsMachine } from '../support/windows-machine';
 import { TestWorld } from '../support/world';
 import { diskContract } from './disk-contract';
 
-diskContract('the real disk', () => {
-  const root = mkdtempSync(join(tmpdir(), 'ottla-disk-'));
-  return {
-    disk: nodeDisk(),
-    root,
-    wait: (promise) => promise,
-    close: () => rmSync(root, { recursive: true, force: true }),
-  };
+for (const isWindows of [false, true]) {
+  diskContract(`the real disk${isWindows ? ' with the code for Windows' : ''}`, () => {
+    const parent = mkdtempSync(join(tmpdir(), 'ottla-disk-'));
+    const disk = nodeDisk(undefined, isWindows);
+    const root = join(parent, 'data');
+    disk.makeFolder(root);
+    return {
+      disk,
+      root,
+      wait: (promise) => promise,
+      close: () => rmSync(parent, { recursive: true, force: true }),
+    };
+  });
+}
+
+diskContract('a disk with the rules of Windows', () => {
+  const { disk } = new WindowsMachine();
+  disk.makeFolder('/data');
+  return { disk, root: '/data', wait: (promise) => promise, close: () => undefined };
 });
 
 diskContract('the disk in memory', () => {

@@ -47,7 +47,7 @@ export function logFolders(disk: Disk, settings: Settings): LogFolders {
  * format counts as empty.
  */
 export async function formatNewFolders(
-  platform: Pick<Platform, 'disk' | 'random' | 'clock'>,
+  platform: Pick<Platform, 'disk' | 'files' | 'random' | 'clock'>,
   settings: Settings,
   folders: LogFolders,
   controller: Endpoint | undefined,
@@ -90,7 +90,7 @@ export async function formatNewFolders(
     releaseVersion: undefined,
     features: new Map(),
     scramUsers: users.map((text) =>
-      parseScramUser(text, random, (path) => `${disk.readFile(path)}`),
+      parseScramUser(text, random, (path) => `${platform.files.readFile(path)}`),
     ),
   });
 }
