@@ -15,7 +15,7 @@ import {
 import { type CleanerOptions, LogCleaner } from './cleaner/log-cleaner';
 import { StorageContext, type StoragePlatform } from './context';
 import { CorruptLogError, ignoreStorageError, StorageError } from './errors';
-import { deletedFolderName, futureFolderName, partitionFolderName } from './files/names';
+import { deletedFolderName, futureFolderName } from './files/names';
 import { closeLogs } from './folder/close-logs';
 import { type FoundLog, LockedFolder } from './folder/locked-folder';
 import type { LogFolder } from './folder/log-folder';
@@ -237,7 +237,7 @@ export class LogManager {
   create(partition: TopicPartition, topicId: Uuid, directoryId?: Uuid): Log {
     invariant(this.#logs.get(partition) === undefined, 'a log is created once');
     const folder = this.#chooseFolder(directoryId);
-    const path = `${folder.path}/${partitionFolderName(partition)}`;
+    const path = folder.pathFor(partition, this.#context.disk, this.#logs);
     const settings = this.#options.settingsOf(partition.topic);
     this.#removeLeftovers(folder, path, partition);
     try {
@@ -481,7 +481,7 @@ export class LogManager {
   }
 
   #renameCopy(copy: Log | FoundLog, folder: LogFolder): string {
-    const path = `${folder.path}/${partitionFolderName(copy)}`;
+    const path = folder.pathFor(copy, this.#context.disk, this.#logs);
     try {
       this.#context.disk.rename(copy.path, path);
     } catch (error) {

@@ -16,6 +16,8 @@ export class LogTable {
   readonly #others = new Set<Log>();
   readonly #byTopic = new Map<string, Set<Log>>();
   readonly #countsByFolder = new Map<LogFolder, number>();
+  /** How many logs have each path, in lower case. */
+  readonly #countsByPath = new Map<string, number>();
 
   get count(): number {
     return this.#logs.size + this.#others.size;
@@ -33,6 +35,11 @@ export class LogTable {
     return this.#countsByFolder.get(folder) ?? 0;
   }
 
+  /** Whether a log has this path, or one that differs only in upper and lower case. */
+  hasPathLike(path: string): boolean {
+    return this.#countsByPath.has(path.toLowerCase());
+  }
+
   /** All logs, including those in folders that are offline. */
   *values(): Generator<Log> {
     yield* this.#logs.values();
@@ -47,6 +54,14 @@ export class LogTable {
     this.#addToPartition(log);
     this.#byTopic.set(log.topic, (this.#byTopic.get(log.topic) ?? new Set<Log>()).add(log));
     this.#countsByFolder.set(log.folder, this.countIn(log.folder) + 1);
+    this.#countPath(log, 1);
+  }
+
+  #countPath({ path }: Log, change: number): void {
+    const key = path.toLowerCase();
+    const count = (this.#countsByPath.get(key) ?? 0) + change;
+    if (count === 0) this.#countsByPath.delete(key);
+    else this.#countsByPath.set(key, count);
   }
 
   #addToPartition(log: Log): void {
@@ -74,6 +89,7 @@ export class LogTable {
     if (ofTopic?.delete(log) !== true) return;
     if (ofTopic.size === 0) this.#byTopic.delete(log.topic);
     this.#countsByFolder.set(log.folder, this.countIn(log.folder) - 1);
+    this.#countPath(log, -1);
     if (this.#others.delete(log)) return;
     const key = checkpointKey(log);
     this.#logs.delete(key);

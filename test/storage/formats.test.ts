@@ -94,7 +94,7 @@ describe('file names', () => {
 
   test('of partition folders end with the partition number', () => {
     const partition = { topic: 'a-b', partition: 7 };
-    expect(partitionFolderName(partition)).toBe('a-b-7');
+    expect(partitionFolderName(partition, () => false)).toBe('a-b-7');
     expect(parsePartitionFolder('a-b-7')).toEqual({ ...partition, state: 'current' });
     const retired = deletedFolderName(partition, 'ab'.repeat(16), 'delete');
     expect(retired).toBe(`a-b-7.${'ab'.repeat(16)}-delete`);

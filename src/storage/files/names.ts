@@ -46,8 +46,20 @@ export function parseSegmentFile(name: string): SegmentFileName | undefined {
 export const isTemporaryFile = (name: string): boolean =>
   /(-checkpoint|^partition\.metadata|^\.kafka_cleanshutdown)\.(tmp|new)$/.test(name);
 
-export function partitionFolderName({ topic, partition }: TopicPartition): string {
-  return `${topic}-${partition}`;
+/**
+ * Kafka's name for the folder of a partition. Where upper and lower case are the same, another topic
+ * may have taken it: then it gets a suffix such as `+1`. Undefined if that makes it too long.
+ */
+export function partitionFolderName(
+  { topic, partition }: TopicPartition,
+  isTaken: (name: string) => boolean,
+): string | undefined {
+  let name = `${topic}-${partition}`;
+  for (let number = 1; isTaken(name); number++) {
+    name = `${topic}-${partition}+${number}`;
+    if (name.length > MAX_NAME_LENGTH) return undefined;
+  }
+  return name;
 }
 
 /** The folder of a replica that moves here from another log folder. Undefined if it is too long. */
@@ -76,12 +88,12 @@ export interface PartitionFolderName extends TopicPartition {
 
 const FOLDER_WITH_STATE = /^(.+)\.([^.\s]+)-(delete|future|stray)$/;
 
-/** Undefined if Kafka would not accept the name for a partition. */
+/** Undefined if it is not the name of a partition's folder. */
 export function parsePartitionFolder(name: string): PartitionFolderName | undefined {
   const match = FOLDER_WITH_STATE.exec(name);
   const state = (match?.[3] ?? 'current') as PartitionFolderName['state'];
   if (state === 'current' && /-(delete|future|stray)$/.test(name)) return undefined;
-  const base = match?.[1] ?? name;
+  const base = match?.[1] ?? name.replace(/\+\d+$/, '');
   const dash = base.lastIndexOf('-');
   const digits = base.slice(dash + 1);
   if (dash <= 0 || !/^\d{1,10}$/.test(digits)) return undefined;

@@ -1,5 +1,5 @@
 /** One of the folders in `log.dirs`. Starts online, and goes offline when its disk fails. */
-import type { Uuid } from '../../base/ids';
+import { METADATA_TOPIC, type TopicPartition, type Uuid } from '../../base/ids';
 import { errorMessage, isOutOfDescriptors, systemErrorCode } from '../../base/system-error';
 import type { Disk } from '../../platform/platform';
 import {
@@ -8,6 +8,7 @@ import {
   StorageError,
   TooManyOpenFilesError,
 } from '../errors';
+import { partitionFolderName } from '../files/names';
 import { FlushQueue } from './flush-queue';
 import { META_PROPERTIES_FILE } from './meta-properties';
 
@@ -94,6 +95,26 @@ export class LogFolder {
       ignoreStorageError(error);
     }
     return !this.isOffline;
+  }
+
+  /**
+   * The path for a new log. Windows and macOS usually ignore upper and lower case in names, but the
+   * topics `a` and `A` must not share a folder. Throws StorageError if the name would be too long.
+   */
+  pathFor(
+    partition: TopicPartition,
+    disk: Disk,
+    logs: { hasPathLike(path: string): boolean },
+  ): string {
+    const isTaken = (name: string): boolean =>
+      (name.toLowerCase() === `${METADATA_TOPIC}-0` || logs.hasPathLike(`${this.path}/${name}`)) &&
+      disk.exists(`${this.path}/${META_PROPERTIES_FILE.toUpperCase()}`);
+    const name = partitionFolderName(partition, isTaken);
+    if (name !== undefined) return `${this.path}/${name}`;
+    throw new StorageError(
+      `${this.path} cannot tell ${partition.topic} from a topic that differs only in upper and ` +
+        'lower case. Use a shorter name.',
+    );
   }
 
   addListener(listener: LogFolderListener): void {
