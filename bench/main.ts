@@ -13,6 +13,7 @@ import { measureCurves } from './curves/measure';
 import { measureEmbedded } from './embedded';
 import { measureFailover } from './failover';
 import { groupRows } from './groups';
+import { hostileRows, measureHostile } from './hostile/measure';
 import { folderMebibytes, installedPackageMebibytes } from './install-size';
 import { LoadProcess } from './load';
 import { median } from './median';
@@ -46,6 +47,8 @@ async function main(): Promise<void> {
       return measureFailover(command);
     case 'floor':
       return measureFloor(command.repetitions);
+    case 'hostile':
+      return measureHostile(command.only);
     case 'storage':
       return measureStorage(command);
     case 'groups':
@@ -77,7 +80,9 @@ async function measureRows({
     const alone = rows(second).filter(named);
     const replicated = replicatedRows().filter(named);
     const measuresStart = START_ROW.includes(only ?? '');
-    if (alone.length + encrypted.length + replicated.length === 0 && !measuresStart) {
+    // Only ottla gets the hostile requests, so they are no part of a comparison.
+    const hostile = isBesideKafka ? [] : hostileRows(only);
+    if ([...alone, ...encrypted, ...replicated, ...hostile].length === 0 && !measuresStart) {
       throw new Error(`no row's name has '${only}'`);
     }
     if (measuresStart) await measureStarts(kinds, repetitions, load);
@@ -85,6 +90,7 @@ async function measureRows({
     await measureAll(kinds.map(withTls), encrypted, repetitions, load);
     await measureAll(clusters, replicated, repetitions, load);
     if (only === undefined) for (const line of measureValidation()) say(line);
+    if (hostile.length > 0) await measureHostile(only);
   } finally {
     load.stop();
     second.stop();

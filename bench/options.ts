@@ -5,6 +5,7 @@ import { numberOf, oneOf } from '../compat-tests/support/command-line';
 
 export const USAGE = `npm run bench -- [--against kafka] [--repetitions 5] [--only TEXT]
 npm run bench -- --against floor [--repetitions 5]
+npm run bench -- --hostile [--only TEXT]
 npm run bench -- --failover [--fault kill|stop|freeze] [--times 30] [--profile FILE] [--client wire|kafkajs]
                  [--against kafka] [--kafka-times 10]
 npm run bench -- --curves [--repetitions 3] [--only NAME]
@@ -16,6 +17,7 @@ npm run bench -- --storage [--partitions 10000] [--only partitions|large|durable
                  floor: compares ottla with a minimal Node server and with \`node -e 0\`
   --repetitions  how often each row is measured; medians are printed
   --only         the rows whose name has that text
+  --hostile      what hostile and very large requests cost a healthy client, and the broker's memory
   --curves       measures how ottla and Kafka scale, and draws the charts of docs/performance.md
   --embedded     how long one embedded node and three take to start and to stop
   --storage      restart and stop with many partitions and with a log of 100 GiB; the cost of --durable
@@ -46,6 +48,12 @@ export interface FailoverCommand {
 export interface FloorCommand {
   readonly measures: 'floor';
   readonly repetitions: number;
+}
+
+interface HostileCommand {
+  readonly measures: 'hostile';
+  /** Measures only the rows whose names contain this text. */
+  readonly only: string | undefined;
 }
 
 export interface RowsCommand {
@@ -83,12 +91,14 @@ type Command =
   | EmbeddedCommand
   | FailoverCommand
   | FloorCommand
+  | HostileCommand
   | RowsCommand;
 
 /** Parses the command line. Returns undefined for --help, and throws if an option is invalid. */
 export function parseOptions(args: readonly string[]): Command | undefined {
   if (args.includes('--help')) return undefined;
   if (args.includes('--storage')) return storageCommand(args);
+  if (args.includes('--hostile')) return hostileCommand(args);
   if (args.includes('--curves')) return curvesCommand(args);
   if (args.includes('--embedded')) return embeddedCommand(args);
   return args.includes('--failover') ? failoverCommand(args) : rowsCommand(args);
@@ -108,6 +118,14 @@ function curvesCommand(args: readonly string[]): CurvesCommand {
     repetitions: numberOf('repetitions', values.repetitions),
     only: values.only,
   };
+}
+
+function hostileCommand(args: readonly string[]): HostileCommand {
+  const { values } = parseArgs({
+    args: [...args],
+    options: { hostile: { type: 'boolean' }, only: { type: 'string' } },
+  });
+  return { measures: 'hostile', only: values.only };
 }
 
 function embeddedCommand(args: readonly string[]): EmbeddedCommand {

@@ -2,7 +2,8 @@
  * Reads the CPU time and the memory of processes from Linux. The CPU time does not include time
  * that the hypervisor gave to others.
  */
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { systemErrorCode } from '../src/base/system-error';
 
 /** The CPU seconds that all threads of these processes have used so far. */
 export const cpuSeconds = (pids: readonly number[]): number =>
@@ -12,17 +13,31 @@ export const cpuSeconds = (pids: readonly number[]): number =>
 export const residentMebibytes = (pids: readonly number[]): number =>
   pids.reduce((sum, pid) => sum + residentMebibytesOf(pid), 0);
 
-function cpuSecondsOf(pid: number): number {
-  let nanoseconds = 0;
-  for (const thread of readdirSync(`/proc/${pid}/task`)) {
-    try {
-      const text = readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'utf8');
-      nanoseconds += Number(text.split(' ')[0]);
-    } catch {
-      // A thread has ended between the two reads, so its time is in neither file.
-    }
+/** The most memory that was resident since `resetPeakMemory`, in MiB. NaN if the process has ended. */
+export const peakMebibytes = (pid: number): number =>
+  Number(/VmHWM:\s+(\d+)/.exec(readIfRunning(`/proc/${pid}/status`))?.[1]) / 1024;
+
+export const resetPeakMemory = (pid: number): void => writeFileSync(`/proc/${pid}/clear_refs`, '5');
+
+/** The CPU seconds that the main thread has used so far. 0 if the process has ended. */
+export const mainThreadSeconds = (pid: number): number => threadSeconds(pid, pid);
+
+const threadSeconds = (pid: number, thread: number | string): number =>
+  Number(readIfRunning(`/proc/${pid}/task/${thread}/schedstat`).split(' ')[0]) / 1e9;
+
+/** The file is empty if its process or thread has ended. */
+function readIfRunning(path: string): string {
+  try {
+    return readFileSync(path, 'utf8');
+  } catch (error) {
+    if (['ENOENT', 'ESRCH'].includes(systemErrorCode(error) ?? '')) return '';
+    throw error;
   }
-  return nanoseconds / 1e9;
+}
+
+function cpuSecondsOf(pid: number): number {
+  const threads = readdirSync(`/proc/${pid}/task`);
+  return threads.reduce((sum, thread) => sum + threadSeconds(pid, thread), 0);
 }
 
 function residentMebibytesOf(pid: number): number {

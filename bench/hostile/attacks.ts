@@ -1,0 +1,339 @@
+/** The requests that `--hostile` sends: known attacks, and large requests of ordinary clients. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { AnyApi, RequestDraft } from '../../src/protocol/api';
+import * as apis from '../../src/protocol/apis';
+import { decodeResponse, encodeBytes } from '../../src/protocol/codec/codec';
+import { Reader } from '../../src/protocol/codec/reader';
+import { Errors, errorName } from '../../src/protocol/errors';
+import { readResponseHeader, writeRequestFrame } from '../../src/protocol/header';
+import { buildBatch } from '../../src/protocol/records/builder';
+import { batchOf } from '../frames';
+import { RawConnection } from './raw-connection';
+import { createTopics, creationOf, USER, type Victim } from './victim';
+
+export interface Attack {
+  readonly name: string;
+  /** An ordinary request must get a response without errors. */
+  readonly isOrdinary?: boolean;
+  /** Creates what the request needs. Ordinary requests with the same function share a broker. */
+  readonly prepare?: (victim: Victim) => Promise<void>;
+  /** Builds the bytes and opens the connections, before the measurement begins. */
+  aim(victim: Victim): Promise<Shot>;
+}
+
+export interface Shot {
+  readonly bytes: number;
+  /** Sends the bytes. The result decodes the response, which must wait until after the measurement. */
+  fire(): Promise<() => Outcome>;
+}
+
+export interface Outcome {
+  readonly text: string;
+  /** There was a response, and it had no error code. */
+  readonly isServed: boolean;
+}
+
+/** Where a request is sent, and how far the client has logged in there. */
+type Stage = 'no login' | 'before login' | 'during login' | 'after login' | 'controller';
+
+const MIB = 1024 * 1024;
+const LONG_NAME = 'n'.repeat(32_000);
+const UNFINISHED_FRAME_BYTES = 100_000_000;
+const UNFINISHED_FOR_MS = 5000;
+
+const times = <T>(length: number, make: (index: number) => T): T[] =>
+  Array.from({ length }, (_, index) => make(index));
+
+export const frameOf = <A extends AnyApi>(api: A, version: number, body: RequestDraft<A>): Buffer =>
+  encodeBytes((writer) => writeRequestFrame(writer, api, version, 1, 'bench', body));
+
+export const API_VERSIONS_FRAME = frameOf(apis.ApiVersions, 0, {});
+
+function request<A extends AnyApi>(
+  api: A,
+  version: number,
+  body: () => RequestDraft<A>,
+  stage: Stage = 'no login',
+): Attack['aim'] {
+  return (victim) => shotOf(victim, stage, api, version, frameOf(api, version, body()));
+}
+
+async function shotOf(
+  victim: Victim,
+  stage: Stage,
+  api: AnyApi,
+  version: number,
+  frame: Buffer,
+): Promise<Shot> {
+  const connection = await connectionAt(victim, stage);
+  return {
+    bytes: frame.length,
+    async fire() {
+      const response = await connection.ask(frame);
+      return () => outcomeOf(api, version, response);
+    },
+  };
+}
+
+async function connectionAt(victim: Victim, stage: Stage): Promise<RawConnection> {
+  if (stage === 'no login') return new RawConnection(victim.port);
+  if (stage === 'controller') return new RawConnection(victim.controllerPort);
+  const connection = new RawConnection(victim.saslPort);
+  const step = async <A extends AnyApi>(api: A, body: RequestDraft<A>): Promise<void> => {
+    const { isServed, text } = outcomeOf(api, 1, await connection.ask(frameOf(api, 1, body)));
+    if (!isServed) throw new Error(`${api.name} failed: ${text}`);
+  };
+  if (stage !== 'before login') await step(apis.SaslHandshake, { mechanism: 'PLAIN' });
+  if (stage === 'after login') {
+    const authBytes = Buffer.from(`\0${USER.name}\0${USER.password}`);
+    await step(apis.SaslAuthenticate, { authBytes });
+  }
+  return connection;
+}
+
+function outcomeOf(api: AnyApi, version: number, response: Buffer | undefined): Outcome {
+  if (response === undefined) return { text: 'connection closed', isServed: false };
+  const reader = new Reader(response.subarray(4));
+  readResponseHeader(reader, api, version);
+  const errors = new Set<number>();
+  collectErrors(decodeResponse(api, version, reader), errors);
+  const kind = errors.size === 0 ? 'answered' : `error ${[...errors].map(errorName).join(', ')}`;
+  return { text: `${kind} (${sizeText(response.length)})`, isServed: errors.size === 0 };
+}
+
+function collectErrors(value: unknown, errors: Set<number>): void {
+  if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return;
+  if ('errorCode' in value && value.errorCode !== Errors.NONE) errors.add(Number(value.errorCode));
+  for (const inner of Object.values(value)) collectErrors(inner, errors);
+}
+
+export const sizeText = (bytes: number): string =>
+  bytes < 1e4
+    ? `${bytes} B`
+    : bytes < 1e6
+      ? `${(bytes / 1e3).toFixed(0)} kB`
+      : `${(bytes / 1e6).toFixed(1)} MB`;
+
+const fetchOf = (topics: readonly string[], partitions: number) => ({
+  ...{ replicaId: -1, maxWaitMs: 0, minBytes: 0, maxBytes: 50 * MIB, sessionEpoch: 0 },
+  topics: topics.map((topic) => ({
+    topic,
+    partitions: times(partitions, (partition) => ({
+      ...{ partition, fetchOffset: 0n, partitionMaxBytes: MIB },
+    })),
+  })),
+  forgottenTopicsData: [],
+});
+
+const listOffsetsOf = (topics: readonly string[], partitions: number) => ({
+  replicaId: -1,
+  isolationLevel: 0,
+  topics: topics.map((name) => ({
+    name,
+    partitions: times(partitions, (partitionIndex) => ({ partitionIndex, timestamp: -1n })),
+  })),
+});
+
+const produceOf = (topics: readonly string[], partitions: number, records: Buffer | null) => ({
+  acks: -1,
+  timeoutMs: 30_000,
+  topicData: topics.map((name) => ({
+    name,
+    partitionData: times(partitions, (index) => ({ index, records })),
+  })),
+});
+
+/** Such a request has no response. The response to the next one shows that it has been handled. */
+async function produceWithoutAcks({ port }: Victim): Promise<Shot> {
+  const frame = frameOf(apis.Produce, 7, { ...produceOf([LONG_NAME], 15_000, null), acks: 0 });
+  const connection = new RawConnection(port);
+  return {
+    bytes: frame.length,
+    async fire() {
+      const isServed = !!(await connection.ask(Buffer.concat([frame, API_VERSIONS_FRAME])));
+      return () => ({ text: isServed ? 'accepted' : 'connection closed', isServed });
+    },
+  };
+}
+
+/** Five connections announce a Produce request of 100 MB, and send only `sentBytes` of it. */
+const unfinishedFrames =
+  (sentBytes: number): Attack['aim'] =>
+  async ({ port }) => {
+    const start = Buffer.alloc(sentBytes);
+    frameOf(apis.Produce, 7, produceOf(['unfinished'], 1, null)).copy(start);
+    start.writeInt32BE(UNFINISHED_FRAME_BYTES, 0);
+    const connections = times(5, () => new RawConnection(port));
+    return {
+      bytes: connections.length * sentBytes,
+      async fire() {
+        let closed = 0;
+        for (const connection of connections) void connection.ask(start).then(() => closed++);
+        await sleep(UNFINISHED_FOR_MS);
+        const text = `${closed} of ${connections.length} connections closed`;
+        return () => ({ text, isServed: false });
+      },
+    };
+  };
+
+async function createLongTransactionalIds({ client }: Victim): Promise<void> {
+  for (let made = 0; made < 20; ) {
+    const transactionalId = `e${made}${'a'.repeat(30_000)}`;
+    await client.askAny(apis.FindCoordinator, { keyType: 1, coordinatorKeys: [transactionalId] });
+    const body = { transactionalId, transactionTimeoutMs: 60_000 };
+    const { errorCode } = await client.askAny(apis.InitProducerId, body);
+    if (errorCode === Errors.NONE) made++;
+    else if (errorCode === Errors.COORDINATOR_LOAD_IN_PROGRESS) await sleep(50);
+    else throw new Error(`InitProducerId got ${errorName(errorCode)}`);
+  }
+}
+
+const gzipBatchOf = (bytes: number): Buffer =>
+  buildBatch([{ timestamp: Date.now(), value: Buffer.alloc(bytes) }], { compression: 'gzip' });
+
+/** Each of these once stopped the broker, or blocked it for seconds. */
+export const KNOWN_ATTACKS: readonly Attack[] = [
+  {
+    name: 'Fetch: a topic name of 32,000 bytes with 6,000 partitions',
+    aim: request(apis.Fetch, 12, () => fetchOf([LONG_NAME], 6000)),
+  },
+  {
+    name: 'ListOffsets: a topic name of 32,000 bytes with 6,000 partitions',
+    aim: request(apis.ListOffsets, 7, () => listOffsetsOf([LONG_NAME], 6000)),
+  },
+  {
+    name: 'Produce with acks=0: a topic name of 32,000 bytes with 15,000 partitions',
+    aim: produceWithoutAcks,
+  },
+  {
+    name: 'DescribeGroups of 500 kB in the middle of the SASL login',
+    aim: request(
+      apis.DescribeGroups,
+      5,
+      () => ({ groups: times(500_000, () => ''), includeAuthorizedOperations: false }),
+      'during login',
+    ),
+  },
+  {
+    name: 'DescribeGroups: 999,000 names',
+    aim: request(apis.DescribeGroups, 5, () => ({
+      groups: times(999_000, (index) => index.toString(36)),
+      includeAuthorizedOperations: true,
+    })),
+  },
+  { name: 'five unfinished frames of 100 MB, just begun', aim: unfinishedFrames(1000) },
+  {
+    name: 'five unfinished frames of 100 MB, almost complete',
+    aim: unfinishedFrames(UNFINISHED_FRAME_BYTES),
+  },
+  {
+    name: 'ListTransactions: the pattern e.(.*a){600}b and 20 ids of 30,000 bytes',
+    prepare: createLongTransactionalIds,
+    aim: request(apis.ListTransactions, 2, () => ({
+      ...{ stateFilters: [], producerIdFilters: [] },
+      transactionalIdPattern: 'e.(.*a){600}b',
+    })),
+  },
+  {
+    name: 'Produce: 3,000 small gzip batches of 1 MB each',
+    prepare: ({ client }) => createTopics(client, ['gzip'], 3000),
+    aim: request(apis.Produce, 7, () => produceOf(['gzip'], 3000, gzipBatchOf(1_000_000))),
+  },
+  {
+    name: 'CreateDelegationToken: a renewer name of 32,767 bytes',
+    aim: request(
+      apis.CreateDelegationToken,
+      2,
+      () => ({
+        renewers: [{ principalType: 'User', principalName: 'n'.repeat(32_767) }],
+        maxLifetimeMs: -1n,
+      }),
+      'after login',
+    ),
+  },
+];
+
+const MANY_TOPICS = times(10_000, (index) => `one-of-many-topics-${index}`);
+
+async function createManyTopics({ client }: Victim): Promise<void> {
+  for (let at = 0; at < MANY_TOPICS.length; at += 1000) {
+    await createTopics(client, MANY_TOPICS.slice(at, at + 1000), 1);
+  }
+  await client.askAny(apis.FindCoordinator, { coordinatorKeys: ['many'] });
+}
+
+const createWideTopic = ({ client }: Victim) => createTopics(client, ['wide'], 50);
+
+const ordinary = (name: string, aim: Attack['aim'], prepare = createManyTopics): Attack => ({
+  ...{ name: `ordinary ${name}`, aim, prepare },
+  isOrdinary: true,
+});
+
+/** Kafka serves these in ordinary use, so the limits must let them pass. */
+export const ORDINARY_REQUESTS: readonly Attack[] = [
+  ordinary(
+    'Produce: 50 batches of 1 MiB',
+    request(apis.Produce, 9, () => produceOf(['wide'], 50, batchOf(1000, MIB))),
+    createWideTopic,
+  ),
+  ordinary(
+    'Fetch: up to 50 MiB from 50 partitions',
+    request(apis.Fetch, 12, () => fetchOf(['wide'], 50)),
+    createWideTopic,
+  ),
+  ordinary(
+    'Produce: 50 gzip batches of 1 MB each',
+    request(apis.Produce, 9, () => produceOf(['wide'], 50, gzipBatchOf(1_000_000))),
+    createWideTopic,
+  ),
+  ordinary(
+    'CreateTopics: 1,000 topics',
+    request(apis.CreateTopics, 7, () => creationOf(MANY_TOPICS.slice(0, 1000), 1)),
+    createWideTopic,
+  ),
+  ordinary(
+    'Metadata: 10,000 topics by name',
+    request(apis.Metadata, 9, () => ({ topics: MANY_TOPICS.map((name) => ({ name })) })),
+  ),
+  ordinary(
+    'Metadata: all of 10,000 topics',
+    request(apis.Metadata, 9, () => ({ topics: null })),
+  ),
+  ordinary(
+    'Produce: 10,000 topics',
+    request(apis.Produce, 9, () => produceOf(MANY_TOPICS, 1, batchOf(100, 1))),
+  ),
+  ordinary(
+    'Fetch: 10,000 topics',
+    request(apis.Fetch, 12, () => fetchOf(MANY_TOPICS, 1)),
+  ),
+  ordinary(
+    'ListOffsets: 10,000 topics',
+    request(apis.ListOffsets, 7, () => listOffsetsOf(MANY_TOPICS, 1)),
+  ),
+  ordinary(
+    'OffsetCommit: 10,000 topics',
+    request(apis.OffsetCommit, 8, () => ({
+      ...{ groupId: 'many', memberId: '', generationIdOrMemberEpoch: -1 },
+      topics: MANY_TOPICS.map((name) => ({
+        name,
+        partitions: [{ partitionIndex: 0, committedOffset: 1n, committedMetadata: '' }],
+      })),
+    })),
+  ),
+  ordinary(
+    'OffsetFetch: 10,000 topics',
+    request(apis.OffsetFetch, 7, () => ({
+      groupId: 'many',
+      topics: MANY_TOPICS.map((name) => ({ name, partitionIndexes: [0] })),
+    })),
+  ),
+  ordinary(
+    'DescribeConfigs: 10,000 topics',
+    request(apis.DescribeConfigs, 4, () => ({
+      resources: MANY_TOPICS.map((resourceName) => ({
+        ...{ resourceType: 2, resourceName, configurationKeys: null },
+      })),
+    })),
+  ),
+];

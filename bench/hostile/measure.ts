@@ -1,0 +1,143 @@
+/**
+ * `npm run bench -- --hostile` sends hostile requests to a real process, while a healthy client
+ * writes to it. The fuzzer counts work; this sees what counters cannot, such as hash collisions.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { cpuSeconds, peakMebibytes, resetPeakMemory } from '../usage';
+import { type Attack, KNOWN_ATTACKS, ORDINARY_REQUESTS, sizeText } from './attacks';
+import { BUSY_CONNECTIONS, NEW_CONNECTIONS, roundTripsUntilAnswered } from './new-connections';
+import { HealthyClient, startVictim, type Victim } from './victim';
+
+const MIB = 1024 * 1024;
+const MAX_EXTRA_DELAY_MS = 100;
+const MAX_ROUND_TRIPS = 10;
+const maxGrowthMebibytes = (requestBytes: number): number =>
+  Math.max(64, (10 * requestBytes) / MIB);
+
+/** A request without a response after this time counts as a hang. */
+const TIMEOUT_MS = 30_000;
+/** How long the healthy client writes alone, before the request. */
+const BEFORE_MS = 700;
+/** A broker may go on working after it has responded or closed the connection. */
+const AFTERWARDS_MS = 300;
+const CONNECTIONS_ROW = `${NEW_CONNECTIONS} new connections next to ${BUSY_CONNECTIONS} busy ones`;
+
+interface Result {
+  readonly lines: readonly string[];
+  /** What went wrong, and which targets were missed. */
+  readonly faults: readonly string[];
+}
+
+/** Returns the names of the rows that contain the text. */
+export const hostileRows = (only = ''): string[] =>
+  [...attacks().map(({ name }) => name), CONNECTIONS_ROW].filter((name) => name.includes(only));
+
+const attacks = (): Attack[] => [...KNOWN_ATTACKS, ...ORDINARY_REQUESTS];
+
+/** Sets the exit code to 1 if a row has a fault. */
+export async function measureHostile(only: string | undefined): Promise<void> {
+  const names = hostileRows(only);
+  if (names.length === 0) throw new Error(`no row's name has '${only}'`);
+  const failed: string[] = [];
+  const report = (name: string, { lines, faults }: Result): void => {
+    say([name, ...lines, ...faults.map((fault) => `FAILED: ${fault}`)].join('\n  '));
+    if (faults.length > 0) failed.push(`${name}: ${faults.join('; ')}`);
+  };
+  const healthy = new HealthyClient();
+  let victim: Victim | undefined;
+  let previous: Attack | undefined;
+  try {
+    for (const attack of attacks().filter(({ name }) => names.includes(name))) {
+      // A process that has grown before hides the next growth. But 10,000 topics take long to create.
+      const isShared = attack.isOrdinary && attack.prepare === previous?.prepare;
+      if (victim === undefined || !isShared) {
+        await victim?.end();
+        victim = await startVictim();
+        await attack.prepare?.(victim);
+      }
+      const { isUsable, ...result } = await measureAttack(attack, victim, healthy);
+      report(attack.name, result);
+      previous = isUsable ? attack : undefined;
+    }
+  } finally {
+    healthy.end();
+    await victim?.end();
+  }
+  if (names.includes(CONNECTIONS_ROW)) report(CONNECTIONS_ROW, await measureConnections());
+  const summary = `${names.length - failed.length} of ${names.length} rows met their targets`;
+  say([summary, ...failed].join('\n  '));
+  if (failed.length > 0) process.exitCode = 1;
+}
+
+async function measureAttack(
+  attack: Attack,
+  victim: Victim,
+  healthy: HealthyClient,
+): Promise<Result & { readonly isUsable: boolean }> {
+  const { server } = victim;
+  const { pid } = server;
+  const shot = await attack.aim(victim);
+  const [usual] = await healthy.during(victim, () => sleep(BEFORE_MS));
+  resetPeakMemory(pid);
+  const before = { memory: peakMebibytes(pid), cpu: cpuSeconds([pid]), log: server.output.length };
+  const [waits, { decode, tookMs }] = await healthy.during(victim, async () => {
+    const startMs = performance.now();
+    const fired = { decode: await within(shot.fire()), tookMs: performance.now() - startMs };
+    await sleep(AFTERWARDS_MS);
+    return fired;
+  });
+  const outcome = decode?.();
+  const happened = `${outcome?.text ?? 'no response'} after ${tookMs.toFixed(0)} ms`;
+  const lines = [`request         ${sizeText(shot.bytes)}: ${happened}`];
+  const peak = peakMebibytes(pid);
+  if (Number.isNaN(peak)) {
+    await server.ended;
+    const lastWords = server.output.slice(before.log).slice(-1000).trim();
+    const fault = `the broker crashed with exit code ${server.exitCode}`;
+    return { lines: [...lines, lastWords], faults: [fault], isUsable: false };
+  }
+  const extraMs = waits.longestMs - usual.medianMs;
+  const [growth, maxGrowth] = [peak - before.memory, maxGrowthMebibytes(shot.bytes)];
+  const cpuMs = 1000 * (cpuSeconds([pid]) - before.cpu);
+  lines.push(
+    `healthy client  waited ${extraMs.toFixed(0)} ms longer (target ${MAX_EXTRA_DELAY_MS}; ` +
+      `up to ${(usual.longestMs - usual.medianMs).toFixed(0)} without the request)`,
+    `peak memory     grew by ${growth.toFixed(0)} MiB (target ${maxGrowth.toFixed(0)})`,
+    `broker          ${cpuMs.toFixed(0)} ms of CPU time, at most ${waits.longestCpuMs.toFixed(0)} ` +
+      `ms during one healthy write; ${sizeText(server.output.length - before.log)} of log`,
+  );
+  const failure = usual.failure ?? waits.failure;
+  const faults = [
+    outcome === undefined && `no response within ${TIMEOUT_MS / 1000} s`,
+    attack.isOrdinary === true && outcome?.isServed === false && 'the request was not served',
+    failure !== undefined && `the healthy client ${failure}`,
+    extraMs > MAX_EXTRA_DELAY_MS && `a delay of ${extraMs.toFixed(0)} ms`,
+    growth > maxGrowth && `${growth.toFixed(0)} MiB of memory`,
+  ].filter((fault) => fault !== false);
+  return { lines, faults, isUsable: outcome !== undefined && failure === undefined };
+}
+
+async function measureConnections(): Promise<Result> {
+  const victim = await startVictim();
+  try {
+    const roundTrips = await within(roundTripsUntilAnswered(victim));
+    if (roundTrips === undefined) {
+      return { lines: [], faults: [`not all were answered within ${TIMEOUT_MS / 1000} s`] };
+    }
+    const text = `${roundTrips} round trips of an old connection`;
+    return {
+      lines: [`the last one was answered after ${text} (target ${MAX_ROUND_TRIPS})`],
+      faults: roundTrips > MAX_ROUND_TRIPS ? [text] : [],
+    };
+  } finally {
+    await victim.end();
+  }
+}
+
+/** Resolves with undefined after `TIMEOUT_MS`. */
+const within = <T>(work: Promise<T>): Promise<T | undefined> =>
+  Promise.race([work, sleep(TIMEOUT_MS, undefined, { ref: false })]);
+
+function say(line: string): void {
+  process.stdout.write(`${line}\n`);
+}
