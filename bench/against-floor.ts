@@ -14,12 +14,15 @@ import { metadataFrame } from './frames';
 import { LoadProcess } from './load';
 import { median } from './median';
 import { prepareSmallRequests } from './small-requests';
-import { cpuSeconds, residentMebibytes } from './usage';
+import { cpuSeconds, residentMebibytes, roundOn } from './usage';
+import { warmUp, warmUpText } from './warm-up';
 
 const TOPIC = 'floor';
 const CONNECTIONS = 32;
 const SECONDS = 1;
-const WARM_UP_ROUNDS = 2;
+/** Node.js has compiled the hot code within a second or two, so the rounds can be short. */
+const WARM_UP_ROUND_SECONDS = 0.2;
+const WARM_UP_PERIOD_SECONDS = 0.9;
 const STARTS_PER_REPETITION = 3;
 const IDLE_MS = 2000;
 /** How long a client waits between attempts to connect while the broker starts. */
@@ -84,16 +87,26 @@ async function measureRequests(repetitions: number): Promise<void> {
     for (const { name, isWrite, frames, errorAt } of await prepareSmallRequests(ottlaPort)) {
       const floor = isWrite ? withFile : withoutFile;
       const [, floorPort] = await floor.until(/^port (\d+)$/m);
-      const cpuMicros = async (port: number, pid: number): Promise<number> => {
-        const job = { port, connections: CONNECTIONS, depth: 1, frames, errorAt, seconds: SECONDS };
+      const cpuMicros = async (port: number, pid: number, seconds: number): Promise<number> => {
+        const job = { port, connections: CONNECTIONS, depth: 1, frames, errorAt, seconds };
         const before = cpuSeconds([pid]);
         const { requests } = await load.run(job);
         return ((cpuSeconds([pid]) - before) * 1e6) / requests;
       };
-      const ofOttla = () => cpuMicros(ottlaPort, ottla.server.pid);
-      const ofFloor = () => cpuMicros(Number(floorPort), floor.pid);
-      await inTurn(WARM_UP_ROUNDS, ofOttla, ofFloor);
+      const warmed = async (side: string, port: number, pid: number): Promise<string> => {
+        const round = () => roundOn([pid], () => cpuMicros(port, pid, WARM_UP_ROUND_SECONDS));
+        // A quick run, such as that of CI, also gives up sooner.
+        const limits = { periodSeconds: WARM_UP_PERIOD_SECONDS, maxSeconds: 1 + repetitions };
+        return warmUpText(side, await warmUp(round, limits));
+      };
+      const warmUps = [
+        await warmed('ottla', ottlaPort, ottla.server.pid),
+        await warmed('floor', Number(floorPort), floor.pid),
+      ];
+      const ofOttla = () => cpuMicros(ottlaPort, ottla.server.pid, SECONDS);
+      const ofFloor = () => cpuMicros(Number(floorPort), floor.pid, SECONDS);
       print(name, 'us of CPU time', await inTurn(repetitions, ofOttla, ofFloor));
+      process.stdout.write(`  warm-up: ${warmUps.join(', ')}\n`);
     }
   } finally {
     load.stop();

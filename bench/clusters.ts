@@ -13,7 +13,7 @@ import {
 } from '../compat-tests/support/apache-kafka';
 import { formatOttla, startOttlaNode, temporaryFolder } from '../compat-tests/support/ottla';
 import type { Server } from '../compat-tests/support/process';
-import { type TargetKind, target } from './targets';
+import { KAFKA_JVM_OPTIONS, type TargetKind, target } from './targets';
 
 const IDS = [1, 2, 3] as const;
 
@@ -38,13 +38,12 @@ export const OTTLA_NODES: NodeKind = {
   start: ({ file }) => startOttlaNode(file),
 };
 
-/** Each node has a heap of 512 MiB. */
 export const KAFKA_NODES: NodeKind = {
   name: 'kafka',
   missing: missingKafka,
   format: formatKafka,
   start: async ({ file, port }) => {
-    const server = startKafka(file, ['-Xmx512m', '-Xms512m']);
+    const server = startKafka(file, KAFKA_JVM_OPTIONS);
     await untilOpen(port, server);
     return server;
   },

@@ -58,8 +58,9 @@ export class Writer {
     return this.#longest;
   }
 
-  until(count: number): Promise<void> {
-    return this.#when(() => this.#count >= count);
+  /** The number of acknowledged records. */
+  get count(): number {
+    return this.#count;
   }
 
   /** Waits until a record is acknowledged whose first attempt starts after this call. */

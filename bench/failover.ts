@@ -9,10 +9,12 @@ import { Cluster, KAFKA_NODES, type NodeKind, OTTLA_NODES } from './clusters';
 import { FailoverAdmin, partitionLedBy } from './failover-admin';
 import { kafkajsWriter, lengthMs, type Writer, wireWriter } from './failover-writers';
 import type { FailoverCommand, Fault } from './options';
+import { roundOn } from './usage';
+import { type WarmUp, warmUp } from './warm-up';
 
 const SIGNALS = { kill: 'SIGKILL', stop: 'SIGTERM', freeze: 'SIGSTOP' } as const;
-/** Records that each partition gets before the fault. */
-const STEADY_RECORDS = 20;
+const WARM_UP_PERIOD_SECONDS = 1;
+const WARM_UP_ROUND_MS = 500;
 /**
  * The faults happen at random moments within this time, so that they meet all phases of the timers.
  */
@@ -26,6 +28,7 @@ interface Plan {
   readonly fault: Fault;
   readonly times: number;
   readonly isController: boolean;
+  readonly maxWarmUpSeconds: number;
   readonly makeWriter: (ports: readonly number[], partition: number) => Promise<Writer>;
 }
 
@@ -38,10 +41,11 @@ interface Round {
   readonly ledMs: number;
   /** The longest time that a write took in a partition that the failed node followed. */
   readonly followedMs: number;
+  readonly warmedUp: WarmUp;
 }
 
 export async function measureFailover(command: FailoverCommand): Promise<void> {
-  const { fault, times, kafkaTimes, profile, settings, client } = command;
+  const { fault, times, kafkaTimes, profile, settings, client, maxWarmUpSeconds } = command;
   const kinds = [{ kind: OTTLA_NODES, settings, times }];
   if (kafkaTimes !== undefined) {
     const known = settings.filter((line) => !line.startsWith('ottla.'));
@@ -50,7 +54,7 @@ export async function measureFailover(command: FailoverCommand): Promise<void> {
   say(`${SIGNALS[fault]}, ${profile ?? 'default settings'}, client: ${client}`);
   const makeWriter = client === 'kafkajs' ? kafkajsWriter : wireWriter;
   for (const { kind, settings: lines, times: rounds } of kinds) {
-    await measure(kind, lines, { fault, times: rounds, makeWriter });
+    await measure(kind, lines, { fault, times: rounds, makeWriter, maxWarmUpSeconds });
   }
 }
 
@@ -75,6 +79,11 @@ async function measure(
       say(`  ${kind.name}, the victim is ${who}, ${rounds.length} times`);
       say(`    partition it led        ${summary(rounds.map(({ ledMs }) => ledMs))}`);
       say(`    partitions it followed  ${summary(rounds.map(({ followedMs }) => followedMs))}`);
+      const warmUps = summary(rounds.map(({ warmedUp }) => 1000 * warmedUp.seconds));
+      const unsteady = rounds.filter(({ warmedUp }) => warmedUp.problem !== undefined).length;
+      say(
+        `    warm-up                 ${warmUps}${unsteady ? ` (NOT STEADY ${unsteady} times)` : ''}`,
+      );
     }
     admin.close();
   } finally {
@@ -85,7 +94,7 @@ async function measure(
 async function round(
   cluster: Cluster,
   admin: FailoverAdmin,
-  { fault, isController, makeWriter }: Plan,
+  { fault, isController, makeWriter, maxWarmUpSeconds }: Plan,
   at: number,
 ): Promise<Round> {
   await admin.untilWhole();
@@ -98,7 +107,12 @@ async function round(
   const followed = writers.filter((writer) => writer !== led);
   try {
     for (const writer of writers) writer.start();
-    await Promise.all(writers.map((writer) => writer.until(STEADY_RECORDS)));
+    await Promise.all(writers.map((writer) => writer.next()));
+    // Before each fault, because the victim of the last one is a new process.
+    const warmedUp = await warmUp(() => roundOn(cluster.pids, () => recordsOfRound(writers)), {
+      periodSeconds: WARM_UP_PERIOD_SECONDS,
+      maxSeconds: maxWarmUpSeconds,
+    });
     await pause(Math.random() * SPREAD_MS);
     for (const writer of writers) writer.watch();
     const server = cluster.node(victim);
@@ -112,6 +126,7 @@ async function round(
     const result = {
       ledMs: endedAtMs - (fault === 'stop' ? beganAtMs : faultAtMs),
       followedMs: Math.max(...followed.map(({ longest }) => lengthMs(longest))),
+      warmedUp,
     };
     if (fault === 'freeze') server.signal('SIGCONT');
     else await cluster.start(victim);
@@ -119,6 +134,13 @@ async function round(
   } finally {
     await Promise.all(writers.map((writer) => writer.stop()));
   }
+}
+
+async function recordsOfRound(writers: readonly Writer[]): Promise<number> {
+  const written = (): number => writers.reduce((sum, { count }) => sum + count, 0);
+  const before = written();
+  await pause(WARM_UP_ROUND_MS);
+  return written() - before;
 }
 
 function summary(values: readonly number[]): string {

@@ -16,6 +16,7 @@ const SIZES = [
   { members: 200, partitions: 6_000 },
 ];
 const TOPIC_PARTITIONS = 200;
+const UNPACED_ROUNDS = 20;
 const TIMEOUT_MS = 300_000;
 /** The defaults of the brokers. */
 const ASSIGNMENT_INTERVAL_MS = 1_000;
@@ -57,24 +58,23 @@ async function measureJoin(group: Group): Promise<readonly Figure[]> {
     keysOf(owned).filter((key) => !before[at]?.has(key)),
   );
   return [
-    figure('moved', 'partitions', moved.length),
-    figure('new target', 'ms', assignedMs),
     figure('stable', 'ms', stableMs),
+    figure('new target', 'ms', assignedMs),
+    figure('moved', 'partitions', moved.length),
     figure('CPU', 'ms', cpu * 1_000),
   ];
 }
 
 async function measureHeartbeats({ members, target }: Group): Promise<readonly Figure[]> {
   const delayMs = (at: number): number => (at / members.length) * HEARTBEAT_INTERVAL_MS;
-  const threeRounds = async (): Promise<void> => {
-    for (let round = 0; round < 3; round++) {
-      await Promise.all(members.map((one, at) => sleep(delayMs(at)).then(() => one.heartbeat())));
-    }
-  };
-  // At first the broker still compiles code and collects the garbage of the joins.
-  await threeRounds();
+  // At 400 heartbeats a second, a JVM would need many minutes to find its hot code.
+  for (let round = 0; round < UNPACED_ROUNDS; round++) {
+    await Promise.all(members.map((member) => member.heartbeat()));
+  }
   const [startMs, startCpu] = [performance.now(), cpuSeconds(target.pids)];
-  await threeRounds();
+  for (let round = 0; round < 2; round++) {
+    await Promise.all(members.map((one, at) => sleep(delayMs(at)).then(() => one.heartbeat())));
+  }
   const seconds = (performance.now() - startMs) / 1_000;
   return [figure('CPU', '% of a core', (100 * (cpuSeconds(target.pids) - startCpu)) / seconds)];
 }

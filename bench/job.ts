@@ -39,6 +39,8 @@ export interface JobReport {
   readonly requests: number;
   readonly receivedBytes: number;
   readonly seconds: number;
+  /** The CPU time that the load process used in these seconds. */
+  readonly cpuSeconds: number;
   readonly latency: Percentiles;
   /** The number of responses with each error code other than 0. */
   readonly errors: Readonly<Record<string, number>>;

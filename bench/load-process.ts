@@ -9,6 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { connect as connectTls } from 'node:tls';
 import { type Job, type JobReport, percentiles, type TransactionJob } from './job';
 import { runTransactions } from './transactions';
+import { cpuSeconds } from './usage';
 
 const MAX_SAMPLES = 2_000_000;
 const FIRST_RESPONSE_MS = 30_000;
@@ -55,7 +56,7 @@ async function run(job: Job): Promise<JobReport> {
   }
   // The system completes a connection before the broker accepts it. Let the broker catch up.
   await sleep(Math.min(job.connections - 1, ACCEPT_MS));
-  const startedAt = performance.now();
+  const [startCpu, startedAt] = [cpuSeconds([process.pid]), performance.now()];
   await new Promise<void>((resolve) => {
     load.enough = resolve;
     if (job.rate === undefined) for (const line of lines) line.send(job.depth);
@@ -66,23 +67,27 @@ async function run(job: Job): Promise<JobReport> {
   while (load.requests === 0 && performance.now() - startedAt < FIRST_RESPONSE_MS) await sleep(10);
   load.isOver = true;
   const seconds = (performance.now() - startedAt) / 1000;
+  const cpu = cpuSeconds([process.pid]) - startCpu;
   const requests = load.requests;
   const receivedBytes = load.receivedBytes;
   for (const line of lines) line.close();
   const latency = percentiles(load.samples.slice(0, Math.min(requests, MAX_SAMPLES)));
-  return { requests, receivedBytes, seconds, latency, errors: load.errors };
+  return { requests, receivedBytes, seconds, cpuSeconds: cpu, latency, errors: load.errors };
 }
 
-/** Sends `rate` requests per second, on each connection in turn. Latency counts from the plan. */
+/**
+ * Sends `rate` requests per second, on each connection in turn, without waiting for responses. It
+ * sleeps in between, because a loop that spins would take a core from a broker with many threads.
+ */
 function sendPaced(load: Load, lines: readonly Line[], rate: number): void {
   let dueMs = performance.now();
   let sent = 0;
   const sendDue = (): void => {
     if (load.isOver) return;
     for (const now = performance.now(); dueMs <= now; dueMs += 1000 / rate) {
-      lines[sent++ % lines.length]?.send(1, dueMs);
+      lines[sent++ % lines.length]?.send(1);
     }
-    setImmediate(sendDue);
+    setTimeout(sendDue, 1);
   };
   sendDue();
 }
@@ -131,7 +136,8 @@ class Line {
     this.#socket.destroy();
   }
 
-  send(count: number, sentAt = performance.now()): void {
+  send(count: number): void {
+    const sentAt = performance.now();
     const { frames } = this.load;
     for (let at = 0; at < count; at++) {
       this.#sentAt.push(sentAt);

@@ -1,7 +1,7 @@
 /**
  * `npm run bench` measures ottla and, on request, Apache Kafka. `options.ts` describes the options.
- * Measurements of the two alternate. The output contains the medians and the ratio of ottla to
- * Kafka.
+ * Both warm up for each row, and then their measurements alternate. The output contains the medians
+ * and the ratio of ottla to Kafka.
  */
 
 import { execFileSync } from 'node:child_process';
@@ -23,7 +23,9 @@ import { startAndMeasure } from './start';
 import { measureStorage } from './storage';
 import { KAFKA, OTTLA, type Target, type TargetKind } from './targets';
 import { withTls } from './tls';
+import { roundOn } from './usage';
 import { measureValidation } from './validation';
+import { warmUp, warmUpText } from './warm-up';
 
 /** The values of one figure for each target, one per repetition. */
 interface Series {
@@ -32,6 +34,8 @@ interface Series {
 }
 
 const START_ROW = 'footprint: start on an empty folder';
+const VALIDATION_ROW = 'validation of batches';
+const WARM_UP_PERIOD_SECONDS = 5;
 
 void main();
 
@@ -48,7 +52,7 @@ async function main(): Promise<void> {
     case 'floor':
       return measureFloor(command.repetitions);
     case 'hostile':
-      return measureHostile(command.only);
+      return measureHostile(command.isSelected);
     case 'storage':
       return measureStorage(command);
     case 'groups':
@@ -57,12 +61,8 @@ async function main(): Promise<void> {
   }
 }
 
-async function measureRows({
-  measures,
-  isBesideKafka,
-  repetitions,
-  only,
-}: RowsCommand): Promise<void> {
+async function measureRows(command: RowsCommand): Promise<void> {
+  const { measures, isBesideKafka, repetitions, isSelected } = command;
   const kinds = [OTTLA, ...(isBesideKafka ? [KAFKA] : [])];
   const clusters = [OTTLA_CLUSTER, ...(isBesideKafka ? [KAFKA_CLUSTER] : [])];
   for (const kind of kinds) {
@@ -72,25 +72,25 @@ async function measureRows({
   const load = new LoadProcess();
   const second = new LoadProcess();
   try {
-    const named = ({ name }: Row): boolean => only === undefined || name.includes(only);
-    const encrypted = tlsRows().filter(named);
+    const named = ({ name }: Row): boolean => isSelected(name);
     if (measures === 'groups') {
-      return await measureAll(kinds, groupRows().filter(named), repetitions, load);
+      return await measureAll(kinds, groupRows().filter(named), command, load);
     }
     const alone = rows(second).filter(named);
+    const encrypted = tlsRows().filter(named);
     const replicated = replicatedRows().filter(named);
-    const measuresStart = START_ROW.includes(only ?? '');
     // Only ottla gets the hostile requests, so they are no part of a comparison.
-    const hostile = isBesideKafka ? [] : hostileRows(only);
-    if ([...alone, ...encrypted, ...replicated, ...hostile].length === 0 && !measuresStart) {
-      throw new Error(`no row's name has '${only}'`);
+    const hostile = isBesideKafka ? [] : hostileRows().filter(isSelected);
+    const others = [START_ROW, VALIDATION_ROW].filter(isSelected);
+    if ([alone, encrypted, replicated, hostile, others].flat().length === 0) {
+      throw new Error('--only selects no row');
     }
-    if (measuresStart) await measureStarts(kinds, repetitions, load);
-    await measureAll(kinds, alone, repetitions, load);
-    await measureAll(kinds.map(withTls), encrypted, repetitions, load);
-    await measureAll(clusters, replicated, repetitions, load);
-    if (only === undefined) for (const line of measureValidation()) say(line);
-    if (hostile.length > 0) await measureHostile(only);
+    if (isSelected(START_ROW)) await measureStarts(kinds, repetitions, load);
+    await measureAll(kinds, alone, command, load);
+    await measureAll(kinds.map(withTls), encrypted, command, load);
+    await measureAll(clusters, replicated, command, load);
+    if (isSelected(VALIDATION_ROW)) await measureValidation(say);
+    if (hostile.length > 0) await measureHostile(isSelected);
   } finally {
     load.stop();
     second.stop();
@@ -100,19 +100,28 @@ async function measureRows({
 async function measureAll(
   kinds: readonly TargetKind[],
   wanted: readonly Row[],
-  repetitions: number,
+  { repetitions, maxWarmUpSeconds }: RowsCommand,
   load: LoadProcess,
 ): Promise<void> {
   if (wanted.length === 0) return;
+  const limits = { periodSeconds: WARM_UP_PERIOD_SECONDS, maxSeconds: maxWarmUpSeconds };
   const targets: Target[] = [];
   try {
     for (const kind of kinds) targets.push(await (await kind.prepare())());
     for (const row of wanted) {
+      const warmUps: string[] = [];
+      for (const target of targets) {
+        // The row itself is the warm-up. So it runs the same code, and leaves no data behind.
+        const rate = async () => (await row.run(target, load))[0]?.value ?? Number.NaN;
+        warmUps.push(
+          warmUpText(target.name, await warmUp(() => roundOn(target.pids, rate), limits)),
+        );
+      }
       const series = new Map<string, Series>();
       for (let round = 0; round < repetitions; round++) {
         for (const target of targets) note(series, target.name, await row.run(target, load));
       }
-      print(row.name, series);
+      print(row.name, warmUps.join(', '), series);
     }
   } finally {
     for (const target of targets) await target.stop();
@@ -136,7 +145,7 @@ async function measureStarts(
     const value = kind === KAFKA ? folderMebibytes(kafkaJars) : await installedPackageMebibytes();
     note(series, kind.name, [{ name: 'install size', unit: 'MiB', value, isBetterWhen: 'less' }]);
   }
-  print(START_ROW, series);
+  print(START_ROW, 'none, because each start is a new process', series);
 }
 
 function note(series: Map<string, Series>, target: string, figures: readonly Figure[]): void {
@@ -147,16 +156,17 @@ function note(series: Map<string, Series>, target: string, figures: readonly Fig
   }
 }
 
-function print(row: string, series: Map<string, Series>): void {
-  say(row);
+function print(row: string, warmUps: string, series: Map<string, Series>): void {
+  say(`${row}\n  ${'warm-up'.padEnd(12)} ${warmUps}`);
   for (const { figure, values } of series.values()) {
     const medians = [...values].map(([target, all]) => [target, median(all)] as const);
     const texts = medians.map(([target, value]) => `${target} ${short(value)} ${figure.unit}`);
     const [ours, theirs] = medians.map(([, value]) => value);
     const ratio =
-      ours === undefined || theirs === undefined ? '' : `  ratio ${(ours / theirs).toFixed(2)}`;
-    const better = ratio === '' ? '' : ` (better is ${figure.isBetterWhen})`;
-    say(`  ${figure.name.padEnd(12)} ${texts.join(', ')}${ratio}${better}`);
+      ours === undefined || theirs === undefined || figure.isBetterWhen === undefined
+        ? ''
+        : `  ratio ${(ours / theirs).toFixed(2)} (better is ${figure.isBetterWhen})`;
+    say(`  ${figure.name.padEnd(12)} ${texts.join(', ')}${ratio}`);
   }
 }
 

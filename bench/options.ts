@@ -3,13 +3,13 @@ import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { numberOf, oneOf } from '../compat-tests/support/command-line';
 
-export const USAGE = `npm run bench -- [--against kafka] [--repetitions 5] [--only TEXT]
+export const USAGE = `npm run bench -- [--against kafka] [--repetitions 5] [--only TEXT …] [--max-warm-up 300]
 npm run bench -- --against floor [--repetitions 5]
-npm run bench -- --hostile [--only TEXT]
+npm run bench -- --hostile [--only TEXT …]
 npm run bench -- --failover [--fault kill|stop|freeze] [--times 30] [--profile FILE] [--client wire|kafkajs]
-                 [--against kafka] [--kafka-times 10]
-npm run bench -- --curves [--repetitions 3] [--only NAME]
-npm run bench -- --groups [--against kafka] [--repetitions 5] [--only TEXT]
+                 [--against kafka] [--kafka-times 10] [--max-warm-up 30]
+npm run bench -- --curves [--repetitions 3] [--only NAME] [--max-warm-up 300]
+npm run bench -- --groups [--against kafka] [--repetitions 5] [--only TEXT …] [--max-warm-up 300]
 npm run bench -- --embedded [--repetitions 20]
 npm run bench -- --storage [--partitions 10000] [--only partitions|large|durable]
 
@@ -17,8 +17,9 @@ npm run bench -- --storage [--partitions 10000] [--only partitions|large|durable
                  floor: compares ottla with a minimal Node server and with \`node -e 0\`
   --repetitions  how often each row is measured; medians are printed
   --only         the rows whose name has that text
+  --max-warm-up  after how many seconds a broker is measured although its rate is not steady
   --hostile      what hostile and very large requests cost a healthy client, and the broker's memory
-  --curves       measures how ottla and Kafka scale, and draws the charts of docs/performance.md
+  --curves       measures how ottla and Kafka scale, and draws charts
   --embedded     how long one embedded node and three take to start and to stop
   --storage      restart and stop with many partitions and with a log of 100 GiB; the cost of --durable
   --groups       how consumer groups scale with their members and partitions
@@ -33,6 +34,17 @@ npm run bench -- --storage [--partitions 10000] [--only partitions|large|durable
 const FAULTS = ['kill', 'stop', 'freeze'] as const;
 export type Fault = (typeof FAULTS)[number];
 
+const ONLY = { type: 'string', multiple: true } as const;
+const MAX_WARM_UP = { type: 'string', default: '300' } as const;
+
+/** Whether the options `--only` select the row with this name. */
+export type Selection = (name: string) => boolean;
+
+const selectionOf =
+  (texts: readonly string[] = ['']): Selection =>
+  (name) =>
+    texts.some((text) => name.includes(text));
+
 export interface FailoverCommand {
   readonly measures: 'failover';
   readonly fault: Fault;
@@ -43,6 +55,8 @@ export interface FailoverCommand {
   /** Additional lines of properties. */
   readonly settings: readonly string[];
   readonly client: 'wire' | 'kafkajs';
+  /** Before each fault. */
+  readonly maxWarmUpSeconds: number;
 }
 
 export interface FloorCommand {
@@ -52,23 +66,22 @@ export interface FloorCommand {
 
 interface HostileCommand {
   readonly measures: 'hostile';
-  /** Measures only the rows whose names contain this text. */
-  readonly only: string | undefined;
+  readonly isSelected: Selection;
 }
 
 export interface RowsCommand {
   readonly measures: 'rows' | 'groups';
   readonly isBesideKafka: boolean;
   readonly repetitions: number;
-  /** Measures only the rows whose names contain this text. */
-  readonly only: string | undefined;
+  readonly isSelected: Selection;
+  readonly maxWarmUpSeconds: number;
 }
 
 export interface CurvesCommand {
   readonly measures: 'curves';
   readonly repetitions: number;
-  /** Measures only the curves whose names contain this text. */
-  readonly only: string | undefined;
+  readonly isSelected: Selection;
+  readonly maxWarmUpSeconds: number;
 }
 
 export interface EmbeddedCommand {
@@ -110,22 +123,24 @@ function curvesCommand(args: readonly string[]): CurvesCommand {
     options: {
       curves: { type: 'boolean' },
       repetitions: { type: 'string', default: '3' },
-      only: { type: 'string' },
+      only: ONLY,
+      'max-warm-up': MAX_WARM_UP,
     },
   });
   return {
     measures: 'curves',
     repetitions: numberOf('repetitions', values.repetitions),
-    only: values.only,
+    isSelected: selectionOf(values.only),
+    maxWarmUpSeconds: numberOf('max-warm-up', values['max-warm-up']),
   };
 }
 
 function hostileCommand(args: readonly string[]): HostileCommand {
   const { values } = parseArgs({
     args: [...args],
-    options: { hostile: { type: 'boolean' }, only: { type: 'string' } },
+    options: { hostile: { type: 'boolean' }, only: ONLY },
   });
-  return { measures: 'hostile', only: values.only };
+  return { measures: 'hostile', isSelected: selectionOf(values.only) };
 }
 
 function embeddedCommand(args: readonly string[]): EmbeddedCommand {
@@ -163,6 +178,7 @@ function failoverCommand(args: readonly string[]): FailoverCommand {
       'kafka-times': { type: 'string', default: '10' },
       profile: { type: 'string' },
       client: { type: 'string', default: 'wire' },
+      'max-warm-up': { ...MAX_WARM_UP, default: '30' },
     },
   });
   const kafkaTimes = numberOf('kafka-times', values['kafka-times']);
@@ -174,6 +190,7 @@ function failoverCommand(args: readonly string[]): FailoverCommand {
     profile: values.profile,
     settings: values.profile === undefined ? [] : settingsIn(values.profile),
     client: oneOf('client', ['wire', 'kafkajs'], values.client),
+    maxWarmUpSeconds: numberOf('max-warm-up', values['max-warm-up']),
   };
 }
 
@@ -184,7 +201,8 @@ function rowsCommand(args: readonly string[]): FloorCommand | RowsCommand {
       against: { type: 'string' },
       repetitions: { type: 'string', default: '5' },
       groups: { type: 'boolean' },
-      only: { type: 'string' },
+      only: ONLY,
+      'max-warm-up': MAX_WARM_UP,
     },
   });
   const repetitions = numberOf('repetitions', values.repetitions);
@@ -193,7 +211,8 @@ function rowsCommand(args: readonly string[]): FloorCommand | RowsCommand {
     measures: values.groups ? 'groups' : 'rows',
     isBesideKafka: isBesideKafka(values.against),
     repetitions,
-    only: values.only,
+    isSelected: selectionOf(values.only),
+    maxWarmUpSeconds: numberOf('max-warm-up', values['max-warm-up']),
   };
 }
 

@@ -21,18 +21,21 @@ export interface Figure {
   readonly name: string;
   readonly unit: string;
   readonly value: number;
-  readonly isBetterWhen: 'more' | 'less';
+  /** Missing if the figure is no result, and only helps to judge the others. */
+  readonly isBetterWhen?: 'more' | 'less';
 }
 
 export interface Row {
   readonly name: string;
+  /** The warm-up repeats this until the first figure is steady. */
   run(target: Target, load: LoadProcess): Promise<readonly Figure[]>;
 }
 
 const PARTITIONS = 4;
-const WARM_UP_SECONDS = 0.5;
-/** Three Java virtual machines on one computer need longer to compile their code. */
-const CLUSTER_WARM_UP_SECONDS = 4;
+/** The first requests for a new topic open files, and wait for followers. They are not measured. */
+const LEAD_IN_SECONDS = 0.5;
+/** A follower of Kafka pauses for a second if it asks before the leader knows the topic. */
+const CLUSTER_LEAD_IN_SECONDS = 1.5;
 const SECONDS = 2;
 const KIB = 1024;
 const MIB = 1024 * KIB;
@@ -90,23 +93,27 @@ interface Measured {
   readonly cpuSeconds: number;
 }
 
-async function measure(
-  target: Target,
-  load: LoadProcess,
-  job: Load,
-  seconds = target.pids.length === 1 ? WARM_UP_SECONDS : CLUSTER_WARM_UP_SECONDS,
-): Promise<Measured> {
+async function measure(target: Target, load: LoadProcess, job: Load): Promise<Measured> {
+  const seconds = target.pids.length === 1 ? LEAD_IN_SECONDS : CLUSTER_LEAD_IN_SECONDS;
   await load.run({ ...job, port: target.port, ...target.tls, seconds });
   const before = cpuSeconds(target.pids);
   const report = await load.run({ ...job, port: target.port, ...target.tls, seconds: SECONDS });
   return { report, cpuSeconds: cpuSeconds(target.pids) - before };
 }
 
+/** Near 100 %, the figures show the limit of the load process and not that of the broker. */
+const loadFigure = ({ cpuSeconds: cpu, seconds }: JobReport): Figure => ({
+  name: 'load process',
+  unit: '% of a core',
+  value: (100 * cpu) / seconds,
+});
+
 function throughput(bytes: number, { report, cpuSeconds: cpu }: Measured): Figure[] {
   const megabytes = bytes / 1e6;
   return [
     { name: 'throughput', unit: 'MB/s', value: megabytes / report.seconds, isBetterWhen: 'more' },
     { name: 'CPU', unit: 'ms/MB', value: (cpu * 1000) / megabytes, isBetterWhen: 'less' },
+    loadFigure(report),
   ];
 }
 
@@ -143,7 +150,7 @@ function fetchRow(recordBytes: number, batchBytes: number): Row {
         const records = Math.max(1, Math.floor((batchBytes - 61) / (recordBytes + 12)));
         const frames = ends.flatMap(({ partition, high }) => {
           const step = perFetch * records;
-          const count = Math.min(100, Math.floor((Number(high) - step) / step));
+          const count = Math.floor((Number(high) - step) / step);
           return Array.from({ length: Math.max(1, count) }, (_, at) =>
             fetchFrame(topic, partition, at * step, perFetch * batch.length),
           );
@@ -159,7 +166,7 @@ function fetchRow(recordBytes: number, batchBytes: number): Row {
   };
 }
 
-/** Writes batches until the partition contains `FETCHED_BYTES`. */
+/** Writes batches until the topic contains `FETCHED_BYTES`. */
 async function fill(
   target: Target,
   load: LoadProcess,
@@ -168,10 +175,9 @@ async function fill(
 ): Promise<void> {
   const frames = partitions.map((index) => produceFrame(topic, index, -1, batch));
   const job = { connections: 4, depth: 4, frames, errorAt: produceErrorAt(topic) };
-  for (let bytes = 0; bytes < FETCHED_BYTES; ) {
-    const report = await load.run({ ...job, port: target.port, seconds: 0.25 });
-    bytes += report.requests * batch.length;
-  }
+  // A number of requests and not a time, so that both brokers read from the same amount.
+  const requests = Math.ceil(FETCHED_BYTES / batch.length);
+  await load.run({ ...job, port: target.port, seconds: 600, requests });
 }
 
 function smallRow(name: string, connections: number, depth: number): Row {
@@ -191,6 +197,7 @@ function smallRow(name: string, connections: number, depth: number): Row {
         return [
           { name: 'requests', unit: '1/s', value: perSecond, isBetterWhen: 'more' },
           { name: 'CPU', unit: 'us/request', value: micros, isBetterWhen: 'less' },
+          loadFigure(report),
         ];
       }),
   };
@@ -235,7 +242,7 @@ function loopLagRow(second: LoadProcess): Row {
           port: target.port,
           connections: 4,
           depth: 5,
-          seconds: SECONDS + WARM_UP_SECONDS,
+          seconds: SECONDS + LEAD_IN_SECONDS,
           frames: partitions.map((index) => produceFrame(topic, index, -1, batch)),
           errorAt: produceErrorAt(topic),
         });
@@ -358,12 +365,7 @@ function transactionRow(producers: number): Row {
       withTopic(target, async (topic) => {
         const job = { topic, producers, partitions: PARTITIONS, records: RECORDS_A_TRANSACTION };
         const sizes = { recordBytes: KIB, batchBytes: 16 * KIB };
-        const { report, cpuSeconds: cpu } = await measure(
-          target,
-          load,
-          { ...job, ...sizes },
-          CLUSTER_WARM_UP_SECONDS,
-        );
+        const { report, cpuSeconds: cpu } = await measure(target, load, { ...job, ...sizes });
         const perSecond = report.requests / report.seconds;
         const micros = (cpu * 1e6) / report.requests;
         const [more, less] = ['more', 'less'] as const;
@@ -377,6 +379,7 @@ function transactionRow(producers: number): Row {
           },
           { name: 'CPU', unit: 'us/transaction', value: micros, isBetterWhen: less },
           ...latencyFigures(report),
+          loadFigure(report),
         ];
       }),
   };
@@ -409,7 +412,7 @@ export function replicatedRows(): readonly Row[] {
 export function rows(second: LoadProcess): readonly Row[] {
   const sizes = [100, KIB, 10 * KIB];
   const batches = [16 * KIB, MIB];
-  return [
+  const rows = [
     ...batches.flatMap((batch) => sizes.map((record) => produceRow(record, batch))),
     ...batches.flatMap((batch) => sizes.map((record) => fetchRow(record, batch))),
     smallRow('32 connections, one at a time', 32, 1),
@@ -421,4 +424,5 @@ export function rows(second: LoadProcess): readonly Row[] {
     transactionRow(1),
     transactionRow(8),
   ];
+  return rows.map((row) => ({ ...row, name: `one node: ${row.name}` }));
 }

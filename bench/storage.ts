@@ -9,12 +9,14 @@ import { segmentPath } from '../src/storage/files/names';
 import { batchOf, produceErrorAt, produceFrame } from './frames';
 import { LoadProcess } from './load';
 import type { StorageCommand } from './options';
-import { cpuSeconds, residentMebibytes } from './usage';
+import { cpuSeconds, residentMebibytes, roundOn } from './usage';
+import { warmUp, warmUpText } from './warm-up';
 
 const MIB = 1024 * 1024;
 const PARTITIONS_PER_TOPIC = 500;
 const SEGMENTS = 100;
 const SPARSE_BATCH_BYTES = 16 * MIB;
+const WARM_UP = { periodSeconds: 2, maxSeconds: 30 };
 
 export async function measureStorage({ parts, partitions }: StorageCommand): Promise<void> {
   if (parts.includes('partitions')) await inFolder((folder) => manyPartitions(folder, partitions));
@@ -92,9 +94,15 @@ async function produce(folder: string, flags: readonly string[]): Promise<void> 
     const frames = [produceFrame('t', 0, -1, batchOf(100, 1))];
     const job = { port: topic.port, depth: 1, seconds: 3, frames, errorAt: produceErrorAt('t') };
     for (const connections of [1, 64]) {
+      const rate = async (): Promise<number> => {
+        const { requests, seconds } = await load.run({ ...job, connections, seconds: 1 });
+        return requests / seconds;
+      };
+      const warmedUp = await warmUp(() => roundOn([ottla.server.pid], rate), WARM_UP);
       const { requests, seconds, latency } = await load.run({ ...job, connections });
       const latencies = `p50 ${latency.p50.toFixed(2)} ms, p99 ${latency.p99.toFixed(2)} ms`;
       row(`${connections} at a time`, `${Math.round(requests / seconds)} requests/s, ${latencies}`);
+      row('', warmUpText('warm-up', warmedUp));
     }
   } finally {
     load.stop();

@@ -34,6 +34,13 @@ export interface TargetKind {
   prepare(): Promise<() => Promise<Target>>;
 }
 
+/** The heap and the other options that Kafka's own start script gives to the JVM. */
+export const KAFKA_JVM_OPTIONS = [
+  ...['-Xmx1g', '-Xms1g', '-XX:+UseG1GC', '-XX:MaxGCPauseMillis=20'],
+  ...['-XX:InitiatingHeapOccupancyPercent=35', '-XX:+ExplicitGCInvokesConcurrent'],
+  '-XX:MaxInlineLevel=15',
+];
+
 export const OTTLA: TargetKind = {
   name: 'ottla',
   missing: async () => undefined,
@@ -50,7 +57,7 @@ export const OTTLA: TargetKind = {
   },
 };
 
-/** Apache Kafka 4.4 with its default settings and a heap of 1 GiB. */
+/** Apache Kafka 4.4 with its default settings. */
 export const KAFKA: TargetKind = {
   name: 'kafka',
   missing: missingKafka,
@@ -65,7 +72,7 @@ export const KAFKA: TargetKind = {
     );
     await formatKafka(file);
     return async () => {
-      const server = startKafka(file, ['-Xmx1g', '-Xms1g']);
+      const server = startKafka(file, KAFKA_JVM_OPTIONS);
       await untilOpen(port, server);
       return target('kafka', port, [server.pid], async () => {
         await server.stop();

@@ -12,7 +12,7 @@ import { formatOttla, startOttlaNode, temporaryFolder } from '../compat-tests/su
 import type { Server } from '../compat-tests/support/process';
 import { wallMs } from '../src/base/times';
 import { generateCertificate } from '../src/platform/generate-certificate';
-import { KAFKA, type TargetKind, target } from './targets';
+import { KAFKA, KAFKA_JVM_OPTIONS, type TargetKind, target } from './targets';
 
 export const withTls = (kind: TargetKind): TargetKind => ({
   ...kind,
@@ -30,7 +30,7 @@ export const withTls = (kind: TargetKind): TargetKind => ({
     await (kind === KAFKA ? formatKafka(file) : formatOttla(file, 'benchmark-with-tls-00A'));
     return async () => {
       const server: Server =
-        kind === KAFKA ? startKafka(file, ['-Xmx1g', '-Xms1g']) : await startOttlaNode(file);
+        kind === KAFKA ? startKafka(file, KAFKA_JVM_OPTIONS) : await startOttlaNode(file);
       await untilOpen(port, server);
       const plain = await target(kind.name, port, [server.pid], () =>
         server.stop().then(folder.end),

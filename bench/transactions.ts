@@ -12,6 +12,7 @@ import { Errors, errorName } from '../src/protocol/errors';
 import { recordCount, setCrc } from '../src/protocol/records/batch';
 import { buildBatch } from '../src/protocol/records/builder';
 import { type JobReport, percentiles, type TransactionJob } from './job';
+import { cpuSeconds } from './usage';
 import { WireClient } from './wire-client';
 
 const TRANSACTIONAL_ID_KEY = 1;
@@ -38,19 +39,20 @@ export async function runTransactions(job: TransactionJob): Promise<JobReport> {
   );
   const samples: number[] = [];
   const errors: Record<string, number> = {};
-  let startedAt = performance.now();
+  let [startCpu, startedAt] = [0, performance.now()];
   try {
     for (const producer of producers) await producer.init();
-    startedAt = performance.now();
+    [startCpu, startedAt] = [cpuSeconds([process.pid]), performance.now()];
     const endsAt = startedAt + job.seconds * 1000;
     await Promise.all(producers.map((producer) => transactUntil(endsAt, producer, samples)));
   } catch (error) {
     errors[error instanceof Error ? error.message : String(error)] = 1;
   }
   const seconds = (performance.now() - startedAt) / 1000;
+  const cpu = cpuSeconds([process.pid]) - startCpu;
   for (const producer of producers) producer.close();
   const latency = percentiles(Float64Array.from(samples));
-  return { requests: samples.length, receivedBytes: 0, seconds, latency, errors };
+  return { requests: samples.length, receivedBytes: 0, seconds, cpuSeconds: cpu, latency, errors };
 }
 
 async function transactUntil(endsAt: number, producer: Producer, samples: number[]): Promise<void> {

@@ -4,6 +4,7 @@
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { systemErrorCode } from '../src/base/system-error';
+import type { Round } from './warm-up';
 
 /** The CPU seconds that all threads of these processes have used so far. */
 export const cpuSeconds = (pids: readonly number[]): number =>
@@ -21,6 +22,34 @@ export const resetPeakMemory = (pid: number): void => writeFileSync(`/proc/${pid
 
 /** The CPU seconds that the main thread has used so far. 0 if the process has ended. */
 export const mainThreadSeconds = (pid: number): number => threadSeconds(pid, pid);
+
+/** Runs one round of a warm-up on these processes. `load` returns the rate that it reached. */
+export async function roundOn(
+  pids: readonly number[],
+  load: () => Promise<number>,
+): Promise<Round> {
+  const before = { ms: performance.now(), cpu: cpuSeconds(pids), compilers: compilerThreads(pids) };
+  const rate = await load();
+  let compilerSeconds = 0;
+  for (const [thread, seconds] of compilerThreads(pids)) {
+    compilerSeconds += Math.max(0, seconds - (before.compilers.get(thread) ?? 0));
+  }
+  const seconds = (performance.now() - before.ms) / 1000;
+  return { rate, seconds, cpuSeconds: cpuSeconds(pids) - before.cpu, compilerSeconds };
+}
+
+/** The CPU seconds of each thread in which a JVM compiles. A JVM adds and ends such threads. */
+function compilerThreads(pids: readonly number[]): Map<string, number> {
+  return new Map(
+    pids.flatMap((pid) =>
+      readdirSync(`/proc/${pid}/task`)
+        .filter((thread) =>
+          /^C[12] Compiler/.test(readIfRunning(`/proc/${pid}/task/${thread}/comm`)),
+        )
+        .map((thread) => [thread, threadSeconds(pid, thread)] as const),
+    ),
+  );
+}
 
 const threadSeconds = (pid: number, thread: number | string): number =>
   Number(readIfRunning(`/proc/${pid}/task/${thread}/schedstat`).split(' ')[0]) / 1e9;

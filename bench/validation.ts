@@ -2,8 +2,11 @@
 import { wallMs } from '../src/base/times';
 import { type ValidationSettings, validateAppend } from '../src/protocol/records/validate';
 import { batchOf } from './frames';
+import { roundOn } from './usage';
+import { warmUp, warmUpText } from './warm-up';
 
 const SECONDS = 0.5;
+const WARM_UP = { periodSeconds: 1, maxSeconds: 10 };
 const SETTINGS: ValidationSettings = {
   isCompacted: false,
   maxMessageBytes: 1_048_588,
@@ -15,26 +18,31 @@ const SETTINGS: ValidationSettings = {
   maxDecompressedBytes: 128 * 1024 * 1024,
 };
 
-/** Returns one line of text for each record size. */
-export function measureValidation(): string[] {
-  return [100, 1024, 10 * 1024].map((recordBytes) => {
+/** Says one line for each record size. */
+export async function measureValidation(say: (line: string) => void): Promise<void> {
+  for (const recordBytes of [100, 1024, 10 * 1024]) {
     const batch = batchOf(recordBytes, 16 * 1024);
-    const records = batch.readInt32BE(57);
-    const now = wallMs(Date.now());
-    let rounds = 0;
-    const startedAt = process.cpuUsage();
-    let micros = 0;
-    while (micros < SECONDS * 1e6) {
-      for (let at = 0; at < 100; at++) validateAppend(batch, SETTINGS, now);
-      rounds += 100;
-      const { user, system } = process.cpuUsage(startedAt);
-      micros = user + system;
-    }
-    const perBatch = micros / rounds;
-    const gigabytes = (batch.length * rounds) / micros / 1000;
-    return (
-      `validation, ${recordBytes} B records in 16 KiB batches: ${perBatch.toFixed(2)} us a batch, ` +
-      `${((perBatch * 1000) / records).toFixed(0)} ns a record, ${gigabytes.toFixed(2)} GB/s`
+    const round = () => roundOn([process.pid], async () => microsPerBatch(batch));
+    const warmedUp = warmUpText('warm-up', await warmUp(round, WARM_UP));
+    const micros = microsPerBatch(batch);
+    const perRecord = (micros * 1000) / batch.readInt32BE(57);
+    const gigabytes = batch.length / micros / 1000;
+    say(
+      `validation, ${recordBytes} B records in 16 KiB batches: ${micros.toFixed(2)} us a batch, ` +
+        `${perRecord.toFixed(0)} ns a record, ${gigabytes.toFixed(2)} GB/s; ${warmedUp}`,
     );
-  });
+  }
+}
+
+function microsPerBatch(batch: Buffer): number {
+  const now = wallMs(Date.now());
+  const startedAt = process.cpuUsage();
+  let [batches, micros] = [0, 0];
+  while (micros < SECONDS * 1e6) {
+    for (let at = 0; at < 100; at++) validateAppend(batch, SETTINGS, now);
+    batches += 100;
+    const { user, system } = process.cpuUsage(startedAt);
+    micros = user + system;
+  }
+  return micros / batches;
 }

@@ -1,5 +1,6 @@
 /** Draws a curve as SVG with Apache ECharts: the maximum load on the left, latencies on the right. */
 import type { Percentiles } from '../job';
+import type { WarmUp } from '../warm-up';
 import type { Curve } from './curves';
 
 export interface Measurement {
@@ -9,6 +10,7 @@ export interface Measurement {
   readonly maximum: number;
   /** At half of `maximum`. */
   readonly latency: Percentiles;
+  readonly warmedUp: WarmUp;
 }
 
 /** Readers with red-green colour blindness can tell these apart. */
@@ -39,11 +41,22 @@ export function drawChart(
   });
   const echarts: typeof import('echarts') = require('echarts');
   const chart = echarts.init(null, null, { renderer: 'svg', ssr: true, width: 900, height: 360 });
+  const unsteady = measurements
+    .filter(({ warmedUp }) => warmedUp.problem !== undefined)
+    .map(({ broker, point }) => `${broker} at ${point}`);
+  const subtext = unsteady.length === 0 ? '' : `not steady: ${unsteady.join(', ')}`;
   const nameTextStyle = { align: 'left' };
   chart.setOption({
     animation: false,
     backgroundColor: 'white',
-    title: { text: title, left: 'center', top: 5, textStyle: { fontSize: 14 } },
+    title: {
+      text: title,
+      subtext,
+      itemGap: 2,
+      left: 'center',
+      top: 5,
+      textStyle: { fontSize: 14 },
+    },
     legend: { bottom: 5 },
     grid: [70, 520].map((left) => ({ left, width: 340, top: 70, bottom: 70 })),
     xAxis: [0, 1].map((gridIndex) => ({

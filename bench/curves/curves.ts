@@ -27,8 +27,8 @@ export interface Curve {
   readonly axis: string;
   readonly unit: 'requests/s' | 'MB/s';
   readonly points: readonly number[];
-  /** Before the first point. The first curve needs more than the others, because Kafka is cold. */
-  readonly warmUpSeconds?: number;
+  /** The load writes so much that each round needs a new topic. Otherwise the disk is the limit. */
+  readonly fillsDisk?: boolean;
   prepare(point: number, target: Target, load: LoadProcess): Promise<PointLoad>;
 }
 
@@ -56,6 +56,8 @@ const produceLoad = (topic: string, partitions: number, batch: Buffer) => ({
   errorAt: produceErrorAt(topic),
 });
 
+let batchTopics = 0;
+
 export const CURVES: readonly Curve[] = [
   {
     name: 'connections',
@@ -63,7 +65,6 @@ export const CURVES: readonly Curve[] = [
     axis: 'connections',
     unit: 'requests/s',
     points: [1, 10, 100, 1000, 5000],
-    warmUpSeconds: 45,
     async prepare(connections, target) {
       const topic = `connections-${connections}`;
       await createTopic(target, topic, 4);
@@ -76,8 +77,9 @@ export const CURVES: readonly Curve[] = [
     axis: 'bytes per batch',
     unit: 'MB/s',
     points: [100, KIB, 16 * KIB, 128 * KIB, MIB, 4 * MIB],
+    fillsDisk: true,
     async prepare(bytes, target) {
-      const topic = `batches-${bytes}`;
+      const topic = `batches-${batchTopics++}`;
       await createTopic(target, topic, 4, { 'max.message.bytes': 5 * MIB });
       // The headers of a batch and a record take about 70 bytes.
       const batch = batchOf(Math.min(bytes - 70, KIB), bytes);

@@ -1,23 +1,25 @@
 /**
  * `npm run bench -- --curves` measures ottla and Apache Kafka at each point of each curve, prints
- * the results and draws the charts of docs/performance.md.
+ * the results and draws a chart for each curve.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Job, JobReport } from '../job';
 import { LoadProcess } from '../load';
 import { median } from '../median';
 import type { CurvesCommand } from '../options';
 import { KAFKA, OTTLA, type Target } from '../targets';
+import { roundOn } from '../usage';
+import { warmUp, warmUpText } from '../warm-up';
 import { drawChart, type Measurement } from './chart';
-import { CURVES, type Curve } from './curves';
+import { CURVES, type Curve, type PointLoad } from './curves';
 
-const CHARTS = join(__dirname, '../../docs/performance');
+const CHARTS = join(__dirname, 'charts');
 const SECONDS = 1;
-/** At the first point of a curve, both brokers still compile the code for its requests. */
-const FIRST_WARM_UP_SECONDS = 10;
+const WARM_UP_PERIOD_SECONDS = 3;
 
-export async function measureCurves({ repetitions, only }: CurvesCommand): Promise<void> {
-  const curves = CURVES.filter(({ name }) => name.includes(only ?? ''));
+export async function measureCurves(command: CurvesCommand): Promise<void> {
+  const curves = CURVES.filter(({ name }) => command.isSelected(name));
   if (curves.length === 0)
     throw new Error(`the curves are ${CURVES.map(({ name }) => name).join(', ')}`);
   const reason = await KAFKA.missing();
@@ -34,12 +36,14 @@ export async function measureCurves({ repetitions, only }: CurvesCommand): Promi
       const measurements: Measurement[] = [];
       for (const point of curve.points) {
         for (const target of targets) {
-          const measurement = await measurePoint(curve, point, target, load, repetitions);
+          const measurement = await measurePoint(curve, point, target, load, command);
           print(curve, measurement);
           measurements.push(measurement);
         }
       }
-      writeFileSync(join(CHARTS, `${curve.name}.svg`), drawChart(curve, measurements));
+      const file = join(CHARTS, `${curve.name}.svg`);
+      writeFileSync(file, drawChart(curve, measurements));
+      process.stdout.write(`  chart: ${file}\n`);
     }
   } finally {
     load.stop();
@@ -53,30 +57,46 @@ async function measurePoint(
   point: number,
   target: Target,
   load: LoadProcess,
-  repetitions: number,
+  { repetitions, maxWarmUpSeconds }: CurvesCommand,
 ): Promise<Measurement> {
-  const prepared = await curve.prepare(point, target, load);
-  const job = { ...prepared.job, port: target.port, seconds: SECONDS };
-  if (point === curve.points[0]) {
-    const seconds = curve.warmUpSeconds ?? FIRST_WARM_UP_SECONDS;
-    await load.run({ ...job, depth: 8, seconds });
-  }
-  // The first request for a partition or a segment may have to open files.
-  await load.run({ ...job, requests: job.frames.length * 2, seconds: FIRST_WARM_UP_SECONDS });
+  let prepared = await curve.prepare(point, target, load);
+  const deleteTopic = async ({ topic }: PointLoad): Promise<void> => {
+    if (topic !== undefined) await target.admin.deleteTopics({ topics: [topic], timeout: 30_000 });
+  };
+  const run = async (job: Pick<Job, 'seconds' | 'rate'>): Promise<JobReport> => {
+    if (curve.fillsDisk) {
+      await deleteTopic(prepared);
+      prepared = await curve.prepare(point, target, load);
+      // The first request for a partition has to open files.
+      const requests = prepared.job.frames.length;
+      await load.run({ ...prepared.job, port: target.port, requests, seconds: 10 });
+    }
+    return load.run({ ...prepared.job, port: target.port, ...job });
+  };
+  const maximum = async (): Promise<number> => {
+    const { requests, seconds } = await run({ seconds: SECONDS });
+    return requests / seconds;
+  };
+  const limits = { periodSeconds: WARM_UP_PERIOD_SECONDS, maxSeconds: maxWarmUpSeconds };
+  const warmedUp = await warmUp(() => roundOn(target.pids, maximum), limits);
   const rates: number[] = [];
-  for (let round = 0; round < repetitions; round++) {
-    const { requests, seconds } = await load.run(job);
-    rates.push(requests / seconds);
-  }
+  while (rates.length < repetitions) rates.push(await maximum());
   const rate = median(rates);
-  const { latency } = await load.run({ ...job, rate: rate / 2, seconds: 2 * SECONDS });
-  if (prepared.topic !== undefined)
-    await target.admin.deleteTopics({ topics: [prepared.topic], timeout: 30_000 });
-  return { broker: target.name, point, maximum: rate * (prepared.unitsPerRequest ?? 1), latency };
+  const { latency } = await run({ rate: rate / 2, seconds: 2 * SECONDS });
+  await deleteTopic(prepared);
+  const units = rate * (prepared.unitsPerRequest ?? 1);
+  return { broker: target.name, point, maximum: units, latency, warmedUp };
 }
 
-function print({ axis, unit }: Curve, { broker, point, maximum, latency }: Measurement): void {
+function print(
+  { axis, unit }: Curve,
+  { broker, point, maximum, latency, warmedUp }: Measurement,
+): void {
   const [p50, p99, p999] = [latency.p50, latency.p99, latency.p999].map((ms) => ms.toFixed(2));
-  const atHalf = `at half of that p50 ${p50} ms, p99 ${p99} ms, p99.9 ${p999} ms`;
-  process.stdout.write(`  ${point} ${axis}: ${broker} ${maximum.toFixed(1)} ${unit}; ${atHalf}\n`);
+  const parts = [
+    `${point} ${axis}: ${broker} ${maximum.toFixed(1)} ${unit}`,
+    `at half of that p50 ${p50} ms, p99 ${p99} ms, p99.9 ${p999} ms`,
+    warmUpText('warm-up', warmedUp),
+  ];
+  process.stdout.write(`  ${parts.join('; ')}\n`);
 }

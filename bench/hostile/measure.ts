@@ -3,6 +3,7 @@
  * writes to it. The fuzzer counts work; this sees what counters cannot, such as hash collisions.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Selection } from '../options';
 import { cpuSeconds, peakMebibytes, resetPeakMemory } from '../usage';
 import { type Attack, KNOWN_ATTACKS, ORDINARY_REQUESTS, sizeText } from './attacks';
 import { BUSY_CONNECTIONS, NEW_CONNECTIONS, roundTripsUntilAnswered } from './new-connections';
@@ -28,16 +29,14 @@ interface Result {
   readonly faults: readonly string[];
 }
 
-/** Returns the names of the rows that contain the text. */
-export const hostileRows = (only = ''): string[] =>
-  [...attacks().map(({ name }) => name), CONNECTIONS_ROW].filter((name) => name.includes(only));
+export const hostileRows = (): string[] => [...attacks().map(({ name }) => name), CONNECTIONS_ROW];
 
 const attacks = (): Attack[] => [...KNOWN_ATTACKS, ...ORDINARY_REQUESTS];
 
 /** Sets the exit code to 1 if a row has a fault. */
-export async function measureHostile(only: string | undefined): Promise<void> {
-  const names = hostileRows(only);
-  if (names.length === 0) throw new Error(`no row's name has '${only}'`);
+export async function measureHostile(isSelected: Selection): Promise<void> {
+  const names = hostileRows().filter(isSelected);
+  if (names.length === 0) throw new Error('--only selects no row');
   const failed: string[] = [];
   const report = (name: string, { lines, faults }: Result): void => {
     say([name, ...lines, ...faults.map((fault) => `FAILED: ${fault}`)].join('\n  '));
