@@ -13,7 +13,7 @@ import {
 } from '../compat-tests/support/apache-kafka';
 import { formatOttla, startOttlaNode, temporaryFolder } from '../compat-tests/support/ottla';
 import type { Server } from '../compat-tests/support/process';
-import { KAFKA_JVM_OPTIONS, type TargetKind, target } from './targets';
+import { KAFKA_JVM_OPTIONS, SOCKET_SETTINGS, type TargetKind, target } from './targets';
 
 const IDS = [1, 2, 3] as const;
 
@@ -148,6 +148,7 @@ function properties(
     'controller.listener.names=CONTROLLER',
     'listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT',
     `log.dirs=${join(folder, `data-${id}`)}`,
+    ...SOCKET_SETTINGS,
     ...settings,
     '',
   ].join('\n');

@@ -52,7 +52,7 @@ async function main(): Promise<void> {
     case 'floor':
       return measureFloor(command.repetitions);
     case 'hostile':
-      return measureHostile(command.isSelected);
+      return measureHostile(command.isSelected, command.isWholeFuzzer);
     case 'storage':
       return measureStorage(command);
     case 'groups':

@@ -5,7 +5,7 @@ import { numberOf, oneOf } from '../compat-tests/support/command-line';
 
 export const USAGE = `npm run bench -- [--against kafka] [--repetitions 5] [--only TEXT …] [--max-warm-up 300]
 npm run bench -- --against floor [--repetitions 5]
-npm run bench -- --hostile [--only TEXT …]
+npm run bench -- --hostile [--whole-fuzzer] [--only TEXT …]
 npm run bench -- --failover [--fault kill|stop|freeze] [--times 30] [--profile FILE] [--client wire|kafkajs]
                  [--against kafka] [--kafka-times 10] [--max-warm-up 30]
 npm run bench -- --curves [--repetitions 3] [--only NAME] [--max-warm-up 300]
@@ -19,6 +19,7 @@ npm run bench -- --storage [--partitions 10000] [--only partitions|large|durable
   --only         the rows whose name has that text
   --max-warm-up  after how many seconds a broker is measured although its rate is not steady
   --hostile      what hostile and very large requests cost a healthy client, and the broker's memory
+  --whole-fuzzer makes a row of each of the fuzzer's requests, not only of the costliest
   --curves       measures how ottla and Kafka scale, and draws charts
   --embedded     how long one embedded node and three take to start and to stop
   --storage      restart and stop with many partitions and with a log of 100 GiB; the cost of --durable
@@ -66,6 +67,7 @@ export interface FloorCommand {
 
 interface HostileCommand {
   readonly measures: 'hostile';
+  readonly isWholeFuzzer: boolean;
   readonly isSelected: Selection;
 }
 
@@ -138,9 +140,13 @@ function curvesCommand(args: readonly string[]): CurvesCommand {
 function hostileCommand(args: readonly string[]): HostileCommand {
   const { values } = parseArgs({
     args: [...args],
-    options: { hostile: { type: 'boolean' }, only: ONLY },
+    options: { hostile: { type: 'boolean' }, 'whole-fuzzer': { type: 'boolean' }, only: ONLY },
   });
-  return { measures: 'hostile', isSelected: selectionOf(values.only) };
+  return {
+    measures: 'hostile',
+    isWholeFuzzer: values['whole-fuzzer'] === true,
+    isSelected: selectionOf(values.only),
+  };
 }
 
 function embeddedCommand(args: readonly string[]): EmbeddedCommand {

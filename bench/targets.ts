@@ -41,6 +41,16 @@ export const KAFKA_JVM_OPTIONS = [
   '-XX:MaxInlineLevel=15',
 ];
 
+/**
+ * ottla lets the system size its socket buffers. Kafka's default of 100 KiB would slow down its
+ * large requests and its replication, so it gets the same.
+ */
+export const SOCKET_SETTINGS = [
+  'socket.send.buffer.bytes=-1',
+  'socket.receive.buffer.bytes=-1',
+  'replica.socket.receive.buffer.bytes=-1',
+];
+
 export const OTTLA: TargetKind = {
   name: 'ottla',
   missing: async () => undefined,
@@ -57,7 +67,7 @@ export const OTTLA: TargetKind = {
   },
 };
 
-/** Apache Kafka 4.4 with its default settings. */
+/** Apache Kafka 4.4 with its default settings, except for the socket buffers. */
 export const KAFKA: TargetKind = {
   name: 'kafka',
   missing: missingKafka,
@@ -66,10 +76,8 @@ export const KAFKA: TargetKind = {
     const [port, controllerPort] = [await freePort(), await freePort()];
     const file = join(folder.path, 'server.properties');
     const logs = join(folder.path, 'logs');
-    writeFileSync(
-      file,
-      kafkaProperties({ folder: logs, port, controllerPort, hasStaticVoters: true }),
-    );
+    const node = { folder: logs, port, controllerPort, hasStaticVoters: true };
+    writeFileSync(file, kafkaProperties(node) + SOCKET_SETTINGS.join('\n'));
     await formatKafka(file);
     return async () => {
       const server = startKafka(file, KAFKA_JVM_OPTIONS);

@@ -12,7 +12,7 @@ import { formatOttla, startOttlaNode, temporaryFolder } from '../compat-tests/su
 import type { Server } from '../compat-tests/support/process';
 import { wallMs } from '../src/base/times';
 import { generateCertificate } from '../src/platform/generate-certificate';
-import { KAFKA, KAFKA_JVM_OPTIONS, type TargetKind, target } from './targets';
+import { KAFKA, KAFKA_JVM_OPTIONS, SOCKET_SETTINGS, type TargetKind, target } from './targets';
 
 export const withTls = (kind: TargetKind): TargetKind => ({
   ...kind,
@@ -26,7 +26,8 @@ export const withTls = (kind: TargetKind): TargetKind => ({
       .replace(/listeners=/g, `$&SSL://localhost:${tlsPort},`)
       .replace('protocol.map=', '$&SSL:SSL,');
     writeFileSync(keyStore, key + certificate);
-    writeFileSync(file, `${properties}ssl.keystore.type=PEM\nssl.keystore.location=${keyStore}\n`);
+    const more = ['ssl.keystore.type=PEM', `ssl.keystore.location=${keyStore}`, ...SOCKET_SETTINGS];
+    writeFileSync(file, properties + more.join('\n'));
     await (kind === KAFKA ? formatKafka(file) : formatOttla(file, 'benchmark-with-tls-00A'));
     return async () => {
       const server: Server =

@@ -7,6 +7,7 @@ import { Reader } from '../../src/protocol/codec/reader';
 import { Errors, errorName } from '../../src/protocol/errors';
 import { readResponseHeader, writeRequestFrame } from '../../src/protocol/header';
 import { buildBatch } from '../../src/protocol/records/builder';
+import { hostileRequests } from '../../test/support/hostile-requests';
 import { batchOf } from '../frames';
 import { RawConnection } from './raw-connection';
 import { createTopics, creationOf, USER, type Victim } from './victim';
@@ -34,7 +35,7 @@ export interface Outcome {
 }
 
 /** Where a request is sent, and how far the client has logged in there. */
-type Stage = 'no login' | 'before login' | 'during login' | 'after login' | 'controller';
+type Stage = 'no login' | 'during login' | 'after login' | 'controller';
 
 const MIB = 1024 * 1024;
 const LONG_NAME = 'n'.repeat(32_000);
@@ -83,7 +84,7 @@ async function connectionAt(victim: Victim, stage: Stage): Promise<RawConnection
     const { isServed, text } = outcomeOf(api, 1, await connection.ask(frameOf(api, 1, body)));
     if (!isServed) throw new Error(`${api.name} failed: ${text}`);
   };
-  if (stage !== 'before login') await step(apis.SaslHandshake, { mechanism: 'PLAIN' });
+  await step(apis.SaslHandshake, { mechanism: 'PLAIN' });
   if (stage === 'after login') {
     const authBytes = Buffer.from(`\0${USER.name}\0${USER.password}`);
     await step(apis.SaslAuthenticate, { authBytes });
@@ -252,6 +253,35 @@ export const KNOWN_ATTACKS: readonly Attack[] = [
     ),
   },
 ];
+
+/** The kinds of the fuzzer's requests that cost the broker most. Each comes in several sizes. */
+export const COSTLIEST: readonly RegExp[] = [
+  /^Metadata 13: \d+ different \/topics$/,
+  /^CreateTopics 7: \d+ different \/topics$/,
+  /^DescribeConfigs 4: \d+ equal \/resources$/,
+  /^DescribeGroups 6: \d+ different \/groups$/,
+  /^DescribeGroups 6: \d+ \/groups with colliding names$/,
+  /^JoinGroup 9: \d+ different \/protocols$/,
+  /^OffsetCommit 9: \d+ equal \/topics\/partitions$/,
+  /^Produce 12: \d+ equal \/topicData\/partitionData$/,
+];
+
+/** The costliest requests of the fuzzer, or all of them. */
+export const fuzzerAttacks = (isAll: boolean): Attack[] =>
+  hostileRequests()
+    .filter(({ name }) => isAll || COSTLIEST.some((pattern) => pattern.test(name)))
+    .map(({ name, api, version, listeners, frame }) => ({
+      name: `fuzzer: ${name}`,
+      async aim(victim) {
+        await createTopics(victim.client, ['topic'], 1);
+        await victim.client.askAny(apis.FindCoordinator, { coordinatorKeys: ['group'] });
+        const { topics } = await victim.client.askAny(apis.Metadata, {
+          topics: [{ name: 'topic' }],
+        });
+        const stage = listeners.includes('broker') ? 'no login' : 'controller';
+        return shotOf(victim, stage, api, version, frame({ topicId: topics[0]?.topicId }));
+      },
+    }));
 
 const MANY_TOPICS = times(10_000, (index) => `one-of-many-topics-${index}`);
 

@@ -5,7 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Selection } from '../options';
 import { cpuSeconds, peakMebibytes, resetPeakMemory } from '../usage';
-import { type Attack, KNOWN_ATTACKS, ORDINARY_REQUESTS, sizeText } from './attacks';
+import { type Attack, fuzzerAttacks, KNOWN_ATTACKS, ORDINARY_REQUESTS, sizeText } from './attacks';
 import { BUSY_CONNECTIONS, NEW_CONNECTIONS, roundTripsUntilAnswered } from './new-connections';
 import { HealthyClient, startVictim, type Victim } from './victim';
 
@@ -29,14 +29,22 @@ interface Result {
   readonly faults: readonly string[];
 }
 
-export const hostileRows = (): string[] => [...attacks().map(({ name }) => name), CONNECTIONS_ROW];
+export const hostileRows = (): string[] => [
+  ...allAttacks(false).map(({ name }) => name),
+  CONNECTIONS_ROW,
+];
 
-const attacks = (): Attack[] => [...KNOWN_ATTACKS, ...ORDINARY_REQUESTS];
+const allAttacks = (isWholeFuzzer: boolean): Attack[] => [
+  ...KNOWN_ATTACKS,
+  ...fuzzerAttacks(isWholeFuzzer),
+  ...ORDINARY_REQUESTS,
+];
 
 /** Sets the exit code to 1 if a row has a fault. */
-export async function measureHostile(isSelected: Selection): Promise<void> {
-  const names = hostileRows().filter(isSelected);
-  if (names.length === 0) throw new Error('--only selects no row');
+export async function measureHostile(isSelected: Selection, isWholeFuzzer = false): Promise<void> {
+  const attacks = allAttacks(isWholeFuzzer).filter(({ name }) => isSelected(name));
+  const rowCount = attacks.length + Number(isSelected(CONNECTIONS_ROW));
+  if (rowCount === 0) throw new Error('--only selects no row');
   const failed: string[] = [];
   const report = (name: string, { lines, faults }: Result): void => {
     say([name, ...lines, ...faults.map((fault) => `FAILED: ${fault}`)].join('\n  '));
@@ -46,24 +54,29 @@ export async function measureHostile(isSelected: Selection): Promise<void> {
   let victim: Victim | undefined;
   let previous: Attack | undefined;
   try {
-    for (const attack of attacks().filter(({ name }) => names.includes(name))) {
+    for (const attack of attacks) {
       // A process that has grown before hides the next growth. But 10,000 topics take long to create.
       const isShared = attack.isOrdinary && attack.prepare === previous?.prepare;
       if (victim === undefined || !isShared) {
         await victim?.end();
         victim = await startVictim();
-        await attack.prepare?.(victim);
       }
-      const { isUsable, ...result } = await measureAttack(attack, victim, healthy);
-      report(attack.name, result);
-      previous = isUsable ? attack : undefined;
+      previous = undefined;
+      try {
+        if (!isShared) await attack.prepare?.(victim);
+        const { isUsable, ...result } = await measureAttack(attack, victim, healthy);
+        report(attack.name, result);
+        if (isUsable) previous = attack;
+      } catch (error) {
+        report(attack.name, { lines: [lastWords(victim)], faults: [`no measurement: ${error}`] });
+      }
     }
   } finally {
     healthy.end();
     await victim?.end();
   }
-  if (names.includes(CONNECTIONS_ROW)) report(CONNECTIONS_ROW, await measureConnections());
-  const summary = `${names.length - failed.length} of ${names.length} rows met their targets`;
+  if (isSelected(CONNECTIONS_ROW)) report(CONNECTIONS_ROW, await measureConnections());
+  const summary = `${rowCount - failed.length} of ${rowCount} rows met their targets`;
   say([summary, ...failed].join('\n  '));
   if (failed.length > 0) process.exitCode = 1;
 }
@@ -91,9 +104,8 @@ async function measureAttack(
   const peak = peakMebibytes(pid);
   if (Number.isNaN(peak)) {
     await server.ended;
-    const lastWords = server.output.slice(before.log).slice(-1000).trim();
     const fault = `the broker crashed with exit code ${server.exitCode}`;
-    return { lines: [...lines, lastWords], faults: [fault], isUsable: false };
+    return { lines: [...lines, lastWords(victim)], faults: [fault], isUsable: false };
   }
   const extraMs = waits.longestMs - usual.medianMs;
   const [growth, maxGrowth] = [peak - before.memory, maxGrowthMebibytes(shot.bytes)];
@@ -116,6 +128,9 @@ async function measureAttack(
   return { lines, faults, isUsable: outcome !== undefined && failure === undefined };
 }
 
+const lastWords = ({ server }: Victim): string =>
+  `the log ends with: ${server.stderr.slice(-800).trim()}`;
+
 async function measureConnections(): Promise<Result> {
   const victim = await startVictim();
   try {
@@ -128,6 +143,8 @@ async function measureConnections(): Promise<Result> {
       lines: [`the last one was answered after ${text} (target ${MAX_ROUND_TRIPS})`],
       faults: roundTrips > MAX_ROUND_TRIPS ? [text] : [],
     };
+  } catch (error) {
+    return { lines: [lastWords(victim)], faults: [`${error}`] };
   } finally {
     await victim.end();
   }
