@@ -196,6 +196,13 @@ describe('the package', () => {
   });
 });
 
+test.each(['npm ci && npm start', 'npm ci && npm test'])(
+  'the README shows `%s` on its first screen',
+  (command) => {
+    expect(read('README.md').split('\n').slice(0, 25).join('\n')).toContain(command);
+  },
+);
+
 test('links in documents lead to existing files', () => {
   const broken = filesBelow('.')
     .filter((path) => path.endsWith('.md'))
