@@ -3,6 +3,7 @@
  * Standard output is only for the line that says that the broker is ready. An embedded broker
  * usually logs nothing, so the logging libraries are loaded only when they are needed.
  */
+import { safeFields, safeText } from './log-fields';
 import { LogLevels } from './log-levels';
 import type { Clock, LogFields, Logger, LogLevel } from './platform';
 
@@ -57,12 +58,13 @@ function loadPino(options: NodeLoggerOptions): import('pino').Logger {
 /** Logs nothing. */
 export const silentLogger: Logger = createLogger(() => undefined);
 
-type Timers = Pick<Clock, 'setTimer'>;
+type Timers = Pick<Clock, 'setTimer' | 'monotonicMs'>;
 type Write = (level: LogLevel, event: string, fields: LogFields) => void;
 
 /**
- * A logger that passes each line to `write` and ignores its errors. Without timers it cannot know
- * when a recurring problem has ended, so it logs each report.
+ * A logger that passes each line to `write` and ignores its errors. It limits the length of lines
+ * (`safeFields`), and how many there are of one event. Without timers it cannot know when a
+ * recurring problem or a flood has ended, so it logs each report.
  */
 export function createLogger(
   write: Write,
@@ -78,13 +80,18 @@ function loggerWith(
   conditions: Conditions | undefined,
   common: LogFields,
 ): Logger {
-  const log = (level: LogLevel, event: string, fields?: LogFields): void => {
-    if (!levels.allows(level, fields?.module ?? common.module)) return;
+  const writeSafely = (level: LogLevel, event: string, fields?: LogFields): void => {
     try {
-      write(level, event, fields === undefined ? common : { ...common, ...fields });
+      write(level, safeText(event), safeFields({ ...common, ...fields }));
     } catch {
       // Logging must never make the caller fail, for example if the pipe is closed.
     }
+  };
+  const log = (level: LogLevel, event: string, fields?: LogFields): void => {
+    if (!levels.allows(level, fields?.module ?? common.module)) return;
+    const leftOut = (lines: number): void => writeSafely(level, `left out: ${event}`, { lines });
+    if (level !== 'debug' && conditions?.isFlood(event, leftOut) === true) return;
+    writeSafely(level, event, fields);
   };
   return {
     log,
@@ -93,8 +100,13 @@ function loggerWith(
     warn: (event, fields) => log('warn', event, fields),
     error: (event, fields) => log('error', event, fields),
     recurring: (level, event, fields, subject = '') => {
-      const ended = (times: number): void => log(level, `resolved: ${event}`, { ...fields, times });
-      if (conditions?.isMetAgain(event, subject, ended) !== true) log(level, event, fields);
+      if (conditions?.isMetAgain(event, subject) === true) return;
+      // The fields are kept until the problem ends.
+      const kept = safeFields(fields ?? {});
+      conditions?.watch(event, subject, (times) => {
+        log(level, `resolved: ${event}`, { ...kept, times });
+      });
+      log(level, event, kept);
     },
     warnOncePerMinute: (event, fields, kind = '') => {
       if (conditions?.mute(event, kind) !== false) log('warn', event, fields);
@@ -112,32 +124,74 @@ const MAX_MUTED_KINDS = 100;
 
 /** Clients choose many subjects. Above this number, all new ones of an event count as one. */
 const MAX_SUBJECTS = 1_000;
+/** Subjects and kinds that start with this many equal characters count as one. */
+const MAX_KEY_LENGTH = 500;
+
+/** One request can cause a line for each of its elements. Debug lines have no limit. */
+const MAX_LINES_PER_EVENT = 1_000;
+const FLOOD_WINDOW_MS = 60_000;
+
+/** Joining makes a copy. A slice would keep the whole text in memory. */
+const keyOf = (event: string, subject: string): string =>
+  [event, subject.slice(0, MAX_KEY_LENGTH)].join('\n');
 
 /** The recurring problems that were reported recently. */
 class Conditions {
   readonly #timesMet = new Map<string, number>();
   /** By event. */
   readonly #mutedKinds = new Map<string, Set<string>>();
+  /** The number of lines of each event since `#windowStartMs`. */
+  #lines = new Map<string, number>();
+  #windowStartMs = 0;
 
   constructor(private readonly timers: Timers) {}
 
-  /** False for the first report. Calls `ended` later, unless it was the only report. */
-  isMetAgain(event: string, subject: string, ended: (times: number) => void): boolean {
-    const own = `${event}\n${subject}`;
-    const key = this.#timesMet.size < MAX_SUBJECTS || this.#timesMet.has(own) ? own : event;
-    const times = (this.#timesMet.get(key) ?? 0) + 1;
-    this.#timesMet.set(key, times);
-    if (times === 1) this.#lookLater(key, 1, ended);
-    return times > 1;
+  /** Counts a line. True if there are too many; then `leftOut` later gets their number. */
+  isFlood(event: string, leftOut: (lines: number) => void): boolean {
+    const nowMs = this.timers.monotonicMs();
+    if (nowMs - this.#windowStartMs >= FLOOD_WINDOW_MS) {
+      this.#lines = new Map();
+      this.#windowStartMs = nowMs;
+    }
+    const lines = this.#lines;
+    const count = (lines.get(event) ?? 0) + 1;
+    lines.set(event, count);
+    if (count === MAX_LINES_PER_EVENT + 1) {
+      this.timers.setTimer(this.#windowStartMs + FLOOD_WINDOW_MS - nowMs, () =>
+        leftOut((lines.get(event) ?? count) - MAX_LINES_PER_EVENT),
+      );
+    }
+    return count > MAX_LINES_PER_EVENT;
+  }
+
+  /** Counts a report of a problem that is watched. False if it is not. */
+  isMetAgain(event: string, subject: string): boolean {
+    const key = this.#keyOfProblem(event, subject);
+    const times = this.#timesMet.get(key);
+    if (times !== undefined) this.#timesMet.set(key, times + 1);
+    return times !== undefined;
+  }
+
+  /** Counts the first report. Calls `ended` later, unless it was the only one. */
+  watch(event: string, subject: string, ended: (times: number) => void): void {
+    const key = this.#keyOfProblem(event, subject);
+    this.#timesMet.set(key, 1);
+    this.#lookLater(key, 1, ended);
   }
 
   /** Mutes this kind of the event for a minute. False if it is muted already. */
   mute(event: string, kind: string): boolean {
     const muted = this.#mutedKinds.get(event) ?? new Set();
-    if (muted.has(kind) || muted.size >= MAX_MUTED_KINDS) return false;
-    this.#mutedKinds.set(event, muted.add(kind));
-    this.timers.setTimer(MUTED_MS, () => muted.delete(kind));
+    const key = keyOf(event, kind);
+    if (muted.has(key) || muted.size >= MAX_MUTED_KINDS) return false;
+    this.#mutedKinds.set(event, muted.add(key));
+    this.timers.setTimer(MUTED_MS, () => muted.delete(key));
     return true;
+  }
+
+  #keyOfProblem(event: string, subject: string): string {
+    const own = keyOf(event, subject);
+    return this.#timesMet.size < MAX_SUBJECTS || this.#timesMet.has(own) ? own : event;
   }
 
   #lookLater(key: string, timesBefore: number, ended: (times: number) => void): void {

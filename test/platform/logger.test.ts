@@ -1,3 +1,4 @@
+import { Writable } from 'node:stream';
 import {
   createLogger,
   type LogDestination,
@@ -45,7 +46,6 @@ test('an error field keeps its message and stack', () => {
 
 test('on a terminal, a log line is one line of text', () => {
   const written: string[] = [];
-  const { Writable } = require('node:stream') as typeof import('node:stream');
   const destination = new Writable({
     write: (chunk, _encoding, done) => {
       written.push(String(chunk));
@@ -110,6 +110,87 @@ test('clients that invent kinds of a mistake neither flood the log nor hide othe
   for (let user = 0; user < 1000; user++) log.warnOncePerMinute('login', {}, `${user}`);
   log.warnOncePerMinute('other', {});
   expect(events).toEqual([...Array(100).fill('login'), 'other']);
+});
+
+describe.each([false, true])('text of clients, with isPretty=%s,', (isPretty) => {
+  function written(event: string, fields: LogFields): string {
+    let text = '';
+    const destination = new Writable({
+      write: (chunk, _encoding, done) => {
+        text += chunk;
+        done();
+      },
+    });
+    nodeLogger({ level: 'info', isPretty, destination }).warn(event, { ...fields, fix: 'do this' });
+    return text;
+  }
+
+  const nested = (depth: number, leaf: unknown): unknown =>
+    depth === 0 ? leaf : Array(100).fill(nested(depth - 1, leaf));
+  const causes = (depth: number, text: string): Error =>
+    new Error(text, depth === 0 ? {} : { cause: causes(depth - 1, text) });
+  const places = (text: string): LogFields[] => [
+    { name: text },
+    { names: Array(10_000).fill(text) },
+    { configs: { [text]: text } },
+    { configs: Object.fromEntries(Array.from({ length: 10_000 }, (_, key) => [key, text])) },
+    { deep: nested(8, text) },
+    { bytes: Buffer.from(text) },
+    { error: causes(100, text) },
+    { error: Object.assign(new Error('no such file'), { path: text }) },
+    { error: new AggregateError(Array(1000).fill(new Error(text))) },
+  ];
+
+  test.each(['x', '\0', '"', '€'])('cannot make a line long with %j', (character) => {
+    const text = character.repeat(100_000);
+    for (const fields of places(text)) {
+      const line = written(text, fields);
+      expect(Buffer.byteLength(line)).toBeLessThan(32 * 1024);
+      expect(line).toContain('do this');
+    }
+  });
+
+  test('cannot forge a line or control the terminal', () => {
+    const text = 'a\nforged\rforged\x1b[2J\x9b2J\u2028forged\u202e';
+    for (const fields of places(text)) {
+      const output = written(text, fields);
+      expect(output).not.toMatch(/^\s*forged/m);
+      expect(output.replaceAll('\n', '')).not.toMatch(/[\p{Cc}\u2028\u202e]/u);
+    }
+  });
+
+  test('leaves the code and the calls of an error in the line', () => {
+    const error = Object.assign(new Error('x'.repeat(100_000)), { code: 'EIO' });
+    const line = written('it failed', { error });
+    for (const part of ['EIO', 'logger.test.ts', '100000 characters']) expect(line).toContain(part);
+  });
+});
+
+test('a flood of one event is cut off and counted, and hides no other event', async () => {
+  const clock = new ManualClock();
+  const lines: [string, LogFields][] = [];
+  const log = createLogger((_level, event, fields) => void lines.push([event, fields]), clock);
+  for (let partition = 0; partition < 15_000; partition++) log.info('refused', { partition });
+  log.info('other');
+  await clock.advance(60_000);
+  log.info('refused');
+  expect(lines.slice(999)).toEqual([
+    ['refused', { partition: 999 }],
+    ['other', {}],
+    ['left out: refused', { lines: 14_000 }],
+    ['refused', {}],
+  ]);
+});
+
+test('the tables of repeated lines keep only the start of long names', () => {
+  let lines = 0;
+  const log = createLogger(() => void lines++, new ManualClock());
+  for (let ending = 0; ending < 10; ending++) {
+    const name = `${'x'.repeat(32_000)}${ending}`;
+    log.recurring('warn', 'one', {}, name);
+    log.warnOncePerMinute('another', {}, name);
+  }
+  expect(lines).toBe(2);
 });
 
 test('a silent logger writes nothing and does not load the libraries', () => {

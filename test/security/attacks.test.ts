@@ -102,7 +102,7 @@ describe('a client that has not authenticated', () => {
     let lines = 0;
     const logger = createLogger(() => void lines++, new TestWorld().machine('one').clock);
     for (let name = 0; name < 5_000; name++) logger.recurring('info', 'failed', {}, `${name}`);
-    expect(lines).toBe(1_001);
+    expect(lines).toBe(1_000);
   });
 
   test('cannot use the listener for controllers that a secured single node adds', async () => {

@@ -37,6 +37,10 @@ export class ManualClock {
     return monotonicMs(this.#nowMs);
   }
 
+  monotonicMs(): MonotonicMs {
+    return this.nowMs;
+  }
+
   get wallMs(): WallMs {
     return wallMs(this.wallStartMs + this.#nowMs);
   }
