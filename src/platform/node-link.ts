@@ -7,6 +7,7 @@ import fs from 'node:fs';
 import type { Socket } from 'node:net';
 import timers from 'node:timers';
 import { asError, systemErrorCode } from '../base/system-error';
+import type { AcceptBursts } from './accept-bursts';
 import type { Link, LinkOwner, Logger } from './platform';
 
 const { setImmediate } = timers;
@@ -17,6 +18,10 @@ const { writeSync } = fs;
  * in a row. With 64 KiB requests on 8 connections this reduces the p99 latency from 23 to 3.6 ms.
  */
 export const READ_BUDGET_BYTES = 1024 * 1024;
+/** A 'data' event counts as at least this much, because a TLS record can hold a single byte. */
+const MIN_CHUNK_COST_BYTES = 1024;
+/** After a read of this size, more of the same request probably waits in the socket. */
+const LONG_READ_BYTES = 16 * 1024;
 
 export interface LinkAddresses {
   readonly remoteAddress: string;
@@ -54,12 +59,14 @@ export class NodeLink implements Link {
   /** The rest of a 'data' chunk, if the owner paused the link in the middle of it. */
   #rest: Uint8Array | undefined;
   readonly #log: Logger;
+  readonly #bursts: AcceptBursts;
 
-  constructor(addresses: LinkAddresses, log: Logger) {
+  constructor(addresses: LinkAddresses, log: Logger, bursts: AcceptBursts) {
     this.remoteAddress = plainAddress(addresses.remoteAddress);
     this.remotePort = addresses.remotePort;
     this.localPort = addresses.localPort;
     this.#log = log;
+    this.#bursts = bursts;
   }
 
   get queuedBytes(): number {
@@ -111,6 +118,7 @@ export class NodeLink implements Link {
       this.#early.push(() => this.end());
       return;
     }
+    if (this.#hasEnded) return;
     this.#hasEnded = true;
     this.#socket.end();
   }
@@ -118,9 +126,15 @@ export class NodeLink implements Link {
   destroy(how?: 'reset'): void {
     this.#isGone = true;
     this.#rest = undefined;
-    const socket = this.#socket ?? this.#handshake;
-    if (socket === undefined) this.#early.push(() => this.destroy());
-    else if (how === 'reset' && !('encrypted' in socket)) socket.resetAndDestroy();
+    const socket = this.#socket;
+    if (socket === undefined && this.#handshake === undefined) {
+      this.#early.push(() => this.destroy());
+    } else if (socket === undefined || 'encrypted' in socket) {
+      // Node emits the events of a TLS socket while OpenSSL is still reading. Destroying the socket
+      // there can free OpenSSL's state, which ends the process with a segmentation fault.
+      this.#hasEnded = true;
+      setImmediate(() => (this.#socket ?? this.#handshake)?.destroy());
+    } else if (how === 'reset') socket.resetAndDestroy();
     else socket.destroy();
   }
 
@@ -150,9 +164,10 @@ export class NodeLink implements Link {
     return false;
   }
 
+  /** Closes the link and tells its owner. */
   handshakeFailed(error?: Error): void {
     const isExpected = this.#isGone;
-    this.#isGone = true;
+    this.destroy();
     this.#early = [];
     this.#guarded(() => this.#owner?.closed(isExpected ? undefined : error));
   }
@@ -166,6 +181,8 @@ export class NodeLink implements Link {
     this.#socket = socket;
     socket.on('error', (error) => {
       this.#error ??= error;
+      // Node keeps a TLS socket open after an error in the protocol.
+      if (!socket.destroyed) this.destroy();
     });
     socket.on('end', () => {
       if (!this.#isGone) this.#guarded(() => this.#owner?.ended());
@@ -185,7 +202,7 @@ export class NodeLink implements Link {
   opened(addresses: Partial<LinkAddresses>): void {
     this.localPort = addresses.localPort ?? 0;
     this.remoteAddress = plainAddress(addresses.remoteAddress ?? this.remoteAddress);
-    this.#guarded(() => this.#owner?.opened?.(this));
+    if (!this.#isGone) this.#guarded(() => this.#owner?.opened?.(this));
   }
 
   /** Starts reading, unless the owner has paused the link. */
@@ -203,10 +220,12 @@ export class NodeLink implements Link {
     this.#guarded(() => this.#owner?.received(length));
     this.#isReceiving = false;
     this.#budgetBytes -= length;
-    if (this.#budgetBytes <= 0) this.#park();
+    if (this.#budgetBytes <= 0 || (this.#bursts.isRunning && length < LONG_READ_BYTES))
+      this.#park();
   }
 
   #feed(chunk: Uint8Array): void {
+    this.#budgetBytes -= Math.max(MIN_CHUNK_COST_BYTES - chunk.byteLength, 0);
     let rest = chunk;
     while (rest.byteLength > 0 && this.#isReading()) {
       const into = this.#buffer();
@@ -220,11 +239,12 @@ export class NodeLink implements Link {
     this.#socket?.pause();
   }
 
+  /** Stops reading until the other sockets, and new connections, have had their turn. */
   #park(): void {
     this.#budgetBytes = READ_BUDGET_BYTES;
     if (this.#isParked) return;
     this.#isParked = true;
-    setImmediate(() => {
+    this.#bursts.afterwards(() => {
       this.#isParked = false;
       this.#readOn();
     });

@@ -1,6 +1,7 @@
 /** Listens and connects with real sockets, with or without TLS. */
 import * as net from 'node:net';
 import timers from 'node:timers';
+import { AcceptBursts } from './accept-bursts';
 import { FileDescriptors } from './file-descriptors';
 import { type LinkAddresses, NodeLink } from './node-link';
 import type {
@@ -54,12 +55,17 @@ class NodeNetwork implements Network {
   readonly #keepsProcessAlive: boolean;
   readonly #readsInPlace: boolean;
   readonly #descriptors: FileDescriptors;
+  readonly #bursts = new AcceptBursts();
 
   constructor(options: NodeNetworkOptions) {
     this.#log = options.log;
     this.#keepsProcessAlive = options.keepsProcessAlive;
     this.#descriptors = options.descriptors ?? new FileDescriptors();
     this.#readsInPlace = options.readsInPlace ?? CAN_READ_IN_PLACE;
+  }
+
+  get isAccepting(): boolean {
+    return this.#bursts.isRunning;
   }
 
   listen(options: ListenOptions, accept: Accept): Promise<ListeningSocket> {
@@ -86,7 +92,8 @@ class NodeNetwork implements Network {
 
   connect(options: ConnectOptions, owner: LinkOwner): Link {
     const { host, port, tls } = options;
-    const link = new NodeLink({ remoteAddress: host, remotePort: port, localPort: 0 }, this.#log);
+    const addresses = { remoteAddress: host, remotePort: port, localPort: 0 };
+    const link = new NodeLink(addresses, this.#log, this.#bursts);
     link.own(owner);
     const isFed = tls !== undefined || !this.#readsInPlace;
     let socket: net.Socket;
@@ -141,18 +148,20 @@ class NodeNetwork implements Network {
       const link = this.#linkOf(socket, accept);
       if (link === undefined) return;
       this.#release(socket);
-      acceptor.accept(socket, link);
+      // A handshake costs as much as ten accepted connections.
+      this.#bursts.afterwards(() => acceptor.accept(socket, link));
     });
   }
 
   /** Undefined if the peer has already disconnected or `accept` failed. */
   #linkOf(socket: net.Socket, accept: Accept): NodeLink | undefined {
+    this.#bursts.onAccepted();
     const addresses = addressesOf(socket);
     if (addresses === undefined || !this.#hasRoomFor(socket)) {
       socket.destroy();
       return undefined;
     }
-    const link = new NodeLink(addresses, this.#log);
+    const link = new NodeLink(addresses, this.#log, this.#bursts);
     try {
       link.own(accept(link));
       return link;

@@ -1,7 +1,10 @@
 /**
  * TLS for accepted and outgoing connections. `node-network.ts` loads this file only if it is
  * needed, because `node:tls` makes the start about 10 ms slower.
+ *
+ * Never destroy a socket here. `NodeLink.destroy` waits until OpenSSL has returned.
  */
+import { constants } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { isIP } from 'node:net';
 import * as tls from 'node:tls';
@@ -11,6 +14,9 @@ import type { ConnectOptions, TlsSettings } from './platform';
 
 /** The owners of links close handshakes that take too long, so Node's own limit is long. */
 const HANDSHAKE_TIMEOUT_MS = 600_000;
+
+/** Kafka does not renegotiate either. It would let a peer order any number of handshakes. */
+const NO_RENEGOTIATION = { secureOptions: constants.SSL_OP_NO_RENEGOTIATION };
 
 /** Runs the handshakes of one listener. */
 export class TlsAcceptor {
@@ -44,6 +50,7 @@ export class TlsAcceptor {
   #createServer(settings: TlsSettings): tls.Server {
     const server = tls.createServer({
       ...settings,
+      ...NO_RENEGOTIATION,
       // Bun's TLS library has no DHE cipher suites and rejects this option.
       ...(process.versions.bun === undefined && { dhparam: 'auto' }),
       handshakeTimeout: HANDSHAKE_TIMEOUT_MS,
@@ -51,17 +58,18 @@ export class TlsAcceptor {
     if (settings.ca !== undefined) allowPartialTrustChain(server);
     server.on('secureConnection', (socket) => {
       const link = this.#linkOf(socket);
+      if (link === undefined) return;
       const { authorized, authorizationError } = socket;
       const certificate = socket.getPeerX509Certificate();
       if (certificate !== undefined && !authorized) {
-        link?.handshakeFailed(withCode(authorizationError));
-        socket.destroy();
+        link.handshakeFailed(withCode(authorizationError));
         return;
       }
-      if (link === undefined) return;
       if (certificate !== undefined) link.peerName = distinguishedName(certificate.subject);
       // During the handshake the socket had to close when the client did.
       socket.allowHalfOpen = true;
+      // OpenSSL only declines each attempt. This makes the first one an error.
+      socket.disableRenegotiation();
       this.opened(link, socket);
     });
     server.on('tlsClientError', (error, socket) => {
@@ -70,7 +78,6 @@ export class TlsAcceptor {
       // Load balancers check whether the port is open, without sending anything.
       const isCheck = socketBelow(socket).bytesRead === 0;
       this.#linkOf(socket)?.handshakeFailed(isCheck ? undefined : failure);
-      socket.destroy();
     });
     return server;
   }
@@ -110,6 +117,7 @@ export function connectWithTls({ host, port }: ConnectOptions, settings: TlsSett
   if (secureContext === undefined) {
     secureContext = tls.createSecureContext({
       ...settings,
+      ...NO_RENEGOTIATION,
       allowPartialTrustChain: settings.ca !== undefined,
     });
     contexts.set(settings, secureContext);

@@ -191,6 +191,11 @@ export interface DiskLock {
  */
 export interface Network {
   /**
+   * New connections are arriving, and each needs a turn of the event loop. Work for established
+   * connections should wait for a later turn. This is never true for long.
+   */
+  readonly isAccepting?: boolean | undefined;
+  /**
    * Port 0 chooses a free port. With TLS, `accept` is called before the handshake, and `opened` of
    * the owner after it. Rejects with Node's error, for example with the `code` EADDRINUSE.
    */
@@ -322,7 +327,8 @@ export type LogFields = Readonly<Record<string, unknown>>;
 
 /**
  * Writes log lines: `event` says what happened, in lower case and without a full stop; `fields` has
- * the details. The field `error` can be an Error. Never throws.
+ * the details. The field `error` can be an Error. Never throws. Fields can hold any text of a
+ * client: the logger shortens and escapes it.
  */
 export interface Logger {
   log(level: LogLevel, event: string, fields?: LogFields): void;

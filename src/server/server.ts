@@ -100,6 +100,7 @@ export class Server {
     this.#dependencies = {
       clock,
       logger,
+      network: options.network,
       dispatcher: this.#dispatcher,
       readBuffer: new SharedBuffer(),
       requestBuffers,

@@ -37,6 +37,10 @@ export class ProcessNetwork implements Network {
     });
   }
 
+  get isAccepting(): boolean | undefined {
+    return this.base.isAccepting;
+  }
+
   listen(options: ListenOptions, accept: (link: Link) => LinkOwner): Promise<ListeningSocket> {
     return this.nodeProcess.trackCleanup(this.#listen(options, accept));
   }

@@ -42,6 +42,13 @@ export function handshakeFailure(error: Error): string {
   return CLIENT_PROBLEMS[code] ?? `the TLS handshake failed: ${code || errorMessage(error)}`;
 }
 
+/** Why an established connection was closed; undefined if the client has not misused TLS. */
+export function tlsMisuse(error: Error): string | undefined {
+  return systemErrorCode(error) === 'ERR_TLS_RENEGOTIATION_DISABLED'
+    ? 'the client tried to renegotiate TLS: open a new connection instead'
+    : undefined;
+}
+
 const UNTRUSTED_NODE =
   'ssl.truststore.location of this listener does not trust the certificate of the other node: ' +
   'add its CA there';

@@ -6,11 +6,19 @@
 import type { MonotonicMs } from '../../base/times';
 import { isPromise } from '../../base/when-ready';
 import { crash } from '../../platform/crash';
-import type { Clock, Link, LinkOwner, LogFields, Logger, Timer } from '../../platform/platform';
+import type {
+  Clock,
+  Link,
+  LinkOwner,
+  LogFields,
+  Logger,
+  Network,
+  Timer,
+} from '../../platform/platform';
 import type { BufferPool } from '../../protocol/buffer-pool';
 import { MalformedFrameError } from '../../protocol/errors';
 import { FrameAssembler, type SharedBuffer } from '../../protocol/frame-assembler';
-import { handshakeFailure } from '../../security/tls/handshake-failure';
+import { handshakeFailure, tlsMisuse } from '../../security/tls/handshake-failure';
 import type { ListenerTls } from '../../security/tls/listener-tls';
 import { CloseConnection } from '../close-connection';
 import type { Dispatcher } from '../dispatch';
@@ -22,7 +30,10 @@ import { SendQueue } from './send-queue';
 
 /** Requests of one connection that may wait for their responses at the same time. */
 const MAX_IN_FLIGHT = 1000;
-/** A connection handles up to 64 requests, or for 10 ms, before other connections get a turn. */
+/**
+ * A connection handles up to 64 requests, or for 10 ms, before other connections get a turn. It
+ * counts from the last time that it yielded, because one turn can bring many reads and promises.
+ */
 const MAX_REQUESTS_PER_TURN = 64;
 const MAX_TURN_MS = 10;
 
@@ -30,6 +41,7 @@ const MAX_TURN_MS = 10;
 export interface ConnectionDependencies {
   readonly clock: Clock;
   readonly logger: Logger;
+  readonly network: Pick<Network, 'isAccepting'>;
   readonly dispatcher: Dispatcher;
   readonly readBuffer: SharedBuffer;
   /** For requests that are incomplete or have to wait. */
@@ -58,7 +70,9 @@ export class Connection implements LinkOwner, RequestConnection {
   #lastActiveMs: MonotonicMs;
   #isReading = true;
   #requestsThisTurn = 0;
-  #turnStartedMs: MonotonicMs;
+  #msThisTurn = 0;
+  /** The time up to which `#msThisTurn` has counted. */
+  #countedUntilMs: MonotonicMs;
   #isTurnOver = false;
   #isNextTurnScheduled = false;
   #isFlushScheduled = false;
@@ -88,7 +102,7 @@ export class Connection implements LinkOwner, RequestConnection {
     );
     this.#sendQueue = new SendQueue(link, responseBuffers, (error) => this.#onSent(error));
     this.#lastActiveMs = clock.monotonicMs();
-    this.#turnStartedMs = this.#lastActiveMs;
+    this.#countedUntilMs = this.#lastActiveMs;
   }
 
   /** When the connection last received or sent something. */
@@ -148,7 +162,7 @@ export class Connection implements LinkOwner, RequestConnection {
     this.#lastActiveMs = this.dependencies.clock.monotonicMs();
     if (!this.#hasReceived && this.#isOtherProtocol(length)) return;
     this.#hasReceived = true;
-    this.#turnStartedMs = this.#lastActiveMs;
+    this.#countedUntilMs = this.#lastActiveMs;
     this.#handleRequests(() => this.#frames.onReceived(length));
   }
 
@@ -172,9 +186,11 @@ export class Connection implements LinkOwner, RequestConnection {
       this.#encodeSeparately(request, result);
       this.#inFlight.push(request);
     }
+    const nowMs = clock.monotonicMs();
+    this.#msThisTurn += nowMs - this.#countedUntilMs;
+    this.#countedUntilMs = nowMs;
     this.#isTurnOver =
-      this.#requestsThisTurn >= MAX_REQUESTS_PER_TURN ||
-      clock.monotonicMs() - this.#turnStartedMs >= MAX_TURN_MS;
+      this.#requestsThisTurn >= MAX_REQUESTS_PER_TURN || this.#msThisTurn >= MAX_TURN_MS;
     return this.#canHandleRequest();
   }
 
@@ -206,7 +222,8 @@ export class Connection implements LinkOwner, RequestConnection {
   /** The link is closed. */
   closed(error?: Error): void {
     const { clock, logger, requestMemory } = this.dependencies;
-    if (this.#isHandshaking && error !== undefined) this.closeWithReason(handshakeFailure(error));
+    const reason = error && (this.#isHandshaking ? handshakeFailure(error) : tlsMisuse(error));
+    if (reason !== undefined) this.closeWithReason(reason);
     this.#isClosed = true;
     this.#throttleTimer?.cancel();
     this.#frames.close();
@@ -288,7 +305,6 @@ export class Connection implements LinkOwner, RequestConnection {
     // If the responses were sent immediately, no callback resumes the requests that still wait.
     const canContinue = this.#frames.isPaused && this.#canHandleRequest();
     if (canContinue || this.#isTurnOver) this.#continueNextTurn();
-    else this.#requestsThisTurn = 0;
   }
 
   #continueNextTurn(): void {
@@ -296,9 +312,14 @@ export class Connection implements LinkOwner, RequestConnection {
     this.#isNextTurnScheduled = true;
     this.dependencies.clock.nextTurn(() => {
       this.#isNextTurnScheduled = false;
-      this.#requestsThisTurn = 0;
-      this.#isTurnOver = false;
       if (this.#isClosed) return;
+      if (this.dependencies.network.isAccepting === true) {
+        this.#continueNextTurn();
+        return;
+      }
+      this.#requestsThisTurn = 0;
+      this.#msThisTurn = 0;
+      this.#isTurnOver = false;
       this.#resume();
       this.#endIfDone();
     });
@@ -307,7 +328,7 @@ export class Connection implements LinkOwner, RequestConnection {
   /** Handles requests that have arrived and waited, if possible now. */
   #resume(): void {
     if (!this.#frames.isPaused || !this.#canHandleRequest()) return;
-    this.#turnStartedMs = this.dependencies.clock.monotonicMs();
+    this.#countedUntilMs = this.dependencies.clock.monotonicMs();
     this.#handleRequests(() => this.#frames.resume());
   }
 

@@ -1,0 +1,57 @@
+/**
+ * Lets a busy process accept many connections in a row. libuv accepts one connection in each turn
+ * of the event loop, and a turn that serves many clients is long. So while connections arrive, the
+ * established ones wait after their next read. That makes the turns short.
+ */
+import timers from 'node:timers';
+
+const { setImmediate } = timers;
+
+/** After either limit the established connections get a turn, so a flood cannot starve them. */
+export const MAX_BURST_CONNECTIONS = 128;
+const MAX_BURST_CPU_MS = 50;
+
+export class AcceptBursts {
+  /** True from an accepted connection until the first turn without one, or until a limit. */
+  isRunning = false;
+  #accepted = 0;
+  #waiting: (() => void)[] = [];
+
+  /** Call this for each connection that a listener accepts, even if it is closed at once. */
+  onAccepted(): void {
+    this.#accepted += 1;
+    if (this.isRunning) return;
+    this.isRunning = true;
+    this.#checkAfterTurn(0, cpuMs());
+  }
+
+  /** Calls `callback` when the running burst ends, or else after this turn's reads. */
+  afterwards(callback: () => void): void {
+    if (this.isRunning) this.#waiting.push(callback);
+    else setImmediate(callback);
+  }
+
+  #checkAfterTurn(acceptedBefore: number, startCpuMs: number): void {
+    setImmediate(() => {
+      const accepted = this.#accepted;
+      const isWithinLimits =
+        accepted < MAX_BURST_CONNECTIONS && cpuMs() - startCpuMs < MAX_BURST_CPU_MS;
+      if (accepted > acceptedBefore && isWithinLimits) this.#checkAfterTurn(accepted, startCpuMs);
+      else this.#end();
+    });
+  }
+
+  #end(): void {
+    const waiting = this.#waiting;
+    this.#waiting = [];
+    this.#accepted = 0;
+    this.isRunning = false;
+    for (const callback of waiting) callback();
+  }
+}
+
+/** Other programs on the machine slow down the turns, but they should not shorten the bursts. */
+function cpuMs(): number {
+  const { user, system } = process.cpuUsage();
+  return (user + system) / 1000;
+}
