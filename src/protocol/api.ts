@@ -17,6 +17,8 @@ export interface Message<Out, In> {
   readonly shape: Shape;
   /** Whether unknown tagged fields survive decoding and encoding. */
   readonly keepsUnknownTags: boolean;
+  /** Whether a client chooses the content, so that its names count for the reader's budget. */
+  readonly isRequest: boolean;
   /** Exists only for type inference; never set at runtime. */
   readonly types?: { readonly out: Out; readonly in: In };
 }
@@ -36,6 +38,7 @@ export function message<const S extends Shape>(definition: {
   readonly fields: S;
   /** Ignores unknown tagged fields instead of keeping them. */
   readonly dropsUnknownTags?: true;
+  readonly isRequest?: boolean;
 }): Message<StructOut<S>, StructIn<S>> {
   return {
     name: definition.name,
@@ -43,6 +46,7 @@ export function message<const S extends Shape>(definition: {
     flexibleSince: flexibleSince(definition.flexible),
     shape: definition.fields,
     keepsUnknownTags: definition.dropsUnknownTags !== true,
+    isRequest: definition.isRequest === true,
   };
 }
 
@@ -129,7 +133,14 @@ export function api<const Req extends Shape, const Res extends Shape>(
   );
   const { flexible } = definition;
   const side = <S extends Shape>(suffix: string, fields: S) =>
-    message({ name: name + suffix, versions, flexible, fields, dropsUnknownTags: true });
+    message({
+      name: name + suffix,
+      versions,
+      flexible,
+      fields,
+      dropsUnknownTags: true,
+      isRequest: suffix === 'Request',
+    });
   return {
     key,
     name,

@@ -51,15 +51,23 @@ export class BufferPool {
   release(buffer: Buffer): void {
     this.#allocatedBytes -= buffer.length;
     invariant(this.#allocatedBytes >= 0, 'a buffer was released twice');
+    // See `keepRecords`.
+    if (buffer.length > this.#largestKeptBytes) return;
     if (this.overwrites) buffer.fill(OVERWRITTEN);
-    const isKept = buffer.length <= this.#largestKeptBytes;
-    if (!isKept || this.#freeBytes + buffer.length > KEPT_BYTES) return;
+    if (this.#freeBytes + buffer.length > KEPT_BYTES) return;
     this.#freeBytes += buffer.length;
     const free = this.#free.get(buffer.length);
     if (free === undefined) this.#free.set(buffer.length, [buffer]);
     else free.push(buffer);
   }
 }
+
+/**
+ * Returns the records of a request in a buffer that stays valid. A frame that is too large for the
+ * pool is never overwritten, so its records need no copy, which would delay other clients.
+ */
+export const keepRecords = (records: Buffer): Buffer =>
+  records.buffer.byteLength > LARGEST_ROUNDED_BYTES ? records : Buffer.from(records);
 
 function capacityFor(bytes: number): number {
   if (bytes > LARGEST_ROUNDED_BYTES) return Math.ceil(bytes / LARGE_STEP_BYTES) * LARGE_STEP_BYTES;

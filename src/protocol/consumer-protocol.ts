@@ -4,6 +4,7 @@
  * members. It decodes them to describe groups and to migrate groups to the new protocol.
  */
 import type { AnyMessage, MessageDraft, MessageOf } from './api';
+import { DEFAULT_MAX_ITEMS } from './codec/budget';
 import { encodeBytes, readMessage, writeMessage } from './codec/codec';
 import { Reader } from './codec/reader';
 import { MalformedFrameError } from './errors';
@@ -17,7 +18,8 @@ export type ConsumerAssignment = MessageOf<typeof ConsumerProtocolAssignment>;
 
 /**
  * Decodes a member's subscription. Newer versions only append fields, so an unknown version is read
- * as the newest known one. Throws MalformedFrameError if the bytes are invalid.
+ * as the newest known one. Throws MalformedFrameError if the bytes are invalid, or exceed the
+ * default budget of a request.
  */
 export const decodeSubscription = (bytes: Uint8Array): ConsumerSubscription =>
   decode(ConsumerProtocolSubscription, bytes);
@@ -39,7 +41,7 @@ export const encodeAssignment = (
 ): Buffer => encode(ConsumerProtocolAssignment, version, assignment);
 
 function decode<M extends AnyMessage>(message: M, bytes: Uint8Array): MessageOf<M> {
-  const reader = new Reader(bytes);
+  const reader = new Reader(bytes).limit(DEFAULT_MAX_ITEMS);
   const version = reader.int16();
   if (version < message.versions[0]) {
     throw new MalformedFrameError(`unknown version ${version} of ${message.name}`);

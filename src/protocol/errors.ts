@@ -171,7 +171,12 @@ export class ApiError extends Error {
     readonly code: ErrorCode,
     message: string = errorName(code),
   ) {
+    // It is no bug, so nobody reads its stack. Recording one costs more than most items of a
+    // request, and a request can fail for each of its items.
+    const { stackTraceLimit } = Error;
+    Error.stackTraceLimit = 0;
     super(message);
+    Error.stackTraceLimit = stackTraceLimit;
   }
 }
 

@@ -34,6 +34,7 @@ export const AbortedTxn = message({
 /** The assignment of a classic consumer, after its 2-byte version. */
 export const ConsumerProtocolAssignment = message({
   name: 'ConsumerProtocolAssignment',
+  isRequest: true,
   versions: [0, 3],
   flexible: 'never',
   fields: {
@@ -48,6 +49,7 @@ export const ConsumerProtocolAssignment = message({
 /** The subscription of a classic consumer, after its 2-byte version. */
 export const ConsumerProtocolSubscription = message({
   name: 'ConsumerProtocolSubscription',
+  isRequest: true,
   versions: [0, 3],
   flexible: 'never',
   fields: {

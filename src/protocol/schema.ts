@@ -51,6 +51,8 @@ export interface FieldSpec {
   readonly isInflexible: boolean;
   /** Whether a string that is too long is truncated. Otherwise encoding fails. */
   readonly isTruncated: boolean;
+  /** Whether a string is never used as a key. See `text`. */
+  readonly isText: boolean;
 }
 
 /** Whether a field must be given when encoding. */
@@ -192,6 +194,11 @@ export const truncatedString: Field<string, string, 'required'> = new SchemaFiel
   ...string.spec,
   isTruncated: true,
 });
+/** A string in a request that is a value, not a name. Only its size counts for the budget. */
+export const text: Field<string, string, 'required'> = new SchemaField({
+  ...string.spec,
+  isText: true,
+});
 /** Decoding returns a copy, which may be kept. */
 export const bytes: Field<Buffer, Uint8Array, 'required'> = scalar<Buffer, Uint8Array>('bytes');
 /**
@@ -273,11 +280,16 @@ export function defaultOf(spec: FieldSpec): unknown {
 export const NO_BYTES = Buffer.alloc(0);
 const NO_ELEMENTS: readonly never[] = Object.freeze([]);
 
+const defaultStructs = new WeakMap<Shape, unknown>();
+
+/** Returns the same object for the same shape, so that the encoder recognizes it quickly. */
 function defaultStruct(shape: Shape): unknown {
+  if (defaultStructs.has(shape)) return defaultStructs.get(shape);
   const value: Record<string, unknown> = {};
   for (const [name, field] of Object.entries(shape)) value[name] = defaultOf(field.spec);
   // Frozen because many messages share this object.
-  return Object.freeze(value);
+  defaultStructs.set(shape, Object.freeze(value));
+  return value;
 }
 
 function completeValue(type: FieldType, value: unknown): unknown {
@@ -298,6 +310,7 @@ function specOf(type: FieldType): FieldSpec {
     isIgnorable: false,
     isInflexible: false,
     isTruncated: false,
+    isText: false,
   };
 }
 

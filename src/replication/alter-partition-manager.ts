@@ -41,6 +41,8 @@ export interface AlterPartitionManagerOptions {
 
 /** Same as in Kafka. */
 const RETRY_MS = 50;
+/** Keeps a request far below the controller's `ottla.request.max.items`. */
+const MAX_PER_REQUEST = 2000;
 
 export class AlterPartitionManager {
   readonly #options: AlterPartitionManagerOptions;
@@ -70,7 +72,7 @@ export class AlterPartitionManager {
 
   async #send(): Promise<boolean> {
     for (const [key, item] of this.#pending) if (!item.isCurrent()) this.#pending.delete(key);
-    const items = [...this.#pending.values()];
+    const items = [...this.#pending.values()].slice(0, MAX_PER_REQUEST);
     if (items.length === 0) return false;
     const { controller, nodeId, brokerEpoch } = this.#options;
     const response = await controller.sendAsNode(AlterPartition, {

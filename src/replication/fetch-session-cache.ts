@@ -370,7 +370,21 @@ function withoutDuplicates(
   partitions: readonly FetchRequestPartition[],
 ): readonly FetchRequestPartition[] {
   if (partitions.length <= 1) return partitions;
-  return [...new Map(partitions.map((partition) => [keyOf(partition), partition])).values()];
+  // Numbers are much cheaper keys than strings that are joined for each partition.
+  const positions = new Map<string, Map<number, number>>();
+  const unique: FetchRequestPartition[] = [];
+  for (const each of partitions) {
+    const topic = each.topicId === ZERO_UUID ? each.topic : each.topicId;
+    let ofTopic = positions.get(topic);
+    if (ofTopic === undefined) {
+      ofTopic = new Map();
+      positions.set(topic, ofTopic);
+    }
+    const position = ofTopic.get(each.partition) ?? unique.length;
+    ofTopic.set(each.partition, position);
+    unique[position] = each;
+  }
+  return unique;
 }
 
 const keyOf = (key: FetchPartitionKey): string =>

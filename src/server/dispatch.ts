@@ -9,7 +9,6 @@ import { crash } from '../platform/crash';
 import type { AnyApi, ApiListener } from '../protocol/api';
 import { ApiVersions } from '../protocol/apis/api-versions';
 import { SaslAuthenticate } from '../protocol/apis/sasl-authenticate';
-import { decodeRequest } from '../protocol/codec/codec';
 import { Reader } from '../protocol/codec/reader';
 import { Writer } from '../protocol/codec/writer';
 import { ApiError, Errors, MalformedFrameError } from '../protocol/errors';
@@ -25,6 +24,7 @@ import { EncodedResponse } from './forwarding/encoded-response';
 import type { AnyHandler } from './handler';
 import { ACL_ERRORS } from './helpers/acl-errors';
 import { isServed, type Registry, servedVersions } from './registry';
+import { checkChanges, decodeWithinBudget, encodeIfLarge, maxItemsOf } from './request-budget';
 import type { Services } from './services';
 
 /** Lets test helpers watch and change the requests that arrive on connections. */
@@ -61,7 +61,7 @@ export class Dispatcher {
       const message = Buffer.from(buffer.subarray(start, end));
       return this.#authenticate(authenticator, message, connection, receivedAtMs);
     }
-    const reader = this.#reader.reset(buffer, start, end);
+    const reader = this.#reader.reset(buffer, start, end).limit(maxItemsOf(this.#services()));
     const { api, requestApiVersion, correlationId, clientId } = readRequestHeader(reader);
     const isAllowed = authenticator?.allows(api) ?? true;
     const handler = this.registry.find(api.key, listenerType);
@@ -81,14 +81,15 @@ export class Dispatcher {
     const request = new InFlightRequest(
       connection,
       handler,
-      isSupported ? decodeRequest(api, requestApiVersion, reader) : undefined,
+      isSupported ? decodeWithinBudget(api, requestApiVersion, reader, clientId) : undefined,
       isSupported ? requestApiVersion : 0,
       correlationId,
       clientId,
       receivedAtMs,
     );
     if (handler.needsRequestBytes === true) {
-      request.requestBytes = Buffer.from(buffer.subarray(start, end));
+      // Bytes after the end of the request have no meaning and no limit.
+      request.requestBytes = Buffer.from(buffer.subarray(start, reader.position));
     }
     const { quotas } = this.#services();
     if (quotas !== undefined) {
@@ -97,10 +98,11 @@ export class Dispatcher {
     }
     if (!isSupported) request.result = unsupportedVersion(handler);
     else if (isAllowed) {
-      request.result =
+      const result =
         this.interceptor === undefined
           ? handleRequest(handler, request.body, request, this.#services())
           : this.interceptor.handle(request, this.#services());
+      request.result = encodeIfLarge(api, result, request, this.#services());
     } else request.result = authenticator?.refuse(api, request.body, request);
     request.stopwatch?.stop();
     return request;
@@ -185,6 +187,7 @@ export function handleRequest(
 ): unknown {
   try {
     if (handler.requires !== undefined) checkAcls(handler, body, context);
+    checkChanges(handler.api, body, services);
     return handler.handle(body, context, services);
   } catch (error) {
     return errorResponse(handler, body, context, error, services);

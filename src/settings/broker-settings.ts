@@ -1115,6 +1115,11 @@ const ROWS = [
   int('ottla.request.journal.size', '0', 'low',
     'How many requests the test helper `requests()` keeps. It is 10000 in brokers for tests. ' +
     'In `ottla start` it needs `--control`.', { valid: atLeast(0) }),
+  int('ottla.request.max.items', '50000', 'medium',
+    'How many topics, partitions and other array elements one request may contain. It also ' +
+    'limits the names and values in a request to 320 bytes per item, but at least 16 MiB. Raise ' +
+    'it if the log says so; larger requests delay other clients for longer.',
+    { valid: atLeast(100), update: 'cluster-wide' }),
   long('ottla.metadata.visible.timeout.ms', '1000', 'medium',
     'How long the response to an admin request is delayed until all brokers have applied the ' +
     'change.', { valid: atLeast(0) }),

@@ -23,7 +23,7 @@ import { Server } from '../../src/server/server';
 import type { QuorumAccess, Services } from '../../src/server/services';
 import { LogFolder } from '../../src/storage/folder/log-folder';
 import { FaultyDisk } from '../storage/faulty-disk';
-import { DEFAULT_QUORUM_SETTINGS } from '../support/settings';
+import { DEFAULT_QUORUM_SETTINGS, testSettings } from '../support/settings';
 import { type TestMachine, TestWorld } from '../support/world';
 import { TextListener, textSerde } from './text-listener';
 
@@ -165,6 +165,7 @@ export class QuorumCluster {
     const services = {
       clock: machine.clock,
       logger: machine.log,
+      settings: testSettings(),
       nodeId: id,
       clusterId: 'cluster',
       image: () => ({ offset: -1, features: new Map() }),

@@ -13,11 +13,13 @@ import { servedVersions } from '../../src/server/registry';
 import { EXTREMES, request, VALID, VALID_FOR, type Values } from '../server/support/plain-requests';
 
 export interface HostileRequest {
-  /** Unique, for example `Fetch 12: long /topics/topic with 6000 /topics/partitions`. */
+  /** Unique, for example `Fetch 12: long /topics/topic with 4900 /topics/partitions`. */
   readonly name: string;
   readonly api: AnyApi;
   readonly version: number;
   readonly listeners: readonly ApiListener[];
+  /** It differs from another case only in one flag or code. */
+  readonly isVariant: boolean;
   /**
    * Builds the frame, with its length. Fields that are not hostile name the topic `topic` and the
    * group `group`. `known` replaces fields by name, for example `{ topicId }`.
@@ -33,7 +35,10 @@ export interface HostileSizes {
 }
 
 /** Sizes just below the default limits of the broker, and far above them. */
-export const FULL_SIZES: HostileSizes = { counts: [6_000, 49_000, 999_000], bytes: 99_000_000 };
+export const FULL_SIZES: HostileSizes = {
+  counts: [4_900, 9_900, 49_000, 999_000],
+  bytes: 99_000_000,
+};
 
 /** The cases of all APIs. They are cheap until `frame` is called. */
 export function hostileRequests(sizes: HostileSizes = FULL_SIZES): readonly HostileRequest[] {
@@ -55,6 +60,7 @@ export function hostileRequests(sizes: HostileSizes = FULL_SIZES): readonly Host
           api,
           version,
           listeners,
+          isVariant: attack.isVariant === true,
           frame: (known = {}) => frameOf(api, version, attack, known),
         }),
       ),
@@ -69,6 +75,7 @@ interface Attack {
   readonly lengths?: Readonly<Record<string, number>>;
   /** The value of a scalar inside the `index`th element, or undefined for the plain value. */
   readonly value?: (field: Place, index: number, plain: unknown) => unknown;
+  readonly isVariant?: true;
   readonly clientId?: string;
   readonly rewrite?: (frame: Buffer) => Buffer;
 }
@@ -96,6 +103,11 @@ const parentOf = (path: string): string => path.slice(0, path.lastIndexOf('/'));
 const TOPIC_BYTES = 249;
 /** V8 hashes strings of this length or more only by their length. */
 const COLLIDING_BYTES = 16_384;
+/** The codes include the resource types of topics, client metrics and groups. */
+const VARIANTS: Readonly<Record<string, readonly unknown[]>> = {
+  bool: [true],
+  int8: [1, 2, 16, 32],
+};
 const LONGEST = 'x'.repeat(MAX_STRING_BYTES);
 /** Names differ only at their end, so that comparing two of them reads both completely. */
 const nameOf = (index: number, length: number): string => String(index).padStart(length, 'x');
@@ -151,10 +163,25 @@ function* attacksOnArray(
   const outerNames = places.filter(
     (p) => p.kind === 'string' && !p.isArray && isIn(parentOf(path), parentOf(p.path)),
   );
+  // Flags and small codes choose the path through a handler.
+  const variants = places.flatMap(({ path: other, kind, isArray }) =>
+    isArray || !isIn(path, parentOf(other))
+      ? []
+      : (VARIANTS[kind] ?? []).map((value) => ({ path: other, value })),
+  );
   for (const count of sizes.counts) {
     const lengths = { [path]: count };
     yield { name: `${count} equal ${path}`, lengths };
     yield { name: `${count} different ${path}`, lengths, value: distinct(1) };
+    for (const variant of variants) {
+      yield {
+        name: `${count} different ${path} with ${variant.path}=${variant.value}`,
+        isVariant: true,
+        lengths,
+        value: (field, index, plain) =>
+          field.path === variant.path ? variant.value : distinct(1)(field, index, plain),
+      };
+    }
     if (hasNames && count * TOPIC_BYTES < sizes.bytes / 2) {
       yield {
         name: `${count} ${path} with names of ${TOPIC_BYTES} bytes`,
@@ -240,7 +267,9 @@ function builderOf(
       const outer = (shape[name] as Shape[string]).spec.type;
       const type = outer.kind === 'array' ? outer.element : outer;
       const place = { path: `${parent}/${name}`, kind: type.kind, isArray: type !== outer };
-      const one = place.isArray ? value?.[0] : value;
+      const given = place.isArray ? value?.[0] : value;
+      // Producer ids are bigints in most requests, but not in all.
+      const one = type.kind === 'int64' ? Number(given) : given;
       if (one === undefined) return [name, () => value];
       const build =
         type.kind === 'struct'

@@ -2,6 +2,8 @@
  * Asks the coordinator of a transaction, here or on another broker, to add partitions to it or to
  * check that they belong to it (KIP-890).
  */
+
+import { addTo } from '../../base/add-to';
 import type { NodeId, TopicPartition } from '../../base/ids';
 import type { MetadataImage } from '../../metadata/image/image';
 import type { Logger } from '../../platform/platform';
@@ -79,9 +81,7 @@ export class AddPartitionsToTxnManager implements TransactionVerifier {
 
 function topicsOf(partitions: readonly TopicPartition[]) {
   const topics = new Map<string, number[]>();
-  for (const { topic, partition } of partitions) {
-    topics.set(topic, [...(topics.get(topic) ?? []), partition]);
-  }
+  for (const { topic, partition } of partitions) addTo(topics, topic, partition);
   return [...topics].map(([name, indexes]) => ({ name, partitions: indexes }));
 }
 
@@ -93,10 +93,13 @@ function codesOf(
   const isForbidden = errorCode === Errors.CLUSTER_AUTHORIZATION_FAILED;
   if (isForbidden) return partitions.map(() => Errors.INVALID_TXN_STATE);
   if (errorCode !== Errors.NONE) return partitions.map(() => errorCode as ErrorCode);
-  const topics = resultsByTransaction[0]?.topicResults ?? [];
+  const codes = new Map<string, number>();
+  for (const { name, resultsByPartition } of resultsByTransaction[0]?.topicResults ?? []) {
+    for (const { partitionIndex, partitionErrorCode } of resultsByPartition) {
+      codes.set(`${name}:${partitionIndex}`, partitionErrorCode);
+    }
+  }
   return partitions.map(({ topic, partition }) => {
-    const results = topics.find(({ name }) => name === topic)?.resultsByPartition;
-    const found = results?.find(({ partitionIndex }) => partitionIndex === partition);
-    return (found?.partitionErrorCode ?? Errors.UNKNOWN_SERVER_ERROR) as ErrorCode;
+    return (codes.get(`${topic}:${partition}`) ?? Errors.UNKNOWN_SERVER_ERROR) as ErrorCode;
   });
 }

@@ -1,4 +1,6 @@
 /** Sends transaction markers to the leaders of the partitions, many in one request. */
+
+import { addTo } from '../../base/add-to';
 import type { NodeId, TopicPartition } from '../../base/ids';
 import { invariant } from '../../base/invariant';
 import type { Effect, Marker, SendResult } from '../../machine/machine';
@@ -22,6 +24,9 @@ export interface MarkerSenderOptions {
   /** For partitions that other nodes lead. */
   readonly client: InterBrokerClient;
 }
+
+/** Keeps a request far below `ottla.request.max.items`, and searching its response short. */
+const MAX_PER_REQUEST = 1000;
 
 type SendEffect = Extract<Effect, { kind: 'send' }>;
 
@@ -55,9 +60,11 @@ export class MarkerSender implements Sender {
       if (leader === undefined) queued.done(outcome({ kind: 'deleted' }));
       else if (leader === NO_LEADER) queued.done(failed('the partition has no leader'));
       else if (leader === this.#options.nodeId) this.#writeHere(queued);
-      else byLeader.set(leader, [...(byLeader.get(leader) ?? []), queued]);
+      else addTo(byLeader, leader, queued);
     }
-    for (const [leader, all] of byLeader) this.#request(leader, all);
+    for (const [leader, all] of byLeader) {
+      while (all.length > 0) this.#request(leader, all.splice(0, MAX_PER_REQUEST));
+    }
   }
 
   /** Undefined if the partition no longer exists. */
@@ -91,7 +98,7 @@ function entriesOf(all: readonly QueuedMarker[]): RequestDraft<typeof WriteTxnMa
   for (const { marker, partition } of all) {
     const topics = byMarker.get(marker) ?? new Map<string, number[]>();
     byMarker.set(marker, topics);
-    topics.set(partition.topic, [...(topics.get(partition.topic) ?? []), partition.partition]);
+    addTo(topics, partition.topic, partition.partition);
   }
   return [...byMarker].map(([marker, topics]) => ({
     producerId: marker.producerId,

@@ -1,4 +1,6 @@
 /** AlterPartitionReassignments and ListPartitionReassignments (KIP-455, KIP-860). */
+
+import { addTo } from '../../base/add-to';
 import { isReassigning, type PartitionRegistration, type Topic } from '../../metadata/image/topics';
 import type { MetadataRecord } from '../../metadata/records/metadata-record';
 import type { RequestOf, ResponseDraft } from '../../protocol/api';
@@ -64,7 +66,7 @@ function allReassigning(
   const byName = new Map<string, number[]>();
   for (const { topicId, index } of context.indexes.reassigning) {
     const name = context.image.topicById(topicId)?.name ?? '';
-    byName.set(name, [...(byName.get(name) ?? []), index]);
+    addTo(byName, name, index);
   }
   return [...byName].map(([name, partitionIndexes]) => ({ name, partitionIndexes }));
 }

@@ -1,5 +1,5 @@
 import { api } from '../api';
-import { array, bool, int8, int16, int32, string, truncatedString } from '../schema';
+import { array, bool, int8, int16, int32, string, text, truncatedString } from '../schema';
 
 /** Replaces all configs of resources (KIP-133); replaced by IncrementalAlterConfigs. */
 export const AlterConfigs = api({
@@ -16,7 +16,7 @@ export const AlterConfigs = api({
       resourceName: string,
       configs: array({
         name: string,
-        value: string.nullable(),
+        value: text.nullable(),
       }),
     }),
     validateOnly: bool,

@@ -1,5 +1,5 @@
 import { api } from '../api';
-import { array, bool, int8, int16, int32, string, truncatedString, uuid } from '../schema';
+import { array, bool, int8, int16, int32, string, text, truncatedString, uuid } from '../schema';
 
 /** Creates topics. */
 export const CreateTopics = api({
@@ -23,7 +23,7 @@ export const CreateTopics = api({
       }),
       configs: array({
         name: string,
-        value: string.nullable(),
+        value: text.nullable(),
       }),
     }),
     timeoutMs: int32.default(60000),

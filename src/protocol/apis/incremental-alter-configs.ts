@@ -1,5 +1,5 @@
 import { api } from '../api';
-import { array, bool, int8, int16, int32, string, truncatedString } from '../schema';
+import { array, bool, int8, int16, int32, string, text, truncatedString } from '../schema';
 
 /** Changes individual configs of resources (KIP-339). */
 export const IncrementalAlterConfigs = api({
@@ -18,7 +18,7 @@ export const IncrementalAlterConfigs = api({
         name: string,
         /** 0: set; 1: delete; 2: append to a list; 3: subtract from a list. */
         configOperation: int8,
-        value: string.nullable(),
+        value: text.nullable(),
       }),
     }),
     validateOnly: bool,

@@ -1,5 +1,5 @@
 import { api } from '../api';
-import { array, bigint64, int16, int32, string, uuid } from '../schema';
+import { array, bigint64, int16, int32, string, text, uuid } from '../schema';
 
 /** Commits the offsets of a group. */
 export const OffsetCommit = api({
@@ -24,7 +24,7 @@ export const OffsetCommit = api({
         committedOffset: bigint64,
         committedLeaderEpoch: int32.since(6).default(-1).ignorable(),
         commitTimestamp: bigint64.since(1).until(1).default(-1n),
-        committedMetadata: string.nullable(),
+        committedMetadata: text.nullable(),
       }),
     }),
   },

@@ -1,5 +1,5 @@
 import { api } from '../api';
-import { array, bigint64, int16, int32, string, uuid } from '../schema';
+import { array, bigint64, int16, int32, string, text, uuid } from '../schema';
 
 /** Commits the offsets of a group as part of a transaction (KIP-98). */
 export const TxnOffsetCommit = api({
@@ -24,7 +24,7 @@ export const TxnOffsetCommit = api({
         partitionIndex: int32,
         committedOffset: bigint64,
         committedLeaderEpoch: int32.since(2).default(-1).ignorable(),
-        committedMetadata: string.nullable(),
+        committedMetadata: text.nullable(),
       }),
     }),
   },

@@ -83,7 +83,13 @@ class DecoderGenerator extends CodeGenerator {
       const mark = isTagged(spec, this.version) ? 'r.uvarint() === 0' : 'r.int8() < 0';
       return `${variable} = ${mark} ? null : ${value};`;
     }
-    return `${variable} = r.${this.scalar(type.kind, canBeNull, spec.isInflexible)}();`;
+    const value = `r.${this.scalar(type.kind, canBeNull, spec.isInflexible)}()`;
+    return `${variable} = ${spec.isText ? value : this.charged(type, value)};`;
+  }
+
+  /** In a request, a string is charged as a name. */
+  private charged({ kind }: FieldType, value: string): string {
+    return kind === 'string' && this.message.isRequest ? `r.name(${value})` : value;
   }
 
   private array(element: FieldType, variable: string, canBeNull: boolean): string {
@@ -92,9 +98,9 @@ class DecoderGenerator extends CodeGenerator {
     const value =
       element.kind === 'struct'
         ? `${this.struct(element.shape)}(r)`
-        : `r.${this.scalar(element.kind as ScalarKind, false)}()`;
-    const whole =
-      `${variable} = new Array(n); ` + `for (let i = 0; i < n; i++) ${variable}[i] = ${value};`;
+        : this.charged(element, `r.${this.scalar(element.kind as ScalarKind, false)}()`);
+    const whole = `${variable} = new Array(n); const names = r.outerNames;
+      for (let i = 0; i < n; i++) { ${variable}[i] = ${value}; r.outerNames = names; }`;
     const rest = canBeNull ? `if (n === -1) ${variable} = null; else { ${whole} }` : whole;
     return `${variable}; { const n = r.${count}(${bytes}); ${rest} }`;
   }

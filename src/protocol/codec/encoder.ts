@@ -14,6 +14,7 @@ import {
 import { truncateToFit } from '../truncate';
 import { CodeGenerator, capitalize, FIXED_BYTES, hasVariableSize } from './code-generator';
 import { isOptional } from './invalid-field';
+import { EncodedElements } from './parts';
 import type { Writer } from './writer';
 
 /** Writes one message. `writeMessage` turns the error for an invalid value into EncodingError. */
@@ -126,7 +127,10 @@ class EncoderGenerator extends CodeGenerator {
       element.kind === 'struct'
         ? `${this.struct(element.shape)}(w, ${variable}[i]);`
         : this.scalar(element.kind as ScalarKind, `${variable}[i]`, false, false);
+    const encoded = `if (${variable} instanceof ${this.constant(EncodedElements)})
+      w.pieces(${variable}.parts); else`;
     const whole = `w.ensure(5 + ${fixed} * ${variable}.length); ${count}
+      ${element.kind === 'struct' ? encoded : ''}
       for (let i = 0; i < ${variable}.length; i++) { ${value} }`;
     if (!canBeNull) return whole;
     const nothing = this.isFlexible ? 'w.uvarint(0);' : 'w.int32(-1);';
@@ -184,8 +188,11 @@ class EncoderGenerator extends CodeGenerator {
     if (expected === null) return `(${value} === null)`;
     switch (spec.type.kind) {
       case 'struct':
-      case 'records':
-        return `${this.constant((found: unknown) => isDefault(spec, found))}(${value})`;
+      case 'records': {
+        // Comparing field by field is slow, and most values are the default itself.
+        const compare = this.constant((found: unknown) => isDefault(spec, found));
+        return `(${value} === ${this.constant(expected)} || ${compare}(${value}))`;
+      }
       case 'array':
       case 'bytes':
         return `(${value} !== null && ${value}.length === 0)`;

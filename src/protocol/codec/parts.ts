@@ -43,3 +43,15 @@ export function copyBytes(
   else if (length > SHORT_COPY_BYTES) into.set(from.subarray(start, start + length), at);
   else for (let i = 0; i < length; i++) into[at + i] = from[start + i] as number;
 }
+
+/** Stands in for an array of structs whose `length` elements are already encoded. */
+export class EncodedElements {
+  readonly bytes: number;
+
+  constructor(
+    readonly length: number,
+    readonly parts: readonly Part[],
+  ) {
+    this.bytes = recordsLength(parts);
+  }
+}

@@ -8,15 +8,22 @@ import { MalformedFrameError } from '../errors';
 import type { UnknownTag } from '../schema';
 import { MAX_STRING_BYTES, truncate } from '../truncate';
 import { readUuid, UUID_BYTES } from '../uuid';
+import { maxBytesFor, nameCost, OverBudgetError } from './budget';
 import { TextCache } from './text-cache';
 
-/** The greatest number of array elements in one message, over all its arrays. */
-const MAX_ELEMENTS = 1_000_000;
+/** The greatest number of array elements and tagged fields in a message without a `limit`. */
+const MAX_ITEMS = 1_000_000;
+/** More than any message has. It is a small integer, which V8 stores without a box. */
+const NO_LIMIT = 2 ** 30 - 1;
+/** Decoding text that is not ASCII, and encoding it again, takes this many times as long. */
+const NON_ASCII_COST = 8;
 /** The greatest number of tagged fields in a struct. */
 const MAX_TAGGED_FIELDS = 10_000;
 
 /** A string of this size cannot exceed the limit, even if every byte is replaced by U+FFFD. */
 const SURELY_FITTING_BYTES = Math.floor(MAX_STRING_BYTES / 3);
+/** Up to this size, it does not matter what a string contains. */
+const SHORT_BYTES = 64;
 const NOTHING = Buffer.alloc(0);
 const strings = new TextCache('utf8');
 
@@ -27,7 +34,13 @@ export class Reader {
   end = 0;
   #buffer: Buffer = NOTHING;
   #view: DataView = new DataView(NOTHING.buffer, NOTHING.byteOffset, 0);
-  #elementsLeft = MAX_ELEMENTS;
+  #itemsLeft = MAX_ITEMS;
+  #bytesLeft = NO_LIMIT;
+  /**
+   * The cost of the names in the structs that are being read. Handlers repeat them for each element
+   * of the arrays that follow: in keys, records and messages.
+   */
+  outerNames = 0;
 
   constructor(buffer?: Uint8Array) {
     if (buffer !== undefined) this.reset(buffer, 0, buffer.length);
@@ -41,8 +54,29 @@ export class Reader {
     }
     this.position = start;
     this.end = end;
-    this.#elementsLeft = MAX_ELEMENTS;
+    this.#itemsLeft = MAX_ITEMS;
+    this.#bytesLeft = NO_LIMIT;
+    this.outerNames = 0;
     return this;
+  }
+
+  /**
+   * Sets the budget of a request until the next `reset`. Reading throws OverBudgetError after
+   * `maxItems` array elements and tagged fields, or too many bytes. Record sets are free.
+   */
+  limit(maxItems: number): this {
+    this.#itemsLeft = maxItems;
+    this.#bytesLeft = Math.min(maxBytesFor(maxItems), NO_LIMIT);
+    return this;
+  }
+
+  /** Charges a string that handlers may use as a key. */
+  name<Text extends string | null>(text: Text): Text {
+    if (text === null) return text;
+    const cost = nameCost(text.length);
+    this.outerNames += cost;
+    this.spendBytes(cost);
+    return text;
   }
 
   get remaining(): number {
@@ -180,6 +214,7 @@ export class Reader {
   tagCount(): number {
     const count = this.uvarint();
     if (count > MAX_TAGGED_FIELDS || count * 2 > this.remaining) fail('too many tagged fields');
+    if (count > 0) this.spendItems(count);
     return count;
   }
 
@@ -199,6 +234,7 @@ export class Reader {
 
   skip(length: number): void {
     this.take(length);
+    this.spendBytes(length);
   }
 
   /** Copies a tagged field without decoding it. */
@@ -225,6 +261,8 @@ export class Reader {
     if (length < 0 || length > MAX_STRING_BYTES) fail('invalid string length');
     const start = this.take(length);
     const text = strings.decode(this.#buffer, start, start + length);
+    const isAscii = text.length === length && (length <= SHORT_BYTES || !text.includes('\uFFFD'));
+    this.spendBytes(isAscii ? length : NON_ASCII_COST * length);
     if (length <= SURELY_FITTING_BYTES || Buffer.byteLength(text) <= MAX_STRING_BYTES) return text;
     // The bytes were not UTF-8: each invalid byte became U+FFFD, which takes three bytes. Truncate
     // the text, because otherwise it could not be sent in a response or written to a log.
@@ -235,6 +273,7 @@ export class Reader {
     if (length === -1) return null;
     if (length < 0) fail('invalid length of bytes');
     const start = this.take(length);
+    this.spendBytes(length);
     // Do not use Node's buffer pool: a small copy that lives long would keep 8 KiB alive.
     const copy = Buffer.allocUnsafeSlow(length);
     this.#buffer.copy(copy, 0, start, start + length);
@@ -250,9 +289,19 @@ export class Reader {
   private bounded(count: number, elementBytes: number): number {
     if (count < 0) fail('array must not be null');
     if (count * elementBytes > this.remaining) fail('array length exceeds the frame');
-    this.#elementsLeft -= count;
-    if (this.#elementsLeft < 0) fail('too many array elements');
+    this.spendItems(count);
+    this.spendBytes(count * this.outerNames);
     return count;
+  }
+
+  private spendItems(count: number): void {
+    if (count > this.#itemsLeft) throw new OverBudgetError('too many array elements');
+    this.#itemsLeft -= count;
+  }
+
+  private spendBytes(count: number): void {
+    if (count > this.#bytesLeft) throw new OverBudgetError('too many or too long names and values');
+    this.#bytesLeft -= count;
   }
 }
 

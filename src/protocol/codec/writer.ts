@@ -310,7 +310,8 @@ export class Writer {
     }
   }
 
-  private pieces(value: RecordsIn): void {
+  /** Writes parts without a length. Large ones are not copied. */
+  pieces(value: RecordsIn): void {
     if (isList(value)) for (const part of value) this.piece(part);
     else this.piece(value);
   }

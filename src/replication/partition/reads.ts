@@ -87,7 +87,7 @@ export const rejected = (errorCode: number, message: string): Rejected => ({
 
 const NONE_ABORTED: readonly never[] = [];
 
-/** A read without records. For an error, copy it and set `errorCode`. */
+/** A read without records. */
 export const EMPTY_READ: PartitionRead = {
   errorCode: Errors.NONE,
   highWatermark: -1,
@@ -100,7 +100,14 @@ export const EMPTY_READ: PartitionRead = {
   divergingEpoch: undefined,
 };
 
-export const failedRead = (errorCode: number): PartitionRead => ({ ...EMPTY_READ, errorCode });
+const failedReads = new Map<number, PartitionRead>();
+
+/** Returns the same object for the same code, because a request can fail for all its partitions. */
+export function failedRead(errorCode: number): PartitionRead {
+  const read = failedReads.get(errorCode) ?? { ...EMPTY_READ, errorCode };
+  failedReads.set(errorCode, read);
+  return read;
+}
 
 /** The offsets that every response contains. */
 export type VisibleOffsets = Pick<
@@ -125,6 +132,9 @@ export function readLog(
       return readOf(visible, undefined, 0, true);
     }
     const { maxBytes, isAtLeastOneBatch: atLeastOneBatch } = request;
+    if (maxBytes <= 0 && !atLeastOneBatch && isWithin(log, fetchOffset)) {
+      return readOf(visible, undefined, 0, false);
+    }
     const read = log.read(fetchOffset, { maxBytes, until, atLeastOneBatch });
     if (read === undefined) return failedRead(Errors.OFFSET_OUT_OF_RANGE);
     const { slice, sizeInBytes } = read;

@@ -4,14 +4,16 @@
  */
 import type { AnyApi, RequestOf, ResponseDraft, ResponseOf } from '../../protocol/api';
 import type { Envelope } from '../../protocol/apis/envelope';
-import { decodeRequest, encodeBytes, withDefaults } from '../../protocol/codec/codec';
+import { encodeBytes, withDefaults } from '../../protocol/codec/codec';
 import { Reader } from '../../protocol/codec/reader';
 import { ApiError, Errors, MalformedFrameError } from '../../protocol/errors';
 import { readRequestHeader, writeResponseFrame } from '../../protocol/header';
+import { CloseConnection } from '../close-connection';
 import type { RequestContext } from '../context';
 import { errorResponse, handleRequest } from '../dispatch';
 import type { AnyHandler } from '../handler';
 import { isServed, type Registry } from '../registry';
+import { decodeWithinBudget, encodeIfLarge, maxItemsOf } from '../request-budget';
 import type { ForwardedRequests, Services } from '../services';
 import { decodeAddress, decodePrincipal } from './envelope';
 import { isNotController } from './not-controller';
@@ -44,7 +46,7 @@ export class ForwardedRequestHandler implements ForwardedRequests {
     const principal = decodePrincipal(requestPrincipal);
     if (principal === undefined) return { errorCode: Errors.PRINCIPAL_DESERIALIZATION_FAILURE };
     const clientHost = decodeAddress(clientHostAddress);
-    const request = this.#decode(requestData);
+    const request = this.#decode(requestData, services);
     if (clientHost === undefined || request === undefined) {
       return { errorCode: Errors.INVALID_REQUEST };
     }
@@ -54,25 +56,30 @@ export class ForwardedRequestHandler implements ForwardedRequests {
     const innerContext = inner(context, { apiVersion, correlationId, clientId, session });
     const response = await this.#run(handler, body, innerContext, services);
     if (isNotController(handler.api, response)) return { errorCode: Errors.NOT_CONTROLLER };
+    const encoded = await encodeIfLarge(handler.api, response, innerContext, services);
     const frame = encodeBytes((writer) =>
-      writeResponseFrame(writer, handler.api, apiVersion, correlationId, response),
+      writeResponseFrame(writer, handler.api, apiVersion, correlationId, encoded),
     );
     return { errorCode: Errors.NONE, responseData: frame.subarray(LENGTH_BYTES) };
   }
 
   /** Undefined if the bytes are not a request that brokers may forward. */
-  #decode(bytes: Uint8Array): DecodedRequest | 'unsupported' | undefined {
-    const reader = new Reader(bytes);
+  #decode(bytes: Uint8Array, services: Services): DecodedRequest | 'unsupported' | undefined {
+    const reader = new Reader(bytes).limit(maxItemsOf(services));
     try {
       const { api, requestApiVersion, correlationId, clientId } = readRequestHeader(reader);
       if (!api.isForwardable) return undefined;
       const handler = this.registry.find(api.key, 'controller');
       if (handler === undefined || !isServed(handler, requestApiVersion)) return 'unsupported';
-      const body = decodeRequest(api, requestApiVersion, reader);
+      const body = decodeWithinBudget(api, requestApiVersion, reader, clientId);
       return { handler, body, apiVersion: requestApiVersion, correlationId, clientId };
     } catch (error) {
       if (error instanceof MalformedFrameError) return undefined;
-      throw error;
+      if (!(error instanceof CloseConnection)) throw error;
+      // The connection belongs to the broker, and carries the requests of other clients too.
+      const fields = { reason: error.message, ...error.fields };
+      services.logger.warnOncePerMinute('forwarded request refused', fields, error.message);
+      return undefined;
     }
   }
 

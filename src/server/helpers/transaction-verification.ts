@@ -4,6 +4,7 @@
  * leave it to the broker to add the partition (KIP-890).
  */
 import type { ProducerEpoch, ProducerId, TopicPartition } from '../../base/ids';
+import { keepRecords } from '../../protocol/buffer-pool';
 import { ApiError, type ErrorCode, Errors, errorName } from '../../protocol/errors';
 import * as batch from '../../protocol/records/batch';
 import type { VerificationGuard } from '../../storage/log/log';
@@ -65,7 +66,7 @@ export function verifyTransaction(
 ): Verifications | Promise<Verifications> {
   const verifier = new Verifier(transactionalId, partitions, produceVersion, services);
   if (!verifier.needsCoordinator()) return verifier.verifications;
-  for (const produced of partitions) produced.records = Buffer.from(produced.records);
+  for (const produced of partitions) produced.records = keepRecords(produced.records);
   return verifier.askCoordinator();
 }
 

@@ -10,6 +10,7 @@ import { type AnyHandler, serve } from '../../../src/server/handler';
 import { Registry } from '../../../src/server/registry';
 import { Server, type ServerLimits } from '../../../src/server/server';
 import type { Services } from '../../../src/server/services';
+import { testSettings } from '../../support/settings';
 import { TestWorld } from '../../support/world';
 import { RawClient, requestBytes } from '../support/raw-client';
 
@@ -97,7 +98,7 @@ async function setUp(limits: Partial<ServerLimits> = {}, isStarted = true) {
     limits: { ...LIMITS, ...limits },
     overwritesLentBytes: true,
   });
-  const start = () => server.start({ clock: node.clock } as Services);
+  const start = () => server.start({ clock: node.clock, settings: testSettings() } as Services);
   if (isStarted) start();
   const listener = {
     name: 'PLAINTEXT',

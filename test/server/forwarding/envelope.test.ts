@@ -21,6 +21,7 @@ import { type AnyHandler, serve } from '../../../src/server/handler';
 import { Registry } from '../../../src/server/registry';
 import type { Services } from '../../../src/server/services';
 import { Session } from '../../../src/server/session';
+import { testSettings } from '../../support/settings';
 
 describe('the client in an envelope', () => {
   test('a principal is encoded as in Kafka, and decoded again', () => {
@@ -114,7 +115,7 @@ describe('a forwarded request', () => {
         ...change,
       } as never,
       envelopeContext,
-      {} as Services,
+      { settings: testSettings() } as Services,
     );
 
   beforeEach(() => {

@@ -14,6 +14,7 @@ import {
 import type { Services } from '../../../src/server/services';
 import { Session } from '../../../src/server/session';
 import { testSettings } from '../../support/settings';
+import { TestWorld } from '../../support/world';
 
 const session = new Session({
   connectionId: 1,
@@ -24,6 +25,8 @@ const session = new Session({
   clientPort: 5000,
 });
 const context = { apiVersion: 9, session } as RequestContext;
+
+const { clock } = new TestWorld().machine('one');
 
 const COUNT = 1000;
 /** How often each item may be read. A quadratic algorithm reads it a thousand times. */
@@ -99,44 +102,54 @@ test('comparing the protocols of many members takes linear time', () => {
 describe('duplicates in a request get one response:', () => {
   const twice = (all: readonly string[]) => [...all, ...all];
 
-  test('settings of resources', () => {
+  test('settings of resources', async () => {
     const services = {
       image: () => ({ topicByName: () => undefined }),
       settings: testSettings(),
+      clock,
     };
     const request = {
       resources: twice(['a', 'b']).map((resourceName) => ({ resourceType: 2, resourceName })),
     };
-    const response = describeConfigs.handle(request as never, context, services as never);
+    const response = await describeConfigs.handle(request as never, context, services as never);
     expect(response).toMatchObject({ results: [{ resourceName: 'a' }, { resourceName: 'b' }] });
   });
 
-  test('settings of one resource, with the keys of all its duplicates', () => {
+  test('settings of one resource, with the keys of all its duplicates', async () => {
     const services = {
       nodeId: 1,
       image: () => ({ topicByName: () => ({}), configOf: () => new Map() }),
       settings: testSettings(),
+      clock,
     };
-    const namesFor = (...keys: readonly (readonly string[] | null)[]) => {
+    const namesFor = async (...keys: readonly (readonly string[] | null)[]) => {
       const resources = keys.map((configurationKeys) => ({
         resourceType: 2,
         resourceName: 't',
         configurationKeys,
       }));
-      const response = describeConfigs.handle({ resources } as never, context, services as never);
+      const response = await describeConfigs.handle(
+        { resources } as never,
+        context,
+        services as never,
+      );
       const { results } = response as { results: { configs: { name: string }[] }[] };
       expect(results).toHaveLength(1);
       return results[0]?.configs.map(({ name }) => name);
     };
     const [ms, bytes] = ['retention.ms', 'retention.bytes'] as const;
-    expect(namesFor([ms], [bytes], [ms])?.sort()).toEqual([bytes, ms]);
-    expect(namesFor([ms], null, [bytes])).toEqual(namesFor(null));
+    expect((await namesFor([ms], [bytes], [ms]))?.sort()).toEqual([bytes, ms]);
+    expect(await namesFor([ms], null, [bytes])).toEqual(await namesFor(null));
   });
 
-  test('producers of partitions', () => {
+  test('producers of partitions', async () => {
     const topics = twice(['a', 'b']).map((name) => ({ name, partitionIndexes: [0, 1, 0] }));
-    const services = { image: () => ({ topicByName: () => undefined }) };
-    const response = describeProducers.handle({ topics } as never, context, services as never);
+    const services = { clock, image: () => ({ topicByName: () => undefined }) };
+    const response = await describeProducers.handle(
+      { topics } as never,
+      context,
+      services as never,
+    );
     const partitions = [{ partitionIndex: 0 }, { partitionIndex: 1 }];
     expect(response).toMatchObject({
       topics: [
@@ -159,14 +172,14 @@ describe('duplicates in a request get one response:', () => {
   test('groups', async () => {
     const groups = coordinator();
     const request = { groups: twice(['a', 'b']) };
-    await describeGroups.handle(request as never, context, { groups } as never);
+    await describeGroups.handle(request as never, context, { groups, clock } as never);
     expect(groups.ids).toEqual(['a', 'b']);
   });
 
   test('transactions', async () => {
     const transactions = coordinator();
     const request = { transactionalIds: twice(['a', 'b']) };
-    const services = { transactions: { coordinator: transactions } } as never;
+    const services = { clock, transactions: { coordinator: transactions } } as never;
     await describeTransactions.handle(request as never, context, services);
     expect(transactions.ids).toEqual(['a', 'b']);
   });
@@ -182,7 +195,7 @@ describe('duplicates in a request get one response:', () => {
     const other = { groupId: 'a', topics: [{ name: 'other', partitionIndexes: [7] }] };
     const groups = twice(['a', 'b']).map((groupId) => ({ groupId, topics }));
     const request = { groups: [...groups, other, { groupId: 'b', topics: null }] };
-    const services = { image: () => ({}), groups: { request: send } } as never;
+    const services = { clock, image: () => ({}), groups: { request: send } } as never;
     await offsetFetch.handle(request as never, context, services);
     const once = [
       { name: 's', partitionIndexes: [0, 1] },

@@ -28,6 +28,11 @@ export class RawClient implements LinkOwner {
     this.link = network.connect({ host, port }, this);
   }
 
+  /** Whether a response has arrived only in part. */
+  get isInFrame(): boolean {
+    return this.#bytes.length > 0;
+  }
+
   /** Sends a request; returns its correlation id. */
   send<A extends AnyApi>(api: A, version: number, request: RequestDraft<A>): number {
     const correlationId = this.#nextCorrelationId;

@@ -6,7 +6,7 @@ import { type LogLine, TestWorld } from '../../support/world';
 import { RawClient } from './raw-client';
 
 const PLAIN_MODULE = 'org.apache.kafka.common.security.plain.PlainLoginModule';
-const SASL_SETTINGS = {
+export const SASL_SETTINGS = {
   listeners: 'PLAINTEXT://one:9092,CONTROLLER://one:9093,SASL://one:9094',
   'listener.security.protocol.map': 'PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SASL:SASL_PLAINTEXT',
   'listener.name.sasl.sasl.enabled.mechanisms': 'PLAIN',

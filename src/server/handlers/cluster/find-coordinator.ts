@@ -13,6 +13,7 @@ import { serve } from '../../handler';
 import { ACL_ERRORS } from '../../helpers/acl-errors';
 import { coordinatorTopic } from '../../helpers/auto-topic-creation';
 import type { Services } from '../../services';
+import { mapInTurns } from '../../turns';
 
 const GROUP = 0;
 const TRANSACTION = 1;
@@ -45,7 +46,7 @@ export const findCoordinator = serve({
       const node = find(request.key);
       return { errorMessage: 'NONE', ...node };
     }
-    const coordinators = request.coordinatorKeys.map((key) => {
+    const coordinators = await mapInTurns(keys, services.clock, (key) => {
       const node = find(key);
       return { key, errorMessage: '', ...node };
     });

@@ -30,6 +30,7 @@ import { loggerLevels } from '../../helpers/broker-loggers';
 import { configAclError } from '../../helpers/config-acls';
 import { BUCKETS, bucketsFor, inKafkaOrder } from '../../helpers/kafka-order';
 import type { Services } from '../../services';
+import { mapInTurns } from '../../turns';
 
 type Request = RequestOf<typeof DescribeConfigs>;
 type Resource = Request['resources'][number];
@@ -43,7 +44,7 @@ export const describeConfigs = serve({
     'DESCRIBE_CONFIGS on the cluster, for brokers, loggers and client metrics':
       'CLUSTER_AUTHORIZATION_FAILED for the resource',
   },
-  handle(request, { apiVersion, session }, services) {
+  async handle(request, { apiVersion, session }, services) {
     for (const { resourceType, resourceName } of request.resources) {
       if (resourceTypeOf(resourceType) !== undefined) continue;
       throw new ApiError(
@@ -59,29 +60,37 @@ export const describeConfigs = serve({
       if (error !== undefined) denied.push({ resourceType, resourceName, ...error, configs: [] });
       return error === undefined;
     });
-    const described = allowed.map((resource) => describe(resource, request, services));
-    const results = [...(apiVersion === 0 ? described.map(withIsDefault) : described), ...denied];
-    if (apiVersion >= FIRST_WITH_EMPTY_MESSAGE) return { results };
-    return {
-      results: results.map((result) => ({ ...result, errorMessage: result.errorMessage || null })),
-    };
+    const broker = new BrokerValues(services.settings, services.image());
+    const shown = once((entry: ConfigEntry) => shownEntry(entry, request, apiVersion));
+    const described = await mapInTurns(allowed, services.clock, (resource) => {
+      const result = describe(resource, broker, shown, services);
+      const hasMessage = apiVersion >= FIRST_WITH_EMPTY_MESSAGE || result.errorMessage !== '';
+      return hasMessage ? result : { ...result, errorMessage: null };
+    });
+    return { results: [...described, ...denied] };
   },
 });
 
 /** Without an error, older clients expect null instead of an empty message. */
 const FIRST_WITH_EMPTY_MESSAGE = 4;
 
-/** Version 0 has no sources. For a topic, each value that is not its own is a default. */
-function withIsDefault(result: Result): Result {
-  const isTopic = resourceTypeOf(result.resourceType) === 'topic';
-  const isDefault = (source: number | undefined) =>
-    isTopic ? source !== SETTING_SOURCES.topic : source === SETTING_SOURCES.default;
-  const configs = result.configs.map((each) => ({
-    ...each,
-    isDefault: isDefault(each.configSource),
-  }));
-  return { ...result, configs };
+/** Remembers the results of `compute`. Most resources have the same value for most settings. */
+function once<Key, Value>(compute: (key: Key) => Value): (key: Key) => Value {
+  const values = new Map<Key, Value>();
+  return (key) => {
+    const value = values.get(key) ?? compute(key);
+    values.set(key, value);
+    return value;
+  };
 }
+
+/** Leaves out what the client has not asked for. Version 0 has `isDefault` instead of sources. */
+const shownEntry = (entry: ConfigEntry, request: Request, apiVersion: number): ConfigEntry => ({
+  ...entry,
+  isDefault: apiVersion === 0 && entry.isDefault,
+  synonyms: request.includeSynonyms ? entry.synonyms : [],
+  documentation: request.includeDocumentation ? entry.documentation : null,
+});
 
 /** Joins the keys of a resource that is requested more than once. No keys means all keys. */
 function withoutDuplicates(resources: readonly Resource[]): readonly Resource[] {
@@ -100,17 +109,18 @@ function withoutDuplicates(resources: readonly Resource[]): readonly Resource[] 
   }));
 }
 
-function describe(resource: Resource, request: Request, services: Services): Result {
+function describe(
+  resource: Resource,
+  broker: BrokerValues,
+  shown: (entry: ConfigEntry) => ConfigEntry,
+  services: Services,
+): Result {
   const { resourceType, resourceName } = resource;
   try {
     const keys = new Set(resource.configurationKeys ?? []);
-    const configs = entriesOf(resource, services)
+    const configs = entriesOf(resource, broker, services)
       .filter(({ name }) => keys.size === 0 || keys.has(name))
-      .map((entry) => ({
-        ...entry,
-        synonyms: request.includeSynonyms ? entry.synonyms : [],
-        documentation: request.includeDocumentation ? entry.documentation : null,
-      }));
+      .map(shown);
     return { resourceType, resourceName, errorCode: Errors.NONE, errorMessage: '', configs };
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
@@ -125,6 +135,8 @@ interface ConfigEntry {
   readonly value: string | null;
   readonly readOnly: boolean;
   readonly configSource: number;
+  /** For a topic, each value that is not its own is a default. */
+  readonly isDefault: boolean;
   readonly isSensitive: boolean;
   /** All places that provide a value. The first one applies. */
   readonly synonyms: readonly ConfigSynonym[];
@@ -140,10 +152,10 @@ interface ConfigSynonym {
 
 function entriesOf(
   { resourceType, resourceName: name }: Resource,
+  broker: BrokerValues,
   services: Services,
 ): readonly ConfigEntry[] {
-  const image = services.image();
-  const broker = new BrokerValues(services.settings, image);
+  const { image } = broker;
   const type = resourceTypeOf(resourceType);
   switch (type) {
     case 'topic': {
@@ -163,7 +175,7 @@ function entriesOf(
       return groupEntries(image.configOf({ type, name }), broker);
     case 'clientMetrics':
       if (name === '') throw invalid('Client metrics subscription name must not be empty');
-      return subscriptionEntries(image.configOf({ type, name }));
+      return subscriptionEntries(image.configOf({ type, name }), broker);
     default:
       if (name === '') throw invalid('Broker id must not be empty');
       checkBrokerId(name, services.nodeId, '');
@@ -185,8 +197,35 @@ const invalid = (message: string): ApiError => new ApiError(Errors.INVALID_REQUE
 class BrokerValues {
   constructor(
     private readonly settings: Settings,
-    private readonly image: MetadataImage,
+    readonly image: MetadataImage,
   ) {}
+
+  readonly #inherited = new Map<SettingDefinition, ConfigEntry>();
+  readonly #ordered = new Map<SettingsTable, readonly SettingDefinition[]>();
+
+  /**
+   * The visible settings of a resource; internal ones only if they are set. An entry without a
+   * value in `own` is the same for all resources, so they share it.
+   */
+  entries(
+    table: SettingsTable,
+    buckets: number,
+    own: Overrides,
+    entryOf: (definition: SettingDefinition) => ConfigEntry,
+  ): readonly ConfigEntry[] {
+    const ordered = this.#ordered.get(table) ?? inKafkaOrder(table.definitions, buckets);
+    this.#ordered.set(table, ordered);
+    const entries: ConfigEntry[] = [];
+    for (const definition of ordered) {
+      if (own.has(definition.name)) entries.push(entryOf(definition));
+      else if (definition.isInternal !== true) {
+        const entry = this.#inherited.get(definition) ?? entryOf(definition);
+        this.#inherited.set(definition, entry);
+        entries.push(entry);
+      }
+    }
+    return entries;
+  }
 
   /** Set for this broker while it runs. */
   get ownValues(): Overrides {
@@ -248,7 +287,7 @@ function topicEntries(own: Overrides, broker: BrokerValues): readonly ConfigEntr
     static: broker.propertiesAndOldDefaults,
   };
   const table = topicSettingsOf(broker.properties);
-  return inKafkaOrder(visible(table, own), BUCKETS.topic).map((definition) => {
+  return broker.entries(table, BUCKETS.topic, own, (definition) => {
     const { value } = findTopicSetting(definition, layers);
     const [synonym] = definition.synonyms ?? [];
     const inherited = synonym === undefined ? [] : broker.synonyms(synonym.name);
@@ -257,7 +296,7 @@ function topicEntries(own: Overrides, broker: BrokerValues): readonly ConfigEntr
 }
 
 function groupEntries(own: Overrides, broker: BrokerValues): readonly ConfigEntry[] {
-  return inKafkaOrder(visible(GROUP_SETTINGS, own), BUCKETS.group).map((definition) => {
+  return broker.entries(GROUP_SETTINGS, BUCKETS.group, own, (definition) => {
     const { name, type } = definition;
     const [synonym] = definition.synonyms ?? [];
     const defaultValue = defaultText(definition);
@@ -271,17 +310,11 @@ function groupEntries(own: Overrides, broker: BrokerValues): readonly ConfigEntr
   });
 }
 
-function subscriptionEntries(own: Overrides): readonly ConfigEntry[] {
-  const settings = inKafkaOrder(visible(CLIENT_METRICS_SETTINGS, own), BUCKETS.clientMetrics);
-  return settings.map((definition) => {
+function subscriptionEntries(own: Overrides, broker: BrokerValues): readonly ConfigEntry[] {
+  return broker.entries(CLIENT_METRICS_SETTINGS, BUCKETS.clientMetrics, own, (definition) => {
     const value = own.get(definition.name) ?? defaultText(definition);
     return entryOf(definition, value, own, 'clientMetrics', []);
   });
-}
-
-/** Internal settings are visible only if they are set. */
-function visible(table: SettingsTable, own: Overrides): readonly SettingDefinition[] {
-  return table.definitions.filter(({ name, isInternal }) => isInternal !== true || own.has(name));
 }
 
 function entryOf(
@@ -294,11 +327,13 @@ function entryOf(
   const value = normalized(type, text);
   const ownValue = { name, value, source: SETTING_SOURCES[ownSource] };
   const synonyms = own.has(name) ? [ownValue, ...inherited] : inherited;
+  const configSource = synonyms[0]?.source ?? SETTING_SOURCES.default;
   return {
     name,
     value,
     readOnly: false,
-    configSource: synonyms[0]?.source ?? SETTING_SOURCES.default,
+    configSource,
+    isDefault: ownSource === 'topic' ? !own.has(name) : configSource === SETTING_SOURCES.default,
     isSensitive: false,
     synonyms,
     configType: SETTING_TYPES[type],
@@ -333,11 +368,13 @@ function brokerEntry(name: string, synonyms: readonly ConfigSynonym[]): ConfigEn
   // An unknown setting may be a password.
   const isSensitive = definition === undefined || definition.type === 'password';
   const [first] = synonyms;
+  const configSource = first?.source ?? SETTING_SOURCES.default;
   return {
     name,
     value: isSensitive ? null : normalized(definition.type, first?.value ?? null),
     readOnly: BROKER_SETTINGS.get(name)?.update === undefined,
-    configSource: first?.source ?? SETTING_SOURCES.default,
+    configSource,
+    isDefault: configSource === SETTING_SOURCES.default,
     isSensitive,
     synonyms: isSensitive ? synonyms.map((each) => ({ ...each, value: null })) : synonyms,
     configType: definition === undefined ? 0 : SETTING_TYPES[definition.type],
@@ -351,6 +388,7 @@ function loggerEntries(levels: LogLevels): readonly ConfigEntry[] {
     ...logger,
     readOnly: false,
     configSource: SETTING_SOURCES.brokerLogger,
+    isDefault: false,
     isSensitive: false,
     synonyms: [],
     configType: 0,

@@ -8,6 +8,7 @@ import { ApiError, Errors } from '../../../protocol/errors';
 import { serve } from '../../handler';
 import { consumerProtocolProblem } from '../../helpers/consumer-protocol';
 import { errorCodeOf } from '../../helpers/error-code';
+import { mapInTurns } from '../../turns';
 
 export const consumerGroupDescribe = serve({
   api: ConsumerGroupDescribe,
@@ -43,7 +44,7 @@ export const consumerGroupDescribe = serve({
         lastRebalance: request.includeLastRebalance ? group.lastRebalance : null,
       };
     };
-    return { groups: await Promise.all([...new Set(request.groupIds)].map(describe)) };
+    return { groups: await mapInTurns([...new Set(request.groupIds)], services.clock, describe) };
   },
 });
 

@@ -3,11 +3,12 @@ import { DeleteGroups } from '../../../protocol/apis/delete-groups';
 import { type ErrorCode, Errors } from '../../../protocol/errors';
 import { serve } from '../../handler';
 import { errorCodeOf } from '../../helpers/error-code';
+import { mapInTurns } from '../../turns';
 
 export const deleteGroups = serve({
   api: DeleteGroups,
   checks: { 'DELETE on the group': 'GROUP_AUTHORIZATION_FAILED for the group' },
-  async handle(request, { session }, { groups }) {
+  async handle(request, { session }, { groups, clock }) {
     const deleteOne = async (groupId: string) => {
       if (!session.isAllowed('delete', { type: 'group', name: groupId })) {
         return { groupId, errorCode: Errors.GROUP_AUTHORIZATION_FAILED };
@@ -18,6 +19,6 @@ export const deleteGroups = serve({
       return { groupId, errorCode };
     };
     const groupIds = new Set(request.groupsNames);
-    return { results: await Promise.all([...groupIds].map(deleteOne)) };
+    return { results: await mapInTurns([...groupIds], clock, deleteOne) };
   },
 });

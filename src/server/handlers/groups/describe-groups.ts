@@ -8,11 +8,12 @@ import { Errors } from '../../../protocol/errors';
 import { serve } from '../../handler';
 import { callerOf } from '../../helpers/caller';
 import { errorCodeOf } from '../../helpers/error-code';
+import { mapInTurns } from '../../turns';
 
 export const describeGroups = serve({
   api: DescribeGroups,
   checks: { 'DESCRIBE on the group': 'GROUP_AUTHORIZATION_FAILED for the group' },
-  async handle(request, context, { groups }) {
+  async handle(request, context, { groups, clock }) {
     const { apiVersion, session } = context;
     const caller = callerOf(context);
     const withOperations = apiVersion >= 3 && request.includeAuthorizedOperations;
@@ -32,7 +33,7 @@ export const describeGroups = serve({
       if (!withOperations || group.errorCode !== Errors.NONE) return group;
       return { ...group, authorizedOperations: session.authorizedOperations(resource) };
     };
-    return { groups: await Promise.all([...new Set(request.groups)].map(describe)) };
+    return { groups: await mapInTurns([...new Set(request.groups)], clock, describe) };
   },
 });
 

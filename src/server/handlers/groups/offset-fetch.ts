@@ -16,6 +16,7 @@ import { coordinatorTopic } from '../../helpers/auto-topic-creation';
 import { errorCodeOf } from '../../helpers/error-code';
 import type { Services } from '../../services';
 import type { Session } from '../../session';
+import { mapInTurns } from '../../turns';
 
 type Request = RequestOf<typeof OffsetFetch>;
 type Topics = NonNullable<FetchRequest['topics']>;
@@ -34,8 +35,8 @@ export const offsetFetch = serve({
   async handle(request, { apiVersion, session }, services) {
     const asked =
       apiVersion >= FIRST_WITH_GROUPS ? eachGroupOnce(request.groups) : [onlyGroup(request)];
-    const groups = await Promise.all(
-      asked.map((group) => fetchGroup(group, request.requireStable, apiVersion, session, services)),
+    const groups = await mapInTurns(asked, services.clock, (group) =>
+      fetchGroup(group, request.requireStable, apiVersion, session, services),
     );
     if (apiVersion >= FIRST_WITH_GROUPS) return { groups };
     const [group] = groups;

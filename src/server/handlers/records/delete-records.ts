@@ -13,6 +13,7 @@ import type { RequestContext } from '../../context';
 import { serve } from '../../handler';
 import { isInternalTopic } from '../../helpers/internal-topics';
 import type { Services } from '../../services';
+import { mapPartitionsInTurns } from '../../turns';
 
 type Response = ResponseDraft<typeof DeleteRecords>;
 
@@ -31,16 +32,15 @@ interface Deletion {
 export const deleteRecords = serve({
   api: DeleteRecords,
   checks: { 'DELETE on the topic': 'TOPIC_AUTHORIZATION_FAILED for the topic' },
-  handle(request, context, services) {
-    const topics = request.topics.map(({ name, partitions }) => ({
-      name,
-      deletions: partitions.map((asked) => begin(name, asked, context, services)),
-    }));
-    const all = topics.flatMap(({ deletions }) => deletions);
+  async handle(request, context, services) {
+    const topics = await mapPartitionsInTurns(request.topics, services.clock, (name, asked) =>
+      begin(name, asked, context, services),
+    );
+    const all = topics.flatMap(({ partitions }) => partitions);
     const respond = (): Response => ({
-      topics: topics.map(({ name, deletions }) => ({
+      topics: topics.map(({ name, partitions }) => ({
         name,
-        partitions: deletions.map(({ partitionIndex, lowWatermark, errorCode }) => ({
+        partitions: partitions.map(({ partitionIndex, lowWatermark, errorCode }) => ({
           partitionIndex,
           lowWatermark,
           errorCode,

@@ -8,6 +8,7 @@ import { serve } from '../../handler';
 import { ACL_ERRORS } from '../../helpers/acl-errors';
 import type { Services } from '../../services';
 import type { Session } from '../../session';
+import { mapPartitionsInTurns } from '../../turns';
 
 type Asked = RequestOf<typeof DescribeProducers>['topics'];
 type Topic = ResponseDraft<typeof DescribeProducers>['topics'][number];
@@ -16,12 +17,16 @@ type Partition = Topic['partitions'][number];
 export const describeProducers = serve({
   api: DescribeProducers,
   checks: { 'READ on the topic': 'TOPIC_AUTHORIZATION_FAILED for the topic' },
-  handle: (request, { session }, services) => ({
-    topics: [...indexesByName(request.topics)].map(([name, indexes]) => ({
+  async handle(request, { session }, services) {
+    const asked = Array.from(indexesByName(request.topics), ([name, indexes]) => ({
       name,
-      partitions: [...indexes].map((index) => describe(name, index, session, services)),
-    })),
-  }),
+      partitions: [...indexes],
+    }));
+    const topics = await mapPartitionsInTurns(asked, services.clock, (name, index) =>
+      describe(name, index, session, services),
+    );
+    return { topics };
+  },
 });
 
 /** Removes duplicate partitions. */

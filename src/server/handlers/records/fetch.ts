@@ -21,7 +21,7 @@ import type {
   FetchSessionWatch,
 } from '../../../replication/fetch-session-cache';
 import type { Partition } from '../../../replication/partition/partition';
-import { EMPTY_READ, type PartitionRead } from '../../../replication/partition/reads';
+import { EMPTY_READ, failedRead, type PartitionRead } from '../../../replication/partition/reads';
 import {
   ANY_CHANGE,
   Change,
@@ -49,6 +49,12 @@ const CONSUMER = -1;
 const READ_COMMITTED = 1;
 /** Older versions return message sets: helpers/down-conversion.ts. */
 const FIRST_WITH_BATCHES = 4;
+/**
+ * Finding the batches of many partitions delays other clients. After this many partitions and this
+ * time, a response that has records counts as full. The next request gets the others (KIP-74).
+ */
+const ALWAYS_READ = 500;
+const MAX_READ_MS = 10;
 
 export const fetch = serve({
   api: Fetch,
@@ -182,7 +188,14 @@ class PartitionsFetch {
     let remainingBytes = this.#maxBytes;
     let isFirst = true;
     this.#partitions = this.session.partitions();
-    this.#reads = this.#partitions.map((wanted) => {
+    const { clock } = this.services;
+    const untilMs = this.#partitions.length > ALWAYS_READ ? clock.monotonicMs() + MAX_READ_MS : 0;
+    this.#reads = this.#partitions.map((wanted, index) => {
+      const mayStop = index >= ALWAYS_READ && remainingBytes > 0 && remainingBytes < this.#maxBytes;
+      if (mayStop && clock.monotonicMs() >= untilMs) {
+        remainingBytes = 0;
+        isFirst = false;
+      }
       const read = this.#readOne(wanted, Math.min(remainingBytes, wanted.maxBytes), isFirst);
       remainingBytes = Math.max(0, remainingBytes - read.sizeInBytes);
       // The first batch is returned even if it exceeds the limits (KIP-74). Clients before version
@@ -198,7 +211,7 @@ class PartitionsFetch {
     isAtLeastOneBatch: boolean,
   ): PartitionRead {
     const partition = this.#find(wanted);
-    if (typeof partition === 'number') return { ...EMPTY_READ, errorCode: partition };
+    if (typeof partition === 'number') return failedRead(partition);
     const read = {
       fetchOffset: wanted.fetchOffset,
       leaderEpoch: wanted.currentLeaderEpoch,
@@ -222,7 +235,7 @@ class PartitionsFetch {
     const { session, clientId } = this.context;
     if (session.fetchGuard === undefined) return undefined;
     if (session.fetchGuard.rejects(partition, fetchOffset, clientId)) {
-      return { ...EMPTY_READ, errorCode: Errors.OFFSET_OUT_OF_RANGE };
+      return failedRead(Errors.OFFSET_OUT_OF_RANGE);
     }
     // A member that joins while this request waits may discard the response.
     const wasWithheld = this.#withheld?.has(partition) === true;
@@ -239,7 +252,7 @@ class PartitionsFetch {
     const replica = this.#preferredReplica(partition, fetchOffset);
     if (replica === undefined) return undefined;
     const errorCode = partition.checkLeaderEpoch({ leaderEpoch, isLeaderRequired: false });
-    if (errorCode !== Errors.NONE) return { ...EMPTY_READ, errorCode };
+    if (errorCode !== Errors.NONE) return failedRead(errorCode);
     this.#preferredReplicas ??= new Map();
     this.#preferredReplicas.set(wanted, replica);
     const { highWatermark, lastStableOffset, startOffset } = partition;

@@ -4,6 +4,7 @@
  * tiered storage, so −5 and −6 find nothing, as on a Kafka without it. Version 0 returns start
  * offsets of segments.
  */
+import { whenReady } from '../../../base/when-ready';
 import type { RequestOf } from '../../../protocol/api';
 import { ListOffsets } from '../../../protocol/apis/list-offsets';
 import { Errors } from '../../../protocol/errors';
@@ -19,6 +20,7 @@ import {
 import type { RequestContext } from '../../context';
 import { serve } from '../../handler';
 import type { Services } from '../../services';
+import { mapPartitionsInTurns } from '../../turns';
 
 type Request = RequestOf<typeof ListOffsets>;
 type Partition = Request['topics'][number]['partitions'][number];
@@ -40,22 +42,17 @@ export const listOffsets = serve({
   api: ListOffsets,
   checks: { 'DESCRIBE on the topic': 'TOPIC_AUTHORIZATION_FAILED for the topic' },
   handle(request, context, services) {
-    const duplicates = duplicatesIn(request);
-    return {
-      topics: request.topics.map(({ name, partitions }) => {
-        const isAllowed = context.session.isAllowed('describe', { type: 'topic', name });
-        return {
-          name,
-          partitions: partitions.map((partition) => {
-            if (!isAllowed) return none(partition, Errors.TOPIC_AUTHORIZATION_FAILED);
-            const isRepeated = duplicates.has(`${name}:${partition.partitionIndex}`);
-            if (isRepeated) return none(partition, Errors.INVALID_REQUEST);
-            const lookUp = context.apiVersion === 0 ? findSegments : find;
-            return lookUp(name, partition, request, context, services);
-          }),
-        };
-      }),
-    };
+    const isDuplicate = duplicatesIn(request);
+    const lookUp = context.apiVersion === 0 ? findSegments : find;
+    const topics = mapPartitionsInTurns(request.topics, services.clock, (name, partition) => {
+      if (!context.session.isAllowed('describe', { type: 'topic', name })) {
+        return none(partition, Errors.TOPIC_AUTHORIZATION_FAILED);
+      }
+      const isRepeated = isDuplicate.get(name)?.get(partition.partitionIndex) === true;
+      if (isRepeated) return none(partition, Errors.INVALID_REQUEST);
+      return lookUp(name, partition, request, context, services);
+    });
+    return whenReady(topics, (topics) => ({ topics }));
   },
 });
 
@@ -126,16 +123,13 @@ const none = ({ partitionIndex }: Partition, errorCode: number) => ({
   offset: -1,
 });
 
-/** Partitions that the request names more than once, as `topic:partition`. */
-function duplicatesIn(request: Request): ReadonlySet<string> {
-  const seen = new Set<string>();
-  const duplicates = new Set<string>();
+/** By topic and partition: whether the request names it more than once. */
+function duplicatesIn(request: Request): ReadonlyMap<string, ReadonlyMap<number, boolean>> {
+  const byTopic = new Map<string, Map<number, boolean>>();
   for (const { name, partitions } of request.topics) {
-    for (const { partitionIndex } of partitions) {
-      const key = `${name}:${partitionIndex}`;
-      if (seen.has(key)) duplicates.add(key);
-      seen.add(key);
-    }
+    const seen = byTopic.get(name) ?? new Map<number, boolean>();
+    byTopic.set(name, seen);
+    for (const { partitionIndex } of partitions) seen.set(partitionIndex, seen.has(partitionIndex));
   }
-  return duplicates;
+  return byTopic;
 }

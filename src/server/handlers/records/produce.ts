@@ -5,8 +5,10 @@
  */
 import { types } from 'node:util';
 import type { Offset, Uuid } from '../../../base/ids';
+import { isPromise } from '../../../base/when-ready';
 import type { RequestOf, ResponseDraft } from '../../../protocol/api';
 import { Produce } from '../../../protocol/apis/produce';
+import { keepRecords } from '../../../protocol/buffer-pool';
 import { ApiError, Errors, errorName } from '../../../protocol/errors';
 import { BATCH_OVERHEAD, isTransactional, magic } from '../../../protocol/records/batch';
 import {
@@ -33,6 +35,7 @@ import {
 } from '../../helpers/transaction-verification';
 import type { Services } from '../../services';
 import type { Session } from '../../session';
+import { mapInTurns } from '../../turns';
 
 type Request = RequestOf<typeof Produce>;
 type Response = ResponseDraft<typeof Produce>;
@@ -121,7 +124,8 @@ const isMarkedTransactional = ({ records }: ProducedRecords): boolean =>
   records.length >= BATCH_OVERHEAD && magic(records, 0) === 2 && isTransactional(records, 0);
 
 /**
- * Appends the records to all partitions. Only a long validation on another thread needs a promise.
+ * Appends the records to all partitions. Only a request that takes several turns, or a long
+ * validation on another thread, needs a promise.
  */
 function appendAll(
   partitions: readonly ProducedRecords[],
@@ -131,16 +135,19 @@ function appendAll(
   services: Services,
 ): HandlerResult<Response> {
   const isAllAcks = request.acks === ALL;
-  const results = partitions.map((produced) =>
-    append(produced, verifications.get(produced), isAllAcks, context, services),
+  const results = mapInTurns(
+    partitions,
+    services.clock,
+    (produced) => append(produced, verifications.get(produced), isAllAcks, context, services),
+    keep,
   );
-  if (areComplete(results)) return respond(results, request, context, services);
-  return Promise.all(results).then((all) => respond(all, request, context, services));
+  if (!isPromise(results)) return respond(results, request, context, services);
+  return results.then((all) => respond(all, request, context, services));
 }
 
-const areComplete = (
-  results: readonly (AppendResult | Promise<AppendResult>)[],
-): results is readonly AppendResult[] => results.every((result) => result instanceof AppendResult);
+function keep(produced: ProducedRecords): void {
+  produced.records = keepRecords(produced.records);
+}
 
 /** The result for one partition. */
 class AppendResult {
@@ -400,10 +407,10 @@ const NO_ENDPOINTS: Endpoints = [];
  * closes.
  */
 function closeOnFailure(results: readonly AppendResult[]): void {
-  const errors = results
-    .filter(({ response }) => response.errorCode !== Errors.NONE)
-    .map(({ topic, response }) => `${topic}-${response.index}: ${errorName(response.errorCode)}`);
-  if (errors.length > 0) throw closeConnection(errors.join(', '));
+  const failed = results.find(({ response }) => response.errorCode !== Errors.NONE);
+  if (failed === undefined) return;
+  const { topic, response } = failed;
+  throw closeConnection(`${topic}-${response.index}: ${errorName(response.errorCode)}`);
 }
 
 function closeOnApiError<T>(run: () => T): T {

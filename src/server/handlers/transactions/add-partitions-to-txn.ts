@@ -12,6 +12,7 @@ import { CLUSTER } from '../../../security/authorizer/operations';
 import { serve } from '../../handler';
 import { type How, transactionPartitions } from '../../helpers/transaction-partitions';
 import type { Services } from '../../services';
+import { mapInTurns } from '../../turns';
 
 type Request = RequestOf<typeof AddPartitionsToTxn>;
 type Topics = Request['v3AndBelowTopics'];
@@ -54,7 +55,7 @@ export const addPartitionsToTxn = serve({
     }
     // The next request of another broker does not depend on this one.
     context.allowNextRequest();
-    const all = request.transactions.map(async (transaction) => ({
+    const all = mapInTurns(request.transactions, services.clock, async (transaction) => ({
       transactionalId: transaction.transactionalId,
       topicResults: await resultsOf(
         transaction.verifyOnly ? 'verify' : 'add',
@@ -63,7 +64,7 @@ export const addPartitionsToTxn = serve({
         (code) => code,
       ),
     }));
-    return { resultsByTransaction: await Promise.all(all) };
+    return { resultsByTransaction: await all };
   },
 });
 

@@ -6,6 +6,7 @@ import { Errors } from '../../../protocol/errors';
 import { type DescribedTransaction, describeError } from '../../../transaction/describe';
 import { serve } from '../../handler';
 import { errorCodeOf } from '../../helpers/error-code';
+import { mapInTurns } from '../../turns';
 
 export const describeTransactions = serve({
   api: DescribeTransactions,
@@ -14,7 +15,7 @@ export const describeTransactions = serve({
       'TRANSACTIONAL_ID_AUTHORIZATION_FAILED for the transactional id',
     'DESCRIBE on the topic': 'the response does not contain the topic',
   },
-  async handle({ transactionalIds }, { session }, { transactions }) {
+  async handle({ transactionalIds }, { session }, { transactions, clock }) {
     const describe = async (transactionalId: string): Promise<DescribedTransaction> => {
       if (!session.isAllowed('describe', { type: 'transactionalId', name: transactionalId })) {
         return describeError(transactionalId, Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
@@ -29,6 +30,6 @@ export const describeTransactions = serve({
       );
       return { ...described, topics };
     };
-    return { transactionStates: await Promise.all([...new Set(transactionalIds)].map(describe)) };
+    return { transactionStates: await mapInTurns([...new Set(transactionalIds)], clock, describe) };
   },
 });

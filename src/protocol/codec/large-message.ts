@@ -1,0 +1,115 @@
+/** Encodes the large arrays of a message in steps, so that the caller can pause between them. */
+import { type AnyMessage, message } from '../api';
+import { isPresent, isTagged, type Part, type Shape } from '../schema';
+import { writeMessage } from './codec';
+import { EncodedElements } from './parts';
+import { Writer } from './writer';
+
+/** The work of one step, in structs. It takes about a millisecond. */
+const STEP_WORK = 2000;
+/** Copying this many bytes is as much work as encoding a struct. */
+const BYTES_PER_STRUCT = 256;
+
+type Struct = Readonly<Record<string, unknown>>;
+
+/** The fields of a struct that have no fixed size. */
+interface Layout {
+  /** The struct as a message of its own. */
+  readonly message: AnyMessage;
+  /** Strings, bytes and arrays of scalars. */
+  readonly sized: readonly string[];
+  readonly arrays: readonly { readonly name: string; readonly element: Layout }[];
+}
+
+export class LargeMessageEncoder {
+  readonly #layout: Layout;
+
+  /** The message must not contain record sets. */
+  constructor(
+    whole: AnyMessage,
+    private readonly version: number,
+  ) {
+    this.#layout = layoutOf(whole, whole.shape, version);
+  }
+
+  /** Whether encoding the value takes more than one step. This check never does. */
+  isLarge(value: unknown): boolean {
+    return workOf(this.#layout, value as Struct) > STEP_WORK;
+  }
+
+  /**
+   * Returns a copy of the value whose arrays are already encoded; `writeMessage` accepts it. Yields
+   * the number of bytes that each step has written.
+   */
+  steps(value: unknown): Generator<number, unknown> {
+    return this.#withEncodedArrays(this.#layout, value as Struct);
+  }
+
+  *#withEncodedArrays({ arrays }: Layout, value: Struct): Generator<number, Struct> {
+    const copy = { ...value };
+    for (const { name, element } of arrays) {
+      const elements = value[name];
+      if (Array.isArray(elements)) copy[name] = yield* this.#encode(element, elements);
+    }
+    return copy;
+  }
+
+  *#encode(layout: Layout, elements: readonly Struct[]): Generator<number, EncodedElements> {
+    const writer = new Writer();
+    const parts: Part[] = [];
+    /** Bytes in the writer that an inner step has already reported. */
+    let reported = 0;
+    let work = 0;
+    for (const [index, element] of elements.entries()) {
+      const ownWork = workOf(layout, element);
+      let value = element;
+      if (ownWork > STEP_WORK) {
+        value = yield* this.#withEncodedArrays(layout, element);
+        for (const inner of Object.values(value)) {
+          if (inner instanceof EncodedElements) reported += inner.bytes;
+        }
+      }
+      writeMessage(layout.message, this.version, writer, value);
+      work += ownWork;
+      if (work < STEP_WORK && index < elements.length - 1) continue;
+      yield writer.length - reported;
+      // Taking the parts keeps the writer from copying them into ever larger buffers.
+      for (const part of writer.take()) parts.push(part);
+      reported = 0;
+      work = 0;
+    }
+    return new EncodedElements(elements.length, parts);
+  }
+}
+
+function layoutOf(whole: AnyMessage, shape: Shape, version: number): Layout {
+  const { name, versions, flexibleSince: flexible } = whole;
+  const sized: string[] = [];
+  const arrays: Layout['arrays'][number][] = [];
+  for (const [name, { spec }] of Object.entries(shape)) {
+    const { type } = spec;
+    // The writer needs a tagged field in one piece, to put its length in front.
+    if (!isPresent(spec, version) || isTagged(spec, version)) continue;
+    if (type.kind === 'array' && type.element.kind === 'struct') {
+      arrays.push({ name, element: layoutOf(whole, type.element.shape, version) });
+    } else if (['array', 'string', 'bytes'].includes(type.kind)) sized.push(name);
+  }
+  const own = message({ name, versions, flexible, fields: shape, dropsUnknownTags: true });
+  return { message: own, sized, arrays };
+}
+
+/** Stops counting above `STEP_WORK`. */
+function workOf({ sized, arrays }: Layout, value: Struct): number {
+  let work = 1;
+  for (const name of sized) {
+    work +=
+      ((value[name] as ArrayLike<unknown> | null | undefined)?.length ?? 0) / BYTES_PER_STRUCT;
+  }
+  for (const { name, element } of arrays) {
+    for (const inner of (value[name] ?? []) as readonly Struct[]) {
+      if (work > STEP_WORK) return work;
+      work += workOf(element, inner);
+    }
+  }
+  return work;
+}

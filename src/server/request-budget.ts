@@ -1,0 +1,109 @@
+/**
+ * Refuses requests that would delay other clients, and encodes large responses over several turns.
+ * See docs/decisions/request-budget.md.
+ */
+
+import { isPromise } from '../base/when-ready';
+import type { AnyApi } from '../protocol/api';
+import { Fetch } from '../protocol/apis/fetch';
+import { FetchSnapshot } from '../protocol/apis/fetch-snapshot';
+import { Produce } from '../protocol/apis/produce';
+import { maxBytesFor, OverBudgetError } from '../protocol/codec/budget';
+import { decodeRequest } from '../protocol/codec/codec';
+import { LargeMessageEncoder } from '../protocol/codec/large-message';
+import type { Reader } from '../protocol/codec/reader';
+import { ApiError, Errors } from '../protocol/errors';
+import { CloseConnection } from './close-connection';
+import type { RequestContext } from './context';
+import { EncodedResponse } from './forwarding/encoded-response';
+import type { Services } from './services';
+import { nextTurn } from './turns';
+
+/** A response may be this many times as large as the names and values of a request. */
+const RESPONSE_FACTOR = 3;
+const STEPS_PER_TURN = 5;
+/** Changing a resource, such as a topic, is as much work as this many other items. */
+const ITEMS_PER_CHANGE = 5;
+const FIX = 'send smaller requests, or raise ottla.request.max.items';
+
+export const maxItemsOf = ({ settings }: Pick<Services, 'settings'>): number =>
+  settings.get('ottla.request.max.items');
+
+/** Reads the body of a request. Throws CloseConnection if it exceeds the limit of the reader. */
+export function decodeWithinBudget(
+  api: AnyApi,
+  version: number,
+  reader: Reader,
+  clientId: string | null,
+): unknown {
+  try {
+    return decodeRequest(api, version, reader);
+  } catch (error) {
+    throw error instanceof OverBudgetError ? overBudget(api, error.message, clientId) : error;
+  }
+}
+
+/**
+ * The controller changes the metadata for a request in one step, so that cannot be spread over
+ * turns. Throws POLICY_VIOLATION, as Kafka does above 10,000 records, if there are too many
+ * resources.
+ */
+export function checkChanges(api: AnyApi, body: unknown, services: Services): void {
+  if (!api.isForwardable || /^(Describe|List)/.test(api.name)) return;
+  const limit = Math.floor(maxItemsOf(services) / ITEMS_PER_CHANGE);
+  if (!Object.values(body as object).some((all) => Array.isArray(all) && all.length > limit))
+    return;
+  const message = `${api.name} can change at most ${limit} resources at once: ${FIX}.`;
+  throw new ApiError(Errors.POLICY_VIOLATION, message);
+}
+
+/** An error response is no option: most of them repeat every item of the request. */
+function overBudget({ name }: AnyApi, what: string, clientId: string | null): CloseConnection {
+  return new CloseConnection(`${name} has ${what}`, { fields: { clientId, fix: FIX } });
+}
+
+/**
+ * Takes what a handler has returned. A large response becomes the promise of a response that is
+ * mostly encoded. That is rejected with CloseConnection if the response is too large.
+ */
+export function encodeIfLarge(
+  api: AnyApi,
+  result: unknown,
+  context: Pick<RequestContext, 'apiVersion' | 'clientId'>,
+  services: Services,
+): unknown {
+  // Their records are not copied and have limits of their own, and the rest has a fixed size.
+  if (api === Produce || api === Fetch || api === FetchSnapshot) return result;
+  if (isPromise(result)) {
+    return result.then((response) => encodeIfLarge(api, response, context, services));
+  }
+  if (result === undefined || result instanceof EncodedResponse) return result;
+  const encoder = encoderOf(api, context.apiVersion);
+  if (!encoder.isLarge(result)) return result;
+  return encodeInTurns(api, encoder.steps(result), context.clientId, services);
+}
+
+async function encodeInTurns(
+  api: AnyApi,
+  steps: Generator<number, unknown>,
+  clientId: string | null,
+  services: Services,
+): Promise<unknown> {
+  let bytesLeft = RESPONSE_FACTOR * maxBytesFor(maxItemsOf(services));
+  for (let count = 0; ; count++) {
+    if (count % STEPS_PER_TURN === 0) await nextTurn(services.clock);
+    const { done, value } = steps.next();
+    if (done === true) return value;
+    bytesLeft -= value;
+    if (bytesLeft < 0) throw overBudget(api, 'a response that is too large', clientId);
+  }
+}
+
+/** By the key of the API and the version. */
+const encoders: (LargeMessageEncoder | undefined)[][] = [];
+
+function encoderOf({ key, response }: AnyApi, version: number): LargeMessageEncoder {
+  encoders[key] ??= [];
+  encoders[key][version] ??= new LargeMessageEncoder(response, version);
+  return encoders[key][version];
+}

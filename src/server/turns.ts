@@ -1,0 +1,92 @@
+/** Spreads the work for a large request over several turns, so that other clients get theirs. */
+import { isPromise, whenReady } from '../base/when-ready';
+import type { Clock } from '../platform/platform';
+
+type TurnClock = Pick<Clock, 'monotonicMs' | 'nextTurn'>;
+
+/** The count also covers work that the clock does not see, because it runs in promises. */
+const ITEMS_PER_TURN = 1000;
+const MAX_TURN_MS = 10;
+
+export const nextTurn = (clock: TurnClock): Promise<void> =>
+  new Promise((resolve) => clock.nextTurn(resolve));
+
+/**
+ * Like `Promise.all(items.map(each))`, but with at most 1,000 items or 10 ms per turn. There is no
+ * promise if one turn was enough and `each` has returned none. `keep` is called in the first turn
+ * for each item that has to wait, for example to copy its records.
+ */
+export function mapInTurns<Item, Result>(
+  items: readonly Item[],
+  clock: TurnClock,
+  each: (item: Item) => Result | Promise<Result>,
+  keep?: (item: Item) => void,
+): readonly Result[] | Promise<readonly Result[]> {
+  const results: (Result | Promise<Result>)[] = [];
+  const isDone = runTurn(items, clock, each, results);
+  if (isDone) return results.some(isPromise) ? Promise.all(results) : (results as Result[]);
+  if (keep !== undefined) items.slice(results.length).forEach(keep);
+  return runLaterTurns(items, clock, each, results);
+}
+
+async function runLaterTurns<Item, Result>(
+  items: readonly Item[],
+  clock: TurnClock,
+  each: (item: Item) => Result | Promise<Result>,
+  results: (Result | Promise<Result>)[],
+): Promise<readonly Result[]> {
+  const turns: (Result[] | Promise<Result[]>)[] = [];
+  for (let from = 0, isDone = false; ; ) {
+    const turn = results.slice(from);
+    const all = turn.some(isPromise) ? Promise.all(turn) : (turn as Result[]);
+    // The caller gets the error below. Until then it must not count as unhandled.
+    if (isPromise(all)) all.catch(() => undefined);
+    turns.push(all);
+    from = results.length;
+    await nextTurn(clock);
+    if (isDone) return (await Promise.all(turns)).flat() as Result[];
+    isDone = runTurn(items, clock, each, results);
+  }
+}
+
+/** Adds the next results. Returns whether they are complete. */
+function runTurn<Item, Result>(
+  items: readonly Item[],
+  clock: TurnClock,
+  each: (item: Item) => Result,
+  results: Result[],
+): boolean {
+  const end = Math.min(items.length, results.length + ITEMS_PER_TURN);
+  // Most requests have one item, and need no clock.
+  const untilMs = items.length > 1 ? clock.monotonicMs() + MAX_TURN_MS : 0;
+  while (results.length < end) {
+    results.push(each(items[results.length] as Item));
+    if (results.length < end && clock.monotonicMs() >= untilMs) break;
+  }
+  return results.length === items.length;
+}
+
+/** The same for the partitions of topics. Returns each topic with the results of its partitions. */
+export function mapPartitionsInTurns<Partition, Result>(
+  topics: readonly { readonly name: string; readonly partitions: readonly Partition[] }[],
+  clock: TurnClock,
+  each: (topic: string, partition: Partition) => Result | Promise<Result>,
+): readonly TopicResults<Result>[] | Promise<readonly TopicResults<Result>[]> {
+  const items: { readonly name: string; readonly partition: Partition }[] = [];
+  for (const { name, partitions } of topics) {
+    for (const partition of partitions) items.push({ name, partition });
+  }
+  const all = mapInTurns(items, clock, ({ name, partition }) => each(name, partition));
+  return whenReady(all, (results) => {
+    let end = 0;
+    return topics.map(({ name, partitions: { length } }) => {
+      end += length;
+      return { name, partitions: results.slice(end - length, end) };
+    });
+  });
+}
+
+interface TopicResults<Result> {
+  readonly name: string;
+  readonly partitions: readonly Result[];
+}
