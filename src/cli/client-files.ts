@@ -117,6 +117,10 @@ function refuseContradictions(
   if (invalid !== undefined) {
     throw refuse(`--user needs a name of letters, digits and . @ _ -, not '${invalid}'.`);
   }
+  // On Windows and macOS such users would share a file, and then a password.
+  if (new Set(users.map((user) => user.toLowerCase())).size < new Set(users).size) {
+    throw refuse('the names of --user must differ in more than upper and lower case.');
+  }
 }
 
 const dataFolder = (properties: Properties): string =>

@@ -7,7 +7,7 @@ import { ExitError, USAGE } from './output';
 export function readProperties(file: string): Properties {
   let text: string;
   try {
-    text = readFileSync(file, 'utf8');
+    text = textOf(readFileSync(file));
   } catch (error) {
     throw new ExitError(USAGE, `ottla: cannot read the properties file: ${errorMessage(error)}`);
   }
@@ -15,6 +15,12 @@ export function readProperties(file: string): Properties {
   return new Map(
     Object.entries(parse(text)).map(([name, value]) => [name, String(value)] as const),
   );
+}
+
+/** Editors on Windows start a file with a byte order mark, and PowerShell's `>` writes UTF-16. */
+function textOf(bytes: Buffer): string {
+  const isUtf16 = bytes[0] === 0xff && bytes[1] === 0xfe;
+  return bytes.toString(isUtf16 ? 'utf16le' : 'utf8').replace(/^\ufeff/, '');
 }
 
 export function writeProperties(file: string, properties: Properties): void {

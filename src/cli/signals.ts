@@ -1,6 +1,6 @@
 /**
- * Handles SIGTERM and SIGINT: the first signal stops the node cleanly, the second one ends the
- * process immediately.
+ * Handles signals such as SIGTERM and SIGINT: the first one stops the node cleanly, the second one
+ * ends the process immediately.
  */
 import { constants } from 'node:os';
 import type { KafkaNode } from '../broker/node';
@@ -15,6 +15,10 @@ const START_MS = 1_000;
 /** If ottla runs under npm, it receives Ctrl-C twice: from the terminal and from npm. */
 export const ECHO_MS = 100;
 
+/** On Windows they come only from the console: Ctrl-C, Ctrl-Break, and closing its window. */
+export const STOP_SIGNALS: readonly NodeJS.Signals[] =
+  process.platform === 'win32' ? ['SIGINT', 'SIGBREAK', 'SIGHUP'] : ['SIGTERM', 'SIGINT'];
+
 export interface Signals {
   /** Stops the node, like the first signal. */
   stop(): void;
@@ -26,23 +30,20 @@ export function stopOnSignals(): Signals {
   let running: Pick<KafkaNode, 'stop'> | undefined;
   let endOfStart: NodeJS.Timeout | undefined;
   let asked: { readonly signal: NodeJS.Signals; readonly atMs: number } | undefined;
-  for (const signal of ['SIGTERM', 'SIGINT'] as const) {
+  const signalled = (signal: NodeJS.Signals): void => {
     const endAtOnce = () => process.exit(128 + constants.signals[signal]);
-    process.on(signal, () => {
-      const isEcho = signal === asked?.signal && Date.now() - asked.atMs < ECHO_MS;
-      if (isEcho) return;
-      if (asked !== undefined) endAtOnce();
-      asked = { signal, atMs: Date.now() };
-      if (running !== undefined) void stop(running);
-      // The node has not accepted any data, so a crash loses nothing.
-      else endOfStart = setTimeout(endAtOnce, START_MS).unref();
-    });
-  }
+    const isEcho = signal === asked?.signal && Date.now() - asked.atMs < ECHO_MS;
+    if (isEcho) return;
+    if (asked !== undefined) endAtOnce();
+    asked = { signal, atMs: Date.now() };
+    if (running !== undefined) void stop(running);
+    // The node has not accepted any data, so a crash loses nothing.
+    else endOfStart = setTimeout(endAtOnce, START_MS).unref();
+  };
+  for (const signal of STOP_SIGNALS) process.on(signal, () => signalled(signal));
   return {
     stop() {
-      if (asked !== undefined) return;
-      asked = { signal: 'SIGTERM', atMs: Date.now() };
-      if (running !== undefined) void stop(running);
+      if (asked === undefined) signalled('SIGTERM');
     },
     nodeRuns(broker) {
       running = broker;

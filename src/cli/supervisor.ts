@@ -7,6 +7,7 @@ import { constants } from 'node:os';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { ExitError, printError, USAGE } from './output';
+import { STOP_SIGNALS } from './signals';
 
 /** The pause before a crashed node is restarted. */
 const RESTART_MS = 1_000;
@@ -26,7 +27,7 @@ export class Supervisor {
   /** Listens to signals from now on. */
   constructor(logLevel: string) {
     this.#logLevel = logLevel;
-    for (const signal of ['SIGTERM', 'SIGINT'] as const) {
+    for (const signal of STOP_SIGNALS) {
       process.on(signal, () => this.#signalled(128 + constants.signals[signal]));
     }
   }
@@ -49,7 +50,8 @@ export class Supervisor {
     return spawn(process.execPath, [...process.execArgv, command, ...args], {
       // In its own process group, the node does not receive Ctrl-C twice.
       detached: true,
-      // If the supervisor crashes, standard input ends and the node stops (--stop-at-eof).
+      windowsHide: true,
+      // The node stops when its standard input ends, also if the supervisor crashes.
       stdio: ['pipe', 'pipe', 'pipe'],
     });
   }
@@ -73,7 +75,7 @@ export class Supervisor {
       else {
         this.#nodes.delete(nodeId);
         // When all nodes have ended, this process exits with the error below.
-        this.#stop('SIGKILL');
+        this.#kill();
         failed(
           new ExitError(exitCode ?? USAGE, `ottla: node ${nodeId} did not start: ${lastWords}`),
         );
@@ -98,16 +100,22 @@ export class Supervisor {
 
   #signalled(exitCode: number): void {
     if (this.#isStopping) {
-      this.#stop('SIGKILL');
+      this.#kill();
       process.exit(exitCode);
     }
-    this.#stop('SIGTERM');
+    this.#stop();
     if (this.#nodes.size === 0) process.exit(0);
   }
 
-  #stop(signal: 'SIGTERM' | 'SIGKILL'): void {
+  /** Sends no SIGTERM, because on Windows that would end the nodes like a crash. */
+  #stop(): void {
     this.#isStopping = true;
-    for (const { child } of this.#nodes.values()) child.kill(signal);
+    for (const { child } of this.#nodes.values()) child.stdin?.end();
+  }
+
+  #kill(): void {
+    this.#isStopping = true;
+    for (const { child } of this.#nodes.values()) child.kill('SIGKILL');
   }
 
   #ended(nodeId: number): void {

@@ -9,7 +9,7 @@ import type { Disk, DiskFile } from './platform';
 
 /** The files of the underlying disk must have `closeNow`. */
 export interface ClosableFile extends DiskFile {
-  /** Like `close`, but blocks until a running fsync is complete. Then the system's file is closed. */
+  /** Like `close`, but frees the system's handle now. It blocks if an fsync is running. */
   closeNow(): void;
 }
 

@@ -93,6 +93,7 @@ test.each([
   [['--memory', '--tls'], /use --data instead of --memory/],
   [['--tls', '--set', 'controller.quorum.voters=1@a:1,2@b:1'], /only for single nodes/],
   [['--tls', '--set', 'ssl.keystore.location=a.jks'], /remove either --tls or ssl.keystore/],
+  [['--user', 'ann', '--user', 'Ann'], /must differ in more than upper and lower case/],
   [['--users-file', 'missing.properties'], /cannot read the properties file/],
 ])('the command refuses %j', async (options, message) => {
   const { exitCode, stderr } = await place.run('start', '--port', '0', ...options);

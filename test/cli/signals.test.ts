@@ -32,6 +32,12 @@ describe('a signal during the start', () => {
     expect(exits).toEqual([143]);
   });
 
+  test('is the same as the end of standard input, with which a cluster stops its nodes', () => {
+    stopOnSignals().stop();
+    jest.advanceTimersByTime(60_000);
+    expect(exits).toEqual([143]);
+  });
+
   test('stops the node cleanly if the start finishes, without a timeout', async () => {
     const signals = stopOnSignals();
     process.emit('SIGTERM');

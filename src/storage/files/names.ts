@@ -47,8 +47,8 @@ export const isTemporaryFile = (name: string): boolean =>
   /(-checkpoint|^partition\.metadata|^\.kafka_cleanshutdown)\.(tmp|new)$/.test(name);
 
 /**
- * Kafka's name for the folder of a partition. Where upper and lower case are the same, another topic
- * may have taken it: then it gets a suffix such as `+1`. Undefined if that makes it too long.
+ * Kafka's name for the folder of a partition. Where upper and lower case are the same, another
+ * topic may have taken it: then it gets a suffix such as `+1`. Undefined if that is too long.
  */
 export function partitionFolderName(
   { topic, partition }: TopicPartition,

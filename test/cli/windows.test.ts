@@ -1,0 +1,43 @@
+/** The parts of the command that exist for Windows. `npm run compat -- windows` runs them there. */
+import { writeFileSync } from 'node:fs';
+import { readProperties, writeProperties } from '../../src/cli/properties-file';
+import { survivesBatchFile } from '../../src/cli/windows-command';
+import { Workplace } from './command';
+
+describe('a properties file', () => {
+  let place: Workplace;
+  beforeEach(() => {
+    place = new Workplace();
+  });
+  afterEach(() => place.end());
+
+  test.each([
+    ['CRLF', '', 'utf8'],
+    ['a byte order mark', '\ufeff', 'utf8'],
+    ['UTF-16', '\ufeff', 'utf16le'],
+  ] as const)('can have %s', (_what, mark, encoding) => {
+    const text = `${mark}node.id=1\r\n# note\r\nlog.dirs=C:\\\\a,\\\r\n  D:/b\r\n`;
+    writeFileSync(place.path('file'), text, encoding);
+    expect(Object.fromEntries(readProperties(place.path('file')))).toEqual({
+      'node.id': '1',
+      'log.dirs': 'C:\\a,D:/b',
+    });
+  });
+
+  test('keeps the paths of Windows that ottla writes into it', () => {
+    const properties = new Map([['log.dirs', 'C:\\users\\Zoë\\new folder\\,\\\\server\\temp\\']]);
+    writeProperties(place.path('file'), properties);
+    expect(readProperties(place.path('file'))).toEqual(properties);
+  });
+});
+
+test.each([
+  [['a & b', 'x|y', '<z>', '^', 'C:\\a b\\'], true],
+  [['{"a":1}', 'a & b'], true],
+  [['a"&calc'], false],
+  [['"', 'a&calc'], false],
+  [['{"a":"x|y"}'], false],
+  [['one\ntwo'], false],
+])('whether the arguments %j are safe for a batch file: %s', (args, isSafe) => {
+  expect(survivesBatchFile(args)).toBe(isSafe);
+});
