@@ -36,6 +36,7 @@ import type {
   SuiteOptions,
 } from './support/suite';
 import { suite as torture } from './torture/suite';
+import { suites as windows } from './windows/suite';
 
 const SUITES: readonly (ForeignSuite | OwnBrokersSuite | ClientTestsSuite)[] = [
   crash,
@@ -43,6 +44,7 @@ const SUITES: readonly (ForeignSuite | OwnBrokersSuite | ClientTestsSuite)[] = [
   cluster,
   embed,
   ...nodeVersions,
+  ...windows,
   ...commands,
   ...reset,
   ...examples,

@@ -5,8 +5,7 @@
  */
 import { match } from 'node:assert';
 import { join } from 'node:path';
-import { cacheFolder, installOnce } from '../support/cache';
-import { isInstalled, runWell } from '../support/process';
+import { cacheFolder, installFromCondaForge } from '../support/cache';
 import type { OwnBrokersSuite } from '../support/suite';
 import { inProject } from './project';
 
@@ -41,11 +40,7 @@ export const nodeProgram = (version: number): string =>
 /** Returns why this Node.js version is not available here, or undefined. */
 export async function missingNode(version: number): Promise<string | undefined> {
   if (isRunning(version)) return undefined;
-  const folder = cacheFolder(`node-${version}`);
-  return installOnce(`Node ${version}`, folder, async () => {
-    if (!(await isInstalled('micromamba'))) throw new Error('micromamba is missing');
-    const channel = ['--channel', 'conda-forge', '--override-channels'];
-    const create = ['create', '--yes', '--quiet', '--prefix', folder, ...channel];
-    await runWell('micromamba', [...create, `nodejs=${version}`], { timeoutMs: 120_000 });
-  });
+  return installFromCondaForge(`Node ${version}`, cacheFolder(`node-${version}`), [
+    `nodejs=${version}`,
+  ]);
 }

@@ -2,6 +2,7 @@
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
+import { isInstalled, runWell } from './process';
 
 export const cacheFolder = (name: string): string =>
   join(process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache'), `ottla-${name}`);
@@ -25,4 +26,18 @@ export async function installOnce(
   }
   writeFileSync(marker, '');
   return undefined;
+}
+
+/** Like `installOnce`, for a package of conda-forge. `args` name it for `micromamba create`. */
+export function installFromCondaForge(
+  what: string,
+  folder: string,
+  args: readonly string[],
+): Promise<string | undefined> {
+  return installOnce(what, folder, async () => {
+    if (!(await isInstalled('micromamba'))) throw new Error('micromamba is missing');
+    const channel = ['--channel', 'conda-forge', '--override-channels'];
+    const create = ['create', '--yes', '--quiet', '--prefix', folder, ...channel];
+    await runWell('micromamba', [...create, ...args]);
+  });
 }

@@ -1,0 +1,56 @@
+# Installs the packed package on Linux, macOS and Windows and uses it there. `npm test` sends
+# signals and reads /proc, so it runs only on Linux. `.ci/run` has all other checks.
+name: systems
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+jobs:
+  package:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [ubuntu-latest, macos-latest, windows-latest]
+        node: [20, 24]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 20
+    defaults:
+      run:
+        shell: bash
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: ${{ matrix.node }}
+      - run: npm ci
+      - name: Build and pack
+        run: npm pack --pack-destination "$RUNNER_TEMP"
+      - name: Install the package in a project outside the repository
+        run: |
+          cp -R compat-tests/embed/projects/systems "$RUNNER_TEMP/project"
+          cd "$RUNNER_TEMP/project"
+          npm install ../ottla-*.tgz
+      - name: Memory, disk, compaction, topic deletion, a cluster and exec
+        run: npm test
+        working-directory: ${{ runner.temp }}/project
+
+  tests:
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+      - run: npm ci
+      - run: npm run lint
+      - run: npm test

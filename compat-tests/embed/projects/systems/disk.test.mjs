@@ -1,0 +1,99 @@
+import assert from 'node:assert/strict';
+import { existsSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { startBroker } from 'ottla';
+import {
+  connected,
+  eventually,
+  isWindows,
+  kafkaOf,
+  newFolder,
+  ottla,
+  receive,
+  send,
+} from './support.mjs';
+
+const PATIENT = { as: 'string', timeout: 60_000 };
+
+/** Fails the test if the broker logs an error. */
+async function brokerOn(t, dataFolder, options = {}) {
+  const errors = [];
+  const onLog = (line) => errors.push(line);
+  const broker = await startBroker({ dataFolder, logLevel: 'error', onLog, ...options });
+  t.after(async () => {
+    await broker.stop();
+    assert.deepEqual(errors, []);
+  });
+  return broker;
+}
+
+const valuesOf = async (broker, topic) =>
+  (await broker.messages(topic, PATIENT)).map(({ value }) => value);
+
+test('records survive a crash and a clean stop, and the folder is locked', async (t) => {
+  const folder = newFolder();
+  const args = ['start', '--data', folder, '--port', '0', '--json', '--topics', 'orders'];
+  const crashing = ottla(t, args);
+  await send(await crashing.ready(), 'orders', 'one');
+  const refused = await ottla(t, args).ended;
+  assert.match(refused.stderr, /is in use by another process/);
+  crashing.child.kill('SIGKILL');
+  await crashing.ended;
+
+  const restarted = ottla(t, args);
+  await send(await restarted.ready(), 'orders', 'two');
+  restarted.interrupt();
+  assert.equal((await restarted.ended).exitCode, 0);
+  assert.ok(existsSync(join(folder, '.kafka_cleanshutdown')));
+  assert.equal((await ottla(t, ['log', 'verify', folder]).ended).exitCode, 0);
+  const broker = await brokerOn(t, folder);
+  assert.equal(await receive(broker, 'orders'), 'one');
+  assert.deepEqual(await valuesOf(broker, 'orders'), ['one', 'two']);
+});
+
+test('a topic is compacted again and again', async (t) => {
+  const settings = {
+    'cleanup.policy': 'compact',
+    'segment.ms': '1',
+    'min.cleanable.dirty.ratio': '0.01',
+  };
+  const broker = await brokerOn(t, newFolder(), {
+    topics: [{ topic: 'prices', settings }],
+    settings: { 'log.cleaner.backoff.ms': 20 },
+  });
+  let timestamp = Date.now();
+  for (const round of ['a', 'b', 'c']) {
+    for (const value of [`${round}1`, `${round}2`, `${round}3`]) {
+      timestamp += 10;
+      await broker.produce('prices', [{ key: 'key', value, timestamp }], { timeout: 60_000 });
+    }
+    await eventually(async () => `${await valuesOf(broker, 'prices')}` === `${round}2,${round}3`);
+  }
+});
+
+test('topics with awkward names are created, deleted and created again', async (t) => {
+  const folder = newFolder();
+  const topics = ['a', 'A', 'con', 'nul.x', 'dot.', '__CLUSTER_METADATA', 'x'.repeat(249)];
+  const deleted = ['a', 'nul.x', topics.at(-1)];
+  const settings = { 'log.segment.delete.delay.ms': 10 };
+  const broker = await brokerOn(t, folder, { topics, settings });
+  for (const topic of topics) await send(broker, topic, `old ${topic}`);
+  await connected(kafkaOf(broker).admin(), (admin) => admin.deleteTopics({ topics: deleted }));
+  await eventually(() => !readdirSync(folder).some((name) => /^a-0|-delete$/.test(name)));
+  for (const topic of deleted) await send(broker, topic, `new ${topic}`);
+  await broker.stop();
+
+  const restarted = await brokerOn(t, folder);
+  for (const topic of topics) {
+    const age = deleted.includes(topic) ? 'new' : 'old';
+    assert.deepEqual(await valuesOf(restarted, topic), [`${age} ${topic}`]);
+  }
+});
+
+if (isWindows) {
+  test('a drive that does not exist is an error', async () => {
+    const drive = [...'QRSTUVW'].find((letter) => !existsSync(`${letter}:\\`));
+    await assert.rejects(startBroker({ dataFolder: `${drive}:\\kafka\\data` }), /[Q-W]:\\/);
+  });
+}
