@@ -82,6 +82,17 @@ export class FrameAssembler {
     return this.#to - this.#from;
   }
 
+  /** The size of the buffer that holds them. */
+  get allocatedBytes(): number {
+    return this.#pending?.length ?? 0;
+  }
+
+  /** The announced size of the frame that is being received; 0 if there is none. */
+  get incompleteFrameBytes(): number {
+    if (this.#isPaused || this.bufferedBytes < LENGTH_BYTES) return 0;
+    return this.#pending?.readInt32BE(this.#from) ?? 0;
+  }
+
   /** Whether the sink paused delivery and `resume` was not called since. */
   get isPaused(): boolean {
     return this.#isPaused;

@@ -22,8 +22,6 @@ import { Session } from './session';
 
 /** Closes a connection if the rest of a request does not arrive within this time. */
 const INCOMPLETE_REQUEST_TIMEOUT_MS = 30_000;
-/** The same while the memory for requests is used up. */
-const INCOMPLETE_REQUEST_TIMEOUT_WITHOUT_MEMORY_MS = 2_000;
 /** Closes a connection if its TLS handshake takes longer. */
 const HANDSHAKE_TIMEOUT_MS = 30_000;
 /** If there are more unfinished handshakes than this, they have less time. */
@@ -35,6 +33,9 @@ const CLOSING_TIMEOUT_MS = 1_000;
 const RESPONSE_BYTES = 64 * 1024 * 1024;
 const MAX_RESPONSE_BYTES_PER_CONNECTION = 1024 * 1024;
 const MIN_RESPONSE_BYTES_PER_CONNECTION = 16 * 1024;
+/** One response can exceed the share. Clients that have stopped reading may keep this together. */
+const MAX_UNREAD_BYTES = 128 * 1024 * 1024;
+const UNREAD_TIMEOUT_MS = 2_000;
 const IDLE_CHECK_INTERVAL_MS = 1_000;
 
 export interface ServerLimits {
@@ -95,7 +96,7 @@ export class Server {
     const { clock, logger, registry, limits, overwritesLentBytes } = options;
     const overwrites = overwritesLentBytes === true;
     const requestBuffers = new BufferPool({ overwrites });
-    this.#requestMemory = new RequestMemoryPool(requestBuffers, limits.maxQueuedBytes);
+    this.#requestMemory = new RequestMemoryPool(clock, limits.maxQueuedBytes, limits.maxFrameBytes);
     this.#dispatcher = new Dispatcher(registry, options.interceptor);
     this.#dependencies = {
       clock,
@@ -248,25 +249,40 @@ export class Server {
         else this.#closeIfIdle(connection, nowMs);
       }
       closeSlowHandshakes(handshakes, nowMs);
+      closeNonReaders(this.#connections, nowMs);
+      this.#requestMemory.closeStalled();
       this.#idleCheck = this.#scheduleIdleCheck();
     });
   }
 
   #closeIfIdle(connection: Connection, nowMs: MonotonicMs): void {
     const idleMs = nowMs - connection.lastActiveMs;
-    const requestTimeoutMs = this.#requestMemory.hasRoom
-      ? INCOMPLETE_REQUEST_TIMEOUT_MS
-      : INCOMPLETE_REQUEST_TIMEOUT_WITHOUT_MEMORY_MS;
     if (connection.isClosing && idleMs >= CLOSING_TIMEOUT_MS) {
       connection.destroy();
     } else if (connection.session.authenticator?.isOverdue(nowMs) === true) {
       const fix = 'configure SASL in the client';
       connection.closeWithReason('the client did not authenticate in time', { fix });
-    } else if (connection.isRequestIncomplete && idleMs >= requestTimeoutMs) {
+    } else if (connection.isRequestIncomplete && idleMs >= INCOMPLETE_REQUEST_TIMEOUT_MS) {
       connection.closeWithReason('the rest of a request did not arrive', { idleMs });
     } else if (!connection.hasRequestsInFlight && idleMs >= this.options.limits.maxIdleMs) {
       connection.destroy();
     }
+  }
+}
+
+/** Closes those with the largest responses first. */
+function closeNonReaders(connections: Iterable<Connection>, nowMs: MonotonicMs): void {
+  const stalled: { readonly connection: Connection; readonly bytes: number }[] = [];
+  for (const connection of connections) {
+    const bytes = nowMs - connection.lastActiveMs >= UNREAD_TIMEOUT_MS ? connection.unsentBytes : 0;
+    if (bytes > 0) stalled.push({ connection, bytes });
+  }
+  let keptBytes = 0;
+  for (const { connection, bytes } of stalled.sort((one, other) => one.bytes - other.bytes)) {
+    keptBytes += bytes;
+    if (keptBytes <= MAX_UNREAD_BYTES) continue;
+    const fields = { bytes, fix: 'find out why the client is stuck' };
+    connection.closeWithReason('memory is short, and the client does not read responses', fields);
   }
 }
 

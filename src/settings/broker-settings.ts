@@ -668,8 +668,8 @@ const ROWS = [
     'After this many completed Produce requests the broker removes them from its list of ' +
     'waiting requests.', { isIgnored: true }),
   long('queued.max.request.bytes', '-1', 'medium',
-    'The most memory for requests that are received or processed; above it the broker stops ' +
-    'reading from connections. -1 means 256 MiB.'),
+    'The memory for requests that are incomplete or wait. Above it, requests of more than ' +
+    '16 MiB take turns, and connections that stall are closed. -1 means 256 MiB.'),
   int('queued.max.requests', '500', 'high',
     'The most requests that wait for a thread before the broker stops reading from connections.',
     { valid: atLeast(1), isIgnored: true }),

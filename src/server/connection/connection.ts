@@ -119,6 +119,11 @@ export class Connection implements LinkOwner, RequestConnection {
     return this.#frames.isInFrame;
   }
 
+  /** The memory of the responses that the client has not read yet. */
+  get unsentBytes(): number {
+    return this.#sendQueue.bytesInMemory;
+  }
+
   /** The client should close its side now. */
   get isClosing(): boolean {
     return this.#isClosing && !this.hasRequestsInFlight;
@@ -228,7 +233,7 @@ export class Connection implements LinkOwner, RequestConnection {
     this.#throttleTimer?.cancel();
     this.#frames.close();
     this.#sendQueue.close();
-    requestMemory.removeListener(this);
+    requestMemory.remove(this);
     this.#inFlight = [];
     try {
       for (const callback of this.#closeCallbacks) callback();
@@ -259,8 +264,8 @@ export class Connection implements LinkOwner, RequestConnection {
     this.link.destroy(how);
   }
 
-  onMemoryAvailable(): void {
-    this.#updateReading();
+  onMemoryChanged(): void {
+    if (!this.#isClosed) this.#updateReading();
   }
 
   #canHandleRequest(): boolean {
@@ -288,6 +293,7 @@ export class Connection implements LinkOwner, RequestConnection {
     if (authenticator !== undefined) {
       this.#frames.maxFrameBytes = authenticator.maxRequestBytes ?? maxRequestBytes;
     }
+    const requestsBefore = this.#requestsThisTurn;
     try {
       run();
     } catch (error) {
@@ -300,7 +306,8 @@ export class Connection implements LinkOwner, RequestConnection {
     }
     if (this.#isClosed) return;
     this.#sendQueue.flush();
-    requestMemory.notifyIfAvailable();
+    requestMemory.update(this, this.#frames, this.#requestsThisTurn !== requestsBefore);
+    if (this.#isClosed) return;
     this.#updateReading();
     // If the responses were sent immediately, no callback resumes the requests that still wait.
     const canContinue = this.#frames.isPaused && this.#canHandleRequest();
@@ -416,13 +423,11 @@ export class Connection implements LinkOwner, RequestConnection {
     if (this.#sendQueue.isEmpty) this.link.end();
   }
 
-  /** Stops reading the socket while requests wait or the memory for requests is used up. */
+  /** Stops reading the socket while requests wait, for their turn or for memory. */
   #updateReading(): void {
     const { requestMemory } = this.dependencies;
     const frames = this.#frames;
-    const needsMemory = frames.isInFrame && !requestMemory.hasRoom;
-    if (needsMemory) requestMemory.notifyWhenAvailable(this);
-    const isReading = !needsMemory && !(frames.isPaused && frames.bufferedBytes > 0);
+    const isReading = frames.isPaused ? frames.bufferedBytes === 0 : !requestMemory.mustWait(this);
     if (isReading === this.#isReading) return;
     this.#isReading = isReading;
     if (isReading) this.link.resume();
@@ -448,7 +453,9 @@ export class Connection implements LinkOwner, RequestConnection {
     if (this.#isClosed) return;
     const isExpected = error instanceof CloseConnection || error instanceof MalformedFrameError;
     if (isExpected && error.cause === undefined) {
-      const fix = 'use the APIs in docs/apis.md, and at most socket.request.max.bytes per request';
+      const isLoggingIn = this.session.authenticator?.isLoggingIn === true;
+      const setting = isLoggingIn ? 'sasl.server.max.receive.size' : 'socket.request.max.bytes';
+      const fix = `use the APIs in docs/apis.md, and at most ${setting} per request`;
       const fields = this.#hasHandledRequest ? { fix } : this.#howToConnect();
       this.closeWithReason(error.message, 'fields' in error ? error.fields : fields);
       return;

@@ -1,69 +1,194 @@
 /**
- * Memory for requests that are incomplete or have to wait. All connections share it, and
- * `queued.max.request.bytes` limits it.
+ * Memory for requests that are incomplete or have to wait. All connections share it. It is short
+ * above `queued.max.request.bytes`. Ordinary requests never wait for it, because anyone can use it
+ * up. Instead, very large requests take turns, and the connections that hoard it are closed. See
+ * docs/decisions/unfinished-requests.md.
  */
-import type { BufferPool } from '../../protocol/buffer-pool';
+import type { MonotonicMs } from '../../base/times';
+import type { FrameAssembler } from '../../protocol/frame-assembler';
 
+const MIB = 1024 * 1024;
+/** Larger requests take turns while memory is short. Clients send up to 1 MiB by default. */
+const LARGE_REQUEST_BYTES = 16 * MIB;
+/** What ordinary requests can use while memory is short, at least. */
+const RESERVE_BYTES = 64 * MIB;
+/** A connection stalls if it receives less than this part of its buffer within this time. */
+const PROGRESS_SHARE = 1 / 32;
+const STALL_MS = 1_000;
+/** Buffers that were just allocated are compared by their size. */
+const MIN_AGE_MS = 10;
 /**
  * The part that all clients share that have not authenticated. Their buffers can be several times
  * as large as the bytes in them.
  */
 const UNAUTHENTICATED_SHARE = 1 / 16;
 
-export interface MemoryPoolListener {
-  closeWithReason(reason: string): void;
-  onMemoryAvailable(): void;
+const FIX = 'send each request without pauses, or raise queued.max.request.bytes';
+
+export interface MemoryUser {
+  closeWithReason(reason: string, fields?: { readonly fix: string }): void;
+  /** The result of `mustWait` may have changed. */
+  onMemoryChanged(): void;
+}
+
+type Frames = Pick<FrameAssembler, 'allocatedBytes' | 'bufferedBytes' | 'incompleteFrameBytes'>;
+
+/** The buffer of one connection, since the connection last handled a request. */
+interface Holding {
+  allocatedBytes: number;
+  bufferedBytes: number;
+  readonly sinceMs: MonotonicMs;
+  /** When the connection last made progress, and how many bytes it had then. */
+  progressMs: MonotonicMs;
+  progressBytes: number;
 }
 
 export class RequestMemoryPool {
-  readonly #waiting = new Set<MemoryPoolListener>();
+  readonly #holdings = new Map<MemoryUser, Holding>();
+  #allocatedBytes = 0;
+  /** Above this, connections are closed even if they make progress. */
+  readonly #hardLimitBytes: number;
+  /** The connections that are receiving a large request. */
+  readonly #large = new Map<MemoryUser, Holding>();
+  /** While memory is short, the only one of them that goes on. */
+  #onlyLarge: MemoryUser | undefined;
   /** The bytes of each client that has not authenticated, oldest first. */
-  readonly #unauthenticated = new Map<MemoryPoolListener, number>();
+  readonly #unauthenticated = new Map<MemoryUser, number>();
   #unauthenticatedBytes = 0;
 
   constructor(
-    private readonly buffers: BufferPool,
+    private readonly clock: { monotonicMs(): MonotonicMs },
     private readonly maxBytes: number,
-  ) {}
-
-  get hasRoom(): boolean {
-    return this.buffers.allocatedBytes < this.maxBytes;
+    maxRequestBytes: number,
+  ) {
+    // One request can cross the limit while another one has its turn.
+    this.#hardLimitBytes = maxBytes + 2 * maxRequestBytes + RESERVE_BYTES;
   }
 
-  notifyWhenAvailable(listener: MemoryPoolListener): void {
-    this.#waiting.add(listener);
+  /** Whether the connection has to stop reading, because another large request has its turn. */
+  mustWait(user: MemoryUser): boolean {
+    return this.#onlyLarge !== undefined && this.#onlyLarge !== user && this.#large.has(user);
+  }
+
+  /** Call this after a connection has read or handled something. It may close any connection. */
+  update(user: MemoryUser, frames: Frames, hasHandledRequest: boolean): void {
+    const { allocatedBytes } = frames;
+    if (allocatedBytes === 0 && this.#holdings.size === 0) return;
+    if (allocatedBytes === 0 || hasHandledRequest) this.#forget(user);
+    if (allocatedBytes > 0) this.#hold(user, frames);
+    if (this.#allocatedBytes > this.#hardLimitBytes) this.#closeHoarders();
+    this.#assignTurn();
   }
 
   /**
    * Sets how many bytes a client holds before it has authenticated. Closes the oldest of these
    * clients if they hold too much together, so that they cannot take the memory of real users.
    */
-  setUnauthenticatedBytes(listener: MemoryPoolListener, bytes: number): void {
+  setUnauthenticatedBytes(user: MemoryUser, bytes: number): void {
     const all = this.#unauthenticated;
-    this.#unauthenticatedBytes += bytes - (all.get(listener) ?? 0);
+    this.#unauthenticatedBytes += bytes - (all.get(user) ?? 0);
     if (bytes === 0) {
-      all.delete(listener);
+      all.delete(user);
       return;
     }
-    all.set(listener, bytes);
+    all.set(user, bytes);
     for (const oldest of all.keys()) {
       if (this.#unauthenticatedBytes <= this.maxBytes * UNAUTHENTICATED_SHARE) return;
-      this.setUnauthenticatedBytes(oldest, 0);
-      oldest.closeWithReason('clients that have not authenticated use too much memory');
+      this.#close(oldest, 'clients that have not authenticated use too much memory');
     }
   }
 
-  removeListener(listener: MemoryPoolListener): void {
-    this.setUnauthenticatedBytes(listener, 0);
-    this.#waiting.delete(listener);
-    this.notifyIfAvailable();
+  /** The connection has closed. */
+  remove(user: MemoryUser): void {
+    this.setUnauthenticatedBytes(user, 0);
+    this.#forget(user);
+    this.#assignTurn();
   }
 
-  /** To be called after requests may have released memory. */
-  notifyIfAvailable(): void {
-    if (this.#waiting.size === 0 || !this.hasRoom) return;
-    const listeners = [...this.#waiting];
-    this.#waiting.clear();
-    for (const listener of listeners) listener.onMemoryAvailable();
+  /** Call this regularly. While memory is short, it closes the largest connections that stall. */
+  closeStalled(): void {
+    if (this.#allocatedBytes < this.maxBytes) return;
+    const nowMs = this.clock.monotonicMs();
+    // A connection with a small buffer is spared, unless all that matter more are gone.
+    let isSpared = false;
+    for (const [user, { progressMs }] of this.#byCost(nowMs)) {
+      if (this.#allocatedBytes < this.maxBytes) break;
+      if (this.mustWait(user)) continue;
+      if (nowMs - progressMs < STALL_MS) isSpared = true;
+      else if (!isSpared || user === this.#onlyLarge) {
+        this.#close(user, 'memory is short, and the requests of the client do not advance');
+      }
+    }
+    this.#assignTurn();
+  }
+
+  #hold(user: MemoryUser, { allocatedBytes, bufferedBytes, incompleteFrameBytes }: Frames): void {
+    const nowMs = this.clock.monotonicMs();
+    let holding = this.#holdings.get(user);
+    if (holding === undefined) {
+      holding = {
+        allocatedBytes: 0,
+        bufferedBytes,
+        sinceMs: nowMs,
+        progressMs: nowMs,
+        progressBytes: bufferedBytes,
+      };
+      this.#holdings.set(user, holding);
+    }
+    this.#allocatedBytes += allocatedBytes - holding.allocatedBytes;
+    holding.allocatedBytes = allocatedBytes;
+    holding.bufferedBytes = bufferedBytes;
+    if (bufferedBytes - holding.progressBytes >= allocatedBytes * PROGRESS_SHARE) {
+      holding.progressMs = nowMs;
+      holding.progressBytes = bufferedBytes;
+    }
+    if (incompleteFrameBytes > LARGE_REQUEST_BYTES) this.#large.set(user, holding);
+  }
+
+  #forget(user: MemoryUser): void {
+    const holding = this.#holdings.get(user);
+    if (holding === undefined) return;
+    this.#allocatedBytes -= holding.allocatedBytes;
+    this.#holdings.delete(user);
+    this.#large.delete(user);
+  }
+
+  #close(user: MemoryUser, reason: string): void {
+    this.setUnauthenticatedBytes(user, 0);
+    this.#forget(user);
+    user.closeWithReason(reason, { fix: FIX });
+  }
+
+  /** Frees more than it must, so that not every read has to sort all connections. */
+  #closeHoarders(): void {
+    for (const [user] of this.#byCost(this.clock.monotonicMs())) {
+      if (this.#allocatedBytes <= this.#hardLimitBytes - RESERVE_BYTES / 4) return;
+      this.#close(user, 'unfinished requests use too much memory');
+    }
+  }
+
+  /** Those first that hold the most memory for the longest time. A healthy client is done soon. */
+  #byCost(nowMs: MonotonicMs): readonly (readonly [MemoryUser, Holding])[] {
+    const cost = ({ allocatedBytes, sinceMs }: Holding): number =>
+      allocatedBytes * Math.min(nowMs - sinceMs + MIN_AGE_MS, STALL_MS);
+    return [...this.#holdings].sort(([, one], [, other]) => cost(other) - cost(one));
+  }
+
+  /** The large request with the most bytes goes on, so announcing a size gains nothing. */
+  #assignTurn(): void {
+    const before = this.#onlyLarge;
+    const isShort = this.#allocatedBytes >= this.maxBytes && this.#large.size > 0;
+    if (before === undefined ? !isShort : isShort && this.#large.has(before)) return;
+    const nowMs = this.clock.monotonicMs();
+    this.#onlyLarge = undefined;
+    let mostBytes = 0;
+    for (const [user, holding] of this.#large) {
+      // The time in which a connection had to wait does not count against it.
+      if (before !== undefined && user !== before) holding.progressMs = nowMs;
+      if (!isShort || holding.bufferedBytes <= mostBytes) continue;
+      mostBytes = holding.bufferedBytes;
+      this.#onlyLarge = user;
+    }
+    for (const user of [...this.#large.keys()]) user.onMemoryChanged();
   }
 }

@@ -73,15 +73,20 @@ export class SaslAuthenticator {
     return this.#authenticated !== undefined;
   }
 
+  /** The client has not authenticated yet, or is doing it again. It may send only little. */
+  get isLoggingIn(): boolean {
+    return !this.hasAuthenticated || this.isAuthenticating;
+  }
+
   /** The client takes too long to authenticate. Otherwise anyone could keep connections forever. */
   isOverdue(nowMs: MonotonicMs): boolean {
-    if (this.hasAuthenticated && !this.isAuthenticating) return false;
+    if (!this.isLoggingIn) return false;
     return nowMs - (this.#lastReauthMs ?? this.#connectedAtMs) >= AUTHENTICATION_TIMEOUT_MS;
   }
 
-  /** The largest request that the client may send; undefined once it has authenticated. */
+  /** The largest request that the client may send; undefined unless it is logging in. */
   get maxRequestBytes(): number | undefined {
-    return this.#authenticated === undefined ? this.#listener.maxReceiveBytes : undefined;
+    return this.isLoggingIn ? this.#listener.maxReceiveBytes : undefined;
   }
 
   /** Whether a message of the mechanism is expected next. */

@@ -12,6 +12,9 @@ import type { FileSlice } from '../../storage/log/log';
 
 /** File bytes that are read ahead of the socket. */
 const CHUNK_BYTES = 1024 * 1024;
+/** While the chunks of all connections take this much, new ones are small. */
+const MAX_BYTES_OF_LARGE_CHUNKS = 64 * 1024 * 1024;
+const SMALL_CHUNK_BYTES = 64 * 1024;
 /** Parts up to this size are copied into one buffer instead of being written one by one. */
 const JOIN_BYTES = 64 * 1024;
 /** Writes that leave no more than this in the socket's queue need no callback. */
@@ -42,6 +45,13 @@ export class SendQueue {
   /** Bytes that the operating system has not taken yet. */
   get queuedBytes(): number {
     return this.#waitingBytes + this.link.queuedBytes;
+  }
+
+  /** The same without the bytes that are still in files. */
+  get bytesInMemory(): number {
+    let bytes = this.link.queuedBytes;
+    for (const part of this.#parts) if (types.isUint8Array(part)) bytes += part.length;
+    return bytes;
   }
 
   /** Everything was written to the socket. */
@@ -101,8 +111,9 @@ export class SendQueue {
 
   /** Copies the next parts into one buffer and writes it. */
   #writeBuffer(): void {
-    const buffer = this.buffers.allocate(Math.min(this.#waitingBytes, CHUNK_BYTES));
-    const limit = Math.min(buffer.length, CHUNK_BYTES);
+    const isShort = this.buffers.allocatedBytes >= MAX_BYTES_OF_LARGE_CHUNKS;
+    const limit = Math.min(this.#waitingBytes, isShort ? SMALL_CHUNK_BYTES : CHUNK_BYTES);
+    const buffer = this.buffers.allocate(limit);
     let filled = 0;
     let hasFileBytes = false;
     while (filled < limit && this.#first < this.#parts.length) {

@@ -1,129 +1,9 @@
-import { monotonicMs } from '../../../src/base/times';
-import type { Clock } from '../../../src/platform/platform';
 import { DescribeCluster } from '../../../src/protocol/apis/describe-cluster';
 import { Heartbeat } from '../../../src/protocol/apis/heartbeat';
 import { SyncGroup } from '../../../src/protocol/apis/sync-group';
 import { ApiError, Errors } from '../../../src/protocol/errors';
-import { CloseConnection } from '../../../src/server/close-connection';
-import type { RequestContext } from '../../../src/server/context';
-import { type AnyHandler, serve } from '../../../src/server/handler';
-import { Registry } from '../../../src/server/registry';
-import { Server, type ServerLimits } from '../../../src/server/server';
-import type { Services } from '../../../src/server/services';
-import { testSettings } from '../../support/settings';
-import { TestWorld } from '../../support/world';
-import { RawClient, requestBytes } from '../support/raw-client';
-
-const LIMITS: ServerLimits = {
-  maxFrameBytes: 1024 * 1024,
-  maxQueuedBytes: 1024 * 1024,
-  maxIdleMs: 600_000,
-};
-
-interface PendingSync {
-  readonly groupId: string;
-  readonly context: RequestContext;
-  respond(errorCode?: number, assignment?: Buffer): void;
-  fail(error: Error): void;
-}
-
-/** The size of the response to a SyncGroup for the group `large`. */
-const LARGE_BYTES = 512 * 1024;
-
-/** Handlers that respond to Heartbeat immediately, and to SyncGroup when the test wants. */
-function testHandlers(spend: (ms: number) => void) {
-  const pending: PendingSync[] = [];
-  const executed: string[] = [];
-  const heartbeat = serve({
-    api: Heartbeat,
-    handle({ groupId }) {
-      executed.push(groupId);
-      if (groupId === 'slow') spend(5);
-      if (groupId === 'refuse') throw new ApiError(Errors.UNKNOWN_MEMBER_ID, 'no');
-      if (groupId === 'close') throw new CloseConnection('the handler closes it');
-      if (groupId === 'bug') throw new Error('a bug');
-      return groupId === 'silent' ? undefined : { errorCode: 0 };
-    },
-  });
-  const syncGroup = serve({
-    api: SyncGroup,
-    handle({ groupId }, context) {
-      executed.push(groupId);
-      if (groupId === 'large') return { errorCode: 0, assignment: Buffer.alloc(LARGE_BYTES) };
-      if (groupId.startsWith('released')) context.allowNextRequest();
-      return new Promise((resolve, reject) => {
-        pending.push({
-          groupId,
-          context,
-          respond: (errorCode = 0, assignment = Buffer.from(groupId)) =>
-            resolve({ errorCode, assignment }),
-          fail: reject,
-        });
-      });
-    },
-  });
-  return { pending, executed, handlers: [heartbeat, syncGroup] as AnyHandler[] };
-}
-
-async function setUp(limits: Partial<ServerLimits> = {}, isStarted = true) {
-  const world = new TestWorld();
-  const node = world.machine('node');
-  const clientMachine = world.machine('client');
-  /** How much time the handlers used. */
-  let spentMs = 0;
-  const { pending, executed, handlers } = testHandlers((ms) => {
-    spentMs += ms;
-  });
-  /** How many requests had been handled each time the server yielded to the event loop. */
-  const yields: number[] = [];
-  const { clock: real } = node;
-  const clock: Clock = {
-    monotonicMs: () => monotonicMs(real.monotonicMs() + spentMs),
-    preciseMs: () => real.preciseMs() + spentMs,
-    wallMs: () => real.wallMs(),
-    setTimer: (delayMs, callback) => real.setTimer(delayMs, callback),
-    sleep: (delayMs) => real.sleep(delayMs),
-    afterTurn: (callback) => real.afterTurn(callback),
-    nextTurn: (callback) => {
-      yields.push(executed.length);
-      real.nextTurn(callback);
-    },
-    onGap: (listener) => real.onGap(listener),
-  };
-  const server = new Server({
-    clock,
-    network: node.network,
-    logger: node.log,
-    registry: new Registry(handlers),
-    limits: { ...LIMITS, ...limits },
-    overwritesLentBytes: true,
-  });
-  const start = () => server.start({ clock: node.clock, settings: testSettings() } as Services);
-  if (isStarted) start();
-  const listener = {
-    name: 'PLAINTEXT',
-    type: 'broker',
-    host: 'node',
-    port: 9092,
-    protocol: 'PLAINTEXT',
-  } as const;
-  await world.outcome(server.listen(listener));
-  const connect = async (): Promise<RawClient> => {
-    const client = new RawClient(clientMachine.network, 'node', 9092);
-    await world.advance(10);
-    return client;
-  };
-  return { world, node, server, start, pending, executed, yields, connect };
-}
-
-const heartbeat = (client: RawClient, groupId: string): number =>
-  client.send(Heartbeat, 4, { groupId, generationId: 1, memberId: 'm' });
-const sync = (client: RawClient, groupId: string): number =>
-  client.send(SyncGroup, 5, { groupId, generationId: 1, memberId: 'm', assignments: [] });
-const heartbeatBytes = (groupId: string, correlationId: number): Buffer =>
-  requestBytes(Heartbeat, 4, { groupId, generationId: 1, memberId: 'm' }, correlationId);
-const ids = (client: RawClient): number[] =>
-  client.responses().map(({ correlationId }) => correlationId);
+import { type RawClient, requestBytes } from '../support/raw-client';
+import { heartbeat, heartbeatBytes, ids, setUp, sync } from './test-server';
 
 test('a connection that is accepted before the server starts waits until it does', async () => {
   const { world, start, executed, connect } = await setUp({}, false);
@@ -353,23 +233,6 @@ describe('limits', () => {
     expect(ids(waiting)).toHaveLength(1);
   });
 
-  test('when partial requests fill the memory, complete ones are served and stalled ones dropped', async () => {
-    const { world, node, connect } = await setUp({ maxQueuedBytes: 512 * 1024 });
-    const hogs = [await connect(), await connect(), await connect()];
-    const prefix = Buffer.alloc(300 * 1024);
-    prefix.writeInt32BE(1024 * 1024, 0);
-    for (const hog of hogs) hog.link.write(prefix);
-    await world.advance(500);
-    const other = await connect();
-    heartbeat(other, 'g');
-    await world.advance(500);
-    expect(ids(other)).toHaveLength(1);
-    await world.advance(4_000);
-    expect(hogs.every(({ isClosed }) => isClosed)).toBe(true);
-    expect(node.lines.every(({ fields }) => /did not arrive/.test(`${fields.reason}`))).toBe(true);
-    expect(other.isClosed).toBe(false);
-  });
-
   test.each([16, 1024, 4096])(
     'after a response of %i KiB the next request is handled',
     async (kib) => {
@@ -491,6 +354,25 @@ test('the server yields regularly while it handles many requests of one client',
   const counts = yields.map((count, index) => count - (yields[index - 1] ?? 0));
   expect(counts.length).toBeGreaterThan(10);
   expect(Math.max(...counts)).toBeLessThanOrEqual(64);
+});
+
+test('the server also yields between requests whose promises resolve at once', async () => {
+  const { world, executed, yields, connect } = await setUp();
+  const client = await connect();
+  client.link.write(Buffer.concat(Array(1000).fill(heartbeatBytes('promise', 1))));
+  await world.advance(1000);
+  expect(executed).toHaveLength(1000);
+  expect(yields.slice(0, 3)).toEqual([64, 128, 192]);
+});
+
+test('the server also yields between requests that arrive in many reads', async () => {
+  const { world, yields, connect } = await setUp();
+  const client = await connect();
+  for (let read = 0; read < 10; read += 1) {
+    client.link.write(Buffer.concat(Array(20).fill(heartbeatBytes('g', 1))));
+    await world.advance(1);
+  }
+  expect(yields).toEqual([64, 128, 192]);
 });
 
 test('the server yields after 10 ms of slow requests', async () => {

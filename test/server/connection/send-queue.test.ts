@@ -3,6 +3,7 @@ import { connect } from 'node:net';
 import fc from 'fast-check';
 import { silentLogger } from '../../../src/platform/logger';
 import { nodeNetwork } from '../../../src/platform/node-network';
+import type { Link } from '../../../src/platform/platform';
 import { BufferPool } from '../../../src/protocol/buffer-pool';
 import { SendQueue } from '../../../src/server/connection/send-queue';
 import type { FileSlice } from '../../../src/storage/log/log';
@@ -58,4 +59,16 @@ test.each([
     },
   );
   await fc.assert(property, { numRuns: 12 });
+});
+
+test('clients that do not read get small chunks once the large ones take 64 MiB', () => {
+  const buffers = new BufferPool();
+  const stuck = { queuedBytes: 0, write: () => undefined } as unknown as Link;
+  for (let client = 0; client < 320; client++) {
+    const queue = new SendQueue(stuck, buffers, () => undefined);
+    const slice: FileSlice = { file: FILE, position: 0, length: 4_000_000, release: () => 0 };
+    queue.add([slice]);
+    queue.flush();
+  }
+  expect(buffers.allocatedBytes).toBe((64 + 16) * 1024 * 1024);
 });

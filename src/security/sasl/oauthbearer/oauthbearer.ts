@@ -57,6 +57,9 @@ function withLoginModule(context: SaslContext): TokenValidator {
 }
 
 const SEPARATOR = '\x01';
+/** Anyone can send a message, so it must be cheap to read. Only the token may be long. */
+const MAX_HEADER_LENGTH = 4096;
+const MAX_PARTS = 1000;
 
 class OAuthBearerServer implements SaslServer {
   #token: ValidToken | undefined;
@@ -119,7 +122,8 @@ function parseFirstMessage(text: string): {
   const malformed = new SaslError('the message is malformed', {
     fix: 'check how the client is configured for OAUTHBEARER',
   });
-  const [header = '', ...rest] = text.split(SEPARATOR);
+  const [header = '', ...rest] = text.split(SEPARATOR, MAX_PARTS);
+  if (header.length > MAX_HEADER_LENGTH || rest.length + 1 === MAX_PARTS) throw malformed;
   const id = /^n,(?:a=((?:[^=,\0\x80-\uffff]|=2C|=3D)+))?,$/.exec(header);
   if (id === null || rest.length < 2 || rest.splice(-2).join('') !== '') throw malformed;
   const properties = new Map<string, string>();
