@@ -23,6 +23,8 @@ export const READ_BYTES = 256 * 1024;
 const LENGTH_BYTES = 4;
 /** How many times larger than the received bytes a pooled buffer may be. */
 const GROWTH = 4;
+/** Copying this much takes a few milliseconds. */
+const SHORT_COPY_BYTES = 4 * 1024 * 1024;
 
 /**
  * The buffer that all connections of a thread read into. While `onReceived` of one connection runs,
@@ -207,8 +209,7 @@ export class FrameAssembler {
     this.#isDirect = true;
     const bytes = LENGTH_BYTES + pending.readInt32BE(this.#from);
     const isRoomy = this.#from === 0 || this.#from + bytes <= pending.length;
-    if (this.#to === pending.length || !isRoomy)
-      this.move(Math.min(bytes, GROWTH * this.bufferedBytes));
+    if (this.#to === pending.length || !isRoomy) this.move(grown(this.bufferedBytes, bytes));
   }
 
   /** Appends bytes to the buffered ones. */
@@ -249,6 +250,15 @@ export class FrameAssembler {
     if (!this.#pool.overwrites) return;
     this.#shared.whole.fill(OVERWRITTEN, 0, HEADROOM_BYTES + length);
   }
+}
+
+/** The size of the next buffer for a frame, of which `receivedBytes` have arrived. */
+function grown(receivedBytes: number, frameBytes: number): number {
+  const bytes = GROWTH * receivedBytes;
+  if (bytes >= frameBytes) return frameBytes;
+  if (bytes <= SHORT_COPY_BYTES) return bytes;
+  // All other clients wait for a copy, so the last one is at most a quarter of a large frame.
+  return Math.min(bytes, Math.ceil(frameBytes / GROWTH));
 }
 
 /** Copies a frame, so that it can be kept. */

@@ -109,13 +109,14 @@ export class RequestMemoryPool {
   closeStalled(): void {
     if (this.#allocatedBytes < this.maxBytes) return;
     const nowMs = this.clock.monotonicMs();
-    // A connection with a small buffer is spared, unless all that matter more are gone.
-    let isSpared = false;
-    for (const [user, { progressMs }] of this.#byCost(nowMs)) {
+    // A connection is not to blame if one that makes progress costs twice as much.
+    let blamelessCost = 0;
+    for (const [user, holding] of this.#byCost(nowMs)) {
       if (this.#allocatedBytes < this.maxBytes) break;
       if (this.mustWait(user)) continue;
-      if (nowMs - progressMs < STALL_MS) isSpared = true;
-      else if (!isSpared || user === this.#onlyLarge) {
+      const cost = costOf(holding, nowMs);
+      if (nowMs - holding.progressMs < STALL_MS) blamelessCost = Math.max(blamelessCost, cost / 2);
+      else if (cost > blamelessCost || user === this.#onlyLarge) {
         this.#close(user, 'memory is short, and the requests of the client do not advance');
       }
     }
@@ -167,11 +168,9 @@ export class RequestMemoryPool {
     }
   }
 
-  /** Those first that hold the most memory for the longest time. A healthy client is done soon. */
+  /** The costliest first. */
   #byCost(nowMs: MonotonicMs): readonly (readonly [MemoryUser, Holding])[] {
-    const cost = ({ allocatedBytes, sinceMs }: Holding): number =>
-      allocatedBytes * Math.min(nowMs - sinceMs + MIN_AGE_MS, STALL_MS);
-    return [...this.#holdings].sort(([, one], [, other]) => cost(other) - cost(one));
+    return [...this.#holdings].sort(([, a], [, b]) => costOf(b, nowMs) - costOf(a, nowMs));
   }
 
   /** The large request with the most bytes goes on, so announcing a size gains nothing. */
@@ -191,4 +190,9 @@ export class RequestMemoryPool {
     }
     for (const user of [...this.#large.keys()]) user.onMemoryChanged();
   }
+}
+
+/** How much memory a connection holds, and for how long. A healthy client is done soon. */
+function costOf({ allocatedBytes, sinceMs }: Holding, nowMs: MonotonicMs): number {
+  return allocatedBytes * Math.min(nowMs - sinceMs + MIN_AGE_MS, STALL_MS);
 }
