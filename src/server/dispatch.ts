@@ -9,6 +9,7 @@ import { crash } from '../platform/crash';
 import type { AnyApi, ApiListener } from '../protocol/api';
 import { ApiVersions } from '../protocol/apis/api-versions';
 import { SaslAuthenticate } from '../protocol/apis/sasl-authenticate';
+import { decodeRequest } from '../protocol/codec/codec';
 import { Reader } from '../protocol/codec/reader';
 import { Writer } from '../protocol/codec/writer';
 import { ApiError, Errors, MalformedFrameError } from '../protocol/errors';
@@ -26,6 +27,9 @@ import { ACL_ERRORS } from './helpers/acl-errors';
 import { isServed, type Registry, servedVersions } from './registry';
 import { checkChanges, decodeWithinBudget, encodeIfLarge, maxItemsOf } from './request-budget';
 import type { Services } from './services';
+
+/** A login needs no arrays. With these few, a client that sends another request gets an error. */
+const MAX_ITEMS_DURING_LOGIN = 100;
 
 /** Lets test helpers watch and change the requests that arrive on connections. */
 export interface RequestInterceptor {
@@ -61,7 +65,10 @@ export class Dispatcher {
       const message = Buffer.from(buffer.subarray(start, end));
       return this.#authenticate(authenticator, message, connection, receivedAtMs);
     }
-    const reader = this.#reader.reset(buffer, start, end).limit(maxItemsOf(this.#services()));
+    const isLoggingIn = authenticator?.isLoggingIn === true;
+    const maxItems = isLoggingIn ? MAX_ITEMS_DURING_LOGIN : maxItemsOf(this.#services());
+    const decode = isLoggingIn ? decodeRequest : decodeWithinBudget;
+    const reader = this.#reader.reset(buffer, start, end).limit(maxItems);
     const { api, requestApiVersion, correlationId, clientId } = readRequestHeader(reader);
     const isAllowed = authenticator?.allows(api) ?? true;
     const handler = this.registry.find(api.key, listenerType);
@@ -81,7 +88,7 @@ export class Dispatcher {
     const request = new InFlightRequest(
       connection,
       handler,
-      isSupported ? decodeWithinBudget(api, requestApiVersion, reader, clientId) : undefined,
+      isSupported ? decode(api, requestApiVersion, reader, clientId) : undefined,
       isSupported ? requestApiVersion : 0,
       correlationId,
       clientId,
