@@ -176,10 +176,22 @@ describe('three nodes', () => {
     const startMs = cluster.simulation.nowMs;
     const created = await cluster.ask(controller, CreateTopics, {
       ...topic('t', 1),
-      timeoutMs: 500,
+      timeoutMs: 5_000,
     });
     expect(created.topics).toMatchObject([{ errorCode: Errors.REQUEST_TIMED_OUT }]);
-    expect(cluster.simulation.nowMs - startMs).toBeLessThan(600);
+    expect(cluster.simulation.nowMs - startMs).toBeLessThan(5_100);
+  });
+
+  test('do not report a change as timed out only because one broker is slow', async () => {
+    const cluster = await BrokerCluster.start({ roles: THREE });
+    const controller = cluster.activeController.nodeId;
+    const [slow = 0, other = 0] = cluster.ids.filter((id) => id !== controller);
+    cluster.pause(slow);
+    for (const id of [controller, other]) {
+      const request = { ...topic(`created-at-${id}`, 1), timeoutMs: 300 };
+      const created = await cluster.ask(id, CreateTopics, request);
+      expect(created.topics).toMatchObject([{ errorCode: Errors.NONE }]);
+    }
   });
 
   test('change no metadata without a majority, and continue when there is one again', async () => {

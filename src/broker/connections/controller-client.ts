@@ -4,7 +4,7 @@
  */
 import { types } from 'node:util';
 import type { NodeId } from '../../base/ids';
-import { after, type MonotonicMs } from '../../base/times';
+import { after } from '../../base/times';
 import { ChannelError } from '../../client/channel';
 import type { RequestClient } from '../../controller/context';
 import type { Clock } from '../../platform/platform';
@@ -39,6 +39,12 @@ import { type ConnectionPurpose, ControllerConnections } from './controller-conn
 const RETRY_MS = 50;
 /** Pause while the address of the controller is unknown. */
 const UNKNOWN_CONTROLLER_RETRY_MS = 500;
+/**
+ * How long the controller may take to respond, even if the client's timeout is shorter. In Kafka,
+ * that timeout ends only requests that the controller has not started. Here, the response also
+ * waits for slow brokers, and a change that was made must not look like a failure.
+ */
+const MIN_RESPONSE_TIMEOUT_MS = 5_000;
 /** Share of `broker.session.timeout.ms` after which a heartbeat is sent on a new connection. */
 const HEARTBEAT_SHARE = 0.3;
 /** The length before a frame, which an Envelope does not contain. */
@@ -281,7 +287,8 @@ export class ControllerClient implements ControllerAccess {
     while (!this.#isClosed) {
       const { leaderChanges } = quorum;
       const sent = this.#sendOnce(attempt);
-      const response = await (hasTimeout ? this.#withTimeout(untilMs, sent) : sent);
+      const waitMs = Math.max(untilMs - clock.monotonicMs(), MIN_RESPONSE_TIMEOUT_MS);
+      const response = await (hasTimeout ? this.#withTimeout(waitMs, sent) : sent);
       if (response !== undefined) return response;
       const remainingMs = untilMs - clock.monotonicMs();
       if (remainingMs <= 0 || quorum.hasFailed) return undefined;
@@ -293,11 +300,11 @@ export class ControllerClient implements ControllerAccess {
     return undefined;
   }
 
-  /** Resolves with undefined at `untilMs`. The work then continues without its caller. */
-  #withTimeout<Value>(untilMs: MonotonicMs, work: Promise<Value>): Promise<Value | undefined> {
+  /** Resolves with undefined after `waitMs`. The work then continues without its caller. */
+  #withTimeout<Value>(waitMs: number, work: Promise<Value>): Promise<Value | undefined> {
     const { clock } = this.#options;
     return new Promise((resolve, reject) => {
-      const timer = clock.setTimer(untilMs - clock.monotonicMs(), () => resolve(undefined));
+      const timer = clock.setTimer(waitMs, () => resolve(undefined));
       work.then(resolve, reject).finally(() => timer.cancel());
     });
   }
