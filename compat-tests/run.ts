@@ -1,7 +1,7 @@
 /**
  * Runs tests with real clients: `npm run compat [-- kcat java …]`. If the tools of a suite are
- * missing, it is skipped and the reason is printed. Prints `N passed, N failed, N skipped` at the
- * end.
+ * missing, it fails if it was named, and is skipped otherwise. Prints
+ * `N passed, N failed, N skipped` at the end.
  */
 
 import { execFileSync } from 'node:child_process';
@@ -26,19 +26,13 @@ import { suite as oldClients } from './old-clients/suite';
 import { suites as reset } from './reset/suite';
 import { suites as security } from './security/suite';
 import { suite as streams } from './streams/suite';
-import { stopKafkaTools } from './support/apache-kafka';
 import { commandLine, numberOf } from './support/command-line';
-import { startOttla, temporaryFolder } from './support/ottla';
-import type {
-  ClientTestsSuite,
-  ForeignSuite,
-  OwnBrokersSuite,
-  SuiteOptions,
-} from './support/suite';
+import { type Command, runSuites } from './support/runner';
+import type { AnySuite } from './support/suite';
 import { suite as torture } from './torture/suite';
 import { suites as windows } from './windows/suite';
 
-const SUITES: readonly (ForeignSuite | OwnBrokersSuite | ClientTestsSuite)[] = [
+const SUITES: readonly AnySuite[] = [
   crash,
   torture,
   cluster,
@@ -74,14 +68,8 @@ The suite kafkajs has these options, and librdkafka has --only and --write-docs:
   --checkout    a clone of kafkajs; by default, one is created in the cache folder
   --oauth       runs the tests of OAUTHBEARER instead of all others
   --write-docs  writes the results into docs/compatibility.md`;
-const tally = { passed: 0, failed: 0, skipped: 0 };
 
 void main(commandLine(USAGE, parse));
-
-interface Command {
-  readonly suites: typeof SUITES;
-  readonly options: SuiteOptions;
-}
 
 /** Returns undefined if the user asks for help. Throws if there is no such suite or option. */
 function parse(args: readonly string[]): Command | undefined {
@@ -109,6 +97,7 @@ function parse(args: readonly string[]): Command | undefined {
     suites: SUITES.filter(({ name, isLong }) =>
       names.length === 0 ? values.all || isLong !== true : names.includes(name),
     ),
+    areNamed: names.length > 0,
     options: {
       checkout: values.checkout,
       only: values.only,
@@ -119,72 +108,14 @@ function parse(args: readonly string[]): Command | undefined {
   };
 }
 
-async function main({ suites, options }: Command): Promise<void> {
+async function main(command: Command): Promise<void> {
+  // Node.js exits by itself if a test waits for something that can no longer happen.
+  process.exitCode = 1;
   execFileSync(process.execPath, ['scripts/build.js'], { stdio: 'inherit' });
-  for (const suite of suites.flatMap((each) => matching(each, options.only))) {
-    const reason = await suite.missing(options);
-    const cases = 'cases' in suite ? suite.cases : [suite];
-    if (reason !== undefined) {
-      tally.skipped += cases.length;
-      say(`${suite.name}: ${cases.length} skipped, since ${reason}`);
-    } else if ('runTests' in suite) {
-      await runClientTests(suite, options);
-    } else if (suite.broker === 'shared') {
-      await runShared(suite);
-    } else {
-      for (const one of suite.cases) await runCase(suite.name, one.name, () => one.run(options));
-    }
-    stopKafkaTools();
-  }
-  say(`${tally.passed} passed, ${tally.failed} failed, ${tally.skipped} skipped`);
+  const { passed, failed, skipped } = await runSuites(command, say);
+  say(`${passed} passed, ${failed} failed, ${skipped} skipped`);
   // After a failed test, a client that still retries would keep the process running.
-  process.exit(tally.failed === 0 ? 0 : 1);
-}
-
-/** The suite with only the tests whose names match; nothing if there are none. */
-function matching<Suite extends (typeof SUITES)[number]>(suite: Suite, pattern = ''): Suite[] {
-  if (!('cases' in suite)) return [suite];
-  const cases = suite.cases.filter(({ name }) => new RegExp(pattern).test(name));
-  return cases.length === 0 ? [] : [{ ...suite, cases }];
-}
-
-async function runClientTests(suite: ClientTestsSuite, options: SuiteOptions): Promise<void> {
-  try {
-    const counts = await suite.runTests(options);
-    tally.passed += counts.passed;
-    tally.failed += counts.failed;
-    tally.skipped += counts.skipped;
-  } catch (error) {
-    tally.failed++;
-    say(`${suite.name}: FAILED\n${error instanceof Error ? error.message : String(error)}`);
-  }
-}
-
-async function runShared(suite: ForeignSuite): Promise<void> {
-  const folder = temporaryFolder();
-  const ottla = await startOttla(folder.path);
-  try {
-    for (const one of suite.cases) await runCase(suite.name, one.name, () => one.run(ottla));
-    await runCase(suite.name, 'the broker logged no warning', async () => {
-      const printed = ottla.server.output.split('\n').slice(1).join('\n').trim();
-      if (printed !== '') throw new Error(printed);
-    });
-  } finally {
-    await ottla.stop();
-    folder.end();
-  }
-}
-
-async function runCase(suite: string, name: string, body: () => Promise<void>): Promise<void> {
-  const startedAt = Date.now();
-  try {
-    await body();
-    tally.passed++;
-    say(`${suite}: ${name} (${Date.now() - startedAt} ms)`);
-  } catch (error) {
-    tally.failed++;
-    say(`${suite}: FAILED ${name}\n${error instanceof Error ? error.message : String(error)}`);
-  }
+  process.exit(failed === 0 ? 0 : 1);
 }
 
 function say(line: string): void {

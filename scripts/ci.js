@@ -1,17 +1,17 @@
 /**
  * Runs all checks and prints `N passed, N failed, N skipped` at the end. Steps that print such a
- * line themselves count with its numbers, other steps count as one.
+ * line themselves count with its numbers, other steps count as one. Any step that fails or crashes
+ * makes the whole run fail.
  */
 const { spawn, spawnSync } = require('node:child_process');
 const { constants, setPriority } = require('node:os');
 
-const SPEED = 'speed';
 const script = (name, ...args) => ['npm', ['run', '--silent', name, '--', ...args]];
 const firstSteps = [
   ['tests', 'npm', ['test', '--silent']],
   ['package', ...script('build')],
-  // Only prints the ratios next to those in bench/floor.json. It never fails.
-  [SPEED, ...script('bench', '--against', 'floor', '--repetitions', '2')],
+  // Prints the ratios next to those in bench/floor.json. Worse ratios do not make it fail.
+  ['speed', ...script('bench', '--against', 'floor', '--repetitions', '2')],
 ];
 const clientSteps = [['client compatibility', ...script('compat')]];
 /** These never wait and have no timeouts, so they use the CPU time that the clients leave. */
@@ -25,12 +25,14 @@ const treeSteps = [
   ['tree', 'git', ['diff', '--exit-code', '--stat', 'HEAD']],
   ['leftovers', 'sh', ['-c', '! git ls-files --others --exclude-standard | grep .']],
 ];
+/** These steps have not run to their end unless they print their counts. */
+const stepsWithCounts = ['tests', 'client compatibility', 'simulation'];
 const closingLine = /^(\d+) passed, (\d+) failed(?:, (\d+) skipped)?$/;
 
 const total = { passed: 0, failed: 0, skipped: 0 };
 const print = (line) => process.stdout.write(`${line}\n`);
 
-void main();
+if (require.main === module) void main();
 
 async function main() {
   await runSteps(firstSteps, print);
@@ -51,11 +53,19 @@ async function runSteps(steps, say, priority) {
     say(`\n== ${name}: ${command} ${args.join(' ')}`);
     const startedAt = Date.now();
     const { exitCode, counts } = await run(command, args, say, priority);
-    const step = counts ?? { passed: exitCode === 0 ? 1 : 0, failed: 0, skipped: 0 };
-    if (exitCode !== 0 && step.failed === 0 && name !== SPEED) step.failed = 1;
+    const step = countsOfStep(name, exitCode, counts);
     for (const key of Object.keys(total)) total[key] += step[key];
-    say(`== ${name}: exit ${exitCode} after ${((Date.now() - startedAt) / 1000).toFixed(0)} s`);
+    const seconds = ((Date.now() - startedAt) / 1000).toFixed(0);
+    say(`== ${name}: ${step.failed > 0 ? 'FAILED, ' : ''}exit ${exitCode} after ${seconds} s`);
   }
+}
+
+/** What a step adds to the total. `counts` are those that it has printed, if any. */
+function countsOfStep(name, exitCode, counts) {
+  const isOneCheck = exitCode === 0 && !stepsWithCounts.includes(name);
+  const step = counts ?? { passed: isOneCheck ? 1 : 0, failed: 0, skipped: 0 };
+  const isWell = exitCode === 0 && step.passed > 0;
+  return isWell ? step : { ...step, failed: Math.max(step.failed, 1) };
 }
 
 /** Runs one step and shows its output. Resolves with the exit code and the last counts. */
@@ -83,3 +93,5 @@ function run(command, args, say, priority) {
 function toCounts(match) {
   return { passed: Number(match[1]), failed: Number(match[2]), skipped: Number(match[3] ?? 0) };
 }
+
+module.exports = { countsOfStep };

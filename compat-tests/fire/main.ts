@@ -4,7 +4,6 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { commandLine } from '../support/command-line';
 import { temporaryFolder } from '../support/ottla';
-import type { FireClient } from './clients';
 import { fire } from './fire';
 import { parseOptions, USAGE } from './options';
 
@@ -15,6 +14,8 @@ const say = (line: string): void => {
 // When this process exits, its nodes and workers are killed.
 process.once('SIGINT', () => process.exit(130));
 process.once('SIGTERM', () => process.exit(143));
+// Node.js exits by itself if the run waits for something that can no longer happen.
+process.exitCode = 1;
 
 main().catch((error) => {
   say(`FAILED ${error instanceof Error ? error.stack : error}`);
@@ -23,8 +24,11 @@ main().catch((error) => {
 
 async function main(): Promise<void> {
   const typed = commandLine(USAGE, parseOptions);
-  const clients = await available(typed.clients);
-  if (clients.length === 0) return;
+  const { clients } = typed;
+  for (const client of clients) {
+    const reason = await client.missing();
+    if (reason !== undefined) throw new Error(`${client.name} cannot run, because ${reason}`);
+  }
   execFileSync(process.execPath, ['scripts/build.js'], { stdio: 'inherit' });
   const folder = typed.folder === undefined ? temporaryFolder() : keptFolder(typed.folder);
   say(
@@ -34,7 +38,6 @@ async function main(): Promise<void> {
   );
   const { figures, violations } = await fire({
     ...typed,
-    clients,
     folder: folder.path,
     say,
   });
@@ -53,14 +56,4 @@ async function main(): Promise<void> {
 function keptFolder(path: string): ReturnType<typeof temporaryFolder> {
   mkdirSync(path, { recursive: true });
   return { path, end: () => undefined };
-}
-
-async function available(wanted: readonly FireClient[]): Promise<readonly FireClient[]> {
-  const found: FireClient[] = [];
-  for (const client of wanted) {
-    const reason = await client.missing();
-    if (reason === undefined) found.push(client);
-    else say(`${client.name} skipped, since ${reason}`);
-  }
-  return found;
 }

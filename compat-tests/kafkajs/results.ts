@@ -1,27 +1,37 @@
 /** Compares the results of Jest with `expected.tsv`. */
-import { readFileSync } from 'node:fs';
-import { join, relative } from 'node:path';
+import { relative } from 'node:path';
 import type { Counts } from '../support/suite';
 
-/** `slow` means that the test passes only if the broker is slow enough, so it may be repeated. */
-type Expected = 'passed' | 'failed' | 'skipped' | 'slow';
+export type Mode = 'normal' | 'oauthbearer';
+
+export interface ExpectedTest {
+  readonly file: string;
+  readonly name: string;
+  /** `slow` means that the test must pass with a slow cluster, because it races with a fast one. */
+  readonly expected: 'passed' | 'skipped' | 'slow' | 'known failure';
+  /** Why a known failure fails with any broker. */
+  readonly reason: string;
+}
 
 export interface TestResult {
   readonly file: string;
   readonly name: string;
-  readonly status: 'passed' | 'failed' | 'skipped';
+  readonly status: 'passed' | 'failed' | 'skipped' | 'missing';
   readonly message: string;
 }
 
-export interface Comparison extends TestResult {
-  /** Undefined if `expected.tsv` does not have the test. */
-  readonly expected: Expected | undefined;
+type Verdict = 'passed' | 'failed' | 'skipped' | 'known failure';
+
+/** `message` says why it failed. */
+export interface Judged extends Omit<TestResult, 'status'> {
+  readonly verdict: Verdict;
 }
 
 /** What Jest writes with `--json`. */
-interface JestReport {
+export interface JestReport {
   readonly testResults: readonly {
     readonly name: string;
+    readonly status: string;
     readonly message: string;
     readonly assertionResults: readonly {
       readonly fullName: string;
@@ -32,84 +42,92 @@ interface JestReport {
 }
 
 const GROUPS = ['admin', 'broker', 'cluster', 'consumer', 'network', 'producer', 'other'];
+const VERDICTS: readonly Verdict[] = ['passed', 'failed', 'skipped', 'known failure'];
 
-/** Reads a report of Jest. A file that could not be loaded has no tests in it, only a message. */
-export function readReport(reportFile: string, checkout: string): TestResult[] {
-  const { testResults } = JSON.parse(readFileSync(reportFile, 'utf8')) as JestReport;
-  return testResults.flatMap(({ name: path, message, assertionResults }) => {
+/** The tests of one kind of run in the text of `expected.tsv`. */
+export function parseExpected(text: string, mode: Mode): ExpectedTest[] {
+  const [, ...lines] = text.trim().split('\n');
+  return lines.flatMap((line) => {
+    const [normal, oauthbearer, file = '', name = '', reason = ''] = line.split('\t');
+    const expected = (mode === 'normal' ? normal : oauthbearer) as ExpectedTest['expected'] | '';
+    if (expected === 'known failure' && reason === '') throw new Error(`no reason for: ${line}`);
+    return expected === '' ? [] : [{ file, name, expected, reason }];
+  });
+}
+
+/** A file can also fail outside its tests: while it is loaded, or in `afterAll`. */
+export function resultsOf({ testResults }: JestReport, checkout: string): TestResult[] {
+  return testResults.flatMap(({ name: path, status, message, assertionResults }) => {
     const file = relative(checkout, path);
-    if (assertionResults.length === 0) {
-      return [{ file, name: 'the file is loaded', status: 'failed' as const, message }];
-    }
-    return assertionResults.map(({ fullName, status, failureMessages }) => ({
-      file,
-      name: fullName,
-      status: status === 'passed' || status === 'failed' ? status : ('skipped' as const),
-      message: failureMessages?.[0] ?? '',
-    }));
+    const tests = assertionResults.map(
+      ({ fullName, status, failureMessages }): TestResult => ({
+        file,
+        name: fullName,
+        status: status === 'passed' || status === 'failed' ? status : 'skipped',
+        message: failureMessages?.[0] ?? '',
+      }),
+    );
+    if (status !== 'failed' || tests.some((test) => test.status === 'failed')) return tests;
+    return [...tests, { file, name: 'the file as a whole', status, message }];
   });
 }
 
-/**
- * Returns each result with what was expected. Expected tests without a result count as skipped,
- * unless only some files were run.
- */
-export function compare(
-  results: readonly TestResult[],
-  mode: 'normal' | 'oauthbearer',
-  isComplete: boolean,
-): Comparison[] {
-  const expected = readExpected(mode);
-  const compared = results.map((result): Comparison => {
+/** Judges each result. An expected test without a result has failed. */
+export function judge(results: readonly TestResult[], tests: readonly ExpectedTest[]): Judged[] {
+  const left = [...tests];
+  const judged = results.map((result) => {
     // Some tests have the same name. They run in the order of the list.
-    return { ...result, expected: expected.get(keyOf(result))?.shift() };
+    const index = left.findIndex((test) => isSameTest(test, result));
+    return judgeOne(result, index === -1 ? undefined : left.splice(index, 1)[0]);
   });
-  if (!isComplete) return compared;
-  for (const [key, rest] of expected) {
-    const [file = '', name = ''] = key.split('\t');
-    const missing = { file, name, status: 'skipped' as const, message: 'The test did not run.' };
-    compared.push(...rest.map((one) => ({ ...missing, expected: one })));
+  const missing = left.map((test) => judgeOne({ ...test, status: 'missing', message: '' }, test));
+  return [...judged, ...missing];
+}
+
+type Named = Pick<TestResult, 'file' | 'name'>;
+
+export const isSameTest = (one: Named, other: Named): boolean =>
+  one.file === other.file && one.name === other.name;
+
+function judgeOne(result: TestResult, test: ExpectedTest | undefined): Judged {
+  const { file, name, status, message } = result;
+  if (status === 'failed' && test?.expected === 'known failure') {
+    return { file, name, verdict: 'known failure', message: test.reason };
   }
-  return compared;
+  if (test !== undefined && status === (test.expected === 'skipped' ? 'skipped' : 'passed')) {
+    return { file, name, verdict: status, message };
+  }
+  const [withoutStack] = message.split(/^ +at /m);
+  const problem = `${status}, but expected.tsv says: ${test?.expected ?? 'nothing'}`;
+  return { file, name, verdict: 'failed', message: `${problem}\n${withoutStack}`.trim() };
 }
 
-function isAsExpected({ status, expected }: Comparison): boolean {
-  return status === (expected === 'slow' ? 'passed' : expected);
-}
+const count = (tests: readonly Judged[], verdict: Verdict): number =>
+  tests.filter((test) => test.verdict === verdict).length;
 
-/** Tests that fail as expected count as skipped, so that the counts say whether all is well. */
-export function countsOf(compared: readonly Comparison[]): Counts {
-  const failed = compared.filter((test) => !isAsExpected(test)).length;
-  const passed = compared.filter((test) => test.status === 'passed' && isAsExpected(test)).length;
-  return { passed, failed, skipped: compared.length - passed - failed };
-}
+export const countsOf = (tests: readonly Judged[]): Counts & { knownFailures: number } => ({
+  passed: count(tests, 'passed'),
+  failed: count(tests, 'failed'),
+  skipped: count(tests, 'skipped'),
+  knownFailures: count(tests, 'known failure'),
+});
 
-/** A table with a row for each group of tests, and the tests with an unexpected result. */
-export function reportOf(compared: readonly Comparison[]): string {
-  const rowOf = (group: string, tests: readonly Comparison[]): (string | number)[] => {
-    const count = (status: string) => tests.filter((test) => test.status === status).length;
-    const unexpected = tests.filter((test) => !isAsExpected(test)).length;
-    return [group, count('passed'), count('failed'), count('skipped'), unexpected];
-  };
-  const rows = [
-    ['group', 'passed', 'failed', 'skipped', 'unexpected'],
-    ...GROUPS.map((group) =>
-      rowOf(
-        group,
-        compared.filter(({ file }) => groupOf(file) === group),
-      ),
-    ),
-    rowOf('all', compared),
-  ];
-  const unexpected = compared.filter((test) => !isAsExpected(test));
+/** The failures with their reasons, and a table with a row for each group of tests. */
+export function reportOf(judged: readonly Judged[]): string {
+  const listed = (title: string, wanted: Verdict): string[] =>
+    judged
+      .filter(({ verdict }) => verdict === wanted)
+      .map(({ file, name, message }) => `kafkajs: ${title} ${file}: ${name}\n${message}`);
+  const rows = [...GROUPS, 'all'].map((group) => {
+    const tests = judged.filter(({ file }) => group === 'all' || groupOf(file) === group);
+    return [group, ...VERDICTS.map((verdict) => `${count(tests, verdict)}`)];
+  });
   return [
-    ...unexpected.map(({ file, name, status, expected, message }) => {
-      const [withoutStack] = message.split(/^ +at /m);
-      return `${status} instead of ${expected}: ${file}: ${name}\n${withoutStack}`;
-    }),
-    ...rows.map((row) =>
+    ...listed('FAILED', 'failed'),
+    ...listed('known failure of kafkajs itself, not counted:', 'known failure'),
+    ...[['group', ...VERDICTS], ...rows].map((row) =>
       row
-        .map((cell) => `${cell}`.padEnd(11))
+        .map((cell) => cell.padEnd(11))
         .join('')
         .trimEnd(),
     ),
@@ -120,19 +138,3 @@ function groupOf(file: string): string {
   const group = file.split('/')[1] ?? '';
   return GROUPS.includes(group) ? group : 'other';
 }
-
-/** The expected results by file and name. */
-function readExpected(mode: 'normal' | 'oauthbearer'): Map<string, Expected[]> {
-  const [, ...lines] = readFileSync(join(__dirname, 'expected.tsv'), 'utf8').trim().split('\n');
-  const expected = new Map<string, Expected[]>();
-  for (const line of lines) {
-    const [normal, oauthbearer, file = '', name = ''] = line.split('\t');
-    const result = mode === 'normal' ? normal : oauthbearer;
-    if (result === undefined || result === '') continue;
-    const key = keyOf({ file, name });
-    expected.set(key, [...(expected.get(key) ?? []), result as Expected]);
-  }
-  return expected;
-}
-
-const keyOf = ({ file, name }: { file: string; name: string }): string => `${file}\t${name}`;

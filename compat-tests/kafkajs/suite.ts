@@ -1,31 +1,23 @@
 /** The tests that kafkajs's own project has, unchanged. */
-import { existsSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, realpathSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { delimiter, join } from 'node:path';
-import { writeResults } from '../support/docs';
+import { neededSettings, writeResults } from '../support/docs';
 import { temporaryFolder } from '../support/ottla';
 import { isInstalled, run } from '../support/process';
 import { NODE_IDS, startSecureCluster } from '../support/secure-cluster';
-import type { ClientTestsSuite, SuiteOptions } from '../support/suite';
+import type { ClientTestsSuite, Counts, SuiteOptions } from '../support/suite';
 import { kafkajsCheckout } from './checkout';
 import {
-  type Comparison,
-  compare,
   countsOf,
-  readReport,
+  isSameTest,
+  judge,
+  parseExpected,
   reportOf,
+  resultsOf,
   type TestResult,
 } from './results';
 
-/** What `yarn test:group:oauthbearer` runs there. */
-const OAUTHBEARER_FILES = [
-  'src/producer/index.spec.js',
-  'src/broker/__tests__/connect.spec.js',
-  'src/consumer/__tests__/connection.spec.js',
-  'src/broker/__tests__/disconnect.spec.js',
-  'src/admin/__tests__/connection.spec.js',
-  'src/broker/__tests__/reauthenticate.spec.js',
-];
 const FIRST_PORT = 9092;
 const LISTENERS = ['PLAINTEXT', 'SSL', 'SASL_SSL'];
 const SCRAM_USERS = [
@@ -34,7 +26,16 @@ const SCRAM_USERS = [
 ];
 const VERSION = '2.2.4';
 const TIMEOUT_MS = 1_800_000;
-const ATTEMPTS_OF_SLOW_TESTS = 5;
+const SETTINGS_FILE = join(__dirname, 'cluster.properties');
+/**
+ * The cluster for the tests that are marked as `slow`. They expect that a request takes more than
+ * 1 ms, that a reassignment is still in progress at the next request, or that two consumers join
+ * before the first rebalance ends.
+ */
+const SLOW = {
+  delaysMs: { PLAINTEXT: 10, BROKER: 300 },
+  moreSettings: ['group.initial.rebalance.delay.ms=1000'],
+};
 
 export const suite: ClientTestsSuite = {
   name: 'kafkajs',
@@ -50,37 +51,54 @@ export const suite: ClientTestsSuite = {
       return `kafkajs could not be fetched (${reason}). Use --checkout if you have a clone`;
     }
   },
-  runTests: async (options) => {
-    const folder = temporaryFolder();
-    const checkout = await kafkajsCheckout(options.checkout);
-    const cluster = await startSecureCluster(folder.path, {
-      settingsFile: join(__dirname, 'cluster.properties'),
-      ports: (id) => Object.fromEntries(LISTENERS.map((name, index) => [name, portOf(id, index)])),
-      scramUsers: SCRAM_USERS,
-    });
-    const all: Comparison[][] = [];
-    try {
-      for (let round = 0; round < options.rounds; round++) {
-        const compared = await runRound(checkout, folder.path, options);
-        process.stdout.write(`${reportOf(compared)}\n`);
-        all.push(compared);
-      }
-    } finally {
-      await cluster.stop();
-    }
-    const counts = countsOf(all.flat());
-    if (counts.failed === 0) folder.end();
-    else process.stdout.write(`The data and logs of the nodes are in ${folder.path}.\n`);
-    if (options.writesDocs) {
-      writeResults(
-        options.usesOauth ? 'kafkajs with OAUTHBEARER' : 'kafkajs',
-        VERSION,
-        countsOf(all.at(-1) ?? []),
-      );
-    }
-    return counts;
-  },
+  runTests,
 };
+
+/** Runs each test once in each round: the slow ones on their own cluster, after the others. */
+async function runTests(options: SuiteOptions): Promise<Counts> {
+  const { only = '', usesOauth } = options;
+  const list = readFileSync(join(__dirname, 'expected.tsv'), 'utf8');
+  const expected = parseExpected(list, usesOauth ? 'oauthbearer' : 'normal').filter(({ file }) =>
+    new RegExp(only).test(file),
+  );
+  if (expected.length === 0) return countsOf([]);
+  const slow = expected.filter((test) => test.expected === 'slow');
+  const isSlow = (result: TestResult): boolean => slow.some((test) => isSameTest(test, result));
+  const slowNames = slow.map(({ name }) => name.replace(/[^\w ]/g, '\\$&')).join('|');
+  // A complete run also finds the files that the list lacks.
+  const files = only === '' && !usesOauth ? [] : filesOf(expected);
+  const folder = temporaryFolder();
+  const normalArgs = [...files, `--testNamePattern=^(?!(${slowNames})$)`];
+  const normalRounds = await runRounds(join(folder.path, 'normal'), {}, normalArgs, options);
+  const slowArgs = [...filesOf(slow), `--testNamePattern=^(${slowNames})$`];
+  const slowRounds =
+    slow.length === 0 ? [] : await runRounds(join(folder.path, 'slow'), SLOW, slowArgs, options);
+  const rounds = normalRounds.map((results, round) => {
+    const ofSlow = slowRounds[round]?.filter((each) => isSlow(each) || each.status === 'failed');
+    return judge([...results.filter((each) => !isSlow(each)), ...(ofSlow ?? [])], expected);
+  });
+  const settings = neededSettings(SETTINGS_FILE);
+  for (const judged of rounds) say(reportOf(judged));
+  say(`kafkajs: the tests need the settings ${settings.join(', ')}`);
+  if (slow.length > 0) {
+    say(`kafkajs: ${slow.length} of them ran with delayed requests and ${SLOW.moreSettings}`);
+  }
+  const counts = countsOf(rounds.flat());
+  if (counts.failed === 0) folder.end();
+  else say(`The data and logs of the nodes are in ${folder.path}.`);
+  if (options.writesDocs) {
+    const client = usesOauth ? 'kafkajs with OAUTHBEARER' : 'kafkajs';
+    writeResults(client, VERSION, { ...countsOf(rounds.at(-1) ?? []), settings });
+  }
+  return counts;
+}
+
+const filesOf = (tests: readonly { readonly file: string }[]): string[] => [
+  '--runTestsByPath',
+  ...new Set(tests.map(({ file }) => file)),
+];
+
+const say = (line: string): void => void process.stdout.write(`${line}\n`);
 
 /** The ports that kafkajs expects: 9092 to 9094 are those of node 0, and so on. */
 const portOf = (nodeId: number, listener: number): number =>
@@ -100,35 +118,31 @@ function canListen(port: number): Promise<boolean> {
   });
 }
 
-/** Runs the tests once. Those that need a slow broker may run again. */
-async function runRound(
-  checkout: string,
+/** Starts a cluster in a new folder, and returns the results of each round. */
+async function runRounds(
   folder: string,
-  { only, usesOauth }: SuiteOptions,
-): Promise<Comparison[]> {
-  const jest = (...args: string[]) => runJest(checkout, folder, usesOauth, args);
-  const files = only === undefined ? (usesOauth ? OAUTHBEARER_FILES : []) : [only];
-  const isComplete = only === undefined;
-  const compared = compare(await jest(...files), usesOauth ? 'oauthbearer' : 'normal', isComplete);
-  for (const [index, test] of compared.entries()) {
-    if (test.expected !== 'slow' || test.status === 'passed') continue;
-    compared[index] = await repeat(test, jest);
+  slowness: Partial<typeof SLOW>,
+  args: readonly string[],
+  options: SuiteOptions,
+): Promise<TestResult[][]> {
+  // Jest reports real paths.
+  const checkout = realpathSync(await kafkajsCheckout(options.checkout));
+  mkdirSync(folder);
+  const cluster = await startSecureCluster(folder, {
+    settingsFile: SETTINGS_FILE,
+    ports: (id) => Object.fromEntries(LISTENERS.map((name, index) => [name, portOf(id, index)])),
+    scramUsers: SCRAM_USERS,
+    ...slowness,
+  });
+  try {
+    const rounds: TestResult[][] = [];
+    while (rounds.length < options.rounds) {
+      rounds.push(await runJest(checkout, folder, options.usesOauth, args));
+    }
+    return rounds;
+  } finally {
+    await cluster.stop();
   }
-  return compared;
-}
-
-/** Runs a test until it passes, but not more often than allowed. */
-async function repeat(
-  test: Comparison,
-  jest: (...args: string[]) => Promise<TestResult[]>,
-): Promise<Comparison> {
-  const name = test.name.replace(/[^\w ]/g, '\\$&');
-  for (let attempt = 1; attempt < ATTEMPTS_OF_SLOW_TESTS; attempt++) {
-    const results = await jest(test.file, '--testNamePattern', `^${name}$`);
-    const passed = results.find((one) => one.name === test.name && one.status === 'passed');
-    if (passed !== undefined) return { ...test, ...passed };
-  }
-  return test;
 }
 
 /** Runs Jest as the scripts of kafkajs do. */
@@ -149,6 +163,7 @@ async function runJest(
       timeoutMs: TIMEOUT_MS,
       env: {
         KAFKA_VERSION: '2.4',
+        TEST_RETRIES: '0',
         KAFKAJS_DEBUG_PROTOCOL_BUFFERS: '1',
         JEST_JUNIT_OUTPUT_DIR: folder,
         PATH: `${join(__dirname, 'bin')}${delimiter}${process.env.PATH}`,
@@ -157,5 +172,5 @@ async function runJest(
     },
   );
   if (!existsSync(report)) throw new Error(`Jest did not run:\n${stderr}`);
-  return readReport(report, checkout);
+  return resultsOf(JSON.parse(readFileSync(report, 'utf8')), checkout);
 }

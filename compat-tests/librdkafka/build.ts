@@ -6,7 +6,8 @@ import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism, homedir } from 'node:os';
 import { join, parse, resolve } from 'node:path';
-import { isInstalled, run, runWell } from '../support/process';
+import { neededSettings } from '../support/docs';
+import { type Finished, isInstalled, run, runWell } from '../support/process';
 import type { Counts } from '../support/suite';
 
 const PACKAGE = '@confluentinc/kafka-javascript';
@@ -29,6 +30,9 @@ const WITHOUT = 'gssapi curl zlib zstd lz4-ext syslog debug-symbols optimization
 const BUILD_TIMEOUT_MS = 900_000;
 const TEST_TIMEOUT_MS = 1_800_000;
 
+/** The cluster that the tests expect. */
+export const SETTINGS_FILE = resolve(__dirname, 'cluster.properties');
+
 const cache = process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache');
 const home = join(cache, `ottla-librdkafka-tests-${VERSION}`);
 const tests = join(home, 'tests');
@@ -37,7 +41,10 @@ const overrides = resolve(__dirname, 'overrides.cpp');
 const contents = createHash('sha256').update(`${TESTS}`).update(readFileSync(overrides));
 const runner = join(tests, `ottla-test-runner-${contents.digest('hex').slice(0, 8)}`);
 
-/** Returns why the tests are not available here. Returns undefined when they are built. */
+/**
+ * Returns why the tests are not available here, or undefined when they are built. Rejects if the
+ * build fails although the tools are there.
+ */
 export async function missingTests(): Promise<string | undefined> {
   if (existsSync(runner)) return undefined;
   for (const program of ['gcc', 'g++', 'make', 'tar', 'npm', 'openssl']) {
@@ -58,18 +65,14 @@ export async function missingTests(): Promise<string | undefined> {
   } catch (error) {
     return `${PACKAGE} ${VERSION} could not be fetched: ${firstLine(error)}`;
   }
-  try {
-    if (!hasLibrary) await buildLibrary();
-    await buildTests();
-  } catch (error) {
-    return `librdkafka could not be built: ${firstLine(error)}`;
-  }
+  if (!hasLibrary) await buildLibrary();
+  await buildTests();
   return undefined;
 }
 
 export interface TestResult {
   readonly name: string;
-  /** PASSED, FAILED or SKIPPED. */
+  /** Any state other than PASSED is a failure, also SKIPPED: all chosen tests can run. */
   readonly state: string;
   readonly seconds: string;
   readonly message: string;
@@ -87,7 +90,7 @@ export async function runTests(
   const configuration = join(folder, 'test.conf');
   const lines = Object.entries({ 'test.timeout.multiplier': '4', ...properties });
   writeFileSync(configuration, lines.map((line) => `${line.join('=')}\n`).join(''));
-  const { stdout, stderr } = await run(runner, ['-L', `-p${atOnce}`], {
+  const finished = await run(runner, ['-L', `-p${Math.min(atOnce, numbers.length)}`], {
     // Some tests read files from there.
     cwd: tests,
     timeoutMs: TEST_TIMEOUT_MS,
@@ -102,6 +105,12 @@ export async function runTests(
       ...env,
     },
   });
+  return resultsOf(numbers, finished);
+}
+
+/** Reads the runner's table. Throws if a test did not run, or if the runner itself failed. */
+export function resultsOf(numbers: readonly string[], finished: Finished): TestResult[] {
+  const { stdout, stderr, exitCode } = finished;
   // biome-ignore lint/suspicious/noControlCharactersInRegex: the colours it prints
   const printed = stdout.replace(/\x1b\[[0-9;]*m/g, '');
   const rows = printed.matchAll(/^\| +(\d{4}\S*) +\| +(\w+) +\| +([\d.]+)s +\|(.*)$/gm);
@@ -113,17 +122,26 @@ export async function runTests(
     .filter(({ state, name }) => state !== 'DNS' && !/_(local|mock)$/.test(name));
   const missing = numbers.filter((number) => !results.some(({ name }) => name.startsWith(number)));
   if (missing.length > 0) throw new Error(`${missing} did not run:\n${stderr}\n${printed}`);
+  if (exitCode !== 0 && results.every(({ state }) => state === 'PASSED')) {
+    throw new Error(`the runner of ${numbers} failed outside its tests:\n${stderr.slice(-5_000)}`);
+  }
   return results;
 }
 
-/** Prints a line for each test, and counts the results. */
-export function printResults(suite: string, results: readonly TestResult[]): Counts {
+export function countsOf(results: readonly TestResult[]): Counts {
+  const passed = results.filter(({ state }) => state === 'PASSED').length;
+  return { passed, failed: results.length - passed, skipped: 0 };
+}
+
+/** Prints a line for each test, and the settings of the cluster. */
+export function printResults(suite: string, results: readonly TestResult[]): void {
   for (const { name, state, seconds, message } of results) {
-    process.stdout.write(`${suite}: ${state} ${name} (${seconds} s) ${message}\n`);
+    const verdict = state === 'PASSED' || state === 'FAILED' ? state : `FAILED (${state})`;
+    process.stdout.write(`${suite}: ${verdict} ${name} (${seconds} s) ${message}\n`);
   }
-  const count = (wanted: string): number => results.filter(({ state }) => state === wanted).length;
-  const [passed, skipped] = [count('PASSED'), count('SKIPPED')];
-  return { passed, skipped, failed: results.length - passed - skipped };
+  if (results.length === 0) return;
+  const settings = neededSettings(SETTINGS_FILE).join(', ');
+  process.stdout.write(`${suite}: the tests on three nodes need the settings ${settings}\n`);
 }
 
 async function fetchSources(): Promise<void> {

@@ -1,10 +1,9 @@
 /** librdkafka's own tests of groups, with the consumer group protocol (KIP-848). */
-import { join } from 'node:path';
 import { freePort } from '../support/apache-kafka';
 import { temporaryFolder } from '../support/ottla';
 import { startSecureCluster } from '../support/secure-cluster';
 import type { ClientTestsSuite } from '../support/suite';
-import { missingTests, printResults, runTests } from './build';
+import { countsOf, missingTests, printResults, runTests, SETTINGS_FILE } from './build';
 
 const QUICK = ['0019', '0029', '0042', '0056', '0069', '0083', '0099', '0102', '0118', '0130'];
 /** These wait for many heartbeats, or for sessions to time out. */
@@ -14,7 +13,7 @@ const SLOW = [
 ];
 /** The tests wait most of the time. */
 const AT_ONCE = 10;
-/** It gives some requests only 300 ms, so it runs alone. */
+/** It gives some requests only 1.5 seconds, so it runs alone. */
 const ADMIN = '0081';
 
 export const suites: readonly ClientTestsSuite[] = [
@@ -30,7 +29,7 @@ function suiteOf(name: string, tests: readonly string[]): ClientTestsSuite {
       const folder = temporaryFolder();
       const port = await freePort();
       const cluster = await startSecureCluster(folder.path, {
-        settingsFile: join(__dirname, 'cluster.properties'),
+        settingsFile: SETTINGS_FILE,
         ports: (id) => ({ PLAINTEXT: id === 0 ? port : 0, SSL: 0, SASL_PLAINTEXT: 0 }),
         scramUsers: [],
       });
@@ -41,7 +40,8 @@ function suiteOf(name: string, tests: readonly string[]): ClientTestsSuite {
         const run = (numbers: string[]) => runTests(numbers, properties, folder.path, env, AT_ONCE);
         const others = await run(wanted.filter((test) => test !== ADMIN));
         const admin = await run(wanted.filter((test) => test === ADMIN));
-        return printResults(name, [...others, ...admin]);
+        printResults(name, [...others, ...admin]);
+        return countsOf([...others, ...admin]);
       } finally {
         await cluster.stop();
         folder.end();

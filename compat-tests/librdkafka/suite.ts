@@ -2,11 +2,18 @@
 import { join } from 'node:path';
 import { freePort } from '../support/apache-kafka';
 import { createCertificate, openssl } from '../support/certificates';
-import { writeResults } from '../support/docs';
+import { neededSettings, writeResults } from '../support/docs';
 import { startOttla, temporaryFolder } from '../support/ottla';
 import { startSecureCluster } from '../support/secure-cluster';
 import type { ClientTestsSuite } from '../support/suite';
-import { missingTests, printResults, runTests, type TestResult } from './build';
+import {
+  countsOf,
+  missingTests,
+  printResults,
+  runTests,
+  SETTINGS_FILE,
+  type TestResult,
+} from './build';
 
 const ON_ONE_NODE = ['0090', '0094', '0129'];
 const ON_THREE_NODES = [
@@ -16,8 +23,9 @@ const ON_THREE_NODES = [
 ];
 /** These use old message formats only if the broker is older than Kafka 4. */
 const AS_KAFKA_3 = ['0052', '0092'];
+/** It runs alone, because it gives requests only 1.5 seconds, and sessions one to time out. */
 const ADMIN = '0081';
-const WITH_A_USER = [ADMIN, '0135', '0142'];
+const WITH_A_USER = ['0135', '0142'];
 const WITH_A_CERTIFICATE = ['0097'];
 const USER = {
   'security.protocol': 'SASL_PLAINTEXT',
@@ -37,27 +45,17 @@ export const suite: ClientTestsSuite = {
     // The tests mostly wait, so several clusters run at the same time.
     const groups = await Promise.all([
       runOnOneNode(ON_ONE_NODE.filter(isWanted)),
-      runOnThreeNodes((test) => isWanted(test) && ON_THREE_NODES.includes(test)),
-      runOnThreeNodes((test) => isWanted(test) && !ON_THREE_NODES.includes(test)),
+      runOnThreeNodes(ON_THREE_NODES.filter(isWanted)),
+      runOnThreeNodes([...AS_KAFKA_3, ...WITH_A_USER, ...WITH_A_CERTIFICATE].filter(isWanted)),
     ]);
-    const results = await withSecondAttempt(groups.flat());
-    const counts = printResults('librdkafka', results);
-    if (writesDocs) writeResults('librdkafka', VERSION, counts);
+    const results = [...groups.flat(), ...(await runOnThreeNodes([ADMIN].filter(isWanted)))];
+    printResults('librdkafka', results);
+    const counts = countsOf(results);
+    const settings = neededSettings(SETTINGS_FILE);
+    if (writesDocs) writeResults('librdkafka', VERSION, { ...counts, knownFailures: 0, settings });
     return counts;
   },
 };
-
-/**
- * 0081 gives some requests only 300 ms, and a session one second to time out. If it fails next to
- * the other tests, this prints the failure and runs it once more, alone.
- */
-async function withSecondAttempt(results: TestResult[]): Promise<TestResult[]> {
-  const failed = results.find(({ name, state }) => name.startsWith(ADMIN) && state === 'FAILED');
-  if (failed === undefined) return results;
-  printResults('librdkafka, first attempt', [failed]);
-  const again = await runOnThreeNodes((test) => test === ADMIN);
-  return [...results.filter((result) => result !== failed), ...again];
-}
 
 async function runOnOneNode(tests: readonly string[]): Promise<TestResult[]> {
   if (tests.length === 0) return [];
@@ -71,7 +69,8 @@ async function runOnOneNode(tests: readonly string[]): Promise<TestResult[]> {
   }
 }
 
-async function runOnThreeNodes(isWanted: (test: string) => boolean): Promise<TestResult[]> {
+async function runOnThreeNodes(wanted: readonly string[]): Promise<TestResult[]> {
+  if (wanted.length === 0) return [];
   const folder = temporaryFolder();
   const anyPorts = { PLAINTEXT: 0, SSL: 0, SASL_PLAINTEXT: 0 };
   const bootstrap = {
@@ -80,7 +79,7 @@ async function runOnThreeNodes(isWanted: (test: string) => boolean): Promise<Tes
     SASL_PLAINTEXT: await freePort(),
   };
   const cluster = await startSecureCluster(folder.path, {
-    settingsFile: join(__dirname, 'cluster.properties'),
+    settingsFile: SETTINGS_FILE,
     ports: (id) => (id === 0 ? bootstrap : anyPorts),
     scramUsers: [],
   });
@@ -91,13 +90,15 @@ async function runOnThreeNodes(isWanted: (test: string) => boolean): Promise<Tes
     env: Readonly<Record<string, string>> = {},
   ) => {
     const server = { 'bootstrap.servers': `localhost:${bootstrap[listener]}` };
-    return runTests(tests.filter(isWanted), { ...server, ...properties }, folder.path, env);
+    const numbers = tests.filter((test) => wanted.includes(test));
+    return runTests(numbers, { ...server, ...properties }, folder.path, env);
   };
   try {
     const client = await clientCertificate(folder.path);
     return [
       ...(await run(ON_THREE_NODES, 'PLAINTEXT')),
       ...(await run(AS_KAFKA_3, 'PLAINTEXT', {}, { TEST_KAFKA_VERSION: '3.9.0' })),
+      ...(await run([ADMIN], 'SASL_PLAINTEXT', USER)),
       ...(await run(WITH_A_USER, 'SASL_PLAINTEXT', USER)),
       ...(await run(WITH_A_CERTIFICATE, 'SSL', client.properties, client.env)),
     ];

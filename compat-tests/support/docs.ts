@@ -1,13 +1,29 @@
-/** The table in docs/compatibility.md with the results of the clients' own tests. */
+/** The results of the clients' own tests: the settings they need, and the table in the docs. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { parse } from 'dot-properties';
 import type { Counts } from './suite';
 
 const FILE = resolve(__dirname, '../../docs/compatibility.md');
-const HEAD = '| own tests of | version | passed | failed | skipped |\n|---|---|---|---|---|\n';
+const HEAD =
+  '| own tests of | version | passed | failed | skipped | known failures | settings that the tests need |\n' +
+  '|---|---|---|---|---|---|---|\n';
+
+/** The settings in a properties file as `name=value`, without those for listeners and users. */
+export function neededSettings(file: string): string[] {
+  return Object.entries(parse(readFileSync(file, 'utf8')))
+    .filter(([name]) => !/listener|^sasl\.|^super\.users$|^process\.roles$/.test(name))
+    .map(([name, value]) => `${name}=${value}`);
+}
+
+export interface ClientResult extends Counts {
+  /** Tests that fail because of a fault of the client itself. */
+  readonly knownFailures: number;
+  readonly settings: readonly string[];
+}
 
 /** Replaces the row of this client and version, or adds one. */
-export function writeResults(client: string, version: string, counts: Counts): void {
+export function writeResults(client: string, version: string, result: ClientResult): void {
   const [before, after] = readFileSync(FILE, 'utf8').split(HEAD);
   if (before === undefined || after === undefined) throw new Error(`${FILE} has no such table`);
   const end = after.search(/^(?!\|)/m);
@@ -16,6 +32,9 @@ export function writeResults(client: string, version: string, counts: Counts): v
     .slice(0, end)
     .split('\n')
     .filter((row) => row !== '' && !row.startsWith(start));
-  const rows = [...others, `${start} ${counts.passed} | ${counts.failed} | ${counts.skipped} |`];
-  writeFileSync(FILE, `${before}${HEAD}${rows.sort().join('\n')}\n${after.slice(end)}`);
+  const { passed, failed, skipped, knownFailures } = result;
+  const settings = result.settings.map((setting) => `\`${setting}\``).join(', ');
+  const row = `${start} ${[passed, failed, skipped, knownFailures, settings].join(' | ')} |`;
+  const rows = [...others, row].sort();
+  writeFileSync(FILE, `${before}${HEAD}${rows.join('\n')}\n${after.slice(end)}`);
 }

@@ -6,6 +6,27 @@ import { runWell, Server } from './process';
 
 export const COMMAND = resolve(__dirname, '../../dist/ottla.js');
 
+/** The exit code of a node after a bug. */
+const BUG = 70;
+const FATAL_SIGNALS = ['SIGABRT', 'SIGBUS', 'SIGFPE', 'SIGILL', 'SIGSEGV', 'SIGTRAP'];
+const crashes: string[] = [];
+
+/**
+ * Returns the output of each process that has crashed since the last call. A test may not notice a
+ * crash: other nodes take over, or it happens while the node stops.
+ */
+export const takeCrashes = (): string[] => crashes.splice(0);
+
+/** Reports the process to `takeCrashes` if it crashes. */
+export function watched(server: Server): Server {
+  void server.ended.then(() => {
+    const { exitCode, signalCode, output } = server;
+    if (exitCode !== BUG && !FATAL_SIGNALS.includes(signalCode ?? '')) return;
+    crashes.push(`ottla crashed with ${signalCode ?? `exit code ${exitCode}`}:\n${output}`);
+  });
+  return server;
+}
+
 export interface OttlaProcess {
   readonly bootstrapServers: string;
   readonly controllerServers: string;
@@ -21,21 +42,23 @@ export async function startOttla(
   args: readonly string[] = [],
   port = 0,
 ): Promise<OttlaProcess> {
-  const server = new Server(
-    process.execPath,
-    [
-      COMMAND,
-      'start',
-      // The flag would override the setting.
-      ...(args.some((arg) => arg.startsWith('log.dirs=')) ? [] : ['--data', folder]),
-      '--port',
-      `${port}`,
-      '--json',
-      '--log-level',
-      'warn',
-      ...args,
-    ],
-    { NODE_EXTRA_CA_CERTS: '' },
+  const server = watched(
+    new Server(
+      process.execPath,
+      [
+        COMMAND,
+        'start',
+        // The flag would override the setting.
+        ...(args.some((arg) => arg.startsWith('log.dirs=')) ? [] : ['--data', folder]),
+        '--port',
+        `${port}`,
+        '--json',
+        '--log-level',
+        'warn',
+        ...args,
+      ],
+      { NODE_EXTRA_CA_CERTS: '' },
+    ),
   );
   const [line] = await server.until(/^\{"ready":true.*\}$/m);
   const ready = JSON.parse(line) as Ready;
@@ -76,7 +99,7 @@ export async function startOttlaCluster(
 ): Promise<OttlaCluster> {
   const args = [COMMAND, 'cluster', '--data', folder, '--port', '0', '--json'];
   args.push(...settings.flatMap((setting) => ['--set', setting]));
-  const server = new Server(process.execPath, args, { NODE_EXTRA_CA_CERTS: '' });
+  const server = watched(new Server(process.execPath, args, { NODE_EXTRA_CA_CERTS: '' }));
   const [line] = await server.until(/^\{"ready":true.*\}$/m);
   const { clusterId, bootstrapServers } = JSON.parse(line) as Ready;
   return { servers: bootstrapServers.split(','), clusterId, folder, stop: () => server.stop() };
@@ -85,7 +108,7 @@ export async function startOttlaCluster(
 /** Starts one node of a cluster with these properties, and waits until it is ready. */
 export async function startOttlaNode(propertiesFile: string): Promise<Server> {
   const args = [COMMAND, 'start', propertiesFile, '--json', '--log-level', 'warn'];
-  const server = new Server(process.execPath, args);
+  const server = watched(new Server(process.execPath, args));
   await server.until(/^\{"ready":true.*\}$/m);
   return server;
 }

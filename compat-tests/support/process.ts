@@ -138,6 +138,11 @@ export class Server {
     return this.#child.exitCode;
   }
 
+  /** The signal that has ended the process. */
+  get signalCode(): NodeJS.Signals | null {
+    return this.#child.signalCode;
+  }
+
   /** Resolves when the output matches. Rejects if the process ends before that. */
   until(pattern: RegExp, timeoutMs = 120_000): Promise<RegExpExecArray> {
     return new Promise((resolve, reject) => {

@@ -1,8 +1,10 @@
 /** Three nodes with TLS, users and ACLs, with settings from a file. */
 import { readFileSync, writeFileSync } from 'node:fs';
+import type { Server } from 'node:net';
 import { join } from 'node:path';
 import { freePort } from './apache-kafka';
 import { createCa, createCertificate } from './certificates';
+import { delayRequests } from './delay';
 import { formatOttla, startOttlaNode } from './ottla';
 
 export const NODE_IDS = [0, 1, 2] as const;
@@ -14,6 +16,10 @@ export interface SecureClusterOptions {
   readonly ports: (nodeId: number) => Readonly<Record<string, number>>;
   /** Users for `ottla storage format --add-scram`. */
   readonly scramUsers: readonly string[];
+  /** Further settings of all nodes, as `name=value`. */
+  readonly moreSettings?: readonly string[];
+  /** How much later the requests to a listener arrive, by its name. */
+  readonly delaysMs?: Readonly<Record<string, number>>;
 }
 
 export interface SecureCluster {
@@ -23,7 +29,7 @@ export interface SecureCluster {
 /** Starts a new cluster. `folder` keeps its data, and the logs after `stop`. */
 export async function startSecureCluster(
   folder: string,
-  { settingsFile, ports, scramUsers }: SecureClusterOptions,
+  { settingsFile, ports, scramUsers, moreSettings = [], delaysMs = {} }: SecureClusterOptions,
 ): Promise<SecureCluster> {
   const settings = readFileSync(settingsFile, 'utf8');
   const truststore = await createCa(folder);
@@ -33,12 +39,22 @@ export async function startSecureCluster(
   const controllerPorts = [await freePort(), await freePort(), await freePort()];
   const voters = NODE_IDS.map((id) => `${id}@localhost:${controllerPorts[id]}`);
   const files: string[] = [];
+  const proxies: Server[] = [];
   for (const id of NODE_IDS) {
-    const all = { ...ports(id), BROKER: await freePort(), CONTROLLER: controllerPorts[id] };
-    const listeners = Object.entries(all).map(([name, port]) => `${name}://localhost:${port}`);
+    const ofNodes = { BROKER: await freePort(), CONTROLLER: controllerPorts[id] as number };
+    const advertised: Record<string, number> = { ...ports(id), ...ofNodes };
+    const bound = { ...advertised };
+    for (const [name, port] of Object.entries(advertised)) {
+      const delayMs = delaysMs[name];
+      if (delayMs === undefined) continue;
+      bound[name] = await freePort();
+      proxies.push(await delayRequests(port, bound[name], delayMs));
+    }
     const ofNode = [
+      ...moreSettings,
       `node.id=${id}`,
-      `listeners=${listeners}`,
+      `listeners=${listenersAt(bound)}`,
+      ...(proxies.length > 0 ? [`advertised.listeners=${listenersAt(advertised)}`] : []),
       `controller.quorum.voters=${voters}`,
       `log.dirs=${join(folder, `data-${id}`)}`,
       'ssl.keystore.type=PEM',
@@ -56,7 +72,11 @@ export async function startSecureCluster(
   return {
     stop: async () => {
       await Promise.all(nodes.map((node) => node.stop()));
+      for (const proxy of proxies) proxy.close();
       for (const id of NODE_IDS) writeFileSync(join(folder, `${id}.log`), nodes[id]?.output ?? '');
     },
   };
 }
+
+const listenersAt = (ports: Readonly<Record<string, number>>): string[] =>
+  Object.entries(ports).map(([name, port]) => `${name}://localhost:${port}`);

@@ -50,11 +50,13 @@ export interface SuiteOptions {
   readonly writesDocs: boolean;
 }
 
+export type AnySuite = ForeignSuite | OwnBrokersSuite | ClientTestsSuite;
+
+/** Known failures of a client's own tests are in none of these numbers. */
 export interface Counts {
   readonly passed: number;
-  /** Tests with another result than expected. */
   readonly failed: number;
-  /** Includes tests that are known to fail. */
+  /** Tests that did not run. */
   readonly skipped: number;
 }
 

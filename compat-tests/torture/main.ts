@@ -12,6 +12,8 @@ void main();
 
 async function main(): Promise<void> {
   const typed = commandLine(USAGE, parseOptions);
+  // Node.js exits by itself if the run waits for something that can no longer happen.
+  process.exitCode = 1;
   const folder = typed.folder ?? mkdtempSync(join(tmpdir(), 'ottla-torture-'));
   mkdirSync(folder, { recursive: true });
   const options = { ...typed, folder };

@@ -4,6 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
+import { numberOf } from '../../compat-tests/support/command-line';
 import { startBrokerNode } from './broker-node';
 import { searchCrashes } from './compaction/crash-search';
 import { CI_COMPACTION_SEED, COMPACTION_PLANTS, findCompactionPlant } from './compaction/planted';
@@ -78,7 +79,9 @@ async function main(): Promise<void> {
     process.stdout.write(USAGE);
     return;
   }
-  if (values.days !== undefined) return beForDays(Number(values.days));
+  // Node.js exits by itself if a simulation waits for something that can no longer happen.
+  process.exitCode = 1;
+  if (values.days !== undefined) return beForDays(numberOf('days', values.days));
   const plant = values.plant === undefined ? undefined : plantOf(values.plant);
   const search = { ...values, nodes: values.nodes ?? plant?.nodes.toString() };
   const isVerbose = values.seed !== undefined || values.replay !== undefined;
@@ -134,10 +137,8 @@ async function beForDays(days: number): Promise<void> {
   const { user, system } = process.cpuUsage();
   print(`${((user + system) / 1e6).toFixed(0)} CPU seconds, on src/ ${sourceHash()}`);
   const wrong = later.map((sample) => first && growth(first, sample)).find(Boolean);
-  if (wrong !== undefined) {
-    print(wrong);
-    process.exitCode = 1;
-  }
+  if (wrong === undefined) process.exitCode = 0;
+  else print(wrong);
   print(wrong === undefined ? '1 passed, 0 failed, 0 skipped' : '0 passed, 1 failed, 0 skipped');
 }
 
@@ -233,6 +234,7 @@ class Run {
   close(): void {
     const { seeds, runs, failed, events, crashes, acknowledged, commits, simulatedMs } =
       this.#totals;
+    if (seeds === 0) throw new Error(`The options choose no seed.\n${USAGE}`);
     const seconds = (performance.now() - this.#startMs) / 1000;
     print(
       `${seeds} seeds: ${events} events, ${crashes} crashes, ${acknowledged} acknowledged records, ` +
@@ -242,7 +244,7 @@ class Run {
     const { user, system } = process.cpuUsage();
     print(`${((user + system) / 1e6).toFixed(0)} CPU seconds, on src/ ${sourceHash()}`);
     print(`${seeds - failed} passed, ${failed} failed, 0 skipped`);
-    if (failed > 0) process.exitCode = 1;
+    if (failed === 0) process.exitCode = 0;
   }
 
   #count(report: WorldReport): void {

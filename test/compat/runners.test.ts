@@ -1,0 +1,160 @@
+/** No runner of tests may hide a failure. */
+import { readFileSync } from 'node:fs';
+import * as kafkajs from '../../compat-tests/kafkajs/results';
+import * as librdkafka from '../../compat-tests/librdkafka/build';
+import { neededSettings } from '../../compat-tests/support/docs';
+import { watched } from '../../compat-tests/support/ottla';
+import { Server } from '../../compat-tests/support/process';
+import { runSuites } from '../../compat-tests/support/runner';
+import type { AnySuite, Counts, OwnBrokersSuite } from '../../compat-tests/support/suite';
+
+const counts = (passed: number, failed: number, skipped: number) => ({ passed, failed, skipped });
+const nothing = async () => undefined;
+const broken = () => Promise.reject(new Error('it broke'));
+
+describe('npm run compat', () => {
+  const suite = (name: string, more: Partial<OwnBrokersSuite> = {}): OwnBrokersSuite => ({
+    name,
+    broker: 'own',
+    missing: nothing,
+    cases: [{ name: `test of ${name}`, run: nothing }],
+    ...more,
+  });
+  const good = suite('good');
+  const unavailable = suite('other', { missing: async () => 'a tool is missing' });
+  const ofClient = (runTests: () => Promise<Counts>) => ({ name: 'c', missing: nothing, runTests });
+
+  async function run(suites: readonly AnySuite[], areNamed: boolean, only?: string) {
+    const lines: string[] = [];
+    const options = { checkout: undefined, only, usesOauth: false, rounds: 1, writesDocs: false };
+    const total = await runSuites({ suites, areNamed, options }, (line) => lines.push(line));
+    return { ...total, output: lines.join('\n') };
+  }
+
+  test('skips a suite that is not available only if it was not named', async () => {
+    const output = expect.stringContaining('a tool is missing');
+    expect(await run([good, unavailable], false)).toEqual({ ...counts(1, 0, 1), output });
+    expect(await run([good, unavailable], true)).toEqual({ ...counts(1, 1, 0), output });
+    const part = { ...unavailable, name: good.name };
+    expect(await run([good, part], true)).toEqual({ ...counts(1, 1, 0), output });
+  });
+
+  test('fails if no test runs, or none of a named suite', async () => {
+    const empty = ofClient(async () => counts(0, 0, 0));
+    expect(await run([good, empty], false, 'typo')).toMatchObject(counts(0, 1, 0));
+    expect(await run([unavailable], false)).toMatchObject(counts(0, 1, 1));
+    expect(await run([good, empty, suite('b')], true, 'good')).toMatchObject(counts(1, 2, 0));
+    expect(await run([good, empty, suite('b')], false, 'good')).toMatchObject(counts(1, 0, 0));
+  });
+
+  test.each([
+    ['its preparation', suite('bad', { missing: broken })],
+    ['a test', suite('bad', { cases: [{ name: 'test', run: broken }] })],
+    ["the client's runner", ofClient(broken)],
+  ])('counts a failure and continues if %s throws', async (_, bad) => {
+    const output = expect.stringContaining('it broke');
+    expect(await run([bad, good], false)).toEqual({ ...counts(1, 1, 0), output });
+  });
+
+  test.each([
+    ['process.exit(70)', counts(0, 1, 0)],
+    ['process.exit(0)', counts(1, 0, 0)],
+    ['process.kill(process.pid, "SIGKILL")', counts(1, 0, 0)],
+  ])('fails a test only if a node crashes meanwhile: %s', async (code, expected) => {
+    const body = () => watched(new Server(process.execPath, ['-e', code])).ended;
+    const cases = [{ name: 'test', run: body }];
+    expect(await run([suite('s', { cases })], true)).toMatchObject(expected);
+  });
+});
+
+describe("kafkajs's tests", () => {
+  const file = 'src/a.spec.js';
+  const expectedAs = (word: string) =>
+    kafkajs.parseExpected(`head\n${word}\t\t${file}\ttest\tthe reason`, 'normal');
+
+  function judged(word: string, status: string | undefined, ofFile = 'passed') {
+    const assertionResults = status ? [{ fullName: 'test', status, failureMessages: null }] : [];
+    const testResults = [{ name: `/k/${file}`, status: ofFile, message: '', assertionResults }];
+    return kafkajs.judge(kafkajs.resultsOf({ testResults }, '/k'), expectedAs(word));
+  }
+
+  test('a known failure is reported with its reason, and is in none of the counts', () => {
+    const tests = judged('known failure', 'failed', 'failed');
+    expect(kafkajs.countsOf(tests)).toEqual({ ...counts(0, 0, 0), knownFailures: 1 });
+    expect(kafkajs.reportOf(tests)).toMatch(/known failure of kafkajs itself.*test\nthe reason/);
+  });
+
+  test.each([
+    ['passed', 'passed', 'passed'],
+    ['slow', 'passed', 'passed'],
+    ['known failure', 'passed', 'passed'],
+    ['skipped', 'pending', 'skipped'],
+    ['passed', 'failed', 'failed'],
+    ['slow', 'failed', 'failed'],
+    ['skipped', 'failed', 'failed'],
+    ['failed', 'failed', 'failed'],
+    ['', 'failed', 'failed'],
+    ['passed', 'pending', 'failed'],
+    ['known failure', 'pending', 'failed'],
+    ['passed', undefined, 'failed'],
+    ['skipped', undefined, 'failed'],
+  ])(
+    "a test that is listed as '%s' and has the status %s counts as %s",
+    (word, status, verdict) => {
+      expect(judged(word, status)).toMatchObject([{ verdict }]);
+    },
+  );
+
+  test('a file that fails outside its tests is a failure', () => {
+    expect(kafkajs.countsOf(judged('passed', 'passed', 'failed'))).toMatchObject(counts(1, 1, 0));
+  });
+
+  test('the only known failure needs no broker, and the settings are named', () => {
+    const list = readFileSync('compat-tests/kafkajs/expected.tsv', 'utf8');
+    const known = kafkajs.parseExpected(list, 'normal').filter(({ reason }) => reason !== '');
+    expect(known).toMatchObject([
+      { expected: 'known failure', name: expect.stringMatching(/with gzip$/) },
+    ]);
+    const settings = neededSettings('compat-tests/kafkajs/cluster.properties');
+    expect(settings).toContain('ottla.compatibility.level=2.4');
+    const docs = readFileSync('docs/compatibility.md', 'utf8');
+    expect(docs).toContain(settings.map((setting) => `\`${setting}\``).join(', '));
+  });
+});
+
+describe("librdkafka's tests", () => {
+  const countsOf = (state: string, exitCode: number | null) => {
+    const stdout = `| 0001_a |  PASSED |  1.0s |\n| 0002_b |  ${state} |  1.0s |\n`;
+    const finished = { stdout, stderr: '', exitCode };
+    return librdkafka.countsOf(librdkafka.resultsOf(['0001', '0002'], finished));
+  };
+
+  test('a test that fails or skips itself is a failure', () => {
+    expect(countsOf('PASSED', 0)).toEqual(counts(2, 0, 0));
+    expect(countsOf('FAILED', 1)).toEqual(counts(1, 1, 0));
+    expect(countsOf('SKIPPED', 0)).toEqual(counts(1, 1, 0));
+  });
+
+  test('a test that does not start, or a crash of the runner, is a failure', () => {
+    expect(() => countsOf('DNS', 0)).toThrow('0002 did not run');
+    expect(() => countsOf('PASSED', null)).toThrow('failed outside its tests');
+  });
+});
+
+describe('CI', () => {
+  const { countsOfStep } = require('../../scripts/ci') as {
+    countsOfStep(name: string, exitCode: number, counts: Counts | undefined): Counts;
+  };
+
+  test.each([
+    ['layers', 0, undefined, counts(1, 0, 0)],
+    ['tests', 0, counts(5, 0, 1), counts(5, 0, 1)],
+    ['tests', 0, counts(5, 2, 0), counts(5, 2, 0)],
+    ['speed', 1, undefined, counts(0, 1, 0)],
+    ['tests', 1, counts(5, 0, 0), counts(5, 1, 0)],
+    ['simulation', 0, undefined, counts(0, 1, 0)],
+    ['client compatibility', 0, counts(0, 0, 9), counts(0, 1, 9)],
+  ])('the step %s with exit code %d and the counts %j adds %j', (name, code, printed, added) => {
+    expect(countsOfStep(name, code, printed)).toEqual(added);
+  });
+});
