@@ -1,4 +1,5 @@
 /** What each API returns to a client without any ACL, and to clients with some. */
+import { inspect } from 'node:util';
 import { ZERO_UUID } from '../../src/base/ids';
 import type { KafkaNode } from '../../src/broker/node';
 import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCES } from '../../src/metadata/acls/codes';
@@ -16,6 +17,7 @@ import { Envelope } from '../../src/protocol/apis/envelope';
 import { FindCoordinator } from '../../src/protocol/apis/find-coordinator';
 import { InitProducerId } from '../../src/protocol/apis/init-producer-id';
 import { Metadata } from '../../src/protocol/apis/metadata';
+import { OffsetCommit } from '../../src/protocol/apis/offset-commit';
 import { decodeResponse, encodeBytes } from '../../src/protocol/codec/codec';
 import { Reader } from '../../src/protocol/codec/reader';
 import { type ErrorName, errorName } from '../../src/protocol/errors';
@@ -195,6 +197,65 @@ test('no API does anything for a client without ACLs', async () => {
   );
   await cluster.stop();
 });
+
+/** As in Kafka, these look for the name first, because ACLs and clients that retry need that. */
+const REVEAL_TOPIC_IDS = ['Produce', 'Fetch', 'Metadata', 'DeleteTopics'];
+
+test('no API tells a client without ACLs whether a topic or group exists', async () => {
+  const world = new TestWorld();
+  const disk = memoryDisk();
+  const client = world.machine('client');
+  const first = await Cluster.start(world, disk, { 'super.users': 'User:ANONYMOUS' });
+  await first.createTopic('there');
+  const realId = first.image.topicByName('there')?.id ?? '';
+  const named = (name: string) => ({
+    ...VALID,
+    ...Object.fromEntries(NAME_FIELDS.map((field) => [field, name])),
+  });
+  await first.ask(client, FindCoordinator, { keyType: 0, coordinatorKeys: ['there'] });
+  const commit = request(OffsetCommit.request.shape, 8, named('there'));
+  expect(errorsIn(await first.ask(client, OffsetCommit, commit as never, 8))).toEqual([]);
+  await first.stop();
+
+  const cluster = await Cluster.start(world, disk);
+  const revealing = new Set<string>();
+  for (const handler of handlers) {
+    const { api } = handler;
+    // Each response has a new random id.
+    if (api.name === 'GetTelemetrySubscriptions') continue;
+    for (const listener of handler.listeners ?? api.listeners) {
+      for (const version of new Set(servedVersions(handler))) {
+        const ask = async (name: string, topicId: string, more: object) => {
+          const values = { ...named(name), topicId, ...more };
+          const draft = request(api.request.shape, version, values);
+          const response = await cluster.ask(client, api, draft as never, version, listener);
+          return inspect(response, { depth: null }).replaceAll(name, '').replaceAll(topicId, '');
+        };
+        const differ = async (ids: readonly [string, string], more: object) =>
+          (await ask('there', ids[0], more)) !== (await ask('never', ids[1], more));
+        const usesIds = /topicId/.test(
+          inspect(request(api.request.shape, version, {}), false, null),
+        );
+        const ids = [realId, 'AAAAAAAAAAAAAAAAAAAAAw'] as const;
+        const byId = api.name === 'DeleteTopics' ? { name: null } : {};
+        const [topics, groups] = [{ resourceType: 2 }, { resourceType: 32 }];
+        for (const more of api.name.endsWith('Configs') ? [topics, groups] : [{}]) {
+          if (await differ([ZERO_UUID, ZERO_UUID], more)) revealing.add(`${api.name}: names`);
+        }
+        if (usesIds && (await differ(ids, byId))) revealing.add(api.name);
+        if (api.name === 'Fetch' && (await differ(ids, { replicaId: 2 }))) revealing.add('replica');
+      }
+    }
+  }
+  expect([...revealing].sort()).toEqual([...REVEAL_TOPIC_IDS].sort());
+  await cluster.stop();
+});
+
+/** The fields of requests that name a topic or a group. */
+const NAME_FIELDS = [
+  ...['name', 'topic', 'topicName', 'topicNames', 'subscribedTopicNames', 'resourceName'],
+  ...['groupId', 'groupIds', 'groups', 'groupsNames', 'key', 'coordinatorKeys'],
+];
 
 /** Allows the operation to all clients on the host `client`. */
 const allow = (resourceType: keyof typeof RESOURCES, name: string, operation: AclOperation) => ({

@@ -81,7 +81,7 @@ function fetchBatches(
   const image = services.image();
   const topicName = (id: string) => image.topicById(id)?.name;
   const session = services.fetchSessions.newContext(
-    sessionRequest(request, context.apiVersion, topicName),
+    sessionRequest(request, context, topicName),
     topicName,
     services.clock.monotonicMs(),
   );
@@ -99,7 +99,7 @@ const replicaIdOf = ({ replicaId, replicaState }: Request): NodeId =>
 
 function sessionRequest(
   request: Request,
-  apiVersion: number,
+  { apiVersion, session }: RequestContext,
   topicName: (id: string) => string | undefined,
 ): FetchSessionRequest {
   const usesTopicIds = apiVersion >= 13;
@@ -133,7 +133,8 @@ function sessionRequest(
     sessionId: request.sessionId,
     sessionEpoch: request.sessionEpoch,
     usesTopicIds,
-    isFromFollower: replicaId >= 0,
+    // The session of a follower can evict others, so a replica id alone is not enough.
+    isFromFollower: replicaId >= 0 && session.isAllowedSilently('clusterAction', CLUSTER),
     // Includes changes that only appear in the response and do not end a wait.
     changes: replicaId === CONSUMER ? ANY_CHANGE & ~Change.end : ANY_CHANGE,
     partitions,
@@ -279,8 +280,11 @@ class PartitionsFetch {
   /** The partition, or an error code if this broker does not have it. */
   #find({ topic, topicId, partition: index }: FetchRequestPartition): Partition | number {
     const { replicas } = this.services;
-    if (topic === '' && this.context.apiVersion >= 13) return Errors.UNKNOWN_TOPIC_ID;
-    if (!this.#isAllowed(topic)) return Errors.TOPIC_AUTHORIZATION_FAILED;
+    const isUnknownId = topic === '' && this.context.apiVersion >= 13;
+    // The ACL of a consumer needs the name. That of a follower does not, so it comes first.
+    const needsAcl = !isUnknownId || this.#isFromFollower();
+    if (needsAcl && !this.#isAllowed(topic)) return Errors.TOPIC_AUTHORIZATION_FAILED;
+    if (isUnknownId) return Errors.UNKNOWN_TOPIC_ID;
     const partition = replicas.get(topic, index);
     if (partition === undefined) return replicas.missingPartitionError(topic, index);
     if (topicId !== ZERO_UUID && partition.topicId !== topicId) return Errors.INCONSISTENT_TOPIC_ID;
