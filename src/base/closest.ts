@@ -12,7 +12,7 @@ export function closest(name: string, candidates: readonly string[]): string {
 }
 
 /** How many characters must be added, removed or replaced to turn one text into the other. */
-function editDistance(from: string, to: string): number {
+export function editDistance(from: string, to: string): number {
   let distances = Array.from({ length: to.length + 1 }, (_, length) => length);
   for (const [index, character] of [...from].entries()) {
     const next = [index + 1];

@@ -80,7 +80,7 @@ async function bindOther(
 /** `localhost` means both loopback addresses, because some clients try IPv6 first. */
 function hostsOf(host: string): readonly [string, ...string[]] {
   if (host.toLowerCase() === 'localhost') return ['127.0.0.1', '::1'];
-  return [isWildcardAddress(host) && host !== '0.0.0.0' ? '::' : host];
+  return [host === '' ? '::' : host];
 }
 
 const optionsOf = (plan: Plan): ListenerOptions => ({

@@ -6,6 +6,7 @@ import { OperatorError } from '../base/operator-error';
 import type { GeneratedCertificate } from '../platform/generate-certificate';
 import type { Random } from '../platform/platform';
 import { jaasSetting, parseJaasConfig } from '../security/sasl/jaas';
+import { ConfigProviders, type SecretSources } from '../settings/config-providers';
 import { listenerPrefix } from '../settings/listener-settings';
 import type { Properties } from '../settings/settings';
 import { listenersIn } from './sole-node';
@@ -24,6 +25,21 @@ const NODE_USER = 'ottla-node';
 const PLAIN_MODULE = 'org.apache.kafka.common.security.plain.PlainLoginModule';
 
 export const randomPassword = (random: Random): string => random.bytes(18).toString('base64url');
+
+/** Replaces the placeholders in passwords with the providers of the node. Throws OperatorError. */
+export function resolvePasswords(
+  passwords: Iterable<readonly [user: string, password: string]>,
+  properties: Properties,
+  sources: SecretSources,
+): Map<string, string> {
+  const providers = new ConfigProviders(properties, sources);
+  return new Map(
+    Array.from(passwords, ([user, text]) => [
+      user,
+      providers.resolve(`The password of ${user}`, text),
+    ]),
+  );
+}
 
 /**
  * The properties of a node whose clients need what is in `access`. This applies to all listeners

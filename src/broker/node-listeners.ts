@@ -10,6 +10,7 @@ import { nodeLogin } from '../security/sasl/node-login';
 import type * as Sasl from '../security/sasl/sasl-listener';
 import { NodeTls } from '../security/tls/node-tls';
 import type { Server } from '../server/server';
+import { listenerPrefix, settingOfListener } from '../settings/listener-settings';
 import {
   interBrokerListenerName,
   type ListenerConfig,
@@ -54,11 +55,12 @@ export class NodeListeners {
       this.tls.check(next);
       if (DYNAMIC_LISTENERS.some(isChanged)) {
         const { added } = this.#changes(next);
+        for (const listener of added) checkIsComplete(listener, next);
         new NodeTls(this.platform, next, added);
-        for (const listener of added) this.#sasl(listener, next);
+        for (const listener of added) this.#sasl(listener, next, true);
       }
       if (DYNAMIC_SASL.some(isChanged)) {
-        for (const listener of this.open) this.#sasl(listener, next);
+        for (const listener of this.open) this.#sasl(listener, next, true);
         nodeLogin(next, interBrokerListenerName(next), this.platform);
       }
       return undefined;
@@ -85,6 +87,7 @@ export class NodeListeners {
       this.tls.remove(listener.name);
       await this.server.closeListener(listener.name);
     }
+    for (const listener of added) checkIsComplete(listener, this.settings);
     await this.bind(added);
   }
 
@@ -112,7 +115,11 @@ export class NodeListeners {
     };
   }
 
-  #sasl({ name, protocol }: ListenerConfig, settings: Settings): Sasl.SaslListener | undefined {
+  #sasl(
+    { name, protocol }: ListenerConfig,
+    settings: Settings,
+    isTrial = false,
+  ): Sasl.SaslListener | undefined {
     if (!usesSasl(protocol)) return undefined;
     const { platform, image } = this;
     const { SaslListener }: typeof Sasl = require('../security/sasl/sasl-listener');
@@ -123,8 +130,17 @@ export class NodeListeners {
       // The disk for the logs can be in memory.
       disk: platform.files,
       logger: platform.log,
+      isTrial,
       image,
     });
+  }
+}
+
+/** Without one of its settings, a new listener could accept clients that it should reject. */
+function checkIsComplete({ name }: ListenerConfig, settings: Settings): void {
+  for (const [setting, problem] of settings.refusedDynamic) {
+    const isOfOther = settingOfListener(setting) && !setting.startsWith(listenerPrefix(name));
+    if (!isOfOther) throw new OperatorError(`The listener ${name} cannot open: ${problem}`);
   }
 }
 

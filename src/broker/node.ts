@@ -302,7 +302,12 @@ export class KafkaNode {
     this.#controller = controller;
     this.#metadata.subscribe((image, { configs }) => {
       const self = { type: 'broker', name: String(this.nodeId) } as const;
-      settings.applyDynamic(image.configOf(self), image.configOf({ type: 'broker', name: '' }));
+      const ofCluster = image.configOf({ type: 'broker', name: '' });
+      if (settings.applyDynamic(image.configOf(self), ofCluster)) {
+        const [reason] = settings.refusedDynamic.values();
+        const count = settings.refusedDynamic.size;
+        if (count > 0) platform.log.error('dynamic settings are not applied', { count, reason });
+      }
       this.#logs.setProducerIdExpirationMs(settings.get('producer.id.expiration.ms'));
       // As in Kafka, a setting that is set to the same file again means that the file has changed.
       if (!configs.has(resourceKey(self))) return;

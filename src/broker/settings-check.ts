@@ -3,11 +3,16 @@
 import { OperatorError } from '../base/operator-error';
 import { cordonProblem } from '../settings/cordoned-folders';
 import { assignorNames } from '../settings/group-settings';
+import { ignoredSecurityProblem } from '../settings/ignored-security';
 import type { Settings } from '../settings/settings';
 import { staticVoters } from './node-settings';
 
 /** Throws OperatorError. */
 export function checkSettings(settings: Settings): void {
+  for (const [name, text] of settings.properties) {
+    const ignored = ignoredSecurityProblem(name, text);
+    if (ignored !== undefined) throw new OperatorError(ignored);
+  }
   checkRetention(settings);
   checkQuorum(settings);
   const folders = settings.get('log.dirs') ?? settings.get('log.dir');

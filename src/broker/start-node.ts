@@ -10,6 +10,7 @@ import { checkSettings } from './settings-check';
 
 export interface StartNodeOptions {
   readonly platform: Platform;
+  /** Without placeholders: see `resolvePlaceholders`. */
   readonly properties: Properties;
   /** The address to advertise for a listener that is bound to all interfaces. */
   readonly localHost: () => string;
@@ -23,7 +24,7 @@ export interface StartNodeOptions {
 export async function startNode(options: StartNodeOptions): Promise<KafkaNode> {
   const { platform, properties, localHost, overwritesLentBytes } = options;
   const { log } = platform;
-  const settings = new Settings(properties);
+  const settings = new Settings(properties, platform);
   const listeners = readListeners(settings, localHost);
   checkSettings(settings);
   warnOfIgnoredSettings(settings, log);

@@ -4,7 +4,7 @@
  */
 
 import { X509Certificate } from 'node:crypto';
-import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { wallMs } from '../base/times';
@@ -13,17 +13,18 @@ import {
   clientProperties,
   passwordIn,
   randomPassword,
+  resolvePasswords,
 } from '../broker/client-access';
 import { isSingleNodeCluster, logFolders } from '../broker/format/log-folders';
 import { listenersIn } from '../broker/sole-node';
 import { type GeneratedCertificate, generateCertificate } from '../platform/generate-certificate';
 import { nodeDisk } from '../platform/node-disk';
-import type { Random } from '../platform/platform';
+import type { Platform } from '../platform/platform';
 import { isWildcardAddress } from '../settings/listeners';
 import { type Properties, Settings } from '../settings/settings';
 import type { StartOptions } from './commands/start-options';
 import { ExitError, USAGE } from './output';
-import { formatProperties, readProperties } from './properties-file';
+import { readProperties, writePrivate, writeProperties } from './properties-file';
 
 /** The files that clients need. */
 export interface ClientFiles {
@@ -42,14 +43,16 @@ const MIN_VALID_MS = 90 * 24 * 60 * 60 * 1000;
 export function clientAccess(
   options: StartOptions,
   properties: Properties,
-  random: Random,
+  platform: Platform,
   localHost: () => string,
 ): ClientAccess | undefined {
   const { user: users = [], 'users-file': usersFile, tls = false } = options;
   if (users.length === 0 && usersFile === undefined && !tls) return undefined;
   refuseContradictions(options, properties);
   const folder = dataFolder(properties);
-  const passwords = new Map(usersFile === undefined ? [] : readProperties(usersFile));
+  const { random } = platform;
+  const given = usersFile === undefined ? [] : readProperties(usersFile);
+  const passwords = resolvePasswords(given, properties, platform);
   for (const user of users) {
     const file = propertiesFile(folder, user);
     const known = existsSync(file) ? passwordIn(readProperties(file)) : undefined;
@@ -86,7 +89,7 @@ export function writeClientFiles(
   const files = users.map((user) => {
     const file = propertiesFile(folder, user);
     const settings = clientProperties(access, user, bootstrapServers, caCertificate);
-    writePrivate(file, formatProperties(settings));
+    writeProperties(file, settings);
     return [user, file] as const;
   });
   return {
@@ -149,12 +152,4 @@ function certificateIn(folder: string, hosts: readonly string[]): GeneratedCerti
     throw new ExitError(USAGE, message);
   }
   return { key: server.slice(0, start), certificate: server.slice(start), authority };
-}
-
-/** Only the user who runs ottla can read the file. */
-function writePrivate(file: string, text: string): void {
-  const temporary = `${file}.tmp`;
-  rmSync(temporary, { force: true });
-  writeFileSync(temporary, text, { mode: 0o600 });
-  renameSync(temporary, file);
 }

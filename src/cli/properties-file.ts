@@ -1,5 +1,5 @@
 /** Reads and writes `server.properties` files. */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { errorMessage } from '../base/system-error';
 import type { Properties } from '../settings/settings';
 import { ExitError, USAGE } from './output';
@@ -23,11 +23,16 @@ function textOf(bytes: Buffer): string {
   return bytes.toString(isUtf16 ? 'utf16le' : 'utf8').replace(/^\ufeff/, '');
 }
 
+/** Settings can contain passwords, so the file is private. */
 export function writeProperties(file: string, properties: Properties): void {
-  writeFileSync(file, formatProperties(properties));
+  const { stringify } = require('dot-properties') as typeof import('dot-properties');
+  writePrivate(file, `${stringify(Object.fromEntries(properties), { lineWidth: null })}\n`);
 }
 
-export function formatProperties(properties: Properties): string {
-  const { stringify } = require('dot-properties') as typeof import('dot-properties');
-  return `${stringify(Object.fromEntries(properties), { lineWidth: null })}\n`;
+/** Only the user who runs ottla can read the file, even if others could read the one before. */
+export function writePrivate(file: string, text: string): void {
+  const temporary = `${file}.tmp`;
+  rmSync(temporary, { force: true });
+  writeFileSync(temporary, text, { mode: 0o600, flag: 'wx' });
+  renameSync(temporary, file);
 }

@@ -1,7 +1,8 @@
 /** The options `users` and `tls` of `startBroker` and `startCluster`, and what clients need. */
-import { type ClientAccess, randomPassword } from '../broker/client-access';
+import { type ClientAccess, randomPassword, resolvePasswords } from '../broker/client-access';
 import { generateCertificate } from '../platform/generate-certificate';
 import type { Platform } from '../platform/platform';
+import type { Properties } from '../settings/settings';
 
 export interface SecurityOptions {
   /**
@@ -34,13 +35,13 @@ export interface ClientSecurity {
 export function clientAccess(
   { users = [], tls = false }: SecurityOptions,
   host: string,
-  { clock, random }: Pick<Platform, 'clock' | 'random'>,
+  settings: Properties,
+  platform: Platform,
 ): ClientAccess | undefined {
-  const passwords = new Map(
-    Array.isArray(users)
-      ? users.map((user: string) => [user, randomPassword(random)])
-      : Object.entries(users),
-  );
+  const { clock, random } = platform;
+  const passwords = Array.isArray(users)
+    ? new Map(users.map((user: string) => [user, randomPassword(random)]))
+    : resolvePasswords(Object.entries(users), settings, platform);
   if (passwords.size === 0 && !tls) return undefined;
   const hosts = [...new Set([host, 'localhost', '127.0.0.1', '::1'])];
   return {

@@ -125,7 +125,8 @@ async function start(options: StartBrokerOptions): Promise<RunningBroker> {
   const { host = 'localhost', port = 0, dataFolder } = options;
   const nodeId =
     options.nodeId ?? (dataFolder === undefined ? 1 : nodeIdOf(platform.disk, dataFolder));
-  const access = clientAccess(options, host, platform);
+  const settings = brokerSettings(platform, options.settings);
+  const access = clientAccess(options, host, settings, platform);
   const properties = singleNodeProperties({
     nodeId,
     host,
@@ -142,7 +143,7 @@ async function start(options: StartBrokerOptions): Promise<RunningBroker> {
           ...TEST_SETTINGS,
           ...(dataFolder === undefined ? SMALL_INTERNAL_TOPICS : []),
           ...properties,
-          ...brokerSettings(options.settings),
+          ...settings,
         ]),
       ),
       access,

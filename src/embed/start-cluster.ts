@@ -97,13 +97,13 @@ async function start(options: StartClusterOptions): Promise<RunningCluster> {
     dataFolder,
     topics = [],
   } = options;
-  const settings = brokerSettings(options.settings);
   const base = nodePlatform({
     level: options.logLevel ?? 'silent',
     onLog: options.onLog,
     workerFile,
     keepsProcessAlive: false,
   });
+  const settings = brokerSettings(base, options.settings);
   const ports = await freePorts(base.network, base.random, 2 * brokers);
   const folder = dataFolder === undefined ? '/ottla' : resolve(dataFolder);
   const plan = planCluster(base.random, {
@@ -113,7 +113,7 @@ async function start(options: StartClusterOptions): Promise<RunningCluster> {
     ports,
     dataFolder: (nodeId) => (dataFolder === undefined ? folder : `${folder}/node-${nodeId}`),
   });
-  const access = clientAccess(options, 'localhost', base);
+  const access = clientAccess(options, 'localhost', settings, base);
   const cluster = new EmbeddedCluster(
     base,
     plan.nodes.map((node) => {

@@ -2,7 +2,8 @@
 import { OperatorError } from '../base/operator-error';
 import type { KafkaNode } from '../broker/node';
 import { closestSetting } from '../settings/closest-setting';
-import { isKnownSetting } from '../settings/settings';
+import { resolvePlaceholders, type SecretSources } from '../settings/config-providers';
+import { isKnownSetting, type Properties } from '../settings/settings';
 import { checkOptions, type OptionNames } from './check-options';
 
 /** A topic to create. */
@@ -45,14 +46,15 @@ export async function createTopics(
 }
 
 /**
- * The settings as text. Throws if a setting does not exist. (In a properties file this causes only
- * a warning, because the file can contain settings of plug-ins.)
+ * The settings as text, without placeholders. Throws if a setting does not exist. (In a properties
+ * file this causes only a warning, because the file can contain settings of plug-ins.)
  */
 export function brokerSettings(
+  sources: SecretSources,
   settings: Readonly<Record<string, string | number | boolean>> = {},
-): [string, string][] {
+): Properties {
   const unknown = Object.keys(settings).find((name) => !isKnownSetting(name));
-  if (unknown === undefined) return textEntries(settings);
+  if (unknown === undefined) return resolvePlaceholders(new Map(textEntries(settings)), sources);
   throw new OperatorError(
     `No broker setting has the name '${unknown}'. The closest one is '${closestSetting(unknown)}'.`,
   );

@@ -27,8 +27,8 @@ export class FileDescriptors {
     return () => this.#relievers.delete(relieve);
   }
 
-  open(path: string, flags: number): number {
-    const descriptor = this.retryOnShortage(() => fs.openSync(path, flags));
+  open(path: string, flags: number, permissions?: number): number {
+    const descriptor = this.retryOnShortage(() => fs.openSync(path, flags, permissions));
     if (descriptor >= this.#firstKept) this.#relieve();
     return descriptor;
   }

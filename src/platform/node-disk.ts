@@ -18,6 +18,7 @@ export function nodeDisk(
 ): Disk {
   const replacing = new Map<string, Promise<void>>();
   const syncing = new Map<string, () => Promise<void>>();
+  const privatePaths = new Set<string>();
 
   const syncFolder = (path: string): Promise<void> => {
     let sync = syncing.get(path);
@@ -35,11 +36,19 @@ export function nodeDisk(
     resolve: (path) => resolve(path),
     onShortage: (relieve) => descriptors.onShortage(relieve),
     assertCanOpen: (count) => descriptors.assertFree(count),
-    open: (path, mode) => new NodeFile(path, mode, descriptors),
+    open: (path, mode) => {
+      const isPrivate = mode === 'create' && privatePaths.has(dirname(path));
+      return new NodeFile(path, mode, descriptors, isPrivate ? PRIVATE_FILE : undefined);
+    },
     exists: (path) => fs.existsSync(path),
     readFile: (path) => descriptors.retryOnShortage(() => readFile(path)),
     list: (path) => descriptors.retryOnShortage(() => listFolder(path)),
     makeFolder,
+    makePrivate: (path) => {
+      privatePaths.add(path);
+      // On Windows, a file has the permissions of its folder, which the operator chooses.
+      return isWindows || makePrivate(path);
+    },
     rename: (from, to) => fs.renameSync(from, to),
     remove: (path) => fs.unlinkSync(path),
     removeFolder: (path) =>
@@ -85,6 +94,23 @@ function makeFolder(path: string): void {
   }
 }
 
+const PRIVATE_FILE = 0o600;
+const PRIVATE_FOLDER = 0o700;
+
+/** The files too, because a copy or a backup keeps their permissions, but not always the folder. */
+function makePrivate(path: string): boolean {
+  try {
+    const isFolder = fs.statSync(path).isDirectory();
+    fs.chmodSync(path, isFolder ? PRIVATE_FOLDER : PRIVATE_FILE);
+    for (const entry of isFolder ? fs.readdirSync(path, { withFileTypes: true }) : []) {
+      if (entry.isFile()) fs.chmodSync(`${path}/${entry.name}`, PRIVATE_FILE);
+    }
+    return true;
+  } catch {
+    return false;
+  }
+}
+
 const FLAGS = {
   read: fs.constants.O_RDONLY,
   write: fs.constants.O_RDWR,
@@ -104,8 +130,9 @@ class NodeFile implements ClosableFile {
     readonly path: string,
     mode: OpenMode,
     descriptors: FileDescriptors,
+    permissions: number | undefined,
   ) {
-    this.#descriptor = descriptors.open(path, FLAGS[mode]);
+    this.#descriptor = descriptors.open(path, FLAGS[mode], permissions);
     this.#sync = coalesceCalls(() => this.#fdatasync(), true);
   }
 

@@ -1,5 +1,5 @@
 /** Combines the real clock, disk, network, worker thread and logger. */
-import { readFileSync, statSync } from 'node:fs';
+import { readFileSync, realpathSync, statSync } from 'node:fs';
 import { FileDescriptors } from './file-descriptors';
 import { inlineOffload } from './inline-offload';
 import { nodeLogger } from './logger';
@@ -8,7 +8,7 @@ import { nodeDisk } from './node-disk';
 import { nodeNetwork } from './node-network';
 import { nodeOffload } from './node-offload';
 import { nodeRandom } from './node-random';
-import type { LogLevel, Platform } from './platform';
+import type { Files, LogLevel, Platform } from './platform';
 
 export interface NodePlatformOptions {
   /** The lowest level that is logged; `silent` by default. */
@@ -33,7 +33,8 @@ export function nodePlatform(options: NodePlatformOptions = {}): Platform {
     clock,
     random: nodeRandom,
     disk,
-    files: { readFile: readSmallFile },
+    files: nodeFiles,
+    variables: process.env,
     network: nodeNetwork({ log, keepsProcessAlive, descriptors }),
     offload:
       workerFile === undefined ? inlineOffload(clock) : nodeOffload(clock, { entry: workerFile }),
@@ -41,9 +42,11 @@ export function nodePlatform(options: NodePlatformOptions = {}): Platform {
   };
 }
 
+export const nodeFiles: Files = { readFile: readSmallFile, realPath: (path) => realpathSync(path) };
+
 const MAX_FILE_MIB = 16;
 
-/** Dynamic settings can name any path. A device or pipe would block the process forever. */
+/** A device or pipe would block the process forever. */
 function readSmallFile(path: string): Buffer {
   const stats = statSync(path);
   if (stats.isFile() && stats.size <= MAX_FILE_MIB * 1024 * 1024) return readFileSync(path);

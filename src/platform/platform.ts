@@ -12,6 +12,8 @@ export interface Platform {
   readonly random: Random;
   readonly disk: Disk;
   readonly files: Files;
+  /** The environment variables, for placeholders in settings. */
+  readonly variables: Readonly<Record<string, string | undefined>>;
   readonly network: Network;
   readonly offload: Offload;
   readonly log: Logger;
@@ -121,6 +123,11 @@ export interface Disk {
   list(path: string): readonly DiskEntry[];
   /** Creates a folder and its parents; they are not durable before `syncFolder`. */
   makeFolder(path: string): void;
+  /**
+   * Lets only this user read the file, or the folder with its present and future files. Returns
+   * false if the system refuses, for example because another user owns it. Only real disks have it.
+   */
+  makePrivate?(path: string): boolean;
   /** Moves a file or folder and replaces an existing file. Open files stay open. */
   rename(from: string, to: string): void;
   /** Fails if the file does not exist. An open file can still be read afterwards. */
@@ -146,7 +153,11 @@ export interface Disk {
 }
 
 /** Files named in settings, for example certificates. They are never in memory like `disk`. */
-export type Files = Pick<Disk, 'readFile'>;
+export interface Files {
+  readFile(path: string): Buffer;
+  /** The absolute path without symbolic links. Throws if there is no file or folder. */
+  realPath(path: string): string;
+}
 
 export interface DiskSpace {
   readonly totalBytes: number;

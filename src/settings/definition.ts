@@ -257,6 +257,10 @@ export function describeValidValues(valid: ValidValues | undefined): string {
   }
 }
 
+/** The elements of a list, without the spaces around them. */
+export const readList = (text: string): string[] =>
+  trimLikeJava(text) === '' ? [] : text.split(',').map(trimLikeJava);
+
 /** As in Kafka, spaces around the text do not matter. */
 function parseValue(
   name: string,
@@ -271,7 +275,7 @@ function parseValue(
     case 'class':
       return trimmed;
     case 'list':
-      return trimmed === '' ? [] : trimmed.split(/[ \t\n\v\f\r]*,[ \t\n\v\f\r]*/);
+      return readList(trimmed);
     case 'boolean': {
       const lower = trimmed.toLowerCase();
       if (lower === 'true' || lower === 'false') return lower === 'true';

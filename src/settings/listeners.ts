@@ -88,9 +88,8 @@ export const advertisedAddresses = (listeners: readonly ListenerConfig[]): strin
     .filter(({ isAdvertised }) => isAdvertised)
     .map(({ advertised }) => hostAndPort(advertised));
 
-/** Whether the host means all network interfaces. */
-export const isWildcardAddress = (host: string): boolean =>
-  host === '' || host === '0.0.0.0' || host === '::';
+/** Whether the host means all network interfaces: it is empty, `0.0.0.0`, `::` or the like. */
+export const isWildcardAddress = (host: string): boolean => /^[0.:]*$/.test(host);
 
 function derive(endpoint: Endpoint, localHost: () => string): Endpoint {
   return isWildcardAddress(endpoint.host) ? { ...endpoint, host: localHost() } : endpoint;

@@ -9,6 +9,7 @@ import {
   type BrokerSettingName,
   type BrokerSettingValue,
 } from './broker-settings';
+import { isProviderSetting, type SecretSources } from './config-providers';
 import {
   isSettingProblem,
   parseSetting,
@@ -16,6 +17,7 @@ import {
   type SettingDefinition,
   type SettingValue,
 } from './definition';
+import { DynamicLimits } from './dynamic-limits';
 import { listenerPrefix, ScopedSettings, settingOfListener } from './listener-settings';
 
 export type Role = 'broker' | 'controller';
@@ -47,12 +49,24 @@ export class Settings {
   readonly propertiesAndOldDefaults: Properties;
   readonly nodeId: NodeId;
   readonly roles: readonly Role[];
+  /** What dynamic settings may name. */
+  readonly limits: DynamicLimits;
   readonly #values = new Map<string, SettingValue>();
+  readonly #sources: SecretSources | undefined;
+  /** As the metadata image has them. */
+  #givenDynamic: readonly Properties[] = [];
+  /** Without placeholders, and without the refused ones. */
   #dynamic: readonly Properties[] = [];
+  #refused: ReadonlyMap<string, string> = new Map();
 
-  /** Throws OperatorError if a value is missing or invalid. */
-  constructor(properties: Properties) {
+  /**
+   * The placeholders in `properties` must be resolved already. `sources` are for those in dynamic
+   * settings. Throws OperatorError if a value is missing or invalid.
+   */
+  constructor(properties: Properties, sources?: SecretSources) {
     this.properties = withNodeId(properties);
+    this.#sources = sources;
+    this.limits = new DynamicLimits(this.properties, sources);
     const level = this.properties.get('ottla.compatibility.level')?.trim() ?? '';
     this.oldDefaults = OLD_DEFAULTS[level] ?? new Map();
     this.propertiesAndOldDefaults =
@@ -87,8 +101,7 @@ export class Settings {
 
   /** The text of a setting that was set dynamically or in the properties, with any prefix. */
   currentText(name: string): string | undefined {
-    const [ofBroker, ofCluster] = this.#dynamic;
-    return ofBroker?.get(name) ?? ofCluster?.get(name) ?? this.properties.get(name);
+    return this.#dynamicText(name) ?? this.properties.get(name);
   }
 
   /** The text in the properties, or else the default, of any setting that Kafka has. */
@@ -107,18 +120,35 @@ export class Settings {
 
   /**
    * Applies the dynamic settings, which AlterConfigs changes: those of this broker take precedence
-   * over those of all brokers, and both over the properties. An invalid value is ignored.
+   * over those of all brokers, and both over the properties. An invalid value is ignored, and so is
+   * one in `refusedDynamic`. Returns false if they are the same objects as in the last call.
    */
-  applyDynamic(ofBroker: Properties, ofCluster: Properties): void {
-    const [lastOfBroker, lastOfCluster] = this.#dynamic;
-    if (lastOfBroker === ofBroker && lastOfCluster === ofCluster) return;
-    this.#dynamic = [ofBroker, ofCluster];
+  applyDynamic(ofBroker: Properties, ofCluster: Properties): boolean {
+    const [lastOfBroker, lastOfCluster] = this.#givenDynamic;
+    if (lastOfBroker === ofBroker && lastOfCluster === ofCluster) return false;
+    this.#givenDynamic = [ofBroker, ofCluster];
+    const refused = new Map<string, string>();
+    this.#dynamic = this.#givenDynamic.map((given) => this.limits.accept(given, refused));
+    this.#refused = refused;
     for (const definition of UPDATABLE) {
-      const text = ofBroker.get(definition.name) ?? ofCluster.get(definition.name);
+      const text = this.#dynamicText(definition.name);
       const isValid = text !== undefined && !isSettingProblem(parseSetting(definition, text));
       const value = isValid ? readSetting(definition, text) : this.#staticValue(definition);
       this.#values.set(definition.name, value);
     }
+    return true;
+  }
+
+  /** A copy that has these dynamic settings. */
+  withDynamic(ofBroker: Properties, ofCluster: Properties): Settings {
+    const next = new Settings(this.properties, this.#sources);
+    next.applyDynamic(ofBroker, ofCluster);
+    return next;
+  }
+
+  /** The names of the dynamic settings that `limits` does not allow, with the reasons. */
+  get refusedDynamic(): ReadonlyMap<string, string> {
+    return this.#refused;
   }
 
   /** Names in the properties that Kafka does not have either. */
@@ -129,8 +159,16 @@ export class Settings {
   /** Names in the properties that Kafka has and ottla ignores. */
   get ignoredNames(): readonly string[] {
     return [...this.properties.keys()].filter(
-      (name) => isKnownSetting(name) && !this.#values.has(settingOfListener(name) ?? name),
+      (name) =>
+        isKnownSetting(name) &&
+        !isProviderSetting(name) &&
+        !this.#values.has(settingOfListener(name) ?? name),
     );
+  }
+
+  #dynamicText(name: string): string | undefined {
+    const [ofBroker, ofCluster] = this.#dynamic;
+    return ofBroker?.get(name) ?? ofCluster?.get(name);
   }
 
   #staticValue(definition: SettingDefinition): SettingValue {

@@ -1,5 +1,5 @@
 /** The settings of topics: the table, the value that applies to a topic, and their validation. */
-import { defaultFromBroker } from './broker-settings';
+import { BROKER_SETTINGS, defaultFromBroker } from './broker-settings';
 import {
   atLeast,
   between,
@@ -7,6 +7,7 @@ import {
   invalidSetting,
   isSettingProblem,
   oneOf,
+  parseSetting,
   readSetting,
   type SettingDefinition,
   type SettingProblem,
@@ -221,10 +222,17 @@ export function findTopicSetting(
   ] as const) {
     for (const synonym of definition.synonyms ?? []) {
       const text = texts?.get(synonym.name);
-      if (text !== undefined) return { value: synonymValue(synonym, text), source };
+      if (text === undefined || !isValidForBrokers(synonym.name, text)) continue;
+      return { value: synonymValue(synonym, text), source };
     }
   }
   return { value: defaultText(definition), source: 'default' };
+}
+
+/** The controller of Apache Kafka stores any text as a dynamic setting of brokers. */
+function isValidForBrokers(name: string, text: string): boolean {
+  const definition = BROKER_SETTINGS.get(name);
+  return definition === undefined || !isSettingProblem(parseSetting(definition, text));
 }
 
 /**

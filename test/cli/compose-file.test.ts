@@ -23,6 +23,7 @@ services:
   broker:
     image: apache/kafka
     hostname: kafka
+    ports: ['2:2', '3:3']
     environment:
       <<: *common
       KAFKA_ADVERTISED_LISTENERS: PLAINTEXT://kafka:1,HOST://localhost:2,LAN://192.0.2.1:3
@@ -43,6 +44,85 @@ test('only a listener that is advertised to other machines is open to them', asy
   const local = 'PLAINTEXT://localhost:1,HOST://localhost:5';
   expect(properties.get('listeners')).toContain(`${local},LAN://:3`);
   expect(properties.get('advertised.listeners')).toBe(`${local},LAN://192.0.2.1:3`);
+});
+
+describe('a listener that is advertised to other machines', () => {
+  const listenersWith = async (
+    service: string,
+    options = {},
+    rest = '',
+    roles = 'broker,controller',
+  ) => {
+    const file = fileWith(`
+services:
+  kafka:
+    ${service}
+    environment:
+      KAFKA_PROCESS_ROLES: ${roles}
+      KAFKA_NODE_ID: 1
+      KAFKA_CONTROLLER_LISTENER_NAMES: CONTROLLER
+      KAFKA_LISTENERS: PLAINTEXT://0.0.0.0:9092,CONTROLLER://[0:0:0:0:0:0:0:0]:9093
+      KAFKA_ADVERTISED_LISTENERS: PLAINTEXT://192.0.2.1:19092
+${rest}`);
+    const { properties } = await nodeSetup({ file, ...options }, { BIND: '127.0.0.1' }, log);
+    return properties.get('listeners');
+  };
+  const LOCAL = 'PLAINTEXT://localhost:9092,CONTROLLER://localhost:9093';
+
+  test.each([
+    'ports: ["127.0.0.1:9092:9092"]',
+    'ports: ["127.0.0.1:19092:9092/tcp", "9092:9092/udp", "9092:7000"]',
+    'ports: ["127.0.0.1::9092"]',
+    'ports: ["[::1]:9092:9092"]',
+    'ports: ["::1:9092:9092"]',
+    'ports: ["127.0.0.1:9090-9099:9090-9099"]',
+    'ports: ["$BIND:9092:9092"]',
+    'ports: [{ target: 9092, published: "9092", host_ip: 127.0.0.1 }]',
+    'ports: [{ target: "9092", host_ip: "::1" }]',
+    'expose: [9092]',
+  ])('stays on this machine with %s', async (service) => {
+    expect(await listenersWith(service)).toBe(LOCAL);
+  });
+
+  test.each([
+    ['ports: [9092]', '0.0.0.0'],
+    ['ports: ["9000-9092:9000-9092"]', '0.0.0.0'],
+    ['ports: [{ target: 9092, published: 19092 }]', '0.0.0.0'],
+    ['ports: ["127.0.0.1:9092:9092", "192.0.2.1:19092:9092"]', '192.0.2.1'],
+    ['network_mode: host', '0.0.0.0'],
+  ])('with %s listens on %s, and the controller does not', async (service, host) => {
+    expect(await listenersWith(service)).toBe(
+      `PLAINTEXT://${host}:9092,CONTROLLER://localhost:9093`,
+    );
+  });
+
+  test.each([
+    { 'advertised-host': 'other' },
+    { set: ['advertised.listeners=PLAINTEXT://other:1'] },
+  ])('is not opened by %j', async (options) => {
+    expect(await listenersWith('ports: ["127.0.0.1:9092:9092"]', options)).toBe(LOCAL);
+  });
+
+  test('is the only one that --host opens', async () => {
+    expect(await listenersWith('ports: ["127.0.0.1:9092:9092"]', { host: '0.0.0.0' })).toBe(
+      'PLAINTEXT://0.0.0.0:9092,CONTROLLER://localhost:9093',
+    );
+  });
+
+  test('stays on this machine if its network publishes there, or if the cluster has other nodes', async () => {
+    const option = 'com.docker.network.bridge.host_binding_ipv4: 127.0.0.1';
+    const networks = `networks: { default: { driver_opts: { ${option} } } }`;
+    expect(await listenersWith('ports: [9092]', {}, networks)).toBe(LOCAL);
+    expect(await listenersWith('ports: ["127.0.0.1:9092:9092"]', {}, '', 'controller')).toBe(LOCAL);
+  });
+});
+
+test('--host with a loopback address applies to all listeners of a single node', async () => {
+  const variables = { KAFKA_LISTENERS: 'PLAINTEXT://:1,SSL://0.0.0.0:2,CONTROLLER://[::]:3' };
+  const { properties } = await nodeSetup({ env: true, host: '127.0.0.1' }, variables, log);
+  expect(properties.get('listeners')).toBe(
+    'PLAINTEXT://127.0.0.1:1,SSL://127.0.0.1:2,CONTROLLER://127.0.0.1:3',
+  );
 });
 
 test('a host from the command line is not replaced', async () => {

@@ -153,7 +153,7 @@ test('a node of a cluster keeps its listeners and the replication factors of Kaf
 test.each<[StartOptions, string, string]>([
   [{ port: '5' }, 'PLAINTEXT://:1,OUT://:5,CONTROLLER://:3', 'localhost:5'],
   [{ port: '3' }, 'PLAINTEXT://:1,OUT://:3,CONTROLLER://:0', 'localhost:3'],
-  [{ host: '::1' }, 'PLAINTEXT://:1,OUT://[::1]:2,CONTROLLER://:3', '[::1]:2'],
+  [{ host: '::1' }, 'PLAINTEXT://[::1]:1,OUT://[::1]:2,CONTROLLER://[::1]:3', '[::1]:2'],
   [{ 'advertised-host': 'ci' }, 'PLAINTEXT://:1,OUT://:2,CONTROLLER://:3', 'ci:2'],
 ])('%j changes the listener of a file that applications use', async (flags, listeners, address) => {
   const file = fileWith(

@@ -226,6 +226,8 @@ async function writeBootstrap(
 ): Promise<void> {
   const path = `${folder}/${METADATA_TOPIC}-0`;
   await makeFolder(disk, path);
+  // The snapshot can contain SCRAM credentials. If this fails, the start of the node warns.
+  disk.makePrivate?.(path);
   const nowMs = clock.wallMs();
   const parts = encodeSnapshot({
     serde: metadataRecordSerde,

@@ -7,6 +7,7 @@ import { keepProcessAlive } from '../../platform/keep-alive';
 import { nodePlatform } from '../../platform/node';
 import { ApiError } from '../../protocol/errors';
 import { CorruptRecordError } from '../../protocol/records/corrupt-record-error';
+import { ConfigProviders } from '../../settings/config-providers';
 import type { Properties } from '../../settings/settings';
 import { wholeNumber } from '../commands/start-options';
 import { ExitError, FAILED, USAGE } from '../output';
@@ -54,7 +55,9 @@ export async function runAdmin<Args>(
 
 /** Throws ExitError or OperatorError. */
 export function clientOf({ bootstrapServer, commandConfig, timeout }: CommonArgs): ClusterClient {
-  const properties: Properties = commandConfig ? readProperties(commandConfig) : new Map();
+  const platform = nodePlatform({ keepsProcessAlive: false });
+  const given: Properties = commandConfig ? readProperties(commandConfig) : new Map();
+  const properties = new ConfigProviders(given, platform).resolveAll(given, () => true);
   const servers =
     bootstrapServer ??
     properties.get('bootstrap.servers') ??
@@ -62,7 +65,6 @@ export function clientOf({ bootstrapServer, commandConfig, timeout }: CommonArgs
   const addresses = itemsOf(servers);
   if (addresses.length === 0) throw new ExitError(USAGE, 'ottla: the bootstrap server is empty.');
   const timeoutMs = 1000 * wholeNumber('--timeout', timeout ?? '15', 86_400, 1);
-  const platform = nodePlatform({ keepsProcessAlive: false });
   return new ClusterClient(platform, {
     bootstrapServers: addresses.map(parseAddress),
     timeoutMs,

@@ -26,7 +26,7 @@ type StartedNode = Pick<KafkaNode, 'nodeId' | 'clusterId' | 'listeners' | 'faile
 
 export async function startCommand(options: StartOptions): Promise<void> {
   const platform = nodePlatform({ level: logLevelOf(options['log-level'] ?? 'warn'), workerFile });
-  const { properties, topics } = await nodeSetup(options, process.env, platform.log);
+  const { properties, topics, variables } = await nodeSetup(options, process.env, platform.log);
   for (const flag of ['memory', 'control'] as const) {
     if (options[flag] !== true || isSingleNodeCluster(new Settings(properties))) continue;
     const source = options.file ?? (options.env === true ? '--env' : '--set');
@@ -38,9 +38,9 @@ export async function startCommand(options: StartOptions): Promise<void> {
   const signals = stopOnSignals();
   if (options['stop-at-eof'] === true) stopAtEof(signals);
   const disk = options.memory === true ? memoryDisk() : platform.disk;
-  const access = clientAccess(options, properties, platform.random, localHost);
+  const access = clientAccess(options, properties, { ...platform, variables }, localHost);
   const node = {
-    platform: { ...platform, disk },
+    platform: { ...platform, disk, variables },
     properties: withClientAccess(properties, access),
     localHost,
   };

@@ -10,8 +10,10 @@ import {
 } from '../../broker/format/format';
 import { logFolders } from '../../broker/format/log-folders';
 import { nodePlatform } from '../../platform/node';
+import { findBrokerSetting } from '../../settings/broker-synonyms';
+import { ConfigProviders } from '../../settings/config-providers';
 import { readListeners } from '../../settings/listeners';
-import { Settings } from '../../settings/settings';
+import { type Properties, Settings } from '../../settings/settings';
 import { ExitError, printLine, USAGE } from '../output';
 import { readProperties } from '../properties-file';
 
@@ -28,8 +30,10 @@ export interface FormatFlags {
 }
 
 export async function storageFormat(flags: FormatFlags): Promise<void> {
-  const settings = new Settings(readProperties(flags.config));
   const platform = nodePlatform();
+  const properties = readProperties(flags.config);
+  const providers = new ConfigProviders(properties, platform);
+  const settings = folderSettings(properties, providers);
   const folders = logFolders(platform.disk, settings);
   const [controllerListenerName = ''] = settings.get('controller.listener.names');
   const report = await formatFolders(platform, {
@@ -45,15 +49,18 @@ export async function storageFormat(flags: FormatFlags): Promise<void> {
     releaseVersion: flags['release-version'],
     features: parseFeatures(flags.feature ?? []),
     scramUsers: (flags['add-scram'] ?? []).map((text) =>
-      parseScramUser(text, platform.random, readPassword),
+      parseScramUser(providers.resolve('--add-scram', text), platform.random, readPassword),
     ),
   });
   for (const line of report.lines) printLine(line);
 }
 
 export function storageInfoCommand(config: string): void {
-  const { disk } = nodePlatform();
-  const { all } = logFolders(disk, new Settings(readProperties(config)));
+  const platform = nodePlatform();
+  const { disk } = platform;
+  const properties = readProperties(config);
+  const providers = new ConfigProviders(properties, platform);
+  const { all } = logFolders(disk, folderSettings(properties, providers));
   const { lines, hasProblems } = storageInfo(disk, all);
   for (const line of lines) printLine(line);
   if (hasProblems) process.exitCode = 1;
@@ -61,6 +68,12 @@ export function storageInfoCommand(config: string): void {
 
 export function randomUuidCommand(): void {
   printLine(randomUuid(nodePlatform().random));
+}
+
+/** These commands use no password, so they also work where the secrets of the node are missing. */
+function folderSettings(properties: Properties, providers: ConfigProviders): Settings {
+  const needed = [...properties].filter(([name]) => findBrokerSetting(name)?.type !== 'password');
+  return new Settings(providers.resolveAll(new Map(needed)));
 }
 
 /** `-` means standard input. */

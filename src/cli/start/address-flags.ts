@@ -19,7 +19,8 @@ export interface AddressFlags {
 
 /**
  * Changes the listener that applications use. Other listeners of a single node move to free ports
- * if the port is 0 or is theirs. Throws ExitError or OperatorError.
+ * if the port is 0 or is theirs, and to the host if it is a loopback address. Throws ExitError or
+ * OperatorError.
  */
 export function withAddressFlags(properties: Properties, flags: AddressFlags): Properties {
   const { port, host, advertisedHost, advertisesPort } = flags;
@@ -36,8 +37,12 @@ export function withAddressFlags(properties: Properties, flags: AddressFlags): P
   const ofOther = (endpoint: Endpoint): Endpoint =>
     moved.includes(endpoint.name) ? { ...endpoint, port: 0 } : endpoint;
 
+  // Whoever asks for a loopback address does not expect an open listener for controllers.
+  const isLocal = isSingleNode && host !== undefined && isLoopback(host);
   const listeners = before.map((one) =>
-    one === main ? { ...one, host: host ?? one.host, port: port ?? one.port } : ofOther(one),
+    one === main
+      ? { ...one, host: host ?? one.host, port: port ?? one.port }
+      : ofOther(isLocal && !isLoopback(one.host) ? { ...one, host } : one),
   );
   // Once advertised.listeners is set, clients learn only the listeners that it contains.
   const all = clients.map((one) => (isWildcardAddress(one.host) ? { ...one, host: '' } : one));

@@ -8,6 +8,8 @@ import { errorMessage } from '../../base/system-error';
 import { plainLoginModule } from '../../broker/client-access';
 import type { TopicOptions } from '../../embed/topics';
 import type { Logger } from '../../platform/platform';
+import type { ConfigProviders } from '../../settings/config-providers';
+import { ignoredSecurityProblem } from '../../settings/ignored-security';
 import { isKnownSetting, type Properties } from '../../settings/settings';
 import { topicsOf } from '../commands/start-options';
 import { ExitError, USAGE } from '../output';
@@ -26,17 +28,25 @@ const SECRETS_FOLDER = '/etc/kafka/secrets';
 /** Removes a variable that is no setting of Kafka and returns its value, unless that is empty. */
 type Take = (name: string) => string | undefined;
 
+const settingVariables = (variables: NodeJS.ProcessEnv): string[] =>
+  Object.keys(variables)
+    .filter((name) => name.startsWith('KAFKA_') && !NO_SETTINGS.some((other) => other.test(name)))
+    // KAFKA_CFG_ comes last and wins, because applications do not use this prefix.
+    .sort((one, other) => Number(isBitnami(one)) - Number(isBitnami(other)));
+
+/** The variables as they are, under the names of settings. */
+export const variablesAsSettings = (variables: NodeJS.ProcessEnv): Properties =>
+  new Map(settingVariables(variables).map((name) => [settingName(name), variables[name] ?? '']));
+
 /** The settings in the variables. They will override `file`. Throws ExitError or OperatorError. */
 export function readEnvironment(
   variables: NodeJS.ProcessEnv,
   file: Properties,
+  providers: ConfigProviders,
   log: Logger,
 ): Properties {
-  const names = Object.keys(variables)
-    .filter((name) => name.startsWith('KAFKA_') && !NO_SETTINGS.some((other) => other.test(name)))
-    // KAFKA_CFG_ comes last and wins, because applications do not use this prefix.
-    .sort((one, other) => Number(isBitnami(one)) - Number(isBitnami(other)));
-  const properties = new Map(names.map((name) => [settingName(name), variables[name] ?? '']));
+  const names = settingVariables(variables);
+  const properties = providers.resolveAll(variablesAsSettings(variables));
   const take: Take = (name) => {
     const value = properties.get(name);
     properties.delete(name);
@@ -48,10 +58,16 @@ export function readEnvironment(
     (hasOtherNodes(properties) ? DEFAULT_CLUSTER_ID : undefined);
   if (clusterId !== undefined) properties.set('ottla.format.cluster.id', clusterId);
   completeListeners(properties, file, take);
-  const derived = [...tlsFiles(take), ...bitnamiUsers(take), ...jaasFile(variables.KAFKA_OPTS)];
+  const derived = providers.resolveAll(
+    new Map([...tlsFiles(take), ...bitnamiUsers(take), ...jaasFile(variables.KAFKA_OPTS)]),
+  );
 
   const isUnknown = (name: string): boolean => properties.has(name) && !isKnownSetting(name);
   const ignored = names.filter((name) => isUnknown(settingName(name)));
+  for (const name of ignored) {
+    const problem = ignoredSecurityProblem(settingName(name), variables[name] ?? '');
+    if (problem !== undefined) throw new ExitError(USAGE, `ottla: cannot use ${name}: ${problem}`);
+  }
   if (ignored.length > 0) {
     log.warn('variables are ignored, because Kafka 4 has no such settings', { variables: ignored });
   }
@@ -158,9 +174,20 @@ function jaasFile(javaOptions = ''): Properties {
       // Only PLAIN has its users in this file.
       const login = modules.find((one) => one.includes('PlainLoginModule')) ?? modules[0] ?? '';
       const prefix = listener === undefined ? '' : `listener.name.${listener}.`;
-      return [`${prefix}sasl.jaas.config`, login.trim()];
+      return [`${prefix}sasl.jaas.config`, withSystemProperties(login.trim(), javaOptions)];
     }),
   );
+}
+
+/** In a JAAS file, Java replaces `${name}` with the value of the option `-Dname=value`. */
+function withSystemProperties(login: string, javaOptions: string): string {
+  const options = javaOptions.matchAll(/(?:^|\s)-D([^\s=]+)=(\S*)/g);
+  const values = new Map([...options].map(([, name, value]) => [name, value]));
+  return login.replace(/\$\{([^{}:]+)\}/g, (all, name: string) => {
+    const value = values.get(name);
+    if (value !== undefined) return value.replace(/["\\]/g, '\\$&');
+    throw new ExitError(USAGE, `ottla: the JAAS file has ${all}: add -D${name}=… to KAFKA_OPTS.`);
+  });
 }
 
 function readFile(variable: string, path: string): string {

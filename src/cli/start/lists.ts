@@ -25,7 +25,8 @@ export function setEndpoints(
   else properties.set(setting, texts.join(','));
 }
 
-export const isLoopback = (host: string): boolean => /^(localhost|127\.[\d.]+|::1)$/i.test(host);
+export const isLoopback = (host: string): boolean =>
+  /^(localhost|(::ffff:)?127\.[\d.]+|[0:]*:0*1)$/i.test(host);
 
 /** Whether the node has only one of the two roles, or there are several controllers. */
 export const hasOtherNodes = (properties: Properties): boolean =>

@@ -6,8 +6,10 @@ import { resolve } from 'node:path';
 import { folderProperties } from '../../broker/format/existing-folder';
 import { singleNodeProperties, withInternalListeners } from '../../broker/sole-node';
 import type { TopicOptions } from '../../embed/topics';
+import { nodeFiles } from '../../platform/node';
 import { nodeDisk } from '../../platform/node-disk';
 import type { Logger } from '../../platform/platform';
+import { ConfigProviders } from '../../settings/config-providers';
 import { isKnownSetting, type Properties } from '../../settings/settings';
 import { type StartOptions, settingsOf, topicsOf, wholeNumber } from '../commands/start-options';
 import { ExitError, USAGE } from '../output';
@@ -26,29 +28,45 @@ const ALTERNATIVES = [
   ['inter.broker.listener.name', 'security.inter.broker.protocol'],
 ];
 
-/** The properties and the topics to create. The file can also be a docker-compose file. */
+interface NodeSetup {
+  /** Without placeholders. */
+  readonly properties: Properties;
+  readonly topics: TopicOptions[];
+  /** The environment of the node. With a docker-compose file, it is that of the service. */
+  readonly variables: NodeJS.ProcessEnv;
+}
+
+/** The file can also be a docker-compose file. */
 export async function nodeSetup(
   options: StartOptions,
   shell: NodeJS.ProcessEnv,
   log: Logger,
-): Promise<{ properties: Properties; topics: TopicOptions[] }> {
+): Promise<NodeSetup> {
   const { file = '', ...flags } = options;
   if (!/\.ya?ml$/i.test(file)) {
     const properties = await propertiesOf(options, shell, log);
-    return { properties, topics: topicsToCreate(options, shell) };
+    return { properties, topics: topicsToCreate(options, shell), variables: shell };
   }
   const {
+    asPublished,
     onLocalhost,
     readComposeFile,
   }: typeof import('./compose-file') = require('./compose-file');
   const service = readComposeFile(file, shell);
   const variables = { ...service.variables, ...(flags.env === true ? shell : {}) };
-  const { properties, topics } = await nodeSetup({ ...flags, env: true }, variables, log);
+  const withEnv = { ...flags, env: true };
+  const properties = await propertiesOf(withEnv, variables, log, (outside, inContainer) =>
+    asPublished(outside, inContainer, service, log),
+  );
   const keepsHosts =
     (flags.host ?? flags['advertised-host']) !== undefined ||
     flags.set?.some((pair) => /^(advertised\.)?listeners=/.test(pair)) ||
     hasOtherNodes(properties);
-  return { properties: keepsHosts ? properties : onLocalhost(properties, service), topics };
+  return {
+    properties: keepsHosts ? properties : onLocalhost(properties, service),
+    topics: topicsToCreate(withEnv, variables),
+    variables,
+  };
 }
 
 function topicsToCreate(options: StartOptions, variables: NodeJS.ProcessEnv): TopicOptions[] {
@@ -59,11 +77,15 @@ function topicsToCreate(options: StartOptions, variables: NodeJS.ProcessEnv): To
   return [...new Map(all.map((one) => [one.topic, one])).values()];
 }
 
+/** Changes the settings from the environment, before `--set` and the flags override them. */
+type Adapt = (outside: Properties, inContainer: Properties) => Properties;
+
 /** Rejects with an ExitError or OperatorError that says which option or setting is wrong. */
 export async function propertiesOf(
   options: StartOptions,
   variables: NodeJS.ProcessEnv,
   log: Logger,
+  adapt: Adapt = (outside) => outside,
 ): Promise<Properties> {
   if (options.memory === true && options.data !== undefined) {
     throw new ExitError(USAGE, 'ottla: --data and --memory cannot be used together.');
@@ -71,9 +93,7 @@ export async function propertiesOf(
   if (options.memory === true && options.durable === true) {
     throw new ExitError(USAGE, 'ottla: --durable and --memory cannot be used together.');
   }
-  const file = options.file === undefined ? new Map() : fileProperties(options.file);
-  const existing = options.env === true ? await withEnvironment(file, variables, log) : file;
-  const set = settingsOf(options.set ?? []);
+  const { file, existing, set } = await readSources(options, variables, log, adapt);
   const given = merge(existing, set, flagProperties(options));
   // A complete file means the same as it does for Kafka.
   const isComplete = file.has('process.roles') || hasOtherNodes(existing);
@@ -125,14 +145,33 @@ function fileProperties(file: string): Properties {
   throw new ExitError(USAGE, linesToDelete(file));
 }
 
-function withEnvironment(
-  file: Properties,
+/** Without placeholders. `existing` is the file with the environment, if `--env` asks for it. */
+async function readSources(
+  options: StartOptions,
   variables: NodeJS.ProcessEnv,
   log: Logger,
-): Promise<Properties> {
+  adapt: Adapt,
+): Promise<Record<'file' | 'existing' | 'set', Properties>> {
+  const inFile = options.file === undefined ? new Map() : fileProperties(options.file);
+  const inSet = settingsOf(options.set ?? []);
+  // One source can define a provider that another one uses.
+  const all = merge(
+    inFile,
+    options.env === true ? environmentSettings(variables) : new Map(),
+    inSet,
+  );
+  const providers = new ConfigProviders(all, { files: nodeFiles, variables });
+  const [file, set] = [providers.resolveAll(inFile), providers.resolveAll(inSet)];
+  if (options.env !== true) return { file, existing: file, set };
   const { readEnvironment }: typeof import('./environment') = require('./environment');
   const { outsideContainer }: typeof import('./outside-container') = require('./outside-container');
-  return outsideContainer(merge(file, readEnvironment(variables, file, log)), log);
+  const inContainer = merge(file, readEnvironment(variables, file, providers, log));
+  return { file, existing: adapt(await outsideContainer(inContainer, log), inContainer), set };
+}
+
+function environmentSettings(variables: NodeJS.ProcessEnv): Properties {
+  const { variablesAsSettings }: typeof import('./environment') = require('./environment');
+  return variablesAsSettings(variables);
 }
 
 function flagProperties({ 'node-id': nodeId, memory, data, durable }: StartOptions): Properties {

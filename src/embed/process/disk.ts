@@ -35,6 +35,7 @@ export function processDisk(disk: Disk, nodeProcess: VirtualProcess): Disk {
     readFile: (path) => ifAlive(() => disk.readFile(path)),
     list: (path) => ifAlive(() => disk.list(path)),
     makeFolder: (path) => ifAlive(() => disk.makeFolder(path)),
+    makePrivate: (path) => ifAlive(() => disk.makePrivate?.(path) ?? true),
     rename: (from, to) => ifAlive(() => disk.rename(from, to)),
     remove: (path) => ifAlive(() => disk.remove(path)),
     removeFolder: (path) => ifAlive(() => disk.removeFolder(path)),

@@ -20,6 +20,7 @@ export function processPlatform(
     random: base.random,
     disk: processDisk(base.disk, nodeProcess),
     files: base.files,
+    variables: base.variables,
     network: new ProcessNetwork(base.network, nodeProcess, networkPartitions.seenFrom(nodeId)),
     offload: processOffload(base.offload, nodeProcess),
     log: createLogger(base.log.log, clock, base.log.levels).with({ nodeId }),

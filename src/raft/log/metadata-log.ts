@@ -71,9 +71,20 @@ export class MetadataLog {
     });
     const log = openMetadataLog(platform, context, folder, path, metadataLogSettings(settings));
     const opened = new MetadataLog(platform, context, folder, path, log);
+    opened.#makePrivate();
     opened.#settleSnapshots();
     await log.flush();
     return opened;
+  }
+
+  /** The records contain SCRAM credentials, delegation tokens and dynamic passwords. */
+  #makePrivate(): void {
+    const { disk, log } = this.#platform;
+    for (const path of [this.path, `${this.#folder.path}/${LEGACY_BOOTSTRAP_FILE}`]) {
+      if (!disk.exists(path) || disk.makePrivate?.(path) !== false) continue;
+      const fix = 'let the user of this process own it';
+      log.warn('other users may be able to read the secrets in the metadata', { path, fix });
+    }
   }
 
   /** The log as the core needs it to start. */

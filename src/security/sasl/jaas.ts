@@ -5,7 +5,7 @@
 import { OperatorError } from '../../base/operator-error';
 
 export interface LoginModule {
-  /** The Java class without its package, for example `PlainLoginModule`. */
+  /** The Java class. Kafka's own have no package here, for example `PlainLoginModule`. */
   readonly name: string;
   readonly options: ReadonlyMap<string, string>;
 }
@@ -71,7 +71,7 @@ function takeModule(rest: Token[], invalid: (why: string) => Error): LoginModule
     options.set(key.text, value.text);
   }
   if (rest.shift() === undefined) throw invalid('the semicolon at the end is missing');
-  return { name: module.text.slice(module.text.lastIndexOf('.') + 1), options };
+  return { name: module.text.replace(/^org\.apache\.kafka\.(\w+\.)*/, ''), options };
 }
 
 function tokenize(text: string): Token[] {

@@ -20,7 +20,7 @@ export function plain({ listener, settings }: SaslContext): SaslMechanism {
     }
     const { name, options } = parseJaasConfig(setting, text, 'PlainLoginModule');
     if (name === 'PlainLoginModule') return options;
-    throw new OperatorError(`${setting} has the login module ${name}: use PlainLoginModule.`);
+    throw new OperatorError(`${setting} has another login module: use Kafka's PlainLoginModule.`);
   };
   readPasswords();
   return { createServer: () => new PlainServer(readPasswords(), setting) };

@@ -57,13 +57,7 @@ export class SaslListener {
           `not have: set sasl.enabled.mechanisms to some of ${[...MECHANISMS.keys()].join(', ')}.`,
       );
     }
-    const { listener, logger } = this.context;
     const settings = this.context.settings.ofMechanism(name);
-    const handler = settings.get('sasl.server.callback.handler.class');
-    if (name !== 'OAUTHBEARER' && handler?.startsWith('org.apache.kafka.') === false) {
-      const event = 'sasl.server.callback.handler.class has no effect: ottla runs no Java classes';
-      logger.warn(event, { listener, mechanism: name, handler });
-    }
     const mechanism = create({ ...this.context, settings });
     this.#created.set(name, mechanism);
     return mechanism;

@@ -36,6 +36,8 @@ export interface SaslContext {
   readonly disk: Pick<Disk, 'readFile'>;
   readonly network: Pick<Network, 'download'>;
   readonly logger: Logger;
+  /** The mechanism is created only to check proposed settings, so it must not use the network. */
+  readonly isTrial?: boolean;
   /** The current metadata image. */
   image(): MetadataImage;
 }

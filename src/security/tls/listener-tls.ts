@@ -103,7 +103,12 @@ export class ListenerTls {
   #read(allSettings: Settings): Material {
     const { name, protocol } = this.listener;
     const settings = allSettings.ofListener(name);
-    const context = { listener: name, settings, files: this.platform.files };
+    const context = {
+      listener: name,
+      settings,
+      files: { readFile: (path: string) => this.#readStore(path) },
+      isExplained: (path: string) => allSettings.limits.isOwnStore(path),
+    };
     // First, so that a file that changes now is read again by the next `reload`.
     const hash = this.#hash(settings);
     const entry = readKeyStore(context);
@@ -137,13 +142,17 @@ export class ListenerTls {
     };
   }
 
+  #readStore(path: string): Buffer {
+    return this.settings.limits.readStore(path, this.platform.files);
+  }
+
   #hash(settings: ScopedSettings): string {
     const hash = createHash('sha256');
     for (const name of READ) hash.update(`${JSON.stringify(settings.get(name))}\n`);
     for (const name of ['ssl.keystore.location', 'ssl.truststore.location'] as const) {
       const location = settings.get(name);
       try {
-        if (location !== null) hash.update(this.platform.files.readFile(location));
+        if (location !== null) hash.update(this.#readStore(location));
       } catch {
         // `#read` throws an error with a better message.
         return '';

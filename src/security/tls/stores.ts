@@ -15,18 +15,21 @@ export interface StoreContext {
   /** For error messages. A client has none. */
   readonly listener?: string;
   readonly settings: ScopedSettings;
-  readonly files: Files;
+  readonly files: Pick<Files, 'readFile'>;
+  /** Whether errors may say why this file cannot be used. By default, they may. */
+  readonly isExplained?: (location: string) => boolean;
 }
 
 /** Undefined if the listener has no key store. Throws OperatorError. */
-export function readKeyStore({ listener, settings, files }: StoreContext): KeyEntry | undefined {
+export function readKeyStore(context: StoreContext): KeyEntry | undefined {
+  const { settings } = context;
   const location = settings.get('ssl.keystore.location');
   const keyText = settings.get('ssl.keystore.key');
   const chainText = settings.get('ssl.keystore.certificate.chain');
   const store = settings.get('ssl.keystore.password') ?? undefined;
   const key = settings.get('ssl.key.password') ?? undefined;
   const isPem = settings.get('ssl.keystore.type').toUpperCase() === 'PEM';
-  const refuse = refusal(listener);
+  const refuse = refusal(context);
   if (location === null && keyText === null && chainText === null) {
     if (store === undefined) return undefined;
     throw refuse('ssl.keystore.password is set, but ssl.keystore.location is not');
@@ -44,8 +47,7 @@ export function readKeyStore({ listener, settings, files }: StoreContext): KeyEn
     throw refuse('set ssl.keystore.location or ssl.keystore.key, not both');
   }
   if (!isPem && store === undefined) throw refuse('ssl.keystore.password is missing');
-  return refuse.unlessValid(`the key store ${location}`, () => {
-    const bytes = files.readFile(location);
+  return refuse.unlessValidFile('key store', location, (bytes) => {
     if (isPem) return pemEntry(bytes.toString(), bytes.toString(), key);
     checkType(settings.get('ssl.keystore.type'));
     const [entry] = readJavaStore(bytes, { store, key }).keys();
@@ -55,16 +57,13 @@ export function readKeyStore({ listener, settings, files }: StoreContext): KeyEn
 }
 
 /** Undefined if the listener has no trust store: then the usual public CAs are trusted. */
-export function readTrustStore({
-  listener,
-  settings,
-  files,
-}: StoreContext): readonly X509Certificate[] | undefined {
+export function readTrustStore(context: StoreContext): readonly X509Certificate[] | undefined {
+  const { settings } = context;
   const location = settings.get('ssl.truststore.location');
   const text = settings.get('ssl.truststore.certificates');
   const store = settings.get('ssl.truststore.password') ?? undefined;
   const isPem = settings.get('ssl.truststore.type').toUpperCase() === 'PEM';
-  const refuse = refusal(listener);
+  const refuse = refusal(context);
   if (isPem && store !== undefined) {
     throw refuse('a PEM trust store has no password: remove ssl.truststore.password');
   }
@@ -79,8 +78,7 @@ export function readTrustStore({
     if (store === undefined) return undefined;
     throw refuse('ssl.truststore.password is set, but ssl.truststore.location is not');
   }
-  return refuse.unlessValid(`the trust store ${location}`, () => {
-    const bytes = files.readFile(location);
+  return refuse.unlessValidFile('trust store', location, (bytes) => {
     if (isPem) return pemCertificates(bytes.toString());
     checkType(settings.get('ssl.truststore.type'));
     const { trusted } = readJavaStore(bytes, { store, key: undefined });
@@ -89,18 +87,29 @@ export function readTrustStore({
   });
 }
 
-function refusal(listener: string | undefined) {
+/** The same for all causes, so that a client learns nothing about the files of this machine. */
+const UNEXPLAINED =
+  'it is missing, invalid or has another password, or it is neither in the folder of a store in ' +
+  'the properties nor in ottla.dynamic.allowed.paths';
+
+function refusal({ listener, files, isExplained }: StoreContext) {
   const owner = listener === undefined ? 'the client' : `the listener ${listener}`;
   const refuse = (what: string): OperatorError =>
     new OperatorError(`The TLS settings of ${owner} are wrong: ${what}.`);
-  const unlessValid = <T>(source: string, read: () => T): T => {
+  const unlessValid = <T>(source: string, read: () => T, explain = problemOf): T => {
     try {
       return read();
     } catch (error) {
-      throw refuse(`${source} cannot be used, because ${problemOf(error)}`);
+      throw refuse(`${source} cannot be used, because ${explain(error)}`);
     }
   };
-  return Object.assign(refuse, { unlessValid });
+  const unlessValidFile = <T>(kind: string, location: string, parse: (bytes: Buffer) => T): T =>
+    unlessValid(
+      `the ${kind} ${location}`,
+      () => parse(files.readFile(location)),
+      isExplained?.(location) === false ? () => UNEXPLAINED : problemOf,
+    );
+  return Object.assign(refuse, { unlessValid, unlessValidFile });
 }
 
 /** In words that help more than those of the libraries. */

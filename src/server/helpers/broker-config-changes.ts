@@ -1,16 +1,18 @@
 /**
- * The checks that a broker makes before it sends changed settings of brokers to the controller:
- * whether they can change while brokers run, and whether a broker can work with the new values.
+ * The checks for changed settings of brokers, on every listener: whether they can change while
+ * brokers run, whether they are safe, and whether this node can work with the new values.
  */
 
 import { changedList } from '../../controller/requests/alter-configs';
 import { type ErrorCode, Errors } from '../../protocol/errors';
 import { BROKER_SETTINGS } from '../../settings/broker-settings';
+import { findBrokerSetting } from '../../settings/broker-synonyms';
 import { cordonProblem, folderList } from '../../settings/cordoned-folders';
 import { isSettingProblem, parseSetting } from '../../settings/definition';
+import { unsafeDynamicProblem } from '../../settings/dynamic-limits';
 import { listenerPrefix, settingOfListener } from '../../settings/listener-settings';
-import { Settings } from '../../settings/settings';
 import type { Services } from '../services';
+import type { Session } from '../session';
 import { bucketsFor, inKafkaOrder } from './kafka-order';
 
 export interface BrokerConfigChange {
@@ -32,10 +34,14 @@ const SUBTRACT = 3;
 
 type Texts = ReadonlyMap<string, string>;
 
-/** An empty name stands for all brokers. */
+/**
+ * An empty name stands for all brokers. Only a controller accepts changes for other nodes. It does
+ * not know their properties and files, so each node checks these again when it applies the changes.
+ */
 export function brokerConfigError(
   name: string,
   changes: readonly BrokerConfigChange[],
+  { listenerType, isForwarded }: Session,
   services: Services,
 ): ConfigError | undefined {
   const { nodeId } = services;
@@ -43,7 +49,8 @@ export function brokerConfigError(
   if (isOneBroker && !/^[+-]?[0-9]+$/.test(name)) {
     return invalidRequest(`Node id must be an integer, but it is: ${name}`);
   }
-  if (isOneBroker && Number(name) !== nodeId) {
+  const isForOther = isOneBroker && Number(name) !== nodeId;
+  if (isForOther && listenerType !== 'controller') {
     return invalidRequest(`Unexpected broker id, expected ${nodeId}, but received ${name}`);
   }
   const operationError = changes.map(errorOfOperation).find((error) => error !== undefined);
@@ -51,8 +58,23 @@ export function brokerConfigError(
   const isIncremental = changes.some(({ configOperation }) => configOperation !== undefined);
   const existing = isIncremental ? validSettings(name, services) : new Map<string, string>();
   const all = changed(existing, changes);
-  const message = updateProblem(all, isOneBroker) ?? workingProblem(all, isOneBroker, services);
+  let message = updateProblem(all, isOneBroker);
+  // A broker that forwards a request has compared it with its own properties and files.
+  if (!isForwarded) {
+    message ??= isForOther
+      ? otherNodeProblem(name, all, services)
+      : workingProblem(all, new Set(changes.map((change) => change.name)), isOneBroker, services);
+  }
   return message === undefined ? undefined : invalidRequest(message);
+}
+
+/** A controller knows the listeners of another node from its registration. */
+function otherNodeProblem(name: string, all: Texts, { image }: Services): string | undefined {
+  const id = Number(name);
+  const nodes = [image().broker(id), image().controllers.get(id)];
+  const listeners = nodes.flatMap((node) => node?.endpoints ?? []).map((one) => one.name);
+  const before = image().configOf({ type: 'broker', name });
+  return fixedListenerProblem(all, (name) => before.get(name) === all.get(name), listeners);
 }
 
 function errorOfOperation({
@@ -125,10 +147,8 @@ function updateProblem(settings: Texts, isOneBroker: boolean): string | undefine
     );
   }
   for (const [name, value] of settings) {
-    const definition = BROKER_SETTINGS.get(settingOfListener(name) ?? name);
-    if (definition?.update === undefined) continue;
-    const parsed = parseSetting(definition, value);
-    if (isSettingProblem(parsed)) return parsed.message;
+    const problem = unsafeDynamicProblem(name, value) ?? valueProblem(name, value);
+    if (problem !== undefined) return problem;
   }
   const ofOneBroker = isOneBroker ? [] : names.filter(isPerBroker);
   if (ofOneBroker.length === 0) return undefined;
@@ -136,6 +156,15 @@ function updateProblem(settings: Texts, isOneBroker: boolean): string | undefine
     'Cannot update these configs at default cluster level, broker id must be specified: ' +
     listOf(ofOneBroker)
   );
+}
+
+function valueProblem(name: string, value: string): string | undefined {
+  const definition = findBrokerSetting(name);
+  if (definition === undefined) return undefined;
+  const parsed = parseSetting(definition, value);
+  if (isSettingProblem(parsed)) return parsed.message;
+  const isLimit = ['max.connections', 'max.connection.creation.rate'].includes(definition.name);
+  return isLimit && parsed === 0 ? `Invalid ${definition.name} ${value}` : undefined;
 }
 
 /** The only settings of single listeners that can be the same for all brokers. */
@@ -169,9 +198,10 @@ const THREADS = [
   'remote.log.reader.threads',
 ];
 
-/** Why this broker could not work with the new settings. */
+/** Why this node could not work with the new settings. `requested` are those in the request. */
 function workingProblem(
   changes: Texts,
+  requested: ReadonlySet<string>,
   isOneBroker: boolean,
   { image, nodeId, settings, listeners }: Services,
 ): string | undefined {
@@ -183,20 +213,20 @@ function workingProblem(
     ofBroker.get(name) ?? ofCluster.get(name) ?? settings.staticText(name) ?? '';
   const before = (name: string): string =>
     settings.currentText(name) ?? settings.staticText(name) ?? '';
-  const next = new Settings(settings.properties);
-  next.applyDynamic(ofBroker, ofCluster);
+  // A comparison with a password in the properties would let the client guess it.
+  const stored = image().configOf({ type: 'broker', name: isOneBroker ? String(nodeId) : '' });
+  const isUnchanged = (name: string): boolean =>
+    stored.get(name) === after(name) ||
+    (findBrokerSetting(name)?.type !== 'password' && before(name) === after(name));
+  const next = settings.withDynamic(ofBroker, ofCluster);
+  for (const [name, problem] of next.refusedDynamic) if (requested.has(name)) return problem;
+  const open = settings.get('listeners').map((listener) => listener.split(':')[0] ?? '');
   const listenerProblem =
-    listeners.problemOf(next) ??
-    fixedListenerProblem(changes, (name) => before(name) === after(name), next);
+    listeners.problemOf(next) ?? fixedListenerProblem(changes, isUnchanged, open);
   if (listenerProblem !== undefined) return listenerProblem;
   for (const name of THREADS) {
     const problem = threadsProblem(name, Number(before(name)), Number(after(name)));
     if (problem !== undefined) return problem;
-  }
-  for (const name of changes.keys()) {
-    const limit = settingOfListener(name) ?? name;
-    const isLimit = limit === 'max.connections' || limit === 'max.connection.creation.rate';
-    if (isLimit && Number(after(name)) <= 0) return `Invalid ${limit} ${after(name)}`;
   }
   const hasOverrides = after('max.connections.per.ip.overrides').trim() !== '';
   if (Number(after('max.connections.per.ip')) === 0 && !hasOverrides) {
@@ -215,10 +245,9 @@ function workingProblem(
 function fixedListenerProblem(
   changes: Texts,
   isUnchanged: (name: string) => boolean,
-  settings: Settings,
+  listeners: readonly string[],
 ): string | undefined {
-  for (const listener of settings.get('listeners')) {
-    const [name = ''] = listener.trim().split(':');
+  for (const name of listeners) {
     const isFixed = [...changes.keys()].some((setting) => {
       const ofListener = settingOfListener(setting) ?? '';
       const canChange = ONLY_FOR_LISTENERS.has(ofListener) || LISTENER_LIMITS.includes(ofListener);

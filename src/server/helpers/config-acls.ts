@@ -1,5 +1,4 @@
 /** Which ACLs protect settings: those of the topic or group, and otherwise those of the cluster. */
-import { splitDuplicates } from '../../controller/requests/duplicates';
 import { type ResourceType, resourceTypeOf } from '../../metadata/image/config-resources';
 import { type AclOperation, CLUSTER, type Resource } from '../../security/authorizer/operations';
 import type { Session } from '../session';
@@ -24,29 +23,4 @@ export function configAclError(
   const resource = protectedBy(type, resourceName);
   if (session.isAllowed(operation, resource)) return undefined;
   return type === 'topic' || type === 'group' ? ACL_ERRORS[type] : ACL_ERRORS.cluster;
-}
-
-/**
- * Calls `alter` with the resources whose settings the client may change. Returns the responses for
- * all of them.
- */
-export async function alterAllowed<R extends RequestedResource, Response>(
-  resources: readonly R[],
-  session: Session,
-  alter: (allowed: readonly R[]) => Promise<readonly Response[]>,
-) {
-  const keyOf = (resource: R) => `${resource.resourceType}:${resource.resourceName}`;
-  const denied = new Map(
-    splitDuplicates(resources, keyOf).unique.flatMap((resource) => {
-      const error = configAclError('alterConfigs', resource, session);
-      return error === undefined ? [] : [[resource, error]];
-    }),
-  );
-  const responses = await alter(resources.filter((resource) => !denied.has(resource)));
-  const errors = Array.from(denied, ([{ resourceType, resourceName }, error]) => ({
-    ...error,
-    resourceType,
-    resourceName,
-  }));
-  return [...responses, ...errors];
 }

@@ -1,6 +1,7 @@
 /**
- * Changes settings: a broker checks the request and the settings of brokers, and changes its own
- * log levels. It sends the rest to the controller.
+ * Changes settings, in the same way on the listeners of brokers and controllers: the node checks
+ * the request and the settings of brokers, and changes its own log levels. The rest goes to the
+ * active controller.
  */
 
 import { resourceTypeOf } from '../../metadata/image/config-resources';
@@ -90,11 +91,14 @@ function outcomeHere<R extends ConfigResourceChange>(
   if (type === undefined || type === 'brokerLogger') {
     return invalidRequest(`Unknown resource type ${resourceType}`);
   }
-  if (type !== 'broker') return undefined;
+  if (type !== 'broker') {
+    const isAtController = session.listenerType === 'controller';
+    return isAtController ? configAclError('alterConfigs', resource, session) : undefined;
+  }
   // The ACL comes first, because the checks read files that the client names.
   return (
     configAclError('alterConfigs', resource, session) ??
-    brokerConfigError(resourceName, configs, services)
+    brokerConfigError(resourceName, configs, session, services)
   );
 }
 

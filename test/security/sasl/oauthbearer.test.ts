@@ -253,10 +253,6 @@ describe('the settings', () => {
     [/must start with https:/, { ...SIGNED, [`${PREFIX}.jwks.endpoint.url`]: 'keys.json' }],
     [/no usable keys/, { ...SIGNED, [`${PREFIX}.jwks.endpoint.url`]: 'file:///keys.json' }],
     [/is org.example.Own, which/, { 'sasl.server.callback.handler.class': 'org.example.Own' }],
-    [
-      /is org.example.Own, which/,
-      { ...SIGNED, [`${PREFIX}.jwt.validator.class`]: 'org.example.Own' },
-    ],
   ])('are checked at the start: %s', (message, properties) => {
     expect(() => oauthBearer(world(properties))).toThrow(message);
   });

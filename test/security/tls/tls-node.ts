@@ -1,4 +1,5 @@
 /** A node with a TLS listener on a real port, whose certificates are in files of the test. */
+import { resolve } from 'node:path';
 import { type ConnectionOptions, connect as connectTls, type TLSSocket } from 'node:tls';
 import type { KafkaNode } from '../../../src/broker/node';
 import { singleNodeProperties, withInternalListeners } from '../../../src/broker/sole-node';
@@ -43,7 +44,7 @@ export class TlsNode {
         }),
       ]),
     );
-    const platform = { ...real, disk: memoryDisk(), files: { readFile }, log };
+    const platform = { ...real, disk: memoryDisk(), files: { readFile, realPath: resolve }, log };
     this.#node = await startNode({ platform, properties, localHost: () => 'localhost' });
   }
 

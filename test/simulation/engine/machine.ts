@@ -86,13 +86,15 @@ export class Machine {
       wallSkewMs: () => this.#wallSkewMs,
     });
     const traits = { chance: this.#chance, syncUs };
-    this.#disk = new SimulatedDisk(this.#simulation, life, this.#machineDisk, traits);
+    const disk = new SimulatedDisk(this.#simulation, life, this.#machineDisk, traits);
+    this.#disk = disk;
     this.#life = life;
     const platform = {
       clock,
       random: this.#simulation.stream(`${this.name} random ${this.#lives}`),
       disk: this.#disk,
-      files: this.#disk,
+      files: { readFile: (path: string) => disk.readFile(path), realPath: (path: string) => path },
+      variables: {},
       network: this.#networks.of(life),
       offload: this.#offload(life, chance),
       log: createLogger(log.log, clock),

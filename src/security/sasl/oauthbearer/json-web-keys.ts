@@ -14,7 +14,7 @@ import { errorMessage, systemErrorCode } from '../../../base/system-error';
 import { after, type MonotonicMs, monotonicMs } from '../../../base/times';
 import type { SaslContext } from '../sasl-server';
 import { loadJose } from './load-jose';
-import { invalidToken } from './token-validator';
+import { invalidToken, parseSecretJson } from './token-validator';
 
 const LIMITS = { maxBytes: 1024 * 1024, timeoutMs: 10_000 };
 
@@ -40,7 +40,7 @@ export class JsonWebKeys {
       throw invalid('but it must start with https:, http: or file:');
     }
     if (!this.#isFile) {
-      this.#refresh();
+      if (context.isTrial !== true) this.#refresh();
       return;
     }
     try {
@@ -123,7 +123,7 @@ export class JsonWebKeys {
 }
 
 function parse(file: Buffer): JSONWebKeySet {
-  const parsed = JSON.parse(file.toString()) as Partial<JSONWebKeySet> | null;
+  const parsed = parseSecretJson(file) as Partial<JSONWebKeySet> | null;
   if (!Array.isArray(parsed?.keys)) throw new Error('it is not a JSON Web Key Set');
   return parsed as JSONWebKeySet;
 }

@@ -14,9 +14,6 @@ import { JsonWebKeys } from './json-web-keys';
 import { loadJose } from './load-jose';
 import { invalidToken, type TokenValidator, type ValidToken } from './token-validator';
 
-/** Kafka's classes that verify signatures, without their packages. */
-const VALIDATOR_CLASSES = ['DefaultJwtValidator', 'BrokerJwtValidator'];
-
 /** Throws an OperatorError if a setting is missing. */
 export function signedTokens(context: SaslContext): TokenValidator {
   const { clock, settings } = context;
@@ -67,13 +64,6 @@ function checkSettings({ listener, settings, logger }: SaslContext): void {
       `The listener ${listener} needs ${setting} to ${why}` +
         `${optOut === undefined ? '.' : `. To accept any, set ${optOut} to true.`}`,
     );
-  const validatorClass = settings.get('sasl.oauthbearer.jwt.validator.class');
-  if (!VALIDATOR_CLASSES.includes(validatorClass.slice(validatorClass.lastIndexOf('.') + 1))) {
-    throw new OperatorError(
-      `sasl.oauthbearer.jwt.validator.class is ${validatorClass}, which ottla does not have: ` +
-        'remove the setting.',
-    );
-  }
   if (settings.get('sasl.oauthbearer.jwks.endpoint.url') === null) {
     throw required('sasl.oauthbearer.jwks.endpoint.url', 'verify the signatures of tokens');
   }

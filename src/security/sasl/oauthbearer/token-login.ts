@@ -5,12 +5,15 @@
 import { fileURLToPath } from 'node:url';
 import { OperatorError } from '../../../base/operator-error';
 import { errorMessage } from '../../../base/system-error';
-import { clientWallMs, type Platform } from '../../../platform/platform';
+import { clientWallMs, type Files, type Platform } from '../../../platform/platform';
 import type { ScopedSettings } from '../../../settings/listener-settings';
 import type { SaslClient } from '../sasl-client';
 import { loadJose } from './load-jose';
+import { parseSecretJson } from './token-validator';
 
-export type TokenPlatform = Pick<Platform, 'clock' | 'network' | 'files'>;
+export interface TokenPlatform extends Pick<Platform, 'clock' | 'network'> {
+  readonly files: Pick<Files, 'readFile'>;
+}
 type Options = ReadonlyMap<string, string>;
 type TokenSource = () => string | Promise<string>;
 
@@ -100,7 +103,7 @@ function providerTokens(
   return async () => {
     try {
       const body = await network.download(url, { ...LIMITS, post: { headers, body: `${form}` } });
-      const token: unknown = JSON.parse(body.toString())?.access_token;
+      const token: unknown = (parseSecretJson(body) as { access_token?: unknown })?.access_token;
       if (typeof token === 'string') return token;
       throw new Error('the response has no access_token');
     } catch (error) {

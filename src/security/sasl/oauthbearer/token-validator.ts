@@ -23,3 +23,12 @@ export function invalidToken(reason: string, fix: string, neededScope?: string):
       : `{"status":"insufficient_scope", "scope":"${neededScope}"}`;
   return new SaslError(reason, { fix, clientMessage });
 }
+
+/** Like `JSON.parse`, whose errors quote the text. */
+export function parseSecretJson(bytes: Buffer): unknown {
+  try {
+    return JSON.parse(bytes.toString());
+  } catch {
+    throw new Error('it is not JSON');
+  }
+}

@@ -4,7 +4,6 @@
  */
 import { AlterConfigs } from '../../../protocol/apis/alter-configs';
 import { serve } from '../../handler';
-import { alterAllowed } from '../../helpers/config-acls';
 import { type ConfigResourceResult, changeConfigs } from '../../helpers/config-changes';
 
 export const alterConfigs = serve({
@@ -18,20 +17,15 @@ export const alterConfigs = serve({
   async handle(request, context, services) {
     const { controller } = services;
     const { session } = context;
-    if (session.listenerType === 'controller') {
-      const allowed = await alterAllowed(request.resources, session, async (resources) => {
-        const changes = { ...request, resources };
-        return (await controller.handleLocally(AlterConfigs, changes, context)).responses;
-      });
-      return { responses: allowed };
-    }
     const responses = await changeConfigs(
       request.resources,
       session,
       services,
       async (resources) => {
         const changed = { ...request, resources };
-        const response = await controller.send(AlterConfigs, changed, context, services);
+        const response = await (session.listenerType === 'controller'
+          ? controller.handleLocally(AlterConfigs, changed, context)
+          : controller.send(AlterConfigs, changed, context, services));
         return response.responses as readonly ConfigResourceResult[];
       },
     );

@@ -3,11 +3,9 @@
  * client-metrics subscriptions. The active controller validates and stores them. Log levels
  * (KIP-412) apply only to this node, until it restarts.
  */
-import { RESOURCE_TYPES } from '../../../metadata/image/config-resources';
 import { IncrementalAlterConfigs } from '../../../protocol/apis/incremental-alter-configs';
 import { serve } from '../../handler';
 import { changeLoggerLevels } from '../../helpers/broker-loggers';
-import { alterAllowed } from '../../helpers/config-acls';
 import { type ConfigResourceResult, changeConfigs } from '../../helpers/config-changes';
 
 export const incrementalAlterConfigs = serve({
@@ -23,26 +21,15 @@ export const incrementalAlterConfigs = serve({
   async handle(request, context, services) {
     const { controller } = services;
     const { session } = context;
-    if (session.listenerType === 'controller') {
-      const loggers = request.resources.filter(isLogger).map((resource) => ({
-        ...resource,
-        ...changeLoggerLevels(resource, request.validateOnly, session, services),
-      }));
-      const others = request.resources.filter((resource) => !isLogger(resource));
-      const allowed = await alterAllowed(others, session, async (resources) => {
-        const changes = { ...request, resources };
-        return (await controller.handleLocally(IncrementalAlterConfigs, changes, context))
-          .responses;
-      });
-      return { responses: [...allowed, ...loggers] };
-    }
     const responses = await changeConfigs(
       request.resources,
       session,
       services,
       async (resources) => {
         const changed = { ...request, resources };
-        const response = await controller.send(IncrementalAlterConfigs, changed, context, services);
+        const response = await (session.listenerType === 'controller'
+          ? controller.handleLocally(IncrementalAlterConfigs, changed, context)
+          : controller.send(IncrementalAlterConfigs, changed, context, services));
         return response.responses as readonly ConfigResourceResult[];
       },
       (resource) => changeLoggerLevels(resource, request.validateOnly, session, services),
@@ -50,6 +37,3 @@ export const incrementalAlterConfigs = serve({
     return { responses };
   },
 });
-
-const isLogger = ({ resourceType }: { readonly resourceType: number }): boolean =>
-  resourceType === RESOURCE_TYPES.brokerLogger;

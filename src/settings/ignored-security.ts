@@ -1,0 +1,135 @@
+/**
+ * Finds settings that the operator relies on for security, and that would have no effect: Java
+ * classes that ottla cannot run, and protections whose names are slightly wrong.
+ */
+import { editDistance } from '../base/closest';
+import { findBrokerSetting } from './broker-synonyms';
+import { settingOfListener } from './listener-settings';
+
+const kafka = (...names: readonly string[]): string[] =>
+  names.map((name) => `org.apache.kafka.common.security.${name}`);
+/** Kafka 3 had these classes in the package `secured`. */
+const oauth = (name: string): string[] =>
+  kafka(`oauthbearer.${name}`, `oauthbearer.secured.${name}`);
+
+/** Settings that replace a part of Kafka's security, and the values that say what ottla does. */
+const BUILT_IN = new Map<string, readonly string[]>([
+  ['alter.config.policy.class.name', []],
+  ['client.quota.callback.class', []],
+  ['create.topic.policy.class.name', []],
+  ['principal.builder.class', kafka('authenticator.DefaultKafkaPrincipalBuilder')],
+  [
+    'sasl.client.callback.handler.class',
+    kafka(
+      'authenticator.SaslClientCallbackHandler',
+      'oauthbearer.internals.OAuthBearerSaslClientCallbackHandler',
+    ),
+  ],
+  [
+    'sasl.login.callback.handler.class',
+    [
+      ...oauth('OAuthBearerLoginCallbackHandler'),
+      ...kafka('oauthbearer.internals.unsecured.OAuthBearerUnsecuredLoginCallbackHandler'),
+    ],
+  ],
+  [
+    'sasl.login.class',
+    kafka('authenticator.DefaultLogin', 'oauthbearer.internals.OAuthBearerRefreshingLogin'),
+  ],
+  ['sasl.oauthbearer.assertion.file', []],
+  ['sasl.oauthbearer.assertion.private.key.file', []],
+  [
+    'sasl.oauthbearer.jwt.retriever.class',
+    kafka(
+      'oauthbearer.DefaultJwtRetriever',
+      'oauthbearer.ClientCredentialsJwtRetriever',
+      'oauthbearer.FileJwtRetriever',
+    ),
+  ],
+  [
+    'sasl.oauthbearer.jwt.validator.class',
+    kafka('oauthbearer.DefaultJwtValidator', 'oauthbearer.BrokerJwtValidator'),
+  ],
+  [
+    'sasl.server.callback.handler.class',
+    [
+      ...oauth('OAuthBearerValidatorCallbackHandler'),
+      ...kafka(
+        'oauthbearer.internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler',
+        'plain.internals.PlainServerCallbackHandler',
+        'scram.internals.ScramServerCallbackHandler',
+      ),
+    ],
+  ],
+  ['security.providers', []],
+  ['ssl.engine.factory.class', kafka('ssl.DefaultSslEngineFactory')],
+  ['ssl.keymanager.algorithm', ['SunX509', 'NewSunX509', 'PKIX']],
+  ['ssl.provider', ['SunJSSE']],
+  ['ssl.trustmanager.algorithm', ['PKIX', 'SunPKIX', 'SunX509', 'X509', 'X.509']],
+]);
+
+/** Without these, a node starts and accepts more than the operator wants. */
+const PROTECTIONS = [
+  ...BUILT_IN.keys(),
+  'authorizer.class.name',
+  'connections.max.reauth.ms',
+  'listener.security.protocol.map',
+  'sasl.enabled.mechanisms',
+  'sasl.oauthbearer.expected.audience',
+  'sasl.oauthbearer.expected.issuer',
+  'sasl.oauthbearer.jwks.endpoint.url',
+  'ssl.cipher.suites',
+  'ssl.client.auth',
+  'ssl.enabled.protocols',
+  'ssl.principal.mapping.rules',
+  'ssl.truststore.certificates',
+  'ssl.truststore.location',
+];
+/** Names from other products: Bitnami's image, Strimzi's and Confluent's plug-ins. */
+const OTHER_PROTECTIONS = /^(tls\.(.+\.)?client\.auth|authorizer\.class|ldap\..+|broker\.users)$/;
+const MOST_TYPING_ERRORS = 2;
+
+/** Why a node must not run with this setting; undefined if it can. */
+export function ignoredSecurityProblem(name: string, text: string): string | undefined {
+  const value = text.trim();
+  if (value === '') return undefined;
+  const setting = settingOfListener(name) ?? name;
+  const builtIn = BUILT_IN.get(setting);
+  if (builtIn !== undefined) {
+    if (builtIn.some((known) => known.toLowerCase() === value.toLowerCase())) return undefined;
+    return (
+      `${name} is ${value}, which ottla does not have. A node must not run without a protection ` +
+      'that you rely on: remove the setting if you do not need it.'
+    );
+  }
+  const fix = findBrokerSetting(name) ? prefixFix(name, setting) : nameFix(name, setting);
+  return fix && `${name} would have no effect, but it is meant to protect the node: ${fix}.`;
+}
+
+function nameFix(name: string, setting: string): string | undefined {
+  if (OTHER_PROTECTIONS.test(name)) return "use Kafka's settings (docs/security.md) instead";
+  const lower = setting.toLowerCase();
+  // The name can have a mechanism in front, or the rest of a listener's name with dots.
+  const isMeant = (known: string): boolean =>
+    [lower, ...(name === setting ? [] : [lower.slice(lower.indexOf('.') + 1)])].some(
+      (typed) =>
+        Math.abs(typed.length - known.length) <= MOST_TYPING_ERRORS &&
+        editDistance(typed, known) <= MOST_TYPING_ERRORS,
+    ) ||
+    (/^listeners?\./i.test(name) && lower.endsWith(`.${known}`));
+  const meant = PROTECTIONS.find(isMeant);
+  return meant && `write ${meant}, or listener.name.<listener>.${meant}`;
+}
+
+/** As in Kafka, only some prefixes have an effect. */
+function prefixFix(name: string, setting: string): string | undefined {
+  if (name === setting || !PROTECTIONS.includes(setting)) return undefined;
+  if (!/^(ssl|sasl|connections)\./.test(setting)) return `write ${setting} without a prefix`;
+  if (name !== name.toLowerCase()) return 'write its name in lower case';
+  const mechanism = name.slice(0, -setting.length - 1).split('.')[3];
+  const isOfMechanism = !setting.startsWith('ssl.') && setting !== 'sasl.enabled.mechanisms';
+  if (mechanism === undefined || (isOfMechanism && MECHANISM.test(mechanism))) return undefined;
+  return `write listener.name.<listener>.${setting}. In a variable, __ stands for _`;
+}
+
+const MECHANISM = /^(plain|scram-sha-(256|512)|oauthbearer|gssapi)$/;

@@ -1,0 +1,177 @@
+// biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are Kafka's placeholders
+import { mkdirSync, symlinkSync } from 'node:fs';
+import { clientOf } from '../../src/cli/admin/run';
+import { clientAccess } from '../../src/cli/client-files';
+import { nodeSetup } from '../../src/cli/start/properties';
+import { startBroker, startCluster } from '../../src/index';
+import { nodeFiles, nodePlatform } from '../../src/platform/node';
+import { resolvePlaceholders } from '../../src/settings/config-providers';
+import { Workplace } from '../cli/command';
+
+const place = new Workplace();
+const platform = nodePlatform({ keepsProcessAlive: false });
+beforeAll(() => {
+  for (const folder of ['allowed', 'allowed-not']) mkdirSync(place.path(folder));
+  place.write('allowed/secrets.properties', 'admin=hunter2\nwith\\:colon=${env:PASSWORD}');
+  place.write('allowed/admin', 'hunter2\n');
+  place.write('allowed-not/admin', 'admin=hunter2');
+  symlinkSync(place.path('allowed-not/admin'), place.path('allowed/out'));
+  symlinkSync(place.path('allowed/admin'), place.path('allowed/in'));
+  process.env.OTTLA_TEST_PASSWORD = 'hunter2';
+});
+afterAll(() => {
+  delete process.env.OTTLA_TEST_PASSWORD;
+  return place.end();
+});
+
+const PACKAGE = 'org.apache.kafka.common.config.provider';
+const ENV = {
+  'config.providers': 'env',
+  'config.providers.env.class': `${PACKAGE}.EnvVarConfigProvider`,
+};
+const ALL = {
+  ...ENV,
+  'config.providers': 'env, file,dir',
+  'config.providers.env.param.allowlist.pattern': 'PASS.*',
+  'config.providers.file.class': `${PACKAGE}.FileConfigProvider`,
+  'config.providers.file.param.allowed.paths': place.path('allowed'),
+  'config.providers.dir.class': `${PACKAGE}.DirectoryConfigProvider`,
+  'config.providers.dir.param.allowed.paths': place.path('allowed'),
+};
+const SECRET = 'delegation.token.secret.key';
+const variables = { PASSWORD: 'hunter2', MY_PASSWORD: 'hunter2' };
+
+/** `@` stands for the temporary folder. */
+function resolved(text: string, more: object = {}, name = SECRET): string | undefined {
+  const given = { ...ALL, ...more, [name]: text.replaceAll('@', place.folder) };
+  const sources = { files: nodeFiles, variables };
+  return resolvePlaceholders(new Map(Object.entries(given)), sources).get(name);
+}
+
+test.each([
+  ['a ${env:PASSWORD} b ${env:PASSWORD}', 'a hunter2 b hunter2'],
+  ['${file:@/allowed/secrets.properties:admin}', 'hunter2'],
+  ['${file:@/allowed/secrets.properties:with:colon}', '${env:PASSWORD}'],
+  ['${dir:@/allowed:admin}', 'hunter2\n'],
+  ['${dir:@/allowed:in}', 'hunter2\n'],
+  ['$1 ${name} {a:b}', '$1 ${name} {a:b}'],
+])('%s becomes %j', (text, value) => {
+  expect(resolved(text)).toBe(value);
+});
+
+test.each([
+  ['${env:PASSPORT}', 'set this environment variable'],
+  ['${env:toString}', 'set this environment variable'],
+  ['${env:MY_PASSWORD}', 'allowlist.pattern'],
+  ['${env:path:PASSWORD}', 'colon'],
+  ['${vault:PASSWORD}', 'missing in config.providers'],
+  ['${env:PASSWORD', 'incomplete or nested'],
+  ['${env:${env:PASSWORD}}', 'incomplete or nested'],
+  ['${file:@/allowed/secrets.properties:constructor}', 'no such key'],
+  ['${file:@/allowed/missing:admin}', 'inside allowed.paths'],
+  ['${file:@/allowed-not/admin:admin}', 'inside allowed.paths'],
+  ['${file:@/allowed/../allowed-not/admin:admin}', 'inside allowed.paths'],
+  ['${file:@/allowed/out:admin}', 'inside allowed.paths'],
+  ['${dir:@/allowed:out}', 'inside allowed.paths'],
+  ['${dir:@/allowed:..}', 'inside allowed.paths'],
+  ['${dir:@/allowed:../allowed-not/admin}', 'the name of a file'],
+])('%s never becomes a password', (text, reason) => {
+  expect(() => resolved(text)).toThrow(reason);
+});
+
+test.each([
+  [{ 'config.providers': 'env,vault' }, 'config.providers.vault.class is not set'],
+  [{ 'config.providers.env.class': 'com.example.EnvVarConfigProvider' }, 'is com.example'],
+  [{ 'config.providers.dir.param.allowed.path': '/' }, 'the only parameter is'],
+  [{ 'config.providers.dir.param.allowed.paths': 'relative' }, 'absolute path that exists'],
+  [{ 'config.providers.env.param.allowlist.pattern': '(' }, 'allowlist.pattern is invalid'],
+])('the definition %j is an error', (more, reason) => {
+  expect(() => resolved('text', more)).toThrow(reason);
+});
+
+test('the error for an invalid value shows the placeholder instead of the value', () => {
+  expect(() => resolved('${env:PASSWORD}', {}, 'num.partitions')).toThrow(
+    /^The value of \$\{env:PASSWORD\} is not valid for num.partitions: correct it.$/,
+  );
+});
+
+describe('every source of settings', () => {
+  const lines = (settings: object) => Object.entries(settings).map((pair) => pair.join('='));
+  const file = (name: string, text: string): string => {
+    place.write(name, text);
+    return place.path(name);
+  };
+  const setup = async (options: object, shell: NodeJS.ProcessEnv = {}) =>
+    (await nodeSetup(options, { ...variables, ...shell }, platform.log)).properties;
+  const IMAGE = {
+    KAFKA_CONFIG_PROVIDERS: 'env',
+    KAFKA_CONFIG_PROVIDERS_ENV_CLASS: ENV['config.providers.env.class'],
+  };
+
+  test('a file and --set can use the providers of each other, also for listeners', async () => {
+    const text = `${lines(ENV)[0]}\nlisteners=PLAINTEXT://localhost:\${env:PORT}`;
+    const set = [lines(ENV)[1], `${SECRET}=\${env:PASSWORD}`];
+    const properties = await setup({ file: file('a.properties', text), set }, { PORT: '7' });
+    expect(properties.get(SECRET)).toBe('hunter2');
+    expect(properties.get('listeners')).toContain('PLAINTEXT://localhost:7');
+  });
+
+  test('--env replaces placeholders in settings, in lists of users and in the JAAS file', async () => {
+    const jaas = 'x.KafkaServer { PlainLoginModule required a="${pw}" b="${env:PASSWORD}"; };';
+    const option = `-Djava.security.auth.login.config=${file('jaas.conf', jaas)}`;
+    const shell = {
+      ...IMAGE,
+      PORT: '7',
+      KAFKA_LISTENERS: 'PLAINTEXT://localhost:${env:PORT}',
+      KAFKA_CLIENT_USERS: 'alice',
+      KAFKA_CLIENT_PASSWORDS: '${env:PASSWORD}',
+    };
+    const properties = await setup(
+      { env: true },
+      { ...shell, KAFKA_OPTS: `-Dpw=secret ${option}` },
+    );
+    expect([...properties.values()].join()).not.toContain('${');
+    expect(properties.get('ottla.format.add.scram')).toContain('password="hunter2"');
+    expect(properties.get('listener.name.x.sasl.jaas.config')).toContain('a="secret" b="hunter2"');
+    await expect(setup({ env: true }, { ...shell, KAFKA_OPTS: option })).rejects.toThrow('-Dpw=');
+  });
+
+  test('a compose file uses the variables of its service', async () => {
+    const environment = {
+      ...IMAGE,
+      PASSWORD: 'own',
+      KAFKA_DELEGATION_TOKEN_SECRET_KEY: '$${env:PASSWORD}',
+    };
+    const text = JSON.stringify({ services: { kafka: { image: 'apache/kafka', environment } } });
+    expect((await setup({ file: file('compose.yml', text) })).get(SECRET)).toBe('own');
+  });
+
+  test('--users-file uses the providers of the node', async () => {
+    const options = { 'users-file': file('users', 'alice=${env:OTTLA_TEST_PASSWORD}') };
+    const access = async (set: string[]) =>
+      clientAccess(options, await setup({ set }), platform, () => 'localhost');
+    expect((await access(lines(ENV)))?.passwords.get('alice')).toBe('hunter2');
+    await expect(access([])).rejects.toThrow('The password of alice has a placeholder');
+  });
+
+  test('the admin commands use the providers in --command-config', () => {
+    const client = (name: string) => {
+      const text = lines({ ...ENV, 'sasl.password': `\${env:${name}}` }).join('\n');
+      return clientOf({ commandConfig: file('client.properties', text) });
+    };
+    client('OTTLA_TEST_PASSWORD').close();
+    expect(() => client('MISSING')).toThrow('${env:MISSING} in sasl.password has no value');
+  });
+
+  test('startBroker and startCluster replace them in settings and users', async () => {
+    const users = { alice: '${env:OTTLA_TEST_PASSWORD}' };
+    const broker = await startBroker({ users, settings: ENV });
+    await broker.stop();
+    expect(broker.security.users).toEqual({ alice: 'hunter2' });
+    for (const start of [startBroker, startCluster]) {
+      await expect(start({ users })).rejects.toThrow('missing in config.providers');
+      const settings = { ...ENV, [SECRET]: '${env:MISSING}' };
+      await expect(start({ settings })).rejects.toThrow('has no value');
+    }
+  });
+});
