@@ -89,6 +89,22 @@ describe('log.dirs', () => {
   );
 });
 
+test('the files that the Explorer and the Finder leave in folders do no harm', async () => {
+  const { windows, start, restart } = setUp();
+  const browse = (folder: string): void => {
+    windows.disk.makeFolder(folder);
+    for (const name of ['.DS_Store', 'desktop.ini']) {
+      windows.disk.open(`${folder}/${name}`, 'create').close();
+    }
+  };
+  windows.disk.makeFolder(`${DATA}/System Volume Information`);
+  browse(DATA);
+  const node = await start();
+  await create(node, 'orders');
+  for (const name of ['orders-0', '__cluster_metadata-0']) browse(`${DATA}/${name}`);
+  await expectOwnRecords(await restart(node), 'orders');
+});
+
 describe('topics whose names differ only in upper and lower case', () => {
   test('keep their own records through deletions and restarts', async () => {
     const { start, restart, partitionsIn } = setUp();

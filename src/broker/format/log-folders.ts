@@ -147,8 +147,12 @@ export function isSingleNodeCluster(settings: Settings): boolean {
 const isFormatted = (disk: Disk, folder: string): boolean =>
   disk.exists(`${folder}/${META_PROPERTIES_FILE}`);
 
-/** Files that an unused folder can contain, for example after an interrupted format. */
-const NO_DATA: readonly string[] = ['.lock', 'lost+found', `${META_PROPERTIES_FILE}.tmp`];
+/** What an interrupted format leaves, and what Linux, macOS and Windows put on a new disk. */
+const NO_DATA: readonly string[] = [
+  ...['.lock', `${META_PROPERTIES_FILE}.tmp`, 'lost+found'],
+  ...['.DS_Store', '.fseventsd', '.Spotlight-V100', '.Trashes'],
+  ...['desktop.ini', 'Thumbs.db', '$RECYCLE.BIN', 'System Volume Information'],
+];
 
 function isEmpty(disk: Disk, folder: string): boolean {
   if (!disk.exists(folder)) return true;

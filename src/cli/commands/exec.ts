@@ -8,6 +8,7 @@ import { startBroker } from '../../embed/start-broker';
 import { startCluster } from '../../embed/start-cluster';
 import { ExitError, printError, reportCrash, USAGE } from '../output';
 import { ECHO_MS, STOP_SIGNALS } from '../signals';
+import { endWithChildren, spawnOnWindows } from '../windows-command';
 import { logLevelOf, START_OPTIONS, settingsOf, topicsOf, wholeNumber } from './start-options';
 
 /** Used by `parseArgs`, and by yargs for the help. */
@@ -82,23 +83,22 @@ function parseExec(args: readonly string[]) {
 
 /** Resolves with the exit code; 128 + the number of the signal if one ended the command. */
 function run([program = '', ...args]: readonly string[], env: NodeJS.ProcessEnv): Promise<number> {
-  const windows: typeof import('../windows-command') | undefined =
-    process.platform === 'win32' ? require('../windows-command') : undefined;
-  const signals = windows === undefined ? FORWARDED : STOP_SIGNALS;
+  const isWindows = process.platform === 'win32';
+  const signals = isWindows ? STOP_SIGNALS : FORWARDED;
   // A terminal sends Ctrl-C to the command too. A second SIGINT would interrupt its clean-up.
   const isFromTerminal = (signal: string): boolean =>
-    windows !== undefined || (signal === 'SIGINT' && isatty(0));
+    isWindows || (signal === 'SIGINT' && isatty(0));
   let interruptedAtMs: number | undefined;
   const forward = (signal: NodeJS.Signals): void => {
     if (isFromTerminal(signal)) {
       interruptedAtMs ??= Date.now();
       if (Date.now() - interruptedAtMs < ECHO_MS) return;
     }
-    if (windows === undefined) child.kill(signal);
-    else windows.endWithChildren(child);
+    if (isWindows) endWithChildren(child);
+    else child.kill(signal);
   };
   for (const signal of signals) process.on(signal, forward);
-  const start = windows?.spawnOnWindows ?? spawn;
+  const start = isWindows ? spawnOnWindows : spawn;
   const child = start(program, args, { stdio: 'inherit', env: { ...process.env, ...env } });
   return new Promise<number>((resolve, reject) => {
     child.on('error', (error) => {
