@@ -1,6 +1,7 @@
 /**
- * Runs tasks on one worker thread, which starts with the first task (24 ms, 8 MB) and ends when it
- * has been idle for a while. More threads would compete with the event loop for the CPU.
+ * Runs tasks on a worker thread, which starts with the first task (24 ms, 8 MB) and ends when it
+ * has been idle for a while. More threads would compete with the event loop for the CPU. So a
+ * second one helps only while the first is busy with a long task, which must not delay all others.
  */
 import type { Worker } from 'node:worker_threads';
 import { errorMessage } from '../base/system-error';
@@ -18,23 +19,37 @@ export interface NodeOffloadOptions {
 }
 
 const DEFAULT_IDLE_MS = 10_000;
+const MAX_THREADS = 2;
+/** A task is long if it takes more than this. */
+const LONG_TASK_MS = 20;
+/** Decompressed batches are freed only when V8 collects this space, so it is small. */
+const YOUNG_GENERATION_MB = 6;
 
 export function nodeOffload(clock: Pick<Clock, 'setTimer'>, options: NodeOffloadOptions): Offload {
   return new NodeOffload(clock, options);
 }
 
-interface Waiter {
+interface Job {
+  readonly request: OffloadRequest;
   resolve(output: unknown): void;
   reject(error: unknown): void;
+}
+
+interface Thread {
+  readonly worker: Worker;
+  /** Undefined while the thread is idle. */
+  job?: Job | undefined;
+  hasLongTask?: boolean;
+  /** Marks the task as long, or ends the idle thread. */
+  timer?: Timer;
 }
 
 class NodeOffload implements Offload {
   readonly #clock: Pick<Clock, 'setTimer'>;
   readonly #options: NodeOffloadOptions;
-  readonly #waiting = new Map<number, Waiter>();
-  #worker: Worker | undefined;
-  #idleTimer: Timer | undefined;
-  #lastId = 0;
+  /** Jobs that no thread has yet, oldest first. */
+  readonly #queue: Job[] = [];
+  #threads: Thread[] = [];
 
   constructor(clock: Pick<Clock, 'setTimer'>, options: NodeOffloadOptions) {
     this.#clock = clock;
@@ -42,60 +57,83 @@ class NodeOffload implements Offload {
   }
 
   run<Input, Output>(task: OffloadTask<Input, Output>, input: Input): Promise<Output> {
-    this.#idleTimer?.cancel();
-    this.#worker ??= this.#start();
-    const worker = this.#worker;
-    this.#lastId += 1;
-    const request: OffloadRequest = { id: this.#lastId, task: task.name, input };
     return new Promise((resolve, reject) => {
-      worker.postMessage(request);
-      this.#waiting.set(request.id, { resolve: resolve as Waiter['resolve'], reject });
-      worker.ref();
+      const request = { task: task.name, input };
+      this.#queue.push({ request, resolve: resolve as Job['resolve'], reject });
+      this.#assignJobs();
     });
   }
 
   async close(): Promise<void> {
-    this.#idleTimer?.cancel();
-    const worker = this.#worker;
-    this.#lose(new Error('offloading was closed'));
-    await worker?.terminate();
+    const error = new WorkerLostError('offloading was closed');
+    for (const job of this.#queue.splice(0)) job.reject(error);
+    await Promise.all(this.#threads.map((thread) => this.#end(thread, error)));
   }
 
-  #start(): Worker {
+  #assignJobs(): void {
+    while (this.#queue.length > 0) {
+      if (this.#threads.some(({ job, hasLongTask }) => job !== undefined && !hasLongTask)) return;
+      const idle = this.#threads.find(({ job }) => job === undefined);
+      if (idle === undefined && this.#threads.length === MAX_THREADS) return;
+      const job = this.#queue.shift() as Job;
+      try {
+        this.#assign(job, idle ?? this.#start());
+      } catch (error) {
+        job.reject(error);
+      }
+    }
+  }
+
+  #assign(job: Job, thread: Thread): void {
+    thread.worker.postMessage(job.request);
+    thread.worker.ref();
+    thread.job = job;
+    thread.hasLongTask = false;
+    thread.timer?.cancel();
+    thread.timer = this.#clock.setTimer(LONG_TASK_MS, () => {
+      thread.hasLongTask = true;
+      this.#assignJobs();
+    });
+  }
+
+  #start(): Thread {
     const { entry, execArgv = [] } = this.#options;
     const threads: typeof import('node:worker_threads') = require('node:worker_threads');
-    const worker = new threads.Worker(entry, { execArgv: [...execArgv] });
-    worker.on('message', (reply: OffloadReply) => this.#answer(reply));
-    worker.on('error', (error) => {
-      if (this.#worker === worker) this.#lose(error);
+    const worker = new threads.Worker(entry, {
+      execArgv: [...execArgv],
+      resourceLimits: { maxYoungGenerationSizeMb: YOUNG_GENERATION_MB },
     });
-    worker.on('exit', (code) => {
-      if (this.#worker === worker) this.#lose(new Error(`the worker ended with code ${code}`));
-    });
-    return worker;
+    worker.unref();
+    const thread: Thread = { worker };
+    const lose = (cause: unknown): void => {
+      if (!this.#threads.includes(thread)) return;
+      void this.#end(thread, new WorkerLostError(errorMessage(cause), { cause }));
+      this.#assignJobs();
+    };
+    worker.on('message', (reply: OffloadReply) => this.#answer(thread, reply));
+    worker.on('error', lose);
+    worker.on('exit', (code) => lose(new Error(`the worker ended with code ${code}`)));
+    this.#threads.push(thread);
+    return thread;
   }
 
-  #answer(reply: OffloadReply): void {
-    const waiter = this.#waiting.get(reply.id);
-    this.#waiting.delete(reply.id);
-    if ('error' in reply) waiter?.reject(reply.error);
-    else waiter?.resolve(reply.output);
-    if (this.#waiting.size > 0) return;
-    this.#worker?.unref();
+  #answer(thread: Thread, reply: OffloadReply): void {
+    if (!this.#threads.includes(thread)) return;
+    if ('error' in reply) thread.job?.reject(reply.error);
+    else thread.job?.resolve(reply.output);
+    thread.job = undefined;
+    thread.worker.unref();
+    thread.timer?.cancel();
     const idleMs = this.#options.idleMs ?? DEFAULT_IDLE_MS;
-    this.#idleTimer = this.#clock.setTimer(idleMs, () => {
-      const worker = this.#worker;
-      this.#worker = undefined;
-      void worker?.terminate();
-    });
+    thread.timer = this.#clock.setTimer(idleMs, () => void this.#end(thread));
+    this.#assignJobs();
   }
 
-  /** Rejects all running tasks. The next task starts a new thread. */
-  #lose(cause: unknown): void {
-    const error = new WorkerLostError(errorMessage(cause), { cause });
-    this.#worker = undefined;
-    const waiting = [...this.#waiting.values()];
-    this.#waiting.clear();
-    for (const waiter of waiting) waiter.reject(error);
+  /** Rejects the task of the thread, if it has one. */
+  #end(thread: Thread, error?: Error): Promise<unknown> {
+    this.#threads = this.#threads.filter((other) => other !== thread);
+    thread.timer?.cancel();
+    thread.job?.reject(error);
+    return thread.worker.terminate();
   }
 }

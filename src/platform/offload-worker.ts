@@ -4,28 +4,25 @@ import { invariant } from '../base/invariant';
 import type { OffloadTask } from './platform';
 
 export interface OffloadRequest {
-  readonly id: number;
   readonly task: string;
   readonly input: unknown;
 }
 
-export type OffloadReply =
-  | { readonly id: number; readonly output: unknown }
-  | { readonly id: number; readonly error: unknown };
+export type OffloadReply = { readonly output: unknown } | { readonly error: unknown };
 
 /** Runs the tasks that the main thread requests, one after another. */
 export function serveOffload(tasks: readonly OffloadTask<never, unknown>[]): void {
   const byName = new Map(tasks.map((task) => [task.name, task.work]));
   const port = parentPort;
   invariant(port !== null, 'serveOffload runs on a worker thread');
-  port.on('message', ({ id, task, input }: OffloadRequest) => {
+  port.on('message', ({ task, input }: OffloadRequest) => {
     let reply: OffloadReply;
     try {
       const work = byName.get(task);
       invariant(work !== undefined, `the worker serves the task ${task}`);
-      reply = { id, output: work(input as never) };
+      reply = { output: work(input as never) };
     } catch (error) {
-      reply = { id, error };
+      reply = { error };
     }
     port.postMessage(reply);
   });

@@ -15,6 +15,7 @@ const ENTRY = `
     { name: 'sum', work: (numbers) => numbers.reduce((sum, number) => sum + number, 0) },
     { name: 'fail', work: () => { throw new RangeError('too much'); } },
     { name: 'die', work: () => process.exit(3) },
+    { name: 'wait', work: (flag) => Atomics.wait(flag, 0, 0) },
     { name: 'thread', work: () => threadId },
   ]);
 `;
@@ -65,6 +66,8 @@ describe.each([
 });
 
 test('one thread runs all tasks, and is replaced after it was idle or died', async () => {
+  // An earlier task may have taken so long that a second thread has started.
+  await worker.close();
   const first = await worker.run(task('thread'), null);
   expect(await worker.run(task('thread'), null)).toBe(first);
   await expect(worker.run(task('die'), null)).rejects.toMatchObject({
@@ -77,6 +80,15 @@ test('one thread runs all tasks, and is replaced after it was idle or died', asy
     await nodeClock().sleep(150);
     return (await worker.run(task('thread'), null)) !== second;
   });
+});
+
+test('a long task does not delay the tasks after it', async () => {
+  const flag = new Int32Array(new SharedArrayBuffer(4));
+  const long = worker.run({ name: 'wait', work: (_: Int32Array) => undefined }, flag);
+  expect(await worker.run(SUM, [1, 2])).toBe(3);
+  Atomics.store(flag, 0, 1);
+  Atomics.notify(flag, 0);
+  await long;
 });
 
 test('an unknown task is rejected', async () => {
