@@ -24,6 +24,7 @@ import type { Log } from '../storage/log/log';
 import type { LogManager } from '../storage/log-manager';
 import { AlterPartitionManager } from './alter-partition-manager';
 import { AssignmentsManager } from './assignments-manager';
+import { Backlog } from './backlog';
 import type { ControllerLink } from './controller-requests';
 import type { BrokerLiveness } from './partition/leader-state';
 import { Partition, type PartitionContext } from './partition/partition';
@@ -69,6 +70,10 @@ export interface PartitionListener {
 export class ReplicaManager {
   /** By topic name, then by partition number. */
   readonly #topics = new Map<string, Map<number, Partition>>();
+  /** New partitions. Each is opened at the latest when someone asks for it. */
+  readonly #toOpen: Backlog;
+  /** The logs of removed partitions. */
+  readonly #toDelete: Backlog;
   readonly #listeners: PartitionListener[] = [];
   readonly #context: PartitionContext;
   readonly #alterPartitionManager: AlterPartitionManager;
@@ -89,6 +94,8 @@ export class ReplicaManager {
     const cluster = options.cluster ?? withoutCluster(clock);
     const { controller, brokerEpoch, leaderQuota, moveQuota } = cluster;
     const requestOptions = { nodeId, clock, logger, controller, brokerEpoch };
+    this.#toOpen = new Backlog(clock);
+    this.#toDelete = new Backlog(clock);
     this.#alterPartitionManager = new AlterPartitionManager(requestOptions);
     this.#assignmentsManager = new AssignmentsManager(requestOptions);
     this.#moves = new ReplicaMoves({
@@ -121,6 +128,9 @@ export class ReplicaManager {
   /** Stops all requests to the controller. */
   close(): void {
     this.#isClosed = true;
+    this.#toOpen.clear();
+    // The next start would keep them as stray logs.
+    this.#toDelete.runAll();
     this.#isrTimer?.cancel();
     this.#openTimer?.cancel();
     this.#alterPartitionManager.stop();
@@ -139,6 +149,8 @@ export class ReplicaManager {
 
   /** A partition with a replica on this broker, online or not. */
   get(topic: string, index: number): Partition | undefined {
+    const partition = this.#topics.get(topic)?.get(index);
+    if (partition !== undefined || !this.#toOpen.runNow(topic, index)) return partition;
     return this.#topics.get(topic)?.get(index);
   }
 
@@ -194,21 +206,31 @@ export class ReplicaManager {
     return this.#moves.futureOf(partition);
   }
 
-  *all(): IterableIterator<Partition> {
+  all(): IterableIterator<Partition> {
+    this.#toOpen.runAll();
+    return this.#opened();
+  }
+
+  *#opened(): IterableIterator<Partition> {
     for (const partitions of this.#topics.values()) yield* partitions.values();
   }
 
   /** The metadata image changed. */
   apply(image: MetadataImage, delta: MetadataDelta): void {
     this.#image = image;
+    this.#toOpen.beginChange();
+    this.#toDelete.beginChange();
     for (const topic of delta.deletedTopics.values()) this.#removeTopic(topic);
     const isFirstImage = this.#isFirstImage;
     this.#isFirstImage = false;
     if (isFirstImage) this.#setAsideStrayLogs(image);
     for (const { topic, partitions } of delta.topics.values()) {
       for (const index of partitions) {
-        const registration = topic.partitions.get(index);
-        if (registration !== undefined) this.#applyRegistration(topic, index, registration);
+        const isHere = topic.partitions.get(index)?.replicas.includes(this.options.nodeId);
+        const isNew = isHere === true && this.#topics.get(topic.name)?.has(index) !== true;
+        // No client waits for a broker that is starting.
+        if (!isNew || isFirstImage) this.#applyCurrent(topic.name, index);
+        else this.#toOpen.add(topic.name, index, () => this.#applyCurrent(topic.name, index));
       }
     }
     if (isFirstImage) this.#continueMoves();
@@ -250,15 +272,22 @@ export class ReplicaManager {
 
   /** A log folder failed. Its partitions respond with KAFKA_STORAGE_ERROR from now on. */
   folderFailed(path: string): void {
-    for (const partition of this.all()) {
+    for (const partition of this.#opened()) {
       if (partition.log?.folder.path !== path) continue;
       partition.goOffline();
       this.#notify('removed', partition);
     }
   }
 
+  /** If this runs in a later turn, the partition may have moved or been deleted. */
+  #applyCurrent(name: string, index: number): void {
+    const topic = this.#image?.topicByName(name);
+    const registration = topic?.partitions.get(index);
+    if (topic && registration) this.#applyRegistration(topic, index, registration);
+  }
+
   #applyRegistration(topic: Topic, index: number, registration: PartitionRegistration): void {
-    let partition = this.get(topic.name, index);
+    let partition = this.#topics.get(topic.name)?.get(index);
     if (partition !== undefined && partition.topicId !== topic.id) {
       this.#remove(partition);
       partition = undefined;
@@ -329,7 +358,7 @@ export class ReplicaManager {
       this.#isrTimer = undefined;
       const nowMs = clock.monotonicMs();
       let hasFollowers = false;
-      for (const partition of this.all()) {
+      for (const partition of this.#opened()) {
         const { leaderState } = partition;
         if (leaderState === undefined || leaderState.isr.size < 2) continue;
         hasFollowers = true;
@@ -360,6 +389,7 @@ export class ReplicaManager {
     registration: PartitionRegistration,
   ): Log | 'too-many-open-files' | undefined {
     const { logs, logger, nodeId } = this.options;
+    this.#toDelete.runNow(topic.name, index);
     let existing = logs.get(topic.name, index);
     // Logs of deleted topics with the same name, in folders that failed before the first image.
     while (existing !== undefined && existing.topicId !== topic.id) {
@@ -411,7 +441,11 @@ export class ReplicaManager {
     if (partitions?.size === 0) this.#topics.delete(topic);
     partition.goOffline();
     this.#notify('removed', partition);
-    if (log?.topicId !== topicId) return;
+    if (log?.topicId === topicId) this.#toDelete.add(topic, index, () => this.#deleteLog(log));
+  }
+
+  #deleteLog(log: Log): void {
+    const { topic, partition: index } = log;
     try {
       this.options.logs.delete(log);
     } catch (error) {

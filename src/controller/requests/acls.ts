@@ -26,6 +26,10 @@ type AclContent = Omit<Acl, 'id'>;
 
 /** The greatest number of ACLs that a request can delete. */
 const MAX_DELETED = 10_000;
+/** How often one request may compare a filter with an ACL. */
+const MAX_COMPARISONS = 2_000_000;
+/** The response lists an ACL once for each filter that matches it. */
+const MAX_LISTED = 2 * MAX_DELETED;
 
 /** ACLs that exist already are not created again, but that is no error. */
 export function createAcls(
@@ -102,12 +106,21 @@ export function deleteAcls(
   { filters }: RequestOf<typeof DeleteAcls>,
 ): ControllerResult<ResponseDraft<typeof DeleteAcls>> {
   const deletedIds = new Set<string>();
+  const candidatesOf = aclCandidates([...image.aclsById.values()]);
+  let comparisons = 0;
+  let listed = 0;
   const filterResults = filters.map((filter) => {
     const message = problemWithFilter(filter);
     if (message !== undefined) {
       return { ...rejected('INVALID_REQUEST', message), matchingAcls: [] };
     }
-    const matching = [...image.aclsById.values()].filter((acl) => matchesFilter(acl, filter));
+    const candidates = candidatesOf(filter);
+    comparisons += candidates.length;
+    if (comparisons > MAX_COMPARISONS || listed > MAX_LISTED) {
+      reject('INVALID_REQUEST', 'The filters need too much work. Send fewer at a time.');
+    }
+    const matching = candidates.filter((acl) => matchesFilter(acl, filter));
+    listed += matching.length;
     for (const { id } of matching) deletedIds.add(id);
     if (deletedIds.size > MAX_DELETED) {
       const tooMany = `Cannot remove more than ${MAX_DELETED} acls in a single delete operation.`;
@@ -123,6 +136,18 @@ export function deleteAcls(
     metadataRecord('RemoveAccessControlEntryRecord', 0, { id }),
   );
   return { records, response: { filterResults } };
+}
+
+/** Tools delete many ACLs with one filter for each, so such a filter must not visit all ACLs. */
+function aclCandidates(acls: readonly Acl[]): (filter: Filter) => readonly Acl[] {
+  const byName = new Map<string, Acl[]>();
+  for (const acl of acls) {
+    const others = byName.get(acl.resourceName);
+    if (others === undefined) byName.set(acl.resourceName, [acl]);
+    else others.push(acl);
+  }
+  return ({ resourceNameFilter: name, patternTypeFilter }) =>
+    name === null || patternTypeFilter === PATTERN_TYPES.match ? acls : (byName.get(name) ?? []);
 }
 
 function problemWithFilter(filter: Filter): string | undefined {

@@ -13,13 +13,14 @@ import {
   scramCredential,
 } from '../../security/sasl/scram-credentials';
 import type { ControllerContext, ControllerResult } from '../context';
-import { isRejected, type Rejected, rejected } from '../rejections';
+import { checkRecordCount, isRejected, type Rejected, rejected } from '../rejections';
 
 /** Each user can have one change per request. A user with an error is not changed. */
 export function alterUserScramCredentials(
   { image }: ControllerContext,
   { deletions, upsertions }: RequestOf<typeof AlterUserScramCredentials>,
 ): ControllerResult<ResponseDraft<typeof AlterUserScramCredentials>> {
+  checkRecordCount(deletions.length + upsertions.length);
   const records = new Map<string, MetadataRecord>();
   const errors = new Map<string, Rejected>();
   const change = (

@@ -32,9 +32,10 @@ export function createPartitions(
   for (const topic of unique) {
     const added = addPartitions(context, topic, now);
     if (!isRejected(added)) records.push(...added);
+    // Each topic can add as many partitions as the whole request may.
+    checkRecordCount(records.length);
     results.push({ name: topic.name, ...(isRejected(added) ? added : rejected('NONE')) });
   }
-  checkRecordCount(records.length);
   return { records: request.validateOnly ? [] : records, response: { results } };
 }
 

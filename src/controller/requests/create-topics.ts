@@ -35,6 +35,7 @@ import { splitDuplicates } from './duplicates';
 type Request = RequestOf<typeof CreateTopics>;
 type RequestedTopic = Request['topics'][number];
 type Result = ResponseDraft<typeof CreateTopics>['topics'][number];
+type Configs = NonNullable<Result['configs']>;
 
 /** The greatest number of partitions that a request can create. */
 const MAX_PARTITIONS_PER_REQUEST = 10_000;
@@ -49,16 +50,23 @@ export function createTopics(
   checkPartitionCount(context, topics);
   const records: MetadataRecord[] = [];
   const results: Result[] = [];
+  // This is most of the work for a topic, and the same for all that have no configs of their own.
+  let defaults: Configs | undefined;
+  const configsOf = (topic: RequestedTopic): Configs => {
+    if (topic.configs.length > 0) return effectiveConfigs(context, topic);
+    defaults ??= effectiveConfigs(context, topic);
+    return defaults;
+  };
   for (const topic of topics) {
-    const created = createTopic(context, topic, now);
+    const created = createTopic(context, topic, now, configsOf);
     if (isRejected(created)) {
       results.push({ name: topic.name, ...created, configs: [] });
       continue;
     }
     records.push(...created.records);
+    checkRecordCount(records.length);
     results.push(created.result);
   }
-  checkRecordCount(records.length);
   for (const name of duplicates) {
     results.push({ name, ...rejected('INVALID_REQUEST', 'Duplicate topic name.'), configs: [] });
   }
@@ -74,6 +82,7 @@ function createTopic(
   context: ControllerContext,
   topic: RequestedTopic,
   now: RequestNow,
+  configsOf: (topic: RequestedTopic) => Configs,
 ): { readonly records: readonly MetadataRecord[]; readonly result: Result } | Rejected {
   const { name } = topic;
   const error = validateName(context, name) ?? rejectNullConfigs(topic);
@@ -102,7 +111,7 @@ function createTopic(
       topicConfigErrorCode: Errors.NONE,
       numPartitions: partitions.length,
       replicationFactor: first.replicas.length,
-      configs: effectiveConfigs(context, topic),
+      configs: configsOf(topic),
     },
   };
 }
@@ -219,10 +228,7 @@ function manualPartitions(
 }
 
 /** The effective configs of the new topic, for the response (KIP-525). */
-function effectiveConfigs(
-  context: ControllerContext,
-  topic: RequestedTopic,
-): NonNullable<Result['configs']> {
+function effectiveConfigs(context: ControllerContext, topic: RequestedTopic): Configs {
   const own = new Map<string, string>();
   for (const { name, value } of topic.configs) if (value !== null) own.set(name, value);
   const layers = context.layersWith(own);

@@ -13,6 +13,8 @@ import { isInternalTopic, OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from './internal-t
 /** How long to wait for a new topic to appear in this node's image. */
 const TOPIC_TIMEOUT_MS = 1_000;
 const TOPIC_CHECK_INTERVAL_MS = 10;
+/** For more topics, Metadata responds as Kafka does for all new ones, and the client asks again. */
+const MAX_TOPICS_PER_REQUEST = 1000;
 /** In CreateTopics, this number lets the controller use its own setting (KIP-464). */
 const DEFAULT_OF_CONTROLLER = -1;
 
@@ -44,7 +46,7 @@ async function createWith(
   for (const name of names) {
     const topic = newTopic(name, services);
     if (typeof topic === 'number') errors.set(name, topic);
-    else topics.push(topic);
+    else if (topics.push(topic) === MAX_TOPICS_PER_REQUEST) break;
   }
   if (topics.length === 0) return errors;
   const timeoutMs = services.settings.get('request.timeout.ms');
