@@ -16,6 +16,7 @@ const SETTINGS: ValidationSettings = {
   timestampBeforeMaxMs: 2n ** 63n - 1n,
   timestampAfterMaxMs: 3_600_000n,
   maxDecompressedBytes: 128 * 1024 * 1024,
+  maxRecordBytes: Infinity,
 };
 
 /** Says one line for each record size. */

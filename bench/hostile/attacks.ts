@@ -241,6 +241,38 @@ export const KNOWN_ATTACKS: readonly Attack[] = [
     aim: request(apis.Produce, 7, () => produceOf(['gzip'], 3000, gzipBatchOf(1_000_000))),
   },
   {
+    name: 'Produce: 50 gzip batches of 16 MB each',
+    prepare: ({ client }) => createTopics(client, ['gzip'], 50),
+    aim: request(apis.Produce, 7, () => produceOf(['gzip'], 50, gzipBatchOf(16_000_000))),
+  },
+  {
+    name: 'CreateTopics: 9,999 partitions',
+    aim: request(apis.CreateTopics, 7, () => creationOf(['huge'], 9999)),
+  },
+  {
+    name: 'CreateTopics: 5,000 topics',
+    aim: request(apis.CreateTopics, 7, () =>
+      creationOf(
+        times(5000, (at) => `new-${at}`),
+        1,
+      ),
+    ),
+  },
+  {
+    name: 'DeleteTopics: 9,999 partitions',
+    async prepare({ client }) {
+      await createTopics(client, ['huge'], 9999);
+      await client.askAny(apis.ListOffsets, listOffsetsOf(['huge'], 9999));
+    },
+    aim: request(apis.DeleteTopics, 5, () => ({ topicNames: ['huge'], timeoutMs: 30_000 })),
+  },
+  {
+    name: 'Metadata: creates 5,000 topics',
+    aim: request(apis.Metadata, 9, () => ({
+      topics: times(5000, (at) => ({ name: `new-${at}` })),
+    })),
+  },
+  {
     name: 'CreateDelegationToken: a renewer name of 32,767 bytes',
     aim: request(
       apis.CreateDelegationToken,

@@ -2,9 +2,11 @@
 
 import { computeTargetsTask } from '../group/consumer/assignors/compute';
 import type { OffloadTask } from '../platform/platform';
+import { matchTask } from '../protocol/patterns';
 import { downConvertTask } from '../protocol/records/message-set';
 import { validateAppendTask } from '../protocol/records/validate';
 import { collectKeysTask, filterRecordsTask } from '../storage/cleaner/record-filter';
+import { findRecordTask } from '../storage/log/read';
 
 export const offloadTasks: readonly OffloadTask<never, unknown>[] = [
   computeTargetsTask,
@@ -12,6 +14,8 @@ export const offloadTasks: readonly OffloadTask<never, unknown>[] = [
   filterRecordsTask,
   validateAppendTask,
   downConvertTask,
+  findRecordTask,
+  matchTask,
 ];
 
 /** Undefined if ottla runs from its TypeScript sources. The tasks then run on the main thread. */

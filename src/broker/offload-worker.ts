@@ -1,7 +1,7 @@
 /** The program of the worker thread. */
 import { serveOffload } from '../platform/offload-worker';
-import { prepareZstd } from '../protocol/records/compression/zstd';
+import { prepareBoundedZstd } from '../protocol/records/compression/zstd';
 import { offloadTasks } from './offload-tasks';
 
 // Tasks wait in the thread's queue until it has loaded zstd.
-void prepareZstd().then(() => serveOffload(offloadTasks));
+void prepareBoundedZstd().then(() => serveOffload(offloadTasks));

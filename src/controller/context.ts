@@ -1,4 +1,5 @@
 /** What request handlers can read: the metadata, the sessions of brokers, and the settings. */
+
 import type { NodeId, Offset, Uuid } from '../base/ids';
 import type { Now } from '../machine/machine';
 import { ELIGIBLE_LEADER_REPLICAS_VERSION, supports } from '../metadata/features';
@@ -7,6 +8,7 @@ import type { MetadataImage } from '../metadata/image/image';
 import { DIRECTORY_MIGRATING, DIRECTORY_UNASSIGNED, type Topic } from '../metadata/image/topics';
 import type { MetadataRecord } from '../metadata/records/metadata-record';
 import type { ErrorName } from '../protocol/errors';
+import { PatternBudget } from '../protocol/patterns';
 import { type TopicSettingLayers, TopicSettings } from '../settings/topic-settings';
 import type { BrokerSessionChange, BrokerSessions } from './broker-sessions';
 import type { PartitionIndexes } from './partition-indexes';
@@ -103,6 +105,8 @@ interface Policy {
 export class ControllerContext {
   /** Cached by topic, because one request can change all partitions of a broker. */
   private readonly policies = new Map<string, Policy>();
+  /** For all regular expressions in the request. */
+  readonly patterns = new PatternBudget();
 
   constructor(
     readonly image: MetadataImage,

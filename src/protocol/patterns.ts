@@ -1,6 +1,7 @@
 /**
  * Regular expressions that clients send, in RE2 syntax. The time for a match grows only with the
- * length of the text and the size of the expression, and that size is limited here.
+ * length of the text and the size of the expression. A step, which is one character for one
+ * instruction, takes up to 40 ns. The size is limited here, and a `PatternBudget` limits the steps.
  */
 import { errorMessage } from '../base/system-error';
 import { ApiError, Errors } from './errors';
@@ -12,7 +13,18 @@ const UNICODE_CLASS_SIZE = 200;
 /** To ignore case in a range, RE2 visits each of its characters. There can be 100,000. */
 const FOLDED_RANGE_SIZE = 4_000;
 
+/** To compile takes about as long as a match against this many characters. */
+const COMPILE_STEPS = 300;
+/** The work with patterns that one request may do on the event loop. */
+const INLINE_STEPS = 2_000_000;
+/** One task of the worker thread has this many steps, or a single text. */
+const TASK_STEPS = 2_000_000;
+/** All steps of one request on the worker thread, and those for one text. */
+const OFFLOADED_STEPS = 500_000_000;
+const STEPS_PER_TEXT = 10_000_000;
+
 export interface Pattern {
+  readonly source: string;
   /** Whether the expression matches the whole text. */
   readonly matches: (text: string) => boolean;
   /** A match takes at most this many steps for each character. */
@@ -21,19 +33,91 @@ export interface Pattern {
 
 /** Throws an ApiError with INVALID_REGULAR_EXPRESSION. */
 export function compilePattern(pattern: string): Pattern {
-  if (pattern.length > MAX_LENGTH) throw invalid(`it is longer than ${MAX_LENGTH} characters`);
-  if (estimatedSize(pattern) > MAX_SIZE) {
-    throw invalid('it is too expensive. Use * or + instead of {n}, and fewer Unicode classes');
-  }
+  checkedSize(pattern);
   // Loaded when it is needed, because few clients send expressions.
   const { RE2JS }: typeof import('re2js') = require('re2js');
   try {
     const compiled = RE2JS.compile(pattern);
     // `testExact` builds an automaton. For hostile expressions that takes ten times as long.
-    return { matches: (text) => compiled.matcher(text).matches(), size: compiled.programSize() };
+    const matches = (text: string): boolean => compiled.matcher(text).matches();
+    return { source: pattern, matches, size: compiled.programSize() };
   } catch (error) {
     throw invalid(errorMessage(error));
   }
+}
+
+/**
+ * For a request that works with many patterns on the event loop. When the budget is used up, both
+ * methods throw an ApiError with INVALID_REGULAR_EXPRESSION.
+ */
+export class PatternBudget {
+  #stepsLeft = INLINE_STEPS;
+
+  compile(source: string): Pattern {
+    // Even the shortest pattern costs as much as one of ten instructions.
+    this.#spend(COMPILE_STEPS * (10 + checkedSize(source)));
+    return compilePattern(source);
+  }
+
+  matches(pattern: Pattern, text: string): boolean {
+    this.#spend(stepsOf(pattern, text));
+    return pattern.matches(text);
+  }
+
+  #spend(steps: number): void {
+    if (steps > this.#stepsLeft) throw tooCostly();
+    this.#stepsLeft -= steps;
+  }
+}
+
+interface MatchInput {
+  readonly source: string;
+  readonly texts: readonly string[];
+}
+
+/** Says for each text whether the pattern matches it. */
+export const matchTask = {
+  name: 'match-pattern',
+  work: ({ source, texts }: MatchInput): boolean[] => texts.map(compilePattern(source).matches),
+} as const;
+
+/**
+ * Says for each text whether it matches. `run` runs `matchTask` on the worker thread, with a part
+ * of the texts at a time. Throws INVALID_REGULAR_EXPRESSION at once if the work is too much.
+ */
+export async function matchAll(
+  pattern: Pattern,
+  texts: readonly string[],
+  run: (input: MatchInput) => Promise<readonly boolean[]>,
+): Promise<boolean[]> {
+  const parts: string[][] = [];
+  let allSteps = 0;
+  let partSteps = Infinity;
+  for (const text of texts) {
+    const steps = stepsOf(pattern, text);
+    allSteps += steps;
+    if (steps > STEPS_PER_TEXT || allSteps > OFFLOADED_STEPS) throw tooCostly();
+    if (partSteps + steps > TASK_STEPS) {
+      parts.push([]);
+      partSteps = 0;
+    }
+    parts.at(-1)?.push(text);
+    partSteps += steps;
+  }
+  const results: (readonly boolean[])[] = [];
+  for (const part of parts) results.push(await run({ source: pattern.source, texts: part }));
+  return results.flat();
+}
+
+const stepsOf = ({ size }: Pattern, text: string): number => size * (text.length + 1);
+
+const tooCostly = (): ApiError => invalid('it needs too much work. Use a shorter one');
+
+function checkedSize(pattern: string): number {
+  if (pattern.length > MAX_LENGTH) throw invalid(`it is longer than ${MAX_LENGTH} characters`);
+  const size = estimatedSize(pattern);
+  if (size <= MAX_SIZE) return size;
+  throw invalid('it is too expensive. Use * or + instead of {n}, and fewer Unicode classes');
 }
 
 /**

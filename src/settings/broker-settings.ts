@@ -12,6 +12,7 @@ import {
   between,
   type InheritedDefault,
   oneOf,
+  readList,
   type SettingDefinition,
   SettingsTable,
   type Synonym,
@@ -55,7 +56,7 @@ const connectionOverrides: ValidValues = {
   kind: 'custom',
   text: 'address:number,…',
   problem: (_name, value) =>
-    /^(\s*([^\s,]+:\d+)?\s*(,|$))*$/.test(String(value))
+    readList(String(value)).every((item) => /^(\S+:\d+)?$/.test(item))
       ? undefined
       : 'Write address:number, separated by commas',
 };
@@ -568,7 +569,7 @@ const ROWS = [
     { valid: connectionOverrides, update: 'cluster-wide' }),
   int('max.decompressed.message.bytes', '2147483639', 'medium',
     'The default for the topic setting `max.decompressed.message.bytes`.',
-    { valid: between(1, 2147483639), update: 'cluster-wide', isIgnored: true }),
+    { valid: between(1, 2147483639), update: 'cluster-wide' }),
   int('max.incremental.fetch.session.cache.slots', '1000', 'medium',
     'The most fetch sessions that the broker keeps.', { valid: atLeast(0) }),
   int('max.request.partition.size.limit', '2000', 'medium',

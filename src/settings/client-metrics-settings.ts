@@ -38,10 +38,14 @@ const MATCHED = new Set([
   'client_source_port',
 ]);
 
-/** Validates the settings that a subscription would have after a change. */
+/**
+ * Validates the settings that a subscription would have after a change. `patternProblem` says why a
+ * regular expression cannot be used, or returns undefined.
+ */
 export function validateClientMetricsSettings(
   subscription: string,
   overrides: ReadonlyMap<string, string>,
+  patternProblem: (pattern: string) => string | undefined,
 ): SettingProblem | undefined {
   if (subscription === '') return invalidRequest("Subscription name can't be empty");
   for (const name of overrides.keys()) {
@@ -51,7 +55,7 @@ export function validateClientMetricsSettings(
   }
   const values = CLIENT_METRICS_SETTINGS.parse(overrides);
   if (isSettingProblem(values)) return values;
-  return intervalProblem(values, overrides) ?? matchProblem(values);
+  return intervalProblem(values, overrides) ?? matchProblem(values, patternProblem);
 }
 
 function intervalProblem(
@@ -66,24 +70,19 @@ function intervalProblem(
   );
 }
 
-function matchProblem(values: SettingValues): SettingProblem | undefined {
+function matchProblem(
+  values: SettingValues,
+  patternProblem: (pattern: string) => string | undefined,
+): SettingProblem | undefined {
   for (const condition of values.get('match') as readonly string[]) {
-    const parts = condition.replace(/=+$/, '').split('=');
-    const [name = '', pattern = ''] = parts;
-    if (parts.length !== 2 || !MATCHED.has(name.trim()) || !isPattern(pattern.trim())) {
-      return invalidSetting(`Illegal client matching pattern: ${condition}`);
-    }
+    const [name = '', pattern = '', ...rest] = condition.split('=');
+    const illegal = `Illegal client matching pattern: ${condition}`;
+    const isPair = pattern !== '' && rest.every((part) => part === '');
+    if (!isPair || !MATCHED.has(name.trim())) return invalidSetting(illegal);
+    const problem = patternProblem(pattern.trim());
+    if (problem !== undefined) return invalidSetting(`${illegal}. ${problem}`);
   }
   return undefined;
-}
-
-function isPattern(text: string): boolean {
-  try {
-    return new RegExp(text) !== undefined;
-  } catch {
-    // A text can only make it throw a SyntaxError.
-    return false;
-  }
 }
 
 const invalidRequest = (message: string): SettingProblem => ({ error: 'INVALID_REQUEST', message });

@@ -361,7 +361,7 @@ function parseInteger(text: string, bits: bigint): number | bigint | undefined {
 /** Accepts what Java accepts, except hexadecimal numbers. */
 function parseDouble(text: string): number | undefined {
   if (/^[+-]?(NaN|Infinity)$/.test(text)) return Number(text.replace(/^[+-](?=NaN)/, ''));
-  if (!/^[+-]?([0-9]+\.?[0-9]*|\.[0-9]+)([eE][+-]?[0-9]+)?[fFdD]?$/.test(text)) return undefined;
+  if (!/^[+-]?([0-9]+(\.[0-9]*)?|\.[0-9]+)([eE][+-]?[0-9]+)?[fFdD]?$/.test(text)) return undefined;
   return Number(text.replace(/[fFdD]$/, ''));
 }
 

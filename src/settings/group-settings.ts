@@ -5,6 +5,7 @@ import {
   invalidSetting,
   isSettingProblem,
   oneOf,
+  readList,
   type SettingDefinition,
   type SettingProblem,
   SettingsTable,
@@ -184,7 +185,7 @@ function bounds(kind: string, rest: string): { name: string; min: string; max: s
 function duplicateTagProblem(group: ReadonlyMap<string, string>): SettingProblem | undefined {
   const name = 'streams.rack.aware.assignment.tags';
   const text = group.get(name)?.trim() ?? '';
-  const tags = text === '' ? [] : text.split(/\s*,\s*/);
+  const tags = readList(text);
   if (new Set(tags).size === tags.length) return undefined;
   return invalidSetting(`${name} must not contain duplicate tag keys.`);
 }
@@ -214,7 +215,7 @@ function assignorProblem(
   const name = 'streams.assignor.name';
   const chosen = values.get(name);
   if (chosen === undefined) return undefined;
-  const known = brokerValue('group.streams.assignors').split(/\s*,\s*/);
+  const known = readList(brokerValue('group.streams.assignors'));
   if (known.includes(String(chosen))) return undefined;
   return invalidSetting(
     `${name} '${String(chosen)}' is not a registered task assignor. ` +
@@ -234,7 +235,7 @@ function consumerAssignorProblem(
 ): SettingProblem | undefined {
   const chosen = values.get('consumer.assignor.name');
   if (chosen === undefined) return undefined;
-  const known = assignorNames(brokerValue('group.consumer.assignors').split(/\s*,\s*/));
+  const known = assignorNames(readList(brokerValue('group.consumer.assignors')));
   if (known.includes(String(chosen))) return undefined;
   return invalidSetting(`consumer.assignor.name must be one of: ${known.join(', ')}.`);
 }

@@ -75,8 +75,9 @@ const ROWS = [
     'The size of the largest record batch that producers can write, after compression.',
     { valid: atLeast(0) }),
   int('max.decompressed.message.bytes', defaultFromBroker('max.decompressed.message.bytes'),
-    'medium', 'The size of the largest record that producers can write, before compression.',
-    { valid: between(1, 2_147_483_639), isIgnored: true }),
+    'medium', 'The size of the largest record in a compressed batch, before compression. Larger ' +
+    'records are rejected, and stop compaction and lookups by timestamp.',
+    { valid: between(1, 2_147_483_639) }),
   int('index.interval.bytes', defaultFromBroker('log.index.interval.bytes'), 'medium',
     'How many bytes of records follow before the offset index gets its next entry.',
     { valid: atLeast(0) }),

@@ -28,6 +28,8 @@ export interface LogSettings {
   readonly maxCompactionLagMs: number;
   /** `delete.retention.ms` */
   readonly deleteRetentionMs: number;
+  /** `max.decompressed.message.bytes` */
+  readonly maxRecordBytes: number;
   /** `flush.messages`. With 1, a replica reports only records that are flushed. */
   readonly flushMessages: number;
   /** `flush.ms` */
@@ -54,6 +56,7 @@ export function logSettings(topic: TopicSettings): LogSettings {
     minCompactionLagMs: topic.get('min.compaction.lag.ms'),
     maxCompactionLagMs,
     deleteRetentionMs: topic.get('delete.retention.ms'),
+    maxRecordBytes: topic.get('max.decompressed.message.bytes'),
     flushMessages: topic.get('flush.messages'),
     flushMs: topic.get('flush.ms'),
     fileDeleteDelayMs: topic.get('file.delete.delay.ms'),

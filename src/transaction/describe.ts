@@ -15,13 +15,12 @@ export type ListedTransaction = Element<
   ResponseDraft<typeof ListTransactions>['transactionStates']
 >;
 
-/** An empty set, or undefined, matches all transactions. */
+/** An empty set matches all transactions. */
 export interface ListFilter {
   readonly statuses: ReadonlySet<string>;
   readonly producerIds: ReadonlySet<bigint>;
   /** Matches transactions that started longer ago than this; negative to match all. */
   readonly durationMs: bigint;
-  readonly matches: ((transactionalId: string) => boolean) | undefined;
 }
 
 /** While a transaction is ending, shows only the partitions without their marker. */
@@ -55,12 +54,11 @@ export const describeError = (
 });
 
 export function isListed(transaction: Transaction, filter: ListFilter, wallMs: WallMs): boolean {
-  const { statuses, producerIds, durationMs, matches } = filter;
+  const { statuses, producerIds, durationMs } = filter;
   if (producerIds.size > 0 && !producerIds.has(BigInt(transaction.producerId))) return false;
   if (statuses.size > 0 && !statuses.has(transaction.status)) return false;
   const runningMs = BigInt(wallMs - transaction.startedAtMs);
-  if (durationMs >= 0n && runningMs <= durationMs) return false;
-  return matches?.(transaction.transactionalId) ?? true;
+  return durationMs < 0n || runningMs > durationMs;
 }
 
 export const list = ({ transactionalId, producerId, status }: Transaction): ListedTransaction => ({

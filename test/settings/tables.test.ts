@@ -178,7 +178,9 @@ describe('group settings', () => {
 
 describe('client-metrics settings', () => {
   const check = (overrides: Record<string, string>, name = 'S'): unknown =>
-    validateClientMetricsSettings(name, new Map(Object.entries(overrides)));
+    validateClientMetricsSettings(name, new Map(Object.entries(overrides)), (pattern) =>
+      pattern === '(' ? 'It is invalid.' : undefined,
+    );
 
   test.each([
     [{ 'interval.ms': '99' }, 'INVALID_REQUEST'],

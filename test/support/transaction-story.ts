@@ -251,12 +251,11 @@ export class TransactionStory {
     this.#send(label, (ids, ticket, now) => ids.init(request, ticket, now), who);
   }
 
-  #list(label: string, { state, producer, longer, pattern }: Words['named']): void {
+  #list(label: string, { state, producer, longer }: Words['named']): void {
     const filter = {
       statuses: new Set(state === undefined ? [] : state.split(',')),
       producerIds: new Set(producer === undefined ? [] : [BigInt(producer)]),
       durationMs: longer === undefined ? -1n : BigInt(durationMs(longer)),
-      matches: pattern === undefined ? undefined : (id: string) => id.startsWith(pattern),
     };
     this.#send(label, (ids, ticket, now) => ids.list(filter, ticket, now));
   }

@@ -19,6 +19,7 @@ import {
 import type { RequestOf, ResponseDraft } from '../../protocol/api';
 import type { AlterConfigs } from '../../protocol/apis/alter-configs';
 import type { IncrementalAlterConfigs } from '../../protocol/apis/incremental-alter-configs';
+import { ApiError } from '../../protocol/errors';
 import { BROKER_SETTINGS } from '../../settings/broker-settings';
 import {
   CLIENT_METRICS_SETTINGS,
@@ -333,7 +334,11 @@ function validateResource(
     case 'broker':
       return validateBrokerName(resource.name);
     case 'clientMetrics':
-      return rejectedSetting(validateClientMetricsSettings(resource.name, all));
+      return rejectedSetting(
+        validateClientMetricsSettings(resource.name, all, (pattern) =>
+          patternProblem(context, pattern),
+        ),
+      );
     case 'group':
       if (resource.name === '') {
         return rejected('INVALID_REQUEST', 'Default group resources are not allowed.');
@@ -402,4 +407,14 @@ function configRecord(resource: ConfigResource, name: string, value: string | nu
     name,
     value,
   });
+}
+
+function patternProblem({ patterns }: ControllerContext, pattern: string): string | undefined {
+  try {
+    patterns.compile(pattern);
+    return undefined;
+  } catch (error) {
+    if (error instanceof ApiError) return error.message;
+    throw error;
+  }
 }

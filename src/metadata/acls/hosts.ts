@@ -34,7 +34,7 @@ export function parseNetwork(text: string): IpNetwork | undefined {
 /** 32 or 128 zeros and ones. An IPv4 address inside an IPv6 address counts as IPv4, as in Java. */
 function addressBits(text: string): string | undefined {
   const [, mapped] = /^::ffff:(\d+\.\d+\.\d+\.\d+)$/i.exec(text) ?? [];
-  const address = mapped ?? text.replace(/%.*$/, '');
+  const address = mapped ?? text.replace(/%.*/s, '');
   return address.includes(':') ? ipv6Bits(address) : ipv4Bits(address);
 }
 

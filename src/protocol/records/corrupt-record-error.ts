@@ -13,3 +13,20 @@ export class DecompressionLimitError extends CorruptRecordError {
     super(`the records decompress to more than ${limitBytes} bytes`);
   }
 }
+
+/** A record in a compressed batch exceeds `max.decompressed.message.bytes`. */
+export class RecordTooLargeError extends CorruptRecordError {
+  override readonly name = 'RecordTooLargeError';
+
+  constructor(sizeInBytes: number, limitBytes: number) {
+    super(`a record has ${sizeInBytes} bytes, and max.decompressed.message.bytes is ${limitBytes}`);
+  }
+}
+
+/**
+ * Each block or frame costs an object and a call to the decoder, even if it is empty. So their
+ * number is limited too: throws beyond 1,024 and one more for each KiB of `limitBytes`.
+ */
+export function checkBlockCount(count: number, limitBytes: number): void {
+  if (count > 1024 + limitBytes / 1024) throw new DecompressionLimitError(limitBytes);
+}

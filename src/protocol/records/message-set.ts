@@ -21,6 +21,20 @@ import { type BatchRecord, readRecords } from './record';
 /** The limit for a decompressed message set. Each of its messages becomes an object. */
 export const MAX_MESSAGE_SET_BYTES = 32 * 1024 * 1024;
 
+/** While it is converted, each message takes about 1 kB. Old clients send up to 10,000 at once. */
+const MAX_PRODUCED_MESSAGES = 32 * 1024;
+
+/** What the messages of a set may still use. */
+interface Limit {
+  remainingBytes: number;
+  remainingMessages: number;
+}
+
+const storedLimit = (): Limit => ({
+  remainingBytes: MAX_MESSAGE_SET_BYTES,
+  remainingMessages: Infinity,
+});
+
 const LENGTH = 8;
 const CRC = 12;
 const MAGIC = 16;
@@ -36,8 +50,8 @@ type Message = Pick<BatchRecord, 'offset' | 'exactTimestamp' | 'key' | 'value'>;
  */
 export function toRecordBatch(messageSet: Buffer, limitBytes: number): Buffer {
   if (messageSet.length > limitBytes) throw new DecompressionLimitError(limitBytes);
-  const outer = split(messageSet);
-  const limit = { remainingBytes: limitBytes };
+  const limit = { remainingBytes: limitBytes, remainingMessages: MAX_PRODUCED_MESSAGES };
+  const outer = split(messageSet, limit);
   const records = outer
     .flatMap((bytes) => readMessages(bytes, limit))
     .map(({ exactTimestamp, key, value }) => ({ timestamp: exactTimestamp, key, value }));
@@ -50,7 +64,7 @@ export function toRecordBatch(messageSet: Buffer, limitBytes: number): Buffer {
  * CorruptRecordError.
  */
 export function storedMessageToBatch(bytes: Buffer): Buffer {
-  const records = readMessages(bytes, { remainingBytes: MAX_MESSAGE_SET_BYTES }).map(
+  const records = readMessages(bytes, storedLimit()).map(
     ({ offset, exactTimestamp, key, value }) => ({ offset, timestamp: exactTimestamp, key, value }),
   );
   const [first] = records;
@@ -66,9 +80,12 @@ export function storedMessageToBatch(bytes: Buffer): Buffer {
 }
 
 /** Like Kafka, ignores an incomplete message at the end. */
-function split(messageSet: Buffer): Buffer[] {
+function split(messageSet: Buffer, limit: Limit): Buffer[] {
   const messages: Buffer[] = [];
   const { rest } = walkBatches(messageSet, 0, messageSet.length, (at, size) => {
+    if (--limit.remainingMessages < 0) {
+      throw new CorruptRecordError(`there are more than ${MAX_PRODUCED_MESSAGES} messages`);
+    }
     messages.push(messageSet.subarray(at, at + size));
   });
   if (rest !== 'corrupt' && messages.length > 0) return messages;
@@ -76,7 +93,7 @@ function split(messageSet: Buffer): Buffer[] {
 }
 
 /** Returns the message, or those inside it if it is compressed. */
-function readMessages(bytes: Buffer, limit: { remainingBytes: number }): Message[] {
+function readMessages(bytes: Buffer, limit: Limit): Message[] {
   const outer = readMessage(bytes);
   const compression = compressionOf(bytes);
   if (compression === 'none') return [outer];
@@ -85,7 +102,7 @@ function readMessages(bytes: Buffer, limit: { remainingBytes: number }): Message
   const value = compression === 'lz4' && magic === 0 ? repairedLz4(outer.value) : outer.value;
   const messageSet = decompress(compression, value, limit.remainingBytes);
   limit.remainingBytes -= messageSet.length;
-  const inner = split(messageSet).map((each) => {
+  const inner = split(messageSet, limit).map((each) => {
     if (compressionOf(each) === 'none') return readMessage(each);
     throw new CorruptRecordError('a compressed message contains another compressed message');
   });
@@ -196,7 +213,7 @@ function* visibleRecords(bytes: Buffer, fetchOffset: Offset): Iterable<Message> 
 
 function recordsIn(bytes: Buffer): Iterable<Message> {
   if (batch.magic(bytes, 0) < 2) {
-    return readMessages(bytes, { remainingBytes: MAX_MESSAGE_SET_BYTES });
+    return readMessages(bytes, storedLimit());
   }
   // The messages get new checksums, which would hide the damage from the consumer.
   if (!batch.hasValidCrc(bytes, 0)) throw new CorruptRecordError('a record batch is damaged');

@@ -7,7 +7,7 @@ import type { Offset } from '../../base/ids';
 import * as batch from './batch';
 import { asBuffer } from './bytes';
 import { DEFAULT_DECOMPRESSED_LIMIT_BYTES, decompress } from './compression/compression';
-import { CorruptRecordError } from './corrupt-record-error';
+import { CorruptRecordError, RecordTooLargeError } from './corrupt-record-error';
 import { cursor, readVarint, readVarlong } from './varint';
 
 interface RecordHeader {
@@ -41,6 +41,30 @@ export interface RecordsBytes {
   readonly end: number;
 }
 
+/** The event loop decompresses at most this much of one batch, which takes about 1 ms. */
+export const INLINE_DECOMPRESSED_BYTES = 1024 * 1024;
+const INLINE_BATCH_BYTES = 2 * 1024 * 1024;
+/** gzip can take 100 ns for each byte that it reads, without writing anything. */
+const INLINE_GZIP_BYTES = 256 * 1024;
+/** A record takes 30 ns, but ten times as long if its timestamp needs 64 bits. */
+const INLINE_RECORDS = 64 * 1024;
+
+/**
+ * Whether the event loop may read the records of this batch, with INLINE_DECOMPRESSED_BYTES as the
+ * limit. Other batches belong on the worker thread.
+ */
+export function isSmallBatch(bytes: Uint8Array): boolean {
+  const maxBytes = batch.compression(bytes, 0) === 'gzip' ? INLINE_GZIP_BYTES : INLINE_BATCH_BYTES;
+  return batch.sizeInBytes(bytes, 0) <= maxBytes && batch.recordCount(bytes, 0) <= INLINE_RECORDS;
+}
+
+/** `max.decompressed.message.bytes` applies only to the records of compressed batches. */
+export const recordLimitOf = (
+  bytes: Uint8Array,
+  position: number,
+  maxRecordBytes: number,
+): number => (batch.compressionId(bytes, position) === 0 ? Infinity : maxRecordBytes);
+
 /**
  * Reads the records of the batch at `position`, which must be complete (see `batchSizeAt`). Throws
  * `CorruptRecordError` at the first invalid record, or at the end if there are extra bytes.
@@ -49,6 +73,7 @@ export function* readRecords(
   buffer: Uint8Array,
   position = 0,
   limitBytes = DEFAULT_DECOMPRESSED_LIMIT_BYTES,
+  maxRecordBytes = Infinity,
 ): Generator<BatchRecord, void, undefined> {
   const count = batch.recordCount(buffer, position);
   if (count < 0) throw new CorruptRecordError(`invalid record count ${count}`);
@@ -56,7 +81,10 @@ export function* readRecords(
   const { bytes, start, end } = decompressedRecords(buffer, position, limitBytes);
   const context = batchContext(buffer, position);
   let at = start;
+  const recordLimit = recordLimitOf(buffer, position, maxRecordBytes);
   for (let index = 0; index < count; index++) {
+    const bodySize = readVarint(bytes, at);
+    if (bodySize > recordLimit) throw new RecordTooLargeError(bodySize, recordLimit);
     const record = new RecordView(context, bytes, at, end);
     at += record.sizeInBytes;
     yield record;

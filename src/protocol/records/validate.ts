@@ -20,8 +20,15 @@ import { asBuffer } from './bytes';
 import { ZstdUnavailableError } from './compression/zstd';
 import { CorruptRecordError, DecompressionLimitError } from './corrupt-record-error';
 import { MAX_MESSAGE_SET_BYTES, toRecordBatch } from './message-set';
-import { decompressedRecords, type RecordsBytes, readRecords } from './record';
-import { type Walk, walkRecords } from './walk';
+import {
+  decompressedRecords,
+  INLINE_DECOMPRESSED_BYTES,
+  isSmallBatch,
+  type RecordsBytes,
+  readRecords,
+  recordLimitOf,
+} from './record';
+import { MAX_RECORD_ERRORS, type Walk, walkRecords } from './walk';
 
 /** Topic settings. */
 export interface ValidationSettings {
@@ -43,6 +50,8 @@ export interface ValidationSettings {
   readonly timestampAfterMaxMs: bigint;
   /** A batch whose records decompress to more is rejected. Kafka has no such limit. */
   readonly maxDecompressedBytes: number;
+  /** `max.decompressed.message.bytes`, for each record of a compressed batch. */
+  readonly maxRecordBytes: number;
 }
 
 export interface AcceptedBatch {
@@ -73,9 +82,6 @@ interface RecordError {
   readonly message: string;
 }
 
-/** A response lists at most this many invalid records. */
-const MAX_RECORD_ERRORS = 1000;
-
 export type ValidationOutcome = AcceptedBatch | RejectedBatch;
 
 /** Validation would block the event loop. Run `validateAppendTask` on another thread instead. */
@@ -83,13 +89,10 @@ export interface OffloadedBatch {
   readonly outcome: 'offload';
 }
 
-/**
- * Limits of the work that `validateAppend` does itself: 4 ms to read the smallest records, 1 ms to
- * decompress them, 5 ms to compress them with gzip.
- */
-const INLINE_BATCH_BYTES = 2 * 1024 * 1024;
-const INLINE_DECOMPRESSED_BYTES = 1024 * 1024;
-const INLINE_REBUILT_BYTES = 256 * 1024;
+/** `validateAppend` itself compresses this much, which takes 3 ms with gzip. */
+const INLINE_REBUILT_BYTES = 128 * 1024;
+/** Higher levels of zstd need many milliseconds even for a few bytes. */
+const INLINE_COMPRESSION_LEVEL = 9;
 const INLINE_MESSAGE_SET_BYTES = 64 * 1024;
 
 /**
@@ -155,7 +158,7 @@ function validate(
 ): ValidationOutcome | OffloadedBatch {
   if (batch.magic(records, 0) < 2) return validateMessageSet(records, settings, nowMs, isInline);
   const size = batch.sizeInBytes(records, 0);
-  const isLarge = size > INLINE_BATCH_BYTES && size <= settings.maxMessageBytes;
+  const isLarge = !isSmallBatch(records) && size <= settings.maxMessageBytes;
   if (isInline && isLarge) return { outcome: 'offload' };
   const headerError = checkHeader(records, settings);
   if (headerError !== undefined) return headerError;
@@ -177,7 +180,9 @@ function validate(
   if (target === batch.compression(whole, 0) && walk.hasConsecutiveOffsets) {
     return acceptInPlace(whole, walk, settings, nowMs);
   }
-  const isLong = payload.end - payload.start > INLINE_REBUILT_BYTES;
+  const isLong =
+    payload.end - payload.start > INLINE_REBUILT_BYTES ||
+    (settings.compressionLevel ?? 0) > INLINE_COMPRESSION_LEVEL;
   if (isInline && isLong) return { outcome: 'offload' };
   return rebuild(whole, payload, walk, target, settings, nowMs);
 }
@@ -193,7 +198,9 @@ function validateMessageSet(
   try {
     converted = toRecordBatch(
       messageSet,
-      isInline ? INLINE_MESSAGE_SET_BYTES : MAX_MESSAGE_SET_BYTES,
+      isInline
+        ? INLINE_MESSAGE_SET_BYTES
+        : Math.min(settings.maxDecompressedBytes, MAX_MESSAGE_SET_BYTES),
     );
   } catch (error) {
     if (error instanceof DecompressionLimitError) {
@@ -267,6 +274,7 @@ function checkRecords(
   let walk: Walk;
   try {
     walk = walkRecords(whole, payload, {
+      maxRecordBytes: recordLimitOf(whole, 0, settings.maxRecordBytes),
       requiresKeys: settings.isCompacted,
       timestampRange: isCreateTime
         ? {

@@ -4,11 +4,16 @@
  */
 import { invariant } from '../../base/invariant';
 import * as batch from './batch';
-import { CorruptRecordError } from './corrupt-record-error';
+import { CorruptRecordError, RecordTooLargeError } from './corrupt-record-error';
 import type { RecordsBytes } from './record';
 import { cursor, readVarint, readVarlong } from './varint';
 
+/** A response lists at most this many invalid records. */
+export const MAX_RECORD_ERRORS = 1000;
+
 export interface WalkOptions {
+  /** The greatest size of a record, without its length field. */
+  readonly maxRecordBytes: number;
   readonly requiresKeys: boolean;
   /** `undefined` if timestamps are not checked. */
   readonly timestampRange: TimestampRange | undefined;
@@ -28,9 +33,9 @@ export interface Walk {
   readonly indexOfMaxTimestamp: number;
   /** Whether the offset deltas are 0, 1, 2, … */
   readonly hasConsecutiveOffsets: boolean;
-  /** Indexes of records without a key, if a key is required. */
+  /** Indexes of the first records without a key, if a key is required. */
   readonly withoutKey: readonly number[];
-  /** Indexes of records whose timestamp is out of range, and whose key is valid. */
+  /** Indexes of the first records whose timestamp is out of range, and whose key is valid. */
   readonly outOfRange: readonly number[];
 }
 
@@ -42,11 +47,11 @@ export function walkRecords(whole: Uint8Array, records: RecordsBytes, options: W
   const recordCount = batch.recordCount(whole, 0);
   const fast = FastTimestamps.for(whole, options.timestampRange);
   if (fast !== undefined) {
-    const walk = walkWith(records, recordCount, options.requiresKeys, fast);
+    const walk = walkWith(records, recordCount, options, fast);
     if (walk !== undefined) return walk;
   }
   const timestamps = new ExactTimestamps(whole, options.timestampRange);
-  const exact = walkWith(records, recordCount, options.requiresKeys, timestamps);
+  const exact = walkWith(records, recordCount, options, timestamps);
   invariant(exact !== undefined, 'every timestamp can be read exactly');
   return exact;
 }
@@ -69,7 +74,7 @@ interface Timestamps {
 function walkWith(
   { bytes, start, end }: RecordsBytes,
   recordCount: number,
-  requiresKeys: boolean,
+  { requiresKeys, maxRecordBytes }: WalkOptions,
   timestamps: Timestamps,
 ): Walk | undefined {
   const withoutKey: number[] = [];
@@ -81,14 +86,15 @@ function walkWith(
     const bodyAt = cursor();
     const recordEnd = bodyAt + bodySize;
     if (bodySize < 0 || recordEnd > end) throw new CorruptRecordError('incomplete record');
+    if (bodySize > maxRecordBytes) throw new RecordTooLargeError(bodySize, maxRecordBytes);
     at = timestamps.read(bytes, bodyAt + 1, index);
     if (at < 0) return undefined;
     if (readVarint(bytes, at) !== index) hasConsecutiveOffsets = false;
     at = cursor();
     // In zig-zag encoding, negative numbers have their lowest bit set. A negative length means
     // null.
-    if (requiresKeys && (bytes[at] as number) & 1) withoutKey.push(index);
-    else if (!timestamps.isInRange) outOfRange.push(index);
+    if (requiresKeys && (bytes[at] as number) & 1) note(withoutKey, index);
+    else if (!timestamps.isInRange) note(outOfRange, index);
     at = skipHeaders(bytes, skipField(bytes, skipField(bytes, at)), recordEnd);
     // Positions only increase, so one check at the end detects fields that exceed their record.
     if (at !== recordEnd) throw new CorruptRecordError('wrong size of a record');
@@ -101,6 +107,10 @@ function walkWith(
     withoutKey,
     outOfRange,
   };
+}
+
+function note(invalidRecords: number[], index: number): void {
+  if (invalidRecords.length < MAX_RECORD_ERRORS) invalidRecords.push(index);
 }
 
 /** Returns the position after a key or value. A negative length means null. */

@@ -420,12 +420,13 @@ export class Partition {
 
   /**
    * ListOffsets. Undefined if no record has such a timestamp. `isolation` is undefined for requests
-   * of replicas, which see the log up to its end.
+   * of replicas, which see the log up to its end. A search by timestamp starts at `from`.
    */
   offsetForTimestamp(
     timestamp: number,
     isolation: 'high-watermark' | 'last-stable' | undefined,
     expected: ExpectedLeader,
+    from: Offset = 0,
   ): Result<OffsetAndTimestamp | undefined> {
     const errorCode = this.checkLeaderEpoch(expected);
     const log = this.#log;
@@ -433,7 +434,7 @@ export class Partition {
     const bound = isolation === undefined ? log.endOffset : this.#bound(isolation);
     const epochStartOffset = this.leaderState?.epochStartOffset ?? 0;
     const isHighWatermarkBehind = isolation !== undefined && epochStartOffset > log.highWatermark;
-    return findOffset(log, timestamp, bound, isHighWatermarkBehind, this.leaderEpoch);
+    return findOffset(log, timestamp, bound, isHighWatermarkBehind, this.leaderEpoch, from);
   }
 
   /** The lookup of ListOffsets 0, see `Log.segmentOffsets`. Consumers see the high watermark. */

@@ -236,13 +236,14 @@ export function findOffset(
   bound: Offset,
   isHighWatermarkBehind: boolean,
   leaderEpoch: LeaderEpoch,
+  from: Offset,
 ): Result<OffsetAndTimestamp | undefined> {
   try {
     if (timestamp === LATEST_TIMESTAMP) {
       if (isHighWatermarkBehind) return offsetNotAvailable;
       return ok({ offset: bound, timestamp: -1, leaderEpoch });
     }
-    const found = log.offsetForTimestamp(timestamp);
+    const found = log.offsetForTimestamp(timestamp, from);
     const isBounded = timestamp !== EARLIEST_TIMESTAMP && timestamp !== EARLIEST_LOCAL_TIMESTAMP;
     if (!isBounded || (found !== undefined && found.offset < bound)) return ok(found);
     return isHighWatermarkBehind ? offsetNotAvailable : ok(undefined);

@@ -39,7 +39,8 @@ export function partitionSettings(topic: TopicSettings): PartitionSettings {
     timestampAfterMaxMs: asLong(
       Math.min(topic.get('message.timestamp.after.max.ms'), timestampDifference),
     ),
-    maxDecompressedBytes: DEFAULT_DECOMPRESSED_LIMIT_BYTES,
+    maxDecompressedBytes: maxDecompressedBytes(topic),
+    maxRecordBytes: log.maxRecordBytes,
   };
   return {
     log,
@@ -70,3 +71,21 @@ function compressionLevel(
 }
 
 const asLong = (value: number): bigint => (Number.isFinite(value) ? BigInt(value) : LONG_MAX);
+
+/** The default of `max.decompressed.message.bytes`, which means no limit. */
+const ANY_RECORD_BYTES = 2_147_483_639;
+const LEAST_DECOMPRESSED_BYTES = 16 * 1024 * 1024;
+
+/**
+ * A batch is decompressed as a whole, so a tiny request could demand much memory. The limit grows
+ * only if the operator has said that the topic has large batches or large records.
+ */
+function maxDecompressedBytes(topic: TopicSettings): number {
+  const recordBytes = topic.get('max.decompressed.message.bytes');
+  const wantedBytes = Math.max(
+    LEAST_DECOMPRESSED_BYTES,
+    16 * topic.get('max.message.bytes'),
+    recordBytes === ANY_RECORD_BYTES ? 0 : 2 * recordBytes,
+  );
+  return Math.min(wantedBytes, DEFAULT_DECOMPRESSED_LIMIT_BYTES);
+}

@@ -9,6 +9,9 @@ import { errorMessage } from '../../base/system-error';
 /** Kafka's syntax: `DEFAULT` or `RULE:expression/replacement/`, then `L` or `U` if needed. */
 const RULE = String.raw`(DEFAULT)|RULE:((?:\\.|[^\\/])*)/((?:\\.|[^\\/])*)/([LU]?)`;
 
+/** A match takes time for each character. Real names have less than a tenth of this. */
+const MAX_NAME_LENGTH = 4096;
+
 interface Rule {
   /** Undefined for `DEFAULT`, which keeps the name. */
   readonly pattern: RE2JS | undefined;
@@ -23,7 +26,9 @@ export type PrincipalMapper = (distinguishedName: string) => string | undefined;
 export function principalMapper(text: string): PrincipalMapper {
   const separated = new RegExp(String.raw`\s*((?:${RULE}).*?|.*?)\s*(?:,\s*|$)`, 'g');
   const rules = [...text.trim().matchAll(separated)].flatMap(([, rule = '']) => parseRule(rule));
+  const hasPattern = rules[0]?.pattern !== undefined;
   return (name) => {
+    if (hasPattern && name.length > MAX_NAME_LENGTH) return undefined;
     for (const rule of rules) {
       const mapped = apply(rule, name);
       if (mapped !== undefined) return mapped;

@@ -42,7 +42,7 @@ export function decodePrincipal(bytes: Uint8Array | null): Principal | undefined
 
 /** Returns the 4 or 16 bytes of an address, or 0.0.0.0 if it is not a valid one. */
 export function encodeAddress(host: string): Buffer {
-  const text = host.replace(/%.*$/, '');
+  const text = host.replace(/%.*/s, '');
   if (!text.includes(':')) {
     const parts = text.split('.').map(Number);
     const isAddress = parts.length === IPV4_BYTES && parts.every((part) => part >= 0 && part < 256);

@@ -13,6 +13,7 @@ import type { RequestOf, ResponseDraft } from '../../protocol/api';
 import type { GetTelemetrySubscriptions } from '../../protocol/apis/get-telemetry-subscriptions';
 import type { PushTelemetry } from '../../protocol/apis/push-telemetry';
 import { ApiError, type ErrorCode, Errors } from '../../protocol/errors';
+import { type Pattern, PatternBudget } from '../../protocol/patterns';
 import { crc32c } from '../../protocol/records/crc32c';
 import { CLIENT_METRICS_SETTINGS } from '../../settings/client-metrics-settings';
 import { isSettingProblem } from '../../settings/definition';
@@ -39,7 +40,14 @@ interface Subscription {
   readonly metrics: readonly string[];
   readonly intervalMs: number;
   /** All of these must match. */
-  readonly match: readonly { readonly attribute: string; readonly pattern: RegExp }[];
+  readonly match: readonly Condition[];
+}
+
+interface Condition {
+  readonly attribute: string;
+  readonly source: string;
+  /** Compiled when the first client needs it. */
+  pattern?: Pattern;
 }
 
 /** What a client was told, and what it did since. */
@@ -166,8 +174,11 @@ export class ClientMetricsManager {
 
   #subscribe(id: Uuid, context: RequestContext): ClientInstance {
     const attributes = attributesOf(id, context);
+    const budget = new PatternBudget();
     const matching = [...this.#subscriptions.values()].filter(({ match }) =>
-      match.every(({ attribute, pattern }) => pattern.test(attributes.get(attribute) ?? '')),
+      match.every((condition) =>
+        isMet(condition, attributes.get(condition.attribute) ?? '', budget),
+      ),
     );
     const requested = new Set(matching.flatMap(({ metrics }) => metrics));
     const metrics = requested.has(ALL_METRICS)
@@ -189,6 +200,20 @@ export class ClientMetricsManager {
   }
 }
 
+/**
+ * Not if the client's value is too long for the budget, or if Kafka's controller has accepted a
+ * pattern that is not in RE2 syntax. The client then only sends fewer metrics.
+ */
+function isMet(condition: Condition, value: string, budget: PatternBudget): boolean {
+  try {
+    condition.pattern ??= budget.compile(condition.source);
+    return budget.matches(condition.pattern, value);
+  } catch (error) {
+    if (error instanceof ApiError) return false;
+    throw error;
+  }
+}
+
 /** Undefined if the subscription was deleted. */
 function subscriptionOf(overrides: Overrides): Subscription | undefined {
   const values = CLIENT_METRICS_SETTINGS.parse(overrides);
@@ -198,7 +223,7 @@ function subscriptionOf(overrides: Overrides): Subscription | undefined {
     intervalMs: Number(values.get('interval.ms')),
     match: (values.get('match') as readonly string[]).map((condition) => {
       const [attribute = '', pattern = ''] = condition.split('=');
-      return { attribute: attribute.trim(), pattern: new RegExp(`^(?:${pattern.trim()})$`) };
+      return { attribute: attribute.trim(), source: pattern.trim() };
     }),
   };
 }

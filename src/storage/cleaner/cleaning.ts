@@ -119,7 +119,8 @@ export class Cleaning {
   /** Fills the map. Returns the offset up to which it has all keys. */
   async #collectKeys(classifier: BatchClassifier): Promise<Offset> {
     const { firstDirtyOffset, endOffset } = this.#plan;
-    const { segments } = this.#log;
+    const { segments, settings } = this.#log;
+    const { maxRecordBytes } = settings;
     const { map } = this.#tools;
     const dirty = segments.list
       .slice(segments.indexOf(firstDirtyOffset))
@@ -127,7 +128,7 @@ export class Cleaning {
     let keyCount: number | undefined;
     for (const bytes of this.#read(dirty)) {
       const { flags } = classifier.classify(bytes);
-      const input = { bytes, flags, map, firstDirtyOffset, keyCount };
+      const input = { bytes, flags, map, firstDirtyOffset, keyCount, maxRecordBytes };
       const collected = await this.#inWorker(collectKeysTask, input);
       await this.#throttle(bytes.length);
       if (collected.fullAt !== undefined) return collected.fullAt;
@@ -147,9 +148,16 @@ export class Cleaning {
     const { context, map } = this.#tools;
     const { path, settings, segments } = this.#log;
     const { baseOffset } = group[0] as LogSegment;
-    const { deleteRetentionMs } = settings;
+    const { deleteRetentionMs, maxRecordBytes } = settings;
     const { firstDirtyOffset } = this.#plan;
-    const rules = { map, firstDirtyOffset, mapEndOffset, deleteRetentionMs, now: this.#startedAt };
+    const rules = {
+      map,
+      firstDirtyOffset,
+      mapEndOffset,
+      deleteRetentionMs,
+      maxRecordBytes,
+      now: this.#startedAt,
+    };
     this.#throwIfAborted();
     const cleaned = LogSegment.create(context, path, baseOffset, settings, '.cleaned');
     try {

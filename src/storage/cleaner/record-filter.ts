@@ -24,6 +24,8 @@ interface Batches {
   readonly flags: Uint8Array;
   readonly map: SharedOffsetMap;
   readonly firstDirtyOffset: Offset;
+  /** `max.decompressed.message.bytes` */
+  readonly maxRecordBytes: number;
 }
 
 interface KeysInput extends Batches {
@@ -63,7 +65,7 @@ function collectKeys(input: KeysInput): KeysOutput {
   for (const [bytes, flags] of checkedBatches(input)) {
     if (flags & ABORTED || batch.isControl(bytes, 0)) continue;
     if (batch.lastOffset(bytes, 0) < input.firstDirtyOffset) continue;
-    for (const { key, offset } of readRecords(bytes)) {
+    for (const { key, offset } of readRecords(bytes, 0, undefined, input.maxRecordBytes)) {
       if (key === null || offset < input.firstDirtyOffset) continue;
       if (keyCount === input.map.capacity) return { keyCount, fullAt: offset };
       if (map.put(key, offset)) keyCount++;
@@ -84,7 +86,7 @@ function filterRecords(input: FilterInput): Uint8Array {
     const isRenewed = isDirty && !batch.isControl(bytes, 0);
     const horizon = isRenewed ? newHorizon : batch.baseTimestamp(bytes, 0);
     const isExpired = hasHorizon && horizon <= input.now;
-    const records = neededRecords(bytes, flags, map, input.mapEndOffset, isExpired);
+    const records = neededRecords(bytes, flags, map, input, isExpired);
     const willExpire = flags & UNUSED_MARKER || records.some(({ value }) => value === null);
     if (records.length === 0) {
       if (flags & KEEPS_HEADER) output.push(withoutRecords(bytes));
@@ -106,13 +108,13 @@ function neededRecords(
   bytes: Buffer,
   flags: number,
   map: OffsetMap,
-  mapEndOffset: Offset,
+  { mapEndOffset, maxRecordBytes }: FilterInput,
   isExpired: boolean,
 ): BatchRecord[] {
   if (flags & ABORTED || (flags & UNUSED_MARKER && isExpired)) return [];
   const isMarker = batch.isControl(bytes, 0);
   const needed: BatchRecord[] = [];
-  for (const record of readRecords(bytes)) {
+  for (const record of readRecords(bytes, 0, undefined, maxRecordBytes)) {
     const { key, offset } = record;
     if (!isMarker && offset < mapEndOffset) {
       // Records without a key are from the time before the topic was compacted.

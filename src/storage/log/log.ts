@@ -290,9 +290,10 @@ export class Log implements LogFolderListener {
    * `timestamp`. Undefined if there is none. LATEST_TIMESTAMP gives the end offset, which the
    * caller limits for consumers.
    */
-  offsetForTimestamp(timestamp: number): OffsetAndTimestamp | undefined {
+  offsetForTimestamp(timestamp: number, from: Offset = 0): OffsetAndTimestamp | undefined {
     this.#assertUsable();
-    return this.#attempt('reading', () => findOffsetByTimestamp(this.#searchable(), timestamp));
+    const log = this.#searchable();
+    return this.#attempt('reading', () => findOffsetByTimestamp(log, timestamp, from));
   }
 
   /**
@@ -305,8 +306,8 @@ export class Log implements LogFolderListener {
   }
 
   #searchable(): SearchableLog {
-    const { startOffset, endOffset } = this;
-    return { segments: this.segments, epochs: this.#epochs, startOffset, endOffset };
+    const { segments, startOffset, endOffset, settings } = this;
+    return { segments, epochs: this.#epochs, startOffset, endOffset, settings };
   }
 
   /** The epoch of the last batch, or a newer one that starts at the end offset. */

@@ -1,8 +1,16 @@
 /** Reads from a log: the bytes for a fetch, aborted transactions, and offsets by timestamp. */
 import type { LeaderEpoch, Offset } from '../../base/ids';
 import type { WallMs } from '../../base/times';
-import { NO_TIMESTAMP } from '../../protocol/records/batch';
-import { readRecords } from '../../protocol/records/record';
+import { baseOffset, NO_TIMESTAMP } from '../../protocol/records/batch';
+import {
+  DecompressionLimitError,
+  RecordTooLargeError,
+} from '../../protocol/records/corrupt-record-error';
+import {
+  INLINE_DECOMPRESSED_BYTES,
+  isSmallBatch,
+  readRecords,
+} from '../../protocol/records/record';
 import { CorruptLogError } from '../errors';
 import type { AbortedTransaction } from '../producers/ongoing-transactions';
 import type { LogSegment } from '../segment/segment';
@@ -19,6 +27,7 @@ import {
   MAX_TIMESTAMP,
   type OffsetAndTimestamp,
   type ReadOptions,
+  type RecordSearch,
 } from './types';
 
 /**
@@ -119,12 +128,14 @@ export interface SearchableLog {
   readonly epochs: LeaderEpochCache;
   readonly startOffset: Offset;
   readonly endOffset: Offset;
+  readonly settings: { readonly maxRecordBytes: number };
 }
 
 /** See `Log.offsetForTimestamp`. */
 export function findOffsetByTimestamp(
   log: SearchableLog,
   timestamp: number,
+  from: Offset,
 ): OffsetAndTimestamp | undefined {
   switch (timestamp) {
     case EARLIEST_TIMESTAMP:
@@ -137,9 +148,9 @@ export function findOffsetByTimestamp(
       // ottla has no tiered storage.
       return withoutTimestamp(-1, undefined);
     case MAX_TIMESTAMP:
-      return findMaxTimestamp(log.segments);
+      return findMaxTimestamp(log);
     default:
-      return findTimestamp(log.segments, timestamp, log.startOffset);
+      return findTimestamp(log, timestamp, Math.max(from, log.startOffset));
   }
 }
 
@@ -172,7 +183,7 @@ function withoutTimestamp(
 
 /** The first record at or after `from` with a timestamp of at least `timestamp`. */
 function findTimestamp(
-  segments: LogSegments,
+  { segments, settings: { maxRecordBytes } }: SearchableLog,
   timestamp: number,
   from: Offset,
 ): OffsetAndTimestamp | undefined {
@@ -182,7 +193,8 @@ function findTimestamp(
     while (batches.next()) {
       if (batches.maxTimestamp < timestamp || batches.lastOffset < from) continue;
       const { leaderEpoch } = batches;
-      const found = findRecord(segment.readBatch(batches), leaderEpoch, timestamp, from);
+      const bytes = segment.readBatch(batches);
+      const found = searchBatch({ bytes, timestamp, from, maxRecordBytes }, leaderEpoch);
       if (found !== undefined) return found;
     }
   }
@@ -190,7 +202,10 @@ function findTimestamp(
 }
 
 /** The first record with the greatest timestamp in the log. */
-function findMaxTimestamp(segments: LogSegments): OffsetAndTimestamp | undefined {
+function findMaxTimestamp({
+  segments,
+  settings: { maxRecordBytes },
+}: SearchableLog): OffsetAndTimestamp | undefined {
   let newest = segments.first;
   for (const segment of segments.list) {
     if (segment.maxTimestamp > newest.maxTimestamp) newest = segment;
@@ -198,19 +213,44 @@ function findMaxTimestamp(segments: LogSegments): OffsetAndTimestamp | undefined
   if (newest.maxTimestamp < 0) return undefined;
   const batch = newest.findBatch(newest.offsetOfMaxTimestamp);
   if (batch === undefined) return undefined;
-  return findRecord(newest.readBatch(batch), batch.leaderEpoch, newest.maxTimestamp, 0);
+  const search = { bytes: newest.readBatch(batch), timestamp: newest.maxTimestamp, from: 0 };
+  return searchBatch({ ...search, maxRecordBytes }, batch.leaderEpoch);
 }
 
-function findRecord(
-  bytes: Buffer,
+/** Leaves the batch to the worker thread if it is large, or has a record that is too large. */
+function searchBatch(
+  search: RecordSearch,
   leaderEpoch: LeaderEpoch,
-  timestamp: number,
-  from: Offset,
 ): OffsetAndTimestamp | undefined {
-  for (const record of readRecords(bytes)) {
-    if (record.timestamp >= timestamp && record.offset >= from) {
-      return { offset: record.offset, timestamp: record.timestamp, leaderEpoch };
+  const { bytes, timestamp, from } = search;
+  if (isSmallBatch(bytes)) {
+    try {
+      const found = findRecord(search, INLINE_DECOMPRESSED_BYTES);
+      if (found !== 'too-large') return found && { ...found, leaderEpoch };
+    } catch (error) {
+      if (!(error instanceof DecompressionLimitError)) throw error;
     }
   }
-  return undefined;
+  const offset = Math.max(baseOffset(bytes, 0), from);
+  return { offset, timestamp, leaderEpoch, unfinished: search };
+}
+
+/** Throws CorruptRecordError. Returns `too-large` for a record above `maxRecordBytes`. */
+export const findRecordTask = { name: 'find-record', work: findRecord } as const;
+
+function findRecord(
+  { bytes, timestamp, from, maxRecordBytes }: RecordSearch,
+  limitBytes?: number,
+): Pick<OffsetAndTimestamp, 'offset' | 'timestamp'> | 'too-large' | undefined {
+  try {
+    for (const record of readRecords(bytes, 0, limitBytes, maxRecordBytes)) {
+      if (record.timestamp >= timestamp && record.offset >= from) {
+        return { offset: record.offset, timestamp: record.timestamp };
+      }
+    }
+    return undefined;
+  } catch (error) {
+    if (error instanceof RecordTooLargeError) return 'too-large';
+    throw error;
+  }
 }

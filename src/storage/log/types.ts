@@ -83,6 +83,21 @@ export interface OffsetAndTimestamp {
   readonly timestamp: number;
   /** -1 if unknown. */
   readonly leaderEpoch: LeaderEpoch;
+  /**
+   * The search stopped at a batch that is too costly to read on the event loop, and `offset` is the
+   * first one that it would check. `findRecordTask` finishes the search in this batch.
+   */
+  readonly unfinished?: RecordSearch;
+}
+
+/** Looks for the first record at or after `from` with a timestamp of at least `timestamp`. */
+export interface RecordSearch {
+  /** One batch. */
+  readonly bytes: Uint8Array;
+  readonly timestamp: number;
+  readonly from: Offset;
+  /** `max.decompressed.message.bytes` */
+  readonly maxRecordBytes: number;
 }
 
 /** The special timestamps of ListOffsets. */

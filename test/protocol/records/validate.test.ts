@@ -34,6 +34,7 @@ const DEFAULTS: ValidationSettings = {
   timestampBeforeMaxMs: LONG_MAX,
   timestampAfterMaxMs: 3_600_000n,
   maxDecompressedBytes: 1 << 24,
+  maxRecordBytes: Infinity,
 };
 
 interface Options extends Partial<ValidationSettings> {
@@ -442,6 +443,7 @@ describe('the walk over records', () => {
       { bytes: whole, start: batch.BATCH_OVERHEAD, end: size },
       {
         requiresKeys: true,
+        maxRecordBytes: Infinity,
         timestampRange: { now: NOW, beforeMaxMs: 1000n, afterMaxMs: LONG_MAX },
       },
     );

@@ -36,9 +36,7 @@
   A lists: one=Empty(1000) two=Ongoing(1001)
 > A lists longer=10s
   A lists: one=Empty(1000)
-> A lists pattern=t
-  A lists: two=Ongoing(1001) three=PrepareCommit(1002)
-> A lists pattern=t state=Ongoing producer=1000
+> A lists state=Ongoing producer=1000
   A lists: nothing
 > partitions answer
   + three CompleteCommit 1002/1 [] client 2

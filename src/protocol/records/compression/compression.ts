@@ -5,7 +5,7 @@ import { compressLz4, decompressLz4 } from './lz4';
 import { compressSnappy, decompressSnappy } from './snappy';
 import { compressZstd, decompressZstd } from './zstd';
 
-/** The default limit for the decompressed size of a batch. Kafka has no such limit. */
+/** The limit for the decompressed size of a batch in a log. Kafka has no such limit. */
 export const DEFAULT_DECOMPRESSED_LIMIT_BYTES = 128 * 1024 * 1024;
 
 /**

@@ -6,7 +6,11 @@
  * JavaScript.
  */
 import { asBuffer } from '../bytes';
-import { CorruptRecordError, DecompressionLimitError } from '../corrupt-record-error';
+import {
+  CorruptRecordError,
+  checkBlockCount,
+  DecompressionLimitError,
+} from '../corrupt-record-error';
 import { compressLz4Block, decompressLz4Block, lz4BlockBound, lz4BlockSize } from './lz4-block';
 import { xxhash32 } from './xxhash32';
 
@@ -66,7 +70,7 @@ export function decompressLz4(
   limitBytes: number,
   provider = chosenProvider(),
 ): Buffer {
-  const blocks = readBlocks(bytes);
+  const blocks = readBlocks(bytes, limitBytes);
   let total = 0;
   for (const block of blocks) total += block.size;
   if (total > limitBytes) throw new DecompressionLimitError(limitBytes);
@@ -175,7 +179,7 @@ function readHeader(bytes: Uint8Array): FrameHeader {
 }
 
 /** The blocks up to the end mark. */
-function readBlocks(bytes: Uint8Array): Block[] {
+function readBlocks(bytes: Uint8Array, limitBytes: number): Block[] {
   const frame = asBuffer(bytes);
   const header = readHeader(bytes);
   const blocks: Block[] = [];
@@ -193,7 +197,7 @@ function readBlocks(bytes: Uint8Array): Block[] {
     const isStored = field !== length;
     const size = isStored ? length : lz4BlockSize(frame, start, end);
     if (size > header.greatestBlockBytes) throw new CorruptRecordError('an lz4 block is too large');
-    blocks.push({ start, end, size, isStored });
+    checkBlockCount(blocks.push({ start, end, size, isStored }), limitBytes);
     at = header.hasBlockChecksums ? checkedEnd(frame, start, end) : end;
   }
 }

@@ -4,7 +4,11 @@
  * versions (i32), then blocks with their lengths (i32). Reads both formats and writes the framing.
  */
 import { asBuffer } from '../bytes';
-import { CorruptRecordError, DecompressionLimitError } from '../corrupt-record-error';
+import {
+  CorruptRecordError,
+  checkBlockCount,
+  DecompressionLimitError,
+} from '../corrupt-record-error';
 import { decompressSnappyBlock, snappyBlockSize } from './snappy-block';
 
 /** Compresses and decompresses one raw block. */
@@ -45,7 +49,7 @@ export function decompressSnappy(
   limitBytes: number,
   provider = chosenProvider(),
 ): Buffer {
-  const blocks = readBlocks(asBuffer(bytes));
+  const blocks = readBlocks(asBuffer(bytes), limitBytes);
   let total = 0;
   for (const block of blocks) total += snappyBlockSize(block);
   if (total > limitBytes) throw new DecompressionLimitError(limitBytes);
@@ -100,7 +104,7 @@ function nativeProvider(native: typeof import('snappy')): SnappyProvider {
 }
 
 /** The raw blocks of a framed stream, or the whole input as a single raw block. */
-function readBlocks(bytes: Buffer): Buffer[] {
+function readBlocks(bytes: Buffer, limitBytes: number): Buffer[] {
   if (bytes.length === 0) throw new CorruptRecordError('no compressed data');
   if (bytes.length < HEADER_BYTES || bytes.compare(MAGIC, 0, 8, 0, 8) !== 0) return [bytes];
   const blocks: Buffer[] = [];
@@ -114,7 +118,7 @@ function readBlocks(bytes: Buffer): Buffer[] {
     }
     const end = at + 4 + length;
     if (length < 0 || end > bytes.length) throw new CorruptRecordError('incomplete snappy block');
-    blocks.push(bytes.subarray(at + 4, end));
+    checkBlockCount(blocks.push(bytes.subarray(at + 4, end)), limitBytes);
     at = end;
   }
   return blocks;

@@ -2,7 +2,7 @@
  * Reads the structure of Zstandard frames (RFC 8878 §3.1) without decompressing them, to limit the
  * decompressed size first.
  */
-import { CorruptRecordError } from '../corrupt-record-error';
+import { CorruptRecordError, checkBlockCount } from '../corrupt-record-error';
 
 export interface ZstdFrame {
   readonly start: number;
@@ -32,7 +32,7 @@ const COMPRESSED = 2;
  * Reads all frames except skippable ones. Throws `CorruptRecordError` if a frame is invalid or
  * incomplete.
  */
-export function readZstdFrames(bytes: Buffer): ZstdFrame[] {
+export function readZstdFrames(bytes: Buffer, limitBytes = Infinity): ZstdFrame[] {
   const frames: ZstdFrame[] = [];
   let at = 0;
   while (at < bytes.length) {
@@ -44,7 +44,8 @@ export function readZstdFrames(bytes: Buffer): ZstdFrame[] {
     }
     if (magic !== MAGIC) throw new CorruptRecordError('not a zstd frame');
     const frame = readFrame(bytes, at);
-    frames.push(frame);
+    // A decoder needs far longer to start a frame than to start a block.
+    checkBlockCount(8 * frames.push(frame), limitBytes);
     at = frame.end;
   }
   return frames;

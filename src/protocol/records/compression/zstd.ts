@@ -41,7 +41,7 @@ export function decompressZstd(
   limitBytes: number,
   provider = chosenProvider(),
 ): Buffer {
-  const frames = readZstdFrames(asBuffer(bytes));
+  const frames = readZstdFrames(asBuffer(bytes), limitBytes);
   if (frames.length === 0) throw new CorruptRecordError('no compressed data');
   let atLeast = 0;
   let atMost = 0;
@@ -83,6 +83,16 @@ export async function prepareZstd(): Promise<boolean> {
     return false;
   }
   return true;
+}
+
+/**
+ * Like `prepareZstd`, for the thread that reads large batches. It also needs a decoder that stops
+ * at a limit, because a small batch can have many blocks; see `boundedProvider`.
+ */
+export async function prepareBoundedZstd(): Promise<void> {
+  if (loadZstdProvider('node') !== undefined) return;
+  // Without WebAssembly, the native module reads what it safely can.
+  await prepareZstdWasm().catch(prepareZstd);
 }
 
 /** Loads WebAssembly even if another provider is available (about 10 ms, once). */

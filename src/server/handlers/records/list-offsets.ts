@@ -4,11 +4,13 @@
  * tiered storage, so −5 and −6 find nothing, as on a Kafka without it. Version 0 returns start
  * offsets of segments.
  */
+
+import type { Offset } from '../../../base/ids';
 import { whenReady } from '../../../base/when-ready';
-import type { RequestOf } from '../../../protocol/api';
+import type { RequestOf, ResponseDraft } from '../../../protocol/api';
 import { ListOffsets } from '../../../protocol/apis/list-offsets';
 import { Errors } from '../../../protocol/errors';
-import { toTimestamp64 } from '../../../protocol/records/batch';
+import { lastOffset, toTimestamp64 } from '../../../protocol/records/batch';
 import {
   EARLIEST_LOCAL_TIMESTAMP,
   EARLIEST_PENDING_UPLOAD_TIMESTAMP,
@@ -17,13 +19,23 @@ import {
   LATEST_TIMESTAMP,
   MAX_TIMESTAMP,
 } from '../../../storage/log/log';
+import { findRecordTask } from '../../../storage/log/read';
+import type { RecordSearch } from '../../../storage/log/types';
 import type { RequestContext } from '../../context';
 import { serve } from '../../handler';
+import { OneAtATime } from '../../helpers/one-at-a-time';
 import type { Services } from '../../services';
 import { mapPartitionsInTurns } from '../../turns';
 
 type Request = RequestOf<typeof ListOffsets>;
 type Partition = Request['topics'][number]['partitions'][number];
+type Found = ResponseDraft<typeof ListOffsets>['topics'][number]['partitions'][number];
+
+/** `response` lacks the offset and timestamp of a record in a large batch. */
+interface Unfinished {
+  readonly response: Found;
+  readonly unfinished: RecordSearch;
+}
 
 /** The first version that supports each special timestamp. */
 const SINCE: ReadonlyMap<number, number> = new Map([
@@ -43,14 +55,19 @@ export const listOffsets = serve({
   checks: { 'DESCRIBE on the topic': 'TOPIC_AUTHORIZATION_FAILED for the topic' },
   handle(request, context, services) {
     const isDuplicate = duplicatesIn(request);
-    const lookUp = context.apiVersion === 0 ? findSegments : find;
+    const tasks = new OneAtATime();
     const topics = mapPartitionsInTurns(request.topics, services.clock, (name, partition) => {
       if (!context.session.isAllowed('describe', { type: 'topic', name })) {
         return none(partition, Errors.TOPIC_AUTHORIZATION_FAILED);
       }
       const isRepeated = isDuplicate.get(name)?.get(partition.partitionIndex) === true;
       if (isRepeated) return none(partition, Errors.INVALID_REQUEST);
-      return lookUp(name, partition, request, context, services);
+      if (context.apiVersion === 0) return findSegments(name, partition, request, services);
+      const search = (from: Offset) => find(name, partition, from, request, context, services);
+      const found = search(0);
+      if (!('unfinished' in found)) return found;
+      // The batch is read again when it is its turn, so that only one is in memory.
+      return tasks.run(() => findOnWorker(partition, search, services));
     });
     return whenReady(topics, (topics) => ({ topics }));
   },
@@ -59,10 +76,11 @@ export const listOffsets = serve({
 function find(
   topic: string,
   asked: Partition,
+  from: Offset,
   request: Request,
   { apiVersion }: RequestContext,
   { replicas }: Services,
-) {
+): Found | Unfinished {
   const timestamp = Number(asked.timestamp);
   if (timestamp < 0 && !((SINCE.get(timestamp) ?? Infinity) <= apiVersion)) {
     return none(asked, Errors.UNSUPPORTED_VERSION);
@@ -78,6 +96,7 @@ function find(
       leaderEpoch: asked.currentLeaderEpoch,
       isLeaderRequired: request.replicaId !== DEBUGGING_CONSUMER,
     },
+    from,
   );
   if (found.kind === 'rejected') {
     // Clients before version 5 do not know OFFSET_NOT_AVAILABLE.
@@ -85,20 +104,45 @@ function find(
     return none(asked, isUnknown ? Errors.LEADER_NOT_AVAILABLE : found.errorCode);
   }
   if (found.value === undefined) return none(asked, Errors.NONE);
-  return {
+  const { unfinished } = found.value;
+  const response = {
     partitionIndex: asked.partitionIndex,
     errorCode: Errors.NONE,
     timestamp: toTimestamp64(found.value.timestamp),
     offset: found.value.offset,
     leaderEpoch: apiVersion >= 4 ? found.value.leaderEpoch : -1,
   };
+  return unfinished === undefined ? response : { response, unfinished };
+}
+
+/** Searches like `find`, and reads large batches on a worker thread. */
+async function findOnWorker(
+  asked: Partition,
+  search: (from: Offset) => Found | Unfinished,
+  { offload }: Services,
+): Promise<Found> {
+  for (let from = 0; ; ) {
+    const found = search(from);
+    if (!('unfinished' in found)) return found;
+    const record = await offload.run(findRecordTask, found.unfinished);
+    if (record === 'too-large') return none(asked, Errors.INVALID_RECORD);
+    if (record !== undefined) {
+      return {
+        ...found.response,
+        offset: record.offset,
+        timestamp: toTimestamp64(record.timestamp),
+      };
+    }
+    // The matching records of the batch are before the start of the log.
+    if (Number(asked.timestamp) === MAX_TIMESTAMP) return none(asked, Errors.NONE);
+    from = lastOffset(found.unfinished.bytes, 0) + 1;
+  }
 }
 
 function findSegments(
   topic: string,
   asked: Partition,
   { replicaId }: Request,
-  _context: RequestContext,
   { replicas }: Services,
 ) {
   const { partitionIndex } = asked;

@@ -19,6 +19,7 @@ import {
   validateAppend,
   validateAppendTask,
 } from '../../../protocol/records/validate';
+import { MAX_RECORD_ERRORS } from '../../../protocol/records/walk';
 import { NO_BYTES } from '../../../protocol/schema';
 import type { Partition } from '../../../replication/partition/partition';
 import { Change } from '../../../replication/purgatory';
@@ -28,6 +29,7 @@ import type { RequestContext } from '../../context';
 import { type HandlerResult, serve } from '../../handler';
 import { currentLeader, NodeEndpoints } from '../../helpers/current-leader';
 import { isInternalTopic } from '../../helpers/internal-topics';
+import { OneAtATime } from '../../helpers/one-at-a-time';
 import {
   type Verification,
   type Verifications,
@@ -60,6 +62,14 @@ interface ProducedRecords {
   records: Buffer;
   /** Undefined if `records` is one complete record batch. */
   readonly framingError: RejectedBatch | undefined;
+}
+
+/** What applies to all partitions of a request. */
+interface AppendRules {
+  readonly isAllAcks: boolean;
+  /** Each partition's share of the invalid records that one response lists. */
+  readonly maxRecordErrors: number;
+  readonly tasks: OneAtATime;
 }
 
 export const produce = serve({
@@ -134,11 +144,15 @@ function appendAll(
   context: RequestContext,
   services: Services,
 ): HandlerResult<Response> {
-  const isAllAcks = request.acks === ALL;
+  const rules: AppendRules = {
+    isAllAcks: request.acks === ALL,
+    maxRecordErrors: Math.ceil(MAX_RECORD_ERRORS / partitions.length),
+    tasks: new OneAtATime(),
+  };
   const results = mapInTurns(
     partitions,
     services.clock,
-    (produced) => append(produced, verifications.get(produced), isAllAcks, context, services),
+    (produced) => append(produced, verifications.get(produced), rules, context, services),
     keep,
   );
   if (!isPromise(results)) return respond(results, request, context, services);
@@ -189,7 +203,7 @@ class AppendResult {
 function append(
   { topic, topicId, index, isAllowed, records, framingError }: ProducedRecords,
   verification: Verification | undefined,
-  isAllAcks: boolean,
+  rules: AppendRules,
   context: RequestContext,
   services: Services,
 ): AppendResult | Promise<AppendResult> {
@@ -209,7 +223,7 @@ function append(
   if (topicId !== undefined && partition.topicId !== topicId) {
     return failed(topic, index, Errors.UNKNOWN_TOPIC_ID);
   }
-  const errorCode = partition.checkAppend(isAllAcks);
+  const errorCode = partition.checkAppend(rules.isAllAcks);
   if (errorCode !== Errors.NONE) {
     return failedWithLeader(topic, index, errorCode, context, services);
   }
@@ -223,12 +237,12 @@ function append(
   const nowMs = services.clock.wallMs();
   const outcome = validateAppend(records, settings, nowMs);
   if (outcome.outcome !== 'offload') {
-    return appendValidated(partition, outcome, verification, isAllAcks, context, services);
+    return appendValidated(partition, outcome, verification, rules, context, services);
   }
-  const input = { records: Uint8Array.from(records), settings, nowMs };
-  return services.offload.run(validateAppendTask, input).then((validated) => {
-    const received = receiveOffloaded(validated);
-    return appendValidated(partition, received, verification, isAllAcks, context, services);
+  const input = { records: new Uint8Array(records), settings, nowMs };
+  return rules.tasks.run(async () => {
+    const received = receiveOffloaded(await services.offload.run(validateAppendTask, input));
+    return appendValidated(partition, received, verification, rules, context, services);
   });
 }
 
@@ -243,13 +257,13 @@ function appendValidated(
   partition: Partition,
   validated: ValidationOutcome,
   options: AppendOptions | undefined,
-  isAllAcks: boolean,
+  rules: AppendRules,
   context: RequestContext,
   services: Services,
 ): AppendResult {
   const { topic, index } = partition;
-  if (validated.outcome === 'rejected') return invalid(partition, validated);
-  const outcome = partition.appendAsLeader(validated.batch, isAllAcks, options);
+  if (validated.outcome === 'rejected') return invalid(partition, validated, rules);
+  const outcome = partition.appendAsLeader(validated.batch, rules.isAllAcks, options);
   const logStartOffset = partition.startOffset;
   if (outcome.kind === 'rejected') {
     const { errorCode } = outcome;
@@ -288,7 +302,7 @@ const WITHOUT_LOG_START: ReadonlySet<number> = new Set([
   Errors.UNKNOWN_TOPIC_ID,
 ]);
 
-function invalid(partition: Partition, rejected: RejectedBatch): AppendResult {
+function invalid(partition: Partition, rejected: RejectedBatch, rules: AppendRules): AppendResult {
   const { errorCode, recordErrors, message } = rejected;
   const { topic, index } = partition;
   if (WITHOUT_LOG_START.has(errorCode)) return failed(topic, index, errorCode);
@@ -297,7 +311,7 @@ function invalid(partition: Partition, rejected: RejectedBatch): AppendResult {
     errorCode,
     baseOffset: -1,
     logStartOffset: partition.startOffset,
-    recordErrors: recordErrors.map((error) => ({
+    recordErrors: recordErrors.slice(0, rules.maxRecordErrors).map((error) => ({
       batchIndex: error.batchIndex,
       batchIndexErrorMessage: error.message,
     })),
