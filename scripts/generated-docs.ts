@@ -143,6 +143,11 @@ function settingsText(): string {
   lines.push('', '## Topic settings', '', 'Changes take effect at once.', '');
   lines.push(...settingsTable(TOPIC_SETTINGS.definitions.filter(({ isIgnored }) => !isIgnored)));
   lines.push('', '## Ignored settings', '');
+  lines.push(
+    'Those that affect security, such as `principal.builder.class`, prevent the start unless their value',
+    'says what ottla does anyway ([why](decisions/ignored-settings.md)).',
+    '',
+  );
   for (const [title, { definitions }] of [
     ['Broker', BROKER_SETTINGS],
     ['Topic', TOPIC_SETTINGS],

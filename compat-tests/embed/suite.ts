@@ -41,6 +41,7 @@ export const suite: OwnBrokersSuite = {
           /^dist\/offload-worker\.js$/m,
           /^dist\/index\.d\.ts$/m,
           /^LICENSE$/m,
+          /^SECURITY\.md$/m,
         ]) {
           match(paths, wanted);
         }

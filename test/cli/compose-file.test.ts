@@ -61,7 +61,7 @@ services:
       KAFKA_PROCESS_ROLES: ${roles}
       KAFKA_NODE_ID: 1
       KAFKA_CONTROLLER_LISTENER_NAMES: CONTROLLER
-      KAFKA_LISTENERS: PLAINTEXT://0.0.0.0:9092,CONTROLLER://[0:0:0:0:0:0:0:0]:9093
+      KAFKA_LISTENERS: PLAINTEXT://0.0.0.0:9092,CONTROLLER://[::]:9093
       KAFKA_ADVERTISED_LISTENERS: PLAINTEXT://192.0.2.1:19092
 ${rest}`);
     const { properties } = await nodeSetup({ file, ...options }, { BIND: '127.0.0.1' }, log);

@@ -1,7 +1,6 @@
 import { closeSync, existsSync, openSync, readdirSync, writeFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { Kafka, logLevel } from 'kafkajs';
-import { BROKER_SETTINGS } from '../../src/settings/broker-settings';
 import { isOpen, logLines, portOf, readyOf, Workplace } from './command';
 
 let place: Workplace;
@@ -143,8 +142,7 @@ describe('ottla start', () => {
   });
 
   test('warns about each unknown setting, and once about all settings without effect', async () => {
-    const ignored = BROKER_SETTINGS.definitions.filter(({ isIgnored }) => isIgnored);
-    const [first, second] = ignored.map(({ name }) => name);
+    const [first, second] = ['background.threads', 'num.io.threads'];
     const set = [`${first}=1`, `${second}=1`, 'no.such.setting=1', 'num.partitons=1'];
     const server = await place.start(
       ...['--memory', '--port', '0', '--log-level', 'warn'],
