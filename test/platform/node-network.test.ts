@@ -5,7 +5,7 @@ import { createLogger, silentLogger } from '../../src/platform/logger';
 import { nodeClock } from '../../src/platform/node-clock';
 import { READ_BUDGET_BYTES } from '../../src/platform/node-link';
 import { nodeNetwork } from '../../src/platform/node-network';
-import type { Link } from '../../src/platform/platform';
+import type { Link, LinkOwner } from '../../src/platform/platform';
 import { AUTHORITY, CLIENT, SERVER } from '../support/certificates';
 import { eventually } from '../support/eventually';
 import { Recorder } from './network-contract';
@@ -222,4 +222,40 @@ test('a connection can be destroyed while it is being established', async () => 
   await eventually(() => owner.isClosed);
   expect(owner.calls).toEqual(['closed']);
   silent.close();
+});
+
+describe.each(['TLSv1.2', 'TLSv1.3'] as const)('with %s', (maxVersion) => {
+  test.each([
+    ['server', 'opened'],
+    ['server', 'received'],
+    ['client', 'opened'],
+    ['client', 'received'],
+  ])('the %s can destroy its link in `%s`, and hears nothing more', async (side, moment) => {
+    const calls: Record<string, string[]> = { server: [], client: [] };
+    const ownerOf = (name: string, linkOf: () => Link): LinkOwner => {
+      const note = (call: string): void => {
+        calls[name]?.push(call);
+        if (name === side && call === moment) linkOf().destroy();
+        else if (call === 'opened') linkOf().write(Buffer.alloc(100_000));
+      };
+      return {
+        opened: () => note('opened'),
+        buffer: () => Buffer.alloc(1000),
+        received: () => note('received'),
+        ended: () => linkOf().destroy(),
+        closed: () => note('closed'),
+      };
+    };
+    const tls = { ...SERVER, maxVersion };
+    const listening = await network.listen({ host: HOST, port: 0, tls: () => tls }, (accepted) =>
+      ownerOf('server', () => accepted),
+    );
+    const link: Link = network.connect(
+      { host: HOST, port: listening.port, tls: { ca: AUTHORITY } },
+      ownerOf('client', () => link),
+    );
+    await eventually(() => Object.values(calls).every((one) => one.includes('closed')));
+    await listening.close();
+    expect(calls[side]).toEqual([...new Set(['opened', moment]), 'closed']);
+  });
 });

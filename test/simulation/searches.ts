@@ -11,7 +11,7 @@ import { drawScenario, USUAL_LIMITS } from './world/scenario';
 import type { WorldOptions, WorldReport } from './world/world';
 
 /** Runs simulations with the seeds from 1 to `maxSeeds`, and returns the first failure. */
-async function firstFailure(
+export async function firstFailure(
   maxSeeds: number,
   worldOf: (seed: number) => WorldOptions,
 ): Promise<WorldReport> {

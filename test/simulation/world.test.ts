@@ -2,7 +2,7 @@ import { Stream } from './engine/seeds';
 import { withPlanted } from './planted/plant';
 import { plantOf } from './planted/plants';
 import { runSeed } from './run-seed';
-import { FLAWS, type FlawSearch, findFlaw, plantedWorld, toyWorld } from './searches';
+import { FLAWS, type FlawSearch, findFlaw, firstFailure, plantedWorld, toyWorld } from './searches';
 import { shrink } from './shrink';
 import { type Flaw, startToyNode } from './toy-node';
 import { describeFault, drawFaults, type Fault } from './world/faults';
@@ -63,7 +63,10 @@ test.each(FLAWS.filter(({ flaw }) => SAMPLE.includes(flaw)))(
 
 test('a bug that is planted into the real broker is detected', async () => {
   const plant = plantOf('keeps-what-it-should-cut');
-  const report = await withPlanted(plant, () => runSeed(plantedWorld(plant, 1)));
+  // Seed 3 finds it today, but that changes with the order in which the broker does things.
+  const report = await withPlanted(plant, () =>
+    firstFailure(plant.maxSeeds, (attempt) => plantedWorld(plant, 2 + attempt)),
+  );
   expect(report.failure).toBeDefined();
 });
 

@@ -1,0 +1,34 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { AcceptBursts, MAX_BURST_CONNECTIONS } from '../../src/platform/accept-bursts';
+
+afterEach(() => jest.restoreAllMocks());
+
+/** Accepts one connection per turn. Returns after how many turns an established one could go on. */
+async function turnsOfWaiting(connections: number, cpuMsPerTurn: number): Promise<number> {
+  const bursts = new AcceptBursts();
+  let turns = 0;
+  jest
+    .spyOn(process, 'cpuUsage')
+    .mockImplementation(() => ({ user: turns * cpuMsPerTurn * 1000, system: 0 }));
+  let isWaiting = true;
+  bursts.onAccepted();
+  bursts.afterwards(() => {
+    isWaiting = false;
+  });
+  while (isWaiting) {
+    turns += 1;
+    await nextTurn();
+    if (isWaiting && turns < connections) bursts.onAccepted();
+  }
+  return turns;
+}
+
+test('established connections go on after the first turn without a new one', async () => {
+  expect(await turnsOfWaiting(1, 0)).toBe(2);
+  expect(await turnsOfWaiting(20, 0)).toBe(21);
+});
+
+test('a flood of new connections cannot starve the established ones', async () => {
+  expect(await turnsOfWaiting(10_000, 0)).toBe(MAX_BURST_CONNECTIONS);
+  expect(await turnsOfWaiting(10_000, 10)).toBe(5);
+});
