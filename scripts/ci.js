@@ -19,6 +19,7 @@ const backgroundSteps = [
   ['lint and types', ...script('lint')],
   ['layers', ...script('layers')],
   ['simulation', ...script('simulate', '--ci')],
+  ['fuzzer', ...script('fuzz')],
 ];
 /** The other steps must not change or leave files. */
 const treeSteps = [

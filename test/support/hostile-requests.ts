@@ -85,13 +85,19 @@ interface Place {
   readonly path: string;
   readonly kind: FieldType['kind'];
   readonly isArray: boolean;
+  readonly maxLength?: number | undefined;
 }
 
 function placesIn(shape: Shape, version: number, parent = ''): Place[] {
   return Object.entries(shape).flatMap(([name, { spec }]) => {
     if (!isPresent(spec, version)) return [];
     const type = spec.type.kind === 'array' ? spec.type.element : spec.type;
-    const place = { path: `${parent}/${name}`, kind: type.kind, isArray: type !== spec.type };
+    const place = {
+      path: `${parent}/${name}`,
+      kind: type.kind,
+      isArray: type !== spec.type,
+      maxLength: spec.maxLength,
+    };
     return [place, ...(type.kind === 'struct' ? placesIn(type.shape, version, place.path) : [])];
   });
 }
@@ -169,7 +175,8 @@ function* attacksOnArray(
       ? []
       : (VARIANTS[kind] ?? []).map((value) => ({ path: other, value })),
   );
-  for (const count of sizes.counts) {
+  const { maxLength } = places.find((place) => place.path === path) ?? {};
+  for (const count of new Set([...sizes.counts, ...(maxLength ? [maxLength] : [])])) {
     const lengths = { [path]: count };
     yield { name: `${count} equal ${path}`, lengths };
     yield { name: `${count} different ${path}`, lengths, value: distinct(1) };
