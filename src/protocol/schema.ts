@@ -53,6 +53,8 @@ export interface FieldSpec {
   readonly isTruncated: boolean;
   /** Whether a string is never used as a key. See `text`. */
   readonly isText: boolean;
+  /** Set by `atMost`. */
+  readonly maxLength: number | undefined;
 }
 
 /** Whether a field must be given when encoding. */
@@ -81,6 +83,11 @@ export interface Field<Out, In, P extends Presence> {
   ignorable(): Field<Out, In, 'optional'>;
   /** The field never uses the compact encoding. */
   inflexible(): Field<Out, In, P>;
+  /**
+   * Decoding a longer array throws MalformedFrameError. For arrays that are short in every real
+   * request, and whose elements the broker compares with much of its state.
+   */
+  atMost(length: number): Field<Out, In, P>;
 }
 
 export type AnyField = Field<unknown, unknown, Presence>;
@@ -165,6 +172,11 @@ class SchemaField<Out, In, P extends Presence> implements Field<Out, In, P> {
   inflexible(): Field<Out, In, P> {
     invariant(this.spec.type.kind === 'string', 'only strings can be inflexible');
     return this.with({ isInflexible: true });
+  }
+
+  atMost(length: number): Field<Out, In, P> {
+    invariant(this.spec.type.kind === 'array', 'only arrays have a greatest length');
+    return this.with({ maxLength: length });
   }
 
   private with<O, I, Q extends Presence>(change: Partial<FieldSpec>): Field<O, I, Q> {
@@ -311,6 +323,7 @@ function specOf(type: FieldType): FieldSpec {
     isInflexible: false,
     isTruncated: false,
     isText: false,
+    maxLength: undefined,
   };
 }
 

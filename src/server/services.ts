@@ -108,7 +108,7 @@ export interface ForwardedRequests {
     context: RequestContext,
     services: Services,
     apiVersion?: number,
-  ): Promise<ResponseOf<A>>;
+  ): Promise<ResponseDraft<A>>;
   /** A request from another broker. */
   handleEnvelope(
     envelope: RequestOf<typeof Envelope>,

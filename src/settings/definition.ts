@@ -179,6 +179,10 @@ export type SettingValues = ReadonlyMap<string, SettingValue>;
 /** The settings of one kind of resource, in the order in which Kafka validates them. */
 export class SettingsTable<S extends SettingDefinition = SettingDefinition> {
   readonly #byName: ReadonlyMap<string, S>;
+  readonly #lastParsed = new Map<
+    SettingDefinition,
+    { readonly text: string; readonly value: SettingValue | SettingProblem }
+  >();
 
   constructor(readonly definitions: readonly S[]) {
     this.#byName = new Map(definitions.map((definition) => [definition.name, definition]));
@@ -197,11 +201,21 @@ export class SettingsTable<S extends SettingDefinition = SettingDefinition> {
     const values = new Map<string, SettingValue>();
     for (const definition of this.definitions) {
       const text = texts.get(definition.name) ?? definition.default;
-      const value = text === null ? null : parseSetting(definition, text);
+      const value = text === null ? null : this.#parsed(definition, text);
       if (isSettingProblem(value)) return value;
       values.set(definition.name, value);
     }
     return values;
+  }
+
+  /** A request can validate the settings of thousands of topics, and most of them are equal. */
+  #parsed(definition: SettingDefinition, text: string): SettingValue | SettingProblem {
+    const last = this.#lastParsed.get(definition);
+    if (last?.text === text) return last.value;
+    const value = parseSetting(definition, text);
+    // The table is shared by all nodes of the process, and must not keep their secrets.
+    if (definition.type !== 'password') this.#lastParsed.set(definition, { text, value });
+    return value;
   }
 }
 

@@ -216,18 +216,28 @@ export function findTopicSetting(
 ): { readonly value: string | null; readonly source: SettingSource } {
   const own = layers.topic?.get(definition.name);
   if (own !== undefined) return { value: own, source: 'topic' };
-  for (const [texts, source] of [
-    [layers.broker, 'broker'],
-    [layers.cluster, 'clusterDefault'],
-    [layers.static, 'staticBroker'],
-  ] as const) {
-    for (const synonym of definition.synonyms ?? []) {
-      const text = texts?.get(synonym.name);
-      if (text === undefined || !isValidForBrokers(synonym.name, text)) continue;
-      return { value: synonymValue(synonym, text), source };
+  return (
+    inherited(definition, layers.broker, 'broker') ??
+    inherited(definition, layers.cluster, 'clusterDefault') ??
+    inherited(definition, layers.static, 'staticBroker') ?? {
+      value: defaultText(definition),
+      source: 'default',
     }
+  );
+}
+
+function inherited(
+  { synonyms }: SettingDefinition,
+  texts: Texts | undefined,
+  source: SettingSource,
+) {
+  if (texts === undefined || synonyms === undefined) return undefined;
+  for (const synonym of synonyms) {
+    const text = texts.get(synonym.name);
+    if (text === undefined || !isValidForBrokers(synonym.name, text)) continue;
+    return { value: synonymValue(synonym, text), source };
   }
-  return { value: defaultText(definition), source: 'default' };
+  return undefined;
 }
 
 /** The controller of Apache Kafka stores any text as a dynamic setting of brokers. */
@@ -249,11 +259,12 @@ export function validateTopicSettings(
   for (const name of topic.keys()) {
     if (!table.has(name)) return invalidSetting(`Unknown topic config name: ${name}`);
   }
-  const layers = { topic, static: brokerProperties };
   const texts = new Map<string, string>();
   for (const definition of table.definitions) {
-    const { value } = findTopicSetting(definition, layers);
-    if (value !== null) texts.set(definition.name, value);
+    // `parse` knows the defaults.
+    const value =
+      topic.get(definition.name) ?? inherited(definition, brokerProperties, 'staticBroker')?.value;
+    if (typeof value === 'string') texts.set(definition.name, value);
   }
   const values = table.parse(texts);
   if (isSettingProblem(values)) return values;

@@ -183,7 +183,12 @@ export class ControllerClient implements ControllerAccess {
       ) as ResponseOf<A>;
     const response = await this.#untilHandled<ResponseOf<A>>({
       timeoutMs: timeoutOf(request),
-      handleLocally: () => this.#handleForwarded(api, request, context, apiVersion, services),
+      handleLocally: async () => {
+        const draft = await this.#handleForwarded(api, request, context, apiVersion, services);
+        return draft === undefined
+          ? undefined
+          : (withDefaults(api.response, draft) as ResponseOf<A>);
+      },
       sendTo: async (controller) => {
         const bytes = encodeRequest(api, draft, context, apiVersion);
         const result = await this.#sendEnvelope(controller, bytes, context);
@@ -240,7 +245,7 @@ export class ControllerClient implements ControllerAccess {
     context: RequestContext,
     apiVersion: number,
     services: Services,
-  ): Promise<ResponseOf<A> | undefined> {
+  ): Promise<ResponseDraft<A> | undefined> {
     const { forwardedRequests } = services;
     const response = await forwardedRequests.handle(api, request, context, services, apiVersion);
     return unlessNotController(api, response);

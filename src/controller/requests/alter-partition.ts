@@ -12,6 +12,7 @@ import { type ErrorName, Errors } from '../../protocol/errors';
 import type { ControllerContext, ControllerResult, RequestNow } from '../context';
 import { partitionChangeRecord } from '../partitions/partition-change';
 import { checkBrokerEpoch } from './broker-lifecycle';
+import { repeatDetector } from './duplicates';
 
 type Request = RequestOf<typeof AlterPartition>;
 type RequestedPartition = Request['topics'][number]['partitions'][number];
@@ -31,12 +32,15 @@ export function alterPartition(
 ): ControllerResult<Response> {
   checkBrokerEpoch(context, request.brokerId, request.brokerEpoch);
   const records: MetadataRecord[] = [];
+  const isRepeated = repeatDetector();
   const topics = request.topics.map(({ topicId, partitions }) => {
     const topic = context.image.topicById(topicId);
     return {
       topicId,
       partitions: partitions.map((requested) => {
         if (topic === undefined) return failed(requested, 'UNKNOWN_TOPIC_ID');
+        if (isRepeated(topicId, requested.partitionIndex))
+          return failed(requested, 'INVALID_REQUEST');
         return alterOne(
           context,
           topic,

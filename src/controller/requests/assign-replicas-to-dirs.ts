@@ -13,6 +13,7 @@ import { updateLeadersAndIsrs } from '../partitions/leader-and-isr-updates';
 import { partitionChangeRecord } from '../partitions/partition-change';
 import { reject } from '../rejections';
 import { checkBrokerEpoch } from './broker-lifecycle';
+import { repeatDetector } from './duplicates';
 
 export function assignReplicasToDirectories(
   context: ControllerContext,
@@ -24,12 +25,15 @@ export function assignReplicasToDirectories(
   const broker = checkBrokerEpoch(context, request.brokerId, request.brokerEpoch);
   const records: MetadataRecord[] = [];
   const offline: TopicIdPartition[] = [];
+  const isRepeated = repeatDetector();
   const directories = request.directories.map(({ id, topics }) => ({
     id,
     topics: topics.map(({ topicId, partitions }) => ({
       topicId,
       partitions: partitions.map(({ partitionIndex }) => {
-        const assigned = assign(context, { topicId, index: partitionIndex }, broker, id);
+        const assigned = isRepeated(topicId, partitionIndex)
+          ? 'INVALID_REQUEST'
+          : assign(context, { topicId, index: partitionIndex }, broker, id);
         if (typeof assigned === 'string') {
           return { partitionIndex, errorCode: Errors[assigned] };
         }

@@ -229,7 +229,8 @@ function lostDirectories(
   request: Heartbeat,
 ): readonly Uuid[] {
   if (!supports.directories(context.metadataVersion)) return [];
-  return broker.directories.filter((directory) => request.offlineLogDirs.includes(directory));
+  const offline = new Set(request.offlineLogDirs);
+  return broker.directories.filter((directory) => offline.has(directory));
 }
 
 /**
@@ -274,9 +275,8 @@ function isNewCordon(
   // Null until the broker has loaded the setting that names them.
   if (reported === null) return false;
   if (known === null) return true;
-  return (
-    known.length !== reported.length || !reported.every((directory) => known.includes(directory))
-  );
+  const before = new Set(known);
+  return known.length !== reported.length || !reported.every((directory) => before.has(directory));
 }
 
 function checkIdentity(

@@ -50,15 +50,9 @@ export function createTopics(
   checkPartitionCount(context, topics);
   const records: MetadataRecord[] = [];
   const results: Result[] = [];
-  // This is most of the work for a topic, and the same for all that have no configs of their own.
-  let defaults: Configs | undefined;
-  const configsOf = (topic: RequestedTopic): Configs => {
-    if (topic.configs.length > 0) return effectiveConfigs(context, topic);
-    defaults ??= effectiveConfigs(context, topic);
-    return defaults;
-  };
+  const defaults = defaultConfigs(context);
   for (const topic of topics) {
-    const created = createTopic(context, topic, now, configsOf);
+    const created = createTopic(context, topic, defaults, now);
     if (isRejected(created)) {
       results.push({ name: topic.name, ...created, configs: [] });
       continue;
@@ -81,8 +75,8 @@ export function createTopics(
 function createTopic(
   context: ControllerContext,
   topic: RequestedTopic,
+  defaults: Configs,
   now: RequestNow,
-  configsOf: (topic: RequestedTopic) => Configs,
 ): { readonly records: readonly MetadataRecord[]; readonly result: Result } | Rejected {
   const { name } = topic;
   const error = validateName(context, name) ?? rejectNullConfigs(topic);
@@ -111,7 +105,7 @@ function createTopic(
       topicConfigErrorCode: Errors.NONE,
       numPartitions: partitions.length,
       replicationFactor: first.replicas.length,
-      configs: configsOf(topic),
+      configs: withOwnConfigs(context, defaults, topic),
     },
   };
 }
@@ -227,25 +221,43 @@ function manualPartitions(
   );
 }
 
-/** The effective configs of the new topic, for the response (KIP-525). */
-function effectiveConfigs(context: ControllerContext, topic: RequestedTopic): Configs {
-  const own = new Map<string, string>();
-  for (const { name, value } of topic.configs) if (value !== null) own.set(name, value);
-  const layers = context.layersWith(own);
+/** The configs of a topic that sets none, for the response (KIP-525). */
+function defaultConfigs(context: ControllerContext): Configs {
+  const layers = context.layersWith(new Map());
   return topicSettingsOf(context.settings.given)
-    .definitions.filter(({ name, isInternal }) => isInternal !== true || own.has(name))
+    .definitions.filter(({ isInternal }) => isInternal !== true)
     .map((definition) => {
       const { value, source } = findTopicSetting(definition, layers);
-      return {
-        name: definition.name,
-        value,
-        readOnly: false,
-        configSource: SETTING_SOURCES[source],
-        isSensitive: false,
-      };
+      return configOf(definition.name, value, SETTING_SOURCES[source]);
     })
-    .sort((a, b) => (a.name < b.name ? -1 : 1));
+    .sort(byName);
 }
+
+/** All topics of a request share the entries of the defaults, because there can be thousands. */
+function withOwnConfigs(
+  context: ControllerContext,
+  defaults: Configs,
+  { configs }: RequestedTopic,
+): Configs {
+  if (configs.length === 0) return defaults;
+  const own = new Map(configs.map(({ name, value }) => [name, value]));
+  const all = defaults.filter(({ name }) => !own.has(name));
+  const table = topicSettingsOf(context.settings.given);
+  for (const [name, value] of own) {
+    if (table.has(name)) all.push(configOf(name, value, SETTING_SOURCES.topic));
+  }
+  return all.sort(byName);
+}
+
+const configOf = (name: string, value: string | null, configSource: number): Configs[number] => ({
+  name,
+  value,
+  readOnly: false,
+  configSource,
+  isSensitive: false,
+});
+
+const byName = (a: Configs[number], b: Configs[number]): number => (a.name < b.name ? -1 : 1);
 
 function checkPartitionCount(context: ControllerContext, topics: readonly RequestedTopic[]): void {
   let total = 0;

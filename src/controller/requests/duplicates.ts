@@ -12,3 +12,17 @@ export function splitDuplicates<T, K>(
     duplicates: [...counts].filter(([, count]) => count > 1).map(([key]) => key),
   };
 }
+
+/**
+ * Returns a function that tells whether it has been called for a partition before. Otherwise each
+ * repeat in a request would become a record.
+ */
+export function repeatDetector(): (topic: string, partition: number) => boolean {
+  const byTopic = new Map<string, Set<number>>();
+  return (topic, partition) => {
+    const seen = byTopic.get(topic) ?? new Set();
+    const isRepeated = seen.has(partition);
+    byTopic.set(topic, seen.add(partition));
+    return isRepeated;
+  };
+}

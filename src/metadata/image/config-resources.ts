@@ -34,9 +34,8 @@ export function resourceOfKey(key: string): ConfigResource {
 }
 
 /** The resource type with Kafka's number; `undefined` if the number is unknown. */
-export function resourceTypeOf(code: number): ResourceType | undefined {
-  for (const [type, known] of Object.entries(RESOURCE_TYPES)) {
-    if (known === code) return type as ResourceType;
-  }
-  return undefined;
-}
+export const resourceTypeOf = (code: number): ResourceType | undefined => TYPES_BY_CODE.get(code);
+
+const TYPES_BY_CODE = new Map<number, ResourceType>(
+  Object.entries(RESOURCE_TYPES).map(([type, code]) => [code, type as ResourceType]),
+);

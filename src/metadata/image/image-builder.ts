@@ -42,6 +42,8 @@ export class ImageBuilder {
   private readonly scram: ShardedMapBuilder<ScramCredential>;
   private readonly tokens: ShardedMapBuilder<DelegationToken>;
   private nextProducerId: number;
+  /** Maps that no image contains yet. A copy for each record would take quadratic time. */
+  private readonly copiedOverrides = new Map<Overrides, Map<string, string>>();
 
   constructor(private readonly before: MetadataImage) {
     this.topics = new TopicsBuilder(before);
@@ -194,7 +196,9 @@ export class ImageBuilder {
     const type = resourceTypeOf(value.resourceType);
     invariant(type !== undefined, `unknown config resource type ${value.resourceType}`);
     const key = resourceKey({ type, name: value.resourceName });
-    const overrides = new Map(this.overrides.get(key) ?? []);
+    const current = this.overrides.get(key);
+    const overrides = (current && this.copiedOverrides.get(current)) ?? new Map(current);
+    this.copiedOverrides.set(overrides, overrides);
     if (value.value === null) overrides.delete(value.name);
     else overrides.set(value.name, value.value);
     // Set it even if the value is unchanged: this tells the broker to reload the config.

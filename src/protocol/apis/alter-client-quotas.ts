@@ -15,12 +15,12 @@ export const AlterClientQuotas = api({
       entity: array({
         entityType: string,
         entityName: string.nullable(),
-      }),
+      }).atMost(100),
       ops: array({
         key: string,
         value: float64,
         remove: bool,
-      }),
+      }).atMost(100),
     }),
     validateOnly: bool,
   },

@@ -17,7 +17,7 @@ export const AlterConfigs = api({
       configs: array({
         name: string,
         value: text.nullable(),
-      }),
+      }).atMost(500),
     }),
     validateOnly: bool,
   },

@@ -24,7 +24,7 @@ export const CreateTopics = api({
       configs: array({
         name: string,
         value: text.nullable(),
-      }),
+      }).atMost(500),
     }),
     timeoutMs: int32.default(60000),
     validateOnly: bool.since(1).default(false),

@@ -19,7 +19,7 @@ export const IncrementalAlterConfigs = api({
         /** 0: set; 1: delete; 2: append to a list; 3: subtract from a list. */
         configOperation: int8,
         value: text.nullable(),
-      }),
+      }).atMost(500),
     }),
     validateOnly: bool,
   },

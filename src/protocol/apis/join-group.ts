@@ -23,7 +23,7 @@ export const JoinGroup = api({
     protocols: array({
       name: string,
       metadata: bytes,
-    }),
+    }).atMost(100),
     reason: string.nullable().since(8).default(null).ignorable(),
   },
   response: {

@@ -10,8 +10,8 @@ export const ListGroups = api({
   served: [0, 5],
   listeners: ['broker'],
   request: {
-    statesFilter: array(string).since(4),
-    typesFilter: array(string).since(5),
+    statesFilter: array(string).atMost(20).since(4),
+    typesFilter: array(string).atMost(20).since(5),
   },
   response: {
     throttleTimeMs: int32.since(1).default(0).ignorable(),

@@ -75,7 +75,7 @@ class DecoderGenerator extends CodeGenerator {
   private read(spec: FieldSpec, variable: string): string {
     const { type } = spec;
     const canBeNull = isNullable(spec, this.version);
-    if (type.kind === 'array') return this.array(type.element, variable, canBeNull);
+    if (type.kind === 'array') return this.array(type.element, variable, canBeNull, spec.maxLength);
     if (type.kind === 'struct') {
       const value = `${this.struct(type.shape)}(r)`;
       if (!canBeNull) return `${variable} = ${value};`;
@@ -84,7 +84,7 @@ class DecoderGenerator extends CodeGenerator {
       return `${variable} = ${mark} ? null : ${value};`;
     }
     const value = `r.${this.scalar(type.kind, canBeNull, spec.isInflexible)}()`;
-    return `${variable} = ${spec.isText ? value : this.charged(type, value)};`;
+    return `${variable} = ${spec.isText ? `r.text(${value})` : this.charged(type, value)};`;
   }
 
   /** In a request, a string is charged as a name. */
@@ -92,7 +92,12 @@ class DecoderGenerator extends CodeGenerator {
     return kind === 'string' && this.message.isRequest ? `r.name(${value})` : value;
   }
 
-  private array(element: FieldType, variable: string, canBeNull: boolean): string {
+  private array(
+    element: FieldType,
+    variable: string,
+    canBeNull: boolean,
+    maxLength: number | undefined,
+  ): string {
     const count = this.method('count', canBeNull);
     const bytes = fewestBytes(element, this.version, this.isFlexible);
     const value =
@@ -102,7 +107,8 @@ class DecoderGenerator extends CodeGenerator {
     const whole = `${variable} = new Array(n); const names = r.outerNames;
       for (let i = 0; i < n; i++) { ${variable}[i] = ${value}; r.outerNames = names; }`;
     const rest = canBeNull ? `if (n === -1) ${variable} = null; else { ${whole} }` : whole;
-    return `${variable}; { const n = r.${count}(${bytes}); ${rest} }`;
+    const check = maxLength === undefined ? '' : `r.checkLength(n, ${maxLength});`;
+    return `${variable}; { const n = r.${count}(${bytes}); ${check} ${rest} }`;
   }
 
   /** The method of Reader that reads a scalar type. */

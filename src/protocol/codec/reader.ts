@@ -17,6 +17,7 @@ const MAX_ITEMS = 1_000_000;
 const NO_LIMIT = 2 ** 30 - 1;
 /** Decoding text that is not ASCII, and encoding it again, takes this many times as long. */
 const NON_ASCII_COST = 8;
+const PARSING_COST = 3;
 /** The greatest number of tagged fields in a struct. */
 const MAX_TAGGED_FIELDS = 10_000;
 
@@ -76,6 +77,12 @@ export class Reader {
     const cost = nameCost(text.length);
     this.outerNames += cost;
     this.spendBytes(cost);
+    return text;
+  }
+
+  /** Charges a value that handlers may parse, such as a list in a setting. */
+  text<Text extends string | null>(text: Text): Text {
+    if (text !== null) this.spendBytes(PARSING_COST * text.length);
     return text;
   }
 
@@ -208,6 +215,11 @@ export class Reader {
   compactNullableCount(elementBytes: number): number {
     const count = this.uvarint() - 1;
     return count === -1 ? -1 : this.bounded(count, elementBytes);
+  }
+
+  checkLength(count: number, maxLength: number): void {
+    if (count > maxLength)
+      fail(`an array has ${count} elements, but at most ${maxLength} make sense`);
   }
 
   /** The number of tagged fields of a struct. */

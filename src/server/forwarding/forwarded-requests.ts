@@ -2,9 +2,9 @@
  * Requests that a broker forwarded to this node as the active controller (KIP-590). They are
  * handled as if the client had sent them to the controller's listener.
  */
-import type { AnyApi, RequestOf, ResponseDraft, ResponseOf } from '../../protocol/api';
+import type { AnyApi, RequestOf, ResponseDraft } from '../../protocol/api';
 import type { Envelope } from '../../protocol/apis/envelope';
-import { encodeBytes, withDefaults } from '../../protocol/codec/codec';
+import { encodeBytes } from '../../protocol/codec/codec';
 import { Reader } from '../../protocol/codec/reader';
 import { ApiError, Errors, MalformedFrameError } from '../../protocol/errors';
 import { readRequestHeader, writeResponseFrame } from '../../protocol/header';
@@ -29,13 +29,12 @@ export class ForwardedRequestHandler implements ForwardedRequests {
     context: RequestContext,
     services: Services,
     apiVersion = context.apiVersion,
-  ): Promise<ResponseOf<A>> {
+  ): Promise<ResponseDraft<A>> {
     const handler = this.registry.find(api.key, 'controller');
     if (handler === undefined) throw new ApiError(Errors.UNSUPPORTED_VERSION, 'not served here');
     const session = context.session.with({ listenerType: 'controller', isForwarded: true });
     const innerContext = inner(context, { apiVersion, session });
-    const response = await this.#run(handler, body, innerContext, services);
-    return withDefaults(api.response, response as ResponseDraft<A>) as ResponseOf<A>;
+    return (await this.#run(handler, body, innerContext, services)) as ResponseDraft<A>;
   }
 
   async handleEnvelope(

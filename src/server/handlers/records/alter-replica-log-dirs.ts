@@ -1,11 +1,12 @@
 /** AlterReplicaLogDirs 0–2 (KIP-113): moves replicas between the log folders of this broker. */
 import { AlterReplicaLogDirs } from '../../../protocol/apis/alter-replica-log-dirs';
 import { serve } from '../../handler';
+import { mapPartitionsInTurns } from '../../turns';
 
 export const alterReplicaLogDirs = serve({
   api: AlterReplicaLogDirs,
   requires: { cluster: 'alter' },
-  handle({ dirs }, _context, { replicas }) {
+  async handle({ dirs }, _context, { replicas, clock }) {
     // A partition that is named more than once moves to the last folder.
     const folders = new Map<string, Map<number, string>>();
     for (const { path, topics } of dirs) {
@@ -15,14 +16,11 @@ export const alterReplicaLogDirs = serve({
         for (const partition of partitions) ofTopic.set(partition, path);
       }
     }
-    return {
-      results: Array.from(folders, ([topicName, ofTopic]) => ({
-        topicName,
-        partitions: Array.from(ofTopic, ([partitionIndex, path]) => ({
-          partitionIndex,
-          errorCode: replicas.moveToFolder(topicName, partitionIndex, path),
-        })),
-      })),
-    };
+    const moves = Array.from(folders, ([name, ofTopic]) => ({ name, partitions: [...ofTopic] }));
+    const topics = await mapPartitionsInTurns(moves, clock, (name, [partitionIndex, path]) => ({
+      partitionIndex,
+      errorCode: replicas.moveToFolder(name, partitionIndex, path),
+    }));
+    return { results: topics.map(({ name, partitions }) => ({ topicName: name, partitions })) };
   },
 });

@@ -94,9 +94,10 @@ const describeDelegationToken = serve({
     const wanted = owners?.map(({ principalType, principalName }) =>
       principalText({ type: principalType, name: principalName }),
     );
+    const users = new Set(wanted);
     const tokens = [...image().tokensById.values()].filter(
       (token) =>
-        (wanted === undefined || wanted.some((user) => belongsTo(token, user))) &&
+        (wanted === undefined || usersOf(token).some((user) => users.has(user))) &&
         mayDescribe(session, token),
     );
     return {
@@ -140,14 +141,17 @@ function checkMayUseTokenApis(session: Session): void {
 
 function mayDescribe(session: Session, token: DelegationToken): boolean {
   return (
-    belongsTo(token, principalText(session.principal)) ||
+    usersOf(token).includes(principalText(session.principal)) ||
     session.isAllowedSilently('describe', { type: 'delegationToken', name: token.tokenId }) ||
     session.isAllowedSilently('describeTokens', { type: 'user', name: token.owner })
   );
 }
 
-const belongsTo = ({ owner, requester, renewers }: DelegationToken, user: string): boolean =>
-  owner === user || requester === user || renewers.includes(user);
+const usersOf = ({ owner, requester, renewers }: DelegationToken): readonly string[] => [
+  owner,
+  requester,
+  ...renewers,
+];
 
 const principalFields = ({ type, name }: Principal) => ({
   principalType: type,

@@ -1,0 +1,42 @@
+/** The subscriptions of classic members are bytes of any size that a client has chosen. */
+import type { ClassicGroup } from '../../src/group/classic/group';
+import { consumerTopics } from '../../src/group/classic/subscriptions';
+import {
+  decodeAssignment,
+  decodeSubscription,
+  encodeAssignment,
+  encodeSubscription,
+} from '../../src/protocol/consumer-protocol';
+import { MalformedFrameError } from '../../src/protocol/errors';
+
+const names = (length: number): string[] => Array.from({ length }, (_, index) => String(index));
+
+function topicsOf(...subscriptions: readonly (readonly string[])[]) {
+  const members = subscriptions.map((topics, index) => {
+    const metadata = encodeSubscription({ topics, generationId: index });
+    return [String(index), { protocols: [{ name: 'range', metadata }] }] as const;
+  });
+  const group = { protocolType: 'consumer', protocolName: 'range', members: new Map(members) };
+  return consumerTopics(group as unknown as ClassicGroup);
+}
+
+test('a group subscribes to the topics of all members, without impossible names', () => {
+  expect(topicsOf(['a'], ['a', 'b'], ['c'], ['x'.repeat(250)])).toEqual(new Set(['a', 'b', 'c']));
+});
+
+test('many members can have the same long subscription', () => {
+  expect(topicsOf(...new Array(60).fill(names(1000)))?.size).toBe(1000);
+});
+
+test('the topics of a group are unknown if reading them would delay other clients', () => {
+  expect(topicsOf(names(30_000), names(30_001))).toBeUndefined();
+});
+
+test('subscriptions and assignments have the budget of a request', () => {
+  const subscription = encodeSubscription({ topics: names(50_001) });
+  expect(() => decodeSubscription(subscription)).toThrow(MalformedFrameError);
+  const assignedPartitions = [{ topic: 'x'.repeat(32_000), partitions: new Array(1000).fill(0) }];
+  expect(() => decodeAssignment(encodeAssignment({ assignedPartitions }))).toThrow(
+    MalformedFrameError,
+  );
+});
