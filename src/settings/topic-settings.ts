@@ -234,7 +234,8 @@ function inherited(
   if (texts === undefined || synonyms === undefined) return undefined;
   for (const synonym of synonyms) {
     const text = texts.get(synonym.name);
-    if (text === undefined || !isValidForBrokers(synonym.name, text)) continue;
+    if (text === undefined) continue;
+    if (source !== 'staticBroker' && !isValidForBrokers(synonym.name, text)) continue;
     return { value: synonymValue(synonym, text), source };
   }
   return undefined;
