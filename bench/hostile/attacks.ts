@@ -286,16 +286,21 @@ export const KNOWN_ATTACKS: readonly Attack[] = [
   },
 ];
 
-/** The kinds of the fuzzer's requests that cost the broker most. Each comes in several sizes. */
+/**
+ * The kinds of the fuzzer's requests that cost the broker most, by the fuzzer's count or in CPU time.
+ * Each comes in several sizes, because the worst one is the largest that the broker still accepts.
+ */
 export const COSTLIEST: readonly RegExp[] = [
-  /^Metadata 13: \d+ different \/topics$/,
+  /^Metadata 9: \d+ different \/topics$/,
   /^CreateTopics 7: \d+ different \/topics$/,
-  /^DescribeConfigs 4: \d+ equal \/resources$/,
-  /^DescribeGroups 6: \d+ different \/groups$/,
-  /^DescribeGroups 6: \d+ \/groups with colliding names$/,
-  /^JoinGroup 9: \d+ different \/protocols$/,
+  /^Produce 9: \d+ equal \/topicData\/partitionData$/,
+  /^Fetch 9: \d+ different \/topics\/partitions$/,
   /^OffsetCommit 9: \d+ equal \/topics\/partitions$/,
-  /^Produce 12: \d+ equal \/topicData\/partitionData$/,
+  /^OffsetDelete 0: \d+ equal \/topics\/partitions$/,
+  /^ConsumerGroupHeartbeat 1: \d+ different \/subscribedTopicNames$/,
+  /^DescribeGroups 5: \d+ different \/groups$/,
+  /^DescribeGroups 5: \d+ \/groups with colliding names$/,
+  /^IncrementalAlterConfigs 1: \d+ different \/resources\/configs$/,
 ];
 
 /** The costliest requests of the fuzzer, or all of them. */
