@@ -90,7 +90,7 @@ export async function runTests(
   const configuration = join(folder, 'test.conf');
   const lines = Object.entries({ 'test.timeout.multiplier': '4', ...properties });
   writeFileSync(configuration, lines.map((line) => `${line.join('=')}\n`).join(''));
-  const finished = await run(runner, ['-L', `-p${Math.min(atOnce, numbers.length)}`], {
+  const finished = await run(runner, ['-L', `-p${atOnce}`], {
     // Some tests read files from there.
     cwd: tests,
     timeoutMs: TEST_TIMEOUT_MS,
@@ -105,6 +105,10 @@ export async function runTests(
       ...env,
     },
   });
+  // The table often lacks the reason of a failure.
+  for (const [failure] of finished.stderr.matchAll(/### Test .*\n.*\n/gm)) {
+    process.stdout.write(failure);
+  }
   return resultsOf(numbers, finished);
 }
 
@@ -190,7 +194,7 @@ async function buildTests(): Promise<void> {
   const link = [
     '-no-pie',
     '-Wl,--unresolved-symbols=ignore-in-object-files',
-    '-Wl,--wrap=test_sub_start,--wrap=SSL_connect',
+    '-Wl,--wrap=test_sub_start,--wrap=SSL_connect,--wrap=sleep',
   ];
   const libraries = ['-L../src-cpp', '-L../src', '-lrdkafka++', '-lrdkafka'];
   const system = ['-lssl', '-lcrypto', '-lm', '-ldl', '-lpthread', '-lrt'];

@@ -1,4 +1,4 @@
-// Leaves out parts of librdkafka's tests that cannot run here.
+// Leaves out parts of librdkafka's tests that cannot run here, and removes two races.
 #include <cstdarg>
 #include <cstdio>
 #include <cstring>
@@ -18,10 +18,20 @@ extern "C" int main_0098_consumer_txn(int, char **) {
   return 0;
 }
 
+// In this part of 0081, static members get a session timeout of 5 seconds, and the test sleeps 6
+// seconds before it deletes their groups. But test_create_consumer replaces that timeout with 6
+// seconds, so the deletion races with the end of the sessions. This restores the extra second.
+static thread_local bool waits_for_sessions = false;
+extern "C" unsigned __real_sleep(unsigned);
+extern "C" unsigned __wrap_sleep(unsigned seconds) {
+  return __real_sleep(waits_for_sessions && seconds == 6 ? 7 : seconds);
+}
+
 // ottla does not have share groups yet. The linker replaces test_sub_start with this function.
 extern "C" int __real_test_sub_start(const char *, int, int, const char *, ...);
 extern "C" int __wrap_test_sub_start(const char *function, int line, int is_quick,
                                      const char *format, ...) {
+  waits_for_sessions = strcmp(function, "do_test_DescribeConsumerGroups") == 0;
   if (strstr(function, "share") != nullptr) return 0;
   char text[256];
   va_list arguments;

@@ -21,19 +21,20 @@ const ON_THREE_NODES = [
   ...['0034', '0041', '0054', '0059', '0061', '0073', '0077', '0090', '0094', '0098', '0099'],
   ...['0102', '0103', '0109', '0112', '0115', '0119', '0129', '0130', '0140'],
 ];
+/** It gives a new client one second to write a record, so it runs when the others have ended. */
+const WITHOUT_LOAD = '0001';
 /** These use old message formats only if the broker is older than Kafka 4. */
 const AS_KAFKA_3 = ['0052', '0092'];
-/** It runs alone, because it gives requests only 1.5 seconds, and sessions one to time out. */
-const ADMIN = '0081';
-const WITH_A_USER = ['0135', '0142'];
+const WITH_A_USER = ['0081', '0135', '0142'];
 const WITH_A_CERTIFICATE = ['0097'];
 const USER = {
   'security.protocol': 'SASL_PLAINTEXT',
   'sasl.mechanism': 'PLAIN',
   'sasl.username': 'admin',
   'sasl.password': 'admin-secret',
-  // After each change of ACLs, 0081 sleeps two seconds times this number.
-  'test.timeout.multiplier': '1',
+  // After each change of ACLs, 0081 sleeps two seconds times this number, rounded down. With 1, it
+  // would sleep just as long, but its time limit of 180 seconds is too short on a busy machine.
+  'test.timeout.multiplier': '1.49',
 };
 const VERSION = '2.15.1';
 
@@ -45,10 +46,10 @@ export const suite: ClientTestsSuite = {
     // The tests mostly wait, so several clusters run at the same time.
     const groups = await Promise.all([
       runOnOneNode(ON_ONE_NODE.filter(isWanted)),
-      runOnThreeNodes(ON_THREE_NODES.filter(isWanted)),
-      runOnThreeNodes([...AS_KAFKA_3, ...WITH_A_USER, ...WITH_A_CERTIFICATE].filter(isWanted)),
+      runOnThreeNodes((test) => isWanted(test) && ON_THREE_NODES.includes(test)),
+      runOnThreeNodes((test) => isWanted(test) && !ON_THREE_NODES.includes(test)),
     ]);
-    const results = [...groups.flat(), ...(await runOnThreeNodes([ADMIN].filter(isWanted)))];
+    const results = groups.flat();
     printResults('librdkafka', results);
     const counts = countsOf(results);
     const settings = neededSettings(SETTINGS_FILE);
@@ -69,8 +70,7 @@ async function runOnOneNode(tests: readonly string[]): Promise<TestResult[]> {
   }
 }
 
-async function runOnThreeNodes(wanted: readonly string[]): Promise<TestResult[]> {
-  if (wanted.length === 0) return [];
+async function runOnThreeNodes(isWanted: (test: string) => boolean): Promise<TestResult[]> {
   const folder = temporaryFolder();
   const anyPorts = { PLAINTEXT: 0, SSL: 0, SASL_PLAINTEXT: 0 };
   const bootstrap = {
@@ -90,15 +90,17 @@ async function runOnThreeNodes(wanted: readonly string[]): Promise<TestResult[]>
     env: Readonly<Record<string, string>> = {},
   ) => {
     const server = { 'bootstrap.servers': `localhost:${bootstrap[listener]}` };
-    const numbers = tests.filter((test) => wanted.includes(test));
-    return runTests(numbers, { ...server, ...properties }, folder.path, env);
+    return runTests(tests.filter(isWanted), { ...server, ...properties }, folder.path, env);
   };
   try {
     const client = await clientCertificate(folder.path);
     return [
-      ...(await run(ON_THREE_NODES, 'PLAINTEXT')),
+      ...(await run(
+        ON_THREE_NODES.filter((test) => test !== WITHOUT_LOAD),
+        'PLAINTEXT',
+      )),
+      ...(await run([WITHOUT_LOAD], 'PLAINTEXT')),
       ...(await run(AS_KAFKA_3, 'PLAINTEXT', {}, { TEST_KAFKA_VERSION: '3.9.0' })),
-      ...(await run([ADMIN], 'SASL_PLAINTEXT', USER)),
       ...(await run(WITH_A_USER, 'SASL_PLAINTEXT', USER)),
       ...(await run(WITH_A_CERTIFICATE, 'SSL', client.properties, client.env)),
     ];
