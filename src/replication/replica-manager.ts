@@ -67,6 +67,9 @@ export interface PartitionListener {
   readyToFetch?(partition: Partition): void;
 }
 
+/** For how many replicas that do not exist yet the broker remembers a folder. */
+const MAX_PREFERRED_FOLDERS = 20_000;
+
 export class ReplicaManager {
   /** By topic name, then by partition number. */
   readonly #topics = new Map<string, Map<number, Partition>>();
@@ -180,11 +183,10 @@ export class ReplicaManager {
     if (folder.isCordoned) return Errors.INVALID_REPLICA_ASSIGNMENT;
     const partition = this.get(topic, index);
     if (partition === undefined) {
+      // If this broker gets a replica later, it will be in this folder. The topic need not exist.
+      this.#prefer(`${topic}-${index}`, folder);
       const errorCode = this.missingPartitionError(topic, index);
-      if (errorCode !== Errors.NOT_LEADER_OR_FOLLOWER) return errorCode;
-      // If this broker gets a replica later, it will be in this folder.
-      this.#preferredFolders.set(`${topic}-${index}`, folder);
-      return Errors.REPLICA_NOT_AVAILABLE;
+      return errorCode === Errors.NOT_LEADER_OR_FOLLOWER ? Errors.REPLICA_NOT_AVAILABLE : errorCode;
     }
     // The partition could have another log in an offline folder.
     const needsCopy = partition.log?.folder !== folder;
@@ -253,6 +255,14 @@ export class ReplicaManager {
     if (created === undefined) throw new StorageError(`cannot create ${topic.name}-${index}`);
     fill(created);
     this.#applyRegistration(topic, index, registration);
+  }
+
+  #prefer(partitionName: string, folder: LogFolder): void {
+    const preferred = this.#preferredFolders;
+    preferred.delete(partitionName);
+    preferred.set(partitionName, folder);
+    const [oldest = partitionName] = preferred.keys();
+    if (preferred.size > MAX_PREFERRED_FOLDERS) preferred.delete(oldest);
   }
 
   /** Starts the moves again that were not complete when the broker stopped. */
@@ -405,12 +415,14 @@ export class ReplicaManager {
     const isInFolder = folder?.isOffline === false && !this.#wasMoving(topic.name, index);
     if (isAssigned && hasOfflineFolder && !isInFolder) return undefined;
     try {
-      const onlineId = folder?.isOffline === false ? folder.directoryId : undefined;
       const key = `${topic.name}-${index}`;
-      const preferredId = this.#preferredFolders.get(key)?.directoryId;
+      const preferred = this.#preferredFolders.get(key);
+      const isUsable = preferred?.isCordoned === false && !preferred.isOffline;
+      const wanted = isUsable ? preferred : folder;
+      const onlineId = wanted?.isOffline === false ? wanted.directoryId : undefined;
+      const log = logs.create({ topic: topic.name, partition: index }, topic.id, onlineId);
       this.#preferredFolders.delete(key);
-      const partition = { topic: topic.name, partition: index };
-      return logs.create(partition, topic.id, onlineId ?? preferredId);
+      return log;
     } catch (error) {
       if (!(error instanceof StorageError)) throw error;
       if (isTooManyOpenFiles(error)) return 'too-many-open-files';
@@ -459,10 +471,13 @@ export class ReplicaManager {
     const { logs, nodeId } = this.options;
     for (const log of [...logs.all()]) {
       const topic = image.topicByName(log.topic);
+      const partition =
+        topic?.id === log.topicId ? topic?.partitions.get(log.partition) : undefined;
       const belongsHere =
-        topic !== undefined &&
-        topic.id === log.topicId &&
-        topic.partitions.get(log.partition)?.replicas.includes(nodeId) === true;
+        partition?.replicas.includes(nodeId) === true &&
+        logs
+          .twinsOf(log)
+          .every((twin) => twin.folder.directoryId !== directoryOf(partition, nodeId));
       // Setting one aside can fail its log folder, and with it the next logs of this loop.
       if (!belongsHere && log.failure === undefined) this.#setAside(log);
     }

@@ -108,6 +108,9 @@ export class ReplicaMoves {
   async #continue(move: Move): Promise<void> {
     const { clock, quota } = this.options;
     const { log, future } = move;
+    // After a power loss, the folder that the controller knows decides between the logs of a move.
+    // So it must not hear of this move before the previous one is durable.
+    await log.folder.checkpointsCleaned();
     let flushes = 0;
     // Only a flush writes the leader epochs to their file.
     let savedEpoch: number | undefined;

@@ -76,6 +76,11 @@ export class StorageContext {
     this.#deletion.schedule(path, kind, delayMs);
   }
 
+  /** Like `deleteLater` without a delay, but frees the name at once by renaming it to `trash`. */
+  discard(path: string, kind: 'file' | 'folder', trash: string): void {
+    this.#deletion.discard(path, kind, trash);
+  }
+
   close(): void {
     this.#stopClosingFiles();
     this.#deletion.stop();

@@ -5,7 +5,6 @@
  */
 import type { BrokerEpoch, TopicPartition, Uuid } from '../base/ids';
 import { invariant } from '../base/invariant';
-import { systemErrorCode } from '../base/system-error';
 import {
   type BackgroundTaskIntervals,
   BackgroundTasks,
@@ -21,11 +20,10 @@ import { type FoundLog, LockedFolder } from './folder/locked-folder';
 import type { LogFolder } from './folder/log-folder';
 import { CLEANER_OFFSET_FILE, RECOVERY_POINT_FILE } from './folder/offset-checkpoints';
 import type { Log } from './log/log';
-import { createLog, openLog, openLogSync } from './log/open';
+import { createLog, openLogInTurns, openLogSync } from './log/open';
 import { PARTITION_METADATA_FILE } from './log/partition-metadata';
 import type { LogOptions } from './log/types';
 import { LogTable } from './log-table';
-import type { LoadStep } from './recovery/recovery';
 import type { LogSettings } from './settings';
 
 export type { StoragePlatform } from './context';
@@ -148,12 +146,12 @@ export class LogManager {
    * Opens every log and recovers those in folders that were not shut down cleanly. Then starts the
    * background tasks, except retention. A folder that fails goes offline. Throws
    * - StorageError if all folders have failed,
-   * - CorruptLogError if the same log exists in two folders, or if the topic id of a log is lost.
+   * - CorruptLogError if the topic id of a log is lost.
    */
   async open(progress: (progress: LoadProgress) => void = () => undefined): Promise<void> {
     const found: { locked: LockedFolder; log: FoundLog; options: LogOptions }[] = [];
     for (const locked of this.#locked) {
-      await this.#unlessFolderFails(locked, async () => {
+      await locked.folder.whileOnline(async () => {
         await locked.readCleanShutdownFile();
         locked.removeTemporaryFiles();
         const optionsOf = locked.readLogOptions(this.#options.settingsOf);
@@ -166,15 +164,14 @@ export class LogManager {
       (one, other) => Number(one.log.state === 'future') - Number(other.log.state === 'future'),
     );
     for (const { locked, log, options: given } of found) {
-      await this.#unlessFolderFails(locked, async () => {
+      await locked.folder.whileOnline(async () => {
         const options =
           log.state === 'current' ? given : this.#adoptCopy(log, locked.folder, given);
         if (options === undefined) {
           this.#skip(log, locked.folder, given.settings);
           return;
         }
-        const opening = openLog(this.#context, locked.folder, options);
-        const opened = await this.#runInTurns(opening, options.path, (bytes) => {
+        const opened = await openLogInTurns(this.#context, locked.folder, options, (bytes) => {
           state.bytesScanned += bytes;
           progress({ ...state });
         });
@@ -231,6 +228,14 @@ export class LogManager {
   }
 
   /**
+   * The logs of the same partition and topic in other folders. Only the metadata image tells which
+   * one is the replica. Call `moveToStray` for the others.
+   */
+  twinsOf(log: Log): readonly Log[] {
+    return this.#logs.twinsOf(log);
+  }
+
+  /**
    * Creates an empty log in the folder with `directoryId`, or else in the online folder with the
    * fewest logs that is not cordoned. Throws StorageError if no folder is online.
    */
@@ -262,7 +267,7 @@ export class LogManager {
   /** Deletes an incomplete copy. */
   forgetInterruptedMove(move: InterruptedMove): void {
     this.#interruptedMoves.splice(this.#interruptedMoves.indexOf(move), 1);
-    this.#context.deleteLater(move.path, 'folder', 0);
+    this.#discard(move);
   }
 
   /**
@@ -286,12 +291,13 @@ export class LogManager {
     if (future === undefined) return;
     this.#futures.delete(log);
     future.closeWithoutFlush();
-    this.#context.deleteLater(future.path, 'folder', 0);
+    this.#discard(future);
   }
 
   /**
    * Deletes a log and uses its complete copy instead. Returns the new log. As in Kafka, the old
    * folder is renamed first. After a crash or an error in between, the next start adopts the copy.
+   * If a power loss undoes only the first rename, the next start finds both: see `twinsOf`.
    */
   replaceWithFuture(log: Log, future: Log): Log {
     const { topic, partition, startOffset, highWatermark, settings } = log;
@@ -311,12 +317,14 @@ export class LogManager {
       isMoved: true,
     });
     this.#logs.add(moved);
+    const isDurable = Promise.all(
+      [log.folder, folder].map((changed) =>
+        changed.whileOnline(() => this.#context.disk.syncFolder(changed.path)),
+      ),
+    ).catch(ignoreStorageError);
+    folder.logMovedHere(isDurable);
     moved.flush().catch(ignoreStorageError);
-    for (const changed of [log.folder, folder]) {
-      const syncing = this.#context.disk.syncFolder(changed.path);
-      syncing.catch((error) => changed.toStorageError(`flushing ${changed.path}`, error));
-    }
-    this.#context.deleteLater(oldPath, 'folder', settings.fileDeleteDelayMs);
+    this.#deleteAfter(isDurable, oldPath, log);
     return moved;
   }
 
@@ -324,7 +332,7 @@ export class LogManager {
   delete(log: Log): void {
     const path = this.#closeAndRename(log, 'delete');
     this.#context.log.info('deleted a log', { path: log.path });
-    this.#context.deleteLater(path, 'folder', log.settings.fileDeleteDelayMs);
+    this.#deleteAfter(log.folder.checkpointsCleaned(), path, log);
   }
 
   /** For a log that does not belong to a current topic. Renames its folder to `…-stray`. */
@@ -357,10 +365,12 @@ export class LogManager {
       const unclean = await this.#closeLogs(progress);
       for (const locked of this.#locked) {
         if (!this.#isOpen || unclean.has(locked.folder)) continue;
-        await this.#unlessFolderFails(locked, async () => {
-          for (const file of CHECKPOINT_FILES) await this.#tasks.writeCheckpoint(locked, file);
-          if (!locked.folder.isOffline) await locked.writeCleanShutdownFile(brokerEpoch);
-        }).catch(ignoreStorageError);
+        await locked.folder
+          .whileOnline(async () => {
+            for (const file of CHECKPOINT_FILES) await this.#tasks.writeCheckpoint(locked, file);
+            if (!locked.folder.isOffline) await locked.writeCleanShutdownFile(brokerEpoch);
+          })
+          .catch(ignoreStorageError);
       }
     } finally {
       this.#release();
@@ -405,37 +415,6 @@ export class LogManager {
     return unclean;
   }
 
-  /** Runs a long task in steps, so that the broker can handle requests in between. */
-  async #runInTurns<T>(
-    task: Generator<LoadStep, T>,
-    path: string,
-    onStep: (bytes: number) => void,
-  ): Promise<T> {
-    for (;;) {
-      const { done, value } = task.next();
-      if (done === true) return value;
-      if (value === 'sync') await this.#context.disk.syncFolder(path);
-      else onStep(value);
-      await nextTurn(this.#context.clock);
-    }
-  }
-
-  /**
-   * A disk error during `work` takes the folder offline, and the broker continues without it. If
-   * too many files are open, it rejects, because that concerns all folders.
-   */
-  async #unlessFolderFails({ folder }: LockedFolder, work: () => Promise<void>): Promise<void> {
-    if (folder.isOffline) return;
-    try {
-      await work();
-    } catch (error) {
-      if (error instanceof StorageError && folder.isOffline) return;
-      if (systemErrorCode(error) === undefined) throw error;
-      const failure = folder.toStorageError(`using ${folder.path}`, error);
-      if (!folder.isOffline) throw failure;
-    }
-  }
-
   #addOpened(log: Log, { isClean, recoveryPoint }: LogOptions): void {
     const { path, topicId } = log;
     if (topicId !== undefined) {
@@ -443,7 +422,7 @@ export class LogManager {
     } else if (log.startOffset === 0 && log.endOffset === 0) {
       this.#context.log.info('deleted a log that was not created completely', { path });
       log.closeWithoutFlush();
-      this.#context.deleteLater(path, 'folder', 0);
+      this.#discard(log);
     } else if (isClean || recoveryPoint > 0) {
       // The topic id was durable. Without it the log would count as stray, and its records be lost.
       log.closeWithoutFlush();
@@ -548,6 +527,19 @@ export class LogManager {
       log.warn('folder of a log is missing, somebody has removed it', { path: from });
     }
     return path;
+  }
+
+  /** Deletes a copy or an incomplete log. No start must find half of it under its name. */
+  #discard(log: Log | InterruptedMove): void {
+    const trash = `${log.folder.path}/${deletedFolderName(log, this.#randomHex(), 'delete')}`;
+    this.#context.discard(log.path, 'folder', trash);
+  }
+
+  /** Until the new name of a deleted log is durable, a power loss could bring back half of it. */
+  #deleteAfter(isRenamed: Promise<unknown>, path: string, { settings }: Log): void {
+    const { fileDeleteDelayMs } = settings;
+    const schedule = (): void => this.#context.deleteLater(path, 'folder', fileDeleteDelayMs);
+    isRenamed.then(schedule, schedule);
   }
 
   #randomHex(): string {

@@ -1,10 +1,10 @@
 /**
  * All logs of a broker, by partition. A partition can have several logs: a topic was deleted and
  * created again while one of the log folders was missing, and then the folder came back with the
- * old log. Only the metadata image tells which of them belongs to the current topic.
+ * old log. Or the power failed at the end of a move between folders. Only the metadata image tells
+ * which of them is the replica.
  */
 import type { TopicPartition } from '../base/ids';
-import { CorruptLogError } from './errors';
 import type { LogFolder } from './folder/log-folder';
 import { checkpointKey } from './folder/offset-checkpoints';
 import type { Log } from './log/log';
@@ -46,10 +46,13 @@ export class LogTable {
     yield* this.#others;
   }
 
-  /**
-   * Closes `log` and throws CorruptLogError if the partition has another log with the same topic
-   * id.
-   */
+  /** The other logs of the partition with the same topic id. */
+  twinsOf(log: Log): Log[] {
+    if (this.#others.size === 0) return [];
+    const all = [this.get(log) ?? log, ...this.#othersOf(checkpointKey(log))];
+    return all.filter((other) => other !== log && other.topicId === log.topicId);
+  }
+
   add(log: Log): void {
     this.#addToPartition(log);
     this.#byTopic.set(log.topic, (this.#byTopic.get(log.topic) ?? new Set<Log>()).add(log));
@@ -70,14 +73,6 @@ export class LogTable {
     if (current === undefined) {
       this.#logs.set(key, log);
       return;
-    }
-    for (const other of [current, ...this.#othersOf(key)]) {
-      if (haveDifferentTopicIds(log, other)) continue;
-      log.closeWithoutFlush();
-      throw new CorruptLogError(
-        `${log.topic}-${log.partition} exists in ${other.folder.path} and in ${log.folder.path}. ` +
-          'Delete one of them. If one of the disks has failed before, delete the one on that disk.',
-      );
     }
     this.#others.add(log);
     this.#preferOnline(current);
@@ -122,6 +117,3 @@ export class LogTable {
     return [...this.#others].filter((other) => checkpointKey(other) === key);
   }
 }
-
-const haveDifferentTopicIds = ({ topicId: one }: Log, { topicId: other }: Log): boolean =>
-  one !== undefined && other !== undefined && one !== other;

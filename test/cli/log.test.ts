@@ -140,6 +140,41 @@ test.each<[string, string, Change]>([
   }),
 );
 
+test.each(
+  ['.log', '.index', '.timeindex', '.txnindex'].map((suffix) => FIRST + suffix).concat(SNAPSHOT),
+)(
+  'verify notices a change of any byte in %s',
+  async (file) => {
+    const { length } = readFileSync(place.path(`clean/${file}`));
+    expect(length).toBeGreaterThan(0);
+    const missed: string[] = [];
+    for (let at = 0; at < length; at++) {
+      for (const bit of file.endsWith('.log') ? [0x01] : [0x01, 0x04, 0x80]) {
+        const change = (bytes: Buffer) => bytes.writeUInt8(bytes.readUInt8(at) ^ bit, at);
+        await whileDamaged(file, change, () => {
+          if (verify(place.path('clean/orders-0')).problems.length === 0)
+            missed.push(`${at} ^ ${bit}`);
+        });
+      }
+    }
+    expect(missed).toEqual([]);
+  },
+  60_000,
+);
+
+test.each<[string, Change]>([
+  ['is empty', () => ''],
+  ['is cut', (bytes) => bytes.subarray(0, -1)],
+  ['has only zeros', (bytes) => bytes.fill(0)],
+  ['ends with zeros', (bytes) => Buffer.concat([bytes, Buffer.alloc(bytes.length)])],
+  ['has an entry twice', (bytes) => Buffer.concat([bytes, bytes])],
+])('verify reports a transaction index that %s', (_how, change) =>
+  whileDamaged(`${FIRST}.txnindex`, change, () => {
+    const file = place.path(`clean/${FIRST}.txnindex`);
+    expect(verify(place.path('clean')).problems).toMatchObject([{ file }]);
+  }),
+);
+
 test('dump shows batches with their records and markers', () => {
   expect(dump(`clean/${FIRST}.log`)).toMatchObject([
     { isTransactional: true, records: [{ key: 'k0', headers: [{ key: 'from', value: 'test' }] }] },

@@ -239,7 +239,7 @@ describe('several folders', () => {
     expect([again.get('a', 0)?.endOffset, again.get('a', 1)?.endOffset]).toEqual([3, 2]);
   });
 
-  test('with the same partition and topic id are an error', async () => {
+  test('with the same partition and topic id keep both logs, until one is set aside', async () => {
     const host = await new Host().format('/d', '/e');
     const logs = await host.open('/d', '/e');
     logs.create(ORDERS, TOPIC_ID, DIRECTORY_ID);
@@ -250,9 +250,11 @@ describe('several folders', () => {
       '/e/orders-0/partition.metadata',
       Buffer.from(`version: 0\ntopic_id: ${TOPIC_ID}\n`),
     );
-    const again = host.logs(['/d', '/e']);
-    again.lock();
-    await expect(host.world.outcome(again.open())).rejects.toThrow(CorruptLogError);
+    const again = await host.open('/d', '/e');
+    const first = again.get('orders', 0) as Log;
+    expect(again.twinsOf(first).map(({ path }) => path)).toEqual(['/e/orders-0']);
+    again.moveToStray(first);
+    expect(again.get('orders', 0)?.path).toBe('/e/orders-0');
   });
 
   describe('with the same partition of two topics with the same name', () => {

@@ -9,6 +9,7 @@ import { BATCH_OVERHEAD } from '../../protocol/records/batch';
 import { batchSizeAt, CORRUPT, TORN } from '../../protocol/records/batches';
 import { CorruptRecordError } from '../../protocol/records/corrupt-record-error';
 import { CorruptLogError } from '../../storage/errors';
+import type { AbortedTransaction } from '../../storage/producers/ongoing-transactions';
 import { decodeSnapshot } from '../../storage/producers/snapshots';
 import type { ProducerStateEntry } from '../../storage/producers/state-manager';
 import { type IndexEntries, MemoryIndexEntries } from '../../storage/segment/index-entries';
@@ -62,8 +63,19 @@ export const readTimeIndex = (path: string) =>
     offset: baseOffset + entries.int32(at, 8),
   }));
 
-export const readTransactionIndex = (path: string) =>
-  readIndex(path, TRANSACTION_ENTRY_BYTES, abortedAt);
+/** Throws CorruptLogError at an entry with an unknown version or an incomplete one. */
+export function* readTransactionIndex(path: string): Generator<AbortedTransaction> {
+  // Unlike the other indexes, this one is never filled with zeros in advance.
+  const bytes = disk.readFile(path);
+  const entries = new MemoryIndexEntries(TRANSACTION_ENTRY_BYTES, bytes);
+  for (let at = 0; at < entries.count; at++) {
+    const version = bytes.readInt16BE(at * TRANSACTION_ENTRY_BYTES);
+    if (version !== 0) throw new CorruptLogError(`entry ${at} has the unknown version ${version}`);
+    yield abortedAt(entries, at);
+  }
+  if (bytes.length % TRANSACTION_ENTRY_BYTES === 0) return;
+  throw new CorruptLogError('the last entry is incomplete');
+}
 
 /** Throws CorruptLogError after the last complete entry if more bytes follow. */
 function* readIndex<Entry>(

@@ -68,12 +68,14 @@ export class IndexCheck {
       this.#times.confirm((entry) => entry.timestamp === timestamp && isInBatch(entry.offset));
     }
     if (abort === undefined) return;
+    const matches = (saved: Offset, seen: Offset | undefined): boolean =>
+      saved === seen || (saved >= 0 && saved < abort.seenFrom);
     const isIndexed = this.#aborts.confirm(
       (entry) =>
         entry.lastOffset === lastOffset &&
         entry.producerId === abort.producerId &&
-        entry.firstOffset <= (abort.firstOffset ?? lastOffset) &&
-        entry.lastStableOffset <= lastOffset + 1,
+        matches(entry.firstOffset, abort.firstOffset) &&
+        matches(entry.lastStableOffset, abort.lastStableOffset),
     );
     if (!isIndexed && abort.firstOffset !== undefined) this.#unindexedAbort ??= lastOffset;
   }

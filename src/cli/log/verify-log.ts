@@ -1,7 +1,12 @@
 /** Reads every batch of one log, and checks its offsets and leader epochs. */
 import { join } from 'node:path';
 import { METADATA_TOPIC, type Offset } from '../../base/ids';
-import { parseSegmentFile, type SegmentSuffix, segmentPath } from '../../storage/files/names';
+import {
+  parseSegmentFile,
+  SEGMENT_SUFFIXES,
+  type SegmentSuffix,
+  segmentPath,
+} from '../../storage/files/names';
 import { decodeEpochs, EPOCH_FILE, LeaderEpochCache } from '../../storage/log/leader-epochs';
 import * as header from '../../storage/segment/batch-header';
 import { disk, readBatches } from './files';
@@ -74,7 +79,8 @@ class LogCheck {
     const endOffset = bases.length === 0 ? 0 : this.#nextOffset;
     this.#producers.finish(endOffset);
     if (!isClean) return endOffset;
-    for (const offset of this.#offsetsOf('.index')) {
+    const indexed = SEGMENT_SUFFIXES.flatMap((suffix) => this.#offsetsOf(suffix));
+    for (const offset of new Set(indexed)) {
       const file = segmentPath(log.path, offset, '.log');
       if (!disk.exists(file)) findings.add(file, 'the file is missing, but its index exists');
     }

@@ -11,20 +11,25 @@ import type { Findings } from './findings';
 /** An abort marker. */
 export interface Abort {
   readonly producerId: ProducerId;
-  /** The transaction starts here or earlier. Undefined if none of its records was seen. */
+  /** The first record that was seen of the transaction. Undefined if there was none. */
   readonly firstOffset: Offset | undefined;
+  /** Where the oldest other transaction that was seen begins, or else the next offset. */
+  readonly lastStableOffset: Offset;
+  /** No batch is missing from here on. A transaction can begin earlier without being seen. */
+  readonly seenFrom: Offset;
 }
 
 /** What the batches since the last gap say about a producer. */
 interface Producer {
   readonly epoch: number;
   readonly lastSequence: number | undefined;
-  /** The first record that was seen of its open transaction. */
-  readonly openSince: Offset | undefined;
 }
 
 export class ProducerCheck {
   readonly #producers = new Map<ProducerId, Producer>();
+  /** The first record that was seen of each open transaction, oldest first. */
+  readonly #openSince = new Map<ProducerId, Offset>();
+  #seenFrom: Offset | undefined;
 
   constructor(
     private readonly findings: Findings,
@@ -36,12 +41,17 @@ export class ProducerCheck {
   /** Batches are missing here, because of compaction or damage. They could be from any producer. */
   forget(): void {
     this.#producers.clear();
+    this.#openSince.clear();
+    this.#seenFrom = undefined;
   }
 
   add(bytes: Buffer, report: (problem: string) => void): Abort | undefined {
     const baseOffset = header.baseOffset(bytes, 0);
     this.#checkSnapshotsUpTo(baseOffset);
+    this.#seenFrom ??= baseOffset;
     if (!header.hasProducerId(bytes, 0)) return undefined;
+    // Compaction has emptied the batch, which may have begun a transaction.
+    if (batch.recordCount(bytes, 0) === 0) this.#seenFrom = header.lastOffset(bytes, 0) + 1;
     const producerId = batch.producerId(bytes, 0);
     const epoch = batch.producerEpoch(bytes, 0);
     const before = this.#producers.get(producerId);
@@ -50,9 +60,12 @@ export class ProducerCheck {
     }
     const lastSequence = before?.epoch === epoch ? before.lastSequence : undefined;
     if (batch.isControl(bytes, 0)) {
-      this.#producers.set(producerId, { epoch, lastSequence, openSince: undefined });
-      const isAbort = transactionMarkerOf(bytes, 0)?.type === 'abort';
-      return isAbort ? { producerId, firstOffset: before?.openSince } : undefined;
+      this.#producers.set(producerId, { epoch, lastSequence });
+      const firstOffset = this.#openSince.get(producerId);
+      this.#openSince.delete(producerId);
+      if (transactionMarkerOf(bytes, 0)?.type !== 'abort') return undefined;
+      const [lastStableOffset = baseOffset + 1] = this.#openSince.values();
+      return { producerId, firstOffset, lastStableOffset, seenFrom: this.#seenFrom };
     }
     const sequence = batch.baseSequence(bytes, 0);
     // Coordinators always write 0, and a producer that has expired may start again.
@@ -60,12 +73,8 @@ export class ProducerCheck {
       report(`has sequence ${sequence} of producer ${producerId} after ${lastSequence}`);
     }
     const opens = batch.isTransactional(bytes, 0) && batch.recordCount(bytes, 0) > 0;
-    const openSince = before?.openSince ?? (opens ? baseOffset : undefined);
-    this.#producers.set(producerId, {
-      epoch,
-      lastSequence: batch.lastSequence(bytes, 0),
-      openSince,
-    });
+    if (opens && !this.#openSince.has(producerId)) this.#openSince.set(producerId, baseOffset);
+    this.#producers.set(producerId, { epoch, lastSequence: batch.lastSequence(bytes, 0) });
     return undefined;
   }
 
@@ -85,7 +94,7 @@ export class ProducerCheck {
       if (states === undefined) continue;
       const saved = new Map(states.map((state) => [state.producerId, state]));
       for (const [id, producer] of this.#producers) {
-        const difference = differenceOf(producer, saved.get(id));
+        const difference = differenceOf(producer, this.#openSince.get(id), saved.get(id));
         if (difference !== undefined) this.findings.add(file, `producer ${id} ${difference}`);
         // It has expired, so the broker accepted any sequence from it afterwards.
         else if (!saved.has(id)) this.#producers.delete(id);
@@ -95,7 +104,8 @@ export class ProducerCheck {
 }
 
 function differenceOf(
-  { epoch, lastSequence, openSince }: Producer,
+  { epoch, lastSequence }: Producer,
+  openSince: Offset | undefined,
   saved: ProducerStateEntry | undefined,
 ): string | undefined {
   if (openSince !== undefined && (saved?.currentTxnFirstOffset ?? -1) < 0) {

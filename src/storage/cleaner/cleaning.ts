@@ -207,8 +207,8 @@ export class Cleaning {
     cleaned.close();
     if (!this.#hasFiles) return;
     for (const suffix of SEGMENT_SUFFIXES) {
-      const path = `${segmentPath(this.#log.path, cleaned.baseOffset, suffix)}.cleaned`;
-      this.#tools.context.deleteLater(path, 'file', 0);
+      const path = segmentPath(this.#log.path, cleaned.baseOffset, suffix);
+      this.#tools.context.discard(`${path}.cleaned`, 'file', `${path}.deleted`);
     }
   }
 

@@ -16,7 +16,8 @@ export class DelayedDeletion {
   readonly #clock: Clock;
   readonly #log: Logger;
   readonly #timers = new Map<string, Timer>();
-  readonly #due = new Map<string, 'file' | 'folder'>();
+  /** The remaining steps of each deletion that is due, oldest first. */
+  readonly #due = new Map<string, Iterator<void>>();
   /** The time that deletions took since they last waited for a turn. */
   #spentMs = 0;
   #isStopped = false;
@@ -28,25 +29,31 @@ export class DelayedDeletion {
   }
 
   /**
-   * If the broker stops first, the next start deletes the path. A failure is only logged, because
-   * nothing depends on the deletion. Without a delay, parts of the file may still be sent. Then it
-   * is not truncated: the system frees its space when the last user has closed it.
+   * Even without a delay, the deletion can end later, so the path must have a name that logs do not
+   * use. If the broker stops first, the next start deletes it. A failure is only logged, because
+   * nothing depends on the deletion. A client that still reads a large file loses its connection.
    */
   schedule(path: string, kind: 'file' | 'folder', delayMs: number): void {
+    if (this.#isStopped) return;
     // Each compaction deletes a segment with the same name. The newest file gets its full delay.
     this.#timers.get(path)?.cancel();
-    this.#timers.delete(path);
     this.#due.delete(path);
-    if (delayMs === 0) {
-      this.#attempt(path, () => this.#delete(path, kind));
-      return;
-    }
-    const timer = this.#clock.setTimer(delayMs, () => {
+    const begin = (): void => {
       this.#timers.delete(path);
-      this.#due.set(path, kind);
+      this.#due.set(path, kind === 'file' ? this.#deleteFile(path) : this.#deleteFolder(path));
       if (this.#spentMs < TURN_MS) this.#deleteDue();
+    };
+    if (delayMs === 0) begin();
+    else this.#timers.set(path, this.#clock.setTimer(delayMs, begin));
+  }
+
+  /** Deletes a path that is needed again: renames it to `trash` now, and deletes that soon. */
+  discard(path: string, kind: 'file' | 'folder', trash: string): void {
+    this.#attempt(path, () => {
+      if (!this.#disk.exists(path)) return;
+      this.#disk.rename(path, trash);
+      this.schedule(trash, kind, 0);
     });
-    this.#timers.set(path, timer);
   }
 
   stop(): void {
@@ -57,40 +64,34 @@ export class DelayedDeletion {
   }
 
   #deleteDue(): void {
-    for (const [path, kind] of this.#due) {
-      this.#due.delete(path);
-      const startMs = this.#clock.monotonicMs();
-      this.#attempt(path, () => this.#shrinkAndDelete(this.#filesOf(path, kind), path, kind));
-      this.#spentMs += this.#clock.monotonicMs() - startMs;
-      if (this.#spentMs < TURN_MS) continue;
-      this.#clock.nextTurn(() => {
-        this.#spentMs = 0;
-        this.#deleteDue();
-      });
-      return;
+    for (const [path, steps] of this.#due) {
+      while (this.#due.has(path)) {
+        const startMs = this.#clock.monotonicMs();
+        if (this.#attempt(path, () => steps.next().done) !== false) this.#due.delete(path);
+        this.#spentMs += this.#clock.monotonicMs() - startMs;
+        if (this.#spentMs < TURN_MS) continue;
+        this.#clock.nextTurn(() => {
+          this.#spentMs = 0;
+          this.#deleteDue();
+        });
+        return;
+      }
     }
   }
 
-  #filesOf(path: string, kind: 'file' | 'folder'): string[] {
-    if (!this.#disk.exists(path)) return [];
-    if (kind === 'file') return [path];
-    const files = this.#disk.list(path).filter(({ isFolder }) => !isFolder);
-    return files.map(({ name }) => `${path}/${name}`);
+  *#deleteFolder(path: string): Generator<void> {
+    if (!this.#disk.exists(path)) return;
+    for (const { name, isFolder } of this.#disk.list(path)) {
+      if (!isFolder) yield* this.#deleteFile(`${path}/${name}`);
+      yield;
+    }
+    this.#disk.removeFolder(path);
   }
 
-  /**
-   * Truncates the first large file by one step and continues in the next turn of the event loop.
-   */
-  #shrinkAndDelete(files: readonly string[], path: string, kind: 'file' | 'folder'): void {
-    if (this.#isStopped || this.#timers.has(path)) return;
-    for (const [at, name] of files.entries()) {
-      if (!this.#shrink(name)) continue;
-      this.#clock.nextTurn(() =>
-        this.#attempt(path, () => this.#shrinkAndDelete(files.slice(at), path, kind)),
-      );
-      return;
-    }
-    this.#delete(path, kind);
+  *#deleteFile(path: string): Generator<void> {
+    if (!this.#disk.exists(path)) return;
+    while (this.#shrink(path)) yield;
+    this.#disk.remove(path);
   }
 
   /** Returns false if the file is small enough to delete. */
@@ -106,16 +107,12 @@ export class DelayedDeletion {
     }
   }
 
-  #delete(path: string, kind: 'file' | 'folder'): void {
-    if (kind === 'folder') this.#disk.removeFolder(path);
-    else if (this.#disk.exists(path)) this.#disk.remove(path);
-  }
-
-  #attempt(path: string, work: () => void): void {
+  #attempt<Result>(path: string, work: () => Result): Result | undefined {
     try {
-      work();
+      return work();
     } catch (error) {
       this.#log.warn('cannot delete the files of a deleted log or segment', { path, error });
+      return undefined;
     }
   }
 }

@@ -117,7 +117,7 @@ export class LockedFolder {
     const startOffsets = this.checkpoints.read(START_OFFSET_FILE);
     const highWatermarks = this.checkpoints.read(HIGH_WATERMARK_FILE);
     const firstDirtyOffsets = this.checkpoints.read(CLEANER_OFFSET_FILE);
-    const isCheckpointMissing = !this.checkpoints.exists(RECOVERY_POINT_FILE);
+    const isCheckpointMissing = recoveryPoints === undefined;
     return ({ topic, partition, path }) => {
       const key = checkpointKey({ topic, partition });
       return {
@@ -125,10 +125,10 @@ export class LockedFolder {
         partition,
         path,
         settings: settingsOf(topic),
-        recoveryPoint: recoveryPoints.get(key) ?? 0,
-        startOffset: startOffsets.get(key) ?? 0,
-        highWatermark: highWatermarks.get(key) ?? 0,
-        firstDirtyOffset: firstDirtyOffsets.get(key),
+        recoveryPoint: recoveryPoints?.get(key) ?? 0,
+        startOffset: startOffsets?.get(key) ?? 0,
+        highWatermark: highWatermarks?.get(key) ?? 0,
+        firstDirtyOffset: firstDirtyOffsets?.get(key),
         isCheckpointMissing,
         isClean: this.#wasClean,
       };

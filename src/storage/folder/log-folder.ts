@@ -27,6 +27,7 @@ export class LogFolder {
   readonly #listeners = new Set<LogFolderListener>();
   #failure: StorageError | undefined;
   #cleaning: Promise<void> = Promise.resolve();
+  #moves: Promise<unknown> = Promise.resolve();
   #retryCleaning: (() => Promise<void>) | undefined;
 
   constructor(path: string, directoryId: Uuid) {
@@ -55,16 +56,38 @@ export class LogFolder {
     this.#cleaning.catch(() => undefined);
   }
 
+  /** A log has moved here. `isDurable` resolves when a power loss cannot bring the old one back. */
+  logMovedHere(isDurable: Promise<unknown>): void {
+    this.#moves = this.#moves.then(() => isDurable);
+  }
+
   /**
-   * Resolves when the checkpoints contain no deleted log. Retries once if files can't be opened.
+   * Resolves when nothing is left of deleted and moved logs that a start could take for a current
+   * log or its checkpoints. Retries once if files can't be opened.
    */
   async checkpointsCleaned(): Promise<void> {
     try {
-      await this.#cleaning;
+      await Promise.all([this.#cleaning, this.#moves]);
     } catch (error) {
       if (!isTooManyOpenFiles(error) || this.#retryCleaning === undefined) throw error;
       this.cleanCheckpoints(this.#retryCleaning);
-      await this.#cleaning;
+      await Promise.all([this.#cleaning, this.#moves]);
+    }
+  }
+
+  /**
+   * A disk error during `work` takes the folder offline, and the broker continues without it. If
+   * too many files are open, it rejects, because that concerns all folders.
+   */
+  async whileOnline(work: () => Promise<void>): Promise<void> {
+    if (this.isOffline) return;
+    try {
+      await work();
+    } catch (error) {
+      if (error instanceof StorageError && this.isOffline) return;
+      if (systemErrorCode(error) === undefined) throw error;
+      const failure = this.toStorageError(`using ${this.path}`, error);
+      if (!this.isOffline) throw failure;
     }
   }
 

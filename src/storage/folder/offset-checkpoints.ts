@@ -33,8 +33,6 @@ export type OffsetCheckpoint = ReadonlyMap<string, Offset>;
 export const checkpointKey = ({ topic, partition }: TopicPartition): string =>
   `${topic} ${partition}`;
 
-const EMPTY: OffsetCheckpoint = new Map();
-
 export class OffsetCheckpoints {
   readonly #disk: Disk;
   readonly #folder: LogFolder;
@@ -53,15 +51,15 @@ export class OffsetCheckpoints {
   }
 
   /**
-   * A missing or damaged file counts as empty. Recovery then reads more than necessary, and logs
-   * start at their first segment, as in Kafka.
+   * Undefined if the file is missing, has no bytes or is damaged. Recovery then reads more than
+   * necessary, and logs start at their first segment, as in Kafka.
    */
-  read(file: CheckpointFile): OffsetCheckpoint {
+  read(file: CheckpointFile): OffsetCheckpoint | undefined {
     const path = this.#pathOf(file);
-    if (!this.#disk.exists(path)) return EMPTY;
+    if (!this.#disk.exists(path)) return undefined;
     const bytes = this.#disk.readFile(path);
     // Kafka creates the files before it has anything to write.
-    if (bytes.length === 0) return EMPTY;
+    if (bytes.length === 0) return undefined;
     try {
       const offsets = decodeOffsets(bytes);
       this.#written.set(file, bytes);
@@ -69,12 +67,10 @@ export class OffsetCheckpoints {
     } catch (error) {
       if (!(error instanceof CheckpointError)) throw error;
       this.#log.warn('checkpoint is damaged and ignored', { path, error });
-      return EMPTY;
+      // So that the next write replaces it, even if there are no entries.
+      this.#written.set(file, Buffer.alloc(0));
+      return undefined;
     }
-  }
-
-  exists(file: CheckpointFile): boolean {
-    return this.#disk.exists(this.#pathOf(file));
   }
 
   /** The file survives a power loss when this resolves. */

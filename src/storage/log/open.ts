@@ -1,5 +1,6 @@
 /** Opens an existing log or creates a new one. */
 import type { TopicPartition, Uuid } from '../../base/ids';
+import { nextTurn } from '../background-tasks';
 import type { StorageContext } from '../context';
 import type { LogFolder } from '../folder/log-folder';
 import { type LoadStep, loadLog, newLogState } from '../recovery/recovery';
@@ -12,7 +13,7 @@ import type { LogOptions } from './types';
  * Opens the log in the existing folder `options.path`. Works in steps, so that the caller can do
  * other work in between. Throws StorageError if the disk fails.
  */
-export function* openLog(
+function* openLog(
   context: StorageContext,
   folder: LogFolder,
   options: LogOptions,
@@ -23,6 +24,23 @@ export function* openLog(
     return new Log(context, folder, options, topicId, loaded);
   } catch (error) {
     throw folder.toStorageError(`opening ${options.path}`, error);
+  }
+}
+
+/** Like `openLog`, but the broker can handle requests in between. `onStep` gets the bytes read. */
+export async function openLogInTurns(
+  context: StorageContext,
+  folder: LogFolder,
+  options: LogOptions,
+  onStep: (bytes: number) => void,
+): Promise<Log> {
+  const opening = openLog(context, folder, options);
+  for (;;) {
+    const { done, value } = opening.next();
+    if (done === true) return value;
+    if (value === 'sync') await context.disk.syncFolder(options.path);
+    else onStep(value);
+    await nextTurn(context.clock);
   }
 }
 

@@ -33,7 +33,7 @@ export interface RecoveryOptions {
   readonly startOffset: Offset;
   /** From the checkpoint. Undefined if no compaction of the log has ever begun. */
   readonly firstDirtyOffset?: Offset | undefined;
-  /** Somebody has deleted the recovery points of the folder, so any gap can be from compaction. */
+  /** The recovery points of the folder are lost, so any gap can be from compaction. */
   readonly isCheckpointMissing?: boolean;
   /** The broker was shut down cleanly. */
   readonly isClean: boolean;

@@ -163,6 +163,13 @@ test('a replica cannot move to an unknown folder, and an unknown one cannot move
   expect(await move(node, to, 'unknown')).toBe(Errors.UNKNOWN_TOPIC_OR_PARTITION);
 });
 
+test.each(['/data', '/other'])('%s can be chosen before the topic exists', async (path) => {
+  const node = await WholeNode.start(TWO_FOLDERS);
+  expect(await move(node, path)).toBe(Errors.UNKNOWN_TOPIC_OR_PARTITION);
+  await node.createTopic('t');
+  expect(await foldersOf(node)).toEqual({ current: path });
+});
+
 test('a move that ended between its two renames is completed at the next start', async () => {
   const disk = memoryDisk();
   const { node, to } = await startWithTopic({}, disk);

@@ -417,18 +417,30 @@ describe('a segment that compaction emptied', () => {
     return table;
   }
 
-  test.each([[[CHECKPOINT]], [[RECOVERY_POINTS]], [[CHECKPOINT, RECOVERY_POINTS]]])(
-    'is no lost tail, after many crashes and without %s',
-    async (files) => {
-      const table = await crashed();
-      for (const file of files) table.disk.remove(file);
-      for (let crashes = 0; crashes < 4; crashes++) {
-        await table.open();
-        expect(table.contents).toBe('1:a=2');
-        await table.stop(false);
-      }
-    },
-  );
+  const LOSSES: Readonly<Record<string, (bytes: Buffer) => Buffer | undefined>> = {
+    missing: () => undefined,
+    empty: () => Buffer.alloc(0),
+    'full of zeros': (bytes) => Buffer.alloc(bytes.length),
+    cut: (bytes) => bytes.subarray(0, 4),
+  };
+
+  describe.each(Object.entries(LOSSES))('is no lost tail if checkpoints are %s', (_how, lose) => {
+    test.each([[[CHECKPOINT]], [[RECOVERY_POINTS]], [[CHECKPOINT, RECOVERY_POINTS]]])(
+      '(%s), also after more crashes',
+      async (files) => {
+        const table = await crashed();
+        for (const file of files) {
+          const left = lose(table.disk.readFile(file));
+          await (left === undefined ? table.disk.remove(file) : table.disk.replace(file, left));
+        }
+        for (let crashes = 0; crashes < 4; crashes++) {
+          await table.open();
+          expect(table.contents).toBe('1:a=2');
+          await table.stop(false);
+        }
+      },
+    );
+  });
 
   test('is no lost tail if Kafka was killed before it wrote its checkpoints', async () => {
     const table = await crashed();

@@ -1,10 +1,11 @@
 /** Deleted files are removed after a delay, and large ones step by step. */
 
 import { monotonicMs, wallMs } from '../../../src/base/times';
+import type { Disk } from '../../../src/platform/platform';
 import { DelayedDeletion } from '../../../src/storage/files/delayed-deletion';
 import { TestWorld } from '../../support/world';
 import { FaultyDisk } from '../faulty-disk';
-import { batchOf, namesIn, PARTITION_PATH, StorageFixture } from '../support';
+import { batchOf, namesIn, PARTITION_PATH, range, StorageFixture } from '../support';
 
 const LARGE = { segmentBytes: 100_000_000, retentionMs: 1000, fileDeleteDelayMs: 60_000 };
 
@@ -26,7 +27,7 @@ test('a large file is truncated in steps before it is deleted', async () => {
   expect(namesIn(disk, PARTITION_PATH).join()).not.toContain('deleted');
 });
 
-test('without a delay files are deleted at once, and slices stay readable', async () => {
+test('without a delay small files are deleted at once, and slices stay readable', async () => {
   const fixture = new StorageFixture();
   const log = fixture.create({ ...LARGE, fileDeleteDelayMs: 0 });
   log.appendAsLeader(batchOf(1, 1000), 0, 'client');
@@ -78,27 +79,68 @@ test('a flush that starts after the log was closed does not use its files', asyn
   expect(disk.exists(PARTITION_PATH)).toBe(false);
 });
 
-test('folders that are due together are deleted over several turns of the event loop', async () => {
-  const world = new TestWorld();
-  const { disk, clock, log } = world.machine('one');
-  const paths = ['/a', '/b', '/c', '/d', '/e'];
-  const deleted = () => paths.filter((path) => !disk.exists(path)).length;
-  const turns: (() => void)[] = [];
-  const slowClock: typeof clock = {
-    ...clock,
-    setTimer: (delayMs, callback) => clock.setTimer(delayMs, callback),
-    // Each deletion takes 5 ms.
-    monotonicMs: () => monotonicMs(5 * deleted()),
-    nextTurn: (turn) => void turns.push(turn),
-  };
-  const deletion = new DelayedDeletion(disk, slowClock, log);
-  for (const path of paths) disk.makeFolder(path);
-  for (const path of paths) deletion.schedule(path, 'folder', 1000);
-  await world.advance(2000);
-  const counts = [deleted()];
-  for (const turn of turns) {
-    turn();
-    counts.push(deleted());
-  }
-  expect(counts).toEqual([2, 4, 5]);
+/** How many folders or files there are, how many files a folder has, and the size of a file. */
+const LOADS: readonly [string, 'file' | 'folder', number, number, number][] = [
+  ['many folders', 'folder', 20, 1, 0],
+  ['a folder with many files', 'folder', 1, 20, 0],
+  ['many files', 'file', 20, 1, 0],
+  ['large files', 'file', 5, 1, 2 ** 30],
+  ['a folder with large files', 'folder', 1, 5, 2 ** 30],
+];
+
+describe.each([0, 1000])('with a delay of %i ms', (delayMs) => {
+  test.each(LOADS)('a turn deletes only a part of %s', async (_, kind, count, files, size) => {
+    const world = new TestWorld();
+    const { disk: real, clock, log } = world.machine('one');
+    // A file has a size but no contents. Freeing 16 MiB or a name takes 5 ms.
+    const sizes = new Map<string, number>();
+    let spentMs = 0;
+    const resize = (path: string, length: number): void => {
+      spentMs += 5 * Math.max(1, ((sizes.get(path) ?? 0) - length) / 2 ** 24);
+      sizes.set(path, length);
+    };
+    const disk: Disk = Object.assign(Object.create(real), {
+      open: (path: string) => ({
+        length: () => sizes.get(path),
+        truncate: (length: number) => resize(path, length),
+        close: () => undefined,
+      }),
+      exists: (path: string) => real.exists(path),
+      list: (path: string) => real.list(path),
+      remove: (path: string) => {
+        resize(path, 0);
+        real.remove(path);
+      },
+      removeFolder: (path: string) => {
+        for (const name of namesIn(real, path)) resize(`${path}/${name}`, 0);
+        real.removeFolder(path);
+      },
+    });
+    const turns: (() => void)[] = [];
+    const slowClock: typeof clock = {
+      ...clock,
+      setTimer: (ms, callback) => clock.setTimer(ms, callback),
+      monotonicMs: () => monotonicMs(spentMs),
+      nextTurn: (turn) => void turns.push(turn),
+    };
+    const deletion = new DelayedDeletion(disk, slowClock, log);
+    const paths = range(0, count).map((at) => (kind === 'file' ? `/${at}/0` : `/${at}`));
+    for (const at of range(0, count)) {
+      real.makeFolder(`/${at}`);
+      for (const file of range(0, files)) {
+        real.open(`/${at}/${file}`, 'create').close();
+        sizes.set(`/${at}/${file}`, size);
+      }
+    }
+    for (const path of paths) deletion.schedule(path, kind, delayMs);
+    await world.advance(2000);
+    let longestMs = spentMs;
+    while (turns.length > 0) {
+      const beforeMs = spentMs;
+      for (const turn of turns.splice(0)) turn();
+      longestMs = Math.max(longestMs, spentMs - beforeMs);
+    }
+    expect(longestMs).toBe(10);
+    expect(paths.filter((path) => real.exists(path))).toEqual([]);
+  });
 });
