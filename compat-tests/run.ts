@@ -10,6 +10,7 @@ import { suite as cluster } from './cluster/suite';
 import { suites as commands } from './commands/suite';
 import { suite as compaction } from './compaction/suite';
 import { suite as crash } from './crash/suite';
+import { suite as disks } from './disks/suite';
 import { suites as examples } from './embed/examples';
 import { suites as nodeVersions } from './embed/node-versions';
 import { suite as embed } from './embed/suite';
@@ -34,6 +35,7 @@ import { suites as windows } from './windows/suite';
 
 const SUITES: readonly AnySuite[] = [
   crash,
+  disks,
   torture,
   cluster,
   embed,

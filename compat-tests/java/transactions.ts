@@ -213,7 +213,7 @@ async function hang(): Promise<void> {
       if (name.startsWith('__transaction_state-')) rmSync(join(folder.path, name), RECURSIVE);
     }
 
-    const after = await startOttla(folder.path, [], port);
+    const after = await startOttla(folder.path, ['--set', 'ottla.lost.log.dirs=*'], port);
     try {
       ok((await find()) !== undefined);
       match(await mend(server, 'describe-producers', ...about), /\s0\s*$/m);

@@ -17,6 +17,7 @@ import { ClientMetricsManager } from '../server/telemetry/client-metrics-manager
 import { isCordoned } from '../settings/cordoned-folders';
 import type { ListenerConfig } from '../settings/listeners';
 import type { Settings } from '../settings/settings';
+import { type LogFolder, UNKNOWN_DIRECTORY_ID } from '../storage/folder/log-folder';
 import type { LogManager } from '../storage/log-manager';
 import type { ClientFactory } from './connections/client-factory';
 import type { ControllerClient } from './connections/controller-client';
@@ -177,7 +178,7 @@ export class BrokerRole {
     );
     if (folders.every((folder) => folder.isCordoned === cordoned.includes(folder))) return;
     for (const folder of folders) folder.isCordoned = cordoned.includes(folder);
-    this.#lifecycle.reportCordoned(cordoned.map(({ directoryId }) => directoryId));
+    this.#lifecycle.reportCordoned(idsOf(cordoned));
   }
 
   /** Saves the first producer the wait for an id. */
@@ -191,15 +192,16 @@ export class BrokerRole {
   }
 }
 
+const idsOf = (folders: readonly LogFolder[]): Uuid[] =>
+  folders.map(({ directoryId }) => directoryId).filter((id) => id !== UNKNOWN_DIRECTORY_ID);
+
 function createLifecycleManager(
   options: BrokerRoleOptions,
   incarnationId: Uuid,
 ): BrokerLifecycleManager {
   const { platform, settings, logs, quorum, listeners } = options;
   const directories = (isOffline: boolean) =>
-    logs.replicaFolders
-      .filter((folder) => folder.isOffline === isOffline)
-      .map(({ directoryId }) => directoryId);
+    idsOf(logs.replicaFolders.filter((folder) => folder.isOffline === isOffline));
   return new BrokerLifecycleManager({
     ...options,
     clock: platform.clock,

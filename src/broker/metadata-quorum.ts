@@ -2,7 +2,7 @@
  * This node's part in the metadata quorum. It publishes metadata images from the committed records
  * of `__cluster_metadata`, and runs the controller while this node is the quorum's leader.
  */
-import { METADATA_TOPIC, type NodeId, type Offset, type Uuid } from '../base/ids';
+import { METADATA_TOPIC, type NodeId, type Offset } from '../base/ids';
 import { invariant } from '../base/invariant';
 import { errorMessage } from '../base/system-error';
 import { type ControllerLog, QuorumController } from '../controller/controller';
@@ -40,7 +40,7 @@ import { StorageError } from '../storage/errors';
 import type { LogFolder } from '../storage/folder/log-folder';
 import type { ClientFactory } from './connections/client-factory';
 import { bootstrapFeatures, bootstrapRecords } from './format/bootstrap-features';
-import { checkFeatures, checkFolders, staticVotersOf } from './format/existing-folder';
+import { checkFeatures, staticVotersOf } from './format/existing-folder';
 import { randomUuid } from './format/random-uuid';
 import { bootstrapServers, controllerSettings, quorumSettings } from './node-settings';
 
@@ -52,8 +52,8 @@ export interface MetadataQuorumOptions {
   readonly clusterId: string;
   /** The log folder with `__cluster_metadata-0`. */
   readonly folder: LogFolder;
-  /** The ids of all log folders. */
-  readonly directoryIds: readonly Uuid[];
+  /** Called with the first image before it is published. If it throws, the node does not start. */
+  readonly checkFirstImage: (image: MetadataImage) => void;
   /** The advertised addresses of this node's controller. Empty without the controller role. */
   readonly endpoints: readonly Endpoint[];
   /** Called if the metadata log fails, or for a bug. This node then has no part in the quorum. */
@@ -221,11 +221,10 @@ export class MetadataQuorum implements RaftListener<MetadataRecord>, QuorumAcces
    * were created since, or lead partitions that have another leader now.
    */
   handleCaughtUp(): void {
-    const { platform, settings, directoryIds } = this.#options;
+    const { platform, settings, checkFirstImage } = this.#options;
     const { image } = this.#loader;
     checkFeatures(image, settings.nodeId, [...this.voters.keys()]);
-    if (settings.get('ottla.log.dirs.check.enable'))
-      checkFolders(image, settings.nodeId, directoryIds);
+    checkFirstImage(image);
     const features = unsupportedFeatures(image.features);
     if (features.length > 0) {
       const event = 'features are not supported: their records are kept, their APIs are not served';

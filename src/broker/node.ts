@@ -34,16 +34,19 @@ import { ControllerRole } from './controller-role';
 import { checkVoters } from './format/existing-folder';
 import {
   checkMetadataExists,
+  formatAddedFolder,
   formatNewFolders,
   type LogFolders,
   logFolders,
   metadataOnlyFolder,
 } from './format/log-folders';
+import { checkReplicas } from './format/lost-replicas';
 import { guardedClock } from './guarded-clock';
+import { noControllerError } from './membership/broker-lifecycle-manager';
 import { MetadataQuorum } from './metadata-quorum';
 import { NodeListeners } from './node-listeners';
 import { connectionQuotaOptions, logManagerSettings, serverLimits } from './node-settings';
-import { openLogs } from './open-logs';
+import { fatalDiskFailure, openLogs, type UsedFolders } from './open-logs';
 import { PartitionSettingsCache } from './partition-settings-cache';
 import { createServices } from './services';
 
@@ -77,7 +80,7 @@ export class KafkaNode {
   readonly nodeId: NodeId;
   /** The open listeners. */
   readonly listeners: readonly BoundListener[];
-  /** Rejects if a bug has stopped this node. Never resolves. */
+  /** Rejects if a bug or a disk that it cannot do without has stopped this node. Never resolves. */
   readonly failed: Promise<never>;
   readonly #options: NodeOptions;
   readonly #metadata: MetadataCache;
@@ -99,11 +102,12 @@ export class KafkaNode {
   #closed: Promise<void> | undefined;
   #stopped: Promise<void> | undefined;
   #hasStarted = false;
+  #isClosing = false;
   #hasFailed = false;
   #rejectFailed: (error: unknown) => void = () => undefined;
-  /** Rejects if the metadata log fails. This node then has no part in the cluster any more. */
-  readonly #metadataLost: Promise<never>;
-  #rejectMetadataLost: (error: unknown) => void = () => undefined;
+  /** Rejects if the node cannot start because of its metadata, or of what the other nodes say. */
+  readonly #refused: Promise<never>;
+  #refuse: (error: unknown) => void = () => undefined;
 
   private constructor(options: NodeOptions) {
     const { settings, overwritesLentBytes } = options;
@@ -114,12 +118,12 @@ export class KafkaNode {
     this.failed = new Promise<never>((_resolve, reject) => {
       this.#rejectFailed = reject;
     });
-    this.#metadataLost = new Promise<never>((_resolve, reject) => {
-      this.#rejectMetadataLost = reject;
+    this.#refused = new Promise<never>((_resolve, reject) => {
+      this.#refuse = reject;
     });
     // These promises may reject although nobody waits for them.
     this.failed.catch(() => undefined);
-    this.#metadataLost.catch(() => undefined);
+    this.#refused.catch(() => undefined);
     this.#metadata = new MetadataCache((run) => clock.afterTurn(run));
     this.#tls = new NodeTls(platform, settings, options.listeners);
     this.#folders = logFolders(platform.disk, settings);
@@ -167,14 +171,13 @@ export class KafkaNode {
     const node = new KafkaNode(options);
     try {
       // After such a failure, `#start` may wait for a response that never arrives.
-      await Promise.race([node.#start(), node.failed, node.#metadataLost]);
+      await Promise.race([node.#start(), node.failed, node.#refused]);
       return node;
     } catch (error) {
-      const metadataFolder = node.#metadataFolder;
-      const ofQuorum = node.#quorum?.raftClient.failure;
-      await node.#close(-1);
       // If the disk or the metadata log has failed, all other errors are consequences of that.
-      throw metadataFolder?.failure ?? ofQuorum ?? error;
+      const cause = node.#diskFailure ?? node.#quorum?.raftClient.failure ?? error;
+      await node.#close(-1);
+      throw cause;
     }
   }
 
@@ -271,9 +274,9 @@ export class KafkaNode {
     const controllerEndpoints = controllerListeners.map(({ advertised }) => advertised);
     await this.#listeners.bind(clientListeners.filter(({ port }) => port === 0));
 
-    await formatNewFolders(platform, settings, this.#folders, controllerEndpoints[0]);
+    const empty = await formatNewFolders(platform, settings, this.#folders, controllerEndpoints[0]);
     const metadataFolder = this.#folders.metadata;
-    const clusterId = await openLogs(platform, this.#logs, metadataFolder, this.nodeId);
+    const clusterId = await openLogs(platform, settings, this.#logs, metadataFolder, empty);
     this.#clusterId = clusterId;
     checkMetadataExists(disk, settings, this.#folders, this.#logs.count);
 
@@ -287,12 +290,17 @@ export class KafkaNode {
       metadata: this.#metadata,
       clusterId,
       folder,
-      directoryIds: this.#logs.folders.map(({ directoryId }) => directoryId),
+      checkFirstImage: (image) => {
+        checkReplicas(image, settings, this.#logs, empty, platform.log);
+        this.#logs.forgetLosses();
+      },
       endpoints: controllerEndpoints,
       failed: (error) => this.#onMetadataFailure(error),
       denied: () => this.#onDenied(),
     });
     this.#quorum = quorum;
+    this.#logs.onFolderOffline(() => this.#stopIfDiskFailed());
+    if (this.#diskFailure !== undefined) throw this.#diskFailure;
     checkVoters(metadataFolder, settings, [...quorum.voters.keys()]);
 
     // From here to `server.start` nothing may wait: the quorum publishes its first image then, and
@@ -344,11 +352,35 @@ export class KafkaNode {
     });
     this.#server.start(this.#services);
 
+    if (empty.length > 0) await this.#addFolders(empty);
     await this.#brokerRole?.start();
     await this.#listeners.bind(clientListeners.filter(({ port }) => port !== 0));
     this.#hasStarted = true;
     const areDynamic = settings.currentText('listeners') !== settings.properties.get('listeners');
     if (areDynamic) await this.#listeners.update();
+  }
+
+  /** Waits for the first image, which is published only if no replica belongs in these folders. */
+  async #addFolders(paths: readonly string[]): Promise<void> {
+    const { platform, settings } = this.#options;
+    await new Promise<void>((resolve, reject) => {
+      const timeoutMs = settings.get('initial.broker.registration.timeout.ms');
+      const timer = platform.clock.setTimer(timeoutMs, () => reject(noControllerError()));
+      const unsubscribe = this.#metadata.subscribe(() => {
+        timer.cancel();
+        unsubscribe();
+        resolve();
+      });
+    });
+    for (const path of paths) {
+      await formatAddedFolder(platform, settings, this.#folders.metadata, path);
+      if (this.#isClosing) throw new OperatorError('This node was stopped while it started.');
+      this.#logs.addFolder(path);
+    }
+  }
+
+  get #diskFailure(): StorageError | undefined {
+    return fatalDiskFailure(this.#options.settings, this.#logs, this.#folders.metadata);
   }
 
   get #metadataFolder(): LogFolder | undefined {
@@ -363,6 +395,7 @@ export class KafkaNode {
 
   #shutDownBroker(): Promise<void> {
     this.#logs.checkFolders();
+    this.#stopIfDiskFailed();
     return this.#unlessFailed(() =>
       this.#brokerRole?.controlledShutdown(CONTROLLED_SHUTDOWN_TIMEOUT_MS),
     );
@@ -372,12 +405,12 @@ export class KafkaNode {
   async #unlessFailed(step: () => Promise<void> | undefined): Promise<void> {
     const isEnabled = this.#options.settings.get('controlled.shutdown.enable');
     if (!isEnabled || this.#hasFailed) return;
-    // Without the metadata log, this broker leads no partitions.
-    await Promise.race([step(), this.#metadataLost.catch(() => undefined)]);
+    await Promise.race([step(), this.failed.catch(() => undefined)]);
   }
 
   /** `brokerEpoch` is -1 if the broker was never registered. */
   async #close(brokerEpoch: BrokerEpoch, progress?: StopProgress): Promise<void> {
+    this.#isClosing = true;
     // First, because the other controllers must reach this node to elect a new leader.
     await this.#quorum?.transferLeadership();
     await this.#server.close();
@@ -387,14 +420,16 @@ export class KafkaNode {
     await this.#controllerRole?.stop();
     await this.#quorum?.close();
     const logs = this.#logs;
+    const used = { folders: logs.folders, replicaFolders: logs.replicaFolders };
     await (this.#hasFailed ? logs.closeWithoutFlush() : logs.close(brokerEpoch, progress));
+    if (this.#hasStarted) this.#stopIfDiskFailed(used);
     await this.#options.platform.offload.close();
   }
 
   /** As in Kafka, a node does not start if the others do not accept it. */
   #onDenied(): void {
     if (this.#hasStarted) return;
-    this.#rejectMetadataLost(
+    this.#refuse(
       new OperatorError(
         'The other nodes do not accept this node: add the user with which it connects to ' +
           'super.users on all nodes. Without authentication this is User:ANONYMOUS.',
@@ -402,31 +437,31 @@ export class KafkaNode {
     );
   }
 
-  /**
-   * Takes all log folders offline, because without the metadata log this node does not know who may
-   * read and write its partitions. The broker stays fenced until it is restarted.
-   */
   #onMetadataFailure(error: unknown): void {
-    this.#rejectMetadataLost(error);
-    if (!(error instanceof StorageError)) {
-      // The start fails with this error, which is no bug.
-      if (error instanceof OperatorError && !this.#hasStarted) return;
+    if (error instanceof StorageError) {
+      this.#metadataFolder?.fail('using the metadata log', error);
+      this.#stopIfDiskFailed();
+    } else if (error instanceof OperatorError && !this.#hasStarted) {
+      this.#refuse(error);
+    } else {
       this.#failStop(error);
-      return;
-    }
-    for (const folder of this.#logs.folders) {
-      folder.fail(`serving ${folder.path} without the metadata log`, error);
     }
   }
 
+  /** A node that stayed up would look healthy to its supervisor, while its clients time out. */
+  #stopIfDiskFailed(used: UsedFolders = this.#logs): void {
+    const failure = fatalDiskFailure(this.#options.settings, used, this.#folders.metadata);
+    if (failure !== undefined) this.#failStop(failure, 'node has stopped because its disk failed');
+  }
+
   /**
-   * Stops everything that other nodes and clients can see, because a bug has been found and this
-   * node may do harm. The log folders stay as after a crash, and are recovered at the next start.
+   * Stops everything that other nodes and clients can see, because this node may do harm or cannot
+   * work. The log folders stay as after a crash, and are recovered at the next start.
    */
-  #failStop(error: unknown): void {
+  #failStop(error: unknown, event = 'node has stopped because of a bug'): void {
     if (this.#hasFailed) return;
     this.#hasFailed = true;
-    this.#options.platform.log.error('node has stopped because of a bug', { error });
+    this.#options.platform.log.error(event, { error });
     this.#brokerRole?.stopCoordinators();
     this.#quorum?.controller?.deactivate();
     const stopped = [this.#server.close(), this.#brokerRole?.stopReplication()];

@@ -1,21 +1,30 @@
-/** Locks and opens the log folders of a node. */
-import type { NodeId } from '../base/ids';
-import { OperatorError } from '../base/operator-error';
-import type { Disk, Platform } from '../platform/platform';
-import { readMetaProperties } from '../storage/folder/meta-properties';
+/** Locks and opens the log folders of a node, and decides whether it can work with them. */
+import type { Platform } from '../platform/platform';
+import type { Settings } from '../settings/settings';
+import { StorageError } from '../storage/errors';
 import type { LoadProgress, LogManager } from '../storage/log-manager';
+import { checkOwners } from './format/log-folders';
 
 const PROGRESS_INTERVAL_MS = 2_000;
 
-/** Returns the id of the cluster that the folders belong to. */
+export type UsedFolders = Pick<LogManager, 'folders' | 'replicaFolders'>;
+
+/** Leaves out `emptyFolders`. Returns the id of the cluster that the folders belong to. */
 export async function openLogs(
   { clock, disk, log }: Platform,
+  settings: Settings,
   logs: LogManager,
   metadataFolder: string,
-  nodeId: NodeId,
+  emptyFolders: readonly string[],
 ): Promise<string> {
-  logs.lock();
-  const clusterId = readClusterId(disk, metadataFolder, nodeId);
+  const assertCanWork = (): void => {
+    const failure = fatalDiskFailure(settings, logs, metadataFolder);
+    if (failure !== undefined) throw failure;
+  };
+  logs.lock(emptyFolders);
+  assertCanWork();
+  const online = logs.folders.flatMap(({ path, isOffline }) => (isOffline ? [] : [path]));
+  const clusterId = checkOwners(disk, settings, metadataFolder, online);
   let loggedAtMs = clock.monotonicMs();
   await logs.open(({ logsOpened, logsTotal, bytesScanned }: LoadProgress) => {
     const nowMs = clock.monotonicMs();
@@ -23,17 +32,29 @@ export async function openLogs(
     loggedAtMs = nowMs;
     log.info('opening logs', { logsOpened, logsTotal, bytesScanned });
   });
+  assertCanWork();
   return clusterId;
 }
 
-function readClusterId(disk: Disk, metadataFolder: string, nodeId: NodeId): string {
-  const properties = readMetaProperties(disk, metadataFolder);
-  if (properties === undefined) throw new OperatorError(`${metadataFolder} is not formatted.`);
-  if (properties.nodeId !== nodeId) {
-    throw new OperatorError(
-      `${metadataFolder} belongs to node ${properties.nodeId}, but node.id is ${nodeId}. ` +
-        'Change node.id, or set log.dirs to the folder of this node.',
-    );
-  }
-  return properties.clusterId;
+/**
+ * As in Kafka, a node cannot work without its metadata log, nor a broker without a folder for
+ * replicas. Returns the error for the operator, or undefined if the node can continue.
+ */
+export function fatalDiskFailure(
+  settings: Settings,
+  { folders, replicaFolders }: UsedFolders,
+  metadataFolder: string,
+): StorageError | undefined {
+  const hasNoFolder = settings.hasRole('broker') && replicaFolders.every((one) => one.isOffline);
+  const failed = folders.filter(
+    ({ path, isOffline }) => isOffline && (hasNoFolder || path === metadataFolder),
+  );
+  if (failed.length === 0) return undefined;
+  const paths = failed.map(({ path }) => path).join(' and ');
+  const reasons = failed.map(({ failure }) => failure?.message.replace(/\.$/, '')).join('; ');
+  return new StorageError(
+    `This node cannot work without ${paths}: ${reasons}. Make room on the disk or repair it, ` +
+      'then start the node again.',
+    { cause: failed[0]?.failure },
+  );
 }

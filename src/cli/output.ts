@@ -14,7 +14,7 @@ export class ExitError extends Error {
   }
 }
 
-/** A cluster did not do what an admin command asked for, or an unexpected error. */
+/** An admin command or the disk of a running node has failed, or an unexpected error. */
 export const FAILED = 1;
 /** An error that the user can fix, such as a wrong option. */
 export const USAGE = 2;
@@ -47,6 +47,10 @@ export function reportFailure(error: unknown): number {
 
 /** Prints an error that stopped a running node, and returns the exit code. */
 export function reportCrash(error: unknown): number {
+  if (error instanceof OperatorError) {
+    printError(`ottla: ${error.message}`);
+    return FAILED;
+  }
   const isBug = error instanceof InvariantError;
   const what = types.isNativeError(error) ? (error.stack ?? error.message) : String(error);
   printError(isBug ? `ottla: stopped because of a bug: ${what}` : `ottla: ${what}`);

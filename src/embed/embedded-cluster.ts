@@ -29,7 +29,7 @@ export function singleNodeCluster(
 
 export class EmbeddedCluster {
   readonly nodes: readonly EmbeddedNode[];
-  /** Rejects if a bug has stopped a node. Never resolves. */
+  /** Rejects if a bug or a failed disk has stopped a node. Never resolves. */
   readonly failed: Promise<never>;
   readonly traffic = new Traffic();
   readonly #time: BrokerTime;

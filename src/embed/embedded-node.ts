@@ -64,7 +64,7 @@ interface NodeOptions {
   readonly beforeOutage: (nodeId: NodeId) => void;
   /** Whether the whole cluster was stopped. */
   readonly isStopped: () => boolean;
-  /** Called if a bug has stopped the node. */
+  /** Called if a bug or a failed disk has stopped the node. */
   readonly failed: (error: unknown) => void;
 }
 

@@ -78,7 +78,7 @@ export interface RunningBroker extends WithHelpers {
   /** What clients need to connect. */
   readonly security: ClientSecurity;
   readonly clusterId: string;
-  /** Rejects if the broker stops because of a bug. Never resolves. */
+  /** Rejects if the broker stops because of a bug, or a full or broken disk. Never resolves. */
   readonly failed: Promise<never>;
   createTopics(topics: readonly (string | TopicOptions)[]): Promise<void>;
   /** Ends the broker immediately, like SIGKILL. Its data stays, also in memory. */

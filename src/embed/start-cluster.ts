@@ -69,7 +69,7 @@ export interface RunningCluster extends WithHelpers {
   readonly bootstrapServers: string;
   /** What clients need to connect. */
   readonly security: ClientSecurity;
-  /** Rejects if a node stops because of a bug. Never resolves. */
+  /** Rejects if a node stops because of a bug, or a full or broken disk. Never resolves. */
   readonly failed: Promise<never>;
   readonly nodes: readonly ClusterNode[];
   /** The node with this id. */

@@ -55,7 +55,9 @@ export class SnapshotGenerator<R> {
     this.#listener.bytesSinceSnapshot = 0;
     if (delivered.end.offset >= this.#dueAt) this.#dueAt = Infinity;
     this.#running = this.#write(delivered, records)
-      .catch((error: unknown) => {
+      .catch((cause: unknown) => {
+        // Like every failed write, a disk error takes the folder offline.
+        const error = this.#options.folder.toStorageError('writing a metadata snapshot', cause);
         const { offset, epoch } = delivered.end;
         const { log, clock } = this.#options.platform;
         log.recurring('error', 'metadata snapshot failed', { offset, epoch, error });

@@ -10,6 +10,7 @@ import { resourceKey } from '../metadata/image/config-resources';
 import type { MetadataDelta } from '../metadata/image/delta';
 import type { MetadataImage } from '../metadata/image/image';
 import {
+  DIRECTORY_UNASSIGNED,
   directoryOf,
   type PartitionRegistration,
   RESERVED_DIRECTORY_IDS,
@@ -224,7 +225,6 @@ export class ReplicaManager {
     this.#toDelete.beginChange();
     for (const topic of delta.deletedTopics.values()) this.#removeTopic(topic);
     const isFirstImage = this.#isFirstImage;
-    this.#isFirstImage = false;
     if (isFirstImage) this.#setAsideStrayLogs(image);
     for (const { topic, partitions } of delta.topics.values()) {
       for (const index of partitions) {
@@ -235,6 +235,7 @@ export class ReplicaManager {
         else this.#toOpen.add(topic.name, index, () => this.#applyCurrent(topic.name, index));
       }
     }
+    this.#isFirstImage = false;
     if (isFirstImage) this.#continueMoves();
     this.#applySettings(image, delta);
     // Retention needs the topics' settings, which are unknown before the first image.
@@ -409,11 +410,13 @@ export class ReplicaManager {
     if (existing !== undefined) return existing.failure === undefined ? existing : undefined;
     const directoryId = directoryOf(registration, nodeId);
     const isAssigned = directoryId !== undefined && !RESERVED_DIRECTORY_IDS.has(directoryId);
+    // With an old metadata.version, the folder of a replica from an earlier run is unknown.
+    const mayExist = isAssigned || (this.#isFirstImage && directoryId !== DIRECTORY_UNASSIGNED);
     const folder = logs.folders.find((candidate) => candidate.directoryId === directoryId);
     const hasOfflineFolder = logs.folders.some((candidate) => candidate.isOffline);
     // The log may be in the offline folder. A second, empty log would lose its records.
     const isInFolder = folder?.isOffline === false && !this.#wasMoving(topic.name, index);
-    if (isAssigned && hasOfflineFolder && !isInFolder) return undefined;
+    if (mayExist && hasOfflineFolder && !isInFolder) return undefined;
     try {
       const key = `${topic.name}-${index}`;
       const preferred = this.#preferredFolders.get(key);
@@ -473,11 +476,11 @@ export class ReplicaManager {
       const topic = image.topicByName(log.topic);
       const partition =
         topic?.id === log.topicId ? topic?.partitions.get(log.partition) : undefined;
-      const belongsHere =
-        partition?.replicas.includes(nodeId) === true &&
-        logs
-          .twinsOf(log)
-          .every((twin) => twin.folder.directoryId !== directoryOf(partition, nodeId));
+      const assigned = partition && directoryOf(partition, nodeId);
+      const isReplaced = logs
+        .logsOf(log, log.topicId)
+        .some((other) => other !== log && other.folder.directoryId === assigned);
+      const belongsHere = partition?.replicas.includes(nodeId) === true && !isReplaced;
       // Setting one aside can fail its log folder, and with it the next logs of this loop.
       if (!belongsHere && log.failure === undefined) this.#setAside(log);
     }

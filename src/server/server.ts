@@ -89,6 +89,7 @@ export class Server {
   #maxResponseBytes = MAX_RESPONSE_BYTES_PER_CONNECTION;
   #nextConnectionId = 1;
   #idleCheck: Timer | undefined;
+  #allClosed: Promise<void> | undefined;
   #onAllClosed: (() => void) | undefined;
   #isClosed = false;
 
@@ -170,13 +171,14 @@ export class Server {
   async close(): Promise<void> {
     this.#isClosed = true;
     const stopped = this.stopAccepting();
-    const allClosed = new Promise<void>((resolve) => {
+    // A node that fails while it stops calls this twice.
+    this.#allClosed ??= new Promise<void>((resolve) => {
       this.#onAllClosed = resolve;
     });
     if (this.#connections.size === 0) this.#onAllClosed?.();
     for (const connection of this.#connections) connection.destroy();
     this.#idleCheck?.cancel();
-    await Promise.all([stopped, allClosed]);
+    await Promise.all([stopped, this.#allClosed]);
   }
 
   #accept({ name, type, protocol, tls, sasl }: ListenerOptions, link: Link): Connection {

@@ -1111,9 +1111,12 @@ const ROWS = [
   string('ottla.format.cluster.id', null, 'low',
     'The cluster id, if the start formats a new folder. With it, brokers and the controllers in ' +
     '`controller.quorum.voters` need no `ottla storage format`.'),
-  bool('ottla.log.dirs.check.enable', 'false', 'low',
-    'Whether the node refuses to start if it has replicas in a folder that is not in `log.dirs`. ' +
-    'Otherwise they start empty. `--data` without a properties file turns it on.'),
+  bool('ottla.format.enable', 'true', 'low',
+    'Whether the start may format empty folders. With `false`, only `ottla storage format` does, ' +
+    'as in Kafka. Then a single node also notices that its only disk is not mounted.'),
+  list('ottla.lost.log.dirs', '', 'low',
+    'What is lost for good and may start empty: the `directory.id` of log folders, partitions ' +
+    'such as `orders-0`, or `*` for everything. See [storage](storage.md#a-disk-is-missing).'),
   int('ottla.max.open.files', '2048', 'low',
     'How many segment files stay open; at most half of `ulimit -n`. The others are opened when ' +
     'they are needed.', { valid: atLeast(1) }),

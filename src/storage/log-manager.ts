@@ -18,7 +18,11 @@ import { deletedFolderName, futureFolderName } from './files/names';
 import { closeLogs } from './folder/close-logs';
 import { type FoundLog, LockedFolder } from './folder/locked-folder';
 import type { LogFolder } from './folder/log-folder';
-import { CLEANER_OFFSET_FILE, RECOVERY_POINT_FILE } from './folder/offset-checkpoints';
+import {
+  CLEANER_OFFSET_FILE,
+  checkpointKey,
+  RECOVERY_POINT_FILE,
+} from './folder/offset-checkpoints';
 import type { Log } from './log/log';
 import { createLog, openLogInTurns, openLogSync } from './log/open';
 import { PARTITION_METADATA_FILE } from './log/partition-metadata';
@@ -29,9 +33,7 @@ import type { LogSettings } from './settings';
 export type { StoragePlatform } from './context';
 
 export interface LogManagerOptions extends BackgroundTaskIntervals {
-  /**
-   * The folders in `log.dirs` and `metadata.log.dir`, as absolute paths. They must be formatted.
-   */
+  /** The folders in `log.dirs` and `metadata.log.dir`, as absolute paths. */
   readonly folders: readonly string[];
   /** `metadata.log.dir` if it is not in `log.dirs`. It gets no replicas. */
   readonly metadataOnlyFolder?: string | undefined;
@@ -99,21 +101,28 @@ export class LogManager {
   }
 
   /**
-   * Locks the folders. After that raft can use its folder, even before `open`. Throws
-   * FolderLockedError or MetaPropertiesError; then no folder is locked.
+   * Locks the folders, except those that `addFolder` gets later. After that raft can use its
+   * folder, even before `open`. A folder that cannot be used is offline. Throws FolderLockedError;
+   * then no folder is locked.
    */
-  lock(): void {
+  lock(except: readonly string[] = []): void {
     try {
-      for (const path of this.#options.folders) {
-        const locked = LockedFolder.lock(this.#context, path);
-        this.#locked.push(locked);
-        const { folder } = locked;
-        folder.addListener({ folderFailed: (error) => this.#folderFailed(folder, error) });
-      }
+      for (const path of this.#options.folders) if (!except.includes(path)) this.addFolder(path);
     } catch (error) {
       this.unlock();
       throw error;
     }
+  }
+
+  /** Locks one of the folders in the options. After `open`, it must not contain logs. */
+  addFolder(path: string): void {
+    const locked = LockedFolder.lock(this.#context, path);
+    const position = ({ folder }: LockedFolder) => this.#options.folders.indexOf(folder.path);
+    this.#locked = [...this.#locked, locked].sort((one, other) => position(one) - position(other));
+    const { folder } = locked;
+    if (folder.failure !== undefined) this.#folderFailed(folder, folder.failure);
+    folder.addListener({ folderFailed: (error) => this.#folderFailed(folder, error) });
+    if (this.#isOpen) this.#tasks.checkpointNow(RECOVERY_POINT_FILE);
   }
 
   /** Unlocks the folders. Call it only if they were not opened. */
@@ -136,17 +145,17 @@ export class LogManager {
     return this.folders.filter(({ path }) => path !== this.#options.metadataOnlyFolder);
   }
 
-  /** From the last clean shutdown. Undefined if there was none, or if the folders differ. */
+  /** From the last clean shutdown. Undefined if there was none, or if records may be missing. */
   get previousBrokerEpoch(): BrokerEpoch | undefined {
+    if (this.#locked.some(({ checkpoints }) => checkpoints.hasVanished())) return undefined;
     const [first, ...others] = this.#locked.map(({ brokerEpoch }) => brokerEpoch);
     return others.every((epoch) => epoch === first) ? first : undefined;
   }
 
   /**
    * Opens every log and recovers those in folders that were not shut down cleanly. Then starts the
-   * background tasks, except retention. A folder that fails goes offline. Throws
-   * - StorageError if all folders have failed,
-   * - CorruptLogError if the topic id of a log is lost.
+   * background tasks, except retention. A folder that fails goes offline. Throws StorageError if
+   * all folders have failed.
    */
   async open(progress: (progress: LoadProgress) => void = () => undefined): Promise<void> {
     const found: { locked: LockedFolder; log: FoundLog; options: LogOptions }[] = [];
@@ -181,7 +190,11 @@ export class LogManager {
       progress({ ...state });
       if (state.logsOpened % LOGS_PER_TURN === 0) await nextTurn(this.#context.clock);
     }
+    // After a crash, the checkpoints can still have a log that was being deleted or created.
+    const existing = found.filter(({ log, options }) => !options.isClean || this.#logs.get(log));
+    const keys = new Set(existing.map(({ log }) => checkpointKey(log)));
     for (const locked of this.#locked) {
+      if (!locked.folder.isOffline) locked.checkpoints.findVanished((key) => keys.has(key));
       await this.#tasks.cleanCheckpoints(locked).catch(ignoreStorageError);
     }
     this.#assertAnyOnline();
@@ -228,11 +241,21 @@ export class LogManager {
   }
 
   /**
-   * The logs of the same partition and topic in other folders. Only the metadata image tells which
-   * one is the replica. Call `moveToStray` for the others.
+   * The logs of a partition with that topic id. If there are several, only the metadata image tells
+   * which one is the replica. Call `moveToStray` for the others.
    */
-  twinsOf(log: Log): readonly Log[] {
-    return this.#logs.twinsOf(log);
+  logsOf(partition: TopicPartition, topicId: Uuid | undefined): readonly Log[] {
+    return this.#logs.logsOf(partition, topicId);
+  }
+
+  /** The folder that had records of the partition before this start, but has no log of it now. */
+  folderThatLost(partition: TopicPartition): LogFolder | undefined {
+    return this.#locked.find(({ checkpoints }) => checkpoints.hasVanished(partition))?.folder;
+  }
+
+  /** The logs that have vanished were deleted or may be created again. */
+  forgetLosses(): void {
+    for (const { checkpoints } of this.#locked) checkpoints.forgetVanished();
   }
 
   /**
@@ -297,7 +320,7 @@ export class LogManager {
   /**
    * Deletes a log and uses its complete copy instead. Returns the new log. As in Kafka, the old
    * folder is renamed first. After a crash or an error in between, the next start adopts the copy.
-   * If a power loss undoes only the first rename, the next start finds both: see `twinsOf`.
+   * If a power loss undoes only the first rename, the next start finds both: see `logsOf`.
    */
   replaceWithFuture(log: Log, future: Log): Log {
     const { topic, partition, startOffset, highWatermark, settings } = log;
@@ -426,10 +449,11 @@ export class LogManager {
     } else if (isClean || recoveryPoint > 0) {
       // The topic id was durable. Without it the log would count as stray, and its records be lost.
       log.closeWithoutFlush();
-      throw new CorruptLogError(
+      const cause = new CorruptLogError(
         `${path}/${PARTITION_METADATA_FILE} is missing or damaged, so the topic id of this log ` +
           'is unknown. Restore the file, or move the folder out of the log folder.',
       );
+      throw log.folder.fail(`opening ${path}`, cause);
     } else {
       this.#logs.add(log);
     }

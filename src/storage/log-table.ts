@@ -4,7 +4,7 @@
  * old log. Or the power failed at the end of a move between folders. Only the metadata image tells
  * which of them is the replica.
  */
-import type { TopicPartition } from '../base/ids';
+import type { TopicPartition, Uuid } from '../base/ids';
 import type { LogFolder } from './folder/log-folder';
 import { checkpointKey } from './folder/offset-checkpoints';
 import type { Log } from './log/log';
@@ -46,11 +46,10 @@ export class LogTable {
     yield* this.#others;
   }
 
-  /** The other logs of the partition with the same topic id. */
-  twinsOf(log: Log): Log[] {
-    if (this.#others.size === 0) return [];
-    const all = [this.get(log) ?? log, ...this.#othersOf(checkpointKey(log))];
-    return all.filter((other) => other !== log && other.topicId === log.topicId);
+  logsOf(partition: TopicPartition, topicId: Uuid | undefined): Log[] {
+    const key = checkpointKey(partition);
+    const all = [this.#logs.get(key) ?? [], this.#othersOf(key)].flat();
+    return all.filter((log) => log.topicId === topicId);
   }
 
   add(log: Log): void {

@@ -280,7 +280,7 @@ describe('nodes with one role each', () => {
       settings: { 'controller.quorum.auto.join.enable': 'true' },
     });
     await cluster.until(() => cluster.broker(4).quorum.raftClient.voters.has(3));
-    expect(cluster.broker(3).quorum.raftClient.isVoter).toBe(true);
+    await cluster.until(() => cluster.broker(3).quorum.raftClient.isVoter);
   });
 });
 

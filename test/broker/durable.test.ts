@@ -34,14 +34,15 @@ describe.each([1, -1])('writes with acks=%d', (acks) => {
   }
 
   test.each([
-    ['isSyncHeld', 'REQUEST_TIMED_OUT'],
-    ['isSyncFailing', 'KAFKA_STORAGE_ERROR'],
-  ] as const)('are not acknowledged without an fsync (%s)', async (fault, error) => {
+    ['isSyncHeld', [Errors.REQUEST_TIMED_OUT]],
+    // The node stops.
+    ['isSyncFailing', []],
+  ] as const)('are not acknowledged without an fsync (%s)', async (fault, errors) => {
     const { disk, world, send, results } = await started();
     disk[fault] = true;
     send();
     await world.advance(acks === 1 ? 31_000 : 2000);
-    expect(results()).toEqual([Errors[error]]);
+    expect(results()).toEqual(errors);
   });
 
   test('share one fsync if they arrive during another', async () => {

@@ -136,7 +136,8 @@ test('without its metadata log, a node does not serve partitions in other folder
   breakNow();
   broker.createTopics([{ name: 'another', settings: new Map() }]).catch(() => undefined);
   await world.advance(100);
-  expect(await errors()).toEqual([Errors.KAFKA_STORAGE_ERROR, Errors.KAFKA_STORAGE_ERROR]);
+  expect(client.isClosed).toBe(true);
+  await expect(broker.failed).rejects.toThrow('cannot work without /data');
   await world.outcome(broker.stop());
 });
 

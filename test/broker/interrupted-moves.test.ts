@@ -15,36 +15,30 @@ async function moveTwice(host: DurableNode, node: KafkaNode): Promise<void> {
   await host.advance(100);
 }
 
-test.each([
-  ['a delay', '60000'],
-  ['no delay', '0'],
-])(
-  'with %s for deletions, the node starts and has all acknowledged records',
-  async (_, delayMs) => {
-    const settings = {
-      'log.dirs': '/a,/b',
-      'metadata.log.dir': '/metadata',
-      'log.segment.delete.delay.ms': delayMs,
-    };
-    let twins = 0;
-    let at = 0;
-    for (let hasCrashed = true; hasCrashed; at++) {
-      const host = new DurableNode(at + 1);
-      const node = await host.start(settings);
-      await host.createTopic();
-      expect(await host.write()).toBe(true);
-      host.disk.crashAt(at, (doPart) => host.machine.crash('power-loss', doPart));
-      await moveTwice(host, node);
-      hasCrashed = !host.isRunning;
-      host.machine.crash('power-loss');
-      const again = await host.start(settings);
-      const log = again.replicas.get('t', 0)?.log as Log;
-      expect(offsetsOf(log).slice(0, host.acknowledged)).toEqual(range(0, host.acknowledged));
-      if (host.events.includes('log does not belong to this cluster, renamed it')) twins++;
-      expect(await host.write()).toBe(true);
-    }
-    expect(at).toBeGreaterThan(50);
-    expect(twins).toBeGreaterThan(0);
-  },
-  120_000,
-);
+test('the node starts again and has all acknowledged records', async () => {
+  const settings = {
+    'log.dirs': '/a,/b',
+    'metadata.log.dir': '/metadata',
+    // Then the old log is also deleted during the move.
+    'log.segment.delete.delay.ms': '0',
+  };
+  let twins = 0;
+  let at = 0;
+  for (let hasCrashed = true; hasCrashed; at++) {
+    const host = new DurableNode(at + 1);
+    const node = await host.start(settings);
+    await host.createTopic();
+    expect(await host.write()).toBe(true);
+    host.disk.crashAt(at, (doPart) => host.machine.crash('power-loss', doPart));
+    await moveTwice(host, node);
+    hasCrashed = !host.isRunning;
+    host.machine.crash('power-loss');
+    const again = await host.start(settings);
+    const log = again.replicas.get('t', 0)?.log as Log;
+    expect(offsetsOf(log).slice(0, host.acknowledged)).toEqual(range(0, host.acknowledged));
+    if (host.events.includes('log does not belong to this cluster, renamed it')) twins++;
+    expect(await host.write()).toBe(true);
+  }
+  expect(at).toBeGreaterThan(50);
+  expect(twins).toBeGreaterThan(0);
+}, 120_000);

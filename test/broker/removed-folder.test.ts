@@ -4,7 +4,6 @@ import type { Disk } from '../../src/platform/platform';
 import type { AnyApi, RequestDraft, ResponseOf } from '../../src/protocol/api';
 import { CreateTopics } from '../../src/protocol/apis/create-topics';
 import { DeleteTopics } from '../../src/protocol/apis/delete-topics';
-import { Metadata } from '../../src/protocol/apis/metadata';
 import { Errors } from '../../src/protocol/errors';
 import { RawClient } from '../server/support/raw-client';
 import { startSoleNode } from '../support/sole-node';
@@ -42,7 +41,7 @@ async function running(settings: Readonly<Record<string, string>> = {}) {
     return (await ask(DeleteTopics, 5, request)).responses[0]?.errorCode;
   };
   const stop = (): Promise<void> => world.outcome(broker.stop(), AT_ONCE_MS);
-  return { world, disk, broker, ask, create, remove, stop };
+  return { world, disk, broker, create, remove, stop };
 }
 
 const LOSSES: Readonly<Record<string, (disk: Disk) => void>> = {
@@ -64,18 +63,16 @@ describe.each(Object.entries(LOSSES))('a node %s', (_, lose) => {
     const { disk, broker, stop } = await running();
     lose(disk);
     const created = broker.createTopics([{ name: 'new', settings: new Map() }]);
-    const rejected = expect(created).rejects.toThrow('KAFKA_STORAGE_ERROR');
+    const rejected = expect(created).rejects.toThrow('was not created');
     await stop();
     await rejected;
   });
 
-  test('rejects requests that need the metadata log at once', async () => {
-    const { disk, ask, create, remove, stop } = await running();
+  test('stops itself at the first request that needs the metadata log', async () => {
+    const { disk, broker, create, stop } = await running();
     lose(disk);
-    expect(await create('new')).toBe(Errors.KAFKA_STORAGE_ERROR);
-    expect(await remove('old')).toBe(Errors.KAFKA_STORAGE_ERROR);
-    const { topics } = await ask(Metadata, 9, { topics: [{ name: 'automatic' }] });
-    expect(topics).toMatchObject([{ errorCode: Errors.KAFKA_STORAGE_ERROR }]);
+    await expect(create('new')).rejects.toThrow('0 responses');
+    await expect(broker.failed).rejects.toThrow('cannot work without /data');
     await stop();
   });
 });

@@ -1,13 +1,10 @@
-/** A real `ottla` process loses its data folder, or runs out of file descriptors. */
+/** A real `ottla` process loses a log folder, or runs out of room or file descriptors. */
 import { once } from 'node:events';
-import { existsSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, renameSync, rmdirSync, rmSync } from 'node:fs';
 import { connect } from 'node:net';
 import { COMMAND } from '../../compat-tests/support/ottla';
 import { Server } from '../../compat-tests/support/process';
 import { TopicClient } from '../../compat-tests/support/topic-client';
-import { DeleteTopics } from '../../src/protocol/apis/delete-topics';
-import { Metadata } from '../../src/protocol/apis/metadata';
-import { Errors } from '../../src/protocol/errors';
 import { logLines, readyOf, Workplace } from './command';
 
 jest.setTimeout(120_000);
@@ -24,10 +21,15 @@ afterEach(async () => {
   await place.end();
 });
 
-async function start(descriptors: number): Promise<void> {
-  const command = [process.execPath, COMMAND, 'start', '--data', 'data', '--port', '0', '--json'];
-  const args = ['-c', `ulimit -n ${descriptors} && exec "$@"`, 'sh', ...command];
+/** `limit` is an option of `ulimit`. */
+function spawn(limit: string, flags = ['--data', 'data']): void {
+  const command = [process.execPath, COMMAND, 'start', ...flags, '--port', '0', '--json'];
+  const args = ['-c', `ulimit ${limit} && exec "$@"`, 'sh', ...command];
   server = new Server('sh', args, { NODE_EXTRA_CA_CERTS: '' }, place.folder);
+}
+
+async function start(limit: string, flags?: string[]): Promise<void> {
+  spawn(limit, flags);
   await server.until(/^\{"ready":true.*\}$/m);
 }
 
@@ -40,24 +42,53 @@ async function expectCleanStop(): Promise<void> {
   expect(existsSync(place.path('data/.kafka_cleanshutdown'))).toBe(true);
 }
 
-test('without its data folder, a broker rejects admin requests and still stops', async () => {
-  await start(1024);
-  const old = topicOf('old');
-  await old.create();
+async function expectExit(exitCode: number, message: RegExp): Promise<void> {
+  await server.ended;
+  expect(server.stderr.trimEnd().split('\n').at(-1)).toMatch(message);
+  expect(server.exitCode).toBe(exitCode);
+}
+
+test('without its data folder, a broker exits with 1', async () => {
+  await start('-n 1024');
   rmSync(place.path('data'), { recursive: true, maxRetries: 3 });
-  const failed = [{ errorCode: Errors.KAFKA_STORAGE_ERROR }];
-  await expect(topicOf('new').create()).rejects.toThrow('KAFKA_STORAGE_ERROR');
-  const deleted = await old.ask(DeleteTopics, 5, { topicNames: ['old'], timeoutMs: 300_000 });
-  expect(deleted.responses).toMatchObject(failed);
-  const { topics } = await old.ask(Metadata, 9, { topics: [{ name: 'automatic' }] });
-  expect(topics).toMatchObject(failed);
-  await server.stop();
-  expect(server.exitCode).toBe(0);
+  await expect(topicOf('new').create()).rejects.toThrow();
+  await expectExit(1, /^ottla: This node cannot work without .*data: /);
   expect(existsSync(place.path('data'))).toBe(false);
 });
 
+test('a broker that cannot write exits with 1, and has all acknowledged records later', async () => {
+  // Files cannot grow beyond 200 blocks, as on a full disk.
+  await start('-f 200');
+  const topic = topicOf('full');
+  await topic.create();
+  let acknowledged = 0;
+  const fill = async (): Promise<void> => {
+    for (; ; acknowledged++) await topic.writeToAll(`<${acknowledged}>`.padEnd(20_000));
+  };
+  await expect(fill()).rejects.toThrow();
+  await expectExit(1, /^ottla: This node cannot work without .*EFBIG.*Make room/);
+  await start('-n 1024');
+  expect(await topicOf('full').countPartitionsWith(`<${acknowledged - 1}>`)).toBe(1);
+});
+
+test('a broker does not start while one of its disks is not mounted', async () => {
+  const flags = ['--set', 'log.dirs=data,second'];
+  await start('-n 1024', flags);
+  await topicOf('both', 2).create();
+  await topicOf('both', 2).writeToAll('kept');
+  await expectCleanStop();
+  renameSync(place.path('second'), place.path('disk'));
+  mkdirSync(place.path('second'));
+  spawn('-n 1024', flags);
+  await expectExit(2, /^ottla: A log folder is missing: both-1 .*ottla\.lost\.log\.dirs=/);
+  rmdirSync(place.path('second'));
+  renameSync(place.path('disk'), place.path('second'));
+  await start('-n 1024', flags);
+  expect(await topicOf('both', 2).countPartitionsWith('kept')).toBe(2);
+});
+
 test('600 idle connections do not keep a broker with 400 descriptors from flushing', async () => {
-  await start(400);
+  await start('-n 400');
   const topic = topicOf('flushed');
   await topic.create({ 'flush.messages': '1' });
   const idle = Array.from({ length: 600 }, () => connect(topic.port, '127.0.0.1').resume());
@@ -70,11 +101,11 @@ test('600 idle connections do not keep a broker with 400 descriptors from flushi
 });
 
 test('a broker with 512 descriptors serves 600 partitions, also after a crash', async () => {
-  await start(512);
+  await start('-n 512');
   await topicOf('wide', 600).create();
   await topicOf('wide', 600).writeToAll('everywhere');
   await server.stop('SIGKILL');
-  await start(512);
+  await start('-n 512');
   expect(await topicOf('wide', 600).countPartitionsWith('everywhere')).toBe(600);
   await expectCleanStop();
   expect(logLines(server).filter(({ level }) => level !== 'info')).toEqual([]);

@@ -208,7 +208,8 @@ describe('a data folder', () => {
   test('can be removed before the broker stops, and is not created again', async () => {
     const broker = await start({ dataFolder: folder, topics: ['old'] });
     rmSync(folder, { recursive: true });
-    await expect(broker.createTopics(['new'])).rejects.toThrow('KAFKA_STORAGE_ERROR');
+    await expect(broker.createTopics(['new'])).rejects.toThrow();
+    await expect(broker.failed).rejects.toThrow(`cannot work without ${folder}`);
     await broker.stop();
     expect(existsSync(folder)).toBe(false);
   });

@@ -1,6 +1,6 @@
 /** All logs of a broker: opening, creating, deleting, checkpoints, failed folders, shutdown. */
 import type { Disk } from '../../src/platform/platform';
-import { CorruptLogError, FolderLockedError, StorageError } from '../../src/storage/errors';
+import { FolderLockedError, StorageError } from '../../src/storage/errors';
 import type { Log } from '../../src/storage/log/log';
 import { LogManager, type LogManagerOptions } from '../../src/storage/log-manager';
 import type { LogSettings } from '../../src/storage/settings';
@@ -179,10 +179,27 @@ test('the broker warns and starts if the system cannot lock folders', async () =
   ]);
 });
 
-test('an unformatted folder is an error, and no folder stays locked', async () => {
+test('an unformatted folder is offline', async () => {
   const host = await new Host().format('/d');
   host.disk.makeFolder('/e');
-  expect(() => host.logs(['/d', '/e']).lock()).toThrow('The log folder /e is not formatted');
+  const logs = await host.open('/d', '/e');
+  const failures = logs.folders.map(({ failure }) => failure?.message);
+  expect(failures).toEqual([undefined, expect.stringContaining('/e is not formatted')]);
+});
+
+test('a shutdown does not count as clean if the folder of a log has vanished since', async () => {
+  const host = await new Host().format('/d');
+  const logs = await host.open('/d');
+  fill(logs.create(ORDERS, TOPIC_ID), 3);
+  await host.close(logs, 17);
+  host.disk.removeFolder('/d/orders-0');
+  expect((await host.open('/d')).previousBrokerEpoch).toBeUndefined();
+});
+
+test('if one folder is in use, no other stays locked', async () => {
+  const host = await new Host().format('/d', '/e');
+  await host.open('/e');
+  expect(() => host.logs(['/d', '/e']).lock()).toThrow(FolderLockedError);
   host.logs(['/d']).lock();
 });
 
@@ -252,7 +269,10 @@ describe('several folders', () => {
     );
     const again = await host.open('/d', '/e');
     const first = again.get('orders', 0) as Log;
-    expect(again.twinsOf(first).map(({ path }) => path)).toEqual(['/e/orders-0']);
+    expect(again.logsOf(ORDERS, TOPIC_ID).map(({ path }) => path)).toEqual([
+      '/d/orders-0',
+      '/e/orders-0',
+    ]);
     again.moveToStray(first);
     expect(again.get('orders', 0)?.path).toBe('/e/orders-0');
   });
@@ -459,7 +479,7 @@ describe('a log whose partition.metadata is missing or damaged', () => {
       const again = host.logs(['/d']);
       again.lock();
       const failure = await host.world.outcome(again.open()).catch((error: unknown) => error);
-      expect(failure).toBeInstanceOf(CorruptLogError);
+      expect(failure).toBeInstanceOf(StorageError);
       expect(String(failure)).toMatch(/\/d\/orders-0\/partition.metadata is missing or damaged/);
       await host.close(again);
       expect(namesIn(host.disk, '/d/orders-0')).toEqual(names);
@@ -476,7 +496,7 @@ describe('a log whose partition.metadata is missing or damaged', () => {
       await damage(host.disk);
       const again = host.logs(['/d']);
       again.lock();
-      await expect(host.world.outcome(again.open())).rejects.toThrow(CorruptLogError);
+      await expect(host.world.outcome(again.open())).rejects.toThrow('is missing or damaged');
     });
 
     test('is opened after a crash if the log was never flushed', async () => {

@@ -6,7 +6,7 @@ import { startNode } from '../../src/broker/start-node';
 import { Channel, channelBuffers } from '../../src/client/channel';
 import type { ScramCredential } from '../../src/metadata/image/access';
 import { createLogger } from '../../src/platform/logger';
-import type { Platform } from '../../src/platform/platform';
+import type { Disk, Platform } from '../../src/platform/platform';
 import type { AnyApi, RequestDraft, ResponseOf } from '../../src/protocol/api';
 import type { SaslClient } from '../../src/security/sasl/sasl-client';
 import { readMetaProperties } from '../../src/storage/folder/meta-properties';
@@ -100,11 +100,16 @@ export class BrokerCluster {
     return broker;
   }
 
-  /** The directory id of a running node. */
-  directoryId(id: number): string {
+  /** The disk of a node whose process runs. */
+  diskOf(id: number): Disk {
     const { disk } = this.#node(id).machine;
     if (disk === undefined) throw new Error(`node ${id} does not run`);
-    return readMetaProperties(disk, FOLDER)?.directoryId ?? '';
+    return disk;
+  }
+
+  /** The directory id of a running node. */
+  directoryId(id: number): string {
+    return readMetaProperties(this.diskOf(id), FOLDER)?.directoryId ?? '';
   }
 
   /** The files in a folder of a running node, with their sizes. */
@@ -112,8 +117,7 @@ export class BrokerCluster {
     id: number,
     folder: string,
   ): readonly { readonly name: string; readonly bytes: number }[] {
-    const { disk } = this.#node(id).machine;
-    if (disk === undefined) throw new Error(`node ${id} does not run`);
+    const disk = this.diskOf(id);
     return disk.list(folder).map(({ name }) => {
       const file = disk.open(`${folder}/${name}`, 'read');
       const bytes = file.length();

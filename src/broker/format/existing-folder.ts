@@ -1,9 +1,8 @@
 /** Works out what a log folder needs that was written with other settings, or by Apache Kafka. */
-import { METADATA_TOPIC, type NodeId, type Uuid } from '../../base/ids';
+import { METADATA_TOPIC, type NodeId } from '../../base/ids';
 import { OperatorError } from '../../base/operator-error';
 import { unsupportedFeatures } from '../../metadata/features';
 import type { MetadataImage } from '../../metadata/image/image';
-import { directoryOf, RESERVED_DIRECTORY_IDS } from '../../metadata/image/topics';
 import type { Disk } from '../../platform/platform';
 import type { Destination } from '../../raft/core/voter-set';
 import { readQuorumState } from '../../raft/log/quorum-state-file';
@@ -18,10 +17,7 @@ export const nodeIdOf = (disk: Disk, folder: string): NodeId =>
 
 /** The defaults of a node that is given a data folder instead of a properties file. */
 export const folderProperties = (disk: Disk, folder: string): Properties =>
-  new Map([
-    ['node.id', String(nodeIdOf(disk, folder))],
-    ['ottla.log.dirs.check.enable', 'true'],
-  ]);
+  new Map([['node.id', String(nodeIdOf(disk, folder))]]);
 
 const namesControllers = (settings: Settings): boolean =>
   settings.get('controller.quorum.voters').length > 0 ||
@@ -70,21 +66,6 @@ export function checkFeatures(
       'this node is the only controller and the only broker. Run `kafka-features.sh disable ' +
       '--feature NAME` against Apache Kafka first.',
   );
-}
-
-/** Throws OperatorError if the node has replicas in other folders. They would start empty. */
-export function checkFolders(image: MetadataImage, nodeId: NodeId, present: readonly Uuid[]): void {
-  for (const { name, partitions } of image.topics()) {
-    for (const [index, partition] of partitions.entries()) {
-      const id = directoryOf(partition, nodeId);
-      if (id === undefined || present.includes(id) || RESERVED_DIRECTORY_IDS.has(id)) continue;
-      throw new OperatorError(
-        `A log folder is missing: ${name}-${index} is in the one with directory.id=${id} in its ` +
-          'meta.properties. Use `--set log.dirs=A,B` instead of --data, with this folder first. ' +
-          'If the other one is lost, set ottla.log.dirs.check.enable=false.',
-      );
-    }
-  }
 }
 
 const isOnly = (nodeId: NodeId, nodes: readonly NodeId[]): boolean =>

@@ -260,7 +260,7 @@ export class BrokerLifecycleManager {
     return 0;
   }
 
-  /** All log folders have failed: this broker stays fenced until it is restarted. */
+  /** All log folders have failed: this broker asks to be fenced while its node stops. */
   get #hasNoFolder(): boolean {
     return this.#options.directories().online.length === 0;
   }
@@ -291,12 +291,16 @@ export class BrokerLifecycleManager {
   }
 }
 
+export const noControllerError = (): OperatorError =>
+  new OperatorError(
+    'No active controller was found in time. Check that the controllers in ' +
+      'controller.quorum.voters or controller.quorum.bootstrap.servers are running.',
+  );
+
 function registrationError(errorCode: number): OperatorError {
+  if (errorCode === Errors.NOT_CONTROLLER) return noControllerError();
   return new OperatorError(
-    errorCode === Errors.NOT_CONTROLLER
-      ? 'No active controller was found in time. Check that the controllers in ' +
-          'controller.quorum.voters or controller.quorum.bootstrap.servers are running.'
-      : `The controller rejected the registration of this broker: ${errorName(errorCode)}.`,
+    `The controller rejected the registration of this broker: ${errorName(errorCode)}.`,
   );
 }
 

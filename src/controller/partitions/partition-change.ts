@@ -78,7 +78,8 @@ export function partitionChangeRecord(
     metadataVersion,
     elrIsEnabled,
     minInsyncReplicas: context.minInsyncReplicas(topic),
-    isAcceptable: (broker) => isAlive(broker) && isReplicaOnline(context, partition, broker),
+    isAcceptable: (broker) =>
+      isAlive(broker) && isReplicaOnline(context, partition, target, broker),
     defaultDirectory: (broker) => context.defaultDirectory(broker),
   });
   if (change === undefined) return undefined;
@@ -86,14 +87,18 @@ export function partitionChangeRecord(
   return metadataRecord('PartitionChangeRecord', recordVersion.partition(metadataVersion), draft);
 }
 
+/** A replica whose folder was lost can lead as soon as it has a new one. */
 function isReplicaOnline(
   { image }: ControllerContext,
   partition: PartitionRegistration,
+  { directories }: PartitionTarget,
   id: NodeId,
 ): boolean {
   const broker = image.broker(id);
   if (broker === undefined) return false;
-  return hasOnlineDirectory(broker, directoryOf(partition, id) ?? DIRECTORY_LOST);
+  const current = directoryOf(partition, id) ?? DIRECTORY_LOST;
+  const next = directories?.get(id) ?? current;
+  return hasOnlineDirectory(broker, current) || hasOnlineDirectory(broker, next);
 }
 
 /** Returns the change to write, or `undefined` if nothing changes. */

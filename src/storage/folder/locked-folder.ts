@@ -6,7 +6,7 @@ import { FolderLockedError } from '../errors';
 import { isTemporaryFile, type PartitionFolderName, parsePartitionFolder } from '../files/names';
 import type { LogOptions } from '../log/types';
 import type { LogSettings } from '../settings';
-import { LogFolder } from './log-folder';
+import { LogFolder, UNKNOWN_DIRECTORY_ID } from './log-folder';
 import { MetaPropertiesError, readMetaProperties } from './meta-properties';
 import {
   CLEANER_OFFSET_FILE,
@@ -28,11 +28,11 @@ export class LockedFolder {
   readonly folder: LogFolder;
   readonly checkpoints: OffsetCheckpoints;
   readonly #context: StorageContext;
-  readonly #lock: DiskLock;
+  readonly #lock: DiskLock | undefined;
   #wasClean = false;
   #brokerEpoch: BrokerEpoch | undefined;
 
-  private constructor(context: StorageContext, folder: LogFolder, lock: DiskLock) {
+  private constructor(context: StorageContext, folder: LogFolder, lock?: DiskLock) {
     this.folder = folder;
     this.checkpoints = new OffsetCheckpoints(context.disk, folder, context.log);
     this.#context = context;
@@ -40,28 +40,22 @@ export class LockedFolder {
   }
 
   /**
-   * Throws FolderLockedError, MetaPropertiesError if the folder is not formatted, or disk errors.
+   * A folder that is not formatted, damaged or cannot be written to is offline from the beginning.
+   * Throws FolderLockedError, and TooManyOpenFilesError.
    */
   static lock(context: StorageContext, path: string): LockedFolder {
-    const lock = context.disk.lock(`${path}/.lock`);
-    if (lock === undefined) {
-      throw new FolderLockedError(
-        `The log folder ${path} is in use by another process. ` +
-          'Stop that process, or set log.dirs to another folder.',
-      );
-    }
-    if (!lock.isEnforced) {
-      context.log.warn(
-        'log folder cannot be locked on this system, make sure that no other process uses it',
-        { path },
-      );
-    }
+    let folder = new LogFolder(path, UNKNOWN_DIRECTORY_ID);
     try {
-      const folder = new LogFolder(path, readDirectoryId(context.disk, path));
-      return new LockedFolder(context, folder, lock);
+      folder = new LogFolder(path, readDirectoryId(context.disk, path));
+      return new LockedFolder(context, folder, takeLock(context, path));
     } catch (error) {
-      lock.unlock();
-      throw error;
+      const action = `opening ${path}`;
+      const failure =
+        error instanceof MetaPropertiesError
+          ? folder.fail(action, error)
+          : folder.toStorageError(action, error);
+      if (!folder.isOffline) throw failure;
+      return new LockedFolder(context, folder);
     }
   }
 
@@ -136,21 +130,33 @@ export class LockedFolder {
   }
 
   unlock(): void {
-    this.#lock.unlock();
+    this.#lock?.unlock();
   }
 }
 
-function readDirectoryId(disk: Disk, path: string): Uuid {
-  const properties = readMetaProperties(disk, path);
-  if (properties === undefined) {
-    throw new MetaPropertiesError(
-      `The log folder ${path} is not formatted. Run: ottla storage format`,
+function takeLock({ disk, log }: StorageContext, path: string): DiskLock {
+  const lock = disk.lock(`${path}/.lock`);
+  if (lock === undefined) {
+    throw new FolderLockedError(
+      `The log folder ${path} is in use by another process. ` +
+        'Stop that process, or set log.dirs to another folder.',
     );
   }
-  if (properties.directoryId === undefined) {
-    throw new MetaPropertiesError(`${path}/meta.properties must contain directory.id.`);
+  if (!lock.isEnforced) {
+    log.warn(
+      'log folder cannot be locked on this system, make sure that no other process uses it',
+      { path },
+    );
   }
-  return properties.directoryId;
+  return lock;
+}
+
+function readDirectoryId(disk: Disk, path: string): Uuid {
+  const directoryId = readMetaProperties(disk, path)?.directoryId;
+  if (directoryId !== undefined) return directoryId;
+  // This throws the reason if the path is no folder or cannot be read.
+  disk.list(path);
+  throw new MetaPropertiesError(`The log folder ${path} is not formatted.`);
 }
 
 export function encodeCleanShutdown(brokerEpoch: BrokerEpoch): Buffer {

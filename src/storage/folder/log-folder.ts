@@ -16,10 +16,13 @@ export interface LogFolderListener {
   folderFailed(error: StorageError): void;
 }
 
+/** The id of a folder whose meta.properties cannot be read. KIP-858 calls it LOST. */
+export const UNKNOWN_DIRECTORY_ID: Uuid = 'AAAAAAAAAAAAAAAAAAAAAg';
+
 export class LogFolder {
   /** Absolute. */
   readonly path: string;
-  /** The `directory.id` in its meta.properties. */
+  /** The `directory.id` in its meta.properties, or UNKNOWN_DIRECTORY_ID. */
   readonly directoryId: Uuid;
   /** It is in `cordoned.log.dirs`, and gets no new replicas (KIP-1066). */
   isCordoned = false;

@@ -33,7 +33,11 @@ export function readMetaProperties(disk: Disk, folder: string): MetaProperties |
   if (clusterId === undefined || nodeId === undefined || !/^\d+$/.test(nodeId)) {
     throw new MetaPropertiesError(`${path} must contain cluster.id and node.id.`);
   }
-  return { clusterId, nodeId: Number(nodeId), directoryId: properties.get('directory.id') };
+  const directoryId = properties.get('directory.id');
+  if (directoryId !== undefined && !/^[\w-]{22}$/.test(directoryId)) {
+    throw new MetaPropertiesError(`${path} has a directory.id that is not valid.`);
+  }
+  return { clusterId, nodeId: Number(nodeId), directoryId };
 }
 
 /** The file survives a power loss when this resolves. */

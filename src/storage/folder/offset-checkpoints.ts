@@ -44,6 +44,9 @@ export class OffsetCheckpoints {
   /** The last write of each file, which may still be running. */
   readonly #writes = new Map<CheckpointFile, Promise<void>>();
 
+  /** What the files said at the start about logs that have vanished. */
+  readonly #vanished = new Map<string, Map<CheckpointFile, Offset>>();
+
   constructor(disk: Disk, folder: LogFolder, log: Logger) {
     this.#disk = disk;
     this.#folder = folder;
@@ -73,12 +76,40 @@ export class OffsetCheckpoints {
     }
   }
 
+  /**
+   * Finds the logs that had records according to the files, but do not exist any more. Their lines
+   * stay in the files until `forgetVanished`, so that every start notices the loss.
+   */
+  findVanished(exists: (key: string) => boolean): void {
+    for (const [file, bytes] of this.#written) {
+      for (const [key, offset] of bytes.length === 0 ? [] : decodeOffsets(bytes)) {
+        if (exists(key) || (offset === 0 && file !== CLEANER_OFFSET_FILE)) continue;
+        this.#vanished.set(key, (this.#vanished.get(key) ?? new Map()).set(file, offset));
+      }
+    }
+  }
+
+  /** Without an argument, whether any log has vanished. */
+  hasVanished(partition?: TopicPartition): boolean {
+    return partition ? this.#vanished.has(checkpointKey(partition)) : this.#vanished.size > 0;
+  }
+
+  forgetVanished(): void {
+    this.#vanished.clear();
+  }
+
   /** The file survives a power loss when this resolves. */
   async write(file: CheckpointFile, entries: readonly CheckpointEntry[]): Promise<void> {
-    const bytes = encodeOffsets(entries);
+    const all = [...entries];
+    for (const [key, offsets] of this.#vanished) {
+      const [topic = '', partition] = key.split(' ');
+      const offset = offsets.get(file);
+      if (offset !== undefined) all.push({ topic, partition: Number(partition), offset });
+    }
+    const bytes = encodeOffsets(all);
     const written = this.#written.get(file);
     // Recovery must be able to tell a new folder from one whose checkpoints were deleted.
-    const isNeeded = file === RECOVERY_POINT_FILE || written !== undefined || entries.length > 0;
+    const isNeeded = file === RECOVERY_POINT_FILE || written !== undefined || all.length > 0;
     if (this.#folder.isOffline || !isNeeded) return;
     const isChanged = !written?.equals(bytes) || this.#unsynced.has(file);
     if (isChanged) {
@@ -102,6 +133,7 @@ export class OffsetCheckpoints {
    */
   remove(partition: TopicPartition): boolean {
     const key = checkpointKey(partition);
+    this.#vanished.delete(key);
     for (const [file, written] of this.#written) {
       if (!written.includes(`\n${key} `)) continue;
       // Offset 0 is right for the new log too. In the cleaner's file it says that there are gaps.

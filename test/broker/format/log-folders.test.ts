@@ -1,5 +1,10 @@
 import { OperatorError } from '../../../src/base/operator-error';
-import { formatNewFolders, logFolders } from '../../../src/broker/format/log-folders';
+import {
+  formatAddedFolder,
+  formatNewFolders,
+  type LogFolders,
+  logFolders,
+} from '../../../src/broker/format/log-folders';
 import { singleNodeProperties } from '../../../src/broker/sole-node';
 import { silentLogger } from '../../../src/platform/logger';
 import { memoryDisk } from '../../../src/platform/memory-disk';
@@ -24,14 +29,19 @@ function settingsWith(changes: Record<string, string> = {}): Settings {
   return new Settings(new Map([...sole, ...Object.entries(changes)]));
 }
 
+/** What a start does if no replica is missing. */
+async function formatAll(platform: Platform, settings: Settings, folders: LogFolders) {
+  for (const folder of await formatNewFolders(platform, settings, folders, CONTROLLER)) {
+    await formatAddedFolder(platform, settings, folders.metadata, folder);
+  }
+}
+
 function setUp() {
   const world = new TestWorld();
   const machine = world.machine('one');
   const start = (changes: Record<string, string> = {}) => {
     const settings = settingsWith(changes);
-    return world.outcome(
-      formatNewFolders(machine, settings, logFolders(machine.disk, settings), CONTROLLER),
-    );
+    return world.outcome(formatAll(machine, settings, logFolders(machine.disk, settings)));
   };
   const refusal = async (changes: Record<string, string> = {}): Promise<string> => {
     const error: unknown = await start(changes).then(
@@ -169,7 +179,7 @@ class TwoStarts {
     }
     const folders = { ...logFolders(platform.disk, this.#settings), metadata: '/data/metadata' };
     let isDone = false;
-    const formatting = formatNewFolders(platform, this.#settings, folders, CONTROLLER);
+    const formatting = formatAll(platform, this.#settings, folders);
     formatting.then(
       () => {
         isDone = true;

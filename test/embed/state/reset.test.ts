@@ -319,8 +319,11 @@ describe('after a reset', () => {
     const broker = await oneBroker(options);
     for (const topic of ['t', 'other']) await broker.produce(topic, messages('a'));
     await broker.reset();
-    const names = readdirSync(options.dataFolder as string);
-    expect(names.filter((name) => /^(t|other)-/.test(name))).toEqual(['t-0']);
+    const names = () =>
+      readdirSync(options.dataFolder as string).filter((name) => /^(t|other)-/.test(name));
+    // On a slow disk, the deletion takes several turns.
+    await eventually(() => names().every((name) => !name.endsWith('-delete')));
+    expect(names()).toEqual(['t-0']);
   });
 
   test('all nodes run, and each replica has only the new records', async () => {

@@ -30,7 +30,7 @@ export type Fault =
   | (OfNode & { readonly kind: 'pause'; readonly forMs: number })
   /** The node is stopped cleanly and restarted. */
   | (OfNode & { readonly kind: 'restart'; readonly downMs: number })
-  /** A disk operation fails. The node is restarted later, because its log folder is offline. */
+  /** A disk operation fails. The node stops itself, or is restarted later. */
   | (OfNode & {
       readonly kind: 'disk-failure';
       readonly operation: DiskOperation;

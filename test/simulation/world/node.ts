@@ -1,6 +1,7 @@
 /** A node of a simulation: a machine whose process is started, killed and restarted. */
 import { createLogger } from '../../../src/platform/logger';
 import type { LogFields, LogLevel, Platform } from '../../../src/platform/platform';
+import { StorageError } from '../../../src/storage/errors';
 import type { Machine } from '../engine/machine';
 import type { CrashKind } from '../engine/simulated-disk';
 import type { Simulation } from '../engine/simulation';
@@ -16,7 +17,7 @@ export const nodeName = (id: number): string => `node-${id}`;
 export interface RunningNode {
   /** Stops it cleanly. */
   stop(): Promise<void>;
-  /** Rejects if the node stops because of a bug. */
+  /** Rejects if the node stops because of a bug or its disk. */
   readonly failed?: Promise<never>;
   /** Access to its internal state, if it allows that. */
   readonly inside?: Inside;
@@ -110,8 +111,10 @@ export class SimulatedNode {
       (running) => {
         if (life.isOver) return;
         this.#running = running;
-        // Even if the disk fails, the process must keep running with an offline log folder.
-        running.failed?.catch((error: unknown) => this.#gaveUp(life, error, false));
+        // A node stops if its only disk fails. A failing disk excuses no other error.
+        running.failed?.catch((error: unknown) =>
+          this.#gaveUp(life, error, this.#hasFailingDisk && error instanceof StorageError),
+        );
       },
       (error: unknown) => this.#gaveUp(life, error, this.#hasFailingDisk),
     );

@@ -1,0 +1,111 @@
+/** A broker on real file systems that get full, become read-only or are not mounted. */
+import { deepStrictEqual, match, ok, rejects } from 'node:assert';
+import { mkdirSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { type OttlaProcess, startOttla, temporaryFolder } from '../support/ottla';
+import { run, runWell } from '../support/process';
+import type { OwnBrokersSuite } from '../support/suite';
+import { TopicClient } from '../support/topic-client';
+
+export const suite: OwnBrokersSuite = {
+  name: 'disks',
+  broker: 'own',
+  missing: async () => {
+    const folder = temporaryFolder();
+    const mount = 'mount -t tmpfs tmpfs "$0" && umount "$0"';
+    const canMount = process.platform === 'linux' && (await run('sh', ['-c', mount, folder.path]));
+    folder.end();
+    return canMount && canMount.exitCode === 0 ? undefined : 'it needs the right to mount a tmpfs';
+  },
+  cases: [
+    { name: 'a broker exits when its only disk is full, and loses nothing', run: on(fullDisk) },
+    { name: 'a broker does not start until its second disk is mounted', run: on(unmountedDisk) },
+    { name: 'a broker serves its first disk if the second is read-only', run: on(readOnlyDisk) },
+  ],
+};
+
+interface Place {
+  /** A folder on the usual disk. */
+  readonly plain: string;
+  /** The mount point of a file system of 512 KiB. */
+  readonly small: string;
+  start(...folders: readonly string[]): Promise<OttlaProcess>;
+}
+
+function on(body: (place: Place) => Promise<void>): () => Promise<void> {
+  return async () => {
+    const folder = temporaryFolder();
+    const small = join(folder.path, 'small');
+    const nodes: OttlaProcess[] = [];
+    const start = async (...folders: readonly string[]): Promise<OttlaProcess> => {
+      const node = await startOttla(folder.path, ['--set', `log.dirs=${folders.join(',')}`]);
+      nodes.push(node);
+      return node;
+    };
+    mkdirSync(small);
+    await runWell('mount', ['-t', 'tmpfs', '-o', 'size=512k', 'tmpfs', small]);
+    try {
+      await body({ plain: join(folder.path, 'plain'), small, start });
+    } finally {
+      for (const node of nodes) await node.stop('SIGKILL');
+      await runWell('umount', [small]);
+      folder.end();
+    }
+  };
+}
+
+const topicOf = (node: OttlaProcess, partitions: number) =>
+  new TopicClient(node.bootstrapServers, 't', partitions);
+
+async function fullDisk({ small, start }: Place): Promise<void> {
+  const node = await start(small);
+  const topic = topicOf(node, 1);
+  await topic.create();
+  let acknowledged = 0;
+  await rejects(async () => {
+    for (; ; acknowledged++) await topic.writeToAll(`<${acknowledged}>`.padEnd(50_000));
+  });
+  await node.server.ended;
+  deepStrictEqual(node.server.exitCode, 1);
+  match(node.server.stderr, /^ottla: This node cannot work without .*ENOSPC/m);
+  await runWell('mount', ['-o', 'remount,size=4m', small]);
+  const again = topicOf(await start(small), 1);
+  ok(acknowledged > 0);
+  deepStrictEqual(await again.countPartitionsWith(`<${acknowledged - 1}>`), 1);
+  await again.writeToAll('more');
+}
+
+/** Leaves partition 0 in the plain folder and partition 1 on the small disk, each with a record. */
+async function fillBoth({ plain, small, start }: Place): Promise<void> {
+  const node = await start(plain, small);
+  await topicOf(node, 2).create();
+  await topicOf(node, 2).writeToAll('kept');
+  await node.stop();
+}
+
+async function unmountedDisk(place: Place): Promise<void> {
+  const { plain, small, start } = place;
+  await fillBoth(place);
+  // A tmpfs loses its files when it is unmounted. So an empty one hides it instead.
+  await runWell('mount', ['-t', 'tmpfs', 'tmpfs', small]);
+  try {
+    await rejects(start(plain, small), /ended with 2.*A log folder is missing: t-1/s);
+    deepStrictEqual(readdirSync(small), []);
+  } finally {
+    await runWell('umount', ['--lazy', small]);
+  }
+  deepStrictEqual(await topicOf(await start(plain, small), 2).countPartitionsWith('kept'), 2);
+}
+
+async function readOnlyDisk(place: Place): Promise<void> {
+  const { plain, small, start } = place;
+  await fillBoth(place);
+  await runWell('mount', ['-o', 'remount,ro', small]);
+  const node = await start(plain, small);
+  match(node.server.stderr, /EROFS.*log folder is offline/);
+  await topicOf(node, 1).writeToAll('more');
+  await rejects(topicOf(node, 2).writeToAll('refused'));
+  await node.stop();
+  await runWell('mount', ['-o', 'remount,rw', small]);
+  deepStrictEqual(await topicOf(await start(plain, small), 2).countPartitionsWith('kept'), 2);
+}

@@ -1,0 +1,116 @@
+/**
+ * Finds replicas that the metadata assigns to this node, but whose logs are not on its disks. The
+ * node would create them again without records, and acknowledge new records from offset 0.
+ */
+import type { NodeId, Uuid } from '../../base/ids';
+import { OperatorError } from '../../base/operator-error';
+import type { MetadataImage } from '../../metadata/image/image';
+import { directoryOf, RESERVED_DIRECTORY_IDS } from '../../metadata/image/topics';
+import type { Logger } from '../../platform/platform';
+import type { Settings } from '../../settings/settings';
+import { UNKNOWN_DIRECTORY_ID } from '../../storage/folder/log-folder';
+import type { LogManager } from '../../storage/log-manager';
+
+const SETTING = 'ottla.lost.log.dirs';
+
+interface Losses {
+  /** The names of the partitions in each missing log folder. `*` is a folder with an unknown id. */
+  readonly folders: Map<Uuid, string[]>;
+  /** The paths of partition folders that are gone, by partition name. */
+  readonly partitions: Map<string, string>;
+}
+
+/**
+ * Throws OperatorError if replicas are missing and `ottla.lost.log.dirs` does not name them.
+ * `emptyFolders` are in `log.dirs` but not formatted: new disks, or disks that are not mounted.
+ */
+export function checkReplicas(
+  image: MetadataImage,
+  settings: Settings,
+  logs: LogManager,
+  emptyFolders: readonly string[],
+  log: Logger,
+): void {
+  const declared = settings.get(SETTING);
+  const isDeclared = (name: string): boolean => declared.includes(name) || declared.includes('*');
+  const { folders, partitions } = findLosses(image, settings.nodeId, logs, emptyFolders.length > 0);
+  const missing = [...folders].filter(([id]) => !isDeclared(id));
+  // A folder that cannot be read may be the missing one. Its replicas stay offline.
+  const unreadable = logs.folders.filter(({ directoryId }) => directoryId === UNKNOWN_DIRECTORY_ID);
+  if (missing.length > unreadable.length) throw missingFolders(missing, emptyFolders);
+  const gone = [...partitions].filter(([name]) => !isDeclared(name));
+  if (gone.length > 0) {
+    throw new OperatorError(
+      `The records in ${some(gone.map(([, path]) => path))} are missing, and no other replica is ` +
+        'known to have them all. Restore the files. If they are lost for good, start with ' +
+        `${SETTING}=${gone.map(([name]) => name).join(',')} to continue without these records.`,
+    );
+  }
+  const lost = [...folders.keys(), ...partitions.keys()].filter(isDeclared);
+  if (lost.length > 0) log.warn(`replicas start empty because of ${SETTING}`, { lost });
+}
+
+function findLosses(
+  image: MetadataImage,
+  nodeId: NodeId,
+  logs: LogManager,
+  hasEmptyFolder: boolean,
+): Losses {
+  const losses: Losses = { folders: new Map(), partitions: new Map() };
+  const isPresent = (id: Uuid): boolean => logs.folders.some((one) => one.directoryId === id);
+  // The controller learns the folder of a new replica a moment later, and never with an old
+  // metadata.version. Such a replica could be in any folder that this broker had.
+  const registered = image.broker(nodeId)?.directories ?? [];
+  const suspect =
+    registered.length === 0 && hasEmptyFolder ? '*' : registered.find((id) => !isPresent(id));
+  for (const { name: topic, id: topicId, partitions } of image.topics()) {
+    for (const [partition, registration] of partitions.entries()) {
+      if (!registration.replicas.includes(nodeId)) continue;
+      const name = `${topic}-${partition}`;
+      const assigned = directoryOf(registration, nodeId);
+      const isAssigned = assigned !== undefined && !RESERVED_DIRECTORY_IDS.has(assigned);
+      const found = logs.logsOf({ topic, partition }, topicId);
+      // A log in another folder can be outdated, so it does not make up for the assigned folder.
+      const missing = isAssigned ? (isPresent(assigned) ? undefined : assigned) : suspect;
+      if (missing !== undefined && (isAssigned || found.length === 0)) {
+        const names = losses.folders.get(missing) ?? [];
+        losses.folders.set(missing, names);
+        names.push(name);
+      }
+      if (found.length > 1 && found.every(({ folder }) => folder.directoryId !== assigned)) {
+        throw new OperatorError(
+          `${name} exists in ${found.map(({ folder }) => folder.path).join(' and in ')}. Delete ` +
+            'one of them. If one of the disks has failed before, delete the one on that disk.',
+        );
+      }
+      const folder = found.length === 0 ? logs.folderThatLost({ topic, partition }) : undefined;
+      if (folder === undefined || (isAssigned && folder.directoryId !== assigned)) continue;
+      // Otherwise this broker fetches the records again.
+      const isLast = [...registration.isr, ...registration.elr].every((id) => id === nodeId);
+      if (isLast) losses.partitions.set(name, `${folder.path}/${name}`);
+    }
+  }
+  return losses;
+}
+
+function missingFolders(
+  missing: readonly (readonly [Uuid, readonly string[]])[],
+  emptyFolders: readonly string[],
+): OperatorError {
+  const places = missing.map(([id, names]) => {
+    const folder = id === '*' ? 'no folder' : `the one with directory.id=${id} in meta.properties`;
+    return `${some(names)} ${names.length === 1 ? 'is' : 'are'} in ${folder}`;
+  });
+  const advice =
+    emptyFolders.length > 0
+      ? `Mount the disk: nothing is in ${emptyFolders.join(', ')}.`
+      : 'Mount its disk and name it in log.dirs (`--set log.dirs=A,B` instead of --data).';
+  return new OperatorError(
+    `A log folder is missing: ${places.join('; ')}. ${advice} If the disk is lost for good, ` +
+      `start with ${SETTING}=${missing.map(([id]) => id).join(',')}. Its replicas then start ` +
+      'empty, and get their records from other brokers if there are any.',
+  );
+}
+
+const some = (names: readonly string[]): string =>
+  names.slice(0, 3).join(', ') + (names.length > 3 ? ` and ${names.length - 3} more` : '');
