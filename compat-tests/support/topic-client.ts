@@ -43,14 +43,20 @@ export class TopicClient {
   }
 
   /** Fetches from the start. Returns how many partitions have the value. */
-  async countPartitionsWith(value: string): Promise<number> {
+  async countPartitionsWith(value: string, indexes = this.#partitions): Promise<number> {
     const wanted = { fetchOffset: 0n, partitionMaxBytes: 1_000_000 };
-    const partitions = this.#partitions.map((partition) => ({ ...wanted, partition }));
+    const partitions = indexes.map((partition) => ({ ...wanted, partition }));
     const topics = [{ topic: this.#name, partitions }];
     const request = { maxWaitMs: 0, minBytes: 0, topics, forgottenTopicsData: [] };
     const fetched = (await this.ask(Fetch, 11, request)).responses[0]?.partitions ?? [];
     check(fetched);
-    return fetched.filter(({ records }) => records?.includes(value)).length;
+    const count = fetched.filter(({ records }) => records?.includes(value)).length;
+    // A broker may leave some partitions for the next request.
+    const left = fetched.flatMap(({ records, partitionIndex }) =>
+      records?.length ? [] : [partitionIndex],
+    );
+    if (left.length === 0 || left.length === indexes.length) return count;
+    return count + (await this.countPartitionsWith(value, left));
   }
 
   /** The connection ends with the broker. */
