@@ -30,5 +30,6 @@ function chunkSize(bytes: Uint8Array): number {
     (bytes[end - 1] ?? 0) * 0x1000000 +
     (((bytes[end - 2] ?? 0) << 16) | ((bytes[end - 3] ?? 0) << 8) | (bytes[end - 4] ?? 0));
   const believed = claimed > end * GREATEST_RATIO ? 0 : claimed;
-  return Math.min(Math.max(believed, LEAST_CHUNK), GREATEST_CHUNK);
+  // If the output fills the chunk exactly, zlib allocates a second one.
+  return Math.min(Math.max(believed + 1, LEAST_CHUNK), GREATEST_CHUNK);
 }
