@@ -24,7 +24,7 @@ export const isRejected = (value: unknown): value is Rejected =>
   typeof value === 'object' && value !== null && 'errorCode' in value;
 
 /** The greatest number of records for one request (Kafka's MAX_RECORDS_PER_USER_OP). */
-const MAX_RECORDS_PER_REQUEST = 10_000;
+export const MAX_RECORDS_PER_REQUEST = 10_000;
 
 /** Rejects the whole request if it needs too many records. */
 export function checkRecordCount(records: number): void {

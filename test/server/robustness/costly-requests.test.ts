@@ -133,6 +133,18 @@ describe('compressed batches', () => {
     expect(() => decompress(codec, withBlocks(5000), MIB)).toThrow(DecompressionLimitError);
   });
 
+  test('compaction stops at a record above max.decompressed.message.bytes', async () => {
+    await alter(TOPIC, ['a'], 'segment.ms', '1');
+    await alter(TOPIC, ['a'], 'retention.ms', '-1');
+    await produce([zeros(2000)]);
+    await produce([zeros(1, 'gzip', 5)]);
+    await alter(TOPIC, ['a'], 'max.decompressed.message.bytes', '1000');
+    await alter(TOPIC, ['a'], 'cleanup.policy', 'compact');
+    await node.world.advance(60_000);
+    const errors = node.machine.lines.map(({ fields }) => String(fields.error));
+    expect(errors).toContainEqual(expect.stringContaining('max.decompressed.message.bytes'));
+  });
+
   test('a response lists 1,000 invalid records in all, not for each partition', async () => {
     await alter(TOPIC, ['a'], 'cleanup.policy', 'compact');
     const records = times(2000, () => ({ timestamp: 1, value: null }));
@@ -259,6 +271,21 @@ describe('large numbers', () => {
     expect(node.machine.disk.list('/data').filter(({ name }) => name.endsWith('stray'))).toEqual(
       [],
     );
+  });
+
+  test('many topics are created in parts, unless the request is too large as a whole', async () => {
+    await start();
+    const create = async (names: readonly string[], partitions: number) => {
+      const topics = names.flatMap((name) => creation(name, partitions).topics);
+      return errorsOf((await node.ask(CreateTopics, 5, { topics })).topics);
+    };
+    const names = times(300, (index) => `t${index}`);
+    expect(await create(names, 33)).toEqual(times(300, () => Errors.POLICY_VIOLATION));
+    const created: number[] = [];
+    node.node.quorum.metadata.subscribe((_, delta) => void created.push(delta.topics.size));
+    const errors = await create([...names, 't0'], 1);
+    expect(errors).toEqual([...times(299, () => Errors.NONE), Errors.INVALID_REQUEST]);
+    expect(created.filter((count) => count > 0)).toEqual([250, 49]);
   });
 
   test('one Metadata request creates at most 1,000 topics', async () => {

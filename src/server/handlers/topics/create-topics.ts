@@ -1,14 +1,19 @@
 /** CreateTopics 0–7: the active controller creates topics in `controller/requests/`. */
 import { METADATA_TOPIC } from '../../../base/ids';
+import { MAX_RECORDS_PER_REQUEST } from '../../../controller/rejections';
 import { splitDuplicates } from '../../../controller/requests/duplicates';
-import type { ResponseDraft } from '../../../protocol/api';
+import type { RequestOf, ResponseDraft } from '../../../protocol/api';
 import { CreateTopics } from '../../../protocol/apis/create-topics';
 import { Errors } from '../../../protocol/errors';
 import { CLUSTER } from '../../../security/authorizer/operations';
 import { serve } from '../../handler';
 import type { Session } from '../../session';
+import { nextTurn } from '../../turns';
 
+type Topics = RequestOf<typeof CreateTopics>['topics'];
 type Result = ResponseDraft<typeof CreateTopics>['topics'][number];
+
+const TOPICS_PER_PART = 250;
 
 export const createTopics = serve({
   api: CreateTopics,
@@ -35,20 +40,47 @@ export const createTopics = serve({
       ),
     );
     const allowed = request.topics.filter((topic) => !denied.has(topic));
-    const response = await controller.handleLocally(
-      CreateTopics,
-      { ...request, topics: allowed },
-      context,
-    );
+    const results: Result[] = [];
+    let throttleTimeMs = 0;
+    for (const topics of partsOf(allowed, services.settings.get('num.partitions'))) {
+      if (results.length > 0) await nextTurn(services.clock);
+      const response = await controller.handleLocally(
+        CreateTopics,
+        { ...request, topics },
+        context,
+      );
+      throttleTimeMs = response.throttleTimeMs ?? 0;
+      for (const topic of response.topics) results.push(withoutHiddenConfigs(topic, session));
+    }
     return {
-      ...response,
-      topics: [
-        ...response.topics.map((topic) => withoutHiddenConfigs(topic, session)),
-        ...Array.from(denied, ({ name }) => ({ name, ...DENIED })),
-      ],
+      throttleTimeMs,
+      topics: [...results, ...Array.from(denied, ({ name }) => ({ name, ...DENIED }))],
     };
   },
 });
+
+/**
+ * The controller handles a request in one turn, so it gets many topics in parts. A request that it
+ * will refuse as too large stays whole, because then no topic may be created.
+ */
+function partsOf(topics: Topics, defaultPartitions: number): readonly Topics[] {
+  let records = 0;
+  for (const { numPartitions, assignments, configs } of topics) {
+    const partitions =
+      assignments.length || (numPartitions < 0 ? defaultPartitions : numPartitions);
+    records += 1 + configs.length + partitions;
+  }
+  if (topics.length <= TOPICS_PER_PART || records > MAX_RECORDS_PER_REQUEST) return [topics];
+  const { unique } = splitDuplicates(topics, ({ name }) => name);
+  const parts: Topics[] = [];
+  for (let at = 0; at < unique.length; at += TOPICS_PER_PART) {
+    parts.push(unique.slice(at, at + TOPICS_PER_PART));
+  }
+  // The controller recognizes duplicates only if they are in the same part.
+  const isUnique = new Set(unique);
+  const duplicates = topics.filter((topic) => !isUnique.has(topic));
+  return duplicates.length > 0 ? [...parts, duplicates] : parts;
+}
 
 const DENIED = {
   errorCode: Errors.TOPIC_AUTHORIZATION_FAILED,
