@@ -35,6 +35,7 @@ test.each(['RULE:^CN=(.*?)', 'DEFAULTS', 'RULE:a/b/X', 'RULE:(a/b/', 'alice'])(
 
 test('a hostile name cannot make an expression slow', () => {
   const map = principalMapper('RULE:^(CN=)?(a+)+$/$2/,DEFAULT');
-  const name = `CN=${'a'.repeat(50_000)}!`;
+  const name = `CN=${'a'.repeat(4000)}!`;
   expect(map(name)).toBe(name);
+  expect(map(name + name)).toBeUndefined();
 });

@@ -21,7 +21,7 @@ test.each([
   ],
   [
     'renewers of 5 MB',
-    { renewers: Array.from({ length: 170 }, () => user('x'.repeat(30_000))) },
+    { renewers: Array.from({ length: 2500 }, () => user('x'.repeat(2000))) },
     Errors.POLICY_VIOLATION,
   ],
 ])('CreateDelegationToken with %s fails, and the node keeps working', async (_, fields, code) => {
