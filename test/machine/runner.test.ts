@@ -1,6 +1,7 @@
 import { monotonicMs } from '../../src/base/times';
 import type { RequestResult } from '../../src/machine/machine';
 import { MachineRunner } from '../../src/machine/runner';
+import { EncodingError } from '../../src/protocol/errors';
 import { manualContext, settled } from '../support/manual-context';
 import { type Add, SumMachine, type Wait } from '../support/sum-machine';
 
@@ -45,6 +46,17 @@ describe('a machine runner', () => {
     runner.onHighWatermarkUpdated();
     await settled();
     expect(first.text).toBe('3 @0');
+  });
+
+  test('rejects records that cannot be encoded, and changes nothing', async () => {
+    const { add, log, machine } = start();
+    jest.spyOn(log, 'append').mockImplementationOnce(() => {
+      throw new EncodingError('a string is too long');
+    });
+    const seen = [add(3), add(4)];
+    await settled();
+    expect(seen.map((one) => one.text)).toEqual(['invalid', '4 @0']);
+    expect(machine.state.sum).toBe(4);
   });
 
   test('responds at once if the append commits the records', async () => {
