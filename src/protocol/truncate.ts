@@ -7,9 +7,12 @@ const ELLIPSIS = '…';
 const ELLIPSIS_BYTES = Buffer.byteLength(ELLIPSIS);
 const MAX_BYTES_PER_UNIT = 3;
 
-/** Joins `name` and `suffix` with a hyphen. Truncates `name` if the result would be too long. */
+/** Member ids are keys, and a group can have thousands. Long keys are slow to look up. */
+const MAX_ID_BYTES = 1024;
+
+/** Joins `name` and `suffix` with a hyphen. Truncates `name` to keep the result within 1 KiB. */
 export const joinWithSuffix = (name: string, suffix: string): string =>
-  `${truncate(name, MAX_STRING_BYTES - Buffer.byteLength(suffix) - 1)}-${suffix}`;
+  `${truncate(name, MAX_ID_BYTES - Buffer.byteLength(suffix) - 1)}-${suffix}`;
 
 /** Returns the text unchanged if it fits, otherwise its beginning and an ellipsis. */
 export function truncateToFit(text: string | null): string | null {

@@ -63,6 +63,8 @@ export interface FetchSessionRequest {
   readonly isFromFollower: boolean;
   readonly partitions: readonly FetchRequestPartition[];
   readonly forgotten: readonly FetchPartitionKey[];
+  /** A session may not grow beyond this, because each request can cause all of it to be read. */
+  readonly maxPartitions: number;
   /** The changes after which an idle partition is read again. */
   readonly changes: Changes;
 }
@@ -178,7 +180,7 @@ export class FetchSessionCache {
     const session = this.#sessions.get(sessionId);
     if (sessionEpoch === INITIAL_EPOCH || sessionEpoch === FINAL_EPOCH) {
       if (session !== undefined) this.#remove(session);
-      return this.#fullContext(request, sessionEpoch === INITIAL_EPOCH);
+      return this.#fullContext(request, sessionEpoch === INITIAL_EPOCH && canRemember(request));
     }
     if (session === undefined) return failed(Errors.FETCH_SESSION_ID_NOT_FOUND);
     if (session.epoch !== sessionEpoch) return failed(Errors.INVALID_FETCH_SESSION_EPOCH);
@@ -217,7 +219,8 @@ export class FetchSessionCache {
       this.#remove(session);
       return this.#fullContext({ ...request, partitions: [] }, false);
     }
-    if (this.#partitionCount > this.limits.maxPartitions) {
+    const isTooLarge = session.partitions.size > request.maxPartitions;
+    if (isTooLarge || this.#partitionCount > this.limits.maxPartitions || !canRemember(request)) {
       // The client then sends a full request, which gets no session while the cache is full.
       this.#remove(session);
       return failed(Errors.FETCH_SESSION_ID_NOT_FOUND);
@@ -362,6 +365,13 @@ export class FetchSessionCache {
     for (const cached of session.partitions.values()) cached.removeListener();
   }
 }
+
+/** No topic has a longer name. */
+const LONGEST_TOPIC = 249;
+
+/** Otherwise requests could pile up long keys in a session, which are slow to look up. */
+const canRemember = ({ partitions }: FetchSessionRequest): boolean =>
+  partitions.every(({ topic }) => topic.length <= LONGEST_TOPIC);
 
 const failed = (errorCode: number): FetchContext => ({ kind: 'error', errorCode });
 

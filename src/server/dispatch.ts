@@ -25,7 +25,13 @@ import { EncodedResponse } from './forwarding/encoded-response';
 import type { AnyHandler } from './handler';
 import { ACL_ERRORS } from './helpers/acl-errors';
 import { isServed, type Registry, servedVersions } from './registry';
-import { checkChanges, decodeWithinBudget, encodeIfLarge, maxItemsOf } from './request-budget';
+import {
+  checkChanges,
+  decodeWithinBudget,
+  encodeIfLarge,
+  LongIds,
+  maxItemsOf,
+} from './request-budget';
 import type { Services } from './services';
 
 /** A login needs no arrays. With these few, a client that sends another request gets an error. */
@@ -40,6 +46,7 @@ export interface RequestInterceptor {
 export class Dispatcher {
   readonly #reader = new Reader();
   readonly #writer = new Writer();
+  readonly #longIds = new LongIds();
 
   /** Undefined until the server starts. Connections wait until then. */
   services: Services | undefined;
@@ -94,6 +101,7 @@ export class Dispatcher {
       clientId,
       receivedAtMs,
     );
+    if (!isLoggingIn) this.#longIds.check(api, request.body, reader.outerNames, clientId, maxItems);
     if (handler.needsRequestBytes === true) {
       // Bytes after the end of the request have no meaning and no limit.
       request.requestBytes = Buffer.from(buffer.subarray(start, reader.position));

@@ -3,6 +3,7 @@
  * See docs/decisions/request-budget.md.
  */
 
+import type * as Crypto from 'node:crypto';
 import { isPromise } from '../base/when-ready';
 import type { AnyApi } from '../protocol/api';
 import { Fetch } from '../protocol/apis/fetch';
@@ -55,6 +56,38 @@ export function checkChanges(api: AnyApi, body: unknown, services: Services): vo
     return;
   const message = `${api.name} can change at most ${limit} resources at once: ${FIX}.`;
   throw new ApiError(Errors.POLICY_VIOLATION, message);
+}
+
+/** Together with others, such an id can become a key that V8 does not hash. See `nameCost`. */
+const LONG_ID_LENGTH = 2048;
+const ITEMS_PER_LONG_ID = 200;
+
+/**
+ * The node keeps the ids of groups, members, transactions and clients, so requests could pile up
+ * more long keys than one of them may contain. Real clients have few long ids, or none.
+ */
+export class LongIds {
+  readonly #digests = new Set<string>();
+
+  /**
+   * Throws CloseConnection if the request has a new long id, and there were too many already.
+   * `cost` is that of the names at the top of the request.
+   */
+  check(api: AnyApi, body: unknown, cost: number, clientId: string | null, maxItems: number): void {
+    if (cost <= LONG_ID_LENGTH && (clientId?.length ?? 0) <= LONG_ID_LENGTH) return;
+    for (const [field, id] of Object.entries({ ...(body as object), clientId })) {
+      if (!field.endsWith('Id') || typeof id !== 'string' || id.length <= LONG_ID_LENGTH) continue;
+      const { createHash }: typeof Crypto = require('node:crypto');
+      const digest = createHash('sha256').update(id).digest('base64');
+      if (this.#digests.has(digest)) continue;
+      if (this.#digests.size >= maxItems / ITEMS_PER_LONG_ID) {
+        const fix = 'use shorter ids, or raise ottla.request.max.items';
+        const reason = `too many ids have had over ${LONG_ID_LENGTH} characters`;
+        throw new CloseConnection(reason, { fields: { api: api.name, field, fix } });
+      }
+      this.#digests.add(digest);
+    }
+  }
 }
 
 /** An error response is no option: most of them repeat every item of the request. */

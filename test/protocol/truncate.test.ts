@@ -99,7 +99,7 @@ test('an id with a suffix always ends with the suffix, even if the name is too l
   expect(joinWithSuffix('consumer', '17')).toBe('consumer-17');
   for (const name of ['x'.repeat(MAX_BYTES), '日'.repeat(10_922)]) {
     const id = joinWithSuffix(name, 'abcdef');
-    expect(Buffer.byteLength(id)).toBeLessThanOrEqual(MAX_BYTES);
+    expect(Buffer.byteLength(id)).toBeLessThanOrEqual(1024);
     expect(id.endsWith(`${name[0]}-abcdef`)).toBe(true);
   }
 });

@@ -52,6 +52,7 @@ const request = (
   isFromFollower: false,
   partitions,
   forgotten: [],
+  maxPartitions: 1000,
   changes: ANY_CHANGE,
   ...more,
 });
@@ -417,4 +418,18 @@ describe('an idle partition', () => {
     purgatory.drain();
     expect(fetch(cache, id, 3).partitions).toEqual([0]);
   });
+});
+
+test.each([
+  ['more partitions than one request may have', [wanted(1), wanted(2)]],
+  ['a name that no topic can have', [wanted(0, 0n, 'x'.repeat(250))]],
+])('a session ends if requests add %s', (_, added) => {
+  const cache = newCache();
+  const sessionId = open(cache, 1, at(0));
+  const next = request(sessionId, 1, added, { maxPartitions: 2 });
+  expect(cache.newContext(next, noName, at(0))).toEqual({
+    kind: 'error',
+    errorCode: Errors.FETCH_SESSION_ID_NOT_FOUND,
+  });
+  expect(cache.partitionCount).toBe(0);
 });

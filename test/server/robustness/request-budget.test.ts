@@ -10,6 +10,7 @@ import { DescribeConfigs } from '../../../src/protocol/apis/describe-configs';
 import { DescribeGroups } from '../../../src/protocol/apis/describe-groups';
 import { Envelope } from '../../../src/protocol/apis/envelope';
 import { Fetch } from '../../../src/protocol/apis/fetch';
+import { Heartbeat } from '../../../src/protocol/apis/heartbeat';
 import { ListOffsets } from '../../../src/protocol/apis/list-offsets';
 import { Metadata } from '../../../src/protocol/apis/metadata';
 import { Produce } from '../../../src/protocol/apis/produce';
@@ -227,4 +228,14 @@ test('a partition that AssignReplicasToDirs repeats causes at most one record', 
   const [first, second] = response?.directories[0]?.topics[0]?.partitions ?? [];
   expect([first?.errorCode, second?.errorCode]).toEqual([Errors.NONE, Errors.INVALID_REQUEST]);
   expect(node.quorum.metadata.image.offset - offset).toBeLessThan(10);
+});
+
+test('requests cannot pile up long ids, but known and short ones still work', async () => {
+  const { ask, warnings } = await start({ 'ottla.request.max.items': '1000' });
+  const isAnswered = async (groupId: string) =>
+    (await ask(Heartbeat, 4, { groupId, generationId: 1, memberId: 'member' })) !== undefined;
+  for (const index of times(5, String)) expect(await isAnswered(LONG_NAME + index)).toBe(true);
+  expect(await isAnswered(`${LONG_NAME}new`)).toBe(false);
+  expect(warnings()).toMatchObject([{ fix: NAMES_THE_SETTING }]);
+  expect([await isAnswered(`${LONG_NAME}0`), await isAnswered('short')]).toEqual([true, true]);
 });

@@ -35,6 +35,7 @@ import type { RequestContext } from '../../context';
 import { serve } from '../../handler';
 import { currentLeader, NodeEndpoints } from '../../helpers/current-leader';
 import type * as DownConversion from '../../helpers/down-conversion';
+import { maxItemsOf } from '../../request-budget';
 import type { Services } from '../../services';
 
 type Request = RequestOf<typeof Fetch>;
@@ -81,7 +82,7 @@ function fetchBatches(
   const image = services.image();
   const topicName = (id: string) => image.topicById(id)?.name;
   const session = services.fetchSessions.newContext(
-    sessionRequest(request, context, topicName),
+    sessionRequest(request, context, topicName, maxItemsOf(services)),
     topicName,
     services.clock.monotonicMs(),
   );
@@ -101,6 +102,7 @@ function sessionRequest(
   request: Request,
   { apiVersion, session }: RequestContext,
   topicName: (id: string) => string | undefined,
+  maxPartitions: number,
 ): FetchSessionRequest {
   const usesTopicIds = apiVersion >= 13;
   const replicaId = replicaIdOf(request);
@@ -139,6 +141,7 @@ function sessionRequest(
     changes: replicaId === CONSUMER ? ANY_CHANGE & ~Change.end : ANY_CHANGE,
     partitions,
     forgotten,
+    maxPartitions,
   };
 }
 
