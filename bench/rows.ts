@@ -413,10 +413,11 @@ export function rows(second: LoadProcess): readonly Row[] {
   const sizes = [100, KIB, 10 * KIB];
   const batches = [16 * KIB, MIB];
   const rows = [
-    ...batches.flatMap((batch) => sizes.map((record) => produceRow(record, batch))),
-    ...batches.flatMap((batch) => sizes.map((record) => fetchRow(record, batch))),
+    // First, because a JVM compiles a method after a number of calls, and these rows make the most.
     smallRow('32 connections, one at a time', 32, 1),
     smallRow('8 connections, ten at a time', 8, 10),
+    ...batches.flatMap((batch) => sizes.map((record) => produceRow(record, batch))),
+    ...batches.flatMap((batch) => sizes.map((record) => fetchRow(record, batch))),
     latencyRow('one connection, one 1 kB record at a time', { connections: 1, depth: 1 }, 1000),
     latencyRow('20 MB/s of 16 KiB batches', { connections: 4, depth: 1, rate: 1250 }, 16 * KIB),
     loopLagRow(second),
