@@ -11,8 +11,8 @@ import { meter, startMeter } from './meter';
 import { Target, type Way, waysOf } from './target';
 
 const MIB = 1024 * 1024;
-/** About 100 ms on a slow machine. A limit that is lower than the default lowers it too. */
-const STEPS_PER_TURN = 1_000_000;
+/** About 100 ms: a Fetch of 900,000 steps took 71 ms. A lower limit of items lowers this too. */
+const STEPS_PER_TURN = 1_200_000;
 /** What a turn may cost in any case, for example to start a coordinator or check a password. */
 const FEWEST_STEPS = 300_000;
 const MAX_LOG_BYTES = 4 * MIB;

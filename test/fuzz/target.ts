@@ -173,7 +173,7 @@ export class Target {
   get isWornOut(): boolean {
     const { image } = this.node.quorum.metadata;
     return (
-      this.isFenced || this.changes > 500 || image.topicByName('topic')?.id !== this.known.topicId
+      this.isFenced || this.changes > 100 || image.topicByName('topic')?.id !== this.known.topicId
     );
   }
 
