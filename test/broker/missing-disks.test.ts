@@ -398,6 +398,21 @@ describe('in a cluster', () => {
     await cluster.until(hasRecord);
   });
 
+  test('formatting new disks does not give up the old ones', async () => {
+    const { cluster, settings, boot, hasRecord } = await stopped();
+    const wipe = (disk: Disk): void => {
+      for (const path of ['/data', '/other']) disk.removeFolder(path);
+    };
+    await expect(boot(wipe)).rejects.toThrow('is not formatted');
+    cluster.kill(2);
+    // This start runs `ottla storage format` first.
+    await expect(boot(() => undefined)).rejects.toThrow('A log folder is missing: t-0');
+    cluster.kill(2);
+    settings[LOST] = '*';
+    await boot(() => undefined);
+    await cluster.until(hasRecord);
+  });
+
   test('a broker fetches a partition again whose folder was removed', async () => {
     const { cluster, boot, hasRecord } = await stopped();
     await boot((disk) => disk.removeFolder('/other/t-0'));

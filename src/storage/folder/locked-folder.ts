@@ -111,7 +111,9 @@ export class LockedFolder {
     const startOffsets = this.checkpoints.read(START_OFFSET_FILE);
     const highWatermarks = this.checkpoints.read(HIGH_WATERMARK_FILE);
     const firstDirtyOffsets = this.checkpoints.read(CLEANER_OFFSET_FILE);
-    const isCheckpointMissing = recoveryPoints === undefined;
+    // The file of the cleaner exists only after a compaction, and that writes lines into both.
+    const areBothEmpty = recoveryPoints?.size === 0 && firstDirtyOffsets?.size === 0;
+    const isCheckpointMissing = recoveryPoints === undefined || areBothEmpty;
     return ({ topic, partition, path }) => {
       const key = checkpointKey({ topic, partition });
       return {

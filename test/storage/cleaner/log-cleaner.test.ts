@@ -442,6 +442,15 @@ describe('a segment that compaction emptied', () => {
     );
   });
 
+  test('is no lost tail if both checkpoints are valid, but have no entries', async () => {
+    const table = await crashed();
+    for (const file of [CHECKPOINT, RECOVERY_POINTS]) {
+      await table.disk.replace(file, Buffer.from('0\n0\n'));
+    }
+    await table.open();
+    expect(table.contents).toBe('1:a=2');
+  });
+
   test('is no lost tail if Kafka was killed before it wrote its checkpoints', async () => {
     const table = await crashed();
     for (const file of [CHECKPOINT, RECOVERY_POINTS]) table.disk.open(file, 'write').truncate(0);
