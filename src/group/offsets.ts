@@ -44,6 +44,7 @@ export type DeleteResponse = ResponseDraft<typeof OffsetDelete>;
 export const NO_RETENTION = -1n;
 const NO_OFFSET = -1n;
 const NO_EXPIRY = -1n;
+const FEW_PARTITIONS = 100;
 const MAX_TIMESTAMP = 2n ** 63n - 1n;
 
 /** Call this only if the client may commit offsets for the group. */
@@ -54,6 +55,10 @@ export function commitOffsets(
 ): { readonly records: readonly GroupRecord[]; readonly response: CommitResponse } {
   const records: GroupRecord[] = [];
   const expireTimestampMs = expiryOf(request.retentionTimeMs, now);
+  // A partition that a request repeats gets one record, with the last offset. Most requests are
+  // too small for that to matter.
+  const count = request.topics.reduce((sum, { partitions }) => sum + partitions.length, 0);
+  const positions = count > FEW_PARTITIONS ? new Map<string, number>() : undefined;
   const commitOne = (topic: CommitTopic, partition: CommitPartition): ErrorCode => {
     const metadata = partition.committedMetadata ?? '';
     if (metadata.length > settings.get('offset.metadata.max.bytes'))
@@ -66,7 +71,13 @@ export function commitOffsets(
       expireTimestampMs,
       topicId: topic.topicId,
     };
-    records.push(offsetRecord(request.groupId, topic.name, partition.partitionIndex, offset));
+    let position = records.length;
+    if (positions !== undefined) {
+      const key = `${topic.name}:${partition.partitionIndex}`;
+      position = positions.get(key) ?? position;
+      positions.set(key, position);
+    }
+    records[position] = offsetRecord(request.groupId, topic.name, partition.partitionIndex, offset);
     return Errors.NONE;
   };
   return { records, response: commitResponse(request, commitOne) };

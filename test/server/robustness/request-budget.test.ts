@@ -10,9 +10,12 @@ import { DescribeConfigs } from '../../../src/protocol/apis/describe-configs';
 import { DescribeGroups } from '../../../src/protocol/apis/describe-groups';
 import { Envelope } from '../../../src/protocol/apis/envelope';
 import { Fetch } from '../../../src/protocol/apis/fetch';
+import { FindCoordinator } from '../../../src/protocol/apis/find-coordinator';
 import { Heartbeat } from '../../../src/protocol/apis/heartbeat';
 import { ListOffsets } from '../../../src/protocol/apis/list-offsets';
 import { Metadata } from '../../../src/protocol/apis/metadata';
+import { OffsetCommit } from '../../../src/protocol/apis/offset-commit';
+import { OffsetFetch } from '../../../src/protocol/apis/offset-fetch';
 import { Produce } from '../../../src/protocol/apis/produce';
 import { Errors } from '../../../src/protocol/errors';
 import { buildBatch } from '../../../src/protocol/records/builder';
@@ -238,4 +241,19 @@ test('requests cannot pile up long ids, but known and short ones still work', as
   expect(await isAnswered(`${LONG_NAME}new`)).toBe(false);
   expect(warnings()).toMatchObject([{ fix: NAMES_THE_SETTING }]);
   expect([await isAnswered(`${LONG_NAME}0`), await isAnswered('short')]).toEqual([true, true]);
+});
+
+test('a partition that OffsetCommit repeats gets one record, with the last offset', async () => {
+  const { ask } = await start({ 'offsets.topic.num.partitions': '1' });
+  await ask(FindCoordinator, 4, { keyType: 0, coordinatorKeys: ['group'] });
+  const partitions = times(1000, (index) => ({
+    partitionIndex: 0,
+    committedOffset: BigInt(index),
+    committedMetadata: '',
+  }));
+  await ask(OffsetCommit, 8, { groupId: 'group', topics: [{ name: 'topic', partitions }] });
+  const fetched = await ask(OffsetFetch, 7, { groupId: 'group', topics: null });
+  expect(fetched?.topics[0]?.partitions).toMatchObject([{ committedOffset: 999n }]);
+  const ends = await ask(ListOffsets, 7, listOffsetsOf('__consumer_offsets', 1));
+  expect(ends?.topics[0]?.partitions[0]?.offset).toBeLessThan(3);
 });
