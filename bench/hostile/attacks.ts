@@ -45,7 +45,7 @@ const UNFINISHED_FOR_MS = 5000;
 const times = <T>(length: number, make: (index: number) => T): T[] =>
   Array.from({ length }, (_, index) => make(index));
 
-export const frameOf = <A extends AnyApi>(api: A, version: number, body: RequestDraft<A>): Buffer =>
+const frameOf = <A extends AnyApi>(api: A, version: number, body: RequestDraft<A>): Buffer =>
   encodeBytes((writer) => writeRequestFrame(writer, api, version, 1, 'bench', body));
 
 export const API_VERSIONS_FRAME = frameOf(apis.ApiVersions, 0, {});
