@@ -10,6 +10,8 @@ const { setImmediate } = timers;
 /** After either limit the established connections get a turn, so a flood cannot starve them. */
 export const MAX_BURST_CONNECTIONS = 128;
 const MAX_BURST_CPU_MS = 50;
+/** The TLS handshakes of a burst run in one turn after it, and each takes up to 5 ms. */
+export const TLS_CONNECTION_WEIGHT = 5;
 
 export class AcceptBursts {
   /** True from an accepted connection until the first turn without one, or until a limit. */
@@ -17,9 +19,12 @@ export class AcceptBursts {
   #accepted = 0;
   #waiting: (() => void)[] = [];
 
-  /** Call this for each connection that a listener accepts, even if it is closed at once. */
-  onAccepted(): void {
-    this.#accepted += 1;
+  /**
+   * Call this for each connection that a listener accepts, even if it is closed at once. It counts
+   * as `weight` connections.
+   */
+  onAccepted(weight = 1): void {
+    this.#accepted += weight;
     if (this.isRunning) return;
     this.isRunning = true;
     this.#checkAfterTurn(0, cpuMs());

@@ -133,9 +133,17 @@ export class NodeLink implements Link {
       // Node emits the events of a TLS socket while OpenSSL is still reading. Destroying the socket
       // there can free OpenSSL's state, which ends the process with a segmentation fault.
       this.#hasEnded = true;
+      stopReading(socket ?? this.#handshake);
       setImmediate(() => (this.#socket ?? this.#handshake)?.destroy());
     } else if (how === 'reset') socket.resetAndDestroy();
     else socket.destroy();
+  }
+
+  /** Closes the link. Its owner gets the first error. */
+  fail(error: Error): void {
+    this.#error ??= error;
+    // Node keeps a TLS socket open after an error in the protocol.
+    if (this.#socket?.destroyed !== true) this.destroy();
   }
 
   /** Must be called before `attach`. */
@@ -179,11 +187,7 @@ export class NodeLink implements Link {
   attach(socket: Socket, isFed: boolean, descriptor = -1): void {
     this.#descriptor = descriptor;
     this.#socket = socket;
-    socket.on('error', (error) => {
-      this.#error ??= error;
-      // Node keeps a TLS socket open after an error in the protocol.
-      if (!socket.destroyed) this.destroy();
-    });
+    socket.on('error', (error) => this.fail(error));
     socket.on('end', () => {
       if (!this.#isGone) this.#guarded(() => this.#owner?.ended());
     });
@@ -282,6 +286,11 @@ export class NodeLink implements Link {
       this.destroy();
     }
   }
+}
+
+/** `pause` stops only when Node's buffer is full, and TLS messages without data never fill it. */
+function stopReading(socket: Socket | undefined): void {
+  (socket as { readonly _handle?: { readStop?(): void } | null })._handle?.readStop?.();
 }
 
 /** A dual-stack socket reports an IPv4 address as `::ffff:a.b.c.d`; Kafka prints `a.b.c.d`. */

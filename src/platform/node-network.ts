@@ -1,7 +1,7 @@
 /** Listens and connects with real sockets, with or without TLS. */
 import * as net from 'node:net';
 import timers from 'node:timers';
-import { AcceptBursts } from './accept-bursts';
+import { AcceptBursts, TLS_CONNECTION_WEIGHT } from './accept-bursts';
 import { FileDescriptors } from './file-descriptors';
 import { type LinkAddresses, NodeLink } from './node-link';
 import type {
@@ -145,7 +145,7 @@ class NodeNetwork implements Network {
       link.start();
     });
     return net.createServer({ pauseOnConnect: true, noDelay: true }, (socket) => {
-      const link = this.#linkOf(socket, accept);
+      const link = this.#linkOf(socket, accept, TLS_CONNECTION_WEIGHT);
       if (link === undefined) return;
       this.#release(socket);
       // A handshake costs as much as ten accepted connections.
@@ -154,8 +154,8 @@ class NodeNetwork implements Network {
   }
 
   /** Undefined if the peer has already disconnected or `accept` failed. */
-  #linkOf(socket: net.Socket, accept: Accept): NodeLink | undefined {
-    this.#bursts.onAccepted();
+  #linkOf(socket: net.Socket, accept: Accept, weight = 1): NodeLink | undefined {
+    this.#bursts.onAccepted(weight);
     const addresses = addressesOf(socket);
     if (addresses === undefined || !this.#hasRoomFor(socket)) {
       socket.destroy();

@@ -18,6 +18,9 @@ const HANDSHAKE_TIMEOUT_MS = 600_000;
 /** Kafka does not renegotiate either. It would let a peer order any number of handshakes. */
 const NO_RENEGOTIATION = { secureOptions: constants.SSL_OP_NO_RENEGOTIATION };
 
+/** TLS 1.3 needs new keys after gigabytes of data (RFC 8446 §5.5). */
+const MAX_NEW_KEYS_PER_SECOND = 100;
+
 /** Runs the handshakes of one listener. */
 export class TlsAcceptor {
   #settings: TlsSettings;
@@ -70,6 +73,8 @@ export class TlsAcceptor {
       socket.allowHalfOpen = true;
       // OpenSSL only declines each attempt. This makes the first one an error.
       socket.disableRenegotiation();
+      limitKeyUpdates(socket, link);
+      stopReadingAhead(socket);
       this.opened(link, socket);
     });
     server.on('tlsClientError', (error, socket) => {
@@ -85,6 +90,30 @@ export class TlsAcceptor {
   #linkOf(socket: tls.TLSSocket): NodeLink | undefined {
     return this.#links.get(socketBelow(socket));
   }
+}
+
+/**
+ * A KeyUpdate message has 27 bytes and makes OpenSSL derive new keys, so a flood of them would block
+ * all other clients. Node reveals these messages only through its log of keys.
+ */
+function limitKeyUpdates(socket: tls.TLSSocket, link: NodeLink): void {
+  let sinceMs = 0;
+  let keys = 0;
+  socket.on('keylog', () => {
+    const nowMs = performance.now();
+    if (nowMs - sinceMs >= 1000) [sinceMs, keys] = [nowMs, 0];
+    if (++keys !== MAX_NEW_KEYS_PER_SECOND) return;
+    link.fail(Object.assign(new Error('too many key updates'), { code: 'TOO_MANY_KEY_UPDATES' }));
+  });
+}
+
+/**
+ * A paused socket reads on until it holds 16 or 64 KiB, and a client can send these as records of
+ * one byte. Node has an option for this limit, but its servers do not pass it on.
+ */
+function stopReadingAhead(socket: tls.TLSSocket): void {
+  const { _readableState } = socket as { readonly _readableState?: { highWaterMark: number } };
+  if (_readableState !== undefined) _readableState.highWaterMark = 1;
 }
 
 /**

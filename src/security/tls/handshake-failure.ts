@@ -42,11 +42,15 @@ export function handshakeFailure(error: Error): string {
   return CLIENT_PROBLEMS[code] ?? `the TLS handshake failed: ${code || errorMessage(error)}`;
 }
 
+const MISUSES: Readonly<Record<string, string>> = {
+  ERR_TLS_RENEGOTIATION_DISABLED:
+    'the client tried to renegotiate TLS: open a new connection instead',
+  TOO_MANY_KEY_UPDATES: 'the client changes its TLS keys too often: send fewer KeyUpdate messages',
+};
+
 /** Why an established connection was closed; undefined if the client has not misused TLS. */
 export function tlsMisuse(error: Error): string | undefined {
-  return systemErrorCode(error) === 'ERR_TLS_RENEGOTIATION_DISABLED'
-    ? 'the client tried to renegotiate TLS: open a new connection instead'
-    : undefined;
+  return MISUSES[systemErrorCode(error) ?? ''];
 }
 
 const UNTRUSTED_NODE =
