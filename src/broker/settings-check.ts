@@ -4,15 +4,17 @@ import { OperatorError } from '../base/operator-error';
 import { cordonProblem } from '../settings/cordoned-folders';
 import { assignorNames } from '../settings/group-settings';
 import { ignoredSecurityProblem } from '../settings/ignored-security';
+import { securityProtocolOf, usesTls } from '../settings/listeners';
 import type { Settings } from '../settings/settings';
 import { staticVoters } from './node-settings';
 
 /** Throws OperatorError. */
 export function checkSettings(settings: Settings): void {
   for (const [name, text] of settings.properties) {
-    const ignored = ignoredSecurityProblem(name, text);
+    const ignored = ignoredSecurityProblem(name, text, settings.properties);
     if (ignored !== undefined) throw new OperatorError(ignored);
   }
+  checkClientAuth(settings);
   checkRetention(settings);
   checkQuorum(settings);
   const folders = settings.get('log.dirs') ?? settings.get('log.dir');
@@ -85,6 +87,28 @@ function checkConsumerGroups(settings: Settings): void {
     const limit = isTooLow ? min : max;
     throw new OperatorError(
       `group.consumer.${name}.ms is ${value}, but ${limit} is ${settings.get(limit)}: change one.`,
+    );
+  }
+}
+
+/**
+ * With a wrong name in the prefix, the listener that was meant would accept clients without a
+ * certificate. Nodes can share their settings, so it is enough if another node has the listener.
+ */
+function checkClientAuth(settings: Settings): void {
+  const namesIn = (list: readonly string[]) =>
+    list.map((item) => item.split(':', 1).join().trim().toUpperCase());
+  const known = namesIn(settings.get('listener.security.protocol.map').split(','));
+  const own = namesIn(settings.get('listeners'));
+  for (const [name, text] of settings.properties) {
+    const listener = /^listener\.name\.([^.]+)\.ssl\.client\.auth$/.exec(name)?.[1]?.toUpperCase();
+    if (listener === undefined || known.includes(listener) || /^(none)?$/i.test(text.trim()))
+      continue;
+    const withTls = own.filter((one) => usesTls(securityProtocolOf(settings, one)));
+    if (withTls.length === 0) continue;
+    throw new OperatorError(
+      `${name} would have no effect, because listener.security.protocol.map has no listener ` +
+        `${listener}: use the name of ${withTls.join(' or ')} in lower case, or remove the setting.`,
     );
   }
 }

@@ -39,8 +39,9 @@ const CLASSES = new Map<string, ProviderClass>([
 ]);
 
 /** `${provider:key}` or `${provider:path:key}`. The path can start with a drive letter. */
-const PLACEHOLDER = /\$\{([^{}:]*):(?:((?:[A-Za-z]:[\\/])?[^{}:]*):)?([^{}]*)\}/g;
-const PLACEHOLDER_START = /\$\{[^{}:]*:/g;
+const PLACEHOLDER = /\$\{([\w\s.-]*):(?:((?:[A-Za-z]:[\\/])?[^{}:]*):)?([^{}]*)\}/g;
+const PLACEHOLDER_START = /\$\{([\w\s.-]*):/g;
+const PROVIDER_NAME = /^[\w.-]+$/;
 
 export const hasPlaceholder = (text: string): boolean => text.search(PLACEHOLDER_START) >= 0;
 
@@ -48,6 +49,7 @@ export const hasPlaceholder = (text: string): boolean => text.search(PLACEHOLDER
 export const isProviderSetting = (name: string): boolean => /^config\.providers(\.|$)/.test(name);
 
 export class ConfigProviders {
+  readonly #names: readonly string[];
   readonly #lookups = new Map<string, Lookup>();
 
   /**
@@ -56,7 +58,16 @@ export class ConfigProviders {
    */
   constructor(properties: Properties, sources: SecretSources, only?: readonly string[]) {
     const names = readList(properties.get('config.providers') ?? '');
-    for (const name of only ?? names) {
+    this.#names = names;
+    const odd = names.find((name) => name !== '' && !PROVIDER_NAME.test(name));
+    if (odd !== undefined) {
+      throw new OperatorError(
+        `config.providers contains '${odd}': use letters, digits, _, . and -.`,
+      );
+    }
+    // As in Kafka, a provider without a class does no harm until a placeholder needs it.
+    const defined = names.filter((name) => properties.has(`config.providers.${name}.class`));
+    for (const name of only ?? defined) {
       if (!names.includes(name)) {
         throw new OperatorError(`The provider ${name} is missing in config.providers: add it.`);
       }
@@ -66,9 +77,11 @@ export class ConfigProviders {
 
   /** The text without placeholders. `name` says where it is from. Throws OperatorError. */
   resolve(name: string, text: string): string {
-    const starts = text.match(PLACEHOLDER_START)?.length ?? 0;
-    if (starts === 0) return text;
-    if (starts !== text.match(PLACEHOLDER)?.length) {
+    if (!hasPlaceholder(text)) return text;
+    // A password can contain `${a:`. That is a mistake only if it ends, or if `a` is a provider.
+    const rest = text.replace(PLACEHOLDER, '_');
+    const starts = Array.from(rest.matchAll(PLACEHOLDER_START), ([, provider = '']) => provider);
+    if (rest.search(PLACEHOLDER) >= 0 || starts.some((one) => this.#names.includes(one.trim()))) {
       throw new OperatorError(
         `${name} has an incomplete or nested placeholder: write \${provider:key} or ` +
           `\${provider:path:key}.`,
@@ -79,7 +92,9 @@ export class ConfigProviders {
       // The text may be a password that only looks like a placeholder, so do not show it.
       if (lookup === undefined) {
         throw new OperatorError(
-          `${name} has a placeholder whose provider is missing in config.providers: add it.`,
+          `${name} has a placeholder whose provider is missing in config.providers: add it, and ` +
+            'set config.providers.<name>.class. A password that only looks like a placeholder ' +
+            'must come from a provider.',
         );
       }
       try {

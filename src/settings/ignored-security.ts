@@ -85,12 +85,17 @@ const PROTECTIONS = [
   'ssl.truststore.certificates',
   'ssl.truststore.location',
 ];
-/** Names from other products: Bitnami's image, Strimzi's and Confluent's plug-ins. */
-const OTHER_PROTECTIONS = /^(tls\.(.+\.)?client\.auth|authorizer\.class|ldap\..+|broker\.users)$/;
+const BITNAMI_CLIENT_AUTH = /^tls\.(.+\.)?client\.auth$/;
+/** Names from Strimzi's and Confluent's plug-ins. */
+const OTHER_PROTECTIONS = /^(authorizer\.class|ldap\..+|broker\.users)$/;
 const MOST_TYPING_ERRORS = 2;
 
-/** Why a node must not run with this setting; undefined if it can. */
-export function ignoredSecurityProblem(name: string, text: string): string | undefined {
+/** Why a node must not run with this setting; undefined if it can. `others` are its properties. */
+export function ignoredSecurityProblem(
+  name: string,
+  text: string,
+  others?: ReadonlyMap<string, string>,
+): string | undefined {
   const value = text.trim();
   if (value === '') return undefined;
   const setting = settingOfListener(name) ?? name;
@@ -102,12 +107,29 @@ export function ignoredSecurityProblem(name: string, text: string): string | und
       'that you rely on: remove the setting if you do not need it.'
     );
   }
-  const fix = findBrokerSetting(name) ? prefixFix(name, setting) : nameFix(name, setting);
+  const isKnown = findBrokerSetting(name) !== undefined;
+  const meant = isKnown ? setting : meantProtection(name, setting);
+  if (meant !== undefined && isInForce(meant, value, others)) return undefined;
+  const fix = isKnown ? prefixFix(name, setting) : nameFix(name, meant);
   return fix && `${name} would have no effect, but it is meant to protect the node: ${fix}.`;
 }
 
-function nameFix(name: string, setting: string): string | undefined {
-  if (OTHER_PROTECTIONS.test(name)) return "use Kafka's settings (docs/security.md) instead";
+/** Whether the node does what the value asks for, even without the setting that has no effect. */
+function isInForce(meant: string, value: string, others?: ReadonlyMap<string, string>): boolean {
+  // A listener with SASL does not inherit this setting.
+  if (meant === 'ssl.client.auth') return value.toLowerCase() === 'none';
+  return others?.get(meant)?.trim() === value;
+}
+
+function nameFix(name: string, meant: string | undefined): string | undefined {
+  if (meant !== undefined) return `write ${meant}, or listener.name.<listener>.${meant}`;
+  return OTHER_PROTECTIONS.test(name)
+    ? "use Kafka's settings (docs/security.md) instead"
+    : undefined;
+}
+
+function meantProtection(name: string, setting: string): string | undefined {
+  if (BITNAMI_CLIENT_AUTH.test(name)) return 'ssl.client.auth';
   const lower = setting.toLowerCase();
   // The name can have a mechanism in front, or the rest of a listener's name with dots.
   const isMeant = (known: string): boolean =>
@@ -117,8 +139,7 @@ function nameFix(name: string, setting: string): string | undefined {
         editDistance(typed, known) <= MOST_TYPING_ERRORS,
     ) ||
     (/^listeners?\./i.test(name) && lower.endsWith(`.${known}`));
-  const meant = PROTECTIONS.find(isMeant);
-  return meant && `write ${meant}, or listener.name.<listener>.${meant}`;
+  return PROTECTIONS.find(isMeant);
 }
 
 /** As in Kafka, only some prefixes have an effect. */

@@ -55,6 +55,8 @@ test.each([
   ['${dir:@/allowed:admin}', 'hunter2\n'],
   ['${dir:@/allowed:in}', 'hunter2\n'],
   ['$1 ${name} {a:b}', '$1 ${name} {a:b}'],
+  ['user_a="p${w" user_b="x:y}"', 'user_a="p${w" user_b="x:y}"'],
+  ['${env:PASSWORD} pa${ss:word', 'hunter2 pa${ss:word'],
 ])('%s becomes %j', (text, value) => {
   expect(resolved(text)).toBe(value);
 });
@@ -65,6 +67,8 @@ test.each([
   ['${env:MY_PASSWORD}', 'allowlist.pattern'],
   ['${env:path:PASSWORD}', 'colon'],
   ['${vault:PASSWORD}', 'missing in config.providers'],
+  ['${ env:PASSWORD}', 'missing in config.providers'],
+  ['${vault:${env:PASSWORD}}', 'incomplete or nested'],
   ['${env:PASSWORD', 'incomplete or nested'],
   ['${env:${env:PASSWORD}}', 'incomplete or nested'],
   ['${file:@/allowed/secrets.properties:constructor}', 'no such key'],
@@ -80,13 +84,19 @@ test.each([
 });
 
 test.each([
-  [{ 'config.providers': 'env,vault' }, 'config.providers.vault.class is not set'],
+  [{ 'config.providers': 'env,va/ult' }, 'use letters'],
   [{ 'config.providers.env.class': 'com.example.EnvVarConfigProvider' }, 'is com.example'],
   [{ 'config.providers.dir.param.allowed.path': '/' }, 'the only parameter is'],
   [{ 'config.providers.dir.param.allowed.paths': 'relative' }, 'absolute path that exists'],
   [{ 'config.providers.env.param.allowlist.pattern': '(' }, 'allowlist.pattern is invalid'],
 ])('the definition %j is an error', (more, reason) => {
   expect(() => resolved('text', more)).toThrow(reason);
+});
+
+test('a provider without a class is an error only if a placeholder needs it', () => {
+  const more = { 'config.providers': 'env,vault' };
+  expect(resolved('${env:PASSWORD}', more)).toBe('hunter2');
+  expect(() => resolved('${vault:PASSWORD}', more)).toThrow('config.providers.<name>.class');
 });
 
 test('the error for an invalid value shows the placeholder instead of the value', () => {

@@ -1,7 +1,9 @@
+import { checkSettings } from '../../src/broker/settings-check';
 import { nodeSetup } from '../../src/cli/start/properties';
 import { createLogger } from '../../src/platform/logger';
 import { BROKER_SETTINGS } from '../../src/settings/broker-settings';
 import { ignoredSecurityProblem } from '../../src/settings/ignored-security';
+import { Settings } from '../../src/settings/settings';
 import { WholeNode } from '../server/support/whole-node';
 
 /** Classes that only report or store something. A new class must be added here or be refused. */
@@ -68,3 +70,43 @@ test.each(['KAFKA_TLS_CLIENT_AUTH', 'KAFKA_SSL_CLIENTAUTH'])(
     await expect(nodeSetup({ env: true }, { [name]: 'required' }, log)).rejects.toThrow(name);
   },
 );
+
+describe('a protection with a wrong name', () => {
+  const log = createLogger(() => undefined);
+  const setup = async (variables: NodeJS.ProcessEnv) =>
+    checkSettings(new Settings((await nodeSetup({ env: true }, variables, log)).properties));
+  const MECHANISMS = 'KAFKA_LISTENER_NAME_SASL_PLAINTEXT_SASL_ENABLED_MECHANISMS';
+
+  test.each([
+    { KAFKA_TLS_CLIENT_AUTH: 'none' },
+    { KAFKA_SASL_ENABLED_MECHANISMS: 'PLAIN', [MECHANISMS]: 'PLAIN' },
+  ])('is accepted if it would change nothing: %j', async (variables) => {
+    await expect(setup(variables)).resolves.toBeUndefined();
+  });
+
+  test('is refused if its value differs, or if a listener does not inherit the value', async () => {
+    const differing = { KAFKA_SASL_ENABLED_MECHANISMS: 'PLAIN,OAUTHBEARER', [MECHANISMS]: 'PLAIN' };
+    await expect(setup(differing)).rejects.toThrow('sasl.enabled.mechanisms would have no effect');
+    const auth = { KAFKA_SSL_CLIENT_AUTH: 'required', KAFKA_TLS_CLIENT_AUTH: 'required' };
+    await expect(setup(auth)).rejects.toThrow('KAFKA_TLS_CLIENT_AUTH');
+  });
+});
+
+test('ssl.client.auth for a listener that no node has prevents the start of a node with TLS', () => {
+  const check = (listener: string, protocol: string) => () => {
+    const properties = {
+      'process.roles': 'broker,controller',
+      'node.id': '1',
+      listeners: 'OUTSIDE://:1,CONTROLLER://:2',
+      'controller.listener.names': 'CONTROLLER',
+      'listener.security.protocol.map': `OUTSIDE:${protocol},CONTROLLER:PLAINTEXT,OTHER:SSL`,
+      [`listener.name.${listener}.ssl.client.auth`]: 'required',
+    };
+    checkSettings(new Settings(new Map(Object.entries(properties))));
+  };
+  expect(check('ssl', 'SSL')).toThrow('use the name of OUTSIDE');
+  expect(check('outsied', 'SASL_SSL')).toThrow('use the name of OUTSIDE');
+  expect(check('outside', 'SSL')).not.toThrow();
+  expect(check('other', 'SSL')).not.toThrow();
+  expect(check('ssl', 'PLAINTEXT')).not.toThrow();
+});

@@ -64,8 +64,9 @@ export function readEnvironment(
 
   const isUnknown = (name: string): boolean => properties.has(name) && !isKnownSetting(name);
   const ignored = names.filter((name) => isUnknown(settingName(name)));
+  const all = new Map([...file, ...derived, ...properties]);
   for (const name of ignored) {
-    const problem = ignoredSecurityProblem(settingName(name), variables[name] ?? '');
+    const problem = ignoredSecurityProblem(settingName(name), variables[name] ?? '', all);
     if (problem !== undefined) throw new ExitError(USAGE, `ottla: cannot use ${name}: ${problem}`);
   }
   if (ignored.length > 0) {
