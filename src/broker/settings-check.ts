@@ -108,7 +108,7 @@ function checkClientAuth(settings: Settings): void {
     if (withTls.length === 0) continue;
     throw new OperatorError(
       `${name} would have no effect, because listener.security.protocol.map has no listener ` +
-        `${listener}: use the name of ${withTls.join(' or ')} in lower case, or remove the setting.`,
+        `${listener}: use the name of ${withTls.join(' or ')} in lower case.`,
     );
   }
 }

@@ -93,8 +93,8 @@ export class TlsAcceptor {
 }
 
 /**
- * A KeyUpdate message has 27 bytes and makes OpenSSL derive new keys, so a flood of them would block
- * all other clients. Node reveals these messages only through its log of keys.
+ * A KeyUpdate message has 27 bytes and makes OpenSSL derive new keys, so a flood of them would
+ * block all other clients. Node reveals these messages only through its log of keys.
  */
 function limitKeyUpdates(socket: tls.TLSSocket, link: NodeLink): void {
   let sinceMs = 0;
