@@ -16,6 +16,11 @@ export const TLS_CONNECTION_WEIGHT = 5;
 export class AcceptBursts {
   /** True from an accepted connection until the first turn without one, or until a limit. */
   isRunning = false;
+  /**
+   * The same, but false in the first turn. In a flood, one burst follows the other. Work that looks
+   * at `isRunning` once per turn would never see the moment between them.
+   */
+  isUnderWay = false;
   #accepted = 0;
   #waiting: (() => void)[] = [];
 
@@ -38,6 +43,7 @@ export class AcceptBursts {
 
   #checkAfterTurn(acceptedBefore: number, startCpuMs: number): void {
     setImmediate(() => {
+      this.isUnderWay = true;
       const accepted = this.#accepted;
       const isWithinLimits =
         accepted < MAX_BURST_CONNECTIONS && cpuMs() - startCpuMs < MAX_BURST_CPU_MS;
@@ -51,6 +57,7 @@ export class AcceptBursts {
     this.#waiting = [];
     this.#accepted = 0;
     this.isRunning = false;
+    this.isUnderWay = false;
     for (const callback of waiting) callback();
   }
 }

@@ -65,7 +65,7 @@ class NodeNetwork implements Network {
   }
 
   get isAccepting(): boolean {
-    return this.#bursts.isRunning;
+    return this.#bursts.isUnderWay;
   }
 
   listen(options: ListenOptions, accept: Accept): Promise<ListeningSocket> {

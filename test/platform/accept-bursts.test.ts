@@ -32,3 +32,20 @@ test('a flood of new connections cannot starve the established ones', async () =
   expect(await turnsOfWaiting(10_000, 0)).toBe(MAX_BURST_CONNECTIONS);
   expect(await turnsOfWaiting(10_000, 10)).toBe(5);
 });
+
+test('work that checks in each turn gets a turn after each burst of a flood', async () => {
+  jest.spyOn(process, 'cpuUsage').mockReturnValue({ user: 0, system: 0 });
+  const bursts = new AcceptBursts();
+  let freeTurns = 0;
+  const check = (): void => {
+    if (!bursts.isUnderWay) freeTurns += 1;
+    next = setImmediate(check);
+  };
+  let next = setImmediate(check);
+  for (let turn = 0; turn < 3 * MAX_BURST_CONNECTIONS; turn++) {
+    bursts.onAccepted();
+    await nextTurn();
+  }
+  clearImmediate(next);
+  expect(freeTurns).toBe(3);
+});
