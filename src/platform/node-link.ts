@@ -55,6 +55,8 @@ export class NodeLink implements Link {
   #isReceiving = false;
   #isGone = false;
   #hasEnded = false;
+  /** The other side has ended, but the owner does not know it yet. */
+  #isEndWaiting = false;
   #budgetBytes = READ_BUDGET_BYTES;
   /** The rest of a 'data' chunk, if the owner paused the link in the middle of it. */
   #rest: Uint8Array | undefined;
@@ -189,7 +191,8 @@ export class NodeLink implements Link {
     this.#socket = socket;
     socket.on('error', (error) => this.fail(error));
     socket.on('end', () => {
-      if (!this.#isGone) this.#guarded(() => this.#owner?.ended());
+      this.#isEndWaiting = true;
+      this.#reportEnd();
     });
     socket.on('close', () => {
       this.#isGone = true;
@@ -261,6 +264,14 @@ export class NodeLink implements Link {
       this.#feed(rest);
     }
     if (this.#rest === undefined && this.#isReading()) this.#socket?.resume();
+    this.#reportEnd();
+  }
+
+  /** A paused stream emits 'end' too. The owner would then drop the requests that still wait. */
+  #reportEnd(): void {
+    if (!this.#isEndWaiting || this.#rest !== undefined || !this.#isReading()) return;
+    this.#isEndWaiting = false;
+    this.#guarded(() => this.#owner?.ended());
   }
 
   #buffer(): Uint8Array {

@@ -313,7 +313,10 @@ export interface LinkOwner {
   buffer(): Uint8Array;
   /** The last `buffer()` now starts with `length` received bytes. */
   received(length: number): void;
-  /** The other side sends no more data. Write what remains, then call `end` or `destroy`. */
+  /**
+   * The other side sends no more data. Write what remains, then call `end` or `destroy`. It is
+   * called after the last `received`, and never during a pause.
+   */
   ended(): void;
   /** The link is closed, because of `error` if there is one. Called once. */
   closed(error?: Error): void;
@@ -321,7 +324,10 @@ export interface LinkOwner {
 
 /** Runs long calculations on another thread. */
 export interface Offload {
-  /** Runs a task. Rejects with the error that the task throws. */
+  /**
+   * Runs a task. Rejects with the error that the task throws. The input must not change until then,
+   * because it is copied only when the task starts.
+   */
   run<Input, Output>(task: OffloadTask<Input, Output>, input: Input): Promise<Output>;
   /** Ends the thread. Running tasks reject. */
   close(): Promise<void>;

@@ -200,6 +200,25 @@ export function networkContract(name: string, make: () => NetworkUnderTest): voi
       await hangUp(client, server);
     });
 
+    test.each([100, 1000])(
+      'reports the end after all bytes, and not during a pause (reads of %i bytes)',
+      async (bufferBytes) => {
+        makeOwner = () => new Recorder(bufferBytes);
+        const { client, server } = await meet();
+        server.onReceived = () => server.link?.pause();
+        client.link?.write(Buffer.alloc(1000, 1));
+        client.link?.end();
+        await world.until(() => server.receivedBytes > 0);
+        await world.pass();
+        expect(server.calls).not.toContain('ended');
+        server.onReceived = () => undefined;
+        server.link?.resume();
+        await world.until(() => client.isClosed && server.isClosed);
+        expect(server.receivedBytes).toBe(1000);
+        expect(server.calls.slice(-3)).toEqual(['received', 'ended', 'closed']);
+      },
+    );
+
     test('continues when the receiver pauses and resumes during a read', async () => {
       const { client, server } = await meet();
       server.onReceived = () => {
