@@ -48,6 +48,7 @@ const FLUSH_ATTEMPTS = 100;
 
 export class ReplicaMoves {
   readonly #moves = new Map<Partition, Move>();
+  #isClosed = false;
 
   constructor(private readonly options: ReplicaMovesOptions) {}
 
@@ -62,6 +63,8 @@ export class ReplicaMoves {
    */
   start(partition: Partition, folder: LogFolder): boolean {
     const { log } = partition;
+    // A large request can still be at work when the node stops.
+    if (this.#isClosed) throw new StorageError('the broker is stopping');
     if (log === undefined) throw new StorageError('the log folder of the partition is offline');
     if (this.futureOf(partition)?.folder === folder) return true;
     this.cancel(partition);
@@ -85,6 +88,7 @@ export class ReplicaMoves {
 
   /** Stops all moves. The next start begins them again. */
   close(): void {
+    this.#isClosed = true;
     this.#moves.clear();
   }
 

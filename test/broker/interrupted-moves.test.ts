@@ -1,5 +1,6 @@
 /** The power fails at each disk operation of replica moves between two log folders. */
 import type { KafkaNode } from '../../src/broker/node';
+import { Errors } from '../../src/protocol/errors';
 import type { Log } from '../../src/storage/log/log';
 import { offsetsOf, range } from '../storage/support';
 import { DurableNode } from './durable-node';
@@ -42,3 +43,12 @@ test('the node starts again and has all acknowledged records', async () => {
   expect(at).toBeGreaterThan(50);
   expect(twins).toBeGreaterThan(0);
 }, 120_000);
+
+test('no move begins after replication has stopped', async () => {
+  const host = new DurableNode(1);
+  const { replicas } = await host.start({ 'log.dirs': '/a,/b' });
+  await host.createTopic();
+  const other = replicas.get('t', 0)?.log?.folder.path === '/a' ? '/b' : '/a';
+  replicas.close();
+  expect(replicas.moveToFolder('t', 0, other)).toBe(Errors.KAFKA_STORAGE_ERROR);
+});

@@ -91,7 +91,7 @@ export class Log implements LogFolderListener {
   #endOffset: Offset;
   #highWatermark: Offset;
   #listener: LogListener | undefined;
-  #isClosed = false;
+  #state: 'open' | 'closing' | 'closed' = 'open';
 
   /** Use `openLog` or `createLog`. */
   constructor(
@@ -193,9 +193,9 @@ export class Log implements LogFolderListener {
     return this.folder.failure;
   }
 
-  /** True after the log was closed or deleted. */
+  /** True as soon as closing or deleting begins, because the last flush would miss an append. */
   get isClosed(): boolean {
-    return this.#isClosed;
+    return this.#state !== 'open';
   }
 
   /** A log has one listener: its owner. */
@@ -292,8 +292,7 @@ export class Log implements LogFolderListener {
    */
   offsetForTimestamp(timestamp: number, from: Offset = 0): OffsetAndTimestamp | undefined {
     this.#assertUsable();
-    const log = this.#searchable();
-    return this.#attempt('reading', () => findOffsetByTimestamp(log, timestamp, from));
+    return this.#attempt('reading', () => findOffsetByTimestamp(this.#view(), timestamp, from));
   }
 
   /**
@@ -302,10 +301,10 @@ export class Log implements LogFolderListener {
    */
   segmentOffsets(timestamp: number): readonly Offset[] {
     this.#assertUsable();
-    return findSegmentOffsets(this.#searchable(), timestamp, this.#context.clock.wallMs());
+    return findSegmentOffsets(this.#view(), timestamp, this.#context.clock.wallMs());
   }
 
-  #searchable(): SearchableLog {
+  #view(): SearchableLog {
     const { segments, startOffset, endOffset, settings } = this;
     return { segments, epochs: this.#epochs, startOffset, endOffset, settings };
   }
@@ -399,7 +398,7 @@ export class Log implements LogFolderListener {
 
   updateSettings(settings: LogSettings): void {
     this.#settings = settings;
-    if (!this.#isClosed && this.failure === undefined) this.#flusher.flushIfDue(settings);
+    if (!this.isClosed && this.failure === undefined) this.#flusher.flushIfDue(settings);
   }
 
   /** For DescribeProducers. */
@@ -438,7 +437,8 @@ export class Log implements LogFolderListener {
 
   /** Writes and flushes everything, so that the next start can trust it, then closes the files. */
   async close(syncAll?: SyncAll): Promise<void> {
-    if (this.#isClosed) return;
+    if (this.#state === 'closed') return;
+    this.#state = 'closing';
     try {
       if (this.failure !== undefined) return;
       this.#attempt('closing', () => {
@@ -455,8 +455,8 @@ export class Log implements LogFolderListener {
 
   /** Closes the files at once. Nothing is read or written any more. */
   closeWithoutFlush(): void {
-    if (this.#isClosed) return;
-    this.#isClosed = true;
+    if (this.#state === 'closed') return;
+    this.#state = 'closed';
     this.folder.removeListener(this);
     this.#flusher.stop();
     this.segments.close();
@@ -587,7 +587,7 @@ export class Log implements LogFolderListener {
 
   #assertUsable(): void {
     if (this.folder.failure !== undefined) throw this.folder.failure;
-    if (this.#isClosed) throw new StorageError(`${this.path} is closed`);
+    if (this.isClosed) throw new StorageError(`${this.path} is closed`);
   }
 
   #attempt<T>(action: string, work: () => T): T {

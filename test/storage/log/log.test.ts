@@ -518,6 +518,14 @@ test('a closed log throws on every call and has no open files', async () => {
   expect(disk.openHandles).toBe(0);
 });
 
+test('a log that is closing accepts no records, because the last flush would miss them', async () => {
+  const { fixture, log } = logOf(1);
+  const closed = log.close();
+  expect(() => log.appendAsLeader(batchOf(2), 0, 'client')).toThrow(StorageError);
+  await fixture.done(closed);
+  expect(log.flushedEndOffset).toBe(log.endOffset);
+});
+
 test('a log keeps its topic id and producer state after a clean shutdown', async () => {
   const fixture = new StorageFixture();
   const log = fixture.create(SMALL);
