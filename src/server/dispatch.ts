@@ -8,7 +8,9 @@ import type { MonotonicMs } from '../base/times';
 import { crash } from '../platform/crash';
 import type { AnyApi, ApiListener } from '../protocol/api';
 import { ApiVersions } from '../protocol/apis/api-versions';
+import { Envelope } from '../protocol/apis/envelope';
 import { SaslAuthenticate } from '../protocol/apis/sasl-authenticate';
+import { DEFAULT_MAX_ITEMS } from '../protocol/codec/budget';
 import { decodeRequest } from '../protocol/codec/codec';
 import { Reader } from '../protocol/codec/reader';
 import { Writer } from '../protocol/codec/writer';
@@ -77,6 +79,8 @@ export class Dispatcher {
     const decode = isLoggingIn ? decodeRequest : decodeWithinBudget;
     const reader = this.#reader.reset(buffer, start, end).limit(maxItems);
     const { api, requestApiVersion, correlationId, clientId } = readRequestHeader(reader);
+    // An Envelope must hold any request within the budget, or a client could get it refused.
+    if (api === Envelope && !isLoggingIn) reader.limit(2 * Math.max(maxItems, DEFAULT_MAX_ITEMS));
     const isAllowed = authenticator?.allows(api) ?? true;
     const handler = this.registry.find(api.key, listenerType);
     if (handler === undefined) {

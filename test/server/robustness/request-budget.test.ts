@@ -3,6 +3,7 @@
  * still work. `npm run fuzz` checks the same for every API and version.
  */
 import type { AnyApi, RequestDraft, ResponseOf } from '../../../src/protocol/api';
+import { AlterUserScramCredentials } from '../../../src/protocol/apis/alter-user-scram-credentials';
 import { AssignReplicasToDirs } from '../../../src/protocol/apis/assign-replicas-to-dirs';
 import { CreateTopics } from '../../../src/protocol/apis/create-topics';
 import { DeleteTopics } from '../../../src/protocol/apis/delete-topics';
@@ -17,6 +18,7 @@ import { Metadata } from '../../../src/protocol/apis/metadata';
 import { OffsetCommit } from '../../../src/protocol/apis/offset-commit';
 import { OffsetFetch } from '../../../src/protocol/apis/offset-fetch';
 import { Produce } from '../../../src/protocol/apis/produce';
+import { DEFAULT_MAX_ITEMS, maxBytesFor } from '../../../src/protocol/codec/budget';
 import { Errors } from '../../../src/protocol/errors';
 import { buildBatch } from '../../../src/protocol/records/builder';
 import { encodeAddress, encodePrincipal } from '../../../src/server/forwarding/envelope';
@@ -148,6 +150,20 @@ test('a request in an Envelope has the same limit, but the connection of the bro
     errorCode: Errors.INVALID_REQUEST,
   });
   expect(warnings()).toMatchObject([{ fix: NAMES_THE_SETTING }]);
+});
+
+test('a request that just fits the budget also fits into an Envelope', async () => {
+  const { ask, warnings } = await start();
+  const saltedPassword = Buffer.alloc(maxBytesFor(DEFAULT_MAX_ITEMS) - 32);
+  const user = { name: 'a', mechanism: 0, iterations: 0, salt: Buffer.alloc(0), saltedPassword };
+  const request = { deletions: [], upsertions: [user] };
+  const envelope = {
+    requestData: requestBytes(AlterUserScramCredentials, 0, request).subarray(4),
+    requestPrincipal: encodePrincipal({ type: 'User', name: 'alice' }),
+    clientHostAddress: encodeAddress('127.0.0.1'),
+  };
+  expect(await ask(Envelope, 0, envelope, 9093)).toMatchObject({ errorCode: Errors.NONE });
+  expect(warnings()).toEqual([]);
 });
 
 test('a request that changes too many resources gets POLICY_VIOLATION and changes nothing', async () => {
