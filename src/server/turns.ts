@@ -59,9 +59,15 @@ function runTurn<Item, Result>(
   const end = Math.min(items.length, results.length + ITEMS_PER_TURN);
   // Most requests have one item, and need no clock.
   const untilMs = items.length > 1 ? clock.monotonicMs() + MAX_TURN_MS : 0;
-  while (results.length < end) {
-    results.push(each(items[results.length] as Item));
-    if (results.length < end && clock.monotonicMs() >= untilMs) break;
+  try {
+    while (results.length < end) {
+      results.push(each(items[results.length] as Item));
+      if (results.length < end && clock.monotonicMs() >= untilMs) break;
+    }
+  } catch (error) {
+    // The caller gets this error. If an earlier item fails too, that must not end the process.
+    void Promise.allSettled(results);
+    throw error;
   }
   return results.length === items.length;
 }

@@ -52,3 +52,20 @@ test.each([0, 1500])('the failure of item %i rejects the result', async (failing
   };
   await expect(mapInTurns(numbers(3000), testClock(), each)).rejects.toThrow('failed');
 });
+
+test.each([0, 1500])(
+  'if the item after %i throws, earlier failures are handled too',
+  async (at) => {
+    const earlier = Promise.reject(new Error('earlier'));
+    earlier.catch(() => undefined);
+    const then = jest.spyOn(earlier, 'then');
+    const each = (item: number) => {
+      if (item === at + 1) throw new Error('failed');
+      return item === at ? earlier : item;
+    };
+    await expect(async () => mapInTurns(numbers(3000), testClock(), each)).rejects.toThrow(
+      'failed',
+    );
+    expect(then).toHaveBeenCalledWith(expect.anything(), expect.any(Function));
+  },
+);
