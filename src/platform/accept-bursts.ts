@@ -10,8 +10,11 @@ const { setImmediate } = timers;
 /** After either limit the established connections get a turn, so a flood cannot starve them. */
 export const MAX_BURST_CONNECTIONS = 128;
 const MAX_BURST_CPU_MS = 50;
-/** The TLS handshakes of a burst run in one turn after it, and each takes up to 5 ms. */
-export const TLS_CONNECTION_WEIGHT = 5;
+/**
+ * The TLS handshakes of a burst run in one turn after it, and each takes up to 5 ms. With even
+ * smaller bursts, 100 new clients need more than 10 round trips of an old one to log in.
+ */
+export const TLS_CONNECTION_WEIGHT = 2;
 
 export class AcceptBursts {
   /** True from an accepted connection until the first turn without one, or until a limit. */

@@ -136,5 +136,5 @@ test('many new connections start their handshakes over several turns', async () 
   });
   for (let count = 0; count < 100; count++) connectPlain();
   await eventually(() => perTurn.reduce((sum, count) => sum + count, 0) === 100);
-  expect(Math.max(...perTurn)).toBeLessThanOrEqual(30);
+  expect(Math.max(...perTurn)).toBeLessThanOrEqual(64);
 });
