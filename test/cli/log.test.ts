@@ -1,5 +1,5 @@
 /** `ottla log dump` and `ottla log verify`, on a folder that a broker wrote, and with damage. */
-import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { Kafka, logLevel, Partitioners } from 'kafkajs';
 import { TopicClient } from '../../compat-tests/support/topic-client';
 import { dumpFile } from '../../src/cli/log/dump';
@@ -232,3 +232,9 @@ test('the commands exit with 0, with 1 for damage, and with 2 for a wrong name',
     expect(dumped.stdout).toMatch(/^OFFSET .* VALUE\n0 .* k0 .* text\\x1b$/m);
   });
 }, 60_000);
+
+test('verify finds a partition whose folder has a suffix, as on Windows and macOS', () => {
+  cpSync(place.path('clean'), place.path('suffix'), { recursive: true });
+  renameSync(place.path('suffix/orders-0'), place.path('suffix/orders-0+1'));
+  expect(verify(place.path('suffix')).problems).toEqual([]);
+});

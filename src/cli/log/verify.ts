@@ -88,9 +88,13 @@ class FolderCheck {
     if (names.delete(METADATA_FOLDER)) this.checkPartition(METADATA_FOLDER);
     for (const name of names) this.checkPartition(name);
     if (!this.#isClean) return;
+    // A folder's name can have a suffix, as in `Orders-0+1`.
+    const found = new Set(
+      [...names].flatMap((name) => parsePartitionFolder(name) ?? []).map(checkpointKey),
+    );
     for (const key of this.#checkpoints.get(RECOVERY_POINT_FILE)?.keys() ?? []) {
-      const name = key.replace(' ', '-');
-      if (!names.has(name)) findings.add(join(path, name), "the partition's folder is missing");
+      if (found.has(key)) continue;
+      findings.add(join(path, key.replace(' ', '-')), "the partition's folder is missing");
     }
   }
 
