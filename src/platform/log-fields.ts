@@ -3,6 +3,7 @@
  * be huge, or contain characters that forge another line or control the operator's terminal.
  */
 import { types } from 'node:util';
+import { OperatorError } from '../base/operator-error';
 import type { LogFields } from './platform';
 
 const MAX_TEXT_LENGTH = 1_000;
@@ -61,6 +62,8 @@ class Line {
     if (ArrayBuffer.isView(value)) return `${value.byteLength} bytes`;
     if (depth >= MAX_DEPTH) return '…';
     if (Array.isArray(value)) return this.#array(value, depth + 1);
+    // Its message says what to do. A stack would hide that, and look like a bug.
+    if (value instanceof OperatorError) return this.#text(value.message, MAX_TEXT_LENGTH);
     if (types.isNativeError(value)) return this.#error(value, depth + 1);
     return this.object(value, depth + 1);
   }

@@ -406,7 +406,6 @@ export class RaftClient<R> {
     this.#failure = error;
     this.#timer?.timer.cancel();
     this.#transferred?.();
-    platform.log.error('metadata log failed', { error });
     this.#pendingRequests.close('KAFKA_STORAGE_ERROR');
     platform.clock.nextTurn(() => this.#listener.fail(error));
   }

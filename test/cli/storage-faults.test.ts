@@ -46,6 +46,8 @@ async function expectExit(exitCode: number, message: RegExp): Promise<void> {
   await server.ended;
   expect(server.stderr.trimEnd().split('\n').at(-1)).toMatch(message);
   expect(server.exitCode).toBe(exitCode);
+  // The operator can fix this, so nothing may look like a bug.
+  expect(server.stderr).not.toContain('"stack"');
 }
 
 test('without its data folder, a broker exits with 1', async () => {
@@ -81,6 +83,7 @@ test('a broker does not start while one of its disks is not mounted', async () =
   mkdirSync(place.path('second'));
   spawn('-n 1024', flags);
   await expectExit(2, /^ottla: A log folder is missing: both-1 .*ottla\.lost\.log\.dirs=/);
+  expect(server.stderr.trimEnd().split('\n')).toHaveLength(1);
   rmdirSync(place.path('second'));
   renameSync(place.path('disk'), place.path('second'));
   await start('-n 1024', flags);

@@ -1,4 +1,5 @@
 import { Writable } from 'node:stream';
+import { OperatorError } from '../../src/base/operator-error';
 import {
   createLogger,
   type LogDestination,
@@ -42,6 +43,13 @@ test('an error field keeps its message and stack', () => {
     message: 'why',
     stack: expect.stringContaining('logger.test.ts'),
   });
+});
+
+test('an error that the operator can fix is logged once, without a stack', () => {
+  const destination = new Lines();
+  const error = new OperatorError('The disk is full: make room.', { cause: new Error('full') });
+  nodeLogger({ level: 'warn', isPretty: false, destination }).error('It broke', { error });
+  expect(JSON.parse(destination.written[0] as string).error).toBe('The disk is full: make room.');
 });
 
 test('on a terminal, a log line is one line of text', () => {
