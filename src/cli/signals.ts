@@ -53,6 +53,14 @@ export function stopOnSignals(): Signals {
   };
 }
 
+/** For `--stop-at-eof`. On Windows, a program has no signal that stops another one cleanly. */
+export function stopAtEof(running: Pick<Signals, 'stop'>): void {
+  const { stdin } = process;
+  stdin.on('end', () => running.stop()).resume();
+  // An open standard input must not keep the process alive after a failed start.
+  if ('unref' in stdin) stdin.unref();
+}
+
 async function stop(broker: Pick<KafkaNode, 'stop'>): Promise<void> {
   let toldAtMs = Date.now();
   try {

@@ -103,14 +103,15 @@ export class Supervisor {
       this.#kill();
       process.exit(exitCode);
     }
-    this.#stop();
-    if (this.#nodes.size === 0) process.exit(0);
+    this.stop();
   }
 
-  /** Sends no SIGTERM, because on Windows that would end the nodes like a crash. */
-  #stop(): void {
+  /** Stops the nodes and then exits. It sends no SIGTERM, because on Windows that is a crash. */
+  stop(): void {
+    if (this.#isStopping) return;
     this.#isStopping = true;
     for (const { child } of this.#nodes.values()) child.stdin?.end();
+    if (this.#nodes.size === 0) process.exit(0);
   }
 
   #kill(): void {

@@ -58,6 +58,13 @@ describe('ottla cluster', () => {
     }
   });
 
+  test('stops cleanly at the end of its standard input with --stop-at-eof', async () => {
+    const args = ['--port', '0', '--nodes', '1', '--data', 'c', '--stop-at-eof'];
+    // `run` closes the standard input at once.
+    expect(await place.run('cluster', ...args)).toMatchObject({ exitCode: 0, stderr: '' });
+    expect(existsSync(place.path('c/node-1/.kafka_cleanshutdown'))).toBe(true);
+  });
+
   test('restarts the cluster in an existing folder', async () => {
     const first = await place.cluster('--port', '0', '--json', '--nodes', '1');
     const { clusterId, bootstrapServers } = readyOf(first);

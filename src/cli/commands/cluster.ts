@@ -14,6 +14,7 @@ import { nodePlatform } from '../../platform/node';
 import type { Properties } from '../../settings/settings';
 import { ExitError, printLine, USAGE } from '../output';
 import { readProperties, writeProperties } from '../properties-file';
+import { stopAtEof } from '../signals';
 import { Supervisor } from '../supervisor';
 import { settingsOf, wholeNumber } from './start-options';
 
@@ -27,6 +28,7 @@ export interface ClusterOptions {
   readonly set?: readonly string[];
   readonly 'log-level'?: string;
   readonly json?: boolean;
+  readonly 'stop-at-eof'?: boolean;
 }
 
 export const CLUSTER_OPTIONS = {
@@ -44,6 +46,7 @@ export const CLUSTER_OPTIONS = {
   set: { type: 'string', array: true, describe: 'a setting, key=value; can be repeated' },
   'log-level': { type: 'string', describe: 'debug, info, warn, error or silent (warn)' },
   json: { type: 'boolean', describe: 'print the ready message as JSON' },
+  'stop-at-eof': { type: 'boolean', describe: 'stop cleanly when standard input ends' },
 } as const;
 
 const HOST = 'localhost';
@@ -67,6 +70,7 @@ export async function clusterCommand(options: ClusterOptions): Promise<void> {
   );
   const pids = await Promise.all(started);
   for (const line of readyLines(plan, pids, options.json === true)) printLine(line);
+  if (options['stop-at-eof'] === true) stopAtEof(supervisor);
 }
 
 /** The existing cluster in the folder, or a new one. */

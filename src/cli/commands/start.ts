@@ -15,7 +15,7 @@ import { advertisedAddresses, hostAndPort, type ListenerConfig } from '../../set
 import { Settings } from '../../settings/settings';
 import { type ClientFiles, clientAccess, writeClientFiles } from '../client-files';
 import { ExitError, printLine, reportCrash, USAGE } from '../output';
-import { type Signals, stopOnSignals } from '../signals';
+import { stopAtEof, stopOnSignals } from '../signals';
 import { nodeSetup } from '../start/properties';
 import { logLevelOf, type StartOptions } from './start-options';
 
@@ -93,13 +93,6 @@ async function holdingProcess(start: () => Promise<StartedNode>): Promise<Starte
     clearInterval(hold);
     throw error;
   }
-}
-
-function stopAtEof(signals: Signals): void {
-  const { stdin } = process;
-  stdin.on('end', () => signals.stop()).resume();
-  // An open standard input must not keep the process alive after a failed start.
-  if ('unref' in stdin) stdin.unref();
 }
 
 const clientListeners = ({ listeners }: StartedNode): readonly ListenerConfig[] =>
