@@ -2,7 +2,10 @@
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { errorMessage } from '../base/system-error';
 import type { Properties } from '../settings/settings';
+import { textOf } from '../settings/text-file';
 import { ExitError, USAGE } from './output';
+
+const PATH_SETTING = /\.(dirs?|location|paths)$/;
 
 export function readProperties(file: string): Properties {
   let text: string;
@@ -11,17 +14,25 @@ export function readProperties(file: string): Properties {
   } catch (error) {
     throw new ExitError(USAGE, `ottla: cannot read the properties file: ${errorMessage(error)}`);
   }
-  const { parse } = require('dot-properties') as typeof import('dot-properties');
-  return new Map(
-    Object.entries(parse(text)).map(([name, value]) => [name, String(value)] as const),
-  );
+  const { Pair, parseLines } = require('dot-properties') as typeof import('dot-properties');
+  const properties = new Map<string, string>();
+  for (const line of parseLines(text, true)) {
+    if (!(line instanceof Pair)) continue;
+    if (PATH_SETTING.test(line.key) && hasSingleBackslash(text.slice(...line.range.slice(2)))) {
+      throw new ExitError(
+        USAGE,
+        `ottla: ${line.key} in ${file} has a single backslash, which is an escape in a ` +
+          'properties file. Write the path as C:/kafka/data or C:\\\\kafka\\\\data.',
+      );
+    }
+    properties.set(line.key, line.value);
+  }
+  return properties;
 }
 
-/** Editors on Windows start a file with a byte order mark, and PowerShell's `>` writes UTF-16. */
-function textOf(bytes: Buffer): string {
-  const isUtf16 = bytes[0] === 0xff && bytes[1] === 0xfe;
-  return bytes.toString(isUtf16 ? 'utf16le' : 'utf8').replace(/^\ufeff/, '');
-}
+/** Java reads `C:\kafka\data` as `C:kafkadata`, and the data would silently go to that folder. */
+const hasSingleBackslash = (written: string): boolean =>
+  /\\[\p{L}\p{N}._]/u.test(written.replace(/\\(\\|u[0-9a-fA-F]{4})/g, '/'));
 
 /** Settings can contain passwords, so the file is private. */
 export function writeProperties(file: string, properties: Properties): void {

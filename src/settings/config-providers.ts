@@ -11,6 +11,7 @@ import { errorMessage } from '../base/system-error';
 import { allowedFile, existingPath, type NamedFiles } from './allowed-paths';
 import { findBrokerSetting } from './broker-synonyms';
 import { isSettingProblem, parseSetting, readList } from './definition';
+import { textOf } from './text-file';
 
 type Properties = ReadonlyMap<string, string>;
 
@@ -208,6 +209,6 @@ function textReader(allowedPaths: string | undefined, files: NamedFiles): (path:
   return (path) => {
     const file = allowed.length === 0 ? path : allowedFile(path, allowed, files);
     if (file === undefined) throw new Error('there is no such file inside allowed.paths');
-    return files.readFile(file).toString();
+    return textOf(files.readFile(file));
   };
 }

@@ -24,6 +24,26 @@ describe('a properties file', () => {
     });
   });
 
+  test.each([
+    'log.dirs=C:\\kafka\\data',
+    'log.dirs=C:/a,D:\\temp',
+    'log.dir=.\\data',
+    'metadata.log.dir=C:\\users\\me',
+    'log.dirs=\\\\server\\share',
+    'listener.name.ssl.ssl.keystore.location=C:\\Übung',
+    'ottla.dynamic.allowed.paths=C:\\2024',
+  ])('is refused if a path would lose its backslashes: %s', (line) => {
+    place.write('file', `node.id=1\n${line}\n`);
+    expect(() => readProperties(place.path('file'))).toThrow(
+      `${line.split('=')[0]} in ${place.path('file')} has a single backslash`,
+    );
+  });
+
+  test('can have the escapes that Java writes, and any escape outside of paths', () => {
+    place.write('file', 'log.dirs=C\\:\\\\Zo\\u00EB\\ a\nssl.keystore.key=a\\nb\n');
+    expect([...readProperties(place.path('file')).values()]).toEqual(['C:\\Zoë a', 'a\nb']);
+  });
+
   test('keeps the paths of Windows that ottla writes into it', () => {
     const properties = new Map([['log.dirs', 'C:\\users\\Zoë\\new folder\\,\\\\server\\temp\\']]);
     writeProperties(place.path('file'), properties);

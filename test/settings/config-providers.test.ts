@@ -1,5 +1,5 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are Kafka's placeholders
-import { mkdirSync, symlinkSync } from 'node:fs';
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { clientOf } from '../../src/cli/admin/run';
 import { clientAccess } from '../../src/cli/client-files';
 import { nodeSetup } from '../../src/cli/start/properties';
@@ -14,6 +14,8 @@ beforeAll(() => {
   for (const folder of ['allowed', 'allowed-not']) mkdirSync(place.path(folder));
   place.write('allowed/secrets.properties', 'admin=hunter2\nwith\\:colon=${env:PASSWORD}');
   place.write('allowed/admin', 'hunter2\n');
+  place.write('allowed/notepad', '\ufeffadmin=hunter2\r\n');
+  writeFileSync(place.path('allowed/powershell'), '\ufeffhunter2', 'utf16le');
   place.write('allowed-not/admin', 'admin=hunter2');
   symlinkSync(place.path('allowed-not/admin'), place.path('allowed/out'));
   symlinkSync(place.path('allowed/admin'), place.path('allowed/in'));
@@ -53,6 +55,8 @@ test.each([
   ['${file:@/allowed/secrets.properties:admin}', 'hunter2'],
   ['${file:@/allowed/secrets.properties:with:colon}', '${env:PASSWORD}'],
   ['${dir:@/allowed:admin}', 'hunter2\n'],
+  ['${file:@/allowed/notepad:admin}', 'hunter2'],
+  ['${dir:@/allowed:powershell}', 'hunter2'],
   ['${dir:@/allowed:in}', 'hunter2\n'],
   ['$1 ${name} {a:b}', '$1 ${name} {a:b}'],
   ['user_a="p${w" user_b="x:y}"', 'user_a="p${w" user_b="x:y}"'],
