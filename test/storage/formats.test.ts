@@ -170,6 +170,7 @@ test('log settings are read from topic settings', () => {
     flushMessages: Number.POSITIVE_INFINITY,
     flushMs: Number.POSITIVE_INFINITY,
     fileDeleteDelayMs: 60_000,
+    maxRecordBytes: 2_147_483_639,
   };
   expect(logSettings(topicSettings())).toEqual(defaults);
   const texts: Record<string, string> = {
