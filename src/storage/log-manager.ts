@@ -148,6 +148,8 @@ export class LogManager {
   /** From the last clean shutdown. Undefined if there was none, or if records may be missing. */
   get previousBrokerEpoch(): BrokerEpoch | undefined {
     if (this.#locked.some(({ checkpoints }) => checkpoints.hasVanished())) return undefined;
+    // A folder that waits for `addFolder` is empty. It may replace a disk that was lost.
+    if (this.#locked.length < this.#options.folders.length) return undefined;
     const [first, ...others] = this.#locked.map(({ brokerEpoch }) => brokerEpoch);
     return others.every((epoch) => epoch === first) ? first : undefined;
   }

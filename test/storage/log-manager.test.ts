@@ -196,6 +196,15 @@ test('a shutdown does not count as clean if the folder of a log has vanished sin
   expect((await host.open('/d')).previousBrokerEpoch).toBeUndefined();
 });
 
+test('a shutdown does not count as clean if a folder is empty now, because it lost records', async () => {
+  const host = await new Host().format('/d', '/e');
+  await host.close(await host.open('/d', '/e'), 17);
+  const logs = host.logs(['/d', '/e']);
+  logs.lock(['/e']);
+  await host.world.outcome(logs.open());
+  expect(logs.previousBrokerEpoch).toBeUndefined();
+});
+
 test('if one folder is in use, no other stays locked', async () => {
   const host = await new Host().format('/d', '/e');
   await host.open('/e');
