@@ -1,7 +1,5 @@
 /** Validation of topic names. */
-
-/** Log folders contain the topic name, and most file systems limit names to 255 characters. */
-const LONGEST_NAME = 249;
+import { MAX_TOPIC_LENGTH } from '../base/ids';
 
 /** Kafka's error message for an invalid topic name; `undefined` if the name is valid. */
 export function topicNameError(name: string): string | undefined {
@@ -12,8 +10,8 @@ export function topicNameError(name: string): string | undefined {
 function problemOf(name: string): string | undefined {
   if (name === '') return 'the empty string is not allowed';
   if (name === '.' || name === '..') return `'${name}' is not allowed`;
-  if (name.length > LONGEST_NAME) {
-    return `the length of '${name}' is longer than the max allowed length ${LONGEST_NAME}`;
+  if (name.length > MAX_TOPIC_LENGTH) {
+    return `the length of '${name}' is longer than the max allowed length ${MAX_TOPIC_LENGTH}`;
   }
   if (!/^[a-zA-Z0-9._-]+$/.test(name)) {
     return (

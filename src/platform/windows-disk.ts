@@ -3,6 +3,7 @@
  * folder that contains an open file, and to replace an open file. It may keep the name of a removed
  * file until that is closed. Virus scanners and indexers also hold new files for a moment.
  */
+import { addTo } from '../base/add-to';
 import { invariant } from '../base/invariant';
 import { systemErrorCode } from '../base/system-error';
 import type { Disk, DiskFile } from './platform';
@@ -109,8 +110,7 @@ class Places {
   within(path: string): ReadonlyMap<string, readonly MovableFile[]> {
     const found = new Map<string, MovableFile[]>();
     for (const file of this.#below.get(path) ?? []) {
-      const place = this.#places.get(file) as string;
-      found.set(place, [...(found.get(place) ?? []), file]);
+      addTo(found, this.#places.get(file) as string, file);
     }
     return found;
   }

@@ -51,7 +51,7 @@ export class BufferPool {
   release(buffer: Buffer): void {
     this.#allocatedBytes -= buffer.length;
     invariant(this.#allocatedBytes >= 0, 'a buffer was released twice');
-    // See `keepRecords`.
+    // A large buffer stays as it is, because `keepRecords` does not copy records out of it.
     if (buffer.length > this.#largestKeptBytes) return;
     if (this.overwrites) buffer.fill(OVERWRITTEN);
     if (this.#freeBytes + buffer.length > KEPT_BYTES) return;

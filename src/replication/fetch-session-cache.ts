@@ -7,7 +7,7 @@
  * A partition that had no news is idle: it is not read again before it changes. (Reading 3,000 idle
  * partitions for each fetch of a follower took 60 ms.)
  */
-import { type LeaderEpoch, type Offset, type Uuid, ZERO_UUID } from '../base/ids';
+import { type LeaderEpoch, MAX_TOPIC_LENGTH, type Offset, type Uuid, ZERO_UUID } from '../base/ids';
 import type { MonotonicMs } from '../base/times';
 import type { Random } from '../platform/platform';
 import { Errors } from '../protocol/errors';
@@ -366,12 +366,9 @@ export class FetchSessionCache {
   }
 }
 
-/** No topic has a longer name. */
-const LONGEST_TOPIC = 249;
-
-/** Otherwise requests could pile up long keys in a session, which are slow to look up. */
+/** A session keeps no impossible names, because many long keys are slow to look up. */
 const canRemember = ({ partitions }: FetchSessionRequest): boolean =>
-  partitions.every(({ topic }) => topic.length <= LONGEST_TOPIC);
+  partitions.every(({ topic }) => topic.length <= MAX_TOPIC_LENGTH);
 
 const failed = (errorCode: number): FetchContext => ({ kind: 'error', errorCode });
 

@@ -133,7 +133,7 @@ export class ReplicaManager {
   close(): void {
     this.#isClosed = true;
     this.#toOpen.clear();
-    // The next start would keep them as stray logs.
+    // The next start would keep these logs as strays, and never free their space.
     this.#toDelete.runAll();
     this.#isrTimer?.cancel();
     this.#openTimer?.cancel();

@@ -4,10 +4,10 @@
  * partition continues with the copy.
  */
 import type { NodeId, Uuid } from '../base/ids';
+import { nextTurn } from '../base/next-turn';
 import { directoryOf } from '../metadata/image/topics';
 import { crash } from '../platform/crash';
 import type { Clock, Logger } from '../platform/platform';
-import { nextTurn } from '../storage/background-tasks';
 import { CorruptLogError, isTooManyOpenFiles, StorageError } from '../storage/errors';
 import { TOO_MANY_OPEN_FILES_RETRY_MS } from '../storage/files/sync';
 import type { LogFolder } from '../storage/folder/log-folder';

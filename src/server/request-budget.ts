@@ -4,6 +4,7 @@
  */
 
 import type * as Crypto from 'node:crypto';
+import { nextTurn } from '../base/next-turn';
 import { isPromise } from '../base/when-ready';
 import type { AnyApi } from '../protocol/api';
 import { Fetch } from '../protocol/apis/fetch';
@@ -18,7 +19,6 @@ import { CloseConnection } from './close-connection';
 import type { RequestContext } from './context';
 import { EncodedResponse } from './forwarding/encoded-response';
 import type { Services } from './services';
-import { nextTurn } from './turns';
 
 /** A response may be this many times as large as the names and values of a request. */
 const RESPONSE_FACTOR = 3;

@@ -1,4 +1,5 @@
 /** Spreads the work for a large request over several turns, so that other clients get theirs. */
+import { nextTurn } from '../base/next-turn';
 import { isPromise, whenReady } from '../base/when-ready';
 import type { Clock } from '../platform/platform';
 
@@ -7,9 +8,6 @@ type TurnClock = Pick<Clock, 'monotonicMs' | 'nextTurn'>;
 /** The count also covers work that the clock does not see, because it runs in promises. */
 const ITEMS_PER_TURN = 1000;
 const MAX_TURN_MS = 10;
-
-export const nextTurn = (clock: TurnClock): Promise<void> =>
-  new Promise((resolve) => clock.nextTurn(resolve));
 
 /**
  * Like `Promise.all(items.map(each))`, but with at most 1,000 items or 10 ms per turn. There is no

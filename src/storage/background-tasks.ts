@@ -1,4 +1,5 @@
 /** Tasks that run regularly for all logs: checkpoints, retention, and expiration of producers. */
+import { nextTurn } from '../base/next-turn';
 import { crash, crashOnBug } from '../platform/crash';
 import type { Clock, Timer } from '../platform/platform';
 import type { StorageContext } from './context';
@@ -198,12 +199,6 @@ export class BackgroundTasks {
     }
   }
 }
-
-/** Lets the broker handle requests before it continues with a long task. */
-export const nextTurn = (clock: Clock): Promise<void> =>
-  new Promise((resolve) => {
-    clock.nextTurn(resolve);
-  });
 
 function addEntry(entries: CheckpointEntry[], file: CheckpointFile, log: Log): void {
   const { topic, partition } = log;

@@ -5,11 +5,11 @@
  */
 import type { BrokerEpoch, TopicPartition, Uuid } from '../base/ids';
 import { invariant } from '../base/invariant';
+import { nextTurn } from '../base/next-turn';
 import {
   type BackgroundTaskIntervals,
   BackgroundTasks,
   CHECKPOINT_FILES,
-  nextTurn,
 } from './background-tasks';
 import { type CleanerOptions, LogCleaner } from './cleaner/log-cleaner';
 import { StorageContext, type StoragePlatform } from './context';

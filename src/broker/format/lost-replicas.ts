@@ -2,6 +2,7 @@
  * Finds replicas that the metadata assigns to this node, but whose logs are not on its disks. The
  * node would create them again without records, and acknowledge new records from offset 0.
  */
+import { addTo } from '../../base/add-to';
 import type { NodeId, Uuid } from '../../base/ids';
 import { OperatorError } from '../../base/operator-error';
 import type { MetadataImage } from '../../metadata/image/image';
@@ -73,9 +74,7 @@ function findLosses(
       // A log in another folder can be outdated, so it does not make up for the assigned folder.
       const missing = isAssigned ? (isPresent(assigned) ? undefined : assigned) : suspect;
       if (missing !== undefined && (isAssigned || found.length === 0)) {
-        const names = losses.folders.get(missing) ?? [];
-        losses.folders.set(missing, names);
-        names.push(name);
+        addTo(losses.folders, missing, name);
       }
       if (found.length > 1 && found.every(({ folder }) => folder.directoryId !== assigned)) {
         throw new OperatorError(

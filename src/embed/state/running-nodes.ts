@@ -1,10 +1,11 @@
 /** The running nodes as one whole: their partitions and coordinators, and waiting for them. */
+
+import { nextTurn } from '../../base/next-turn';
 import type { KafkaNode } from '../../broker/node';
 import type { MetadataImage } from '../../metadata/image/image';
 import type { MetadataRecord } from '../../metadata/records/metadata-record';
 import type { Clock } from '../../platform/platform';
 import type { Partition } from '../../replication/partition/partition';
-import { nextTurn } from '../../storage/background-tasks';
 import type { Log } from '../../storage/log/log';
 import { isEnding, type Transaction } from '../../transaction/transaction';
 import { TransactionUpdate } from '../../transaction/update';

@@ -1,10 +1,9 @@
 /** The topics that the members of a consumer group subscribe to, read from their metadata. */
+import { MAX_TOPIC_LENGTH } from '../../base/ids';
 import { DEFAULT_MAX_ITEMS } from '../../protocol/codec/budget';
 import { CONSUMER_PROTOCOL_TYPE } from '../../protocol/consumer-protocol';
 import { type ClassicGroup, metadataOf } from './group';
 
-/** Longer names belong to no topic. */
-const LONGEST_TOPIC_BYTES = 249;
 /** All versions of a subscription start with the version, the number of topics and the topics. */
 const COUNT_AT = 2;
 const TOPICS_AT = 6;
@@ -45,7 +44,7 @@ function addTopics(metadata: Buffer, count: number, topics: Set<string>): number
     at += 2;
     if (length < 0 || at + length > metadata.length) return undefined;
     // Valid names are ASCII, and latin1 is fast for invalid ones too.
-    if (length <= LONGEST_TOPIC_BYTES) topics.add(metadata.toString('latin1', at, at + length));
+    if (length <= MAX_TOPIC_LENGTH) topics.add(metadata.toString('latin1', at, at + length));
     at += length;
   }
   return at;

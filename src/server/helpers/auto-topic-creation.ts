@@ -13,7 +13,7 @@ import { isInternalTopic, OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from './internal-t
 /** How long to wait for a new topic to appear in this node's image. */
 const TOPIC_TIMEOUT_MS = 1_000;
 const TOPIC_CHECK_INTERVAL_MS = 10;
-/** For more topics, Metadata responds as Kafka does for all new ones, and the client asks again. */
+/** Metadata reports any further topics as unknown, so the client asks for them again. */
 const MAX_TOPICS_PER_REQUEST = 1000;
 /** In CreateTopics, this number lets the controller use its own setting (KIP-464). */
 const DEFAULT_OF_CONTROLLER = -1;

@@ -3,13 +3,13 @@
  * due, and runs a `Cleaning` for each of them, the dirtiest first.
  */
 import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../base/ids';
+import { nextTurn } from '../../base/next-turn';
 import { OperatorError } from '../../base/operator-error';
 import { coalesceCalls } from '../../platform/coalesce-calls';
 import { crash, crashOnBug } from '../../platform/crash';
 import type { Offload, Timer } from '../../platform/platform';
 import { WorkerLostError } from '../../platform/worker-lost-error';
 import type { Settings } from '../../settings/settings';
-import { nextTurn } from '../background-tasks';
 import type { StorageContext } from '../context';
 import { StorageError } from '../errors';
 import type { Log } from '../log/log';

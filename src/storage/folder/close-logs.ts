@@ -1,5 +1,5 @@
 /** Flushes and closes the logs of one folder when the broker stops. */
-import { nextTurn } from '../background-tasks';
+import { nextTurn } from '../../base/next-turn';
 import type { StorageContext } from '../context';
 import { ignoreStorageError } from '../errors';
 import type { Log } from '../log/log';

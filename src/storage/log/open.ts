@@ -1,6 +1,6 @@
 /** Opens an existing log or creates a new one. */
 import type { TopicPartition, Uuid } from '../../base/ids';
-import { nextTurn } from '../background-tasks';
+import { nextTurn } from '../../base/next-turn';
 import type { StorageContext } from '../context';
 import type { LogFolder } from '../folder/log-folder';
 import { type LoadStep, loadLog, newLogState } from '../recovery/recovery';

@@ -31,7 +31,7 @@ type Request = RequestOf<typeof ListOffsets>;
 type Partition = Request['topics'][number]['partitions'][number];
 type Found = ResponseDraft<typeof ListOffsets>['topics'][number]['partitions'][number];
 
-/** `response` lacks the offset and timestamp of a record in a large batch. */
+/** A search that reached a large batch. The worker thread finds the offset and the timestamp. */
 interface Unfinished {
   readonly response: Found;
   readonly unfinished: RecordSearch;

@@ -1,5 +1,6 @@
 /** CreateTopics 0–7: the active controller creates topics in `controller/requests/`. */
 import { METADATA_TOPIC } from '../../../base/ids';
+import { nextTurn } from '../../../base/next-turn';
 import { MAX_RECORDS_PER_REQUEST } from '../../../controller/rejections';
 import { splitDuplicates } from '../../../controller/requests/duplicates';
 import type { RequestOf, ResponseDraft } from '../../../protocol/api';
@@ -8,7 +9,6 @@ import { Errors } from '../../../protocol/errors';
 import { CLUSTER } from '../../../security/authorizer/operations';
 import { serve } from '../../handler';
 import type { Session } from '../../session';
-import { nextTurn } from '../../turns';
 
 type Topics = RequestOf<typeof CreateTopics>['topics'];
 type Result = ResponseDraft<typeof CreateTopics>['topics'][number];
