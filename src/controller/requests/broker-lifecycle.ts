@@ -69,8 +69,11 @@ export function registerBroker(
   }
   const epoch = now.nextOffset;
   // The previous broker epoch shows whether the broker was shut down cleanly. Brokers send it since
-  // version 3.
-  const wasClean = now.apiVersion >= 3 && (existing?.epoch ?? -2) === request.previousBrokerEpoch;
+  // version 3. A broker that returns without one of its log folders may have lost records too.
+  const wasClean =
+    now.apiVersion >= 3 &&
+    existing?.epoch === request.previousBrokerEpoch &&
+    existing.directories.every((directory) => request.logDirs.includes(directory));
   return {
     // First remove the previous incarnation of the broker from its ISRs, then register the new one.
     records: [

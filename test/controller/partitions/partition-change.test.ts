@@ -649,7 +649,8 @@ describe('AssignReplicasToDirs', () => {
     const previousBrokerEpoch = harness.image.broker(1)?.epoch ?? -1;
     harness.heartbeat(1, { wantFence: true, wantShutDown: true });
     harness.register(1, { features, logDirs: now, incarnationId: uuid(77), previousBrokerEpoch });
-    expect(harness.partition('t').elr).toEqual([1]);
+    // The broker can be elected before it has reported the new folder.
+    expect(harness.partition('t').elr).toEqual(elr);
     expect(assign(harness, uuid(3001))).toBe(0);
     expect(harness.partition('t')).toMatchObject({ isr: [2], elr, leader: 2 });
   });
