@@ -17,6 +17,7 @@ import { ClientMetricsManager } from '../server/telemetry/client-metrics-manager
 import { isCordoned } from '../settings/cordoned-folders';
 import type { ListenerConfig } from '../settings/listeners';
 import type { Settings } from '../settings/settings';
+import { ignoreStorageError } from '../storage/errors';
 import { type LogFolder, UNKNOWN_DIRECTORY_ID } from '../storage/folder/log-folder';
 import type { LogManager } from '../storage/log-manager';
 import type { ClientFactory } from './connections/client-factory';
@@ -125,8 +126,19 @@ export class BrokerRole {
   async start(): Promise<void> {
     await this.#lifecycle.register();
     this.#fetchers.start();
+    await this.#whenFoldersAreMarked();
     await this.#lifecycle.unfence();
     await this.#fetchProducerIds();
+  }
+
+  /**
+   * New folders get their checkpoints with the first image. These must be durable before the broker
+   * leads a partition, or a start after a crash would think that the disk was wiped.
+   */
+  async #whenFoldersAreMarked(): Promise<void> {
+    const { quorum, logs } = this.#options;
+    await new Promise<void>((resolve) => quorum.metadata.whenApplied(0, resolve));
+    for (const folder of logs.folders) await folder.checkpointsCleaned().catch(ignoreStorageError);
   }
 
   /** Resolves when other brokers lead this broker's partitions, or after `timeoutMs`. */

@@ -12,6 +12,7 @@ import type { MetadataImage } from '../metadata/image/image';
 import {
   DIRECTORY_UNASSIGNED,
   directoryOf,
+  isCompleteElsewhere,
   type PartitionRegistration,
   RESERVED_DIRECTORY_IDS,
   type Topic,
@@ -410,8 +411,11 @@ export class ReplicaManager {
     if (existing !== undefined) return existing.failure === undefined ? existing : undefined;
     const directoryId = directoryOf(registration, nodeId);
     const isAssigned = directoryId !== undefined && !RESERVED_DIRECTORY_IDS.has(directoryId);
-    // With an old metadata.version, the folder of a replica from an earlier run is unknown.
-    const mayExist = isAssigned || (this.#isFirstImage && directoryId !== DIRECTORY_UNASSIGNED);
+    // The folder of a replica from an earlier run is unknown with an old metadata.version. It is
+    // also unknown if the broker acknowledged records and crashed before it reported the folder.
+    const mayBeUnreported = logs.hasUnreadFolder && !isCompleteElsewhere(registration, nodeId);
+    const mayBeOld = directoryId !== DIRECTORY_UNASSIGNED || mayBeUnreported;
+    const mayExist = isAssigned || (this.#isFirstImage && mayBeOld);
     const folder = logs.folders.find((candidate) => candidate.directoryId === directoryId);
     const hasOfflineFolder = logs.folders.some((candidate) => candidate.isOffline);
     // The log may be in the offline folder. A second, empty log would lose its records.

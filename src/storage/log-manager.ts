@@ -15,7 +15,7 @@ import { type CleanerOptions, LogCleaner } from './cleaner/log-cleaner';
 import { StorageContext, type StoragePlatform } from './context';
 import { CorruptLogError, ignoreStorageError, StorageError } from './errors';
 import { deletedFolderName, futureFolderName } from './files/names';
-import { closeLogs } from './folder/close-logs';
+import { closeAllLogs } from './folder/close-logs';
 import { type FoundLog, LockedFolder } from './folder/locked-folder';
 import type { LogFolder } from './folder/log-folder';
 import {
@@ -76,6 +76,7 @@ export class LogManager {
   readonly #interruptedMoves: InterruptedMove[] = [];
   #locked: LockedFolder[] = [];
   #isOpen = false;
+  #hasUnreadFolder = false;
 
   constructor(platform: StoragePlatform, options: LogManagerOptions) {
     this.#options = options;
@@ -122,7 +123,7 @@ export class LogManager {
     const { folder } = locked;
     if (folder.failure !== undefined) this.#folderFailed(folder, folder.failure);
     folder.addListener({ folderFailed: (error) => this.#folderFailed(folder, error) });
-    if (this.#isOpen) this.#tasks.checkpointNow(RECOVERY_POINT_FILE);
+    if (this.#isOpen) this.#tasks.scheduleCleaning(locked);
   }
 
   /** Unlocks the folders. Call it only if they were not opened. */
@@ -138,6 +139,11 @@ export class LogManager {
 
   get folders(): readonly LogFolder[] {
     return this.#locked.map(({ folder }) => folder);
+  }
+
+  /** Whether a folder was offline after `open`. It can have logs that `get` does not know. */
+  get hasUnreadFolder(): boolean {
+    return this.#hasUnreadFolder;
   }
 
   /** The folders in `log.dirs`. */
@@ -166,7 +172,9 @@ export class LogManager {
         await locked.readCleanShutdownFile();
         locked.removeTemporaryFiles();
         const optionsOf = locked.readLogOptions(this.#options.settingsOf);
-        for (const log of locked.findLogs()) found.push({ locked, log, options: optionsOf(log) });
+        const logs = locked.findLogs();
+        if (logs.length === 0) locked.checkpoints.checkIfBlank();
+        for (const log of logs) found.push({ locked, log, options: optionsOf(log) });
       });
     }
     const state = { logsOpened: 0, logsTotal: found.length, bytesScanned: 0 };
@@ -200,6 +208,7 @@ export class LogManager {
       await this.#tasks.cleanCheckpoints(locked).catch(ignoreStorageError);
     }
     this.#assertAnyOnline();
+    this.#hasUnreadFolder = this.folders.some(({ isOffline }) => isOffline);
     this.#isOpen = true;
     this.#tasks.start();
   }
@@ -250,14 +259,23 @@ export class LogManager {
     return this.#logs.logsOf(partition, topicId);
   }
 
-  /** The folder that had records of the partition before this start, but has no log of it now. */
-  folderThatLost(partition: TopicPartition): LogFolder | undefined {
-    return this.#locked.find(({ checkpoints }) => checkpoints.hasVanished(partition))?.folder;
+  /**
+   * The folder that had records of a partition that has no log now. The `assigned` folder also
+   * counts if it is blank, because a disk can be formatted again with the same `directory.id`.
+   */
+  folderThatLost(partition: TopicPartition, assigned: Uuid | undefined): LogFolder | undefined {
+    const hasLost = ({ folder, checkpoints }: LockedFolder): boolean =>
+      checkpoints.hasVanished(partition) ||
+      (checkpoints.isBlank && folder.directoryId === assigned);
+    return this.#locked.find(hasLost)?.folder;
   }
 
-  /** The logs that have vanished were deleted or may be created again. */
+  /** Vanished logs were deleted or may be created again. Blank folders are in use from now on. */
   forgetLosses(): void {
-    for (const { checkpoints } of this.#locked) checkpoints.forgetVanished();
+    for (const locked of this.#locked) {
+      if (locked.checkpoints.isBlank) this.#tasks.scheduleCleaning(locked);
+      locked.checkpoints.forgetVanished();
+    }
   }
 
   /**
@@ -387,7 +405,12 @@ export class LogManager {
     this.checkFolders();
     await this.#stopTasks();
     try {
-      const unclean = await this.#closeLogs(progress);
+      const unclean = await closeAllLogs(
+        this.#context,
+        this.folders,
+        this.#logs.values(),
+        progress,
+      );
       for (const locked of this.#locked) {
         if (!this.#isOpen || unclean.has(locked.folder)) continue;
         await locked.folder
@@ -421,23 +444,6 @@ export class LogManager {
     this.#context.close();
     this.unlock();
     this.#isOpen = false;
-  }
-
-  /** Returns the folders with logs that could not be closed properly. */
-  async #closeLogs(
-    progress: (closed: number, total: number) => void,
-  ): Promise<ReadonlySet<LogFolder>> {
-    const unclean = new Set<LogFolder>();
-    const all = [...this.#logs.values()];
-    let closed = 0;
-    const onClosed = (): void => progress(++closed, all.length);
-    await Promise.all(
-      this.folders.map(async (folder) => {
-        const logs = all.filter((log) => log.folder === folder);
-        if (!(await closeLogs(this.#context, folder, logs, onClosed))) unclean.add(folder);
-      }),
-    );
-    return unclean;
   }
 
   #addOpened(log: Log, { isClean, recoveryPoint }: LogOptions): void {

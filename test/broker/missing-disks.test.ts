@@ -16,6 +16,7 @@ import {
 import { WholeNode } from '../server/support/whole-node';
 import { namesIn } from '../storage/support';
 import { BrokerCluster } from '../support/broker-cluster';
+import { startSoleNode } from '../support/sole-node';
 import { TestWorld } from '../support/world';
 
 type Properties = Record<string, string>;
@@ -241,6 +242,33 @@ test('the folder of an only replica must not be empty after a clean stop', async
   disk.removeFolder('/b/b-0');
   disk.makeFolder('/b/b-0');
   for (const _attempt of [1, 2]) expect(await refusal()).toContain(`${LOST}=b-0 `);
+});
+
+test('a disk that was formatted again with the same directory.id has lost its replicas', async () => {
+  const { disk, start, refusal } = await used();
+  unmount(disk, '/b');
+  // That is what `ottla cluster` and `ottla storage format --initial-controllers` do.
+  await rewrite(disk, '/b', {});
+  for (const _attempt of [1, 2]) expect(await refusal()).toContain(`${LOST}=b-0 `);
+  await stop(await start({ [LOST]: 'b-0' }));
+  expect(await produce(await start(), 'b')).toBe(0);
+});
+
+test.each([
+  ['belongs to a new node', false],
+  ['was added later', true],
+])('a broker is ready only when a new folder that %s is marked as used', async (_, isAdded) => {
+  const disk = isAdded ? (await used()).disk : memoryDisk();
+  const world = new TestWorld();
+  const platform = world.machine('one', disk);
+  const marker = '/c/recovery-point-offset-checkpoint';
+  const replace = disk.replace.bind(disk);
+  jest.spyOn(disk, 'replace').mockImplementation(async (path, bytes) => {
+    if (path === marker) await new Promise<void>((done) => platform.clock.setTimer(3000, done));
+    return replace(path, bytes);
+  });
+  await startSoleNode(world, platform, { ...TWO, 'log.dirs': '/a,/b,/c' });
+  expect(disk.exists(marker)).toBe(true);
 });
 
 /** Makes these operations fail in a folder. */

@@ -229,6 +229,40 @@ describe('a log folder that fails before the first metadata image', () => {
   });
 });
 
+describe('a replica in an unreadable folder, before the controller has learned its folder,', () => {
+  const setUp = async () => {
+    const broker = await TwoFolders.start();
+    await broker.publish(created(NEW, DIRECTORY_UNASSIGNED));
+    expect(broker.append()).toMatchObject({ kind: 'appended' });
+    expect(broker.partition.log?.path).toBe('/a/t-0');
+    const { disk } = broker.machine;
+    const list = disk.list.bind(disk);
+    disk.list = (path) => {
+      if (path === '/a') throw diskError('EIO', 'scandir', path);
+      return list(path);
+    };
+    await broker.restart();
+    return broker;
+  };
+
+  test('does not start empty in the other folder', async () => {
+    const broker = await setUp();
+    await broker.publish(created(NEW, DIRECTORY_UNASSIGNED));
+    expect(broker.partition.checkLeaderEpoch(LEADING)).toBe(Errors.KAFKA_STORAGE_ERROR);
+  });
+
+  test('uses the other folder if another broker has the records', async () => {
+    const broker = await setUp();
+    const change = { topicId: NEW, partitionId: 0, replicas: [SELF, 2], isr: [2], leader: 2 };
+    const directories = [DIRECTORY_UNASSIGNED, DIRECTORY_UNASSIGNED];
+    await broker.publish([
+      ...created(NEW, DIRECTORY_UNASSIGNED),
+      metadataRecord('PartitionChangeRecord', 1, { ...change, directories }),
+    ]);
+    expect(broker.partition.log?.path).toBe('/b/t-0');
+  });
+});
+
 test('if a stray log cannot be set aside, its folder goes offline and the node keeps running', async () => {
   const disk = memoryDisk();
   const broker = await TwoFolders.start(disk);

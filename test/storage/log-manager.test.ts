@@ -108,6 +108,8 @@ describe('a folder with many logs', () => {
     const host = await new Host().format('/d');
     Object.assign(host.disk, { syncFileSystem });
     const logs = await host.open('/d');
+    logs.forgetLosses();
+    await host.world.settle();
     for (const partition of range(0, 130))
       fill(logs.create({ topic: 't', partition }, TOPIC_ID), 1);
     const syncsOfLogs = () => host.disk.synced.splice(0).filter((path) => path.startsWith('/d/t-'));

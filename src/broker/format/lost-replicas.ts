@@ -6,7 +6,11 @@ import { addTo } from '../../base/add-to';
 import type { NodeId, Uuid } from '../../base/ids';
 import { OperatorError } from '../../base/operator-error';
 import type { MetadataImage } from '../../metadata/image/image';
-import { directoryOf, RESERVED_DIRECTORY_IDS } from '../../metadata/image/topics';
+import {
+  directoryOf,
+  isCompleteElsewhere,
+  RESERVED_DIRECTORY_IDS,
+} from '../../metadata/image/topics';
 import type { Logger } from '../../platform/platform';
 import type { Settings } from '../../settings/settings';
 import { UNKNOWN_DIRECTORY_ID } from '../../storage/folder/log-folder';
@@ -82,11 +86,12 @@ function findLosses(
             'one of them. If one of the disks has failed before, delete the one on that disk.',
         );
       }
-      const folder = found.length === 0 ? logs.folderThatLost({ topic, partition }) : undefined;
+      if (found.length > 0) continue;
+      const folder = logs.folderThatLost({ topic, partition }, assigned);
       if (folder === undefined || (isAssigned && folder.directoryId !== assigned)) continue;
       // Otherwise this broker fetches the records again.
-      const isLast = [...registration.isr, ...registration.elr].every((id) => id === nodeId);
-      if (isLast) losses.partitions.set(name, `${folder.path}/${name}`);
+      if (!isCompleteElsewhere(registration, nodeId))
+        losses.partitions.set(name, `${folder.path}/${name}`);
     }
   }
   return losses;

@@ -65,3 +65,7 @@ export const RESERVED_DIRECTORY_IDS: ReadonlySet<Uuid> = new Set([
   DIRECTORY_MIGRATING,
   DIRECTORY_UNASSIGNED,
 ]);
+
+/** Whether a broker other than this one is known to have all committed records of the partition. */
+export const isCompleteElsewhere = ({ isr, elr }: PartitionRegistration, broker: NodeId): boolean =>
+  [...isr, ...elr].some((id) => id !== broker);

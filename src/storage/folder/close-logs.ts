@@ -1,4 +1,4 @@
-/** Flushes and closes the logs of one folder when the broker stops. */
+/** Flushes and closes the logs when the broker stops. */
 import { nextTurn } from '../../base/next-turn';
 import type { StorageContext } from '../context';
 import { ignoreStorageError } from '../errors';
@@ -13,8 +13,28 @@ const MANY_LOGS = 128;
 /** Closing a log writes up to four small files. */
 const LOGS_PER_TURN = 32;
 
+/** Returns the folders with logs that could not be closed properly. */
+export async function closeAllLogs(
+  context: StorageContext,
+  folders: readonly LogFolder[],
+  openLogs: Iterable<Log>,
+  progress: (closed: number, total: number) => void,
+): Promise<ReadonlySet<LogFolder>> {
+  const unclean = new Set<LogFolder>();
+  const all = [...openLogs];
+  let closed = 0;
+  const onClosed = (): void => progress(++closed, all.length);
+  await Promise.all(
+    folders.map(async (folder) => {
+      const logs = all.filter((log) => log.folder === folder);
+      if (!(await closeLogs(context, folder, logs, onClosed))) unclean.add(folder);
+    }),
+  );
+  return unclean;
+}
+
 /** Calls `onClosed` for each log. Resolves with false if the next start must recover one. */
-export async function closeLogs(
+async function closeLogs(
   { clock, disk }: StorageContext,
   folder: LogFolder,
   logs: readonly Log[],

@@ -46,6 +46,7 @@ export class OffsetCheckpoints {
 
   /** What the files said at the start about logs that have vanished. */
   readonly #vanished = new Map<string, Map<CheckpointFile, Offset>>();
+  #isBlank = false;
 
   constructor(disk: Disk, folder: LogFolder, log: Logger) {
     this.#disk = disk;
@@ -94,8 +95,21 @@ export class OffsetCheckpoints {
     return partition ? this.#vanished.has(checkpointKey(partition)) : this.#vanished.size > 0;
   }
 
+  /**
+   * Call it for a folder without logs. If it has no recovery points either, it is new or was wiped.
+   * It stays blank until `forgetVanished`, so that every start notices that.
+   */
+  checkIfBlank(): void {
+    this.#isBlank = !this.#disk.exists(this.#pathOf(RECOVERY_POINT_FILE));
+  }
+
+  get isBlank(): boolean {
+    return this.#isBlank;
+  }
+
   forgetVanished(): void {
     this.#vanished.clear();
+    this.#isBlank = false;
   }
 
   /** The file survives a power loss when this resolves. */
@@ -109,7 +123,8 @@ export class OffsetCheckpoints {
     const bytes = encodeOffsets(all);
     const written = this.#written.get(file);
     // Recovery must be able to tell a new folder from one whose checkpoints were deleted.
-    const isNeeded = file === RECOVERY_POINT_FILE || written !== undefined || all.length > 0;
+    const marksUse = file === RECOVERY_POINT_FILE && !this.#isBlank;
+    const isNeeded = marksUse || written !== undefined || all.length > 0;
     if (this.#folder.isOffline || !isNeeded) return;
     const isChanged = !written?.equals(bytes) || this.#unsynced.has(file);
     if (isChanged) {
