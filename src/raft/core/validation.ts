@@ -7,6 +7,11 @@ import type { ReplicaKey } from './voter-set';
 
 /** Epochs are 32-bit numbers: after this one there could be no election. */
 const LAST_EPOCH = 0x7fffffff;
+/**
+ * No cluster has this many elections. Beyond it, a request may only name the next epoch, so that it
+ * cannot use up the rest. A node that is further behind learns the epoch from responses.
+ */
+const LAST_EPOCH_TO_JUMP_TO = 2 ** 30;
 
 export const isOfThisCluster = (core: Core, clusterId: string | null): boolean =>
   clusterId === null || clusterId === core.clusterId;
@@ -20,7 +25,8 @@ export function checkElectionRequest(
   epoch: LeaderEpoch,
 ): ErrorName | undefined {
   if (epoch < core.state.epoch) return 'FENCED_LEADER_EPOCH';
-  return senderId < 0 || epoch >= LAST_EPOCH ? 'INVALID_REQUEST' : undefined;
+  const isTooHigh = epoch > Math.max(LAST_EPOCH_TO_JUMP_TO, core.state.epoch + 1);
+  return senderId < 0 || isTooHigh || epoch >= LAST_EPOCH ? 'INVALID_REQUEST' : undefined;
 }
 
 /** For requests that only the leader of exactly this epoch serves. */

@@ -219,6 +219,36 @@ describe('requests for another topic or another cluster', () => {
   });
 });
 
+test('no request can use up the epochs', async () => {
+  const cluster = await QuorumCluster.start({ nodes: 3, voters: 3 });
+  const errorsAt = async (epoch: number) => {
+    const send = await connect(cluster);
+    const common = { partitionIndex: 0, voterDirectoryId: ZERO_UUID };
+    const candidate = { replicaEpoch: epoch, replicaId: 7, replicaDirectoryId: ZERO_UUID };
+    const vote = { ...common, ...candidate, lastOffsetEpoch: 0, lastOffset: 0, preVote: false };
+    const successors = { preferredSuccessors: [], preferredCandidates: [] };
+    const news = { ...common, ...successors, leaderId: 7, leaderEpoch: epoch };
+    const announcement = {
+      topics: [{ topicName: TOPIC, partitions: [news] }],
+      leaderEndpoints: [],
+    };
+    return [
+      await send(Vote, 0, { topics: [{ topicName: TOPIC, partitions: [vote] }] }),
+      await send(BeginQuorumEpoch, 0, announcement),
+      await send(EndQuorumEpoch, 0, announcement),
+    ].map(({ topics }) => topics[0]?.partitions[0]?.errorCode);
+  };
+  const refused = Array(3).fill(Errors.INVALID_REQUEST);
+  expect(await errorsAt(2 ** 31 - 2)).toEqual(refused);
+  // After the greatest jump, the voters must still find each other and elect a leader.
+  expect((await errorsAt(2 ** 30))[0]).toBe(Errors.NONE);
+  await cluster.world.advance(15_000);
+  expect(await errorsAt(2 ** 30 + 1000)).toEqual(refused);
+  cluster.append('still here');
+  await cluster.world.advance(1000);
+  expect(cluster.leader.listener.texts).toEqual(['still here']);
+});
+
 test('every version of every quorum request gets a response', async () => {
   const cluster = await QuorumCluster.start({ nodes: 1, voters: 1 });
   const send = await connect(cluster);
