@@ -10,8 +10,11 @@ export interface OffloadRequest {
 
 export type OffloadReply = { readonly output: unknown } | { readonly error: unknown };
 
-/** Runs the tasks that the main thread requests, one after another. */
-export function serveOffload(tasks: readonly OffloadTask<never, unknown>[]): void {
+/** Runs the tasks that the main thread requests, one after another, and `cleanUp` after each. */
+export function serveOffload(
+  tasks: readonly OffloadTask<never, unknown>[],
+  cleanUp?: () => void,
+): void {
   const byName = new Map(tasks.map((task) => [task.name, task.work]));
   const port = parentPort;
   invariant(port !== null, 'serveOffload runs on a worker thread');
@@ -24,6 +27,7 @@ export function serveOffload(tasks: readonly OffloadTask<never, unknown>[]): voi
     } catch (error) {
       reply = { error };
     }
+    cleanUp?.();
     port.postMessage(reply);
   });
 }

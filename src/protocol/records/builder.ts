@@ -90,8 +90,9 @@ export function copyRecords(
   records: Iterable<BatchRecord>,
   baseTimestamp: bigint,
   offsets: 'unchanged' | 'consecutive',
+  likelyBytes = 1024,
 ): Buffer {
-  let into = Buffer.allocUnsafe(1024);
+  let into = Buffer.allocUnsafe(likelyBytes);
   let at = 0;
   let count = 0;
   for (const record of records) {

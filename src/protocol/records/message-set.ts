@@ -185,7 +185,10 @@ function downConvert({ batches, magic, fetchOffset, maxBytes }: DownConversion):
   const messages: Buffer[] = [];
   let sizeInBytes = 0;
   let nextOffset = fetchOffset;
-  const result = () => ({ messageSet: Buffer.concat(messages), nextOffset });
+  const result = () => ({
+    messageSet: messages.length === 1 ? (messages[0] as Buffer) : Buffer.concat(messages),
+    nextOffset,
+  });
   try {
     for (const at of batchPositions(batches)) {
       const bytes = asBuffer(batches).subarray(at, at + batch.sizeInBytes(batches, at));
@@ -196,6 +199,8 @@ function downConvert({ batches, magic, fetchOffset, maxBytes }: DownConversion):
         messages.push(message);
       }
       nextOffset = lastOffsetOf(bytes) + 1;
+      // The next batch could be large, and none of its messages would fit.
+      if (sizeInBytes >= maxBytes && messages.length > 0) break;
     }
     return result();
   } catch (error) {

@@ -78,7 +78,18 @@ export function* readRecords(
   const count = batch.recordCount(buffer, position);
   if (count < 0) throw new CorruptRecordError(`invalid record count ${count}`);
   if (count === 0) return;
-  const { bytes, start, end } = decompressedRecords(buffer, position, limitBytes);
+  const payload = decompressedRecords(buffer, position, limitBytes);
+  yield* recordsOf(buffer, position, payload, maxRecordBytes);
+}
+
+/** Like `readRecords`, if the caller has decompressed the records already. */
+export function* recordsOf(
+  buffer: Uint8Array,
+  position: number,
+  { bytes, start, end }: RecordsBytes,
+  maxRecordBytes = Infinity,
+): Generator<BatchRecord, void, undefined> {
+  const count = batch.recordCount(buffer, position);
   const context = batchContext(buffer, position);
   let at = start;
   const recordLimit = recordLimitOf(buffer, position, maxRecordBytes);

@@ -25,8 +25,8 @@ import {
   INLINE_DECOMPRESSED_BYTES,
   isSmallBatch,
   type RecordsBytes,
-  readRecords,
   recordLimitOf,
+  recordsOf,
 } from './record';
 import { MAX_RECORD_ERRORS, type Walk, walkRecords } from './walk';
 
@@ -391,7 +391,7 @@ function rebuild(
         records: payload.bytes.subarray(payload.start, payload.end),
         baseTimestamp: batch.exactBaseTimestamp(whole, 0),
       }
-    : encodeAgain(whole, settings);
+    : encodeAgain(whole, payload);
   const header = {
     baseOffset: 0,
     leaderEpoch: batch.NO_LEADER_EPOCH,
@@ -415,12 +415,17 @@ function rebuild(
 /** Encodes the records with the offset deltas 0, 1, 2, …, which some clients do not send. */
 function encodeAgain(
   whole: Buffer,
-  settings: ValidationSettings,
+  payload: RecordsBytes,
 ): { readonly records: Uint8Array; readonly baseTimestamp: bigint } {
-  const records = readRecords(whole, 0, settings.maxDecompressedBytes);
-  const [first] = readRecords(whole, 0, settings.maxDecompressedBytes);
+  const [first] = recordsOf(whole, 0, payload);
   const baseTimestamp = first?.exactTimestamp ?? BigInt(batch.NO_TIMESTAMP);
-  return { records: copyRecords(records, baseTimestamp, 'consecutive'), baseTimestamp };
+  // The new offset delta of a record takes up to three bytes more than the old one.
+  const likelyBytes = payload.end - payload.start + 3 * batch.recordCount(whole, 0);
+  const records = recordsOf(whole, 0, payload);
+  return {
+    records: copyRecords(records, baseTimestamp, 'consecutive', likelyBytes),
+    baseTimestamp,
+  };
 }
 
 function accept(

@@ -1,5 +1,6 @@
 /** Compresses and decompresses the records of a batch with any of Kafka's compression types. */
 import type { CompressionType } from '../batch';
+import { collectIfDue, noteGarbage } from './garbage';
 import { compressGzip, decompressGzip } from './gzip';
 import { compressLz4, decompressLz4 } from './lz4';
 import { compressSnappy, decompressSnappy } from './snappy';
@@ -13,6 +14,23 @@ export const DEFAULT_DECOMPRESSED_LIMIT_BYTES = 128 * 1024 * 1024;
  * `limitBytes`, and `CorruptRecordError` if the bytes are invalid.
  */
 export function decompress(
+  compression: Exclude<CompressionType, 'none'>,
+  bytes: Uint8Array,
+  limitBytes: number,
+): Buffer {
+  collectIfDue('minor');
+  // A decoder that fails may have written up to the limit.
+  let writtenBytes = limitBytes;
+  try {
+    const decompressed = decompressWith(compression, bytes, limitBytes);
+    writtenBytes = decompressed.length;
+    return decompressed;
+  } finally {
+    noteGarbage(writtenBytes);
+  }
+}
+
+function decompressWith(
   compression: Exclude<CompressionType, 'none'>,
   bytes: Uint8Array,
   limitBytes: number,

@@ -5,7 +5,6 @@ import { CorruptRecordError, DecompressionLimitError } from '../corrupt-record-e
 /** The greatest compression ratio of deflate. */
 const GREATEST_RATIO = 1032;
 const LEAST_CHUNK = 16 * 1024;
-const GREATEST_CHUNK = 1024 * 1024;
 
 /** Levels 1 to 9, or -1 for zlib's default, which is also Kafka's. */
 export function compressGzip(bytes: Uint8Array, level = constants.Z_DEFAULT_COMPRESSION): Buffer {
@@ -15,7 +14,9 @@ export function compressGzip(bytes: Uint8Array, level = constants.Z_DEFAULT_COMP
 /** Decompresses all gzip members. As in Java, other bytes at the end are ignored. */
 export function decompressGzip(bytes: Uint8Array, limitBytes: number): Buffer {
   try {
-    return gunzipSync(bytes, { maxOutputLength: limitBytes, chunkSize: chunkSize(bytes) });
+    const chunkSize = Math.max(Math.min(claimedSize(bytes), limitBytes) + 1, LEAST_CHUNK);
+    // If the output filled the chunk exactly, zlib would allocate a second one.
+    return gunzipSync(bytes, { maxOutputLength: limitBytes, chunkSize });
   } catch (error) {
     const code = (error as NodeJS.ErrnoException).code;
     if (code === 'ERR_BUFFER_TOO_LARGE') throw new DecompressionLimitError(limitBytes);
@@ -24,12 +25,10 @@ export function decompressGzip(bytes: Uint8Array, limitBytes: number): Buffer {
 }
 
 /** The decompressed size according to the trailer, if it is possible. It avoids reallocation. */
-function chunkSize(bytes: Uint8Array): number {
+function claimedSize(bytes: Uint8Array): number {
   const end = bytes.length;
   const claimed =
     (bytes[end - 1] ?? 0) * 0x1000000 +
     (((bytes[end - 2] ?? 0) << 16) | ((bytes[end - 3] ?? 0) << 8) | (bytes[end - 4] ?? 0));
-  const believed = claimed > end * GREATEST_RATIO ? 0 : claimed;
-  // If the output fills the chunk exactly, zlib allocates a second one.
-  return Math.min(Math.max(believed + 1, LEAST_CHUNK), GREATEST_CHUNK);
+  return claimed > end * GREATEST_RATIO ? 0 : claimed;
 }

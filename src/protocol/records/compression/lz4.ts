@@ -11,6 +11,7 @@ import {
   checkBlockCount,
   DecompressionLimitError,
 } from '../corrupt-record-error';
+import { MAX_JOINED_BYTES } from './garbage';
 import { compressLz4Block, decompressLz4Block, lz4BlockBound, lz4BlockSize } from './lz4-block';
 import { xxhash32 } from './xxhash32';
 
@@ -74,6 +75,16 @@ export function decompressLz4(
   let total = 0;
   for (const block of blocks) total += block.size;
   if (total > limitBytes) throw new DecompressionLimitError(limitBytes);
+  if (total > MAX_JOINED_BYTES) {
+    const into = Buffer.allocUnsafe(total);
+    let at = 0;
+    for (const { start, end, size, isStored } of blocks) {
+      if (isStored) into.set(bytes.subarray(start, end), at);
+      else decompressLz4Block(bytes, start, end, into, at, size);
+      at += size;
+    }
+    return into;
+  }
   const contents = blocks.map(({ start, end, size, isStored }) =>
     isStored ? bytes.subarray(start, end) : provider.decompress(bytes, start, end, size),
   );

@@ -23,9 +23,13 @@ export function snappyBlockSize(block: Uint8Array): number {
   throw new CorruptRecordError('invalid size in a snappy block');
 }
 
-/** Decompresses a block. Throws if the result does not have the size in the header. */
-export function decompressSnappyBlock(block: Uint8Array): Buffer {
-  const into = Buffer.allocUnsafe(snappyBlockSize(block));
+/**
+ * Decompresses a block, to the start of `space` if that is given. Throws if the result does not have
+ * the size in the header.
+ */
+export function decompressSnappyBlock(block: Uint8Array, space?: Buffer): Buffer {
+  const size = snappyBlockSize(block);
+  const into = space?.subarray(0, size) ?? Buffer.allocUnsafe(size);
   let at = contentAt;
   let out = 0;
   while (at < block.length) {

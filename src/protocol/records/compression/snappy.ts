@@ -9,6 +9,7 @@ import {
   checkBlockCount,
   DecompressionLimitError,
 } from '../corrupt-record-error';
+import { MAX_JOINED_BYTES } from './garbage';
 import { decompressSnappyBlock, snappyBlockSize } from './snappy-block';
 
 /** Compresses and decompresses one raw block. */
@@ -53,6 +54,12 @@ export function decompressSnappy(
   let total = 0;
   for (const block of blocks) total += snappyBlockSize(block);
   if (total > limitBytes) throw new DecompressionLimitError(limitBytes);
+  if (total > MAX_JOINED_BYTES) {
+    const into = Buffer.allocUnsafe(total);
+    let at = 0;
+    for (const block of blocks) at += decompressSnappyBlock(block, into.subarray(at)).length;
+    return into;
+  }
   const contents = blocks.map((block) => provider.decompress(block));
   return contents.length === 1
     ? asBuffer(contents[0] as Uint8Array)

@@ -6,6 +6,7 @@
 import * as zlib from 'node:zlib';
 import { asBuffer } from '../bytes';
 import { CorruptRecordError, DecompressionLimitError } from '../corrupt-record-error';
+import { MAX_JOINED_BYTES } from './garbage';
 import { readZstdFrames, type ZstdFrame } from './zstd-frame';
 
 export interface ZstdProvider {
@@ -50,7 +51,10 @@ export function decompressZstd(
     atMost += frame.atMost;
   }
   if (atLeast > limitBytes) throw new DecompressionLimitError(limitBytes);
-  const taken = provider.isBounded || atMost <= limitBytes ? provider : boundedProvider(limitBytes);
+  let taken = provider;
+  if (!provider.isBounded && atMost > limitBytes) taken = boundedProvider(limitBytes);
+  // The native module needs several times the size of a large result, and frees it late.
+  else if (!provider.isBounded && atMost > MAX_JOINED_BYTES) taken = wasm ?? provider;
   return asBuffer(taken.decompress(asBuffer(bytes), frames, limitBytes));
 }
 

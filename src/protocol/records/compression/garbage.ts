@@ -1,0 +1,52 @@
+/**
+ * Frees the buffers that decompression leaves behind. V8 lets 32 MiB or more of them pile up on
+ * each thread, so a small request with many compressed batches would take that much memory.
+ */
+import type * as V8 from 'node:v8';
+import type * as Vm from 'node:vm';
+
+/** `minor` collects only young objects. `major` collects all, and is too slow for the main thread. */
+type Collection = 'minor' | 'major';
+type Collector = (options: { readonly type: Collection }) => void;
+
+/** Decompressing this much takes many times as long as collecting the young objects. */
+const MAX_GARBAGE_BYTES = 8 * 1024 * 1024;
+
+/**
+ * Native modules return a buffer for each block. Above this size, the decoders in JavaScript write
+ * all blocks into one buffer instead, which takes half the memory.
+ */
+export const MAX_JOINED_BYTES = 2 * 1024 * 1024;
+
+let garbageBytes = 0;
+let collector: Collector | undefined;
+
+/** Notes that buffers of this size will soon be unused. */
+export function noteGarbage(bytes: number): void {
+  garbageBytes += bytes;
+}
+
+/** Collects the garbage of this thread, if enough has been noted. */
+export function collectIfDue(type: Collection): void {
+  if (garbageBytes < MAX_GARBAGE_BYTES) return;
+  garbageBytes = 0;
+  collector ??= loadCollector();
+  collector?.({ type });
+}
+
+/**
+ * V8 gives its collector only to contexts that are created while a flag is set. Undefined if
+ * another thread has cleared the flag in between; the next call then tries again.
+ */
+function loadCollector(): Collector | undefined {
+  const { setFlagsFromString }: typeof V8 = require('node:v8');
+  const { runInNewContext }: typeof Vm = require('node:vm');
+  const exposed = (): Collector | undefined => runInNewContext('globalThis.gc');
+  // The program around an embedded broker may have set the flag itself, and must keep it.
+  const ofProgram = exposed();
+  if (ofProgram !== undefined) return ofProgram;
+  setFlagsFromString('--expose-gc');
+  const loaded = exposed();
+  setFlagsFromString('--no-expose-gc');
+  return loaded;
+}
