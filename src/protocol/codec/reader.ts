@@ -63,7 +63,7 @@ export class Reader {
 
   /**
    * Sets the budget of a request until the next `reset`. Reading throws OverBudgetError after
-   * `maxItems` array elements and tagged fields, or too many bytes. Record sets are free.
+   * `maxItems` array elements, tagged fields and record sets, or too many bytes outside of record sets.
    */
   limit(maxItems: number): this {
     this.#itemsLeft = maxItems;
@@ -295,6 +295,7 @@ export class Reader {
   private slice(length: number): Buffer | null {
     if (length === -1) return null;
     if (length < 0) fail('invalid length of records');
+    this.spendItems(1);
     return this.view(length);
   }
 

@@ -8,6 +8,7 @@ import { resourceTypeOf } from '../../metadata/image/config-resources';
 import { type ErrorCode, Errors } from '../../protocol/errors';
 import type { Services } from '../services';
 import type { Session } from '../session';
+import { nextTurn } from '../turns';
 import { type BrokerConfigChange, brokerConfigError } from './broker-config-changes';
 import { configAclError } from './config-acls';
 
@@ -52,14 +53,31 @@ export async function changeConfigs<R extends ConfigResourceChange>(
     }),
   );
   const valid = resources.filter((resource) => outcomes.get(resource) === undefined);
-  const results = valid.length === 0 ? [] : await sendToController(valid);
-  const resultsByKey = new Map(results.map((result) => [keyOf(result), result]));
+  const resultsByKey = new Map<string, ConfigResourceResult>();
+  for (const part of partsOf(valid)) {
+    if (part.length < valid.length) await nextTurn(services.clock);
+    for (const result of await sendToController(part)) resultsByKey.set(keyOf(result), result);
+  }
   return resources.map((resource) => {
     const { resourceType, resourceName } = resource;
     const result = outcomes.get(resource) ?? resultsByKey.get(keyOf(resource)) ?? NO_RESULT;
     const { errorCode, errorMessage } = result;
     return { errorCode, errorMessage, resourceType, resourceName };
   });
+}
+
+/** Counts resources and their settings. */
+const ITEMS_PER_PART = 1000;
+
+/** The controller handles a request in one turn, so it gets many resources in parts. */
+function* partsOf<R extends ConfigResourceChange>(resources: readonly R[]): Iterable<readonly R[]> {
+  let [from, items] = [0, 0];
+  for (const [at, { configs }] of resources.entries()) {
+    items += 1 + configs.length;
+    if (items < ITEMS_PER_PART && at < resources.length - 1) continue;
+    yield resources.slice(from, at + 1);
+    [from, items] = [at + 1, 0];
+  }
 }
 
 const keyOf = ({

@@ -19,12 +19,14 @@ import type { CompressionType } from '../../../src/protocol/records/batch';
 import { buildBatch } from '../../../src/protocol/records/builder';
 import { compress, decompress } from '../../../src/protocol/records/compression/compression';
 import { DecompressionLimitError } from '../../../src/protocol/records/corrupt-record-error';
+import { Session } from '../../../src/server/session';
 import { WholeNode } from '../support/whole-node';
 
 const MIB = 1024 * 1024;
 const TOPIC = 2;
 const BROKER = 4;
 const CLIENT_METRICS = 16;
+const GROUP = 32;
 
 const times = <T>(length: number, make: (index: number) => T): T[] =>
   Array.from({ length }, (_, index) => make(index));
@@ -287,6 +289,34 @@ describe('large numbers', () => {
     expect(errors).toEqual([...times(299, () => Errors.NONE), Errors.INVALID_REQUEST]);
     expect(created.filter((count) => count > 0)).toEqual([250, 49]);
   });
+
+  test('the controller gets the settings of many resources in parts', async () => {
+    await start();
+    const changed: number[] = [];
+    node.node.quorum.metadata.subscribe(
+      (image) => void changed.push(image.overridesByResource.size),
+    );
+    const before = node.node.quorum.metadata.image.overridesByResource.size;
+    const errors = await alter(GROUP, times(600, String), 'consumer.session.timeout.ms', '50000');
+    expect(errors).toEqual(times(600, () => Errors.NONE));
+    expect(new Set(changed.filter((count) => count > before))).toEqual(
+      new Set([before + 500, before + 600]),
+    );
+  });
+
+  test.each([true, false])(
+    'Metadata checks many topics over several turns (creation: %s)',
+    async (allowAutoTopicCreation) => {
+      await start();
+      const checks = jest.spyOn(Session.prototype, 'isAllowed');
+      const topics = times(2500, (index) => ({ name: `invalid ${index}` }));
+      const asked = node.ask(Metadata, 9, { topics, allowAutoTopicCreation } as never);
+      const largest = await largestStep(() => checks.mock.calls.length, asked);
+      checks.mockRestore();
+      expect((await asked).topics.map(({ name }) => ({ name }))).toEqual(topics);
+      expect(largest).toBe(1000);
+    },
+  );
 
   test('one Metadata request creates at most 1,000 topics', async () => {
     await start();

@@ -108,6 +108,12 @@ test.each<[string, AnyApi, number, () => object]>([
         times(15_000, () => Buffer.alloc(0)),
       ),
   ],
+  [
+    'too many batches',
+    Produce,
+    9,
+    () => produceOf('topic', 1, Array(25_000).fill(Buffer.alloc(0))),
+  ],
   ['too many names', DescribeGroups, 5, () => ({ groups: times(50_001, String) })],
   [
     'names that V8 cannot hash',

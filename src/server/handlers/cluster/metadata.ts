@@ -4,6 +4,7 @@
  * allow it. A response about all topics contains no errors for topics.
  */
 import { type Uuid, ZERO_UUID } from '../../../base/ids';
+import { whenReady } from '../../../base/when-ready';
 import { topicNameError } from '../../../controller/topic-names';
 import { endpointOf } from '../../../metadata/image/brokers';
 import type { MetadataImage } from '../../../metadata/image/image';
@@ -20,6 +21,7 @@ import { isInternalTopic } from '../../helpers/internal-topics';
 import { controllerFor, isAlive, partitionMetadata } from '../../helpers/partition-metadata';
 import type { Services } from '../../services';
 import type { Session } from '../../session';
+import { mapInTurns } from '../../turns';
 
 type Request = RequestOf<typeof Metadata>;
 type Response = ResponseDraft<typeof Metadata>;
@@ -36,36 +38,47 @@ export const metadata = serve({
       'the response contains no operations',
   },
   handle(request, context, services) {
-    const { session } = context;
-    const mayDescribe = (name: string) => session.isAllowed('describe', { type: 'topic', name });
     const requested = requestedTopics(request, context.apiVersion);
+    const { session } = context;
+    const wantsOperations = context.apiVersion >= 8 && request.includeTopicAuthorizedOperations;
+    const respondFor = <Item>(items: readonly Item[], describe: (item: Item) => TopicResponse) =>
+      whenReady(
+        mapInTurns(items, services.clock, (item) =>
+          wantsOperations ? withOperations(describe(item), session) : describe(item),
+        ),
+        (topics) => respond(request, context, services, topics),
+      );
     if (requested === 'all') {
       const image = services.image();
       const visible = [...image.topics()].filter(({ name }) =>
         session.isAllowedSilently('describe', { type: 'topic', name }),
       );
-      const topics = visible.map((topic) => topicResponse(topic, image, context));
-      return respond(request, context, services, topics);
+      return respondFor(visible, (topic) => topicResponse(topic, image, context));
     }
     const { names, ids } = requested;
-    const image = services.image();
-    const isMissing = (name: string) => image.topicByName(name) === undefined;
+    if (ids.length > 0) return respondFor(ids, (id) => topicById(id, context, services));
+    const mayDescribe = (name: string) => session.isAllowed('describe', { type: 'topic', name });
+    const denied = new Set<string>();
+    const respondWith = (errors: TopicCreationErrors) =>
+      respondFor(names, (name) =>
+        mayDescribe(name) && !denied.has(name)
+          ? topicByName(name, errors.get(name), context, services)
+          : deniedTopic(name, denied.has(name) && isInternalTopic(name)),
+      );
     const creates =
       request.allowAutoTopicCreation && services.settings.get('auto.create.topics.enable');
-    const missing = creates ? names.filter((name) => mayDescribe(name) && isMissing(name)) : [];
-    const denied = new Set(missing.filter((name) => !mayCreate(name, session)));
-    const creatable = missing.filter((name) => !denied.has(name));
-    const respondWith = (errors: TopicCreationErrors): Response =>
-      respond(request, context, services, [
-        ...ids.map((id) => topicById(id, context, services)),
-        ...names.map((name) =>
-          mayDescribe(name) && !denied.has(name)
-            ? topicByName(name, errors.get(name), context, services)
-            : deniedTopic(name, denied.has(name) && isInternalTopic(name)),
-        ),
-      ]);
-    if (creatable.length === 0) return respondWith(NO_ERRORS);
-    return createMissingTopics(creatable, context, services).then(respondWith);
+    const image = services.image();
+    const missing = creates ? names.filter((name) => image.topicByName(name) === undefined) : [];
+    if (missing.length === 0) return respondWith(NO_ERRORS);
+    const creatable: string[] = [];
+    const checked = mapInTurns(missing, services.clock, (name) => {
+      if (!mayDescribe(name)) return;
+      if (mayCreate(name, session)) creatable.push(name);
+      else denied.add(name);
+    });
+    return Promise.resolve(checked)
+      .then(() => createMissingTopics(creatable, context, services))
+      .then(respondWith);
   },
 });
 
@@ -120,12 +133,11 @@ function respond(
     return [{ nodeId: broker.id, host: endpoint.host, port: endpoint.port, rack: broker.rack }];
   });
   const wantsClusterOperations = apiVersion >= 8 && request.includeClusterAuthorizedOperations;
-  const wantsTopicOperations = apiVersion >= 8 && request.includeTopicAuthorizedOperations;
   return {
     brokers,
     clusterId: services.clusterId,
     controllerId: controllerFor(image, services.nodeId),
-    topics: wantsTopicOperations ? topics.map((topic) => withOperations(topic, session)) : topics,
+    topics,
     ...(wantsClusterOperations ? { clusterAuthorizedOperations: clusterOperations(session) } : {}),
     errorCode: Errors.NONE,
   };
