@@ -5,7 +5,7 @@
 import type * as V8 from 'node:v8';
 import type * as Vm from 'node:vm';
 
-/** `minor` collects only young objects. `major` collects all, and is too slow for the main thread. */
+/** `minor` collects young objects. `major` collects all, and is too slow for the main thread. */
 type Collection = 'minor' | 'major';
 type Collector = (options: { readonly type: Collection }) => void;
 

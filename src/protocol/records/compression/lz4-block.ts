@@ -111,8 +111,12 @@ function copyLiterals(
 
 /** A match can overlap the bytes it produces; then it repeats them. */
 function copyMatch(into: Uint8Array, out: number, offset: number, length: number): void {
-  if (length > SHORT_COPY && offset >= length) {
-    into.copyWithin(out, out - offset, out - offset + length);
+  if (length > SHORT_COPY) {
+    // Each copy doubles the bytes that the next one can take.
+    for (let done = 0; done < length; done += offset + done) {
+      const size = Math.min(offset + done, length - done);
+      into.copyWithin(out + done, out - offset, out - offset + size);
+    }
     return;
   }
   for (let index = out; index < out + length; index++) {

@@ -24,8 +24,8 @@ export function snappyBlockSize(block: Uint8Array): number {
 }
 
 /**
- * Decompresses a block, to the start of `space` if that is given. Throws if the result does not have
- * the size in the header.
+ * Decompresses a block, to the start of `space` if that is given. Throws if the result does not
+ * have the size in the header.
  */
 export function decompressSnappyBlock(block: Uint8Array, space?: Buffer): Buffer {
   const size = snappyBlockSize(block);
