@@ -73,8 +73,9 @@ export class LargeMessageEncoder {
       work += ownWork;
       if (work < STEP_WORK && index < elements.length - 1) continue;
       yield writer.length - reported;
-      // Taking the parts keeps the writer from copying them into ever larger buffers.
-      for (const part of writer.take()) parts.push(part);
+      // A large element is not copied. After small ones, the writer can use its buffer again.
+      if (ownWork > STEP_WORK) for (const part of writer.take()) parts.push(part);
+      else parts.push(writer.takeBytes());
       reported = 0;
       work = 0;
     }
