@@ -63,7 +63,7 @@ export class Reader {
 
   /**
    * Sets the budget of a request until the next `reset`. Reading throws OverBudgetError after
-   * `maxItems` array elements, tagged fields and record sets, or too many bytes outside of record sets.
+   * `maxItems` array elements, tagged fields and record sets, or too many other bytes.
    */
   limit(maxItems: number): this {
     this.#itemsLeft = maxItems;

@@ -4,11 +4,11 @@
  * active controller.
  */
 
+import { nextTurn } from '../../base/next-turn';
 import { resourceTypeOf } from '../../metadata/image/config-resources';
 import { type ErrorCode, Errors } from '../../protocol/errors';
 import type { Services } from '../services';
 import type { Session } from '../session';
-import { nextTurn } from '../turns';
 import { type BrokerConfigChange, brokerConfigError } from './broker-config-changes';
 import { configAclError } from './config-acls';
 
