@@ -91,11 +91,12 @@ export function withPartitions(
 ): PartitionsByTopic {
   const missing = added.filter(({ topic, partition }) => !partitions.get(topic)?.has(partition));
   if (missing.length === 0) return partitions;
-  const all = new Map(partitions);
+  // Each topic is copied only once, because a request can add thousands of its partitions.
+  const changed = new Map<string, Set<number>>();
   for (const { topic, partition } of missing) {
-    all.set(topic, new Set(all.get(topic)).add(partition));
+    changed.set(topic, (changed.get(topic) ?? new Set(partitions.get(topic))).add(partition));
   }
-  return all;
+  return new Map([...partitions, ...changed]);
 }
 
 export function hasPartition(

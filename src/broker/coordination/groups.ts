@@ -1,5 +1,7 @@
 /** The group coordinator of this node. */
+
 import type { Uuid } from '../../base/ids';
+import { nextTurn } from '../../base/next-turn';
 import { errorMessage } from '../../base/system-error';
 import { computeTargetsTask } from '../../group/consumer/assignors/compute';
 import type { AssignorInput } from '../../group/consumer/assignors/input';
@@ -13,6 +15,8 @@ import type { Offload, Random } from '../../platform/platform';
 import { ApiError, Errors } from '../../protocol/errors';
 import type { CoordinatorTopic } from '../../server/coordinators';
 import { OFFSETS_TOPIC } from '../../server/helpers/internal-topics';
+import { OneAtATime } from '../../server/helpers/one-at-a-time';
+import { mapInTurns } from '../../server/turns';
 import type { Settings } from '../../settings/settings';
 import { type CoordinatorContext, CoordinatorRuntime } from './runtime';
 
@@ -32,6 +36,7 @@ export class GroupCoordinatorService extends CoordinatorRuntime<
   GroupNow
 > {
   readonly #context: CoordinatorContext;
+  readonly #turns = new OneAtATime();
   #isClosed = false;
 
   constructor({ settings, random, offload, ...context }: GroupCoordinatorOptions) {
@@ -59,10 +64,12 @@ export class GroupCoordinatorService extends CoordinatorRuntime<
     super.onMetadataUpdate(image, delta);
     const topics = [...delta.deletedTopics.values()].filter(({ name }) => name !== OFFSETS_TOPIC);
     if (topics.length === 0) return;
-    for (const [partition, { decider, runner }] of this.terms) {
-      if (runner.phase === 'leading' && decider.state.lastOffset < 0) continue;
-      this.#removeOffsets(partition, topics).catch(this.#context.failed);
-    }
+    const { clock, failed } = this.#context;
+    const started = mapInTurns([...this.terms], clock, ([partition, { decider, runner }]) => {
+      if (runner.phase === 'leading' && decider.state.lastOffset < 0) return;
+      this.#removeOffsets(partition, topics).catch(failed);
+    });
+    Promise.resolve(started).catch(failed);
   }
 
   override close(): void {
@@ -80,6 +87,8 @@ export class GroupCoordinatorService extends CoordinatorRuntime<
         hasMore = await this.requestPartition<boolean>(partition, (groups, ticket, now) =>
           groups.onTopicsDeleted(topics, ticket, now),
         );
+        // Otherwise the next parts of all partitions would share one turn.
+        if (hasMore) await this.#turns.run(() => nextTurn(this.#context.clock));
       } catch (error) {
         if (!(error instanceof ApiError)) throw error;
         if (error.code === Errors.NOT_COORDINATOR) return;

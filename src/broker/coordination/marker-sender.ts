@@ -17,7 +17,7 @@ import type { InterBrokerClient } from '../connections/inter-broker-client';
 
 export interface MarkerSenderOptions {
   readonly nodeId: NodeId;
-  readonly clock: Pick<Clock, 'afterTurn'>;
+  readonly clock: Pick<Clock, 'afterTurn' | 'nextTurn'>;
   readonly image: () => MetadataImage;
   /** For partitions that this node leads. */
   readonly writer: TransactionMarkers;
@@ -25,8 +25,11 @@ export interface MarkerSenderOptions {
   readonly client: InterBrokerClient;
 }
 
-/** Keeps a request far below `ottla.request.max.items`, and searching its response short. */
-const MAX_PER_REQUEST = 1000;
+/**
+ * Keeps a turn short. It also keeps a request far below `ottla.request.max.items`, and searching
+ * its response short.
+ */
+const MAX_PER_TURN = 500;
 
 type SendEffect = Extract<Effect, { kind: 'send' }>;
 
@@ -38,7 +41,7 @@ interface QueuedMarker {
 
 export class MarkerSender implements Sender {
   readonly #options: MarkerSenderOptions;
-  #queue: QueuedMarker[] = [];
+  readonly #queue: QueuedMarker[] = [];
 
   constructor(options: MarkerSenderOptions) {
     this.#options = options;
@@ -52,8 +55,8 @@ export class MarkerSender implements Sender {
   }
 
   #sendQueued(): void {
-    const queue = this.#queue;
-    this.#queue = [];
+    const queue = this.#queue.splice(0, MAX_PER_TURN);
+    if (this.#queue.length > 0) this.#options.clock.nextTurn(() => this.#sendQueued());
     const byLeader = new Map<NodeId, QueuedMarker[]>();
     for (const queued of queue) {
       const leader = this.#leaderOf(queued.partition);
@@ -62,9 +65,7 @@ export class MarkerSender implements Sender {
       else if (leader === this.#options.nodeId) this.#writeHere(queued);
       else addTo(byLeader, leader, queued);
     }
-    for (const [leader, all] of byLeader) {
-      while (all.length > 0) this.#request(leader, all.splice(0, MAX_PER_REQUEST));
-    }
+    for (const [leader, all] of byLeader) this.#request(leader, all);
   }
 
   /** Undefined if the partition no longer exists. */

@@ -1,9 +1,15 @@
 /** Small requests that demand much work. The tests count that work; `npm run bench` times it. */
+
+import { after } from '../../../src/base/times';
+import { MarkerWriter } from '../../../src/broker/coordination/marker-writer';
+import { Groups } from '../../../src/group/groups';
+import { AddPartitionsToTxn } from '../../../src/protocol/apis/add-partitions-to-txn';
 import { CreateAcls } from '../../../src/protocol/apis/create-acls';
 import { CreateTopics } from '../../../src/protocol/apis/create-topics';
 import { DeleteAcls } from '../../../src/protocol/apis/delete-acls';
 import { DeleteRecords } from '../../../src/protocol/apis/delete-records';
 import { DeleteTopics } from '../../../src/protocol/apis/delete-topics';
+import { EndTxn } from '../../../src/protocol/apis/end-txn';
 import { FindCoordinator } from '../../../src/protocol/apis/find-coordinator';
 import { GetTelemetrySubscriptions } from '../../../src/protocol/apis/get-telemetry-subscriptions';
 import { IncrementalAlterConfigs } from '../../../src/protocol/apis/incremental-alter-configs';
@@ -11,6 +17,7 @@ import { InitProducerId } from '../../../src/protocol/apis/init-producer-id';
 import { ListOffsets } from '../../../src/protocol/apis/list-offsets';
 import { ListTransactions } from '../../../src/protocol/apis/list-transactions';
 import { Metadata } from '../../../src/protocol/apis/metadata';
+import { OffsetCommit } from '../../../src/protocol/apis/offset-commit';
 import { Produce } from '../../../src/protocol/apis/produce';
 import { encodeBytes } from '../../../src/protocol/codec/codec';
 import { Errors } from '../../../src/protocol/errors';
@@ -317,6 +324,44 @@ describe('large numbers', () => {
       expect(largest).toBe(1000);
     },
   );
+
+  test('a transaction with many partitions gets its markers over several turns', async () => {
+    await start();
+    await node.ask(CreateTopics, 5, creation('a', 600));
+    await node.ask(FindCoordinator, 3, { key: 'x', keyType: 1 } as never);
+    const id = { transactionalId: 'x', transactionTimeoutMs: 60_000 };
+    const { producerId, producerEpoch } = await node.ask(InitProducerId, 1, id);
+    await node.ask(AddPartitionsToTxn, 3, {
+      v3AndBelowTransactionalId: 'x',
+      v3AndBelowProducerId: BigInt(producerId),
+      v3AndBelowProducerEpoch: producerEpoch,
+      v3AndBelowTopics: [{ name: 'a', partitions: times(600, (index) => index) }],
+    } as never);
+    const writes = jest.spyOn(MarkerWriter.prototype, 'write');
+    const end = { ...id, producerId: BigInt(producerId), producerEpoch, committed: true };
+    const ended = node.ask(EndTxn, 3, end).then(() => node.world.advance(100));
+    expect(await largestStep(() => writes.mock.calls.length, ended)).toBe(500);
+    expect(writes).toHaveBeenCalledTimes(600);
+    writes.mockRestore();
+  });
+
+  test('coordinators take turns to remove the offsets of a deleted topic', async () => {
+    await start({ 'offsets.topic.num.partitions': '2' });
+    await node.ask(CreateTopics, 5, creation('a', 1));
+    await node.ask(FindCoordinator, 3, { key: '0' } as never);
+    const topics = [{ name: 'a', partitions: [{ partitionIndex: 0, committedOffset: 1n }] }];
+    for (const groupId of ['0', '1']) await node.ask(OffsetCommit, 8, { groupId, topics } as never);
+    const removals = jest.spyOn(Groups.prototype, 'onTopicsDeleted');
+    const count = () => removals.mock.calls.length;
+    // Each removal seems to take a whole turn.
+    const { clock } = node.machine;
+    const monotonicMs = clock.monotonicMs.bind(clock);
+    clock.monotonicMs = () => after(monotonicMs(), 10 * count());
+    const deletion = node.ask(DeleteTopics, 5, { topicNames: ['a'], timeoutMs: 1000 });
+    expect(await largestStep(count, deletion)).toBe(1);
+    expect(count()).toBe(2);
+    removals.mockRestore();
+  });
 
   test('one Metadata request creates at most 1,000 topics', async () => {
     await start();
