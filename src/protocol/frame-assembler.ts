@@ -252,13 +252,14 @@ export class FrameAssembler {
   }
 }
 
-/** The size of the next buffer for a frame, of which `receivedBytes` have arrived. */
+/**
+ * The size of the next buffer for a frame, of which `receivedBytes` have arrived. Other clients wait
+ * while the bytes are copied, so a long frame gets its final buffer early. The system provides the
+ * memory of such a large buffer only when it is written.
+ */
 function grown(receivedBytes: number, frameBytes: number): number {
-  const bytes = GROWTH * receivedBytes;
-  if (bytes >= frameBytes) return frameBytes;
-  if (bytes <= SHORT_COPY_BYTES) return bytes;
-  // All other clients wait for a copy, so the last one is at most a quarter of a large frame.
-  return Math.min(bytes, Math.ceil(frameBytes / GROWTH));
+  if (receivedBytes >= SHORT_COPY_BYTES) return frameBytes;
+  return Math.min(GROWTH * receivedBytes, SHORT_COPY_BYTES, frameBytes);
 }
 
 /** Copies a frame, so that it can be kept. */

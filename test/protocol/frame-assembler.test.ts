@@ -125,18 +125,20 @@ test('accepts a frame of the maximum size', () => {
   expect(harness.frames).toEqual([body(1000)]);
 });
 
-test('memory grows with the received bytes, not with the length of a frame', () => {
+test('memory grows with the received bytes, and a frame is not copied after its first 4 MiB', () => {
   const harness = new Harness();
   const prefix = Buffer.alloc(4);
   prefix.writeInt32BE(MAX_FRAME_BYTES);
   harness.bring(prefix);
   expect(harness.slabs.allocatedBytes).toBeLessThanOrEqual(1024);
   let came = 4;
-  for (const piece of [1000, 60_000, 300_000, 1_000_000, 5_000_000]) {
+  for (const piece of [1000, 60_000, 300_000, 1_000_000, 2_500_000]) {
     harness.bring(Buffer.alloc(piece));
     came += piece;
     expect(harness.slabs.allocatedBytes).toBeLessThanOrEqual(8 * came);
   }
+  harness.bring(Buffer.alloc(500_000));
+  expect(harness.slabs.allocatedBytes).toBeGreaterThanOrEqual(MAX_FRAME_BYTES);
   expect(harness.assembler.isInFrame).toBe(true);
   harness.assembler.close();
   expect(harness.slabs.allocatedBytes).toBe(0);
