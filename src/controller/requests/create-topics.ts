@@ -23,6 +23,7 @@ import {
 import {
   checkRecordCount,
   isRejected,
+  MAX_RECORDS_PER_REQUEST,
   overQuota,
   type Rejected,
   reject,
@@ -48,6 +49,10 @@ export function createTopics(
   const { unique, duplicates } = splitDuplicates(request.topics, ({ name }) => name);
   const topics = unique.filter(({ name }) => name !== METADATA_TOPIC);
   checkPartitionCount(context, topics);
+  // A new topic needs at least two records. Finding that out by building them takes much longer.
+  if (2 * topics.length > MAX_RECORDS_PER_REQUEST) {
+    checkRecordCount(2 * topics.filter(({ name }) => !validateName(context, name)).length);
+  }
   const records: MetadataRecord[] = [];
   const results: Result[] = [];
   const defaults = defaultConfigs(context);
