@@ -253,9 +253,9 @@ export class FrameAssembler {
 }
 
 /**
- * The size of the next buffer for a frame, of which `receivedBytes` have arrived. Other clients wait
- * while the bytes are copied, so a long frame gets its final buffer early. The system provides the
- * memory of such a large buffer only when it is written.
+ * The size of the next buffer for a frame, of which `receivedBytes` have arrived. Other clients
+ * wait while the bytes are copied, so a long frame gets its final buffer early. The system provides
+ * the memory of such a large buffer only when it is written.
  */
 function grown(receivedBytes: number, frameBytes: number): number {
   if (receivedBytes >= SHORT_COPY_BYTES) return frameBytes;
