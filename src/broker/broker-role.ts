@@ -61,6 +61,7 @@ export class BrokerRole {
   readonly #lifecycle: BrokerLifecycleManager;
   readonly #fetchers: ReplicaFetcherManager;
   #isInImage = false;
+  #hasStoppedReplication = false;
 
   constructor(options: BrokerRoleOptions) {
     const { platform, settings, logs, clients, quorum, controller, failed } = options;
@@ -125,15 +126,16 @@ export class BrokerRole {
   /** Registers the broker. Resolves when it is ready for clients. */
   async start(): Promise<void> {
     await this.#lifecycle.register();
-    this.#fetchers.start();
     await this.#whenFoldersAreMarked();
+    if (!this.#hasStoppedReplication) this.#fetchers.start();
     await this.#lifecycle.unfence();
     await this.#fetchProducerIds();
   }
 
   /**
    * New folders get their checkpoints with the first image. These must be durable before the broker
-   * leads a partition, or a start after a crash would think that the disk was wiped.
+   * writes records. Otherwise a start after a crash would think that the disk was wiped, and would
+   * take lost records for the gaps of a compaction.
    */
   async #whenFoldersAreMarked(): Promise<void> {
     const { quorum, logs } = this.#options;
@@ -147,6 +149,7 @@ export class BrokerRole {
   }
 
   async stopReplication(): Promise<void> {
+    this.#hasStoppedReplication = true;
     this.replicas.close();
     await this.#fetchers.stop();
   }

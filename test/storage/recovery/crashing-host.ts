@@ -76,5 +76,8 @@ export async function openLogs(
   });
   logs.lock();
   await logs.open();
+  // As a broker does before it writes records: a new folder gets its checkpoints only now.
+  logs.forgetLosses();
+  for (const folder of logs.folders) await folder.checkpointsCleaned();
   return logs;
 }
