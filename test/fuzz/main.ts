@@ -126,7 +126,8 @@ async function problemsOf(
 }
 
 async function run(round: Round, only: RegExp, top: number) {
-  const counts = { passed: 0, failed: 0 };
+  /** All requests of an API count as one test. */
+  const hasPassed = new Map<string, boolean>();
   const costs: { name: string; steps: number }[] = [];
   const settings = { 'ottla.request.max.items': String(round.maxItems) };
   let target: Target | undefined;
@@ -141,7 +142,8 @@ async function run(round: Round, only: RegExp, top: number) {
       const cost = await send(target, way, frame);
       const problems = await problemsOf(target, request, cost, frame, round);
       for (const problem of problems) print(`FAILED ${name}: ${problem}`);
-      counts[problems.length === 0 ? 'passed' : 'failed'] += 1;
+      const api = request.api.name;
+      hasPassed.set(api, problems.length === 0 && hasPassed.get(api) !== false);
       costs.push({ name, steps: cost.steps });
       // The next request must not pay for this one, or miss what this one has deleted.
       if (problems.length > 0 || target.isWornOut) target = undefined;
@@ -150,7 +152,8 @@ async function run(round: Round, only: RegExp, top: number) {
   print(`${round.name}: ${costs.length} requests. Steps in the longest turn of the costliest:`);
   costs.sort((one, other) => other.steps - one.steps);
   for (const { name, steps } of costs.slice(0, top)) print(`  ${steps} ${name}`);
-  return counts;
+  const passed = [...hasPassed.values()].filter(Boolean).length;
+  return { passed, failed: hasPassed.size - passed };
 }
 
 async function main(): Promise<void> {
