@@ -194,7 +194,7 @@ async function buildTests(): Promise<void> {
   const link = [
     '-no-pie',
     '-Wl,--unresolved-symbols=ignore-in-object-files',
-    '-Wl,--wrap=test_sub_start,--wrap=SSL_connect,--wrap=sleep',
+    '-Wl,--wrap=test_sub_start,--wrap=SSL_connect,--wrap=sleep,--wrap=test_consumer_subscribe',
   ];
   const libraries = ['-L../src-cpp', '-L../src', '-lrdkafka++', '-lrdkafka'];
   const system = ['-lssl', '-lcrypto', '-lm', '-ldl', '-lpthread', '-lrt'];

@@ -1,8 +1,10 @@
-// Leaves out parts of librdkafka's tests that cannot run here, and removes two races.
+// Leaves out parts of librdkafka's tests that cannot run here, and removes three races.
 #include <cstdarg>
 #include <cstdio>
 #include <cstring>
 #include <openssl/ssl.h>
+#include <rdkafka.h>
+#include <unistd.h>
 
 // After a failure the runner can abort. A buffer would then lose the table of results.
 static const int line_buffered = setvbuf(stdout, nullptr, _IOLBF, 0);
@@ -25,6 +27,18 @@ static thread_local bool waits_for_sessions = false;
 extern "C" unsigned __real_sleep(unsigned);
 extern "C" unsigned __wrap_sleep(unsigned seconds) {
   return __real_sleep(waits_for_sessions && seconds == 6 ? 7 : seconds);
+}
+
+// 0118 assumes that its second consumer loses partitions only when it closes. With the consumer
+// protocol, that holds only if the first consumer joins first, but both subscribe at the same time.
+extern "C" void __real_test_consumer_subscribe(rd_kafka_t *, const char *);
+extern "C" void __wrap_test_consumer_subscribe(rd_kafka_t *consumer, const char *topic) {
+  __real_test_consumer_subscribe(consumer, topic);
+  for (bool waits = strstr(topic, "0118") != nullptr; waits; usleep(10000)) {
+    rd_kafka_consumer_group_metadata_t *group = rd_kafka_consumer_group_metadata(consumer);
+    waits = rd_kafka_consumer_group_metadata_generation_id(group) <= 0;
+    rd_kafka_consumer_group_metadata_destroy(group);
+  }
 }
 
 // ottla does not have share groups yet. The linker replaces test_sub_start with this function.
