@@ -62,7 +62,9 @@ async function runTests(options: SuiteOptions): Promise<Counts> {
     new RegExp(only).test(file),
   );
   if (expected.length === 0) return countsOf([]);
-  const slow = expected.filter((test) => test.expected === 'slow');
+  // Jest selects tests by name, so a test in another file with the name of a slow one joins it.
+  const marked = expected.filter((test) => test.expected === 'slow');
+  const slow = expected.filter(({ name }) => marked.some((test) => test.name === name));
   const isSlow = (result: TestResult): boolean => slow.some((test) => isSameTest(test, result));
   const slowNames = slow.map(({ name }) => name.replace(/[^\w ]/g, '\\$&')).join('|');
   // A complete run also finds the files that the list lacks.
