@@ -1,5 +1,7 @@
 /** Writes snapshots of the metadata log when they are due, and applies retention (KIP-630). */
+
 import type { Offset } from '../base/ids';
+import { nextTurn } from '../base/next-turn';
 import { crashOnBug } from '../platform/crash';
 import type { OffsetAndEpoch } from './core/log-view';
 import type { Raft } from './core/raft';
@@ -109,7 +111,7 @@ export class SnapshotGenerator<R> {
         writtenBytes += part.length;
         if (writtenBytes < SLICE_BYTES) continue;
         writtenBytes = 0;
-        await new Promise<void>((resolve) => clock.nextTurn(resolve));
+        await nextTurn(clock);
         if (this.#isStopped) return writer.drop();
       }
       await writer.freeze();

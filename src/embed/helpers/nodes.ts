@@ -2,7 +2,9 @@
  * How helpers reach the running nodes. They call handlers and partitions directly, not through a
  * connection. So passwords, ACLs, quotas, faults and the journal do not apply to them.
  */
+
 import type { Offset } from '../../base/ids';
+import { nextTurn } from '../../base/next-turn';
 import { REGISTRY } from '../../broker/node';
 import type { MetadataImage } from '../../metadata/image/image';
 import type { Topic } from '../../metadata/image/topics';
@@ -138,7 +140,7 @@ export class Nodes {
 
   /** Lets the nodes and clients work between the parts of a long task. */
   nextTurn(): Promise<void> {
-    return new Promise((resolve) => this.clock.nextTurn(resolve));
+    return nextTurn(this.clock);
   }
 }
 

@@ -1,4 +1,5 @@
 /** What `stop()` does about clients that are still connected. */
+import { nextTurn } from '../../base/next-turn';
 import type { Clock } from '../../platform/platform';
 import { Errors } from '../../protocol/errors';
 import type { ClientConnection } from './client-connection';
@@ -56,7 +57,7 @@ async function untilNone(
   const untilMs = clock.monotonicMs() + timeoutMs;
   // The first turns need no timer, and are usually enough.
   for (let turn = 0; [...connections.values()].some(isAwaited); turn++) {
-    if (turn < 10) await new Promise<void>((resolve) => clock.nextTurn(resolve));
+    if (turn < 10) await nextTurn(clock);
     else if (clock.monotonicMs() < untilMs) await clock.sleep(1);
     else return;
   }

@@ -4,7 +4,9 @@
  * connection fetches what cannot wait for that request to return (new partitions, and records that
  * were just flushed), until the next main request contains it.
  */
+
 import type { NodeId } from '../../base/ids';
+import { nextTurn } from '../../base/next-turn';
 import { after, type MonotonicMs } from '../../base/times';
 import { ChannelError } from '../../client/channel';
 import type { Clock, Logger, Timer } from '../../platform/platform';
@@ -231,7 +233,7 @@ export class ReplicaFetcher {
         divergingEpoch: fetched.divergingEpoch,
       });
       if (bytesThisTurn < TURN_BYTES) continue;
-      await new Promise<void>((resolve) => clock.nextTurn(resolve));
+      await nextTurn(clock);
       if (this.#isStopped) return;
       bytesThisTurn = 0;
     }
