@@ -101,7 +101,7 @@ function loggerWith(
     error: (event, fields) => log('error', event, fields),
     recurring: (level, event, fields, subject = '') => {
       if (conditions?.isMetAgain(event, subject) === true) return;
-      // The fields are kept until the problem ends.
+      // The fields stay in memory until the problem ends, so they are shortened first.
       const kept = safeFields(fields ?? {});
       conditions?.watch(event, subject, (times) => {
         log(level, `resolved: ${event}`, { ...kept, times });
@@ -131,7 +131,7 @@ const MAX_KEY_LENGTH = 500;
 const MAX_LINES_PER_EVENT = 1_000;
 const FLOOD_WINDOW_MS = 60_000;
 
-/** Joining makes a copy. A slice would keep the whole text in memory. */
+/** `join` copies the text. With a slice alone, V8 would keep the whole subject in memory. */
 const keyOf = (event: string, subject: string): string =>
   [event, subject.slice(0, MAX_KEY_LENGTH)].join('\n');
 

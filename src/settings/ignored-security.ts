@@ -114,7 +114,7 @@ export function ignoredSecurityProblem(
   return fix && `${name} would have no effect, but it is meant to protect the node: ${fix}.`;
 }
 
-/** Whether the node does what the value asks for, even without the setting that has no effect. */
+/** Whether the node already behaves as `value` asks. Then it does no harm to ignore the setting. */
 function isInForce(meant: string, value: string, others?: ReadonlyMap<string, string>): boolean {
   // A listener with SASL does not inherit this setting.
   if (meant === 'ssl.client.auth') return value.toLowerCase() === 'none';

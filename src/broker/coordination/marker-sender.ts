@@ -26,8 +26,8 @@ export interface MarkerSenderOptions {
 }
 
 /**
- * Keeps a turn short. It also keeps a request far below `ottla.request.max.items`, and searching
- * its response short.
+ * The most markers that are sent in one turn. More would delay other clients, and could make a
+ * request exceed `ottla.request.max.items`.
  */
 const MAX_PER_TURN = 500;
 

@@ -145,7 +145,10 @@ function fileProperties(file: string): Properties {
   throw new ExitError(USAGE, linesToDelete(file));
 }
 
-/** Without placeholders. `existing` is the file with the environment, if `--env` asks for it. */
+/**
+ * Reads the settings of the file and of `--set`, and replaces their placeholders. `existing` has
+ * the settings of the file, and with `--env` also those of the environment.
+ */
 async function readSources(
   options: StartOptions,
   variables: NodeJS.ProcessEnv,

@@ -47,7 +47,7 @@ export class DelayedDeletion {
     else this.#timers.set(path, this.#clock.setTimer(delayMs, begin));
   }
 
-  /** Deletes a path that is needed again: renames it to `trash` now, and deletes that soon. */
+  /** Renames the path to `trash`, so that its name can be used again at once. Deletes it soon. */
   discard(path: string, kind: 'file' | 'folder', trash: string): void {
     this.#attempt(path, () => {
       if (!this.#disk.exists(path)) return;
