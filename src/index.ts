@@ -1,18 +1,7 @@
 /** The API of the package: starts a broker or a cluster inside the caller's process. */
 
 export { connectBroker } from './embed/connect-broker';
-export type { RemoteBroker } from './embed/control/client';
 export type { ClusterNode } from './embed/embedded-node';
-export type {
-  Fault,
-  FaultEvent,
-  FaultHandle,
-  Group,
-  JournalEntry,
-  Message,
-  NewMessage,
-  TestHelpers,
-} from './embed/helpers/types';
 export {
   type RunnerOptions,
   type RunningBroker,
@@ -24,5 +13,16 @@ export {
   type StartClusterOptions,
   startCluster,
 } from './embed/start-cluster';
-export type { AdvanceTimeOptions, Snapshot } from './embed/state/types';
 export type { TopicOptions } from './embed/topics';
+export type { RemoteBroker } from './testing/control/client';
+export type {
+  Fault,
+  FaultEvent,
+  FaultHandle,
+  Group,
+  JournalEntry,
+  Message,
+  NewMessage,
+  TestHelpers,
+} from './testing/helpers/types';
+export type { AdvanceTimeOptions, Snapshot } from './testing/state/types';

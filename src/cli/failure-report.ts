@@ -1,7 +1,7 @@
 /** What `ottla exec` prints about the broker if its command fails. */
 import { errorMessage } from '../base/system-error';
-import type { TestHelpers } from '../embed/helpers/types';
 import { keepProcessAlive } from '../platform/keep-alive';
+import type { TestHelpers } from '../testing/helpers/types';
 import { table } from './admin/command';
 import { clientOf } from './admin/run';
 import { openTransactions, transactionTable } from './admin/transactions';

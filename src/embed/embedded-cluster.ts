@@ -4,15 +4,15 @@ import type { KafkaNode } from '../broker/node';
 import { keepProcessAlive } from '../platform/keep-alive';
 import type { Platform } from '../platform/platform';
 import type { Properties } from '../settings/settings';
+import { BrokerTime } from '../testing/state/broker-time';
+import { LiveClients } from '../testing/state/live-clients';
+import type { SavedMetadata } from '../testing/state/saved-metadata';
+import type { StateHelpers } from '../testing/state/types';
+import { Traffic } from '../testing/traffic/traffic';
 import { ControlledShutdowns } from './controlled-shutdowns';
 import { EmbeddedNode, type NodePlan } from './embedded-node';
 import { NetworkPartitions } from './network-partitions';
-import { BrokerTime } from './state/broker-time';
-import { LiveClients } from './state/live-clients';
-import type { SavedMetadata } from './state/saved-metadata';
-import type { StateHelpers } from './state/types';
 import type { TopicOptions } from './topics';
-import { Traffic } from './traffic/traffic';
 
 /** One node that is broker and controller, and uses the disk of `platform`. Call `start` next. */
 export function singleNodeCluster(
@@ -145,7 +145,7 @@ export class EmbeddedCluster {
     invariant(this.#initial !== undefined, 'the cluster has started');
     const {
       ClusterState,
-    }: typeof import('./state/cluster-state') = require('./state/cluster-state');
+    }: typeof import('../testing/state/cluster-state') = require('../testing/state/cluster-state');
     this.#state ??= new ClusterState({
       platform: this.platform,
       time: this.#time,

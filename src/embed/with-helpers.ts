@@ -4,12 +4,12 @@
  */
 import { printWarning } from '../platform/host-process';
 import { keepProcessAlive } from '../platform/keep-alive';
-import type { ControlPort } from './control/server';
+import type { ControlPort } from '../testing/control/server';
+import { faultHandle } from '../testing/helpers/fault-handle';
+import type { LocalHelpers } from '../testing/helpers/local-helpers';
+import type { TestHelpers } from '../testing/helpers/types';
+import type { StateHelpers } from '../testing/state/types';
 import type { EmbeddedCluster } from './embedded-cluster';
-import { faultHandle } from './helpers/fault-handle';
-import type { LocalHelpers } from './helpers/local-helpers';
-import type { TestHelpers } from './helpers/types';
-import type { StateHelpers } from './state/types';
 
 /** The defaults in which brokers for tests differ from `ottla start`. */
 export const TEST_SETTINGS: readonly [string, string][] = [
@@ -53,7 +53,7 @@ export async function withHelpers<Broker extends { readonly bootstrapServers: st
   let local: LocalHelpers | undefined;
   const load = (): LocalHelpers => {
     if (local !== undefined) return local;
-    const loaded: typeof import('./helpers/local-helpers') = require('./helpers/local-helpers');
+    const loaded: typeof import('../testing/helpers/local-helpers') = require('../testing/helpers/local-helpers');
     local = new loaded.LocalHelpers(cluster, seed);
     return local;
   };
@@ -75,7 +75,9 @@ export async function withHelpers<Broker extends { readonly bootstrapServers: st
     return stopped;
   };
   if (control === true) {
-    const { openControlPort }: typeof import('./control/server') = require('./control/server');
+    const {
+      openControlPort,
+    }: typeof import('../testing/control/server') = require('../testing/control/server');
     port = await openControlPort(cluster, broker).catch(async (error: unknown) => {
       await stop();
       throw error;
@@ -113,7 +115,7 @@ async function takeLeaveOfClients(cluster: EmbeddedCluster, isInMemory: boolean)
   const {
     remainingClients,
     dismissConsumers,
-  }: typeof import('./traffic/stopping') = require('./traffic/stopping');
+  }: typeof import('../testing/traffic/stopping') = require('../testing/traffic/stopping');
   for (const node of nodes) node.resume();
   const line = await remainingClients(traffic, platform.clock);
   if (line === undefined) return;

@@ -2,8 +2,8 @@
 import { timingSafeEqual } from 'node:crypto';
 import { closest } from '../../base/closest';
 import { asError, errorMessage } from '../../base/system-error';
+import type { EmbeddedCluster } from '../../embed/embedded-cluster';
 import { type HttpRequest, type HttpResponse, listenOnLoopback } from '../../platform/http';
-import type { EmbeddedCluster } from '../embedded-cluster';
 import { check, integer, isObject, OBJECT, oneOf, rule } from '../helpers/arguments';
 import { encodeMessages } from '../helpers/messages';
 import type { NewMessage } from '../helpers/types';

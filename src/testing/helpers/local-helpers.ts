@@ -1,9 +1,10 @@
 /** The test helpers for the nodes in this process. `types.ts` says what each one does. */
+
+import type { EmbeddedCluster } from '../../embed/embedded-cluster';
 import type { Clock } from '../../platform/platform';
 import { APIS } from '../../protocol/apis';
 import { Errors } from '../../protocol/errors';
 import { coordinatorTopic } from '../../server/helpers/auto-topic-creation';
-import type { EmbeddedCluster } from '../embedded-cluster';
 import { EFFECTS, Faults } from '../traffic/faults';
 import { NAME_FIELDS } from '../traffic/journal';
 import {

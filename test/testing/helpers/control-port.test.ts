@@ -3,7 +3,7 @@ import { request } from 'node:http';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { connectBroker, type RunningBroker, startBroker } from '../../../src';
-import { METHODS, OPTIONS } from '../../../src/embed/control/methods';
+import { METHODS, OPTIONS } from '../../../src/testing/control/methods';
 
 let broker: RunningBroker;
 

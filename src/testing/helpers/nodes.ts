@@ -6,6 +6,7 @@
 import type { Offset } from '../../base/ids';
 import { nextTurn } from '../../base/next-turn';
 import { REGISTRY } from '../../broker/node';
+import type { EmbeddedCluster } from '../../embed/embedded-cluster';
 import type { MetadataImage } from '../../metadata/image/image';
 import type { Topic } from '../../metadata/image/topics';
 import type { Clock, Timer } from '../../platform/platform';
@@ -19,7 +20,6 @@ import { errorResponse, handleRequest } from '../../server/dispatch';
 import type { AnyHandler } from '../../server/handler';
 import type { Services } from '../../server/services';
 import { Session } from '../../server/session';
-import type { EmbeddedCluster } from '../embedded-cluster';
 import { takeBytes } from '../traffic/faulty-responses';
 import { listed, NotYet } from './wait';
 

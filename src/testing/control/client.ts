@@ -1,10 +1,11 @@
 /** The client of the control port, behind `connectBroker`. */
 import { errorMessage } from '../../base/system-error';
+import type { ClientSecurity } from '../../embed/client-security';
+import type { TopicOptions } from '../../embed/topics';
 import { environmentVariable } from '../../platform/host-process';
 import { post } from '../../platform/http';
 import { keepProcessAlive } from '../../platform/keep-alive';
 import { nodeClock } from '../../platform/node-clock';
-import type { ClientSecurity } from '../client-security';
 import { check, checkFields, NAME, OBJECT, rule } from '../helpers/arguments';
 import { faultHandle } from '../helpers/fault-handle';
 import {
@@ -18,7 +19,6 @@ import {
 import type { Message, MessagesOptions, TestHelpers } from '../helpers/types';
 import { NotYet, TimeoutError } from '../helpers/wait';
 import type { StateHelpers } from '../state/types';
-import type { TopicOptions } from '../topics';
 import { METHODS, type MethodName, OPTIONS, STATUS } from './methods';
 
 /** A broker or cluster in another process. */

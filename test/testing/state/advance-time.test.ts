@@ -1,11 +1,11 @@
 /** `advanceTime`, with clients that stay connected and use the real time. */
 import { Kafka, logLevel } from 'kafkajs';
-import { parseDuration } from '../../../src/embed/state/advance-time';
 import { DescribeProducers } from '../../../src/protocol/apis/describe-producers';
 import { ListTransactions } from '../../../src/protocol/apis/list-transactions';
 import { Metadata } from '../../../src/protocol/apis/metadata';
+import { parseDuration } from '../../../src/testing/state/advance-time';
+import { ask, connect } from '../../embed/cluster-requests';
 import { eventually } from '../../support/eventually';
-import { ask, connect } from '../cluster-requests';
 import {
   atEnd,
   consumerOf,

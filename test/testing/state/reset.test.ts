@@ -20,8 +20,8 @@ import { ListTransactions } from '../../../src/protocol/apis/list-transactions';
 import { Metadata } from '../../../src/protocol/apis/metadata';
 import { OffsetCommit } from '../../../src/protocol/apis/offset-commit';
 import { errorName } from '../../../src/protocol/errors';
+import { ask, connect, inSync } from '../../embed/cluster-requests';
 import { eventually } from '../../support/eventually';
-import { ask, connect, inSync } from '../cluster-requests';
 import {
   adminOf,
   atEnd,

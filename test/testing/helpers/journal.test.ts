@@ -1,9 +1,9 @@
 import fc from 'fast-check';
-import { firstErrorCode, newEntry } from '../../../src/embed/traffic/journal';
 import { MetadataImage } from '../../../src/metadata/image/image';
 import { APIS } from '../../../src/protocol/apis';
 import type { InFlightRequest } from '../../../src/server/connection/in-flight-request';
 import type { Services } from '../../../src/server/services';
+import { firstErrorCode, newEntry } from '../../../src/testing/traffic/journal';
 import { valuesOf } from '../../support/message-values';
 
 const services = { nodeId: 1, clock: { wallMs: () => 0 }, image: () => MetadataImage.empty };
