@@ -201,8 +201,16 @@ public final class GroupScenarios {
         until("all records are read", unread::isEmpty);
     }
 
+    /**
+     * Each member that leaves starts a rebalance. A cooperative consumer that is closed during a
+     * rebalance reports its partitions as lost, so the next member waits until the group is stable.
+     */
     private void closeAll() throws Exception {
-        while (!members.isEmpty()) members.get(0).close();
+        while (members.size() > 1) {
+            members.get(0).close();
+            settle();
+        }
+        members.get(0).close();
     }
 
     private ConsumerGroupDescription describe() throws Exception {
