@@ -1,10 +1,16 @@
 const { availableParallelism } = require('node:os');
 
-/** Configures `npm test`: the tests of all modules, and kafkajs with a real broker. */
+/** `npm test` leaves out the slow files, `npm run test:slow` runs only them, `npx jest` runs all. */
+const FILES_OF_SCRIPT = {
+  test: ['**/*.test.ts', '!**/*.slow.test.ts'],
+  'test:slow': ['**/*.slow.test.ts'],
+};
+
+/** Configures the tests of all modules, and of kafkajs with a real broker. */
 module.exports = {
   testEnvironment: 'node',
   roots: ['<rootDir>/test', '<rootDir>/compat-tests/kafkajs'],
-  testMatch: ['**/*.test.ts'],
+  testMatch: FILES_OF_SCRIPT[process.env.npm_lifecycle_event] ?? ['**/*.test.ts'],
   // jose is an ES module, which Jest cannot load unchanged.
   transform: { '^.+\\.ts$': '@swc/jest', '/node_modules/jose/.+\\.js$': '@swc/jest' },
   transformIgnorePatterns: ['/node_modules/(?!jose/)'],
@@ -16,5 +22,5 @@ module.exports = {
   maxWorkers: Math.ceil(availableParallelism() * 1.5),
   // Each use of a global is slow in Jest's sandbox. These become local variables of every module.
   sandboxInjectedGlobals: ['Array', 'Map', 'Math', 'Number', 'Object', 'Set', 'String'],
-  reporters: ['default', '<rootDir>/test/support/closing-line.js'],
+  reporters: ['default', '<rootDir>/test/support/reporter.js'],
 };

@@ -9,6 +9,7 @@ const { constants, setPriority } = require('node:os');
 const script = (name, ...args) => ['npm', ['run', '--silent', name, '--', ...args]];
 const firstSteps = [
   ['tests', 'npm', ['test', '--silent']],
+  ['slow tests', ...script('test:slow')],
   ['package', ...script('build')],
   // Prints the ratios next to those in bench/floor.json. Worse ratios do not make it fail.
   ['speed', ...script('bench', '--against', 'floor', '--repetitions', '2')],
@@ -27,7 +28,7 @@ const treeSteps = [
   ['leftovers', 'sh', ['-c', '! git ls-files --others --exclude-standard | grep .']],
 ];
 /** These steps have not run to their end unless they print their counts. */
-const stepsWithCounts = ['tests', 'client compatibility', 'simulation'];
+const stepsWithCounts = ['tests', 'slow tests', 'client compatibility', 'simulation'];
 const closingLine = /^(\d+) passed, (\d+) failed(?:, (\d+) skipped)?$/;
 
 const total = { passed: 0, failed: 0, skipped: 0 };

@@ -6,4 +6,4 @@
  */
 import './dispose-symbols';
 import './start-broker.test';
-import './fake-timers.test';
+import './fake-timers.slow.test';

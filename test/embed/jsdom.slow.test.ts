@@ -7,4 +7,4 @@
 import './dispose-symbols';
 import './start-broker.test';
 import './start-cluster.test';
-import './fake-timers.test';
+import './fake-timers.slow.test';

@@ -1,0 +1,43 @@
+/**
+ * A Jest reporter. At the end, it names the files that took more than their share of the time, and
+ * prints `N passed, N failed, N skipped`. A long file is no failure, because the machine may be busy.
+ */
+const { relative } = require('node:path');
+
+/** `npm test` has 120 s, and a single file may use a twentieth of that. */
+const SHARE_MS = 6_000;
+const SLOW_SHARE_MS = 60_000;
+
+/** One line for each file that exceeds its share, the longest first. */
+function longFiles(testResults) {
+  return testResults
+    .map(({ testFilePath, perfStats }) => ({
+      path: relative(process.cwd(), testFilePath),
+      ms: perfStats.runtime,
+      isSlow: testFilePath.endsWith('.slow.test.ts'),
+    }))
+    .filter(({ ms, isSlow }) => ms > (isSlow ? SLOW_SHARE_MS : SHARE_MS))
+    .sort((one, other) => other.ms - one.ms)
+    .map(({ path, ms, isSlow }) => {
+      const took = `${path} took ${(ms / 1000).toFixed(1)} s`;
+      return isSlow
+        ? `${took}, and its share is ${SLOW_SHARE_MS / 1000} s. Split it.`
+        : `${took}, and its share is ${SHARE_MS / 1000} s. Make it faster, or name it *.slow.test.ts.`;
+    });
+}
+
+module.exports = class Reporter {
+  static longFiles = longFiles;
+
+  onRunComplete(_contexts, results) {
+    const broken = results.testResults.filter((file) => file.testExecError).length;
+    const passed = results.numPassedTests;
+    const failed = results.numFailedTests + broken;
+    const skipped = results.numPendingTests + results.numTodoTests;
+    // Let the other reporters print first.
+    process.once('exit', () => {
+      for (const line of longFiles(results.testResults)) process.stdout.write(`${line}\n`);
+      process.stdout.write(`${passed} passed, ${failed} failed, ${skipped} skipped\n`);
+    });
+  }
+};
