@@ -18,9 +18,10 @@ const allowed = {
 const lower = Object.keys(allowed);
 allowed.server = lower;
 allowed.broker = [...lower, 'server'];
-allowed.embed = [...allowed.broker, 'broker'];
+allowed.admin = ['base', 'settings', 'platform', 'protocol', 'security', 'client'];
+allowed.embed = [...allowed.broker, 'broker', 'admin'];
 allowed.runners = [];
-allowed.console = ['base', 'broker', 'client', 'protocol', 'platform', 'settings'];
+allowed.console = ['base', 'admin', 'broker', 'client', 'protocol', 'platform', 'settings'];
 allowed.cli = [...allowed.console, 'embed', 'console', 'storage', 'metadata', 'machine'];
 
 const rules = Object.entries(allowed).map(([module, others]) => ({

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Kafka, logLevel } from 'kafkajs';
+import { checked } from '../../src/admin/cluster-client';
 import { clientOf } from '../../src/cli/admin/run';
-import { checked } from '../../src/client/cluster/cluster-client';
 import { ConsumerGroupHeartbeat } from '../../src/protocol/apis';
 import {
   formatKafka,

@@ -1,7 +1,7 @@
 /** What all admin commands have in common: their definition, their output and some options. */
 import type { Options } from 'yargs';
-import type { ClusterClient } from '../../client/cluster/cluster-client';
-import type { Position } from '../../client/cluster/partitions';
+import type { ClusterClient } from '../../admin/cluster-client';
+import type { Position } from '../../admin/partitions';
 import { wholeNumber } from '../commands/start-options';
 import { ExitError, USAGE } from '../output';
 

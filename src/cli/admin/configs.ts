@@ -1,6 +1,6 @@
 /** `ottla configs`: the settings of topics, brokers and groups. */
-import { type ClusterClient, checked, NotFoundError } from '../../client/cluster/cluster-client';
-import { partitionsOf } from '../../client/cluster/partitions';
+import { type ClusterClient, checked, NotFoundError } from '../../admin/cluster-client';
+import { partitionsOf } from '../../admin/partitions';
 import type { AnyApi, RequestDraft, ResponseOf } from '../../protocol/api';
 import { DescribeConfigs } from '../../protocol/apis/describe-configs';
 import { IncrementalAlterConfigs } from '../../protocol/apis/incremental-alter-configs';

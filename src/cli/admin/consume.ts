@@ -1,6 +1,6 @@
 /** `ottla consume`: prints the messages of a topic, one per line. */
-import { groupBy } from '../../client/cluster/cluster-client';
-import { consume } from '../../client/cluster/consumer';
+import { groupBy } from '../../admin/cluster-client';
+import { consume } from '../../admin/consumer';
 import type { BatchRecord } from '../../protocol/records/record';
 import { NO_BYTES } from '../../protocol/schema';
 import { printError } from '../output';

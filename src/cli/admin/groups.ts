@@ -6,7 +6,7 @@ import {
   NotFoundError,
   partitionName,
   type TopicPartition,
-} from '../../client/cluster/cluster-client';
+} from '../../admin/cluster-client';
 import {
   addressOf,
   committedOffsets,
@@ -14,13 +14,8 @@ import {
   type GroupDescription,
   lagOf,
   type Member,
-} from '../../client/cluster/groups';
-import {
-  byPartition,
-  offsetsAt,
-  partitionsIn,
-  partitionsOf,
-} from '../../client/cluster/partitions';
+} from '../../admin/groups';
+import { byPartition, offsetsAt, partitionsIn, partitionsOf } from '../../admin/partitions';
 import { DeleteGroups } from '../../protocol/apis/delete-groups';
 import { ListGroups } from '../../protocol/apis/list-groups';
 import { OffsetCommit } from '../../protocol/apis/offset-commit';

@@ -1,6 +1,7 @@
 /** `ottla produce`: writes the arguments, or each line of standard input, as a message. */
+
+import { type NewRecord, Producer } from '../../admin/producer';
 import { errorMessage } from '../../base/system-error';
-import { type NewRecord, Producer } from '../../client/cluster/producer';
 import { settingsOf } from '../commands/start-options';
 import { ExitError, USAGE } from '../output';
 import { type AdminCommand, optionalNumber, table, text, texts } from './command';

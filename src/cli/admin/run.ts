@@ -1,8 +1,9 @@
 /** Runs an admin command: connects to the cluster, and explains failures. */
+
+import { ClusterClient, NotFoundError } from '../../admin/cluster-client';
+import { securityOf } from '../../admin/security';
 import { errorMessage, systemErrorCode } from '../../base/system-error';
 import { ChannelError } from '../../client/channel';
-import { ClusterClient, NotFoundError } from '../../client/cluster/cluster-client';
-import { securityOf } from '../../client/cluster/security';
 import { keepProcessAlive } from '../../platform/keep-alive';
 import { nodePlatform } from '../../platform/node';
 import { ApiError } from '../../protocol/errors';

@@ -1,6 +1,6 @@
 /** `ottla topics`. */
-import { checked, partitionName } from '../../client/cluster/cluster-client';
-import { offsetRanges, partitionsOf } from '../../client/cluster/partitions';
+import { checked, partitionName } from '../../admin/cluster-client';
+import { offsetRanges, partitionsOf } from '../../admin/partitions';
 import { CreatePartitions } from '../../protocol/apis/create-partitions';
 import { CreateTopics } from '../../protocol/apis/create-topics';
 import { DeleteTopics } from '../../protocol/apis/delete-topics';

@@ -1,5 +1,5 @@
 /** `ottla txns` (KIP-664). */
-import { type ClusterClient, checked, partitionName } from '../../client/cluster/cluster-client';
+import { type ClusterClient, checked, partitionName } from '../../admin/cluster-client';
 import { DescribeTransactions } from '../../protocol/apis/describe-transactions';
 import { InitProducerId } from '../../protocol/apis/init-producer-id';
 import { ListTransactions } from '../../protocol/apis/list-transactions';

@@ -1,12 +1,12 @@
 /** TLS and SASL of a client, from the properties of Kafka's Java client or of librdkafka. */
-import { OperatorError } from '../../base/operator-error';
-import type { Platform, TlsSettings } from '../../platform/platform';
-import { parseJaasConfig } from '../../security/sasl/jaas';
-import { passwordClient, type SaslClient } from '../../security/sasl/sasl-client';
-import { readKeyStore, readTrustStore } from '../../security/tls/stores';
-import { SECURITY_PROTOCOLS, usesSasl, usesTls } from '../../settings/listeners';
-import { type Properties, Settings } from '../../settings/settings';
-import type { ChannelOptions } from '../channel';
+import { OperatorError } from '../base/operator-error';
+import type { ChannelOptions } from '../client/channel';
+import type { Platform, TlsSettings } from '../platform/platform';
+import { parseJaasConfig } from '../security/sasl/jaas';
+import { passwordClient, type SaslClient } from '../security/sasl/sasl-client';
+import { readKeyStore, readTrustStore } from '../security/tls/stores';
+import { SECURITY_PROTOCOLS, usesSasl, usesTls } from '../settings/listeners';
+import { type Properties, Settings } from '../settings/settings';
 
 /** Returns a token for OAUTHBEARER. `jaas` contains the options in `sasl.jaas.config`. */
 type FetchToken = (jaas: Properties) => Promise<string>;

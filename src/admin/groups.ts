@@ -1,12 +1,12 @@
 /** Describes groups of both consumer protocols in the same way, with their offsets and lag. */
-import type { Offset } from '../../base/ids';
-import type { ResponseOf } from '../../protocol/api';
-import { ConsumerGroupDescribe } from '../../protocol/apis/consumer-group-describe';
-import { DescribeGroups } from '../../protocol/apis/describe-groups';
-import { OffsetFetch } from '../../protocol/apis/offset-fetch';
-import { CONSUMER_PROTOCOL_TYPE, decodeAssignment } from '../../protocol/consumer-protocol';
-import { Errors, MalformedFrameError } from '../../protocol/errors';
-import { ChannelError } from '../channel';
+import type { Offset } from '../base/ids';
+import { ChannelError } from '../client/channel';
+import type { ResponseOf } from '../protocol/api';
+import { ConsumerGroupDescribe } from '../protocol/apis/consumer-group-describe';
+import { DescribeGroups } from '../protocol/apis/describe-groups';
+import { OffsetFetch } from '../protocol/apis/offset-fetch';
+import { CONSUMER_PROTOCOL_TYPE, decodeAssignment } from '../protocol/consumer-protocol';
+import { Errors, MalformedFrameError } from '../protocol/errors';
 import { type ClusterClient, checked, partitionName, type TopicPartition } from './cluster-client';
 import { byPartition, offsetRanges, partitionsIn } from './partitions';
 

@@ -1,11 +1,11 @@
 /** Writes records to one topic. It is idempotent (KIP-98), so a retry writes no duplicates. */
-import type { Offset } from '../../base/ids';
-import { InitProducerId } from '../../protocol/apis/init-producer-id';
-import { Produce } from '../../protocol/apis/produce';
-import { ApiError, Errors } from '../../protocol/errors';
-import { incrementSequence } from '../../protocol/records/batch';
-import { type BatchOptions, buildBatch, type RecordIn } from '../../protocol/records/builder';
-import { partitionOfKey } from '../../protocol/records/partitioner';
+import type { Offset } from '../base/ids';
+import { InitProducerId } from '../protocol/apis/init-producer-id';
+import { Produce } from '../protocol/apis/produce';
+import { ApiError, Errors } from '../protocol/errors';
+import { incrementSequence } from '../protocol/records/batch';
+import { type BatchOptions, buildBatch, type RecordIn } from '../protocol/records/builder';
+import { partitionOfKey } from '../protocol/records/partitioner';
 import { type ClusterClient, checked, groupBy, NotFoundError } from './cluster-client';
 import { type PartitionState, partitionsOf } from './partitions';
 

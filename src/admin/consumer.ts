@@ -1,14 +1,14 @@
 /** Reads one topic without a group, so it commits nothing and disturbs no other consumer. */
-import type { Offset } from '../../base/ids';
-import type { ResponseOf } from '../../protocol/api';
-import { Fetch } from '../../protocol/apis/fetch';
-import { Errors } from '../../protocol/errors';
-import { baseOffset } from '../../protocol/records/batch';
-import { batchPositions } from '../../protocol/records/batches';
-import { prepareZstd } from '../../protocol/records/compression/zstd';
-import { fetchedRecords } from '../../protocol/records/fetched';
-import type { BatchRecord } from '../../protocol/records/record';
-import { NO_BYTES } from '../../protocol/schema';
+import type { Offset } from '../base/ids';
+import type { ResponseOf } from '../protocol/api';
+import { Fetch } from '../protocol/apis/fetch';
+import { Errors } from '../protocol/errors';
+import { baseOffset } from '../protocol/records/batch';
+import { batchPositions } from '../protocol/records/batches';
+import { prepareZstd } from '../protocol/records/compression/zstd';
+import { fetchedRecords } from '../protocol/records/fetched';
+import type { BatchRecord } from '../protocol/records/record';
+import { NO_BYTES } from '../protocol/schema';
 import { type ClusterClient, checked, groupBy } from './cluster-client';
 import { offsetsAt, type PartitionState, type Position, partitionsOf } from './partitions';
 

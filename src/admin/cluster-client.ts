@@ -1,12 +1,12 @@
 /** A client of a whole cluster of any Kafka: finds leaders and coordinators, and tries again. */
-import type { NodeId } from '../../base/ids';
-import type { Platform } from '../../platform/platform';
-import type { AnyApi, RequestDraft, ResponseOf } from '../../protocol/api';
-import { FindCoordinator } from '../../protocol/apis/find-coordinator';
-import { Metadata } from '../../protocol/apis/metadata';
-import { ApiError, type ErrorCode, Errors, errorName, isRetriable } from '../../protocol/errors';
-import { ChannelError, type ChannelOptions, channelBuffers } from '../channel';
-import { NetworkClient, type NodeAddress } from '../network-client';
+import type { NodeId } from '../base/ids';
+import { ChannelError, type ChannelOptions, channelBuffers } from '../client/channel';
+import { NetworkClient, type NodeAddress } from '../client/network-client';
+import type { Platform } from '../platform/platform';
+import type { AnyApi, RequestDraft, ResponseOf } from '../protocol/api';
+import { FindCoordinator } from '../protocol/apis/find-coordinator';
+import { Metadata } from '../protocol/apis/metadata';
+import { ApiError, type ErrorCode, Errors, errorName, isRetriable } from '../protocol/errors';
 
 export interface ClusterClientOptions extends Pick<ChannelOptions, 'tls' | 'sasl'> {
   readonly bootstrapServers: readonly { readonly host: string; readonly port: number }[];

@@ -1,7 +1,7 @@
 /** The partitions of topics: their leaders and offsets. */
-import type { NodeId, Offset } from '../../base/ids';
-import { ListOffsets } from '../../protocol/apis/list-offsets';
-import { Errors } from '../../protocol/errors';
+import type { NodeId, Offset } from '../base/ids';
+import { ListOffsets } from '../protocol/apis/list-offsets';
+import { Errors } from '../protocol/errors';
 import {
   type ClusterClient,
   type ClusterMetadata,
