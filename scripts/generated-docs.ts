@@ -12,6 +12,7 @@ import { servedVersions } from '../src/server/registry';
 import { BROKER_SETTINGS } from '../src/settings/broker-settings';
 import { CLIENT_METRICS_SETTINGS } from '../src/settings/client-metrics-settings';
 import type { SettingDefinition } from '../src/settings/definition';
+import { FORGIVEN, KEPT } from '../src/settings/differences';
 import { GROUP_SETTINGS } from '../src/settings/group-settings';
 import { TOPIC_SETTINGS } from '../src/settings/topic-settings';
 
@@ -50,6 +51,7 @@ export function generatedDocs(): ReadonlyMap<string, string> {
     ['testing.md', withExamples('docs/testing.md')],
     ['apis.md', apisText()],
     ['authorization.md', authorizationText()],
+    ['differences.md', differencesText()],
     ['settings.md', settingsText()],
   ]);
 }
@@ -85,6 +87,20 @@ function where(api: AnyApi): string {
 }
 
 const range = ([first, last]: readonly [number, number]): string => `${first}–${last}`;
+
+function differencesText(): string {
+  const lines = [
+    '# Where ottla is more forgiving than Kafka',
+    '',
+    'Derived from the code by `npm run docs`.',
+    '',
+    '| Apache Kafka 4.4 | ottla | with `strict` |',
+    '|---|---|---|',
+    ...Object.values(FORGIVEN).map(({ kafka, ottla }) => `| ${kafka} | ${ottla} | as Kafka |`),
+    ...KEPT.map(({ kafka, ottla, reason }) => `| ${kafka} | ${ottla} | stays. ${reason} |`),
+  ];
+  return `${lines.join('\n')}\n`;
+}
 
 function authorizationText(): string {
   const lines = [

@@ -53,6 +53,7 @@ const OPTION_NAMES: OptionNames<StartBrokerOptions> = {
   tls: true,
   control: true,
   seed: true,
+  strict: true,
   logLevel: true,
   onLog: true,
 };
@@ -125,7 +126,7 @@ async function start(options: StartBrokerOptions): Promise<RunningBroker> {
   const { host = 'localhost', port = 0, dataFolder } = options;
   const nodeId =
     options.nodeId ?? (dataFolder === undefined ? 1 : nodeIdOf(platform.disk, dataFolder));
-  const settings = brokerSettings(platform, options.settings);
+  const settings = brokerSettings(platform, options);
   const access = clientAccess(options, host, settings, platform);
   const properties = singleNodeProperties({
     nodeId,

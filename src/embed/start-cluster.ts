@@ -56,6 +56,7 @@ const OPTION_NAMES: OptionNames<StartClusterOptions> = {
   tls: true,
   control: true,
   seed: true,
+  strict: true,
   logLevel: true,
   onLog: true,
 };
@@ -103,7 +104,7 @@ async function start(options: StartClusterOptions): Promise<RunningCluster> {
     workerFile,
     keepsProcessAlive: false,
   });
-  const settings = brokerSettings(base, options.settings);
+  const settings = brokerSettings(base, options);
   const ports = await freePorts(base.network, base.random, 2 * brokers);
   const folder = dataFolder === undefined ? '/ottla' : resolve(dataFolder);
   const plan = planCluster(base.random, {

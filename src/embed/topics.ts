@@ -51,8 +51,10 @@ export async function createTopics(
  */
 export function brokerSettings(
   sources: SecretSources,
-  settings: Readonly<Record<string, string | number | boolean>> = {},
+  options: Pick<TopicOptions, 'settings'> & { readonly strict?: boolean },
 ): Properties {
+  const { strict } = options;
+  const settings = { ...options.settings, ...(strict !== undefined && { 'ottla.strict': strict }) };
   const unknown = Object.keys(settings).find((name) => !isKnownSetting(name));
   if (unknown === undefined) return resolvePlaceholders(new Map(textEntries(settings)), sources);
   throw new OperatorError(

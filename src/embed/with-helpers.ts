@@ -26,6 +26,11 @@ export interface HelperOptions {
   readonly control?: boolean;
   /** Decides which requests a fault with a `probability` hits; 0 by default. */
   readonly seed?: number;
+  /**
+   * Turns off the differences that could let a test pass with ottla and fail with Apache Kafka
+   * (docs/differences.md). Groups then form as slowly as in Kafka.
+   */
+  readonly strict?: boolean;
 }
 
 export interface WithHelpers extends TestHelpers, StateHelpers, AsyncDisposable {

@@ -1134,6 +1134,9 @@ const ROWS = [
   long('ottla.metadata.visible.timeout.ms', '1000', 'medium',
     'How long the response to an admin request is delayed until all brokers have applied the ' +
     'change.', { valid: atLeast(0) }),
+  bool('ottla.strict', 'false', 'medium',
+    'Turns off the [differences](differences.md) that could let a test pass with ottla and fail ' +
+    'with Kafka.'),
 ] as const;
 
 type Row = (typeof ROWS)[number];

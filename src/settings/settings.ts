@@ -17,6 +17,7 @@ import {
   type SettingDefinition,
   type SettingValue,
 } from './definition';
+import type { Forgiven } from './differences';
 import { DynamicLimits } from './dynamic-limits';
 import { listenerPrefix, ScopedSettings, settingOfListener } from './listener-settings';
 
@@ -92,6 +93,14 @@ export class Settings {
   /** The current value. */
   get<N extends BrokerSettingName>(name: N): BrokerSettingValue<N> {
     return this.#values.get(name) as BrokerSettingValue<N>;
+  }
+
+  /**
+   * Whether the node differs from Kafka in this way. The argument makes sure that the table in
+   * `differences.ts` has a row for each place that asks.
+   */
+  forgives(_difference: Forgiven): boolean {
+    return !this.get('ottla.strict');
   }
 
   /** The settings of a listener: `listener.name.<name>.<setting>` overrides `<setting>`. */
