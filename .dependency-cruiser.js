@@ -19,10 +19,11 @@ const lower = Object.keys(allowed);
 allowed.server = lower;
 allowed.broker = [...lower, 'server'];
 allowed.admin = ['base', 'settings', 'platform', 'protocol', 'security', 'client'];
-allowed.embed = [...allowed.broker, 'broker', 'admin'];
+allowed.testing = [...allowed.broker, 'broker', 'admin'];
+allowed.embed = ['base', 'settings', 'platform', 'broker', 'testing'];
 allowed.runners = [];
 allowed.console = ['base', 'admin', 'broker', 'client', 'protocol', 'platform', 'settings'];
-allowed.cli = [...allowed.console, 'embed', 'console', 'storage', 'metadata', 'machine'];
+allowed.cli = [...allowed.console, 'embed', 'testing', 'console', 'storage', 'metadata', 'machine'];
 
 const rules = Object.entries(allowed).map(([module, others]) => ({
   name: `${module}-imports-only-what-it-may`,
@@ -55,10 +56,10 @@ module.exports = {
       to: { path: '^src/server/handlers/' },
     },
     {
-      name: 'the-package-exports-only-embed-and-broker',
+      name: 'the-package-exports-only-embed-and-testing',
       severity: 'error',
       from: { path: '^src/index\\.ts$' },
-      to: { path: '^src/', pathNot: '^src/(embed|broker)/' },
+      to: { path: '^src/', pathNot: '^src/(embed|testing)/' },
     },
     {
       name: 'only-the-platform-touches-the-system',

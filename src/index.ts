@@ -1,6 +1,5 @@
 /** The API of the package: starts a broker or a cluster inside the caller's process. */
 
-export { connectBroker } from './embed/connect-broker';
 export type { ClusterNode } from './embed/embedded-node';
 export {
   type RunnerOptions,
@@ -13,7 +12,7 @@ export {
   type StartClusterOptions,
   startCluster,
 } from './embed/start-cluster';
-export type { TopicOptions } from './embed/topics';
+export { connectBroker } from './testing/connect-broker';
 export type { RemoteBroker } from './testing/control/client';
 export type {
   Fault,
@@ -26,3 +25,4 @@ export type {
   TestHelpers,
 } from './testing/helpers/types';
 export type { AdvanceTimeOptions, Snapshot } from './testing/state/types';
+export type { TopicOptions } from './testing/types';

@@ -3,6 +3,7 @@ import { type ClientAccess, randomPassword, resolvePasswords } from '../broker/c
 import { generateCertificate } from '../platform/generate-certificate';
 import type { Platform } from '../platform/platform';
 import type { Properties } from '../settings/settings';
+import type { ClientSecurity } from '../testing/types';
 
 export interface SecurityOptions {
   /**
@@ -12,23 +13,6 @@ export interface SecurityOptions {
   readonly users?: readonly string[] | Readonly<Record<string, string>>;
   /** Clients must use TLS. The certificate is generated. */
   readonly tls?: boolean;
-}
-
-/** What clients need to connect. */
-export interface ClientSecurity {
-  /** The passwords by user name. */
-  readonly users: Readonly<Record<string, string>>;
-  /** The certificate that clients must trust, in PEM format; undefined without TLS. */
-  readonly ca: string | undefined;
-  /** Options of KafkaJS for the first user: `new Kafka({ brokers, ...security.kafkajs })`. */
-  readonly kafkajs: {
-    readonly ssl?: { readonly ca: string };
-    readonly sasl?: {
-      readonly mechanism: 'plain';
-      readonly username: string;
-      readonly password: string;
-    };
-  };
 }
 
 /** Undefined if clients need neither a password nor TLS. */

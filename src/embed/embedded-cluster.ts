@@ -4,15 +4,16 @@ import type { KafkaNode } from '../broker/node';
 import { keepProcessAlive } from '../platform/keep-alive';
 import type { Platform } from '../platform/platform';
 import type { Properties } from '../settings/settings';
+import type { TestCluster } from '../testing/cluster';
 import { BrokerTime } from '../testing/state/broker-time';
 import { LiveClients } from '../testing/state/live-clients';
 import type { SavedMetadata } from '../testing/state/saved-metadata';
 import type { StateHelpers } from '../testing/state/types';
 import { Traffic } from '../testing/traffic/traffic';
+import type { TopicOptions } from '../testing/types';
 import { ControlledShutdowns } from './controlled-shutdowns';
 import { EmbeddedNode, type NodePlan } from './embedded-node';
 import { NetworkPartitions } from './network-partitions';
-import type { TopicOptions } from './topics';
 
 /** One node that is broker and controller, and uses the disk of `platform`. Call `start` next. */
 export function singleNodeCluster(
@@ -27,7 +28,7 @@ export function singleNodeCluster(
   ]);
 }
 
-export class EmbeddedCluster {
+export class EmbeddedCluster implements TestCluster {
   readonly nodes: readonly EmbeddedNode[];
   /** Rejects if a bug or a failed disk has stopped a node. Never resolves. */
   readonly failed: Promise<never>;

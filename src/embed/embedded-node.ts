@@ -7,11 +7,12 @@ import { keepProcessAlive } from '../platform/keep-alive';
 import type { Disk, Platform } from '../platform/platform';
 import type { Properties } from '../settings/settings';
 import type { Traffic } from '../testing/traffic/traffic';
+import type { TopicOptions } from '../testing/types';
 import type { ControlledShutdowns } from './controlled-shutdowns';
 import type { NetworkPartitions } from './network-partitions';
 import { processPlatform } from './process/platform';
 import { VirtualProcess } from './process/virtual-process';
-import { createTopics, type TopicOptions } from './topics';
+import { createTopics } from './topics';
 
 /** One broker of a cluster, with methods that simulate failures. */
 export interface ClusterNode {

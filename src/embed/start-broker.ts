@@ -12,16 +12,17 @@ import { keepProcessAlive } from '../platform/keep-alive';
 import { memoryDisk } from '../platform/memory-disk';
 import { nodePlatform } from '../platform/node';
 import { advertisedAddresses, hostAndPort } from '../settings/listeners';
-import { checkOptions, type OptionNames } from './check-options';
+import type { ClientSecurity, TopicOptions } from '../testing/types';
 import {
-  type ClientSecurity,
-  clientAccess,
-  clientSecurity,
-  type SecurityOptions,
-} from './client-security';
+  type HelperOptions,
+  TEST_SETTINGS,
+  type WithHelpers,
+  withHelpers,
+} from '../testing/with-helpers';
+import { checkOptions, type OptionNames } from './check-options';
+import { clientAccess, clientSecurity, type SecurityOptions } from './client-security';
 import { type EmbeddedCluster, singleNodeCluster } from './embedded-cluster';
-import { brokerSettings, type TopicOptions } from './topics';
-import { type HelperOptions, TEST_SETTINGS, type WithHelpers, withHelpers } from './with-helpers';
+import { brokerSettings } from './topics';
 
 export interface StartBrokerOptions extends SecurityOptions, HelperOptions {
   /** Topics to create before `startBroker` resolves. A string is the name of a topic. */

@@ -14,18 +14,19 @@ import { workerFile } from '../broker/offload-tasks';
 import { keepProcessAlive } from '../platform/keep-alive';
 import { memoryDisk } from '../platform/memory-disk';
 import { nodePlatform } from '../platform/node';
-import { checkOptions, type OptionNames } from './check-options';
+import type { ClientSecurity, TopicOptions } from '../testing/types';
 import {
-  type ClientSecurity,
-  clientAccess,
-  clientSecurity,
-  type SecurityOptions,
-} from './client-security';
+  type HelperOptions,
+  TEST_SETTINGS,
+  type WithHelpers,
+  withHelpers,
+} from '../testing/with-helpers';
+import { checkOptions, type OptionNames } from './check-options';
+import { clientAccess, clientSecurity, type SecurityOptions } from './client-security';
 import { EmbeddedCluster } from './embedded-cluster';
 import type { ClusterNode } from './embedded-node';
 import { freePorts } from './free-ports';
-import { brokerSettings, type TopicOptions } from './topics';
-import { type HelperOptions, TEST_SETTINGS, type WithHelpers, withHelpers } from './with-helpers';
+import { brokerSettings } from './topics';
 
 export interface StartClusterOptions extends SecurityOptions, HelperOptions {
   /** The number of brokers; 3 by default. Their ids start with 1. */

@@ -4,18 +4,8 @@ import type { KafkaNode } from '../broker/node';
 import { closestSetting } from '../settings/closest-setting';
 import { resolvePlaceholders, type SecretSources } from '../settings/config-providers';
 import { isKnownSetting, type Properties } from '../settings/settings';
+import type { TopicOptions } from '../testing/types';
 import { checkOptions, type OptionNames } from './check-options';
-
-/** A topic to create. */
-export interface TopicOptions {
-  readonly topic: string;
-  /** By default, the broker setting `num.partitions`. */
-  readonly partitions?: number;
-  /** Kafka's topic settings: `{ 'cleanup.policy': 'compact' }`. */
-  readonly settings?: Readonly<Record<string, string | number | boolean>>;
-  /** If the topic exists, it stays as it is. By default, that is an error. */
-  readonly ifNotExists?: boolean;
-}
 
 const OPTION_NAMES: OptionNames<TopicOptions> = {
   topic: true,

@@ -1,7 +1,7 @@
 /** The options of `ottla start`, and parsers for values that other commands have too. */
 import { parseArgs } from 'node:util';
-import type { TopicOptions } from '../../embed/topics';
 import type { Properties } from '../../settings/settings';
+import type { TopicOptions } from '../../testing/types';
 import { ExitError, USAGE } from '../output';
 import { itemsOf } from '../start/lists';
 

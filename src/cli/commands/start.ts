@@ -7,12 +7,12 @@ import { isSingleNodeCluster, logFolders } from '../../broker/format/log-folders
 import type { KafkaNode } from '../../broker/node';
 import { workerFile } from '../../broker/offload-tasks';
 import { type StartNodeOptions, startNode } from '../../broker/start-node';
-import type { TopicOptions } from '../../embed/topics';
 import { memoryDisk } from '../../platform/memory-disk';
 import { nodePlatform } from '../../platform/node';
 import { preferFastestCrc32c } from '../../protocol/records/crc32c';
 import { advertisedAddresses, hostAndPort, type ListenerConfig } from '../../settings/listeners';
 import { Settings } from '../../settings/settings';
+import type { TopicOptions } from '../../testing/types';
 import { type ClientFiles, clientAccess, writeClientFiles } from '../client-files';
 import { ExitError, printLine, reportCrash, USAGE } from '../output';
 import { stopAtEof, stopOnSignals } from '../signals';

@@ -5,8 +5,8 @@ import type { StartNodeOptions } from '../../broker/start-node';
 import { clientSecurity } from '../../embed/client-security';
 import { singleNodeCluster } from '../../embed/embedded-cluster';
 import { runningBroker } from '../../embed/start-broker';
-import type { TopicOptions } from '../../embed/topics';
-import { withHelpers } from '../../embed/with-helpers';
+import type { TopicOptions } from '../../testing/types';
+import { withHelpers } from '../../testing/with-helpers';
 
 /** The result stays valid if a test kills and restarts the node. */
 export async function startWithControl(

@@ -5,12 +5,12 @@
 import { resolve } from 'node:path';
 import { folderProperties } from '../../broker/format/existing-folder';
 import { singleNodeProperties, withInternalListeners } from '../../broker/sole-node';
-import type { TopicOptions } from '../../embed/topics';
 import { nodeFiles } from '../../platform/node';
 import { nodeDisk } from '../../platform/node-disk';
 import type { Logger } from '../../platform/platform';
 import { ConfigProviders } from '../../settings/config-providers';
 import { isKnownSetting, type Properties } from '../../settings/settings';
+import type { TopicOptions } from '../../testing/types';
 import { type StartOptions, settingsOf, topicsOf, wholeNumber } from '../commands/start-options';
 import { ExitError, USAGE } from '../output';
 import { readProperties } from '../properties-file';

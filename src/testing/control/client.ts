@@ -1,7 +1,5 @@
 /** The client of the control port, behind `connectBroker`. */
 import { errorMessage } from '../../base/system-error';
-import type { ClientSecurity } from '../../embed/client-security';
-import type { TopicOptions } from '../../embed/topics';
 import { environmentVariable } from '../../platform/host-process';
 import { post } from '../../platform/http';
 import { keepProcessAlive } from '../../platform/keep-alive';
@@ -19,6 +17,7 @@ import {
 import type { Message, MessagesOptions, TestHelpers } from '../helpers/types';
 import { NotYet, TimeoutError } from '../helpers/wait';
 import type { StateHelpers } from '../state/types';
+import type { ClientSecurity, TopicOptions } from '../types';
 import { METHODS, type MethodName, OPTIONS, STATUS } from './methods';
 
 /** A broker or cluster in another process. */

@@ -2,8 +2,8 @@
 import { timingSafeEqual } from 'node:crypto';
 import { closest } from '../../base/closest';
 import { asError, errorMessage } from '../../base/system-error';
-import type { EmbeddedCluster } from '../../embed/embedded-cluster';
 import { type HttpRequest, type HttpResponse, listenOnLoopback } from '../../platform/http';
+import type { TestCluster } from '../cluster';
 import { check, integer, isObject, OBJECT, oneOf, rule } from '../helpers/arguments';
 import { encodeMessages } from '../helpers/messages';
 import type { NewMessage } from '../helpers/types';
@@ -22,10 +22,7 @@ export interface ControlPort {
 }
 
 /** Serves the methods of `broker`, which is what `startBroker` or `startCluster` returns. */
-export async function openControlPort(
-  cluster: EmbeddedCluster,
-  broker: object,
-): Promise<ControlPort> {
+export async function openControlPort(cluster: TestCluster, broker: object): Promise<ControlPort> {
   const token = cluster.platform.random.bytes(24).toString('hex');
   const { port, close } = await listenOnLoopback(0, async (request) => {
     const refused = refusal(request, token);
@@ -95,7 +92,7 @@ const TOPICS = rule(
     value.every((one) => typeof (isObject(one) ? one.topic : one) === 'string'),
 );
 
-function call(cluster: EmbeddedCluster, broker: Fields, name: MethodName, fields: Fields): unknown {
+function call(cluster: TestCluster, broker: Fields, name: MethodName, fields: Fields): unknown {
   const values = argumentsOf(name, withBytes(name, fields));
   switch (name) {
     case 'info': {

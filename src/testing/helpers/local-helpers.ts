@@ -1,10 +1,10 @@
 /** The test helpers for the nodes in this process. `types.ts` says what each one does. */
 
-import type { EmbeddedCluster } from '../../embed/embedded-cluster';
 import type { Clock } from '../../platform/platform';
 import { APIS } from '../../protocol/apis';
 import { Errors } from '../../protocol/errors';
 import { coordinatorTopic } from '../../server/helpers/auto-topic-creation';
+import type { TestCluster } from '../cluster';
 import { EFFECTS, Faults } from '../traffic/faults';
 import { NAME_FIELDS } from '../traffic/journal';
 import {
@@ -88,7 +88,7 @@ export class LocalHelpers implements MessageSource {
   readonly #turns = new Map<string, number>();
 
   constructor(
-    private readonly cluster: EmbeddedCluster,
+    private readonly cluster: TestCluster,
     seed: number,
   ) {
     this.clock = cluster.platform.clock;

@@ -6,7 +6,6 @@
 import type { Offset } from '../../base/ids';
 import { nextTurn } from '../../base/next-turn';
 import { REGISTRY } from '../../broker/node';
-import type { EmbeddedCluster } from '../../embed/embedded-cluster';
 import type { MetadataImage } from '../../metadata/image/image';
 import type { Topic } from '../../metadata/image/topics';
 import type { Clock, Timer } from '../../platform/platform';
@@ -20,6 +19,7 @@ import { errorResponse, handleRequest } from '../../server/dispatch';
 import type { AnyHandler } from '../../server/handler';
 import type { Services } from '../../server/services';
 import { Session } from '../../server/session';
+import type { TestCluster } from '../cluster';
 import { takeBytes } from '../traffic/faulty-responses';
 import { listed, NotYet } from './wait';
 
@@ -44,7 +44,7 @@ export class Nodes {
   /** The real clock. */
   readonly clock: Clock;
 
-  constructor(private readonly cluster: EmbeddedCluster) {
+  constructor(private readonly cluster: TestCluster) {
     this.clock = cluster.platform.clock;
   }
 

@@ -4,12 +4,12 @@
  */
 import { printWarning } from '../platform/host-process';
 import { keepProcessAlive } from '../platform/keep-alive';
-import type { ControlPort } from '../testing/control/server';
-import { faultHandle } from '../testing/helpers/fault-handle';
-import type { LocalHelpers } from '../testing/helpers/local-helpers';
-import type { TestHelpers } from '../testing/helpers/types';
-import type { StateHelpers } from '../testing/state/types';
-import type { EmbeddedCluster } from './embedded-cluster';
+import type { TestCluster } from './cluster';
+import type { ControlPort } from './control/server';
+import { faultHandle } from './helpers/fault-handle';
+import type { LocalHelpers } from './helpers/local-helpers';
+import type { TestHelpers } from './helpers/types';
+import type { StateHelpers } from './state/types';
 
 /** The defaults in which brokers for tests differ from `ottla start`. */
 export const TEST_SETTINGS: readonly [string, string][] = [
@@ -51,14 +51,14 @@ export interface WithHelpers extends TestHelpers, StateHelpers, AsyncDisposable 
 
 /** Changes and returns `broker`. If it rejects, the cluster is stopped. */
 export async function withHelpers<Broker extends { readonly bootstrapServers: string }>(
-  cluster: EmbeddedCluster,
+  cluster: TestCluster,
   { control, seed = 0, dataFolder }: HelperOptions & { readonly dataFolder?: string },
   broker: Broker,
 ): Promise<Broker & WithHelpers> {
   let local: LocalHelpers | undefined;
   const load = (): LocalHelpers => {
     if (local !== undefined) return local;
-    const loaded: typeof import('../testing/helpers/local-helpers') = require('../testing/helpers/local-helpers');
+    const loaded: typeof import('./helpers/local-helpers') = require('./helpers/local-helpers');
     local = new loaded.LocalHelpers(cluster, seed);
     return local;
   };
@@ -80,9 +80,7 @@ export async function withHelpers<Broker extends { readonly bootstrapServers: st
     return stopped;
   };
   if (control === true) {
-    const {
-      openControlPort,
-    }: typeof import('../testing/control/server') = require('../testing/control/server');
+    const { openControlPort }: typeof import('./control/server') = require('./control/server');
     port = await openControlPort(cluster, broker).catch(async (error: unknown) => {
       await stop();
       throw error;
@@ -115,12 +113,12 @@ export async function withHelpers<Broker extends { readonly bootstrapServers: st
   return Object.assign(broker, added);
 }
 
-async function takeLeaveOfClients(cluster: EmbeddedCluster, isInMemory: boolean): Promise<void> {
+async function takeLeaveOfClients(cluster: TestCluster, isInMemory: boolean): Promise<void> {
   const { traffic, platform, nodes } = cluster;
   const {
     remainingClients,
     dismissConsumers,
-  }: typeof import('../testing/traffic/stopping') = require('../testing/traffic/stopping');
+  }: typeof import('./traffic/stopping') = require('./traffic/stopping');
   for (const node of nodes) node.resume();
   const line = await remainingClients(traffic, platform.clock);
   if (line === undefined) return;

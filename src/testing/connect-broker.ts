@@ -1,6 +1,6 @@
 /** `connectBroker`: the test helpers for a broker or cluster in another process. */
 import { environmentVariable } from '../platform/host-process';
-import type { RemoteBroker } from '../testing/control/client';
+import type { RemoteBroker } from './control/client';
 
 /**
  * Connects to the control port of `startBroker({ control: true })`, `ottla exec` or
@@ -11,8 +11,6 @@ export async function connectBroker(
   url: string | undefined = environmentVariable('OTTLA_URL'),
   options: { readonly token?: string | undefined } = {},
 ): Promise<RemoteBroker> {
-  const {
-    connect,
-  }: typeof import('../testing/control/client') = require('../testing/control/client');
+  const { connect }: typeof import('./control/client') = require('./control/client');
   return await connect(url, options);
 }
