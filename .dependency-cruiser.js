@@ -39,6 +39,13 @@ const rules = Object.entries(allowed).map(([module, others]) => ({
   },
 }));
 
+/** The files that `handlers/index.ts` imports. Other files there hold code that handlers share. */
+const handlerFiles = [
+  ...require('node:fs')
+    .readFileSync(`${__dirname}/src/server/handlers/index.ts`, 'utf8')
+    .matchAll(/from '\.\/(.+)'/g),
+].map(([, name]) => `^src/server/handlers/${name}\\.ts$`);
+
 module.exports = {
   forbidden: [
     { name: 'no-cycles', severity: 'error', from: {}, to: { circular: true } },
@@ -53,7 +60,7 @@ module.exports = {
       name: 'handlers-never-import-each-other',
       severity: 'error',
       from: { path: '^src/server/handlers/(?!index\\.ts$)' },
-      to: { path: '^src/server/handlers/' },
+      to: { path: handlerFiles },
     },
     {
       name: 'the-package-exports-only-embed-and-testing',

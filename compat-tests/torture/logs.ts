@@ -1,13 +1,12 @@
 /** Checks the log folders of the nodes after a clean shutdown. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { METADATA_TOPIC } from '../../src/base/ids';
+import { METADATA_TOPIC, OFFSETS_TOPIC } from '../../src/base/ids';
 import { GROUP_RECORDS } from '../../src/group/records';
 import { recordCodec } from '../../src/machine/record-codec';
 import * as batch from '../../src/protocol/records/batch';
 import { walkBatches } from '../../src/protocol/records/batches';
 import { readRecords } from '../../src/protocol/records/record';
-import { OFFSETS_TOPIC } from '../../src/server/helpers/internal-topics';
 import { parsePartitionFolder, parseSegmentFile } from '../../src/storage/files/names';
 import { idIn } from './clients';
 import type { GroupLedger, Ledger, Violated } from './ledger';

@@ -30,3 +30,8 @@ export const METADATA_TOPIC_ID: Uuid = 'AAAAAAAAAAAAAAAAAAAAAQ';
 /** The logs of the group coordinator and the transaction coordinator. */
 export const OFFSETS_TOPIC = '__consumer_offsets';
 export const TRANSACTIONS_TOPIC = '__transaction_state';
+
+const INTERNAL_TOPICS = new Set([OFFSETS_TOPIC, TRANSACTIONS_TOPIC, '__share_group_state']);
+
+/** Clients may read internal topics, but not write to them or delete their records. */
+export const isInternalTopic = (topic: string): boolean => INTERNAL_TOPICS.has(topic);

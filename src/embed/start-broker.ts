@@ -12,6 +12,7 @@ import { keepProcessAlive } from '../platform/keep-alive';
 import { memoryDisk } from '../platform/memory-disk';
 import { nodePlatform } from '../platform/node';
 import { advertisedAddresses, hostAndPort } from '../settings/listeners';
+import { checkFields, type OptionNames } from '../testing/helpers/arguments';
 import type { ClientSecurity, TopicOptions } from '../testing/types';
 import {
   type HelperOptions,
@@ -19,7 +20,6 @@ import {
   type WithHelpers,
   withHelpers,
 } from '../testing/with-helpers';
-import { checkOptions, type OptionNames } from './check-options';
 import { clientAccess, clientSecurity, type SecurityOptions } from './client-security';
 import { type EmbeddedCluster, singleNodeCluster } from './embedded-cluster';
 import { brokerSettings } from './topics';
@@ -116,7 +116,7 @@ const SMALL_INTERNAL_TOPICS: readonly [string, string][] = [
 ];
 
 async function start(options: StartBrokerOptions): Promise<RunningBroker> {
-  checkOptions('startBroker()', options, OPTION_NAMES);
+  checkFields('startBroker', 'options', options, OPTION_NAMES);
   const platform = nodePlatform({
     level: options.logLevel ?? 'silent',
     onLog: options.onLog,

@@ -14,6 +14,7 @@ import { workerFile } from '../broker/offload-tasks';
 import { keepProcessAlive } from '../platform/keep-alive';
 import { memoryDisk } from '../platform/memory-disk';
 import { nodePlatform } from '../platform/node';
+import { checkFields, type OptionNames } from '../testing/helpers/arguments';
 import type { ClientSecurity, TopicOptions } from '../testing/types';
 import {
   type HelperOptions,
@@ -21,7 +22,6 @@ import {
   type WithHelpers,
   withHelpers,
 } from '../testing/with-helpers';
-import { checkOptions, type OptionNames } from './check-options';
 import { clientAccess, clientSecurity, type SecurityOptions } from './client-security';
 import { EmbeddedCluster } from './embedded-cluster';
 import type { ClusterNode } from './embedded-node';
@@ -92,7 +92,7 @@ export function startCluster(options: StartClusterOptions = {}): Promise<Running
 }
 
 async function start(options: StartClusterOptions): Promise<RunningCluster> {
-  checkOptions('startCluster()', options, OPTION_NAMES);
+  checkFields('startCluster', 'options', options, OPTION_NAMES);
   const {
     brokers = 3,
     controllers = defaultControllerCount(brokers),

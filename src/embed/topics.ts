@@ -4,8 +4,8 @@ import type { KafkaNode } from '../broker/node';
 import { closestSetting } from '../settings/closest-setting';
 import { resolvePlaceholders, type SecretSources } from '../settings/config-providers';
 import { isKnownSetting, type Properties } from '../settings/settings';
+import { checkFields, type OptionNames } from '../testing/helpers/arguments';
 import type { TopicOptions } from '../testing/types';
-import { checkOptions, type OptionNames } from './check-options';
 
 const OPTION_NAMES: OptionNames<TopicOptions> = {
   topic: true,
@@ -24,7 +24,7 @@ export async function createTopics(
   await node.createTopics(
     topics.map((entry) => {
       const topic: TopicOptions = typeof entry === 'string' ? { topic: entry } : entry;
-      checkOptions('A topic', topic, OPTION_NAMES);
+      checkFields('topics', 'a topic', topic, OPTION_NAMES);
       return {
         name: topic.topic,
         partitions: topic.partitions,

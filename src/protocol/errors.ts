@@ -236,3 +236,12 @@ const RETRIABILITY: ReadonlyMap<number, Retriability> = new Map([
   [Errors.INVALID_SHARE_SESSION_EPOCH, 'retriable'],
   [Errors.SHARE_SESSION_LIMIT_REACHED, 'retriable'],
 ]);
+
+/**
+ * The code of an `ApiError`, for responses in which one item that fails must not fail the others.
+ * Throws any other error again, since it is a bug.
+ */
+export function errorCodeOf(error: unknown): ErrorCode {
+  if (error instanceof ApiError) return error.code;
+  throw error;
+}

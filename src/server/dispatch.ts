@@ -19,13 +19,13 @@ import { readRequestHeader, writeEncodedFrame, writeResponseFrame } from '../pro
 import type { Part } from '../protocol/schema';
 import { CLUSTER, operationName } from '../security/authorizer/operations';
 import { principalText } from '../security/principal';
+import { ACL_ERRORS } from './acl-errors';
 import { CloseConnection } from './close-connection';
 import { InFlightRequest, type RequestConnection } from './connection/in-flight-request';
 import type { SaslAuthenticator } from './connection/sasl-authenticator';
 import type { RequestContext } from './context';
 import { EncodedResponse } from './forwarding/encoded-response';
 import type { AnyHandler } from './handler';
-import { ACL_ERRORS } from './helpers/acl-errors';
 import { isServed, type Registry, servedVersions } from './registry';
 import {
   checkChanges,

@@ -2,7 +2,6 @@
  * Asks the coordinator of a transaction, here or on another broker, to add partitions to it or to
  * check that they belong to it (KIP-890).
  */
-
 import { addTo } from '../../base/add-to';
 import type { NodeId, TopicPartition } from '../../base/ids';
 import type { MetadataImage } from '../../metadata/image/image';
@@ -11,7 +10,7 @@ import type { ResponseOf } from '../../protocol/api';
 import { AddPartitionsToTxn } from '../../protocol/apis/add-partitions-to-txn';
 import { type ErrorCode, Errors } from '../../protocol/errors';
 import type { TransactionCoordinator } from '../../server/coordinators';
-import { transactionPartitions } from '../../server/helpers/transaction-partitions';
+import { transactionPartitions } from '../../server/handlers/transactions/transaction-partitions';
 import type { TransactionalProducer, TransactionVerifier } from '../../server/services';
 import type { InterBrokerClient } from '../connections/inter-broker-client';
 

@@ -1,7 +1,8 @@
 /** The group coordinator of this node. */
-
 import type { Uuid } from '../../base/ids';
+import { OFFSETS_TOPIC } from '../../base/ids';
 import { nextTurn } from '../../base/next-turn';
+import { OneAtATime } from '../../base/one-at-a-time';
 import { errorMessage } from '../../base/system-error';
 import { computeTargetsTask } from '../../group/consumer/assignors/compute';
 import type { AssignorInput } from '../../group/consumer/assignors/input';
@@ -14,10 +15,9 @@ import type { MetadataImage } from '../../metadata/image/image';
 import type { Offload, Random } from '../../platform/platform';
 import { ApiError, Errors } from '../../protocol/errors';
 import type { CoordinatorTopic } from '../../server/coordinators';
-import { OFFSETS_TOPIC } from '../../server/helpers/internal-topics';
-import { OneAtATime } from '../../server/helpers/one-at-a-time';
 import { mapInTurns } from '../../server/turns';
 import type { Settings } from '../../settings/settings';
+import { randomJavaUuid } from '../format/random-uuid';
 import { type CoordinatorContext, CoordinatorRuntime } from './runtime';
 
 /** The pause before the offsets of deleted topics are removed again, if that failed. */
@@ -49,7 +49,7 @@ export class GroupCoordinatorService extends CoordinatorRuntime<
         nowMs,
         wallMs,
         image: context.image(),
-        newUuid: () => randomUuid(random),
+        newUuid: () => randomJavaUuid(random),
       }),
       commitTimeoutMs: settings.get('offsets.commit.timeout.ms'),
       sender: assignorThread(offload),
@@ -107,15 +107,6 @@ const assignorThread = (offload: Offload): Sender => ({
     );
   },
 });
-
-/** A UUID of version 4, as in Kafka's member ids. */
-function randomUuid(random: Random): string {
-  const bytes = random.bytes(16);
-  bytes[6] = ((bytes[6] ?? 0) & 0x0f) | 0x40;
-  bytes[8] = ((bytes[8] ?? 0) & 0x3f) | 0x80;
-  const hex = bytes.toString('hex');
-  return hex.replace(/^(.{8})(.{4})(.{4})(.{4})(.{12})$/, '$1-$2-$3-$4-$5');
-}
 
 function offsetsTopic(settings: Settings): CoordinatorTopic {
   return {

@@ -1,5 +1,6 @@
 /** The partition of an internal topic that coordinates a group or a transactional id. */
 import type { Uuid } from '../../base/ids';
+import { javaHash } from '../../base/java-hash-map';
 import type { MetadataImage } from '../../metadata/image/image';
 
 /**
@@ -35,10 +36,7 @@ export class KeyPartitions {
 
 /** The absolute value of the key's hash in Java, modulo the number of partitions. */
 export function partitionFor(key: string, partitionCount: number): number {
-  let hash = 0;
-  for (let index = 0; index < key.length; index++) {
-    hash = (Math.imul(hash, 31) + key.charCodeAt(index)) | 0;
-  }
+  const hash = javaHash(key);
   // In Kafka the absolute value of the smallest integer is 0.
   return (hash === -0x8000_0000 ? 0 : Math.abs(hash)) % partitionCount;
 }

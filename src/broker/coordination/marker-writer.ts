@@ -1,7 +1,8 @@
 /** Writes transaction markers to the partitions that this node leads. */
 import type { TopicPartition } from '../../base/ids';
+import { isInternalTopic } from '../../base/ids';
 import type { Clock } from '../../platform/platform';
-import { type ErrorCode, Errors } from '../../protocol/errors';
+import { type ErrorCode, Errors, errorCodeOf } from '../../protocol/errors';
 import type { Partition } from '../../replication/partition/partition';
 import {
   appendTransactionMarker,
@@ -10,8 +11,6 @@ import {
 import { Change, type Purgatory } from '../../replication/purgatory';
 import type { ReplicaManager } from '../../replication/replica-manager';
 import type { GroupCoordinator } from '../../server/coordinators';
-import { errorCodeOf } from '../../server/helpers/error-code';
-import { isInternalTopic } from '../../server/helpers/internal-topics';
 import type { TransactionMarkers } from '../../server/services';
 
 export interface MarkerWriterOptions {

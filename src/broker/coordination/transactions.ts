@@ -3,10 +3,10 @@
  * and adding partitions to transactions for producers.
  */
 import type { ProducerId } from '../../base/ids';
+import { TRANSACTIONS_TOPIC } from '../../base/ids';
 import { TRANSACTION_VERSION } from '../../metadata/features';
 import type { Purgatory } from '../../replication/purgatory';
 import type { CoordinatorTopic, GroupCoordinator } from '../../server/coordinators';
-import { TRANSACTIONS_TOPIC } from '../../server/helpers/internal-topics';
 import type { TransactionServices } from '../../server/services';
 import type { Settings } from '../../settings/settings';
 import { TRANSACTION_RECORDS } from '../../transaction/records';

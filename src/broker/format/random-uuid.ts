@@ -1,4 +1,4 @@
-/** Random ids for clusters, log folders, topics and node starts. */
+/** Random ids for clusters, log folders, topics, node starts and members of groups. */
 import type { Uuid } from '../../base/ids';
 import type { Random } from '../../platform/platform';
 import { uuidOf } from '../../protocol/uuid';
@@ -8,13 +8,23 @@ const RESERVED_BELOW = 100n;
 
 export function randomUuid(random: Random): Uuid {
   for (;;) {
-    const bytes = random.bytes(16);
-    // A version 4 UUID, like those of Java.
-    bytes[6] = ((bytes[6] as number) & 0x0f) | 0x40;
-    bytes[8] = ((bytes[8] as number) & 0x3f) | 0x80;
+    const bytes = version4Bytes(random);
     const id = uuidOf(bytes);
     if (!id.startsWith('-') && !isReserved(bytes)) return id;
   }
+}
+
+/** A UUID in Java's text format, with dashes. Kafka uses it in the ids of members. */
+export const randomJavaUuid = (random: Random): string =>
+  version4Bytes(random)
+    .toString('hex')
+    .replace(/^(.{8})(.{4})(.{4})(.{4})(.{12})$/, '$1-$2-$3-$4-$5');
+
+function version4Bytes(random: Random): Buffer {
+  const bytes = random.bytes(16);
+  bytes[6] = ((bytes[6] as number) & 0x0f) | 0x40;
+  bytes[8] = ((bytes[8] as number) & 0x3f) | 0x80;
+  return bytes;
 }
 
 const isReserved = (bytes: Buffer): boolean =>

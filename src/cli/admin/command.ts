@@ -2,6 +2,7 @@
 import type { Options } from 'yargs';
 import type { ClusterClient } from '../../admin/cluster-client';
 import type { Position } from '../../admin/partitions';
+import { millisecondsOf } from '../../base/times';
 import { wholeNumber } from '../commands/start-options';
 import { ExitError, USAGE } from '../output';
 
@@ -61,16 +62,14 @@ export const optionalNumber = (name: string, value?: string, least = 0): number 
 
 export const POSITIONS =
   'earliest, latest, an offset (42), a distance (-10), a time (2026-01-31T12:00Z) or an age (15m)';
-const UNITS_MS: Readonly<Record<string, number>> = { s: 1e3, m: 60e3, h: 3_600e3, d: 86_400e3 };
 
 /** Parses one of `POSITIONS`. Throws ExitError. */
 export function positionOf(name: string, value: string): Position {
   if (value === 'earliest' || value === 'latest') return { kind: value };
   if (/^\d+$/.test(value)) return { kind: 'offset', value: Number(value) };
   if (/^[+-]\d+$/.test(value)) return { kind: 'relative', value: Number(value) };
-  const [, count, unit = ''] = /^(\d+)([smhd])$/.exec(value) ?? [];
   const isDate = /^\d{4}-\d\d-\d\d/.test(value);
-  const ms = isDate ? Date.parse(value) : Date.now() - Number(count) * (UNITS_MS[unit] ?? 0);
+  const ms = isDate ? Date.parse(value) : Date.now() - (millisecondsOf(value) ?? Number.NaN);
   if (!Number.isNaN(ms)) return { kind: 'timestampMs', value: Math.max(0, ms) };
   throw new ExitError(USAGE, `ottla: ${name} needs ${POSITIONS}, not '${value}'.`);
 }

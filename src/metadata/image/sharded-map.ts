@@ -1,4 +1,5 @@
 /** An immutable map with 64 buckets. A change copies one bucket and shares the others. */
+import { javaHash } from '../../base/java-hash-map';
 
 const BUCKETS = 64;
 
@@ -125,7 +126,6 @@ export class ShardedMapBuilder<V> {
 
 /** The low bits of this hash are well distributed for both uuids and topic names. */
 function bucketOf(key: string): number {
-  let hash = 0;
-  for (let at = 0; at < key.length; at += 1) hash = (Math.imul(31, hash) + key.charCodeAt(at)) | 0;
+  const hash = javaHash(key);
   return (hash ^ (hash >>> 6) ^ (hash >>> 12)) & (BUCKETS - 1);
 }

@@ -3,6 +3,7 @@
  * of them. A fetcher is created for its first partition and closed after its last.
  */
 import type { NodeId } from '../../base/ids';
+import { javaHash } from '../../base/java-hash-map';
 import type { Channel } from '../../client/channel';
 import type { MetadataDelta } from '../../metadata/image/delta';
 import type { MetadataImage } from '../../metadata/image/image';
@@ -158,7 +159,5 @@ export class ReplicaFetcherManager implements PartitionListener {
 
 /** Spreads partitions evenly over the fetchers of a leader. */
 function hashOf({ topic, index }: Partition): number {
-  let hash = 0;
-  for (let at = 0; at < topic.length; at++) hash = (hash * 31 + topic.charCodeAt(at)) | 0;
-  return Math.abs((31 * hash + index) | 0);
+  return Math.abs((31 * javaHash(topic) + index) | 0);
 }

@@ -18,8 +18,8 @@ import { UnregisterBroker } from '../../protocol/apis/unregister-broker';
 import { UnregisterController } from '../../protocol/apis/unregister-controller';
 import { UpdateFeatures } from '../../protocol/apis/update-features';
 import type { AclOperation } from '../../security/authorizer/operations';
+import { handleOnController } from '../forwarding/handle-on-controller';
 import { type AnyHandler, serve } from '../handler';
-import { handleOnController } from '../helpers/handle-on-controller';
 
 const APIS: readonly (readonly [AnyApi, AclOperation])[] = [
   [ElectLeaders, 'alter'],

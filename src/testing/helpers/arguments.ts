@@ -1,4 +1,4 @@
-/** Checks the arguments of helpers. They also come from JavaScript and from other languages. */
+/** Checks options and the arguments of helpers. They also come from callers without types. */
 import { inspect } from 'node:util';
 import { closest } from '../../base/closest';
 
@@ -44,7 +44,7 @@ export function checkFields(
   method: string,
   name: string,
   fields: unknown,
-  rules: Readonly<Record<string, Rule>>,
+  rules: Readonly<Record<string, Rule | true>>,
 ): void {
   check(method, name, fields, OBJECT);
   for (const [field, value] of Object.entries(fields as object)) {
@@ -53,9 +53,39 @@ export function checkFields(
       const known = Object.keys(rules);
       throw new TypeError(
         `${method}: '${field}' is unknown in ${name}. ` +
-          `Did you mean '${closest(field.slice(0, 100), known)}'? There are: ${known.join(', ')}.`,
+          `Did you mean ${suggestion(field.slice(0, 100), known)}? There are: ${known.join(', ')}.`,
       );
     }
-    if (value !== undefined) check(method, `${name}.${field}`, value, valid);
+    if (value !== undefined && valid !== true) check(method, `${name}.${field}`, value, valid);
   }
+}
+
+/** A rule for each option, and no others. `true` leaves the check to the code that uses it. */
+export type OptionNames<Options> = Readonly<Record<keyof Options, Rule | true>>;
+
+/** Words from other libraries, and the fields that they stand for here. */
+const SYNONYMS: readonly (readonly [RegExp, string])[] = [
+  [/conf|propert|^set$|^env/i, 'settings'],
+  [/dir|folder|path|^data/i, 'dataFolder'],
+  [/^(nodes|size|count)$/, 'brokers'],
+  [/^(id|brokerId)$/, 'nodeId'],
+  [/^(log|debug|verbose)/, 'logLevel'],
+  [/^ssl$/, 'tls'],
+  [/sasl|auth/i, 'users'],
+  [/^name$/, 'topic'],
+];
+
+function suggestion(name: string, known: readonly string[]): string {
+  const hasSettings = known.includes('settings');
+  if (hasSettings && name.includes('.')) return `settings: { '${name}': … }`;
+  const synonym = SYNONYMS.find(([words, field]) => words.test(name) && known.includes(field));
+  if (synonym !== undefined) return `'${synonym[1]}'`;
+  if (hasSettings) {
+    if (/^(brokers|nodes|controllers)$/.test(name)) return 'startCluster({ brokers })';
+    if (/replica/i.test(name)) return "the broker setting 'default.replication.factor'";
+    if (/partitions/i.test(name) && known.includes('topics')) {
+      return 'topics: [{ topic, partitions }]';
+    }
+  }
+  return `'${closest(name, known)}'`;
 }

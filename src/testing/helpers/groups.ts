@@ -1,11 +1,11 @@
 /** Describes groups for the helpers: their members, assignments and lag. */
 import type { Offset } from '../../base/ids';
+import { OFFSETS_TOPIC } from '../../base/ids';
 import { ConsumerGroupDescribe } from '../../protocol/apis/consumer-group-describe';
 import { DescribeGroups } from '../../protocol/apis/describe-groups';
 import { ListGroups } from '../../protocol/apis/list-groups';
 import { OffsetFetch } from '../../protocol/apis/offset-fetch';
 import type { Partition } from '../../replication/partition/partition';
-import { OFFSETS_TOPIC } from '../../server/helpers/internal-topics';
 import type { Services } from '../../server/services';
 import type { FirstFetches } from '../traffic/first-fetches';
 import { firstErrorCode } from '../traffic/journal';

@@ -3,7 +3,7 @@
 import type { Clock } from '../../platform/platform';
 import { APIS } from '../../protocol/apis';
 import { Errors } from '../../protocol/errors';
-import { coordinatorTopic } from '../../server/helpers/auto-topic-creation';
+import { coordinatorTopic } from '../../server/handlers/topics/auto-topic-creation';
 import type { TestCluster } from '../cluster';
 import { EFFECTS, Faults } from '../traffic/faults';
 import { NAME_FIELDS } from '../traffic/journal';

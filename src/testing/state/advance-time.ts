@@ -3,30 +3,22 @@
  * counts: offsets expire after the last member has timed out, tombstones after their first
  * compaction. Timers between nodes do not move, so no node loses its session or its leadership.
  */
-import { after } from '../../base/times';
+import { isInternalTopic } from '../../base/ids';
+import { after, millisecondsOf } from '../../base/times';
 import { serverLimits } from '../../broker/node-settings';
 import { removeExpiredTokens } from '../../controller/requests/delegation-tokens';
 import { EXPIRATION_TIMER as OFFSETS_TIMER } from '../../group/timers';
 import type { NamedTimers } from '../../machine/timers';
-import { isInternalTopic } from '../../server/helpers/internal-topics';
 import { EXPIRATION_TIMER as IDS_TIMER, TIMEOUT_CHECK_TIMER } from '../../transaction/timers';
 import type { Obstacle, RunningNodes } from './running-nodes';
 import type { StateParts } from './snapshots';
 
-const UNITS_MS = { ms: 1, s: 1e3, m: 6e4, h: 36e5, d: 864e5, w: 6048e5 };
-const PART = /(\d{1,16}(?:\.\d{1,16})?) ?(ms|s|m|h|d|w) ?/g;
-const MAX_DURATION_MS = 1000 * 365 * UNITS_MS.d;
+const MAX_DURATION_MS = 1000 * 365 * 86_400_000;
 
 /** Whole milliseconds. Throws a TypeError for anything but a duration of 0 to 1000 years. */
 export function parseDuration(duration: unknown): number {
-  let ms = typeof duration === 'number' ? duration : Number.NaN;
-  if (typeof duration === 'string' && duration !== '' && duration.replace(PART, '') === '') {
-    ms = 0;
-    for (const [, count, unit] of duration.matchAll(PART)) {
-      ms += Number(count) * UNITS_MS[unit as keyof typeof UNITS_MS];
-    }
-  }
-  if (ms >= 0 && ms <= MAX_DURATION_MS) return Math.round(ms);
+  const ms = typeof duration === 'string' ? millisecondsOf(duration) : duration;
+  if (typeof ms === 'number' && ms >= 0 && ms <= MAX_DURATION_MS) return Math.round(ms);
   throw new TypeError(
     `${JSON.stringify(duration)} is not a duration: use a number of milliseconds, or a text ` +
       "such as '90s', '1h 30m' or '8d'. Time only moves forward, by at most 1000 years.",

@@ -1,4 +1,5 @@
 /** The records that take the metadata back to an earlier image. Brokers and leaders stay. */
+import { isInternalTopic } from '../../base/ids';
 import { METADATA_VERSION } from '../../metadata/features';
 import { RESOURCE_TYPES, resourceOfKey } from '../../metadata/image/config-resources';
 import { isSame } from '../../metadata/image/diff';
@@ -12,7 +13,6 @@ import {
   tokenRecord,
 } from '../../metadata/records/conversion';
 import { type MetadataRecord, metadataRecord } from '../../metadata/records/metadata-record';
-import { isInternalTopic } from '../../server/helpers/internal-topics';
 
 export interface SavedMetadata {
   readonly image: MetadataImage;

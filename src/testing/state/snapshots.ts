@@ -1,12 +1,7 @@
 /** Saves the state of all nodes, and returns to it. A reset returns to the state at the start. */
-
+import { isInternalTopic, OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../base/ids';
 import { nextTurn } from '../../base/next-turn';
 import type { Clock } from '../../platform/platform';
-import {
-  isInternalTopic,
-  OFFSETS_TOPIC,
-  TRANSACTIONS_TOPIC,
-} from '../../server/helpers/internal-topics';
 import { NO_PARTITIONS, type Transaction } from '../../transaction/transaction';
 import { type BrokerTime, partitionKey, type TimeState } from './broker-time';
 import type { LiveClients } from './live-clients';

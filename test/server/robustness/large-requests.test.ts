@@ -1,16 +1,16 @@
 /** Requests with many items take linear time, and duplicate items get one response. */
 import { type ClassicGroup, supportsProtocols } from '../../../src/group/classic/group';
 import type { RequestContext } from '../../../src/server/context';
+import {
+  type ConfigResourceChange,
+  changeConfigs,
+} from '../../../src/server/handlers/configs/config-changes';
 import { describeConfigs } from '../../../src/server/handlers/configs/describe-configs';
 import { describeGroups } from '../../../src/server/handlers/groups/describe-groups';
 import { offsetDelete } from '../../../src/server/handlers/groups/offset-delete';
 import { offsetFetch } from '../../../src/server/handlers/groups/offset-fetch';
 import { describeProducers } from '../../../src/server/handlers/records/describe-producers';
 import { describeTransactions } from '../../../src/server/handlers/transactions/describe-transactions';
-import {
-  type ConfigResourceChange,
-  changeConfigs,
-} from '../../../src/server/helpers/config-changes';
 import type { Services } from '../../../src/server/services';
 import { Session } from '../../../src/server/session';
 import { testSettings } from '../../support/settings';

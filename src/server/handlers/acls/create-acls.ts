@@ -1,8 +1,8 @@
 /** CreateAcls 0–3 (KIP-140): the active controller creates ACLs in `controller/requests/`. */
 import { CreateAcls } from '../../../protocol/apis/create-acls';
+import { handleOnController } from '../../forwarding/handle-on-controller';
 import { serve } from '../../handler';
-import { checkAuthorizer, checkCodes } from '../../helpers/acl-requests';
-import { handleOnController } from '../../helpers/handle-on-controller';
+import { checkAuthorizer, checkCodes } from './acl-requests';
 
 export const createAcls = serve({
   api: CreateAcls,

@@ -1,8 +1,8 @@
 /** DeleteAcls 0–3 (KIP-140): the active controller deletes ACLs in `controller/requests/`. */
 import { DeleteAcls } from '../../../protocol/apis/delete-acls';
+import { handleOnController } from '../../forwarding/handle-on-controller';
 import { serve } from '../../handler';
-import { checkAuthorizer, checkCodes } from '../../helpers/acl-requests';
-import { handleOnController } from '../../helpers/handle-on-controller';
+import { checkAuthorizer, checkCodes } from './acl-requests';
 
 export const deleteAcls = serve({
   api: DeleteAcls,

@@ -5,7 +5,7 @@ import type { ResponseDraft } from '../../../protocol/api';
 import { DescribeAcls } from '../../../protocol/apis/describe-acls';
 import { Errors } from '../../../protocol/errors';
 import { serve } from '../../handler';
-import { checkAuthorizer, checkCodes } from '../../helpers/acl-requests';
+import { checkAuthorizer, checkCodes } from './acl-requests';
 
 type Resource = ResponseDraft<typeof DescribeAcls>['resources'][number];
 

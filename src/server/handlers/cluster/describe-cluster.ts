@@ -10,9 +10,9 @@ import { ApiError, type ErrorName, Errors } from '../../../protocol/errors';
 import { CLUSTER } from '../../../security/authorizer/operations';
 import type { RequestContext } from '../../context';
 import { serve } from '../../handler';
-import { clusterOperations } from '../../helpers/cluster-operations';
-import { controllerFor } from '../../helpers/partition-metadata';
 import type { Services } from '../../services';
+import { clusterOperations } from './cluster-operations';
+import { controllerFor } from './partition-metadata';
 
 type Response = ResponseDraft<typeof DescribeCluster>;
 type Node = Response['brokers'][number];

@@ -2,7 +2,7 @@
  * DescribeTopicPartitions 0 (KIP-966): topics in the order of their names, one page per request,
  * with the eligible leader replicas of their partitions.
  */
-import { ZERO_UUID } from '../../../base/ids';
+import { isInternalTopic, ZERO_UUID } from '../../../base/ids';
 import { topicNameError } from '../../../controller/topic-names';
 import type { MetadataImage } from '../../../metadata/image/image';
 import type { Topic } from '../../../metadata/image/topics';
@@ -10,9 +10,8 @@ import type { RequestOf, ResponseDraft } from '../../../protocol/api';
 import { DescribeTopicPartitions } from '../../../protocol/apis/describe-topic-partitions';
 import { ApiError, Errors } from '../../../protocol/errors';
 import { serve } from '../../handler';
-import { isInternalTopic } from '../../helpers/internal-topics';
-import { partitionMetadata } from '../../helpers/partition-metadata';
 import type { Session } from '../../session';
+import { partitionMetadata } from './partition-metadata';
 
 type Request = RequestOf<typeof DescribeTopicPartitions>;
 type Response = ResponseDraft<typeof DescribeTopicPartitions>;

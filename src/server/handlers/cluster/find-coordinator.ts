@@ -7,13 +7,13 @@ import { endpointOf } from '../../../metadata/image/brokers';
 import type { Topic } from '../../../metadata/image/topics';
 import { FindCoordinator } from '../../../protocol/apis/find-coordinator';
 import { type ErrorCode, Errors } from '../../../protocol/errors';
+import { ACL_ERRORS } from '../../acl-errors';
 import type { RequestContext } from '../../context';
 import type { GroupCoordinator, TransactionCoordinator } from '../../coordinators';
 import { serve } from '../../handler';
-import { ACL_ERRORS } from '../../helpers/acl-errors';
-import { coordinatorTopic } from '../../helpers/auto-topic-creation';
 import type { Services } from '../../services';
 import { mapInTurns } from '../../turns';
+import { coordinatorTopic } from '../topics/auto-topic-creation';
 
 const GROUP = 0;
 const TRANSACTION = 1;

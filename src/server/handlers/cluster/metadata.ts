@@ -3,7 +3,7 @@
  * ids from version 12 on. Missing topics are created if the client and `auto.create.topics.enable`
  * allow it. A response about all topics contains no errors for topics.
  */
-import { type Uuid, ZERO_UUID } from '../../../base/ids';
+import { isInternalTopic, type Uuid, ZERO_UUID } from '../../../base/ids';
 import { whenReady } from '../../../base/when-ready';
 import { topicNameError } from '../../../controller/topic-names';
 import { endpointOf } from '../../../metadata/image/brokers';
@@ -15,13 +15,12 @@ import { ApiError, type ErrorCode, Errors } from '../../../protocol/errors';
 import { CLUSTER } from '../../../security/authorizer/operations';
 import type { RequestContext } from '../../context';
 import { serve } from '../../handler';
-import { createMissingTopics, type TopicCreationErrors } from '../../helpers/auto-topic-creation';
-import { clusterOperations } from '../../helpers/cluster-operations';
-import { isInternalTopic } from '../../helpers/internal-topics';
-import { controllerFor, isAlive, partitionMetadata } from '../../helpers/partition-metadata';
 import type { Services } from '../../services';
 import type { Session } from '../../session';
 import { mapInTurns } from '../../turns';
+import { createMissingTopics, type TopicCreationErrors } from '../topics/auto-topic-creation';
+import { clusterOperations } from './cluster-operations';
+import { controllerFor, isAlive, partitionMetadata } from './partition-metadata';
 
 type Request = RequestOf<typeof Metadata>;
 type Response = ResponseDraft<typeof Metadata>;

@@ -4,7 +4,7 @@
  */
 import { AlterConfigs } from '../../../protocol/apis/alter-configs';
 import { serve } from '../../handler';
-import { type ConfigResourceResult, changeConfigs } from '../../helpers/config-changes';
+import { type ConfigResourceResult, changeConfigs } from './config-changes';
 
 export const alterConfigs = serve({
   api: AlterConfigs,

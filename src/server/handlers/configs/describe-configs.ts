@@ -26,11 +26,11 @@ import { GROUP_SETTINGS } from '../../../settings/group-settings';
 import type { Settings } from '../../../settings/settings';
 import { findTopicSetting, topicSettingsOf } from '../../../settings/topic-settings';
 import { serve } from '../../handler';
-import { loggerLevels } from '../../helpers/broker-loggers';
-import { configAclError } from '../../helpers/config-acls';
-import { BUCKETS, bucketsFor, inKafkaOrder } from '../../helpers/kafka-order';
 import type { Services } from '../../services';
 import { mapInTurns } from '../../turns';
+import { loggerLevels } from './broker-loggers';
+import { configAclError } from './config-acls';
+import { BUCKETS, bucketsFor, inKafkaOrder } from './kafka-order';
 
 type Request = RequestOf<typeof DescribeConfigs>;
 type Resource = Request['resources'][number];

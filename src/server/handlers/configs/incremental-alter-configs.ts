@@ -5,8 +5,8 @@
  */
 import { IncrementalAlterConfigs } from '../../../protocol/apis/incremental-alter-configs';
 import { serve } from '../../handler';
-import { changeLoggerLevels } from '../../helpers/broker-loggers';
-import { type ConfigResourceResult, changeConfigs } from '../../helpers/config-changes';
+import { changeLoggerLevels } from './broker-loggers';
+import { type ConfigResourceResult, changeConfigs } from './config-changes';
 
 export const incrementalAlterConfigs = serve({
   api: IncrementalAlterConfigs,

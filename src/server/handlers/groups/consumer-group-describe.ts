@@ -4,11 +4,10 @@
  */
 import { type DescribedConsumerGroup, describeError } from '../../../group/consumer/description';
 import { ConsumerGroupDescribe } from '../../../protocol/apis/consumer-group-describe';
-import { ApiError, Errors } from '../../../protocol/errors';
+import { ApiError, Errors, errorCodeOf } from '../../../protocol/errors';
 import { serve } from '../../handler';
-import { consumerProtocolProblem } from '../../helpers/consumer-protocol';
-import { errorCodeOf } from '../../helpers/error-code';
 import { mapInTurns } from '../../turns';
+import { consumerProtocolProblem } from './consumer-protocol';
 
 export const consumerGroupDescribe = serve({
   api: ConsumerGroupDescribe,

@@ -9,9 +9,9 @@ import { ConsumerGroupHeartbeat } from '../../../protocol/apis/consumer-group-he
 import { ApiError, Errors, errorName } from '../../../protocol/errors';
 import type { RequestContext } from '../../context';
 import { serve } from '../../handler';
-import { callerOf } from '../../helpers/caller';
-import { consumerProtocolProblem } from '../../helpers/consumer-protocol';
 import type { Services } from '../../services';
+import { callerOf } from './caller';
+import { consumerProtocolProblem } from './consumer-protocol';
 
 export const consumerGroupHeartbeat = serve({
   api: ConsumerGroupHeartbeat,

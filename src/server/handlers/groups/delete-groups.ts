@@ -1,8 +1,7 @@
 /** DeleteGroups 0–3: deletes groups without members, and their offsets (KIP-229). */
 import { DeleteGroups } from '../../../protocol/apis/delete-groups';
-import { type ErrorCode, Errors } from '../../../protocol/errors';
+import { type ErrorCode, Errors, errorCodeOf } from '../../../protocol/errors';
 import { serve } from '../../handler';
-import { errorCodeOf } from '../../helpers/error-code';
 import { mapInTurns } from '../../turns';
 
 export const deleteGroups = serve({

@@ -4,11 +4,10 @@
  */
 import type { DescribedGroup } from '../../../group/classic/messages';
 import { DescribeGroups } from '../../../protocol/apis/describe-groups';
-import { Errors } from '../../../protocol/errors';
+import { Errors, errorCodeOf } from '../../../protocol/errors';
 import { serve } from '../../handler';
-import { callerOf } from '../../helpers/caller';
-import { errorCodeOf } from '../../helpers/error-code';
 import { mapInTurns } from '../../turns';
+import { callerOf } from './caller';
 
 export const describeGroups = serve({
   api: DescribeGroups,

@@ -10,7 +10,7 @@ import { JoinGroup } from '../../../protocol/apis/join-group';
 import { ApiError, Errors } from '../../../protocol/errors';
 import type { RequestContext } from '../../context';
 import { serve } from '../../handler';
-import { callerOf } from '../../helpers/caller';
+import { callerOf } from './caller';
 
 export const joinGroup = serve({
   api: JoinGroup,

@@ -2,17 +2,16 @@
  * OffsetCommit 0–10: stores the committed offsets of a group. Versions 2 to 4 can set a retention
  * time, and version 10 uses topic ids (KIP-848).
  */
-
 import { whenReady } from '../../../base/when-ready';
 import type { CommitResponse } from '../../../group/offsets';
 import type { RequestOf } from '../../../protocol/api';
 import { OffsetCommit } from '../../../protocol/apis/offset-commit';
 import type { RequestContext } from '../../context';
 import { serve } from '../../handler';
-import { coordinatorTopic } from '../../helpers/auto-topic-creation';
-import { callerOf } from '../../helpers/caller';
-import { existingPartitions } from '../../helpers/existing-partitions';
 import type { Services } from '../../services';
+import { coordinatorTopic } from '../topics/auto-topic-creation';
+import { callerOf } from './caller';
+import { existingPartitions } from './existing-partitions';
 
 const FIRST_WITH_IDS = 10;
 

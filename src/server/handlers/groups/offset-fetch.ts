@@ -3,20 +3,18 @@
  * version 7 only stable offsets, version 8 several groups (KIP-709), and version 10 uses topic ids
  * (KIP-848).
  */
-
 import { ZERO_UUID } from '../../../base/ids';
 import type { FetchRequest, FetchResponse } from '../../../group/offsets';
 import type { MetadataImage } from '../../../metadata/image/image';
 import type { RequestOf } from '../../../protocol/api';
 import { OffsetFetch } from '../../../protocol/apis/offset-fetch';
-import { type ErrorCode, Errors } from '../../../protocol/errors';
+import { type ErrorCode, Errors, errorCodeOf } from '../../../protocol/errors';
 import type { Element } from '../../../protocol/schema';
 import { serve } from '../../handler';
-import { coordinatorTopic } from '../../helpers/auto-topic-creation';
-import { errorCodeOf } from '../../helpers/error-code';
 import type { Services } from '../../services';
 import type { Session } from '../../session';
 import { mapInTurns } from '../../turns';
+import { coordinatorTopic } from '../topics/auto-topic-creation';
 
 type Request = RequestOf<typeof OffsetFetch>;
 type Topics = NonNullable<FetchRequest['topics']>;

@@ -3,7 +3,7 @@
  * live replicas have done so. Returns POLICY_VIOLATION for topics that are compacted but not
  * deleted.
  */
-
+import { isInternalTopic } from '../../../base/ids';
 import type { RequestOf, ResponseDraft } from '../../../protocol/api';
 import { DeleteRecords } from '../../../protocol/apis/delete-records';
 import { Errors } from '../../../protocol/errors';
@@ -11,7 +11,6 @@ import type { Partition } from '../../../replication/partition/partition';
 import { Change } from '../../../replication/purgatory';
 import type { RequestContext } from '../../context';
 import { serve } from '../../handler';
-import { isInternalTopic } from '../../helpers/internal-topics';
 import type { Services } from '../../services';
 import { mapPartitionsInTurns } from '../../turns';
 

@@ -4,7 +4,6 @@
  * (KIP-392), topic ids (KIP-516), diverging epochs (KIP-595) and new leaders (KIP-951). Not
  * supported: tiered storage.
  */
-
 import type { NodeId } from '../../../base/ids';
 import { ZERO_UUID } from '../../../base/ids';
 import { endpointOf } from '../../../metadata/image/brokers';
@@ -33,10 +32,10 @@ import { type ReplicaView, selectReplicaInRack } from '../../../replication/repl
 import { CLUSTER } from '../../../security/authorizer/operations';
 import type { RequestContext } from '../../context';
 import { serve } from '../../handler';
-import { currentLeader, NodeEndpoints } from '../../helpers/current-leader';
-import type * as DownConversion from '../../helpers/down-conversion';
 import { maxItemsOf } from '../../request-budget';
 import type { Services } from '../../services';
+import { currentLeader, NodeEndpoints } from './current-leader';
+import type * as DownConversion from './down-conversion';
 
 type Request = RequestOf<typeof Fetch>;
 type Response = ResponseDraft<typeof Fetch>;
@@ -67,7 +66,7 @@ export const fetch = serve({
   },
   handle(request, context, services) {
     if (context.apiVersion >= FIRST_WITH_BATCHES) return fetchBatches(request, context, services);
-    const { fetchMessages }: typeof DownConversion = require('../../helpers/down-conversion');
+    const { fetchMessages }: typeof DownConversion = require('./down-conversion');
     return fetchMessages(request, context, services, (next) =>
       fetchBatches(next, context, services),
     );

@@ -4,8 +4,8 @@
  * tiered storage, so −5 and −6 find nothing, as on a Kafka without it. Version 0 returns start
  * offsets of segments.
  */
-
 import type { Offset } from '../../../base/ids';
+import { OneAtATime } from '../../../base/one-at-a-time';
 import { whenReady } from '../../../base/when-ready';
 import type { RequestOf, ResponseDraft } from '../../../protocol/api';
 import { ListOffsets } from '../../../protocol/apis/list-offsets';
@@ -23,7 +23,6 @@ import { findRecordTask } from '../../../storage/log/read';
 import type { RecordSearch } from '../../../storage/log/types';
 import type { RequestContext } from '../../context';
 import { serve } from '../../handler';
-import { OneAtATime } from '../../helpers/one-at-a-time';
 import type { Services } from '../../services';
 import { mapPartitionsInTurns } from '../../turns';
 

@@ -5,6 +5,8 @@
  */
 import { types } from 'node:util';
 import type { Offset, Uuid } from '../../../base/ids';
+import { isInternalTopic } from '../../../base/ids';
+import { OneAtATime } from '../../../base/one-at-a-time';
 import { isPromise } from '../../../base/when-ready';
 import type { RequestOf, ResponseDraft } from '../../../protocol/api';
 import { Produce } from '../../../protocol/apis/produce';
@@ -27,17 +29,15 @@ import type { AppendOptions } from '../../../storage/log/log';
 import { CloseConnection } from '../../close-connection';
 import type { RequestContext } from '../../context';
 import { type HandlerResult, serve } from '../../handler';
-import { currentLeader, NodeEndpoints } from '../../helpers/current-leader';
-import { isInternalTopic } from '../../helpers/internal-topics';
-import { OneAtATime } from '../../helpers/one-at-a-time';
+import type { Services } from '../../services';
+import type { Session } from '../../session';
+import { mapInTurns } from '../../turns';
 import {
   type Verification,
   type Verifications,
   verifyTransaction,
-} from '../../helpers/transaction-verification';
-import type { Services } from '../../services';
-import type { Session } from '../../session';
-import { mapInTurns } from '../../turns';
+} from '../transactions/transaction-verification';
+import { currentLeader, NodeEndpoints } from './current-leader';
 
 type Request = RequestOf<typeof Produce>;
 type Response = ResponseDraft<typeof Produce>;

@@ -17,8 +17,8 @@ import {
   parsePrincipal,
   principalText,
 } from '../../../security/principal';
+import { handleOnController } from '../../forwarding/handle-on-controller';
 import { serve } from '../../handler';
-import { handleOnController } from '../../helpers/handle-on-controller';
 import type { Session } from '../../session';
 
 const createDelegationToken = serve({

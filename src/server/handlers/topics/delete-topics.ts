@@ -2,16 +2,15 @@
  * DeleteTopics 0–6: the active controller deletes topics in `controller/requests/`. Clients must
  * not learn from a response whether a topic exists that they may not describe.
  */
-
 import { type Uuid, ZERO_UUID } from '../../../base/ids';
 import { splitDuplicates } from '../../../controller/requests/duplicates';
 import type { RequestOf, ResponseDraft } from '../../../protocol/api';
 import { DeleteTopics } from '../../../protocol/apis/delete-topics';
 import { Errors } from '../../../protocol/errors';
 import { CLUSTER } from '../../../security/authorizer/operations';
+import { ACL_ERRORS } from '../../acl-errors';
 import type { RequestContext } from '../../context';
 import { serve } from '../../handler';
-import { ACL_ERRORS } from '../../helpers/acl-errors';
 import type { Services } from '../../services';
 
 type Request = RequestOf<typeof DeleteTopics>;

@@ -5,7 +5,7 @@
 import { AddOffsetsToTxn } from '../../../protocol/apis/add-offsets-to-txn';
 import { type ErrorCode, Errors } from '../../../protocol/errors';
 import { serve } from '../../handler';
-import { coordinatorTopic } from '../../helpers/auto-topic-creation';
+import { coordinatorTopic } from '../topics/auto-topic-creation';
 
 /** Older clients do not know PRODUCER_FENCED. */
 const FIRST_WITH_FENCED = 2;

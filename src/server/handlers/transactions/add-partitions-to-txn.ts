@@ -10,9 +10,9 @@ import { ApiError, type ErrorCode, Errors } from '../../../protocol/errors';
 import type { Element } from '../../../protocol/schema';
 import { CLUSTER } from '../../../security/authorizer/operations';
 import { serve } from '../../handler';
-import { type How, transactionPartitions } from '../../helpers/transaction-partitions';
 import type { Services } from '../../services';
 import { mapInTurns } from '../../turns';
+import { type How, transactionPartitions } from './transaction-partitions';
 
 type Request = RequestOf<typeof AddPartitionsToTxn>;
 type Topics = Request['v3AndBelowTopics'];

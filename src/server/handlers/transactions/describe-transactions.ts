@@ -2,10 +2,9 @@
  * DescribeTransactions 0 (KIP-664): the state of transactional ids that this broker coordinates.
  */
 import { DescribeTransactions } from '../../../protocol/apis/describe-transactions';
-import { Errors } from '../../../protocol/errors';
+import { Errors, errorCodeOf } from '../../../protocol/errors';
 import { type DescribedTransaction, describeError } from '../../../transaction/describe';
 import { serve } from '../../handler';
-import { errorCodeOf } from '../../helpers/error-code';
 import { mapInTurns } from '../../turns';
 
 export const describeTransactions = serve({

@@ -3,24 +3,19 @@
  * commit (KIP-98). Version 3 adds the group member (KIP-447), version 5 adds the partition to the
  * transaction automatically (KIP-890), and version 6 uses topic ids.
  */
+import { OFFSETS_TOPIC } from '../../../base/ids';
 import { type CommitResponse, NO_RETENTION } from '../../../group/offsets';
 import type { Producer } from '../../../machine/machine';
 import type { RequestOf } from '../../../protocol/api';
 import { TxnOffsetCommit } from '../../../protocol/apis/txn-offset-commit';
-import { type ErrorCode, Errors } from '../../../protocol/errors';
+import { type ErrorCode, Errors, errorCodeOf } from '../../../protocol/errors';
 import type { VerificationGuard } from '../../../storage/log/log';
 import type { RequestContext } from '../../context';
 import { serve } from '../../handler';
-import { callerOf } from '../../helpers/caller';
-import { errorCodeOf } from '../../helpers/error-code';
-import { existingPartitions } from '../../helpers/existing-partitions';
-import { OFFSETS_TOPIC } from '../../helpers/internal-topics';
-import {
-  checkError,
-  howToCheck,
-  type TransactionSupport,
-} from '../../helpers/transaction-verification';
 import type { Services } from '../../services';
+import { callerOf } from '../groups/caller';
+import { existingPartitions } from '../groups/existing-partitions';
+import { checkError, howToCheck, type TransactionSupport } from './transaction-verification';
 
 type Request = RequestOf<typeof TxnOffsetCommit>;
 

@@ -2,10 +2,10 @@
  * Broker loggers (KIP-412): the log levels of this node, which tools can change until it restarts.
  * Kafka's names of loggers stand for the modules of ottla.
  */
-import type { LogLevels, LogThreshold } from '../../platform/log-levels';
-import { type ErrorCode, Errors } from '../../protocol/errors';
-import type { Services } from '../services';
-import type { Session } from '../session';
+import type { LogLevels, LogThreshold } from '../../../platform/log-levels';
+import { type ErrorCode, Errors } from '../../../protocol/errors';
+import type { Services } from '../../services';
+import type { Session } from '../../session';
 import { configAclError } from './config-acls';
 
 const ROOT = 'root';

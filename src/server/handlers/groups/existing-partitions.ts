@@ -2,10 +2,10 @@
  * Separates the partitions of an offset commit that exist, and that the client may read, from the
  * others. Only the former are sent to the group coordinator, but the response contains all of them.
  */
-import { type Uuid, ZERO_UUID } from '../../base/ids';
-import type { MetadataImage } from '../../metadata/image/image';
-import { type ErrorCode, Errors } from '../../protocol/errors';
-import type { Session } from '../session';
+import { type Uuid, ZERO_UUID } from '../../../base/ids';
+import type { MetadataImage } from '../../../metadata/image/image';
+import { type ErrorCode, Errors } from '../../../protocol/errors';
+import type { Session } from '../../session';
 
 interface RequestPartition {
   readonly partitionIndex: number;

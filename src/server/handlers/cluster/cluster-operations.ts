@@ -1,6 +1,6 @@
 /** What a client may do with the cluster, for Metadata and DescribeCluster. */
-import { CLUSTER } from '../../security/authorizer/operations';
-import type { Session } from '../session';
+import { CLUSTER } from '../../../security/authorizer/operations';
+import type { Session } from '../../session';
 
 /** As bits. None for clients that may not describe the cluster. */
 export const clusterOperations = (session: Session): number =>

@@ -1,8 +1,8 @@
 /** Partitions and brokers as clients of a listener see them. */
-import type { NodeId } from '../../base/ids';
-import { type Broker, endpointOf, hasOnlineDirectory } from '../../metadata/image/brokers';
-import type { MetadataImage } from '../../metadata/image/image';
-import { directoryOf, NO_LEADER, type PartitionRegistration } from '../../metadata/image/topics';
+import type { NodeId } from '../../../base/ids';
+import { type Broker, endpointOf, hasOnlineDirectory } from '../../../metadata/image/brokers';
+import type { MetadataImage } from '../../../metadata/image/image';
+import { directoryOf, NO_LEADER, type PartitionRegistration } from '../../../metadata/image/topics';
 
 export interface PartitionMetadata {
   /** -1 if there is no leader, or if it does not have this listener. */

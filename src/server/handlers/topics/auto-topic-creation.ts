@@ -1,14 +1,18 @@
 /** Creates topics when a client needs them: regular ones for Metadata, and internal ones. */
-import { METADATA_TOPIC } from '../../base/ids';
-import { topicNameError } from '../../controller/topic-names';
-import type { Topic } from '../../metadata/image/topics';
-import type { RequestDraft, ResponseOf } from '../../protocol/api';
-import { CreateTopics } from '../../protocol/apis/create-topics';
-import { type ErrorCode, Errors, errorName } from '../../protocol/errors';
-import type { RequestContext } from '../context';
-import type { CoordinatorTopic } from '../coordinators';
-import type { Services } from '../services';
-import { isInternalTopic, OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from './internal-topics';
+import {
+  isInternalTopic,
+  METADATA_TOPIC,
+  OFFSETS_TOPIC,
+  TRANSACTIONS_TOPIC,
+} from '../../../base/ids';
+import { topicNameError } from '../../../controller/topic-names';
+import type { Topic } from '../../../metadata/image/topics';
+import type { RequestDraft, ResponseOf } from '../../../protocol/api';
+import { CreateTopics } from '../../../protocol/apis/create-topics';
+import { type ErrorCode, Errors, errorName } from '../../../protocol/errors';
+import type { RequestContext } from '../../context';
+import type { CoordinatorTopic } from '../../coordinators';
+import type { Services } from '../../services';
 
 /** How long to wait for a new topic to appear in this node's image. */
 const TOPIC_TIMEOUT_MS = 1_000;

@@ -1,5 +1,5 @@
 /** What clients get for a resource that their ACLs do not allow, as in Kafka. */
-import { Errors } from '../../protocol/errors';
+import { Errors } from '../protocol/errors';
 
 export const ACL_ERRORS = {
   topic: {

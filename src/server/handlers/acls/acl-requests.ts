@@ -1,8 +1,8 @@
 /** Checks that the requests for ACLs have in common. */
-import { UNKNOWN } from '../../metadata/acls/codes';
-import { ApiError, Errors } from '../../protocol/errors';
-import { CloseConnection } from '../close-connection';
-import type { Services } from '../services';
+import { UNKNOWN } from '../../../metadata/acls/codes';
+import { ApiError, Errors } from '../../../protocol/errors';
+import { CloseConnection } from '../../close-connection';
+import type { Services } from '../../services';
 
 /** Throws SECURITY_DISABLED if this node has no authorizer. */
 export function checkAuthorizer({ authorizer }: Services, message: string): void {

@@ -1,11 +1,10 @@
 /** AddPartitionsToTxn on the coordinator, for a client, for another broker, or for this one. */
-import type { ProducerEpoch, TopicPartition } from '../../base/ids';
-import type { MetadataImage } from '../../metadata/image/image';
-import { type ErrorCode, Errors } from '../../protocol/errors';
-import type { PartitionsRequest } from '../../transaction/add-partitions';
-import type { TransactionCoordinator } from '../coordinators';
-import { errorCodeOf } from './error-code';
-import { isInternalTopic, OFFSETS_TOPIC } from './internal-topics';
+import type { ProducerEpoch, TopicPartition } from '../../../base/ids';
+import { isInternalTopic, OFFSETS_TOPIC } from '../../../base/ids';
+import type { MetadataImage } from '../../../metadata/image/image';
+import { type ErrorCode, Errors, errorCodeOf } from '../../../protocol/errors';
+import type { PartitionsRequest } from '../../../transaction/add-partitions';
+import type { TransactionCoordinator } from '../../coordinators';
 
 /** `add-for-client`: the client itself sent the request, so it does not support version 2. */
 export type How = 'add' | 'add-for-client' | 'verify';

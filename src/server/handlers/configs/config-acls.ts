@@ -1,8 +1,8 @@
 /** Which ACLs protect settings: those of the topic or group, and otherwise those of the cluster. */
-import { type ResourceType, resourceTypeOf } from '../../metadata/image/config-resources';
-import { type AclOperation, CLUSTER, type Resource } from '../../security/authorizer/operations';
-import type { Session } from '../session';
-import { ACL_ERRORS } from './acl-errors';
+import { type ResourceType, resourceTypeOf } from '../../../metadata/image/config-resources';
+import { type AclOperation, CLUSTER, type Resource } from '../../../security/authorizer/operations';
+import { ACL_ERRORS } from '../../acl-errors';
+import type { Session } from '../../session';
 
 interface RequestedResource {
   readonly resourceType: number;

@@ -3,12 +3,12 @@
  * coordinator whether the partition belongs to the transaction. Clients of transaction version 2
  * leave it to the broker to add the partition (KIP-890).
  */
-import type { ProducerEpoch, ProducerId, TopicPartition } from '../../base/ids';
-import { keepRecords } from '../../protocol/buffer-pool';
-import { ApiError, type ErrorCode, Errors, errorName } from '../../protocol/errors';
-import * as batch from '../../protocol/records/batch';
-import type { VerificationGuard } from '../../storage/log/log';
-import type { Services } from '../services';
+import type { ProducerEpoch, ProducerId, TopicPartition } from '../../../base/ids';
+import { keepRecords } from '../../../protocol/buffer-pool';
+import { ApiError, type ErrorCode, Errors, errorName } from '../../../protocol/errors';
+import * as batch from '../../../protocol/records/batch';
+import type { VerificationGuard } from '../../../storage/log/log';
+import type { Services } from '../../services';
 
 /** What a client supports, according to the version of its request. */
 export type TransactionSupport =

@@ -2,17 +2,16 @@
  * The checks for changed settings of brokers, on every listener: whether they can change while
  * brokers run, whether they are safe, and whether this node can work with the new values.
  */
-
-import { changedList } from '../../controller/requests/alter-configs';
-import { type ErrorCode, Errors } from '../../protocol/errors';
-import { BROKER_SETTINGS } from '../../settings/broker-settings';
-import { findBrokerSetting } from '../../settings/broker-synonyms';
-import { cordonProblem, folderList } from '../../settings/cordoned-folders';
-import { isSettingProblem, parseSetting } from '../../settings/definition';
-import { unsafeDynamicProblem } from '../../settings/dynamic-limits';
-import { listenerPrefix, settingOfListener } from '../../settings/listener-settings';
-import type { Services } from '../services';
-import type { Session } from '../session';
+import { changedList } from '../../../controller/requests/alter-configs';
+import { type ErrorCode, Errors } from '../../../protocol/errors';
+import { BROKER_SETTINGS } from '../../../settings/broker-settings';
+import { findBrokerSetting } from '../../../settings/broker-synonyms';
+import { cordonProblem, folderList } from '../../../settings/cordoned-folders';
+import { isSettingProblem, parseSetting } from '../../../settings/definition';
+import { unsafeDynamicProblem } from '../../../settings/dynamic-limits';
+import { listenerPrefix, settingOfListener } from '../../../settings/listener-settings';
+import type { Services } from '../../services';
+import type { Session } from '../../session';
 import { bucketsFor, inKafkaOrder } from './kafka-order';
 
 export interface BrokerConfigChange {

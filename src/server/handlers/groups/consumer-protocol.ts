@@ -1,6 +1,6 @@
 /** Whether clients may use the consumer group protocol (KIP-848). */
-import { GROUP_VERSION } from '../../metadata/features';
-import type { Services } from '../services';
+import { GROUP_VERSION } from '../../../metadata/features';
+import type { Services } from '../../services';
 
 /** Why they may not, and how to change that. Undefined if they may. */
 export function consumerProtocolProblem(services: Services): string | undefined {

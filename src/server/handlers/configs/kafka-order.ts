@@ -2,7 +2,7 @@
  * The order in which Kafka lists settings: that of a Java HashMap. Clients and their tests can
  * depend on it.
  */
-import { inHashMapOrder, javaHash, tableSize } from '../../base/java-hash-map';
+import { inHashMapOrder, javaHash, tableSize } from '../../../base/java-hash-map';
 
 /** The sizes of Kafka's hash tables. */
 export const BUCKETS = { topic: 64, broker: 512, group: 32, clientMetrics: 16 } as const;

@@ -2,16 +2,16 @@
  * Fetch 0–3: these consumers do not know record batches. The broker fetches batches for them as
  * usual, and converts these to messages on the worker thread.
  */
-import { ZERO_UUID } from '../../base/ids';
-import type { RequestOf, ResponseDraft } from '../../protocol/api';
-import type { Fetch } from '../../protocol/apis/fetch';
-import { Errors } from '../../protocol/errors';
-import { downConvertTask } from '../../protocol/records/message-set';
-import { NO_BYTES } from '../../protocol/schema';
-import type { FileSlice } from '../../storage/segment/data-file';
-import { CloseConnection } from '../close-connection';
-import type { RequestContext } from '../context';
-import type { Services } from '../services';
+import { ZERO_UUID } from '../../../base/ids';
+import type { RequestOf, ResponseDraft } from '../../../protocol/api';
+import type { Fetch } from '../../../protocol/apis/fetch';
+import { Errors } from '../../../protocol/errors';
+import { downConvertTask } from '../../../protocol/records/message-set';
+import { NO_BYTES } from '../../../protocol/schema';
+import type { FileSlice } from '../../../storage/segment/data-file';
+import { CloseConnection } from '../../close-connection';
+import type { RequestContext } from '../../context';
+import type { Services } from '../../services';
 
 type Request = RequestOf<typeof Fetch>;
 type Response = ResponseDraft<typeof Fetch>;

@@ -1,8 +1,8 @@
 /** The leader in responses to clients that sent a request to the wrong broker (KIP-951). */
-import type { LeaderEpoch, NodeId } from '../../base/ids';
-import { endpointOf } from '../../metadata/image/brokers';
-import type { RequestContext } from '../context';
-import type { Services } from '../services';
+import type { LeaderEpoch, NodeId } from '../../../base/ids';
+import { endpointOf } from '../../../metadata/image/brokers';
+import type { RequestContext } from '../../context';
+import type { Services } from '../../services';
 
 export interface CurrentLeader {
   /** -1 if unknown. */

@@ -1,8 +1,8 @@
 /** Handles a client's request on the active controller, whichever node that is. */
 import type { AnyApi, RequestOf, ResponseDraft } from '../../protocol/api';
 import type { RequestContext } from '../context';
-import type { EncodedResponse } from '../forwarding/encoded-response';
 import type { Services } from '../services';
+import type { EncodedResponse } from './encoded-response';
 
 /** The handler must have `needsRequestBytes`. */
 export function handleOnController<A extends AnyApi>(

@@ -3,12 +3,11 @@
  * the request and the settings of brokers, and changes its own log levels. The rest goes to the
  * active controller.
  */
-
-import { nextTurn } from '../../base/next-turn';
-import { resourceTypeOf } from '../../metadata/image/config-resources';
-import { type ErrorCode, Errors } from '../../protocol/errors';
-import type { Services } from '../services';
-import type { Session } from '../session';
+import { nextTurn } from '../../../base/next-turn';
+import { resourceTypeOf } from '../../../metadata/image/config-resources';
+import { type ErrorCode, Errors } from '../../../protocol/errors';
+import type { Services } from '../../services';
+import type { Session } from '../../session';
 import { type BrokerConfigChange, brokerConfigError } from './broker-config-changes';
 import { configAclError } from './config-acls';
 
