@@ -3,27 +3,30 @@ import { OperatorError } from '../base/operator-error';
 import type { ChannelOptions } from '../client/channel';
 import type { Platform, TlsSettings } from '../platform/platform';
 import { parseJaasConfig } from '../security/sasl/jaas';
+import { readToken, requestToken, tokenClient } from '../security/sasl/oauthbearer/token-login';
 import { passwordClient, type SaslClient } from '../security/sasl/sasl-client';
 import { readKeyStore, readTrustStore } from '../security/tls/stores';
 import { SECURITY_PROTOCOLS, usesSasl, usesTls } from '../settings/listeners';
 import { type Properties, Settings } from '../settings/settings';
 
-/** Returns a token for OAUTHBEARER. `jaas` contains the options in `sasl.jaas.config`. */
-type FetchToken = (jaas: Properties) => Promise<string>;
+type ClientPlatform = Pick<Platform, 'files' | 'network' | 'random'>;
 
-/** Throws an OperatorError that says which property or file is wrong. */
+/**
+ * `timeoutMs` limits each request for an OAuth token. Throws an OperatorError that says which
+ * property or file is wrong.
+ */
 export function securityOf(
   properties: Properties,
-  { files, random }: Pick<Platform, 'files' | 'random'>,
-  fetchToken: FetchToken,
+  platform: ClientPlatform,
+  timeoutMs: number,
 ): Pick<ChannelOptions, 'tls' | 'sasl'> {
   const text = properties.get('security.protocol')?.trim().toUpperCase() ?? 'PLAINTEXT';
   const protocol = SECURITY_PROTOCOLS.find((known) => known === text);
   if (protocol === undefined) {
     throw new OperatorError(`security.protocol must be one of ${SECURITY_PROTOCOLS.join(', ')}.`);
   }
-  const tls = usesTls(protocol) ? tlsOf(properties, files) : undefined;
-  const sasl = usesSasl(protocol) ? saslOf(properties, random, fetchToken) : undefined;
+  const tls = usesTls(protocol) ? tlsOf(properties, platform.files) : undefined;
+  const sasl = usesSasl(protocol) ? saslOf(properties, platform, timeoutMs) : undefined;
   // Finds mistakes before the first connection.
   sasl?.();
   return { tls: () => tls, sasl };
@@ -60,17 +63,17 @@ function tlsOf(properties: Properties, files: Platform['files']): TlsSettings {
 
 function saslOf(
   properties: Properties,
-  random: Platform['random'],
-  fetchToken: FetchToken,
+  platform: ClientPlatform,
+  timeoutMs: number,
 ): () => SaslClient {
   const mechanism = (properties.get('sasl.mechanism') ?? properties.get('sasl.mechanisms'))?.trim();
   const text = properties.get('sasl.jaas.config');
   const jaas: Properties = text ? parseJaasConfig('sasl.jaas.config', text).options : new Map();
-  if (mechanism === 'OAUTHBEARER') return () => tokenClient(jaas, fetchToken);
+  if (mechanism === 'OAUTHBEARER') return () => oauthClient(properties, jaas, platform, timeoutMs);
   const username = jaas.get('username') ?? properties.get('sasl.username') ?? '';
   const password = jaas.get('password') ?? properties.get('sasl.password') ?? '';
   return () => {
-    const client = passwordClient(mechanism ?? '', { username, password }, random);
+    const client = passwordClient(mechanism ?? '', { username, password }, platform.random);
     if (client === undefined) {
       throw new OperatorError(
         'sasl.mechanism must be PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER.',
@@ -83,20 +86,32 @@ function saslOf(
   };
 }
 
-/** RFC 7628, with the extensions of KIP-342. */
-function tokenClient(jaas: Properties, fetchToken: FetchToken): SaslClient {
+/** The token comes from a file, or from an identity provider (KIP-768). */
+function oauthClient(
+  properties: Properties,
+  jaas: Properties,
+  { files, network }: ClientPlatform,
+  timeoutMs: number,
+): SaslClient {
+  const url = properties.get('sasl.oauthbearer.token.endpoint.url');
+  if (url === undefined) {
+    throw new OperatorError('OAUTHBEARER needs a token: set sasl.oauthbearer.token.endpoint.url.');
+  }
+  // The names of Kafka 4.1, of librdkafka, and of older Java clients.
+  const setting = (name: string, option: string): string | undefined =>
+    properties.get(`sasl.oauthbearer.client.credentials.${name}`) ??
+    properties.get(`sasl.oauthbearer.${name}`) ??
+    jaas.get(option);
+  const login = {
+    id: setting('client.id', 'clientId'),
+    secret: setting('client.secret', 'clientSecret'),
+    scope: setting('scope', 'scope'),
+  };
   const extensions = [...jaas]
     .filter(([name]) => name.startsWith('extension_'))
-    .map(([name, value]) => `${name.replace('extension_', '')}=${value}\x01`);
-  let isSent = false;
-  return {
-    mechanism: 'OAUTHBEARER',
-    async respond(challenge) {
-      if (challenge.length > 0) throw new Error(`the token is invalid: ${Buffer.from(challenge)}`);
-      if (isSent) return undefined;
-      isSent = true;
-      const token = await fetchToken(jaas);
-      return Buffer.from(`n,,\x01auth=Bearer ${token}\x01${extensions.join('')}\x01`);
-    },
-  };
+    .map(([name, value]) => `${name.replace('extension_', '')}=${value}`);
+  const source = url.startsWith('file:')
+    ? () => readToken(files, url)
+    : () => requestToken(network, url, login, timeoutMs);
+  return tokenClient(source, extensions);
 }

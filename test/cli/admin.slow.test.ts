@@ -254,7 +254,9 @@ test('OAUTHBEARER gets its token with client credentials', async () => {
   };
   try {
     expect(await list('secret')).toMatch(/^TOPIC/);
-    await expect(list('wrong')).rejects.toThrow('sent no token (status 401)');
+    await expect(list('wrong')).rejects.toThrow(
+      'sent no token: the server responded with status 401',
+    );
   } finally {
     issuer.close();
     await broker.stop();

@@ -15,7 +15,6 @@ import { ExitError, FAILED, USAGE } from '../output';
 import { readProperties } from '../properties-file';
 import { itemsOf } from '../start/lists';
 import { type AdminCommand, type AdminContext, flag, text } from './command';
-import { fetchToken } from './oauth-token';
 
 export interface CommonArgs {
   bootstrapServer?: string;
@@ -69,7 +68,7 @@ export function clientOf({ bootstrapServer, commandConfig, timeout }: CommonArgs
   return new ClusterClient(platform, {
     bootstrapServers: addresses.map(parseAddress),
     timeoutMs,
-    ...securityOf(properties, platform, (jaas) => fetchToken(properties, jaas, timeoutMs)),
+    ...securityOf(properties, platform, timeoutMs),
   });
 }
 

@@ -39,7 +39,7 @@ test('a node renews its token in time, and keeps it while the provider is down',
     `POST Basic ${btoa('node:secret')} grant_type=client_credentials&scope=kafka`,
   ]);
   expect([await tokenAt(80), await tokenAt(190)]).toEqual([tokens[1], tokens[1]]);
-  await expect(tokenAt(200)).rejects.toThrow(/got no token from http.*status 503/);
+  await expect(tokenAt(200)).rejects.toThrow(/^http.* sent no token.*status 503/);
   provider.close();
 });
 

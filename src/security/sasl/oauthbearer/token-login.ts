@@ -1,6 +1,6 @@
 /**
- * The client side of OAUTHBEARER, for connections to other nodes. The token comes from an identity
- * provider (KIP-768), from a file, or from this node itself if it needs no signature.
+ * The client side of OAUTHBEARER. A node gets its token from an identity provider (KIP-768), from a
+ * file, or from itself if the token needs no signature.
  */
 import { fileURLToPath } from 'node:url';
 import { OperatorError } from '../../../base/operator-error';
@@ -17,7 +17,8 @@ export interface TokenPlatform extends Pick<Platform, 'clock' | 'network'> {
 type Options = ReadonlyMap<string, string>;
 type TokenSource = () => string | Promise<string>;
 
-const LIMITS = { maxBytes: 1024 * 1024, timeoutMs: 10_000 };
+const MAX_BYTES = 1024 * 1024;
+const TIMEOUT_MS = 10_000;
 /** The pause after the identity provider has failed. */
 const RETRY_MS = 1_000;
 
@@ -34,21 +35,57 @@ export function tokenLogin(
   const url = settings.get('sasl.oauthbearer.token.endpoint.url');
   let source: TokenSource;
   if (url === null) source = unsignedTokens(setting, options, platform);
-  else if (url.startsWith('file:')) {
-    source = () => platform.files.readFile(fileURLToPath(url)).toString().trim();
-  } else source = cached(providerTokens(url, settings, options, platform), settings, platform);
-  return () => {
-    let isSent = false;
-    return {
-      mechanism: 'OAUTHBEARER',
-      async respond(challenge) {
-        if (challenge.length > 0) throw new Error('it rejects the token, and its log says why');
-        if (isSent) return undefined;
-        isSent = true;
-        return Buffer.from(`n,,\x01auth=Bearer ${await source()}\x01\x01`);
-      },
-    };
+  else if (url.startsWith('file:')) source = () => readToken(platform.files, url);
+  else source = cached(providerTokens(url, settings, options, platform), settings, platform);
+  return () => tokenClient(source);
+}
+
+/** One authentication (RFC 7628). `extensions` are those of KIP-342, each as `name=value`. */
+export function tokenClient(source: TokenSource, extensions: readonly string[] = []): SaslClient {
+  let isSent = false;
+  return {
+    mechanism: 'OAUTHBEARER',
+    async respond(challenge) {
+      if (challenge.length > 0) {
+        throw new Error(`it rejects the token, and its log says why: ${Buffer.from(challenge)}`);
+      }
+      if (isSent) return undefined;
+      isSent = true;
+      const fields = [`auth=Bearer ${await source()}`, ...extensions];
+      return Buffer.from(`n,,\x01${fields.join('\x01')}\x01\x01`);
+    },
   };
+}
+
+/** `url` starts with `file:`. */
+export const readToken = (files: TokenPlatform['files'], url: string): string =>
+  files.readFile(fileURLToPath(url)).toString().trim();
+
+/**
+ * Gets a token with the grant `client_credentials` of OAuth 2.0 (RFC 6749 §4.4). Rejects with an
+ * Error that contains no secret.
+ */
+export async function requestToken(
+  network: TokenPlatform['network'],
+  url: string,
+  { id, secret, scope }: Readonly<Record<'id' | 'secret' | 'scope', string | undefined>>,
+  timeoutMs = TIMEOUT_MS,
+): Promise<string> {
+  const form = new URLSearchParams({ grant_type: 'client_credentials', ...(scope && { scope }) });
+  const headers = {
+    authorization: `Basic ${Buffer.from([id, secret].join(':')).toString('base64')}`,
+    accept: 'application/json',
+    'content-type': 'application/x-www-form-urlencoded',
+  };
+  try {
+    const post = { headers, body: `${form}` };
+    const body = await network.download(url, { maxBytes: MAX_BYTES, timeoutMs, post });
+    const token: unknown = (parseSecretJson(body) as { access_token?: unknown })?.access_token;
+    if (typeof token === 'string') return token;
+    throw new Error('the response has no access_token');
+  } catch (error) {
+    throw new Error(`${url} sent no token: ${errorMessage(error)}`);
+  }
 }
 
 /** The claims are in options such as `unsecuredLoginStringClaim_sub="node"`. */
@@ -75,7 +112,6 @@ function unsignedTokens(setting: string, options: Options, { clock }: TokenPlatf
   };
 }
 
-/** The grant `client_credentials` of OAuth 2.0 (RFC 6749 §4.4). */
 function providerTokens(
   url: string,
   settings: ScopedSettings,
@@ -94,22 +130,7 @@ function providerTokens(
     );
   }
   const scope = settings.get('sasl.oauthbearer.scope') ?? options.get('scope');
-  const form = new URLSearchParams({ grant_type: 'client_credentials', ...(scope && { scope }) });
-  const headers = {
-    authorization: `Basic ${Buffer.from(`${id}:${secret}`).toString('base64')}`,
-    accept: 'application/json',
-    'content-type': 'application/x-www-form-urlencoded',
-  };
-  return async () => {
-    try {
-      const body = await network.download(url, { ...LIMITS, post: { headers, body: `${form}` } });
-      const token: unknown = (parseSecretJson(body) as { access_token?: unknown })?.access_token;
-      if (typeof token === 'string') return token;
-      throw new Error('the response has no access_token');
-    } catch (error) {
-      throw new Error(`this node got no token from ${url}: ${errorMessage(error)}`);
-    }
-  };
+  return () => requestToken(network, url, { id, secret, scope });
 }
 
 /** Shares a token between connections. If its renewal fails, it stays in use until it expires. */
