@@ -1,8 +1,8 @@
 /** The client of the control port, behind `connectBroker`. */
 import { errorMessage } from '../../base/system-error';
 import { environmentVariable } from '../../platform/host-process';
-import { post } from '../../platform/http';
 import { keepProcessAlive } from '../../platform/keep-alive';
+import { postLocally } from '../../platform/local-post';
 import { nodeClock } from '../../platform/node-clock';
 import { check, checkFields, NAME, OBJECT, rule } from '../helpers/arguments';
 import { faultHandle } from '../helpers/fault-handle';
@@ -105,8 +105,7 @@ async function send(url: string, token: string, name: MethodName, values: readon
     if (field === OPTIONS) check(name, 'options', value ?? {}, OBJECT);
     Object.assign(fields, field === OPTIONS ? value : { [field]: value });
   }
-  const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json' };
-  const { status, body } = await post(`${url}/${name}`, headers, JSON.stringify(fields))
+  const { status, body } = await postLocally(`${url}/${name}`, token, JSON.stringify(fields))
     .then(({ status, text }) => ({ status, body: JSON.parse(text) }))
     .catch((cause: unknown) => {
       const problem = `No control port of ottla answers at ${url}: ${errorMessage(cause)}`;

@@ -1,0 +1,44 @@
+/**
+ * Sends a POST request to ottla's own HTTP server, in a way that HTTP mocks do not notice.
+ *
+ * Tests use nock or msw to forbid all requests that they have not mocked. These libraries replace
+ * `node:http` and `fetch`, so this file uses a plain socket. That needs no real HTTP parser,
+ * because our server always sends the length of the body and then closes the connection.
+ */
+import { Socket } from 'node:net';
+
+/** Uses a new connection. Rejects if there is no complete response. */
+export async function postLocally(
+  url: string,
+  token: string,
+  json: string,
+): Promise<{ status: number; text: string }> {
+  const { host, hostname, port, pathname } = new URL(url);
+  if (/\s/.test(token)) throw new Error('the token contains a space or a line break');
+  const request = [
+    // The newest mocks also watch sockets, and take over those that start with an HTTP method.
+    // So we start with an empty line, which servers ignore (RFC 9112 §2.2).
+    '',
+    `POST ${pathname} HTTP/1.1`,
+    `host: ${host}`,
+    `authorization: Bearer ${token}`,
+    'content-type: application/json',
+    `content-length: ${Buffer.byteLength(json)}`,
+    'connection: close',
+    '',
+    json,
+  ];
+  const response = await new Promise<Buffer>((resolve, reject) => {
+    const chunks: Buffer[] = [];
+    const socket = new Socket();
+    socket.on('data', (chunk) => chunks.push(chunk));
+    socket.on('error', reject).on('close', () => resolve(Buffer.concat(chunks)));
+    socket.connect({ host: hostname.replace(/^\[|\]$/g, ''), port: Number(port || 80) });
+    socket.write(request.join('\r\n'));
+  });
+  const bodyStart = response.indexOf('\r\n\r\n') + 4;
+  const head = response.toString('latin1', 0, bodyStart);
+  const [, status, length] = /^HTTP\/1\.1 (\d+).*\ncontent-length: (\d+)/is.exec(head) ?? [];
+  if (Number(length) !== response.length - bodyStart) throw new Error('the connection was closed');
+  return { status: Number(status), text: response.toString('utf8', bodyStart) };
+}
