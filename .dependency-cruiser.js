@@ -19,7 +19,8 @@ const lower = Object.keys(allowed);
 allowed.server = lower;
 allowed.broker = [...lower, 'server'];
 allowed.admin = ['base', 'settings', 'platform', 'protocol', 'security', 'client'];
-allowed.testing = [...allowed.broker, 'broker', 'admin'];
+allowed.http = ['base', 'platform'];
+allowed.testing = [...allowed.broker, 'broker', 'admin', 'http'];
 allowed.embed = ['base', 'settings', 'platform', 'broker', 'testing'];
 allowed.runners = [];
 allowed.console = ['base', 'admin', 'broker', 'client', 'protocol', 'platform', 'settings'];
@@ -71,7 +72,7 @@ module.exports = {
     {
       name: 'only-the-platform-touches-the-system',
       severity: 'error',
-      from: { path: '^src/', pathNot: '^src/(platform|cli|console)/' },
+      from: { path: '^src/', pathNot: '^src/(platform|http|cli|console)/' },
       to: {
         dependencyTypes: ['core'],
         path: '^(node:)?(fs|net|tls|dns|worker_threads|timers|perf_hooks|child_process|http|https|os)(/|$)',

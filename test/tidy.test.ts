@@ -91,8 +91,8 @@ describe('sources', () => {
     expect(silent.map(({ path }) => path)).toEqual([]);
   });
 
-  test('use the operating system, clocks and random numbers only in platform, cli and runners', () => {
-    const inside = sources.filter(({ path }) => !/^src\/(platform|cli|runners)\//.test(path));
+  test('use the operating system, clocks and random numbers only in platform, http, cli and runners', () => {
+    const inside = sources.filter(({ path }) => !/^src\/(platform|http|cli|runners)\//.test(path));
     expect(inside.flatMap(forbiddenUses)).toEqual([]);
   });
 

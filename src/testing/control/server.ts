@@ -1,8 +1,9 @@
 /** The control port: the test helpers as JSON over HTTP, for other processes and languages. */
-import { timingSafeEqual } from 'node:crypto';
-import { closest } from '../../base/closest';
+import { ArgumentError } from '../../base/argument-error';
 import { asError, errorMessage } from '../../base/system-error';
-import { type HttpRequest, type HttpResponse, listenOnLoopback } from '../../platform/http';
+import { refuseWebPages, requireToken } from '../../http/guards';
+import { startHttpServer } from '../../http/server';
+import { HttpError, jsonResponse, type Route } from '../../http/types';
 import type { TestCluster } from '../cluster';
 import { check, integer, isObject, OBJECT, oneOf, rule } from '../helpers/arguments';
 import { encodeMessages } from '../helpers/messages';
@@ -11,7 +12,6 @@ import { TimeoutError } from '../helpers/wait';
 import { METHODS, type MethodName, OPTIONS, STATUS } from './methods';
 
 const MAX_BODY_BYTES = 64 * 1024 * 1024;
-const LOOPBACK_HOST = /^(127\.0\.0\.1|localhost|\[::1\])(:\d+)?$/i;
 
 type Fields = Record<string, unknown>;
 
@@ -23,45 +23,33 @@ export interface ControlPort {
 
 /** Serves the methods of `broker`, which is what `startBroker` or `startCluster` returns. */
 export async function openControlPort(cluster: TestCluster, broker: object): Promise<ControlPort> {
-  const token = cluster.platform.random.bytes(24).toString('hex');
-  const { port, close } = await listenOnLoopback(0, async (request) => {
-    const refused = refusal(request, token);
-    if (refused !== undefined) return refused;
-    const text = await request.text(MAX_BODY_BYTES);
-    if (text === undefined)
-      return failure(413, 'The body is larger than 64 MiB. Send it in parts.');
-    try {
-      const name = request.path.slice(1) as MethodName;
-      return json(200, await call(cluster, broker as Fields, name, fieldsOf(name, text)));
-    } catch (error) {
-      const { name, message } = asError(error);
-      if (error instanceof TimeoutError) return failure(STATUS.timedOut, message);
-      return failure(name === 'TypeError' ? STATUS.wrongArgument : STATUS.failed, message);
-    }
-  });
-  return { url: `http://127.0.0.1:${port}`, token, close };
+  const { random, log } = cluster.platform;
+  const token = random.bytes(24).toString('hex');
+  const guards = [refuseWebPages, requireToken(token, 'OTTLA_TOKEN or broker.controlToken')];
+  const routes = (Object.keys(METHODS) as MethodName[]).map(
+    (name): Route => ({
+      method: 'POST',
+      path: `/${name}`,
+      maxBodyBytes: MAX_BODY_BYTES,
+      async handle({ body }) {
+        try {
+          const result = await call(cluster, broker as Fields, name, fieldsOf(name, `${body}`));
+          return jsonResponse(JSON.stringify(result ?? null));
+        } catch (error) {
+          throw withStatus(error);
+        }
+      },
+    }),
+  );
+  const mounts = [{ prefix: '', guards, routes }];
+  const { host, port, close } = await startHttpServer({ host: '127.0.0.1', port: 0, mounts, log });
+  return { url: `http://${host}:${port}`, token, close };
 }
 
-function refusal({ method, path, headers }: HttpRequest, token: string): HttpResponse | undefined {
-  // Any web page can send requests to this port, also under a host name of its own (DNS rebinding).
-  if (headers.origin !== undefined) {
-    return failure(403, 'Browsers may not use the control port. Send no Origin header.');
-  }
-  if (!LOOPBACK_HOST.test(String(headers.host))) {
-    return failure(403, 'The Host header must name 127.0.0.1 or localhost.');
-  }
-  const given = Buffer.from(/^Bearer +(\S+)$/i.exec(String(headers.authorization))?.[1] ?? '');
-  if (given.length !== token.length || !timingSafeEqual(given, Buffer.from(token))) {
-    const error = "Send 'Authorization: Bearer <token>' with OTTLA_TOKEN or broker.controlToken.";
-    return failure(401, error, { 'www-authenticate': 'Bearer' });
-  }
-  if (!Object.hasOwn(METHODS, path.slice(1))) {
-    const meant = closest(path.slice(1, 100), Object.keys(METHODS));
-    return failure(404, `There is no ${path}. Did you mean /${meant}?`);
-  }
-  return method === 'POST'
-    ? undefined
-    : failure(405, 'Use POST. With curl, add -X POST.', { allow: 'POST' });
+function withStatus(error: unknown): unknown {
+  const { name, message } = asError(error);
+  if (error instanceof TimeoutError) return new HttpError(STATUS.timedOut, message);
+  return new HttpError(name === 'TypeError' ? STATUS.wrongArgument : STATUS.failed, message);
 }
 
 /** Null counts as missing, because many languages write optional arguments that way. */
@@ -70,7 +58,7 @@ function fieldsOf(name: MethodName, text: string): Fields {
   try {
     body = JSON.parse(text || '{}') ?? {};
   } catch (error) {
-    throw new TypeError(`${name}: the body is not JSON: ${errorMessage(error)}`);
+    throw new ArgumentError(`${name}: the body is not JSON: ${errorMessage(error)}`);
   }
   check(name, 'the body', body, OBJECT);
   const fields = withoutNulls(body as Fields);
@@ -131,15 +119,7 @@ function argumentsOf(name: MethodName, fields: Fields): unknown[] {
   const rest = Object.entries(fields).filter(([field]) => !names.includes(field));
   if (rest[0] !== undefined && !names.includes(OPTIONS)) {
     const known = names.join(', ') || 'no arguments';
-    throw new TypeError(`${name}: '${rest[0][0]}' is unknown. It takes ${known}.`);
+    throw new ArgumentError(`${name}: '${rest[0][0]}' is unknown. It takes ${known}.`);
   }
   return names.map((field) => (field === OPTIONS ? Object.fromEntries(rest) : fields[field]));
 }
-
-const json = (status: number, body: unknown, headers = {}): HttpResponse => ({
-  status,
-  headers: { 'content-type': 'application/json; charset=utf-8', ...headers },
-  text: `${JSON.stringify(body ?? null)}\n`,
-});
-
-const failure = (status: number, error: string, headers = {}) => json(status, { error }, headers);

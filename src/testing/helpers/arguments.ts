@@ -1,5 +1,6 @@
 /** Checks options and the arguments of helpers. They also come from callers without types. */
 import { inspect } from 'node:util';
+import { ArgumentError } from '../../base/argument-error';
 import { closest } from '../../base/closest';
 
 /** Returns what the value must be, or undefined if it is valid. */
@@ -36,7 +37,7 @@ export function check(method: string, name: string, value: unknown, valid: Rule)
   const expected = valid(value);
   if (expected === undefined) return;
   const limits = { depth: 1, maxArrayLength: 3, maxStringLength: 60, breakLength: Infinity };
-  throw new TypeError(`${method}: ${name} must be ${expected}, not ${inspect(value, limits)}.`);
+  throw new ArgumentError(`${method}: ${name} must be ${expected}, not ${inspect(value, limits)}.`);
 }
 
 /** The same for an object with optional fields. Also throws for a field without a rule. */
@@ -51,7 +52,7 @@ export function checkFields(
     const valid = Object.hasOwn(rules, field) ? rules[field] : undefined;
     if (valid === undefined) {
       const known = Object.keys(rules);
-      throw new TypeError(
+      throw new ArgumentError(
         `${method}: '${field}' is unknown in ${name}. ` +
           `Did you mean ${suggestion(field.slice(0, 100), known)}? There are: ${known.join(', ')}.`,
       );

@@ -1,0 +1,113 @@
+/** An HTTP server for a list of mounts. It finds the route, and turns errors into responses. */
+import http from 'node:http';
+import type { AddressInfo } from 'node:net';
+import createRouter from 'find-my-way';
+import { closest } from '../base/closest';
+import { errorMessage } from '../base/system-error';
+import type { ListeningSocket, Logger } from '../platform/platform';
+import { HttpError, type HttpResponse, jsonResponse, type Mount, type Route } from './types';
+
+const MAX_CONNECTIONS = 1000;
+/** These limit how long a client may take to send its request. A route may take longer. */
+const TIMEOUTS = { headersTimeout: 60_000, requestTimeout: 300_000 };
+
+export interface HttpServerOptions {
+  readonly host: string;
+  /** 0 chooses a free port. */
+  readonly port: number;
+  /** A request goes to the first mount whose prefix its path has. */
+  readonly mounts: readonly Mount[];
+  readonly log: Logger;
+}
+
+type Router = ReturnType<typeof createRouter>;
+
+/** The server does not keep the process alive. Rejects with Node's error if it cannot listen. */
+export async function startHttpServer(options: HttpServerOptions): Promise<ListeningSocket> {
+  const { host, port, log } = options;
+  const mounts = options.mounts.map((mount) => ({ ...mount, router: routerOf(mount) }));
+  const server = http.createServer(TIMEOUTS, async (request, response) => {
+    const { status, headers, body } = await respond(mounts, request).catch((error: unknown) =>
+      failure(error, log),
+    );
+    response.writeHead(status, { ...headers, 'content-length': Buffer.byteLength(body) });
+    response.end(body);
+  });
+  server.maxConnections = MAX_CONNECTIONS;
+  // Clients do not repeat a POST if the server closes an idle connection at the same moment.
+  server.keepAliveTimeout = 0;
+  server.on('connection', (socket) => socket.unref());
+  await new Promise<void>((resolve, reject) => {
+    // Exclusive: workers of `node:cluster` must not share the port.
+    server.on('error', reject).listen({ host, port, exclusive: true }, resolve);
+  });
+  server.unref();
+  return {
+    host,
+    port: (server.address() as AddressInfo).port,
+    close: () =>
+      new Promise((resolve) => {
+        server.close(() => resolve());
+        server.closeAllConnections();
+      }),
+  };
+}
+
+function routerOf({ prefix, routes }: Mount): Router {
+  // The name of a topic can be longer than the router allows by default.
+  const router = createRouter({ maxParamLength: http.maxHeaderSize });
+  // The router only finds the route. `respond` calls it.
+  for (const route of routes) router.on(route.method, prefix + route.path, () => undefined, route);
+  return router;
+}
+
+async function respond(
+  mounts: readonly (Mount & { readonly router: Router })[],
+  request: http.IncomingMessage,
+): Promise<HttpResponse> {
+  const [path = ''] = String(request.url).split('?');
+  const mount = mounts.find(({ prefix }) => `${path}/`.startsWith(`${prefix}/`));
+  if (mount === undefined) throw new HttpError(404, `There is no ${path}.`);
+  for (const guard of mount.guards) guard(request.headers);
+  const found = mount.router.find(request.method as Route['method'], path);
+  if (found === null) throw missingRoute(mount, mount.router, path);
+  const route: Route = found.store;
+  const body = await readBody(request, route.maxBodyBytes ?? 0);
+  return await route.handle({ params: found.params, body });
+}
+
+function missingRoute({ prefix, routes }: Mount, router: Router, path: string): HttpError {
+  const methods = new Set(routes.map(({ method }) => method));
+  const allowed = [...methods].filter((method) => router.find(method, path) !== null);
+  if (allowed.length > 0) {
+    const message = `Use ${allowed.join(' or ')}. With curl, add -X ${allowed[0]}.`;
+    return new HttpError(405, message, { allow: allowed.join(', ') });
+  }
+  const paths = routes.map((route) => prefix + route.path);
+  const meant = closest(path.slice(0, 100), paths);
+  return new HttpError(404, `There is no ${path}. Did you mean ${meant}?`);
+}
+
+/** Reads to the end even if there is too much, because many clients read no response before. */
+async function readBody(request: http.IncomingMessage, maxBytes: number): Promise<Buffer> {
+  const chunks: Buffer[] = [];
+  let length = 0;
+  try {
+    for await (const chunk of request as AsyncIterable<Buffer>) {
+      length += chunk.length;
+      if (length <= maxBytes) chunks.push(chunk);
+    }
+  } catch (error) {
+    throw new HttpError(400, `The body is incomplete: ${errorMessage(error)}`);
+  }
+  if (length <= maxBytes) return Buffer.concat(chunks);
+  throw new HttpError(413, `The body has ${length} bytes. Send at most ${maxBytes}.`);
+}
+
+function failure(error: unknown, log: Logger): HttpResponse {
+  if (error instanceof HttpError) {
+    return jsonResponse(JSON.stringify({ error: error.message }), error.status, error.headers);
+  }
+  log.recurring('error', 'cannot handle HTTP request', { error }, errorMessage(error));
+  return failure(new HttpError(500, `ottla has a bug: ${errorMessage(error)}`), log);
+}

@@ -1,0 +1,56 @@
+/** What a module needs to offer routes over HTTP. */
+
+/** The routes below one path, and the rules for who may use them. */
+export interface Mount {
+  /** For example `/metrics`. The empty string stands for all paths. */
+  readonly prefix: string;
+  /** They run in this order, before the route is looked up and before the body is read. */
+  readonly guards: readonly Guard[];
+  readonly routes: readonly Route[];
+}
+
+/** Throws an HttpError if the request is not allowed. */
+export type Guard = (headers: RequestHeaders) => void;
+
+/** By their names in lower case. */
+export type RequestHeaders = Readonly<Record<string, string | string[] | undefined>>;
+
+export interface Route {
+  readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE';
+  /** The part after the prefix, in the syntax of find-my-way: `/topics/:name`. */
+  readonly path: string;
+  /** A larger body gets status 413. By default, the route accepts no body. */
+  readonly maxBodyBytes?: number;
+  /** Throws an HttpError if it cannot do what was asked. Any other error counts as a bug. */
+  handle(request: HttpRequest): HttpResponse | Promise<HttpResponse>;
+}
+
+export interface HttpRequest {
+  /** The parts of the path that the route has named. */
+  readonly params: Readonly<Record<string, string | undefined>>;
+  readonly body: Buffer;
+}
+
+export interface HttpResponse {
+  readonly status: number;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body: string;
+}
+
+/** The client gets the status, the headers and the body `{"error": message}`. */
+export class HttpError extends Error {
+  constructor(
+    readonly status: number,
+    message: string,
+    readonly headers: HttpResponse['headers'] = {},
+  ) {
+    super(message);
+  }
+}
+
+/** A response whose body is the JSON `text`. */
+export const jsonResponse = (text: string, status = 200, headers = {}): HttpResponse => ({
+  status,
+  headers: { 'content-type': 'application/json; charset=utf-8', ...headers },
+  body: `${text}\n`,
+});
