@@ -21,6 +21,8 @@ export type {
   Group,
   JournalEntry,
   Message,
+  MessagePattern,
+  MessagesOptions,
   NewMessage,
   TestHelpers,
 } from './testing/helpers/types';

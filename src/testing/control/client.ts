@@ -11,6 +11,7 @@ import {
   encodeMessages,
   type MessageSource,
   mapContents,
+  readOptions,
   selectMessages,
   waitForMessages,
 } from '../helpers/messages';
@@ -81,7 +82,8 @@ export async function connect(
   const readers = {
     async messages(topic: string, options: MessagesOptions = {}) {
       checkMessagesOptions('messages', topic, options);
-      return selectMessages(topic, await read(topic, options), options);
+      const messages = await read(topic, { ...options, ...readOptions(options) });
+      return selectMessages(topic, messages, options);
     },
     waitForMessages: (topic: string, count: number, options?: MessagesOptions) =>
       keepProcessAlive(() => waitForMessages(source, topic, count, options)),

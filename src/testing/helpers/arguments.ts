@@ -11,8 +11,9 @@ export const rule =
   (value) =>
     isValid(value) ? undefined : expected;
 
+/** False for arrays, and for a Map, a RegExp or a promise, which would look like `{}`. */
 export const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
+  Object.prototype.toString.call(value) === '[object Object]';
 
 export const integer = (least: number, unit = ''): Rule =>
   rule(

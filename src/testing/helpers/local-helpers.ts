@@ -24,6 +24,7 @@ import {
   faultSummary,
   type MessageSource,
   type ReadOptions,
+  readOptions,
   selectMessages,
   waitForMessages,
 } from './messages';
@@ -121,7 +122,7 @@ export class LocalHelpers implements MessageSource {
   async messages(topic: string, options: MessagesOptions = {}) {
     checkMessagesOptions('messages', topic, options);
     const messages = await waitFor(this.#wait(`messages('${topic}')`, options), () =>
-      this.read(topic, options).catch((error: unknown) => {
+      this.read(topic, readOptions(options)).catch((error: unknown) => {
         throw error instanceof MissingTopic ? new Error(error.message) : error;
       }),
     );

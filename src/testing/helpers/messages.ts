@@ -16,11 +16,15 @@ import {
 } from './arguments';
 import type { Decoding, Message, MessagesOptions, NewMessage, Payload, TestHelpers } from './types';
 import { counted, groupSummary, listed, NotYet, TimeoutError, waitFor } from './wait';
+import { checkPattern, type Difference, differences, shown } from './where';
+
+const CLOSEST_COUNT = 3;
+const SHOWN_DIFFERENCES = 10;
 
 interface Contents<T> {
   readonly key: T | null;
   readonly value: T | null;
-  readonly headers: Readonly<Record<string, T | null>>;
+  readonly headers: Readonly<Record<string, T | null | (T | null)[]>>;
 }
 
 export type EncodedMessage = Contents<Buffer> & Pick<NewMessage, 'partition' | 'timestamp'>;
@@ -31,9 +35,33 @@ export function mapContents<From, To>(
   convert: (content: From) => To,
 ): Contents<To> {
   const one = (content: From | null = null) => (content === null ? null : convert(content));
-  const headers = Object.entries(message.headers ?? {}).map(([name, value]) => [name, one(value)]);
+  const headers = Object.entries(message.headers ?? {}).map(([name, value]) => [
+    name,
+    Array.isArray(value) ? value.map(one) : one(value),
+  ]);
   return { key: one(message.key), value: one(message.value), headers: Object.fromEntries(headers) };
 }
+
+interface Header {
+  readonly key: string;
+  readonly value: Buffer | null;
+}
+
+/** The headers of a record by name. As in KafkaJS, a repeated header has an array of values. */
+export function headersByName(list: readonly Header[]): Message['headers'] {
+  const byName = new Map<string, Header['value'][]>();
+  for (const { key, value } of list) {
+    if (!byName.has(key)) byName.set(key, []);
+    byName.get(key)?.push(value);
+  }
+  return Object.fromEntries(
+    Array.from(byName, ([name, all]) => [name, all.length > 1 ? all : (all[0] ?? null)]),
+  );
+}
+
+/** The opposite of `headersByName`. */
+export const headerList = (headers: Message['headers']): Header[] =>
+  Object.entries(headers).flatMap(([key, all]) => [all].flat().map((value) => ({ key, value })));
 
 const PAYLOAD = rule('a string, a Buffer, null or a value for JSON', (value) =>
   ['string', 'number', 'boolean', 'object'].includes(typeof value),
@@ -68,25 +96,19 @@ export function encodeMessages(
   });
 }
 
-const ANYTHING = () => undefined;
-const WHERE = {
-  key: ANYTHING,
-  value: ANYTHING,
-  headers: OBJECT,
-  partition: integer(0),
-  offset: integer(0),
-  timestamp: MILLISECONDS,
-};
 const OPTIONS = {
   as: oneOf(['buffer', 'string', 'json', 'base64']),
   isolation: oneOf(['read_committed', 'read_uncommitted']),
-  where: rule('a function or an object', (value) => typeof value === 'function' || isObject(value)),
+  where: rule(
+    "a function or fields like { key: 'a' }",
+    (value) => typeof value === 'function' || isObject(value),
+  ),
   from: rule(
     'offsets by partition, like { 0: 17 }',
     (value) =>
       isObject(value) &&
       Object.entries(value).every(
-        ([key, offset]) => /^\d+$/.test(key) && Number.isSafeInteger(offset),
+        ([key, offset]) => /^\d+$/.test(key) && integer(0)(offset) === undefined,
       ),
   ),
   ...WAIT_OPTIONS,
@@ -95,57 +117,120 @@ const OPTIONS = {
 export function checkMessagesOptions(method: string, topic: string, options: MessagesOptions) {
   check(method, 'topic', topic, NAME);
   checkFields(method, 'options', options, OPTIONS);
-  if (isObject(options.where)) checkFields(method, 'where', options.where, WHERE);
+  const { where = {} } = options;
+  if (typeof where !== 'function') checkPattern(method, where);
+  else if (types.isAsyncFunction(where) || types.isGeneratorFunction(where)) throw notAtOnce();
 }
 
-/** Applies the options `as` and `where`. */
+const notAtOnce = () =>
+  new TypeError('The function in where must return true or false. It cannot be async.');
+
+/** Adds the partition of `where` to `from`, so that the read checks that it exists. */
+export function readOptions({ where, from, isolation = 'read_committed' }: MessagesOptions) {
+  const partition = typeof where === 'object' ? where.partition : undefined;
+  return { isolation, from: { ...(typeof partition === 'number' && { [partition]: 0 }), ...from } };
+}
+
+/**
+ * Applies the options `as` and `where` to all messages of a topic. Throws instead of returning
+ * nothing if that is probably a mistake in `where`, because a test may expect nothing.
+ */
 export function selectMessages(
   topic: string,
   messages: readonly Message[],
-  { as = 'buffer', where = {} }: MessagesOptions,
+  options: MessagesOptions,
 ): Message<Decoding>[] {
-  const encoding = as === 'base64' ? 'base64' : 'utf8';
-  const decoded: readonly Message<Decoding>[] =
-    as === 'buffer'
-      ? messages
-      : messages.map((one) => ({
-          ...one,
-          ...mapContents<Buffer, string>(one, (bytes) => bytes.toString(encoding)),
-        }));
-  const parse = (one: Message<Decoding>) => (as === 'json' ? parsed(topic, one) : one);
-  if (typeof where === 'function') return decoded.map(parse).filter((one) => where(one));
-  // The other fields come first, so that they can exclude a value that is not JSON.
-  const { value, ...others } = where;
-  return decoded
-    .filter((one) => contains(one, others))
-    .map(parse)
-    .filter((one) => contains(one.value, value));
+  const found = matching(topic, messages, options);
+  const doubt = found.length === 0 ? doubtAboutWhere(topic, messages, options) : undefined;
+  if (doubt !== undefined) throw new TypeError(`No message of ${topic} matches, but ${doubt}.`);
+  return found;
 }
 
-function parsed(topic: string, message: Message<Decoding>): Message<Decoding> {
+function matching(topic: string, messages: readonly Message[], options: MessagesOptions) {
+  const { as, where = {} } = options;
+  const decode = (message: Message) => decoded(topic, message, as);
+  if (typeof where !== 'function') {
+    return messages.filter((one) => differences(one, where, as).length === 0).map(decode);
+  }
+  return messages.map(decode).filter((message) => {
+    const result = where(message);
+    if (typeof (result as PromiseLike<unknown> | null)?.then === 'function') throw notAtOnce();
+    return result;
+  });
+}
+
+/** Why `where` may be the reason that none of the messages matches. */
+function doubtAboutWhere(topic: string, messages: readonly Message[], options: MessagesOptions) {
+  const { as, where = {} } = options;
+  if (messages.length === 0) return undefined;
+  if (typeof where !== 'function') {
+    for (const message of messages) {
+      const all = differences(message, where, as);
+      if (!all.every(({ isNotJson }) => isNotJson)) continue;
+      const problem = `the ${all[0]?.path} at ${positionOf(topic, message)} is not JSON`;
+      return `${problem}. Compare it with a string, a RegExp or a Buffer`;
+    }
+    return undefined;
+  }
+  for (const other of as === undefined ? (['string', 'json'] as const) : []) {
+    if (messages.some((message) => matchesAs(other, message, where))) {
+      return `the function in where has got Buffers, and one would match with { as: '${other}' }`;
+    }
+  }
+  return messages.every((message) => where(decoded(topic, message, as)) === undefined)
+    ? 'the function in where has only returned undefined. Return true or false'
+    : undefined;
+}
+
+function matchesAs(as: Decoding, message: Message, where: (one: Message<Decoding>) => unknown) {
   try {
-    return { ...message, value: JSON.parse(message.value) };
-  } catch (error) {
-    const position = `offset ${message.offset} of ${topic}-${message.partition}`;
-    throw new Error(
-      `The value at ${position} is not JSON: ${errorMessage(error)}. Use { as: 'string' }.`,
-    );
+    return Boolean(where(decoded('', message, as)));
+  } catch {
+    // The value is not JSON, or the function really needs Buffers.
+    return false;
   }
 }
 
-/** Objects may have more fields than expected. Bytes equal the string that they encode. */
-function contains(actual: unknown, expected: unknown): boolean {
-  if (expected === undefined || expected === actual) return true;
-  const isBytes = (one: unknown): one is string =>
-    typeof one === 'string' || types.isUint8Array(one);
-  if (isBytes(expected))
-    return isBytes(actual) && Buffer.from(actual).equals(Buffer.from(expected));
-  if (Array.isArray(expected)) {
-    const hasLength = Array.isArray(actual) && actual.length === expected.length;
-    return hasLength && expected.every((item, index) => contains(actual[index], item));
+function decoded(topic: string, message: Message, as: Decoding = 'buffer'): Message<Decoding> {
+  if (as === 'buffer') return message;
+  const encoding = as === 'base64' ? 'base64' : 'utf8';
+  const texts = mapContents<Buffer, string>(message, (bytes) => bytes.toString(encoding));
+  if (as !== 'json' || texts.value === null) return { ...message, ...texts };
+  try {
+    return { ...message, ...texts, value: JSON.parse(texts.value) };
+  } catch (error) {
+    const problem = `The value at ${positionOf(topic, message)} is not JSON`;
+    throw new Error(`${problem}: ${errorMessage(error)}. Use { as: 'string' }.`);
   }
-  if (!isObject(expected) || !isObject(actual)) return false;
-  return Object.entries(expected).every(([name, field]) => contains(actual[name], field));
+}
+
+const positionOf = (topic: string, { partition, offset }: Message<Decoding>): string =>
+  `offset ${offset} of ${topic}-${partition}`;
+
+/** The messages with the fewest differences from `where`; among equals, the latest. */
+function closestMessages(topic: string, others: readonly Message[], options: MessagesOptions) {
+  const { as, where = {} } = options;
+  const describe = ({ path, expected, actual, isNotJson }: Difference) => [
+    `    - ${path}: ${shown(expected)}`,
+    `    + ${path}: ${shown(actual)}${isNotJson ? ' (not JSON)' : ''}`,
+  ];
+  const lines = others
+    .map((message) => {
+      const all = typeof where === 'function' ? [] : differences(message, where, as);
+      // A tombstone differs in only one place, but is further away than a value with wrong fields.
+      const distance = all.reduce((sum, { path }) => sum + (path === 'value' ? 10 : 1), 0);
+      return { message, all, distance };
+    })
+    .reverse()
+    .sort((one, other) => one.distance - other.distance)
+    .slice(0, CLOSEST_COUNT)
+    .flatMap(({ message, all }) => {
+      const { key, value } = mapContents<Buffer, string>(message, String);
+      const title = `  ${positionOf(topic, message)}: key ${shown(key)}, value ${shown(value)}`;
+      return [title, ...all.slice(0, SHOWN_DIFFERENCES).flatMap(describe)];
+    });
+  const title = typeof where === 'function' ? 'the latest' : 'the closest (- expected, + received)';
+  return [`${others.length} more did not match 'where'; ${title}:`, ...lines].join('\n');
 }
 
 export type ReadOptions = Pick<MessagesOptions, 'isolation' | 'from'>;
@@ -162,12 +247,18 @@ export async function waitForMessages(
   count: number,
   options: MessagesOptions = {},
 ): Promise<Message<Decoding>[]> {
-  check('waitForMessages', 'count', count, integer(0));
+  if (count === 0) {
+    throw new TypeError(
+      'waitForMessages: a count of 0 is always reached. ' +
+        'To show that nothing was sent, call waitForLag() and then messages().',
+    );
+  }
+  check('waitForMessages', 'count', count, integer(1));
   checkMessagesOptions('waitForMessages', topic, options);
-  const { isolation = 'read_committed' } = options;
-  const reader = new TopicReader(source, topic, options.from);
+  const { isolation, from } = readOptions(options);
+  const reader = new TopicReader(source, topic, from);
   let found: Message<Decoding>[] = [];
-  let readCount = 0;
+  let read: Message[] = [];
   const progress = () => `${found.length} of ${counted(count, 'message')}`;
   const explain = async () => {
     const [hidden, groups] = await Promise.all([
@@ -176,11 +267,14 @@ export async function waitForMessages(
         .catch(noneIfUnavailable),
       source.groups({ timeout: 0 }).catch(noneIfUnavailable),
     ]);
+    const matched = new Set(found.map((message) => positionOf(topic, message)));
+    const others = read.filter((message) => !matched.has(positionOf(topic, message)));
     return [
       listed(groups.map(groupSummary), '; '),
-      readCount > found.length ? `${readCount - found.length} more did not match 'where'` : '',
       hidden.length > 0 ? `${hidden.length} more in or behind an open or aborted transaction` : '',
+      (found.length === 0 && doubtAboutWhere(topic, read, options)) || '',
       ...(await faultSummary(source)),
+      others.length > 0 ? closestMessages(topic, others, options) : '',
     ].filter((fact) => fact !== '');
   };
   const call = `waitForMessages('${topic}', ${count})`;
@@ -188,9 +282,11 @@ export async function waitForMessages(
     const { added, hasRestarted } = await reader.readNew(isolation).catch((error: unknown) => {
       throw error instanceof NotYet ? new NotYet(`${progress()}; ${error.message}`) : error;
     });
-    if (hasRestarted) [found, readCount] = [[], 0];
-    readCount += added.length;
-    if (added.length > 0) found = found.concat(selectMessages(topic, added, options));
+    if (hasRestarted) [found, read] = [[], []];
+    if (added.length > 0) {
+      read = read.concat(added);
+      found = found.concat(matching(topic, added, options));
+    }
     if (found.length < count) throw new NotYet(progress());
     return found.sort((one, other) => one.partition - other.partition);
   });
@@ -216,7 +312,13 @@ class TopicReader {
     isolation: NonNullable<ReadOptions['isolation']>,
   ): Promise<{ added: Message[]; hasRestarted: boolean }> {
     const { source, topic } = this;
-    const read = await source.read(topic, { from: this.#lastOffsetsPlus(0), isolation });
+    const read = await source
+      .read(topic, { from: this.#lastOffsetsPlus(0), isolation })
+      .catch((error: unknown) => {
+        // After a reset, the last offsets can be beyond the end. The read below reports the rest.
+        if (error instanceof NotYet && this.#last.size > 0) return [];
+        throw error;
+      });
     let added = read.filter((one) => {
       const last = this.#last.get(one.partition);
       return one.offset !== last?.offset || !isDeepStrictEqual(one, last);
@@ -235,6 +337,22 @@ class TopicReader {
     for (const [partition, { offset }] of this.#last) offsets[partition] = offset + count;
     return offsets;
   }
+}
+
+/**
+ * Why a read cannot start at `from`, if it cannot. `endOffsets` has the high watermark of each
+ * partition. Such a read must not look as if nothing was sent.
+ */
+export function problemWithFrom(topic: string, from: ReadOptions['from'], endOffsets: number[]) {
+  for (const [partition, offset] of Object.entries(from ?? {})) {
+    const end = endOffsets[Number(partition)];
+    if (end === undefined) {
+      const size = counted(endOffsets.length, 'partition');
+      return `there is no partition ${partition}; topic ${topic} has ${size}`;
+    }
+    if (offset > end) return `'from' is ${offset}, but ${topic}-${partition} ends at offset ${end}`;
+  }
+  return undefined;
 }
 
 /** An explanation leaves out what it cannot find out. */

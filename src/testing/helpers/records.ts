@@ -6,8 +6,14 @@ import { Produce } from '../../protocol/apis/produce';
 import { Errors, errorName } from '../../protocol/errors';
 import { buildBatch } from '../../protocol/records/builder';
 import { partitionOfKey } from '../../protocol/records/partitioner';
-import type { EncodedMessage, ReadOptions } from './messages';
-import { type Nodes, readRecordsAt } from './nodes';
+import {
+  type EncodedMessage,
+  headerList,
+  headersByName,
+  problemWithFrom,
+  type ReadOptions,
+} from './messages';
+import { MissingTopic, type Nodes, readRecordsAt } from './nodes';
 import type { Message, MessagePosition } from './types';
 import { counted, DEFAULT_TIMEOUT_MS, NotYet, type Wait, waitFor } from './wait';
 
@@ -30,19 +36,23 @@ export async function readMessages(
 ): Promise<Message[]> {
   const isCommittedOnly = isolation !== 'read_uncommitted';
   const messages: Message[] = [];
+  const endOffsets: number[] = [];
   for (const [partition] of nodes.topic(topic).partitions.entries()) {
     const { lastStableOffset, highWatermark } = nodes.readable(topic, partition);
+    endOffsets[partition] = highWatermark;
     const end = isCommittedOnly ? lastStableOffset : highWatermark;
     for (let next = from?.[partition] ?? 0; next < end; ) {
       const read = readRecordsAt(nodes.readable(topic, partition), next, isCommittedOnly);
       for (const { key, value, headers: list, offset, timestamp } of read.records) {
-        const headers = Object.fromEntries(list.map((header) => [header.key, header.value]));
+        const headers = headersByName(list);
         messages.push({ key, value, headers, partition, offset, timestamp });
       }
       next = read.nextOffset;
       if (next < end) await nodes.nextTurn();
     }
   }
+  const problem = problemWithFrom(topic, from, endOffsets);
+  if (problem !== undefined) throw new MissingTopic(problem);
   return messages;
 }
 
@@ -113,7 +123,7 @@ async function append(
       key,
       value,
       timestamp,
-      headers: Object.entries(headers).map(([key, value]) => ({ key, value })),
+      headers: headerList(headers),
     })),
   );
   const unconfirmed = (reason: string) =>

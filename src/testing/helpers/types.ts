@@ -23,12 +23,23 @@ export interface TestHelpers {
     topic: string,
     options?: MessagesOptions<As>,
   ): Promise<Message<As>[]>;
-  /** Waits until the topic has at least `count` matching messages, and returns all of them. */
+  /** The same with a type for the values, which is not checked: `messages<Order>(…)`. */
+  messages<Value>(topic: string, options: JsonOptions<Value>): Promise<Message<'json', Value>[]>;
+  /**
+   * Waits until the topic has at least `count` matching messages, and returns all of them. `count`
+   * is at least 1. The error of a timeout shows the messages that came closest.
+   */
   waitForMessages<As extends Decoding = 'buffer'>(
     topic: string,
     count: number,
     options?: MessagesOptions<As>,
   ): Promise<Message<As>[]>;
+  /** The same with a type for the values, which is not checked: `waitForMessages<Order>(…)`. */
+  waitForMessages<Value>(
+    topic: string,
+    count: number,
+    options: JsonOptions<Value>,
+  ): Promise<Message<'json', Value>[]>;
   /** All groups with their members and lag, sorted by id. */
   groups(options?: WaitOptions): Promise<Group[]>;
   /** Waits until the group is stable and has exactly `members` members; by default at least one. */
@@ -74,6 +85,7 @@ export interface NewMessage {
   readonly key?: Payload | undefined;
   /** Null is a tombstone. */
   readonly value: Payload;
+  /** As in KafkaJS, an array repeats the header for each of its items. */
   readonly headers?: Readonly<Record<string, Payload>> | undefined;
   /** By default, the one that Kafka's Java client chooses for the key; without a key, in turn. */
   readonly partition?: number | undefined;
@@ -91,25 +103,36 @@ export type Decoding = 'buffer' | 'string' | 'json' | 'base64';
 
 type Decoded<As extends Decoding> = (As extends 'buffer' ? Buffer : string) | null;
 
-export interface Message<As extends Decoding = 'buffer'> extends MessagePosition {
+type AnyJson = ReturnType<typeof JSON.parse>;
+
+/** `Value` is the type of the parsed value with `as: 'json'`. A tombstone has the value null. */
+export interface Message<As extends Decoding = 'buffer', Value = AnyJson> extends MessagePosition {
   readonly key: Decoded<As>;
-  readonly value: As extends 'json' ? ReturnType<typeof JSON.parse> : Decoded<As>;
-  /** If a message has a header several times, this is the last value. */
-  readonly headers: Readonly<Record<string, Decoded<As>>>;
+  readonly value: As extends 'json' ? Value : Decoded<As>;
+  /** As in KafkaJS, a header that the message has several times is an array of its values. */
+  readonly headers: Readonly<Record<string, Decoded<As> | Decoded<As>[]>>;
   /** Milliseconds since 1970. */
   readonly timestamp: number;
 }
 
-export interface MessagesOptions<As extends Decoding = Decoding> extends WaitOptions {
+/**
+ * Fields that a message must have: `{ key: 'a', value: { paid: true } }`. A string or a RegExp is
+ * compared with the text, a Buffer with the bytes, and other values with the parsed JSON. Objects
+ * may have more fields. Matchers like `expect.any(String)` work at each level.
+ */
+export type MessagePattern = { readonly [field in keyof Message]?: unknown };
+
+type JsonOptions<Value> = MessagesOptions<'json', Value> & { readonly as: 'json' };
+
+export interface MessagesOptions<As extends Decoding = Decoding, Value = AnyJson>
+  extends WaitOptions {
   /** `buffer` by default. */
   readonly as?: As;
   /** `read_committed`, the default, leaves out open and aborted transactions. */
   readonly isolation?: 'read_committed' | 'read_uncommitted';
-  /** A function, or fields that a message must have: `{ key: 'a', headers: { trace: 'x' } }`. */
-  readonly where?:
-    | ((message: Message<As>) => unknown)
-    | { readonly [field in keyof Message]?: unknown };
-  /** The first offset to read, by partition: `{ 0: 17 }`. By default, the earliest one. */
+  /** Fields that a message must have, or a function that is not async and returns true for it. */
+  readonly where?: ((message: Message<As, Value>) => unknown) | MessagePattern;
+  /** The first offset to read, by partition: `{ 0: 17 }`. Other partitions are read completely. */
   readonly from?: Readonly<Record<number, number>>;
 }
 

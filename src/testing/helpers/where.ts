@@ -1,0 +1,197 @@
+/**
+ * The fields in the option `where`, and how a message differs from them. A pattern that matched
+ * everything or nothing by mistake would let a wrong test pass. So each kind of value either has a
+ * meaning here, or is rejected.
+ */
+import { inspect, types } from 'node:util';
+import { check, checkFields, integer, isObject, MILLISECONDS, type Rule, rule } from './arguments';
+import type { Decoding, Message, MessagePattern } from './types';
+
+/** The protocol of `expect.any(String)` and the like in Jest, Vitest and Playwright. */
+interface AsymmetricMatcher {
+  asymmetricMatch(actual: unknown): boolean;
+  getExpectedType?(): string;
+  readonly sample?: unknown;
+}
+
+export interface Difference {
+  /** For example `value.items[0].price`. */
+  readonly path: string;
+  readonly expected: unknown;
+  readonly actual: unknown;
+  /** The pattern is for JSON, but `actual` is a text that cannot be parsed. */
+  readonly isNotJson?: true;
+}
+
+type Content = Buffer | null | undefined;
+
+const MAX_DEPTH = 100;
+const JSON_TYPES = ['object', 'array', 'number', 'boolean'];
+
+const isMatcher = (value: unknown): value is AsymmetricMatcher =>
+  typeof (value as Partial<AsymmetricMatcher> | null)?.asymmetricMatch === 'function';
+const isText = (value: unknown): value is string | Uint8Array =>
+  typeof value === 'string' || types.isUint8Array(value);
+
+/** A Date, for example, stands for the string that `produce` writes for it. */
+const asInJson = (value: unknown): unknown =>
+  !isText(value) && typeof (value as Date | null)?.toJSON === 'function'
+    ? (value as Date).toJSON()
+    : value;
+
+const orMatcher =
+  (valid: Rule): Rule =>
+  (value) =>
+    isMatcher(value) ? undefined : valid(value);
+const ANYTHING: Rule = () => undefined;
+const FIELDS = {
+  key: ANYTHING,
+  value: ANYTHING,
+  headers: rule("an object like { trace: 'x' }", isObject),
+  partition: orMatcher(integer(0)),
+  offset: orMatcher(integer(0)),
+  timestamp: orMatcher(MILLISECONDS),
+};
+const DEFINED = rule('left out or given a value', (value) => value !== undefined);
+const EXACT_NUMBER = rule(
+  'a number below 2^53, or a string or a RegExp for the whole text',
+  (value) => typeof value === 'number' && Math.abs(value) <= Number.MAX_SAFE_INTEGER,
+);
+const FIELDS_OF_JSON = rule(
+  'a string, a Buffer, a value for JSON, a RegExp or a matcher like expect.any(String)',
+  // An instance of a class may keep all its fields private. It would then match every object.
+  (value) =>
+    isObject(value) &&
+    (Object.keys(value).length > 0 || (value.constructor?.name ?? 'Object') === 'Object'),
+);
+
+/** Throws a TypeError if the pattern has a part that cannot be compared. */
+export function checkPattern(method: string, pattern: MessagePattern): void {
+  if (isMatcher(pattern)) {
+    throw new TypeError(
+      `${method}: where cannot be a matcher as a whole. ` +
+        "Give the fields, like { key: 'a', value: expect.objectContaining({ paid: true }) }.",
+    );
+  }
+  checkFields(method, 'where', pattern, FIELDS);
+  const checkPart = (path: string, given: unknown, depth: number): void => {
+    if (depth > MAX_DEPTH) throw new TypeError(`${method}: where is too deep, or contains itself.`);
+    if (isMatcher(given) || types.isRegExp(given)) return;
+    const part = asInJson(given);
+    check(method, path, part, DEFINED);
+    if (part === null || typeof part === 'boolean' || isText(part)) return;
+    if (typeof part === 'number' || typeof part === 'bigint') {
+      check(method, path, part, EXACT_NUMBER);
+    } else if (Array.isArray(part)) {
+      for (const [index, item] of part.entries()) checkPart(`${path}[${index}]`, item, depth + 1);
+    } else {
+      check(method, path, part, FIELDS_OF_JSON);
+      for (const [name, field] of Object.entries(part as object)) {
+        checkPart(`${path}.${name}`, field, depth + 1);
+      }
+    }
+  };
+  checkPart('where', pattern, 0);
+}
+
+/** Empty if the message matches. `as` is the option of the test, if it has given one. */
+export function differences(message: Message, pattern: MessagePattern, as?: Decoding) {
+  const asText = as === 'json' ? 'string' : as;
+  return Object.entries(pattern).flatMap(([name, expected]): Difference[] => {
+    if (name === 'key') return compareBytes(name, message.key, expected, asText);
+    if (name === 'value') return compareBytes(name, message.value, expected, as);
+    if (name === 'headers') return compareHeaders(message.headers, expected as object, asText);
+    return compare(name, message[name as keyof Message], expected);
+  });
+}
+
+/** A header with several values matches if one of them does. An array stands for all of them. */
+function compareHeaders(headers: Message['headers'], pattern: object, as?: Decoding): Difference[] {
+  const texts = (value: Content | Content[]): unknown =>
+    Array.isArray(value) ? value.map(texts) : value && textOf(value, as);
+  if (isMatcher(pattern)) {
+    const entries = Object.entries(headers).map(([name, value]) => [name, texts(value)]);
+    return compare('headers', Object.fromEntries(entries), pattern);
+  }
+  return Object.entries(pattern).flatMap(([name, expected]) => {
+    const path = `headers.${name}`;
+    const values = [Object.hasOwn(headers, name) ? headers[name] : undefined].flat();
+    if (isMatcher(expected) && expected.getExpectedType?.() === 'array') {
+      return compare(path, texts(values), expected);
+    }
+    if (!Array.isArray(expected)) {
+      const all = values.map((value) => compareBytes(path, value, expected, as));
+      return all.some(({ length }) => length === 0) ? [] : all.flat();
+    }
+    if (values.length !== expected.length) return [{ path, expected, actual: texts(values) }];
+    return values.flatMap((value, at) => compareBytes(`${path}[${at}]`, value, expected[at], as));
+  });
+}
+
+const textOf = (bytes: Buffer, as?: Decoding): string =>
+  bytes.toString(as === 'base64' ? 'base64' : 'utf8');
+
+/** The pattern decides whether the bytes are compared as they are, as a text, or as JSON. */
+function compareBytes(path: string, bytes: Content, given: unknown, as?: Decoding): Difference[] {
+  const expected = asInJson(given);
+  if (bytes === null || bytes === undefined) return compare(path, bytes, expected);
+  const kind = kindOf(expected, as);
+  if (kind === 'bytes') return compare(path, bytes, expected);
+  const text = textOf(bytes, as);
+  if (kind === 'text' && as !== 'json') return compare(path, text, expected);
+  let parsed: unknown;
+  try {
+    parsed = JSON.parse(bytes.toString());
+  } catch {
+    if (kind === 'text') return compare(path, text, expected);
+    return [{ path, expected, actual: text, isNotJson: true }];
+  }
+  // A string or a RegExp never equals an object, so it stands for the text of the object.
+  const isForText = kind === 'text' && typeof parsed === 'object' && !isMatcher(expected);
+  return compare(path, isForText ? text : parsed, expected);
+}
+
+function kindOf(expected: unknown, as?: Decoding): 'bytes' | 'text' | 'json' {
+  if (types.isUint8Array(expected)) return 'bytes';
+  // Null is a tombstone, and never the JSON text `null`.
+  if (expected === null || typeof expected === 'string' || types.isRegExp(expected)) return 'text';
+  if (!isMatcher(expected)) return 'json';
+  const type = expected.getExpectedType?.() ?? 'any';
+  if (type === 'string') return 'text';
+  if (JSON_TYPES.includes(type.toLowerCase())) return 'json';
+  if (type === 'Buffer' || type === 'Uint8Array' || as === 'buffer') return 'bytes';
+  return as === 'json' ? 'json' : 'text';
+}
+
+/** Objects may have more fields than expected. Arrays must have the same length. */
+function compare(path: string, actual: unknown, given: unknown): Difference[] {
+  const expected = asInJson(given);
+  const unless = (isEqual: boolean) => (isEqual ? [] : [{ path, expected, actual }]);
+  if (isMatcher(expected)) return unless(expected.asymmetricMatch(actual));
+  if (types.isRegExp(expected)) {
+    // Unlike `test`, `search` does not depend on the previous match of a RegExp with the flag g.
+    const hasText = typeof actual === 'string' || typeof actual === 'number';
+    return unless(hasText && String(actual).search(expected) >= 0);
+  }
+  if (types.isUint8Array(expected)) {
+    return unless(isText(actual) && Buffer.from(actual).equals(expected));
+  }
+  if (Array.isArray(expected) && Array.isArray(actual) && actual.length === expected.length) {
+    return expected.flatMap((item, index) => compare(`${path}[${index}]`, actual[index], item));
+  }
+  if (!isObject(expected) || !isObject(actual)) return unless(actual === expected);
+  return Object.entries(expected).flatMap(([name, field]) =>
+    compare(`${path}.${name}`, Object.hasOwn(actual, name) ? actual[name] : undefined, field),
+  );
+}
+
+/** One line, short enough for an error. */
+export function shown(value: unknown): string {
+  if (isMatcher(value)) {
+    const { sample } = value;
+    if (sample === undefined) return String(value);
+    return `${String(value)}(${typeof sample === 'function' ? sample.name : shown(sample)})`;
+  }
+  const limits = { depth: 4, maxArrayLength: 10, maxStringLength: 200, breakLength: Infinity };
+  return inspect(value, { ...limits, compact: true }).slice(0, 500);
+}

@@ -1,0 +1,145 @@
+import { connectBroker, type RunningBroker, startBroker, type TestHelpers } from '../../../src';
+import { ONCE, PATIENT } from './support';
+
+let broker: RunningBroker;
+const at = new Date(0);
+class Order {
+  constructor(readonly item: string) {}
+}
+
+beforeAll(async () => {
+  broker = await startBroker({ control: true, topics: ['empty'] });
+  await broker.produce('orders', [
+    { key: 'alice', value: { item: 'tea', n: 1, tags: ['a'], at }, headers: { try: 1 } },
+    { key: 'bob', value: { item: 'cake', n: 2 }, headers: { via: ['x', 'y'] } },
+    { key: 7, value: null },
+    { value: 'null' },
+  ]);
+  await broker.produce('binary', [{ key: 'a', value: Buffer.from([0, 255]) }]);
+});
+afterAll(() => broker.stop());
+
+describe.each(['in this process', 'over the control port'])('%s', (place) => {
+  let helpers: TestHelpers;
+  beforeAll(async () => {
+    const { controlUrl, controlToken: token } = broker;
+    helpers = place === 'in this process' ? broker : await connectBroker(controlUrl, { token });
+  });
+
+  test.each<[object, number[]]>([
+    [{}, [0, 1, 2, 3]],
+    [{ key: 'alice' }, [0]],
+    [{ key: Buffer.from('bob') }, [1]],
+    [{ key: 7 }, [2]],
+    [{ key: null }, [3]],
+    [{ key: /^[ab]/g }, [0, 1]],
+    [{ key: expect.any(Buffer) }, [0, 1, 2]],
+    [{ key: expect.any(String) }, [0, 1, 2]],
+    [{ key: expect.stringContaining('li') }, [0]],
+    [{ key: expect.not.stringContaining('li') }, [1, 2, 3]],
+    [{ value: null }, [2]],
+    [{ value: /cake/ }, [1]],
+    [{ value: '{"item":"cake","n":2}' }, [1]],
+    [{ value: { item: 'tea' } }, [0]],
+    [{ value: { item: 'milk' } }, []],
+    [{ value: { item: /^c/, n: expect.any(Number) } }, [1]],
+    [{ value: { tags: [] } }, []],
+    [{ value: { tags: expect.arrayContaining(['a']) } }, [0]],
+    [{ value: { at } }, [0]],
+    [{ value: { at: new Date(1) } }, []],
+    [{ value: { toString: expect.anything() } }, []],
+    [{ value: new Order('cake') }, [1]],
+    [{ value: expect.objectContaining({ n: 2 }) }, [1]],
+    [{ headers: { try: 1 } }, [0]],
+    [{ headers: { via: 'x' } }, [1]],
+    [{ headers: { via: ['x', 'y'] } }, [1]],
+    [{ headers: { via: ['x'] } }, []],
+    [{ headers: { via: expect.arrayContaining(['y']) } }, [1]],
+    [{ headers: expect.objectContaining({ try: '1' }) }, [0]],
+    [{ offset: expect.any(Number), partition: 0, key: 'bob' }, [1]],
+  ])('%p matches the offsets %j, however the messages are returned', async (where, offsets) => {
+    for (const options of [{}, { as: 'buffer' }, { as: 'string' }, { as: 'json' }] as const) {
+      const found = await helpers.messages('orders', { ...options, where });
+      expect(found.map(({ offset }) => offset)).toEqual(offsets);
+    }
+  });
+
+  const circle: Record<string, unknown> = {};
+  circle.self = circle;
+  test.each<[unknown, string]>([
+    [async () => false, 'cannot be async'],
+    [{ key: undefined }, 'where.key must be left out or given a value'],
+    [{ value: { a: [{ id: undefined }] } }, 'where.value.a[0].id must be left out'],
+    [{ headers: { trace: undefined } }, 'where.headers.trace must be left out'],
+    [{ headers: new Map([['a', 'b']]) }, 'where.headers must be an object'],
+    [{ value: new Set([1]) }, 'where.value must be a string'],
+    [{ value: Promise.resolve(1) }, 'where.value must be a string'],
+    [{ value: () => true }, 'where.value must be a string'],
+    [{ value: new (class Hidden {})() }, 'where.value must be a string'],
+    [{ value: { n: Number.NaN } }, 'where.value.n must be a number below'],
+    [{ value: { id: 2 ** 63 } }, 'where.value.id must be a number below'],
+    [{ value: circle }, 'contains itself'],
+    [{ item: 'tea' }, "'item' is unknown in where"],
+    [/tea/, 'where must be a function or fields'],
+    [Promise.resolve({}), 'where must be a function or fields'],
+    [null, 'where must be a function or fields'],
+    [expect.objectContaining({ key: 'a' }), 'cannot be a matcher as a whole'],
+  ])('%p is rejected, even if the topic is empty', async (where, message) => {
+    await expect(helpers.messages('empty', { where } as never)).rejects.toThrow(message);
+    await expect(helpers.waitForMessages('empty', 1, { where } as never)).rejects.toThrow(message);
+  });
+
+  test.each<[string, object, string]>([
+    ['orders', { where: () => Promise.resolve(false) }, 'cannot be async'],
+    ['orders', { where: () => undefined }, 'has only returned undefined'],
+    ['orders', { where: ({ key }: { key: unknown }) => key === 'bob' }, "with { as: 'string' }"],
+    ['orders', { where: ({ value }: { value?: Order }) => value?.item }, "with { as: 'json' }"],
+    ['binary', { where: { value: { id: 1 } } }, 'the value at offset 0 of binary-0 is not JSON'],
+    ['orders', { where: { partition: 1 } }, 'there is no partition 1'],
+    ['orders', { from: { 1: 0 } }, 'there is no partition 1'],
+    ['orders', { from: { 0: 5 } }, 'orders-0 ends at offset 4'],
+    ['orders', { from: { 0: -1 } }, 'from must be offsets by partition'],
+    ['orders', { from: new Map([[0, 4]]) }, 'from must be offsets by partition'],
+  ])('a mistake does not look as if nothing was sent: %s, %p', async (topic, options, message) => {
+    await expect(helpers.messages(topic, options)).rejects.toThrow(message);
+    await expect(helpers.waitForMessages(topic, 1, { ...options, ...ONCE })).rejects.toThrow(
+      message,
+    );
+  });
+
+  test('nothing is a valid answer if the question is right', async () => {
+    expect(await helpers.messages('orders', { from: { 0: 4 } })).toEqual([]);
+    const where = ({ key }: { key: Buffer | null }) => key?.equals(Buffer.from('eve'));
+    expect(await helpers.messages('orders', { where })).toEqual([]);
+    expect(await helpers.messages('binary', { where: { key: 'b', value: { id: 1 } } })).toEqual([]);
+  });
+
+  test('a wait for 0 messages is rejected, because it cannot fail', async () => {
+    await expect(helpers.waitForMessages('orders', 0)).rejects.toThrow('always reached');
+  });
+
+  test('a timeout shows the closest message first, and how it differs', async () => {
+    const where = { key: 'alice', value: { item: 'tea', n: expect.any(String) } };
+    await expect(helpers.waitForMessages('orders', 1, { where, ...ONCE })).rejects.toThrow(
+      /4 more did not match 'where'; the closest.*\n {2}offset 0 of orders-0: key 'alice'.*\n {4}- value.n: Any\(String\)\n {4}\+ value.n: 1\n/,
+    );
+  });
+
+  test('repeated headers come back, and can be written again', async () => {
+    const [bob] = await helpers.messages('orders', { where: { key: 'bob' } });
+    const [position] = await helpers.produce('copies', [{ value: '', headers: bob?.headers }]);
+    const from = { 0: position?.offset ?? 0 };
+    const [copy] = await helpers.waitForMessages('copies', 1, { ...PATIENT, as: 'string', from });
+    expect(copy?.headers).toEqual({ via: ['x', 'y'] });
+  });
+
+  test('JSON values can have a type', async () => {
+    const where = { key: 'bob' };
+    const [order] = await helpers.messages<Order>('orders', { as: 'json', where });
+    expect(order?.value.item).toBe('cake');
+    const texts = { as: 'json', where: { value: expect.any(String) } } as const;
+    expect(await helpers.messages('orders', texts)).toEqual([]);
+    // @ts-expect-error An order has no such field.
+    expect(order?.value.price).toBeUndefined();
+  });
+});
