@@ -54,7 +54,7 @@ module.exports = {
     {
       name: 'only-migration-knows-both-group-protocols',
       severity: 'error',
-      from: { path: '^src/group/(classic|consumer)/', pathNot: '^src/group/consumer/groups\\.ts$' },
+      from: { path: '^src/group/(classic|consumer|epochs)/', pathNot: '^src/group/consumer/groups\\.ts$' },
       to: { path: '^src/group/(classic|consumer|migration)/', pathNot: '^src/group/$1/' },
     },
     {

@@ -1,6 +1,6 @@
 /** How consumer groups (KIP-848) scale with their members and partitions: `--groups`. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { keysOf, type PartitionList } from '../src/group/consumer/partitions';
+import { keysOf, type PartitionList } from '../src/group/epochs/partitions';
 import { ConsumerGroupHeartbeat, CreateTopics, FindCoordinator } from '../src/protocol/apis';
 import { Errors, errorName, isRetriable } from '../src/protocol/errors';
 import type { Figure, Row } from './rows';

@@ -3,7 +3,7 @@ import type { WallMs } from '../base/times';
 import type { Decision, Now } from '../machine/machine';
 import type { MetadataImage } from '../metadata/image/image';
 import type { LastRebalance } from '../protocol/last-rebalance';
-import type { ConsumerSoftState } from './consumer/soft-state';
+import type { EpochSoftState } from './epochs/soft-state';
 import type { GroupRecord } from './records';
 
 /** The part of a group that offsets, ListGroups and DeleteGroups need, whatever its kind. */
@@ -46,9 +46,9 @@ export interface Caller {
 
 /** A change to the soft state. */
 export type GroupChange =
-  /** A classic group has changed. Without `group`, a group of either kind was removed. */
+  /** A classic group has changed. Without `group`, a group of any kind was removed. */
   | { readonly kind: 'group'; readonly groupId: string; readonly group: Group | undefined }
-  | { readonly kind: 'consumer'; readonly groupId: string; readonly soft: ConsumerSoftState }
+  | { readonly kind: 'epochs'; readonly groupId: string; readonly soft: EpochSoftState }
   | { readonly kind: 'rebalance'; readonly groupId: string; readonly rebalance: LastRebalance }
   /** The progress of the search for expired offsets; undefined when it is complete. */
   | { readonly kind: 'expiration'; readonly progress: ExpirationProgress | undefined };

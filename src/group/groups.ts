@@ -29,8 +29,8 @@ import {
   removeOffsetsOfTopics,
   setExpirationTimer,
 } from './expiration';
-import type { Caller, GroupChange, GroupDecision, GroupNow } from './group';
-import type { GroupKind } from './kind';
+import type { Caller, GroupChange, GroupDecision, GroupNow, GroupType } from './group';
+import type { ClassicProtocol, GroupKind } from './kind';
 import * as offsets from './offsets';
 import type { GroupRecord } from './records';
 import { GroupState, LiveGroups } from './state';
@@ -42,19 +42,27 @@ export type ListedGroup = Element<ResponseDraft<typeof ListGroups>['groups']>;
 export class Groups implements Decider<GroupRecord, GroupChange, GroupNow> {
   readonly classic: ClassicGroups;
   readonly consumer: ConsumerGroups;
+  readonly #kinds: Readonly<Record<GroupType, GroupKind>>;
 
   constructor(
     readonly state: GroupState,
     private readonly live: LiveGroups,
     private readonly settings: Settings,
   ) {
-    this.classic = new ClassicGroups(state, live, settings);
-    this.consumer = new ConsumerGroups(state, live, settings, this.classic);
+    this.classic = new ClassicGroups(state, live, settings, (groupId) => this.kindOf(groupId));
+    this.consumer = new ConsumerGroups(state, live, settings);
+    this.#kinds = { classic: this.classic, consumer: this.consumer };
   }
 
   /** The kind that the group belongs to. A group that does not exist yet is a classic one. */
   kindOf(groupId: string): GroupKind {
-    return this.state.consumerGroup(groupId) === undefined ? this.classic : this.consumer;
+    return this.#kinds[this.state.epochGroup(groupId)?.type ?? 'classic'];
+  }
+
+  /** Who answers JoinGroup, SyncGroup, Heartbeat and LeaveGroup for the group. */
+  classicProtocolOf(groupId: string): ClassicProtocol {
+    const isConsumerGroup = this.kindOf(groupId) === this.consumer;
+    return isConsumerGroup && !this.consumer.isUnused(groupId) ? this.consumer : this.classic;
   }
 
   /**
@@ -167,8 +175,7 @@ export class Groups implements Decider<GroupRecord, GroupChange, GroupNow> {
     return combine([
       setExpirationTimer(now, this.settings.get('offsets.retention.check.interval.ms')),
       warningOf(this.state.unsupportedTypes),
-      this.classic.onLoaded(now),
-      this.consumer.onLoaded(now),
+      ...Object.values(this.#kinds).map((kind) => kind.onLoaded(now)),
     ]);
   }
 
@@ -188,7 +195,8 @@ export class Groups implements Decider<GroupRecord, GroupChange, GroupNow> {
   }
 
   onResponse(id: SendId, result: SendResult, now: GroupNow): GroupDecision {
-    return this.consumer.onAssigned(id, result, now);
+    const [groupId, jobId] = JSON.parse(id);
+    return this.kindOf(groupId).onAssigned?.(groupId, jobId, result, now) ?? emptyDecision;
   }
 }
 

@@ -1,27 +1,13 @@
 /** What `Groups` needs from each kind of group. */
-import type { Effect, Ticket } from '../machine/machine';
+import type { Effect, SendResult, Ticket } from '../machine/machine';
 import type { ErrorCode } from '../protocol/errors';
 import type { HeartbeatRequest, JoinRequest, LeaveRequest, SyncRequest } from './classic/messages';
 import type { Caller, GroupDecision, GroupNow } from './group';
 import type { CommitRequest, FetchRequest } from './offsets';
 import type { GroupTimer } from './timers';
 
-/**
- * To add a kind, implement this in a folder of its own and add it to `Groups`. The requests of the
- * classic protocol are part of it because a consumer group also gets them while its members migrate
- * (KIP-848).
- */
+/** To add a kind, implement this in a folder of its own and add it to the table in `Groups`. */
 export interface GroupKind {
-  join(request: JoinRequest, caller: Caller, ticket: Ticket, now: GroupNow): GroupDecision;
-  sync(request: SyncRequest, ticket: Ticket, now: GroupNow): GroupDecision;
-  heartbeat(request: HeartbeatRequest, ticket: Ticket, now: GroupNow): GroupDecision;
-  leave(
-    groupId: string,
-    members: LeaveRequest['members'],
-    ticket: Ticket,
-    now: GroupNow,
-  ): GroupDecision;
-
   /** Whether the client may commit offsets for the group. */
   commitError(request: CommitRequest, caller: Caller, isTransactional: boolean): ErrorCode;
   /** Whether the client may fetch the offsets of the group. */
@@ -37,4 +23,19 @@ export interface GroupKind {
   /** This node has become the coordinator: start the timers of all groups of this kind. */
   onLoaded(now: GroupNow): GroupDecision;
   onTimer(timer: GroupTimer, now: GroupNow): GroupDecision;
+  /** The worker thread has answered. Only kinds whose assignor runs on the broker use it. */
+  onAssigned?(groupId: string, jobId: string, result: SendResult, now: GroupNow): GroupDecision;
+}
+
+/** A consumer group also serves the classic protocol while its members migrate (KIP-848). */
+export interface ClassicProtocol {
+  join(request: JoinRequest, caller: Caller, ticket: Ticket, now: GroupNow): GroupDecision;
+  sync(request: SyncRequest, ticket: Ticket, now: GroupNow): GroupDecision;
+  heartbeat(request: HeartbeatRequest, ticket: Ticket, now: GroupNow): GroupDecision;
+  leave(
+    groupId: string,
+    members: LeaveRequest['members'],
+    ticket: Ticket,
+    now: GroupNow,
+  ): GroupDecision;
 }

@@ -3,6 +3,7 @@
  * records say. `LiveGroups` has what changed since: a crash may lose it, because members join
  * again.
  */
+
 import type { Offset, ProducerEpoch, ProducerId } from '../base/ids';
 import type { Outcome, ReplayedAt, SoftState, State } from '../machine/machine';
 import type { LastRebalance } from '../protocol/last-rebalance';
@@ -10,15 +11,18 @@ import { type ClassicGroup, newClassicGroup } from './classic/group';
 import { type GroupMetadataValue, groupFromRecord } from './classic/record';
 import { CommittedOffsets } from './committed-offsets';
 import { ConsumerGroup } from './consumer/group';
-import { type ConsumerRecord, isConsumerRecord } from './consumer/record';
-import { type ConsumerSoftState, NO_SOFT_STATE } from './consumer/soft-state';
+import { EpochGroup, type EpochRecord } from './epochs/group';
+import type { EpochSoftState } from './epochs/soft-state';
 import type { ExpirationProgress, Group, GroupChange } from './group';
 import { currentFormat, type OffsetCommitRecord, offsetFromRecord } from './offset-record';
 import type { GroupRecord } from './records';
 
+/** The kinds of groups that write each step, and how the names of their records start. */
+const EPOCH_KINDS = [{ prefix: 'ConsumerGroup', GroupClass: ConsumerGroup }];
+
 interface StoredGroup {
   /** Null for a group that has only committed offsets (a simple consumer). */
-  readonly value: GroupMetadataValue | ConsumerGroup | null;
+  readonly value: GroupMetadataValue | EpochGroup | null;
   /** The offset of its newest record, without committed offsets; -1 if there is none. */
   readonly offset: Offset;
 }
@@ -45,8 +49,7 @@ export class GroupState implements State<GroupRecord> {
         this.#replayOffset(currentFormat(record), at);
         break;
       default:
-        if (isConsumerRecord(record)) this.#replayConsumer(record, at.offset);
-        else this.unsupportedTypes.add(record.type);
+        this.#replayStep(record, at.offset);
     }
   }
 
@@ -74,15 +77,15 @@ export class GroupState implements State<GroupRecord> {
   group(groupId: string): Group | undefined {
     const stored = this.#groups.get(groupId);
     if (stored === undefined) return undefined;
-    if (stored.value instanceof ConsumerGroup) return stored.value;
+    if (stored.value instanceof EpochGroup) return stored.value;
     return stored.value === null
       ? newClassicGroup(groupId, -1)
       : groupFromRecord(groupId, stored.value);
   }
 
-  consumerGroup(groupId: string): ConsumerGroup | undefined {
+  epochGroup(groupId: string): EpochGroup | undefined {
     const value = this.#groups.get(groupId)?.value;
-    return value instanceof ConsumerGroup ? value : undefined;
+    return value instanceof EpochGroup ? value : undefined;
   }
 
   /**
@@ -106,13 +109,19 @@ export class GroupState implements State<GroupRecord> {
   }
 
   /** After compaction, any record can be the first of its group, and a tombstone the only one. */
-  #replayConsumer(record: ConsumerRecord, offset: Offset): void {
+  #replayStep(record: EpochRecord, offset: Offset): void {
+    const kind = EPOCH_KINDS.find(({ prefix }) => record.type.startsWith(prefix));
+    if (kind === undefined) {
+      this.unsupportedTypes.add(record.type);
+      return;
+    }
     const { groupId } = record.key;
-    const known = this.consumerGroup(groupId);
+    const stored = this.epochGroup(groupId);
+    const known: EpochGroup | undefined = stored instanceof kind.GroupClass ? stored : undefined;
     if (known === undefined && record.value === null) return;
-    const group = known ?? new ConsumerGroup(groupId);
+    const group: EpochGroup = known ?? new kind.GroupClass(groupId);
     group.replay(record);
-    const isRemoved = record.type === 'ConsumerGroupMetadata' && record.value === null;
+    const isRemoved = record.type === `${kind.prefix}Metadata` && record.value === null;
     this.#store(groupId, isRemoved ? null : group, offset);
   }
 
@@ -147,7 +156,7 @@ export class GroupState implements State<GroupRecord> {
 /** The groups as they are now, members that have not been written to the log included. */
 export class LiveGroups implements SoftState<GroupChange> {
   readonly #groups = new Map<string, Group>();
-  readonly #consumers = new Map<string, ConsumerSoftState>();
+  readonly #epochs = new Map<string, EpochSoftState>();
   readonly #rebalances = new Map<string, LastRebalance>();
   #expiration: ExpirationProgress | undefined;
 
@@ -155,12 +164,11 @@ export class LiveGroups implements SoftState<GroupChange> {
 
   apply(change: GroupChange): void {
     if (change.kind === 'expiration') this.#expiration = change.progress;
-    else if (change.kind === 'consumer') this.#consumers.set(change.groupId, change.soft);
+    else if (change.kind === 'epochs') this.#epochs.set(change.groupId, change.soft);
     else if (change.kind === 'rebalance') this.#rebalances.set(change.groupId, change.rebalance);
     else if (change.group !== undefined) this.#groups.set(change.groupId, change.group);
     else {
-      for (const map of [this.#groups, this.#consumers, this.#rebalances])
-        map.delete(change.groupId);
+      for (const map of [this.#groups, this.#epochs, this.#rebalances]) map.delete(change.groupId);
     }
   }
 
@@ -173,8 +181,9 @@ export class LiveGroups implements SoftState<GroupChange> {
     return group?.type === 'classic' ? (group as ClassicGroup) : undefined;
   }
 
-  consumerSoftState(groupId: string): ConsumerSoftState {
-    return this.#consumers.get(groupId) ?? NO_SOFT_STATE;
+  /** It is of the group's kind, because a group is removed before it changes its kind. */
+  softStateOf<Soft extends EpochSoftState>(groupId: string): Soft | undefined {
+    return this.#epochs.get(groupId) as Soft | undefined;
   }
 
   /** Undefined if this coordinator has seen none. */

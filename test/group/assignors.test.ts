@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { computeTargets } from '../../src/group/consumer/assignors/compute';
 import type { AssignorMember, AssignorTopic } from '../../src/group/consumer/assignors/input';
-import { keysOf, topicIdOf } from '../../src/group/consumer/partitions';
+import { keysOf, topicIdOf } from '../../src/group/epochs/partitions';
 
 const range = (count: number): number[] => Array.from({ length: count }, (_, index) => index);
 

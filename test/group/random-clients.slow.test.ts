@@ -82,14 +82,14 @@ class Crowd {
         break;
       case 'beat':
         this.ask(one.who, (groups, ticket, now) =>
-          groups.kindOf('g').heartbeat({ ...this.identity(one.who) }, ticket, now),
+          groups.classicProtocolOf('g').heartbeat({ ...this.identity(one.who) }, ticket, now),
         );
         break;
       case 'leave': {
         const { memberId, groupInstanceId } = this.identity(one.who);
         const members = [{ memberId, groupInstanceId, reason: null }];
         this.ask(one.who, (groups, ticket, now) =>
-          groups.kindOf('g').leave('g', members, ticket, now),
+          groups.classicProtocolOf('g').leave('g', members, ticket, now),
         );
         break;
       }
@@ -138,7 +138,7 @@ class Crowd {
     const caller = testCaller(name, name === 'B' ? 3 : 9);
     this.ask<JoinResponse>(
       name,
-      (groups, ticket, now) => groups.kindOf('g').join(request, caller, ticket, now),
+      (groups, ticket, now) => groups.classicProtocolOf('g').join(request, caller, ticket, now),
       (response) => {
         if (response.errorCode === Errors.MEMBER_ID_REQUIRED) client.memberId = response.memberId;
         if (response.errorCode !== Errors.NONE) return;
@@ -164,7 +164,7 @@ class Crowd {
     const term = this.term;
     this.ask<SyncResponse>(
       name,
-      (groups, ticket, now) => groups.kindOf('g').sync(request, ticket, now),
+      (groups, ticket, now) => groups.classicProtocolOf('g').sync(request, ticket, now),
       (response) => {
         if (response.errorCode !== Errors.NONE || response.assignment.length === 0) return;
         const key = `${term}/${request.generationId}/${response.assignment}`;

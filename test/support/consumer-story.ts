@@ -9,7 +9,7 @@ import type { AssignorInput } from '../../src/group/consumer/assignors/input';
 import type { ConsumerGroup } from '../../src/group/consumer/group';
 import type { ConsumerHeartbeatResponse } from '../../src/group/consumer/heartbeat';
 import { MemberState } from '../../src/group/consumer/member';
-import { listOf, type PartitionList } from '../../src/group/consumer/partitions';
+import { listOf, type PartitionList } from '../../src/group/epochs/partitions';
 import type { CommitResponse, FetchResponse } from '../../src/group/offsets';
 import { GROUP_RECORDS, type GroupRecord } from '../../src/group/records';
 import { GroupState } from '../../src/group/state';
@@ -87,7 +87,7 @@ export class ConsumerStory {
     if (text !== this.#shown) this.#lines.push(`g is ${text}`);
     this.#shown = text;
     expect(base.context.failures).toEqual([]);
-    const owners = base.machine.state.consumerGroup(groupId)?.owned.values() ?? [];
+    const owners = base.machine.decider.consumer.find(groupId)?.owned.values() ?? [];
     expect(owners.filter((count) => count > 1)).toEqual([]);
     // The cleaner may have come to any point of the log.
     for (const end of records.length > seen ? [seen >> 1, seen, records.length] : []) {
@@ -202,7 +202,8 @@ export class ConsumerStory {
           reason: named.reason ?? null,
         };
         send<JoinResponse>(
-          (all, ticket, now) => all.kindOf(groupId).join(request, caller(3), ticket, now),
+          (all, ticket, now) =>
+            all.classicProtocolOf(groupId).join(request, caller(3), ticket, now),
           ({ errorCode, generationId, leader, ...response }) => {
             client.memberId = response.memberId || client.memberId;
             client.epoch = generationId ?? client.epoch;
@@ -226,18 +227,21 @@ export class ConsumerStory {
           assignments,
         };
         send<SyncResponse>(
-          (all, ticket, now) => all.kindOf(groupId).sync(request, ticket, now),
+          (all, ticket, now) => all.classicProtocolOf(groupId).sync(request, ticket, now),
           ({ errorCode, assignment }) =>
             errorCode
               ? errorName(errorCode)
               : `gets ${formatTopics(decodeAssignment(assignment).assignedPartitions)}`,
         );
       },
-      beats: () => send((all, ticket, now) => all.kindOf(groupId).heartbeat(identity, ticket, now)),
+      beats: () =>
+        send((all, ticket, now) => all.classicProtocolOf(groupId).heartbeat(identity, ticket, now)),
       leaves: () =>
         send<LeaveResponse>(
           (all, ticket, now) =>
-            all.kindOf(groupId).leave(groupId, [{ ...identity, reason: null }], ticket, now),
+            all
+              .classicProtocolOf(groupId)
+              .leave(groupId, [{ ...identity, reason: null }], ticket, now),
           ({ members }) => formatCode(members?.[0]),
         ),
 
@@ -325,7 +329,7 @@ export class ConsumerStory {
 
   /** The state, the group epoch, the assignment epoch and the members. */
   #stored(state: GroupState): string {
-    const group = state.consumerGroup(groupId);
+    const group = state.epochGroup(groupId) as ConsumerGroup | undefined;
     if (group === undefined) return state.group(groupId)?.state ?? 'gone';
     const members = group.members
       .keys()

@@ -165,7 +165,7 @@ export class GroupStory {
           reason: named.reason ?? null,
         };
         this.#send(label, (groups, ticket, now) =>
-          groups.kindOf(groupId).join(request, caller, ticket, now),
+          groups.classicProtocolOf(groupId).join(request, caller, ticket, now),
         );
         break;
       }
@@ -180,14 +180,14 @@ export class GroupStory {
           assignments: this.#assignmentsOf(named.assigns),
         };
         this.#send(label, (groups, ticket, now) =>
-          groups.kindOf(groupId).sync(request, ticket, now),
+          groups.classicProtocolOf(groupId).sync(request, ticket, now),
         );
         break;
       }
       case 'beats': {
         const request = { groupId, generationId, memberId, groupInstanceId };
         this.#send(label, (groups, ticket, now) =>
-          groups.kindOf(groupId).heartbeat(request, ticket, now),
+          groups.classicProtocolOf(groupId).heartbeat(request, ticket, now),
         );
         break;
       }
@@ -198,7 +198,7 @@ export class GroupStory {
           reason: null,
         }));
         this.#send(label, (groups, ticket, now) =>
-          groups.kindOf(groupId).leave(groupId, members, ticket, now),
+          groups.classicProtocolOf(groupId).leave(groupId, members, ticket, now),
         );
         break;
       }

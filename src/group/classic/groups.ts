@@ -7,7 +7,7 @@ import { type Effect, emptyDecision, respond, type Ticket } from '../../machine/
 import { type ErrorCode, Errors } from '../../protocol/errors';
 import type { Settings } from '../../settings/settings';
 import type { Caller, GroupDecision, GroupNow } from '../group';
-import type { GroupKind } from '../kind';
+import type { ClassicProtocol, GroupKind } from '../kind';
 import type { CommitRequest } from '../offsets';
 import type { GroupState, LiveGroups } from '../state';
 import { type GroupTimer, joinTimer, sessionTimer, syncTimer } from '../timers';
@@ -30,14 +30,27 @@ import { extendSession, heartbeat, identityError, leave, sessionTimedOut } from 
 import { sync } from './sync';
 import { ClassicGroupUpdate } from './update';
 
-export class ClassicGroups implements GroupKind {
+export class ClassicGroups implements GroupKind, ClassicProtocol {
   constructor(
     private readonly state: GroupState,
     private readonly live: LiveGroups,
     private readonly settings: Settings,
+    private readonly kindOf: (groupId: string) => GroupKind,
   ) {}
 
+  /** An unused group of another kind becomes a classic group, and keeps its offsets. */
   join(request: JoinRequest, caller: Caller, ticket: Ticket, now: GroupNow): GroupDecision {
+    const { groupId, memberId } = request;
+    const kind = this.kindOf(groupId);
+    if (kind !== this && !kind.isUnused(groupId)) {
+      return respond(ticket, joinError(memberId, Errors.INCONSISTENT_GROUP_PROTOCOL));
+    }
+    const joined = this.#join(request, caller, ticket, now);
+    if (kind === this || joined.records.length === 0) return joined;
+    return combine([kind.remove(groupId, 'group now uses the classic protocol', {}), joined]);
+  }
+
+  #join(request: JoinRequest, caller: Caller, ticket: Ticket, now: GroupNow): GroupDecision {
     const { groupId, memberId } = request;
     const errorCode = checkJoin(request, this.settings);
     if (errorCode !== Errors.NONE) return respond(ticket, joinError(memberId, errorCode));

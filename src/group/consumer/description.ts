@@ -4,9 +4,9 @@ import type { ResponseDraft } from '../../protocol/api';
 import type { ConsumerGroupDescribe } from '../../protocol/apis/consumer-group-describe';
 import { Errors } from '../../protocol/errors';
 import type { Element } from '../../protocol/schema';
+import { listOf, type PartitionList } from '../epochs/partitions';
 import type { ConsumerGroup } from './group';
 import { ownedKeys } from './member';
-import { listOf, type PartitionList } from './partitions';
 
 export type DescribedConsumerGroup = Element<ResponseDraft<typeof ConsumerGroupDescribe>['groups']>;
 

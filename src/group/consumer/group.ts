@@ -1,71 +1,42 @@
-/**
- * A consumer group (KIP-848) as its records describe it. Each record replaces one entry, and all
- * else is counted from the entries. So the order of records with different keys does not matter,
- * and a compacted log gives the same group.
- */
+/** A consumer group (KIP-848) as its records describe it. */
+
 import { CONSUMER_PROTOCOL_TYPE } from '../../protocol/consumer-protocol';
-import type { Group } from '../group';
+import { EpochGroup, FIRST_EPOCH } from '../epochs/group';
+import type { PartitionList } from '../epochs/partitions';
+import { Counts, Table } from '../epochs/table';
 import { type Assignment, FIRST_ASSIGNMENT, type Member, MemberState, ownedKeys } from './member';
-import type { PartitionList } from './partitions';
 import { assignmentFromRecord, type ConsumerRecord } from './record';
-import { Counts, Table } from './table';
 
-/** The epoch of a new group, as in Kafka. Its first member raises it to 2. */
-export const FIRST_EPOCH = 1;
-
-/** Only `replay` may change the fields. */
-export class ConsumerGroup implements Group {
+export class ConsumerGroup extends EpochGroup<Member, PartitionList> {
   readonly type = 'consumer';
   readonly protocolType = CONSUMER_PROTOCOL_TYPE;
-  readonly stateSinceMs = -1;
 
-  /** Rises whenever the group needs a new target assignment. */
-  epoch: number;
-  /** A hash of the subscribed topics at that epoch. It shows when they change. */
-  metadataHash: bigint;
-  /** The group epoch for which the targets were computed. */
-  assignmentEpoch: number;
-  /** When they were computed, in wall time; 0 if the next computation need not wait. */
-  assignmentTimestampMs: number;
-
-  /** These three are by member id. */
-  readonly members: Table<Member>;
-  readonly targets: Table<PartitionList>;
+  /** By member id. */
   readonly #assignments: Table<Assignment>;
   /** The names of the topics that match each regular expression. */
   readonly regexTopics: Table<readonly string[]>;
 
-  readonly #memberIdsByInstance: Table<string>;
   /** The partitions that have an owner. */
   readonly owned: Counts;
-  /** The topics that members subscribe to, by name or by regular expression. */
-  readonly subscribedTopics: Counts;
   /** How many members use each regular expression, assignor, rack and group protocol. */
   readonly regexes: Counts;
   readonly assignors: Counts;
   readonly racks: Counts;
   readonly protocols: Counts;
 
-  /** With `base`, this is a draft: it starts equal to `base`, and never changes it. */
-  constructor(
-    readonly groupId: string,
-    base?: ConsumerGroup,
-  ) {
-    this.epoch = base?.epoch ?? FIRST_EPOCH;
-    this.metadataHash = base?.metadataHash ?? 0n;
-    this.assignmentEpoch = base?.assignmentEpoch ?? FIRST_EPOCH;
-    this.assignmentTimestampMs = base?.assignmentTimestampMs ?? 0;
-    this.members = new Table(base?.members);
-    this.targets = new Table(base?.targets);
+  constructor(groupId: string, base?: ConsumerGroup) {
+    super(groupId, base);
     this.#assignments = new Table(base === undefined ? base : base.#assignments);
     this.regexTopics = new Table(base?.regexTopics);
-    this.#memberIdsByInstance = new Table(base === undefined ? base : base.#memberIdsByInstance);
     this.owned = new Counts(base?.owned);
-    this.subscribedTopics = new Counts(base?.subscribedTopics);
     this.regexes = new Counts(base?.regexes);
     this.assignors = new Counts(base?.assignors);
     this.racks = new Counts(base?.racks);
     this.protocols = new Counts(base?.protocols);
+  }
+
+  draft(): ConsumerGroup {
+    return new ConsumerGroup(this.groupId, this);
   }
 
   /** Looks at all members, so heartbeats do not use it. */
@@ -89,11 +60,6 @@ export class ConsumerGroup implements Group {
     return this.targets.get(memberId) ?? [];
   }
 
-  staticMember(instanceId: string | null): Member | undefined {
-    const memberId = instanceId === null ? undefined : this.#memberIdsByInstance.get(instanceId);
-    return memberId === undefined ? undefined : this.members.get(memberId);
-  }
-
   /** The names of the topics that the member subscribes to. They need not exist. */
   topicsOf({ subscribedTopicNames, subscribedTopicRegex }: Member): ReadonlySet<string> {
     const matching = this.regexTopics.get(subscribedTopicRegex ?? '') ?? [];
@@ -113,7 +79,7 @@ export class ConsumerGroup implements Group {
       case 'ConsumerGroupMemberMetadata': {
         const { memberId } = key;
         this.#count(this.members.get(memberId), -1);
-        this.members.set(memberId, value === null ? undefined : { ...value, memberId });
+        this.setMember(memberId, value === null ? undefined : { ...value, memberId });
         this.#count(this.members.get(memberId), 1);
         break;
       }
@@ -138,16 +104,11 @@ export class ConsumerGroup implements Group {
 
   #count(member: Member | undefined, change: 1 | -1): void {
     if (member === undefined) return;
-    const { memberId, instanceId, subscribedTopicRegex, serverAssignor, rackId } = member;
+    const { subscribedTopicRegex, serverAssignor, rackId } = member;
     this.subscribedTopics.add(member.subscribedTopicNames, change);
     if (subscribedTopicRegex) this.regexes.add([subscribedTopicRegex], change);
     if (serverAssignor) this.assignors.add([serverAssignor], change);
     if (rackId) this.racks.add([rackId], change);
     this.protocols.add([member.classicMemberMetadata === null ? 'consumer' : 'classic'], change);
-    if (instanceId === null) return;
-    if (change === 1) this.#memberIdsByInstance.set(instanceId, memberId);
-    else if (this.#memberIdsByInstance.get(instanceId) === memberId) {
-      this.#memberIdsByInstance.set(instanceId, undefined);
-    }
   }
 }

@@ -1,25 +1,19 @@
 /** ConsumerGroupHeartbeat: a member joins, gets partitions and leaves. */
+
 import type { RequestOf, ResponseDraft } from '../../protocol/api';
 import type { ConsumerGroupHeartbeat } from '../../protocol/apis/consumer-group-heartbeat';
 import { ApiError, Errors } from '../../protocol/errors';
 import { assignorNames } from '../../settings/group-settings';
 import type { Settings } from '../../settings/settings';
+import { hasAny, listOf } from '../epochs/partitions';
+import { AWAY_EPOCH, checkEpoch, identify, JOIN_EPOCH } from '../epochs/sessions';
+import { updateEpoch, updateTargets } from '../epochs/target-assignment';
 import type { Caller } from '../group';
-import { AWAY_EPOCH, JOIN_EPOCH, type Member } from './member';
-import {
-  admit,
-  checkEpoch,
-  checkReleased,
-  extendSession,
-  identify,
-  leaveTemporarily,
-  removeMember,
-} from './membership';
-import { listOf } from './partitions';
+import type { Member } from './member';
+import { admit, checkReleased, extendSession, leaveTemporarily, removeMember } from './membership';
 import { reconcile } from './reconciliation';
 import { resolveRegex } from './regex';
-import { checkedTopicNames, updateEpoch, updateMember } from './subscription';
-import { updateTargets } from './target-assignment';
+import { checkedTopicNames, updateMember } from './subscription';
 import type { ConsumerGroupUpdate } from './update';
 
 export type ConsumerHeartbeatRequest = RequestOf<typeof ConsumerGroupHeartbeat>;
@@ -98,13 +92,15 @@ const isFullRequest = (request: ConsumerHeartbeatRequest): boolean =>
   request.topicPartitions !== null;
 
 function senderOf(update: ConsumerGroupUpdate, request: ConsumerHeartbeatRequest): Member {
-  const { memberId, instanceId, memberEpoch } = request;
+  const { memberId, instanceId, memberEpoch, topicPartitions: owned } = request;
   if (memberEpoch === JOIN_EPOCH) {
     checkReleased(update.group, memberId, instanceId);
     return admit(update, memberId || update.now.newUuid(), instanceId);
   }
   const member = identify(update.group, memberId, instanceId);
-  checkEpoch(update.group, memberId, memberEpoch, request.topicPartitions);
+  const current = update.group.assignmentOf(memberId);
+  const isLost = (key: string) => !current.assigned.has(key);
+  checkEpoch(current, memberEpoch, () => owned !== null && !hasAny(owned, isLost));
   return member;
 }
 

@@ -1,17 +1,14 @@
 /** A member of a consumer group: what it asks for, and what it owns. Both are immutable values. */
+
 import type { MessageOf } from '../../protocol/api';
+import type { PartitionKey } from '../epochs/partitions';
+import { JOIN_EPOCH } from '../epochs/sessions';
 import type { ConsumerGroupMemberMetadataValue } from '../records';
-import type { PartitionKey } from './partitions';
 
 /** `classicMemberMetadata` is null unless the member still uses the classic protocol. */
 export type Member = MessageOf<typeof ConsumerGroupMemberMetadataValue> & {
   readonly memberId: string;
 };
-
-/** Member epochs with a special meaning. A member that leaves for good sends -1. */
-export const JOIN_EPOCH = 0;
-/** A static member has left, and keeps its partitions until its session times out. */
-export const AWAY_EPOCH = -2;
 
 /** The numbers are those of Kafka's records. */
 export const MemberState = {

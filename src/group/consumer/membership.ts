@@ -1,63 +1,13 @@
 /** Who is a member of a consumer group: joining, leaving, sessions, static members and fencing. */
+
 import { ApiError, Errors } from '../../protocol/errors';
-import { rebalanceTimer, sessionTimer } from '../timers';
+import { AWAY_EPOCH, endSession, JOIN_EPOCH, restartSession } from '../epochs/sessions';
+import { rebalanceTimer } from '../timers';
 import type { ConsumerGroup } from './group';
-import { AWAY_EPOCH, JOIN_EPOCH, type Member, NO_PARTITIONS, newMember } from './member';
-import { hasAny, type PartitionList } from './partitions';
+import { type Member, NO_PARTITIONS, newMember } from './member';
 import { assignmentRecord, memberRecord, memberTombstones, targetRecord } from './record';
 import { forgetRegexIfUnused } from './regex';
 import type { ConsumerGroupUpdate } from './update';
-
-/** The instance id decides if there is one. So the result can have another member id. */
-export const findMember = (
-  group: ConsumerGroup,
-  memberId: string,
-  instanceId: string | null,
-): Member | undefined =>
-  instanceId === null ? group.members.get(memberId) : group.staticMember(instanceId);
-
-/** The member that a client claims to be. Throws UNKNOWN_MEMBER_ID or FENCED_INSTANCE_ID. */
-export function identify(
-  group: ConsumerGroup,
-  memberId: string,
-  instanceId: string | null,
-): Member {
-  const member = findMember(group, memberId, instanceId);
-  if (member === undefined) {
-    const id = instanceId === null ? `id ${memberId}` : `instance id ${instanceId}`;
-    throw new ApiError(
-      Errors.UNKNOWN_MEMBER_ID,
-      `Group ${group.groupId} has no member with the ${id}.`,
-    );
-  }
-  if (member.memberId !== memberId) {
-    throw new ApiError(
-      Errors.FENCED_INSTANCE_ID,
-      `The instance id ${instanceId} now belongs to member ${member.memberId}.`,
-    );
-  }
-  return member;
-}
-
-/**
- * Throws FENCED_MEMBER_EPOCH unless the client has the member's epoch. A client that missed a
- * response has the previous epoch. That is safe if it owns only what is still assigned to it.
- */
-export function checkEpoch(
-  group: ConsumerGroup,
-  memberId: string,
-  epoch: number,
-  owned: PartitionList | null,
-): void {
-  const { memberEpoch, previousMemberEpoch, assigned } = group.assignmentOf(memberId);
-  if (epoch === memberEpoch) return;
-  const isOneBehind = epoch < memberEpoch && epoch === previousMemberEpoch;
-  if (isOneBehind && owned !== null && !hasAny(owned, (key) => !assigned.has(key))) return;
-  throw new ApiError(
-    Errors.FENCED_MEMBER_EPOCH,
-    `The member's epoch is ${memberEpoch}, not ${epoch}. Give up all partitions and rejoin.`,
-  );
-}
 
 /** Throws UNRELEASED_INSTANCE_ID if another member has the instance id and has not left. */
 export function checkReleased(
@@ -139,8 +89,7 @@ export function removeMember(update: ConsumerGroupUpdate, member: Member, reason
 }
 
 export function extendSession(update: ConsumerGroupUpdate, member: Member): void {
-  const { sessionTimeoutMs } = member.classicMemberMetadata ?? update.config;
-  update.setTimer(sessionTimer(update.groupId, member.memberId), sessionTimeoutMs);
+  restartSession(update, member.memberId, member.classicMemberMetadata?.sessionTimeoutMs);
 }
 
 /** The member is removed unless it does its next step of the rebalance in time. */
@@ -161,6 +110,6 @@ export function stopRebalanceTimer(update: ConsumerGroupUpdate, memberId: string
 
 function erase(update: ConsumerGroupUpdate, memberId: string): void {
   for (const record of memberTombstones(update.groupId, memberId)) update.write(record);
-  update.cancelTimer(sessionTimer(update.groupId, memberId));
+  endSession(update, memberId);
   stopRebalanceTimer(update, memberId);
 }

@@ -1,8 +1,8 @@
 /** Which clients may commit and fetch the offsets of a consumer group. */
 import { type ErrorCode, Errors } from '../../protocol/errors';
+import { partitionKey } from '../epochs/partitions';
 import type { CommitRequest, FetchRequest } from '../offsets';
 import type { ConsumerGroup } from './group';
-import { partitionKey } from './partitions';
 
 /** The first versions that know STALE_MEMBER_EPOCH. */
 const FIRST_COMMIT_WITH_EPOCH = 9;

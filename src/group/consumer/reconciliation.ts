@@ -2,6 +2,15 @@
  * Moves one member towards its target. First it gives up the partitions that are not in its
  * target. Then it gets the target's epoch, and each new partition once nobody else owns it.
  */
+import { invariant } from '../../base/invariant';
+import {
+  areSame,
+  hasAny,
+  keysOf,
+  type PartitionKey,
+  type PartitionList,
+  topicIdOf,
+} from '../epochs/partitions';
 import {
   type Assignment,
   type Member,
@@ -10,14 +19,6 @@ import {
   type OwnedPartitions,
 } from './member';
 import { startRebalanceTimer, stopRebalanceTimer } from './membership';
-import {
-  areSame,
-  hasAny,
-  keysOf,
-  type PartitionKey,
-  type PartitionList,
-  topicIdOf,
-} from './partitions';
 import { assignmentRecord } from './record';
 import type { ConsumerGroupUpdate } from './update';
 
@@ -37,6 +38,12 @@ export function reconcile(
   const isSameStep = next.state === current.state && next.memberEpoch === current.memberEpoch;
   if (!hasChanged && isSameStep) return false;
   update.write(assignmentRecord(update.groupId, memberId, next));
+  // Commits are fenced by epoch and owner. Otherwise one member could skip the records of another.
+  invariant(next.memberEpoch >= current.memberEpoch, 'the epoch of a member never falls');
+  for (const key of next.assigned.keys()) {
+    const isOnlyOwner = update.group.owned.get(key) === 1;
+    invariant(isOnlyOwner || current.assigned.has(key), 'a member gets only free partitions');
+  }
   if (next.state === MemberState.unrevoked) startRebalanceTimer(update, member);
   else stopRebalanceTimer(update, memberId);
   return hasChanged;

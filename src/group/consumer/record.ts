@@ -1,14 +1,12 @@
 /** The records of a consumer group. In each function, a value of null gives a tombstone. */
+
+import { listOf, type PartitionList, partitionKey } from '../epochs/partitions';
 import type { GroupRecord } from '../records';
 import type { Assignment, Member, OwnedPartitions } from './member';
-import { listOf, type PartitionList, partitionKey } from './partitions';
 
 export type ConsumerRecord = Extract<GroupRecord, { readonly type: `ConsumerGroup${string}` }>;
 type ValueOf<Type> = Extract<ConsumerRecord, { readonly type: Type }>['value'];
 type AssignmentValue = NonNullable<ValueOf<'ConsumerGroupCurrentMemberAssignment'>>;
-
-export const isConsumerRecord = (record: GroupRecord): record is ConsumerRecord =>
-  record.type.startsWith('ConsumerGroup');
 
 export const epochRecord = (
   groupId: string,

@@ -3,9 +3,9 @@
  * expression blocks the event loop. Most searches need only one part.
  */
 import { compilePattern } from '../../protocol/patterns';
+import { areSame } from '../epochs/partitions';
 import { regexTimer } from '../timers';
 import type { Member } from './member';
-import { areSame } from './partitions';
 import { regexRecord } from './record';
 import type { TopicSearch } from './soft-state';
 import type { ConsumerGroupUpdate } from './update';

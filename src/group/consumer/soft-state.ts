@@ -1,24 +1,15 @@
 /** What the coordinator knows about a consumer group besides its records. A crash may lose it. */
+
 import type { MonotonicMs } from '../../base/times';
 import type { MetadataImage } from '../../metadata/image/image';
 import type { Pattern } from '../../protocol/patterns';
-import type { AssignorInput } from './assignors/input';
+import type { EpochSoftState } from '../epochs/soft-state';
 
-export interface ConsumerSoftState {
-  /** The image that the group's `metadataHash` was last compared with. */
-  readonly checkedImage: MetadataImage | undefined;
-  /** The target assignment that the worker thread is computing. */
-  readonly job: AssignmentJob | undefined;
+export interface ConsumerSoftState extends EpochSoftState {
   /** The newest search for each regular expression. */
   readonly searches: ReadonlyMap<string, TopicSearch>;
   /** The ids of classic members that were told to rejoin. Their rebalance timers are running. */
   readonly rejoining: ReadonlySet<string>;
-}
-
-export interface AssignmentJob {
-  readonly id: string;
-  readonly groupEpoch: number;
-  readonly input: AssignorInput;
 }
 
 /** A search for the topics that match a regular expression. */

@@ -3,6 +3,7 @@
  * JoinGroup is one step of the member's reconciliation, SyncGroup returns the result, and Heartbeat
  * asks for the next JoinGroup. The generation is the member epoch. Rejections are ApiErrors.
  */
+
 import { CONSUMER_PROTOCOL_TYPE } from '../../protocol/consumer-protocol';
 import { ApiError, type ErrorCode, Errors, MalformedFrameError } from '../../protocol/errors';
 import { joinWithSuffix } from '../../protocol/truncate';
@@ -25,17 +26,16 @@ import { type Member, MemberState } from '../consumer/member';
 import {
   admit,
   extendSession,
-  findMember,
-  identify,
   removeMember,
   startRebalanceTimer,
   stopRebalanceTimer,
 } from '../consumer/membership';
-import { keysOf } from '../consumer/partitions';
 import { nextAssignment, reconcile } from '../consumer/reconciliation';
-import { updateEpoch, updateMember } from '../consumer/subscription';
-import { updateTargets } from '../consumer/target-assignment';
+import { updateMember } from '../consumer/subscription';
 import type { ConsumerGroupUpdate } from '../consumer/update';
+import { keysOf } from '../epochs/partitions';
+import { findMember, identify } from '../epochs/sessions';
+import { updateEpoch, updateTargets } from '../epochs/target-assignment';
 import type { Caller } from '../group';
 import { classicAssignment, consumerMemberOf, policyAllows, protocolsOf } from './conversion';
 

@@ -10,9 +10,9 @@ import type { Settings } from '../../settings/settings';
 import type { ClassicMember } from '../classic/group';
 import { withNames } from '../consumer/description';
 import { type Member, newMember } from '../consumer/member';
-import { listOf, type PartitionKey, type PartitionList } from '../consumer/partitions';
 import { checkedTopicNames } from '../consumer/subscription';
 import type { ConsumerGroupUpdate } from '../consumer/update';
+import { listOf, type PartitionKey, type PartitionList } from '../epochs/partitions';
 
 export function policyAllows(settings: Settings, direction: 'upgrade' | 'downgrade'): boolean {
   const policy = settings.get('group.consumer.migration.policy').toLowerCase();

@@ -4,20 +4,13 @@ import { ApiError, Errors, MalformedFrameError } from '../../protocol/errors';
 import type { ClassicGroup, ClassicMember } from '../classic/group';
 import { removeClassicGroup } from '../classic/groups';
 import { joinError, syncError } from '../classic/messages';
-import { FIRST_EPOCH } from '../consumer/group';
+import { topicsToAssign } from '../consumer/assignment-input';
 import { FIRST_ASSIGNMENT } from '../consumer/member';
 import { extendSession } from '../consumer/membership';
-import { keysOf, listOf, type PartitionKey, type PartitionList } from '../consumer/partitions';
-import {
-  assignmentRecord,
-  epochRecord,
-  memberRecord,
-  targetEpochRecord,
-  targetRecord,
-} from '../consumer/record';
-import { metadataHashOf } from '../consumer/subscription';
-import { topicsToAssign } from '../consumer/target-assignment';
+import { assignmentRecord, memberRecord, targetRecord } from '../consumer/record';
 import type { ConsumerGroupUpdate } from '../consumer/update';
+import { FIRST_EPOCH } from '../epochs/group';
+import { keysOf, listOf, type PartitionKey, type PartitionList } from '../epochs/partitions';
 import { consumerMemberOf, policyAllows, withIds } from './conversion';
 
 /**
@@ -35,10 +28,9 @@ export function upgrade(update: ConsumerGroupUpdate, classic: ClassicGroup): voi
     if (awaitingSync !== undefined) update.respond(awaitingSync, syncError(code));
   }
   writeMembers(update, classic);
-  const { groupId } = update;
   const epoch = Math.max(classic.generationId, FIRST_EPOCH);
-  update.write(epochRecord(groupId, { epoch, metadataHash: metadataHashOf(update) }));
-  update.write(targetEpochRecord(groupId, { assignmentEpoch: epoch, assignmentTimestamp: 0 }));
+  update.writeEpoch(epoch, update.metadataHash());
+  update.writeAssignmentEpoch(epoch, 0);
 
   // Between the two rounds of a cooperative rebalance, a stable group has unassigned partitions.
   const assigned = keysOf(update.group.targets.values().flat()).length;

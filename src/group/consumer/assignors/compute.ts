@@ -1,21 +1,18 @@
 /** Runs an assignor, on the main thread or on the worker thread. */
+
 import type { Uuid } from '../../../base/ids';
-import type { PartitionList } from '../partitions';
+import { invariant } from '../../../base/invariant';
+import type { PartitionList } from '../../epochs/partitions';
+import type { NewTargets } from '../../epochs/soft-state';
 import type { AssignorInput, AssignorMember, Owners } from './input';
 import { assignRanges } from './range';
 import { assignUniformly } from './uniform';
 
-/** Only the members that are new or whose target has changed. */
-export type NewTargets = readonly {
-  readonly memberId: string;
-  readonly instanceId: string | null;
-  readonly target: PartitionList;
-}[];
-
-export function computeTargets(input: AssignorInput): NewTargets {
+export function computeTargets(input: AssignorInput): NewTargets<PartitionList> {
   const owners = previousOwners(input);
   const assign = input.assignor === 'range' ? assignRanges : assignUniformly;
   assign(input, owners);
+  checkOwners(input, owners);
   const targets = targetsOf(owners);
   return input.members.flatMap((member) => {
     const { memberId, instanceId } = member;
@@ -31,6 +28,17 @@ export function computeTargets(input: AssignorInput): NewTargets {
 }
 
 export const computeTargetsTask = { name: 'compute-targets', work: computeTargets };
+
+/** Nobody would ever read a partition that has no owner, or whose owner does not want it. */
+function checkOwners({ topics, members }: AssignorInput, owners: Owners): void {
+  for (const { id, name } of topics) {
+    const wants = (member: AssignorMember | undefined) => member?.topics.has(name);
+    invariant(
+      owners.get(id)?.every(wants) || !members.some(wants),
+      'each partition of a subscribed topic is in the target of one of its subscribers',
+    );
+  }
+}
 
 /** Leaves out partitions that no longer exist, and owners that no longer subscribe to them. */
 function previousOwners({ topics, members }: AssignorInput): Owners {

@@ -1,6 +1,6 @@
 /** What an assignor gets and does. The input is plain data, so it can go to another thread. */
 import type { Uuid } from '../../../base/ids';
-import type { PartitionList } from '../partitions';
+import type { PartitionList } from '../../epochs/partitions';
 
 export interface AssignorInput {
   /** `uniform` or `range`. */

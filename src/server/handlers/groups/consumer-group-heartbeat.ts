@@ -3,7 +3,7 @@
  * (KIP-848). Version 1 adds regular expressions, and member ids that clients choose (KIP-1082).
  */
 import type { ConsumerHeartbeatResponse } from '../../../group/consumer/heartbeat';
-import { JOIN_EPOCH } from '../../../group/consumer/member';
+import { JOIN_EPOCH } from '../../../group/epochs/sessions';
 import type { LogFields } from '../../../platform/platform';
 import { ConsumerGroupHeartbeat } from '../../../protocol/apis/consumer-group-heartbeat';
 import { ApiError, Errors, errorName } from '../../../protocol/errors';

@@ -11,7 +11,7 @@ export const heartbeat = serve({
     const { groupId } = request;
     return groups.handle<HeartbeatResponse>(
       groupId,
-      (all, ticket, now) => all.kindOf(groupId).heartbeat(request, ticket, now),
+      (all, ticket, now) => all.classicProtocolOf(groupId).heartbeat(request, ticket, now),
       // All sessions start again once the coordinator is loaded, so the member can just continue.
       (code) => ({ errorCode: code === Errors.COORDINATOR_LOAD_IN_PROGRESS ? Errors.NONE : code }),
     );

@@ -20,7 +20,7 @@ export const joinGroup = serve({
     let response: JoinResponse;
     try {
       response = await groups.request<JoinResponse>(groupId, (all, ticket, now) =>
-        all.kindOf(groupId).join(request, callerOf(context), ticket, now),
+        all.classicProtocolOf(groupId).join(request, callerOf(context), ticket, now),
       );
     } catch (error) {
       if (error instanceof ApiError) warnOfProtocol(error.code, request, context, logger);

@@ -16,7 +16,7 @@ export const leaveGroup = serve({
       ? [{ memberId, groupInstanceId: null, reason: null }]
       : request.members;
     const response = await groups.request<LeaveResponse>(groupId, (all, ticket, now) =>
-      all.kindOf(groupId).leave(groupId, members, ticket, now),
+      all.classicProtocolOf(groupId).leave(groupId, members, ticket, now),
     );
     if (!isSingle) return response;
     // Before version 3 the response has only one error code.

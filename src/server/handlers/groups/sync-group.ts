@@ -16,7 +16,7 @@ export const syncGroup = serve({
       throw new ApiError(Errors.INCONSISTENT_GROUP_PROTOCOL);
     }
     return groups.request<SyncResponse>(groupId, (all, ticket, now) =>
-      all.kindOf(groupId).sync(request, ticket, now),
+      all.classicProtocolOf(groupId).sync(request, ticket, now),
     );
   },
 });

@@ -1,0 +1,77 @@
+/**
+ * A group whose assignment the broker computes, as its records describe it. Each record replaces
+ * one entry, and all else is counted from the entries. So the order of records with different keys
+ * does not matter, and a compacted log gives the same group.
+ */
+import type { GroupRecord } from '../records';
+import { Counts, Table } from './table';
+
+export type EpochRecord = Extract<GroupRecord, { readonly key: { readonly groupId: string } }>;
+
+export interface EpochMember {
+  readonly memberId: string;
+  /** Null unless the member is static (KIP-345). */
+  readonly instanceId: string | null;
+}
+
+/** The epoch of a new group, as in Kafka. Its first member raises it to 2. */
+export const FIRST_EPOCH = 1;
+
+/** `Target` is what the assignor gives to one member. Only `replay` may change the fields. */
+export abstract class EpochGroup<Member extends EpochMember = EpochMember, Target = unknown> {
+  abstract readonly type: 'consumer';
+  abstract readonly protocolType: string;
+  abstract readonly state: string;
+  readonly stateSinceMs = -1;
+
+  /** Rises whenever the group needs a new target assignment. */
+  epoch: number;
+  /** A hash of the subscribed topics at that epoch. It shows when they change. */
+  metadataHash: bigint;
+  /** The group epoch for which the targets were computed. It never exceeds `epoch`. */
+  assignmentEpoch: number;
+  /** When they were computed, in wall time; 0 if the next computation need not wait. */
+  assignmentTimestampMs: number;
+
+  /** These two are by member id. */
+  readonly members: Table<Member>;
+  readonly targets: Table<Target>;
+  readonly #memberIdsByInstance: Table<string>;
+  /** The topics that members subscribe to, by name or by regular expression. */
+  readonly subscribedTopics: Counts;
+
+  constructor(
+    readonly groupId: string,
+    base?: EpochGroup<Member, Target>,
+  ) {
+    this.epoch = base?.epoch ?? FIRST_EPOCH;
+    this.metadataHash = base?.metadataHash ?? 0n;
+    this.assignmentEpoch = base?.assignmentEpoch ?? FIRST_EPOCH;
+    this.assignmentTimestampMs = base?.assignmentTimestampMs ?? 0;
+    this.members = new Table(base?.members);
+    this.targets = new Table(base?.targets);
+    this.#memberIdsByInstance = new Table(base === undefined ? base : base.#memberIdsByInstance);
+    this.subscribedTopics = new Counts(base?.subscribedTopics);
+  }
+
+  /** A group that starts equal to this one, and never changes it. */
+  abstract draft(): EpochGroup<Member, Target>;
+  /** Gets only the records of its own kind. */
+  abstract replay(record: EpochRecord): void;
+
+  staticMember(instanceId: string | null): Member | undefined {
+    const memberId = instanceId === null ? undefined : this.#memberIdsByInstance.get(instanceId);
+    return memberId === undefined ? undefined : this.members.get(memberId);
+  }
+
+  /** Undefined removes the member. */
+  protected setMember(memberId: string, member: Member | undefined): void {
+    const previous = this.members.get(memberId)?.instanceId;
+    // After compaction, a successor can come before the tombstone of the member that it replaced.
+    if (previous != null && this.#memberIdsByInstance.get(previous) === memberId) {
+      this.#memberIdsByInstance.set(previous, undefined);
+    }
+    this.members.set(memberId, member);
+    if (member?.instanceId != null) this.#memberIdsByInstance.set(member.instanceId, memberId);
+  }
+}

@@ -1,0 +1,102 @@
+/** What all kinds of groups with epochs do in the same way. */
+import { invariant } from '../../base/invariant';
+import type { Effect, SendResult, Ticket } from '../../machine/machine';
+import { ApiError, type ErrorCode } from '../../protocol/errors';
+import type { Settings } from '../../settings/settings';
+import type { GroupDecision, GroupNow } from '../group';
+import type { GroupState, LiveGroups } from '../state';
+import { combine } from '../update';
+import type { EpochGroup, EpochRecord } from './group';
+import { completeJob, updateEpoch } from './target-assignment';
+import type { EpochGroupUpdate } from './update';
+
+/** A part of `GroupKind`. The subclass adds its heartbeat, its timers and its rules for offsets. */
+export abstract class EpochGroups<Update extends EpochGroupUpdate> {
+  constructor(
+    protected readonly state: GroupState,
+    protected readonly live: LiveGroups,
+    protected readonly settings: Settings,
+  ) {}
+
+  protected abstract readonly type: EpochGroup['type'];
+  /** The records that remove a group without members. */
+  protected abstract readonly tombstones: (groupId: string) => readonly EpochRecord[];
+  /** Starts with an empty group if there is none of this kind yet. */
+  protected abstract update(groupId: string, now: GroupNow): Update;
+  protected abstract startTimers(update: Update): void;
+
+  /** Undefined if there is no group of this kind with the id. */
+  find(groupId: string): Update['group'] | undefined {
+    const group = this.state.epochGroup(groupId);
+    return group?.type === this.type ? group : undefined;
+  }
+
+  /** Only heartbeats extend a session. */
+  onCommit(): readonly Effect[] {
+    return [];
+  }
+
+  isUnused(groupId: string): boolean {
+    return this.find(groupId)?.members.size === 0;
+  }
+
+  remove(groupId: string, event: string, fields: Readonly<Record<string, unknown>>): GroupDecision {
+    invariant(this.isUnused(groupId), 'only a group without members is removed');
+    return {
+      records: this.tombstones(groupId),
+      soft: [{ kind: 'group', groupId, group: undefined }],
+      effects: [{ kind: 'log', level: 'info', event, fields: { group: groupId, ...fields } }],
+    };
+  }
+
+  /** All timeouts start again: members may be late only because there was no coordinator. */
+  onLoaded(now: GroupNow): GroupDecision {
+    const decisions: GroupDecision[] = [];
+    for (const groupId of this.state.groupIds()) {
+      if (this.find(groupId) === undefined) continue;
+      const update = this.update(groupId, now);
+      this.startTimers(update);
+      decisions.push(update.decision(-1));
+    }
+    return combine(decisions);
+  }
+
+  /** The worker thread has computed a target assignment, or has failed. */
+  onAssigned(groupId: string, jobId: string, result: SendResult, now: GroupNow): GroupDecision {
+    const update = this.update(groupId, now);
+    completeJob(update, jobId, result);
+    return this.finish(update);
+  }
+
+  /** If `handle` throws an ApiError, nothing changes, and `reject` gives the response. */
+  protected request<Response>(
+    groupId: string,
+    ticket: Ticket,
+    now: GroupNow,
+    handle: (update: Update) => Response,
+    reject: (code: ErrorCode, message: string) => Response,
+  ): GroupDecision {
+    const update = this.update(groupId, now);
+    try {
+      update.respond(ticket, handle(update));
+      return this.finish(update);
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      const rejection = this.update(groupId, now);
+      rejection.log('debug', 'request of member rejected', { reason: error.message });
+      rejection.respond(ticket, reject(error.code, error.message));
+      return this.finish(rejection);
+    }
+  }
+
+  /** The last step of each input: raises the group epoch, if that is due. */
+  protected finish(update: Update): GroupDecision {
+    if (update.cause !== undefined) updateEpoch(update);
+    return update.decision(this.state.metadataOffsetOf(update.groupId));
+  }
+
+  protected notFoundMessage(groupId: string): string {
+    const problem = this.state.has(groupId) ? `is not a ${this.type} group` : 'not found';
+    return `Group ${groupId} ${problem}.`;
+  }
+}

@@ -1,0 +1,72 @@
+/** Which member a client is, whether its epoch is still valid, and when its session ends. */
+import { ApiError, Errors } from '../../protocol/errors';
+import { sessionTimer } from '../timers';
+import type { EpochGroup, EpochMember } from './group';
+import type { EpochGroupUpdate } from './update';
+
+/** Member epochs with a special meaning. A member that leaves for good sends -1. */
+export const JOIN_EPOCH = 0;
+/** A static member has left, and keeps its partitions until its session times out. */
+export const AWAY_EPOCH = -2;
+
+/** The instance id decides if there is one. So the result can have another member id. */
+export const findMember = <Member extends EpochMember>(
+  group: EpochGroup<Member>,
+  memberId: string,
+  instanceId: string | null,
+): Member | undefined =>
+  instanceId === null ? group.members.get(memberId) : group.staticMember(instanceId);
+
+/** The member that a client claims to be. Throws UNKNOWN_MEMBER_ID or FENCED_INSTANCE_ID. */
+export function identify<Member extends EpochMember>(
+  group: EpochGroup<Member>,
+  memberId: string,
+  instanceId: string | null,
+): Member {
+  const member = findMember(group, memberId, instanceId);
+  if (member === undefined) {
+    const id = instanceId === null ? `id ${memberId}` : `instance id ${instanceId}`;
+    throw new ApiError(
+      Errors.UNKNOWN_MEMBER_ID,
+      `Group ${group.groupId} has no member with the ${id}.`,
+    );
+  }
+  if (member.memberId !== memberId) {
+    throw new ApiError(
+      Errors.FENCED_INSTANCE_ID,
+      `The instance id ${instanceId} now belongs to member ${member.memberId}.`,
+    );
+  }
+  return member;
+}
+
+/**
+ * Throws FENCED_MEMBER_EPOCH unless the client has the member's epoch. A client that missed a
+ * response has the previous epoch. That is safe if it owns only what is still assigned to it.
+ */
+export function checkEpoch(
+  { memberEpoch, previousMemberEpoch }: Record<'memberEpoch' | 'previousMemberEpoch', number>,
+  epoch: number,
+  ownsOnlyAssigned: () => boolean,
+): void {
+  if (epoch === memberEpoch) return;
+  const isOneBehind = epoch < memberEpoch && epoch === previousMemberEpoch;
+  if (isOneBehind && ownsOnlyAssigned()) return;
+  throw new ApiError(
+    Errors.FENCED_MEMBER_EPOCH,
+    `The member's epoch is ${memberEpoch}, not ${epoch}. Give up all partitions and rejoin.`,
+  );
+}
+
+/** The timer `session` expires unless the member sends its next heartbeat in time. */
+export function restartSession(
+  update: EpochGroupUpdate,
+  memberId: string,
+  timeoutMs = update.config.sessionTimeoutMs,
+): void {
+  update.setTimer(sessionTimer(update.groupId, memberId), timeoutMs);
+}
+
+export function endSession(update: EpochGroupUpdate, memberId: string): void {
+  update.cancelTimer(sessionTimer(update.groupId, memberId));
+}

@@ -1,0 +1,23 @@
+/** What the coordinator knows about a group besides its records. A crash may lose it. */
+import type { MetadataImage } from '../../metadata/image/image';
+
+export interface EpochSoftState {
+  /** The image that the group's `metadataHash` was last compared with. */
+  readonly checkedImage: MetadataImage | undefined;
+  /** The target assignment that the worker thread is computing. */
+  readonly job: AssignmentJob | undefined;
+}
+
+export interface AssignmentJob {
+  readonly id: string;
+  readonly groupEpoch: number;
+  /** Computes the same on the main thread. */
+  readonly compute: () => NewTargets;
+}
+
+/** Only the members that are new or whose target has changed. */
+export type NewTargets<Target = unknown> = readonly {
+  readonly memberId: string;
+  readonly instanceId: string | null;
+  readonly target: Target;
+}[];
