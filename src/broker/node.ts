@@ -49,6 +49,7 @@ import { connectionQuotaOptions, logManagerSettings, serverLimits } from './node
 import { fatalDiskFailure, openLogs, type UsedFolders } from './open-logs';
 import { PartitionSettingsCache } from './partition-settings-cache';
 import { createServices } from './services';
+import type { TestableNode } from './testable-node';
 
 /** How long a stopping broker waits for other brokers to take over its partitions. */
 const CONTROLLED_SHUTDOWN_TIMEOUT_MS = 30_000;
@@ -76,7 +77,7 @@ export interface NodeOptions {
   readonly overwritesLentBytes?: boolean;
 }
 
-export class KafkaNode {
+export class KafkaNode implements TestableNode {
   readonly nodeId: NodeId;
   /** The open listeners. */
   readonly listeners: readonly BoundListener[];
@@ -190,7 +191,6 @@ export class KafkaNode {
     return this.#quorum;
   }
 
-  /** What the handlers of requests use. Test helpers use it too. */
   get services(): Services {
     invariant(this.#services !== undefined, 'the node has started');
     return this.#services;

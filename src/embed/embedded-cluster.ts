@@ -7,8 +7,7 @@ import type { Properties } from '../settings/settings';
 import type { TestCluster } from '../testing/cluster';
 import { BrokerTime } from '../testing/state/broker-time';
 import { LiveClients } from '../testing/state/live-clients';
-import type { SavedMetadata } from '../testing/state/saved-metadata';
-import type { StateHelpers } from '../testing/state/types';
+import type { SavedMetadata } from '../testing/state/parts/metadata';
 import { Traffic } from '../testing/traffic/traffic';
 import type { TopicOptions } from '../testing/types';
 import { ControlledShutdowns } from './controlled-shutdowns';
@@ -33,10 +32,9 @@ export class EmbeddedCluster implements TestCluster {
   /** Rejects if a bug or a failed disk has stopped a node. Never resolves. */
   readonly failed: Promise<never>;
   readonly traffic = new Traffic();
-  readonly #time: BrokerTime;
-  readonly #clients: LiveClients;
+  readonly time: BrokerTime;
+  readonly clients: LiveClients;
   #initial: SavedMetadata | undefined;
-  #state: StateHelpers | undefined;
   #clusterId = '';
   #stopping: Promise<void> | undefined;
 
@@ -54,13 +52,13 @@ export class EmbeddedCluster implements TestCluster {
     const networkPartitions = new NetworkPartitions();
     const shutdowns = new ControlledShutdowns(() => this.#hasMajority);
     const nodeIds = plans.map(({ nodeId }) => nodeId);
-    this.#time = new BrokerTime(platform.clock);
-    this.#clients = new LiveClients(platform.clock, this.traffic.connections);
-    this.traffic.inner = this.#clients;
+    this.time = new BrokerTime(platform.clock);
+    this.clients = new LiveClients(platform.clock, this.traffic.connections);
+    this.traffic.inner = this.clients;
     const shared = {
-      base: { ...platform, clock: this.#time.clock },
+      base: { ...platform, clock: this.time.clock },
       traffic: this.traffic,
-      beforeOutage: (nodeId: number) => this.#clients.beforeOutage(nodeId),
+      beforeOutage: (nodeId: number) => this.clients.beforeOutage(nodeId),
       isStopped: () => this.isStopped,
     };
     this.nodes = plans.map((plan) => {
@@ -84,6 +82,11 @@ export class EmbeddedCluster implements TestCluster {
 
   get clusterId(): string {
     return this.#clusterId;
+  }
+
+  get initialMetadata(): SavedMetadata {
+    invariant(this.#initial !== undefined, 'the cluster has started');
+    return this.#initial;
   }
 
   get isStopped(): boolean {
@@ -111,12 +114,10 @@ export class EmbeddedCluster implements TestCluster {
     await this.runningNode.createTopics(topics);
   }
 
-  readonly stateHelpers: StateHelpers = {
-    reset: () => this.#loadState().reset(),
-    snapshot: () => this.#loadState().snapshot(),
-    restore: (snapshot) => this.#loadState().restore(snapshot),
-    advanceTime: (duration, options) => this.#loadState().advanceTime(duration, options),
-  };
+  async repair(): Promise<void> {
+    this.heal();
+    await Promise.all(this.nodes.map((node) => node.ensureRunning()));
+  }
 
   heal(): void {
     for (const node of this.nodes) node.heal();
@@ -127,7 +128,7 @@ export class EmbeddedCluster implements TestCluster {
     return this.#stopping;
   }
 
-  get #running(): KafkaNode[] {
+  get running(): KafkaNode[] {
     return this.nodes.flatMap(({ state, broker }) =>
       state === 'running' && broker ? [broker] : [],
     );
@@ -135,31 +136,11 @@ export class EmbeddedCluster implements TestCluster {
 
   /** The newest metadata, without the topics that were in the data folder before. */
   #metadataWith(topics: readonly (string | TopicOptions)[]): SavedMetadata {
-    const image = this.#running
+    const image = this.running
       .map(({ quorum }) => quorum.controller?.machine?.state.image ?? quorum.metadata.image)
       .reduce((newest, other) => (other.offset > newest.offset ? other : newest));
     const names = topics.map((entry) => (typeof entry === 'string' ? entry : entry.topic));
     return { image, topics: names.flatMap((name) => image.topicByName(name) ?? []) };
-  }
-
-  #loadState(): StateHelpers {
-    invariant(this.#initial !== undefined, 'the cluster has started');
-    const {
-      ClusterState,
-    }: typeof import('../testing/state/cluster-state') = require('../testing/state/cluster-state');
-    this.#state ??= new ClusterState({
-      platform: this.platform,
-      time: this.#time,
-      clients: this.#clients,
-      initial: this.#initial,
-      running: () => this.#running,
-      repair: async () => {
-        this.heal();
-        await Promise.all(this.nodes.map((node) => node.ensureRunning()));
-      },
-      resetTraffic: () => this.traffic.reset(),
-    });
-    return this.#state;
   }
 
   get #hasMajority(): boolean {

@@ -1,7 +1,9 @@
 /** What the helpers need from the nodes that they work on. `embed` implements it. */
-import type { KafkaNode } from '../broker/node';
+import type { TestableNode } from '../broker/testable-node';
 import type { Platform } from '../platform/platform';
-import type { StateHelpers } from './state/types';
+import type { BrokerTime } from './state/broker-time';
+import type { LiveClients } from './state/live-clients';
+import type { SavedMetadata } from './state/parts/metadata';
 import type { Traffic } from './traffic/traffic';
 
 /** A single broker is a cluster of one. */
@@ -9,11 +11,18 @@ export interface TestCluster {
   /** The real platform, which no kill, pause or `advanceTime` affects. */
   readonly platform: Platform;
   readonly traffic: Traffic;
-  readonly stateHelpers: StateHelpers;
+  readonly time: BrokerTime;
+  readonly clients: LiveClients;
+  /** The metadata at the start, with the topics of the option `topics`. */
+  readonly initialMetadata: SavedMetadata;
   readonly nodes: readonly TestNode[];
+  /** The nodes that are neither stopped nor paused. */
+  readonly running: readonly TestableNode[];
   readonly isStopped: boolean;
   /** Throws if the cluster has no such node. */
   node(nodeId: number): TestNode;
+  /** Restarts, resumes and reconnects all nodes that need it. */
+  repair(): Promise<void>;
   stop(): Promise<void>;
 }
 
@@ -21,7 +30,7 @@ export interface TestNode {
   readonly nodeId: number;
   readonly state: 'running' | 'frozen' | 'stopped';
   /** Undefined while the node is stopped. Each start creates a new one. */
-  readonly broker: KafkaNode | undefined;
+  readonly broker: TestableNode | undefined;
   kill(): void;
   stop(): Promise<void>;
   restart(): Promise<void>;

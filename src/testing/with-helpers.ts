@@ -67,6 +67,13 @@ export async function withHelpers<Broker extends { readonly bootstrapServers: st
     ((...values: unknown[]) =>
       keepProcessAlive(() => Reflect.apply(load()[name], load(), values))) as TestHelpers[Name];
 
+  let state: StateHelpers | undefined;
+  const loadState = (): StateHelpers => {
+    const loaded: typeof import('./state/cluster-state') = require('./state/cluster-state');
+    state ??= new loaded.ClusterState(cluster);
+    return state;
+  };
+
   let port: ControlPort | undefined;
   let stopped: Promise<void> | undefined;
   const stop = (): Promise<void> => {
@@ -99,7 +106,10 @@ export async function withHelpers<Broker extends { readonly bootstrapServers: st
     faults: helper('faults'),
     moveLeader: helper('moveLeader'),
     moveCoordinator: helper('moveCoordinator'),
-    ...cluster.stateHelpers,
+    reset: () => loadState().reset(),
+    snapshot: () => loadState().snapshot(),
+    restore: (snapshot) => loadState().restore(snapshot),
+    advanceTime: (duration, options) => loadState().advanceTime(duration, options),
     controlUrl: port?.url,
     controlToken: port?.token,
     env: {

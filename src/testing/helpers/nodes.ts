@@ -54,9 +54,7 @@ export class Nodes {
 
   get running(): Services[] {
     if (this.cluster.isStopped) throw new Error('The broker has been stopped with stop().');
-    const running = this.cluster.nodes.flatMap(({ state, broker }) =>
-      state === 'running' && broker !== undefined ? [broker.services] : [],
-    );
+    const running = this.cluster.running.map(({ services }) => services);
     if (running.length === 0) throw new NotYet('no broker is running; call restart() or resume()');
     return running;
   }

@@ -1,52 +1,45 @@
-/** `reset`, `snapshot`, `restore` and `advanceTime`: checks their arguments and keeps snapshots. */
-import type { KafkaNode } from '../../broker/node';
+/**
+ * `reset`, `snapshot`, `restore` and `advanceTime`. Each of them loops over the parts of the state
+ * in `parts/`. A reset is a restore of the state that the parts had at the start.
+ */
 import { keepProcessAlive } from '../../platform/keep-alive';
-import type { Platform } from '../../platform/platform';
+import type { TestCluster } from '../cluster';
 import { checkFields, rule } from '../helpers/arguments';
 import { advanceTime, parseDuration } from './advance-time';
-import { type BrokerTime, REAL_TIME } from './broker-time';
-import type { LiveClients } from './live-clients';
-import { RunningNodes } from './running-nodes';
-import type { SavedMetadata } from './saved-metadata';
-import { restore, type SavedState, type StateParts, save } from './snapshots';
+import { changeAll, obstacleOf, type StatePart } from './part';
+import { createParts } from './parts';
+import { type Obstacle, RunningNodes } from './running-nodes';
 import type { AdvanceTimeOptions, Snapshot, StateHelpers } from './types';
 
 const MAX_SNAPSHOTS = 100;
 const MAX_SNAPSHOT_BYTES = 2 ** 30;
 
-export interface ClusterStateOptions {
-  readonly platform: Platform;
-  readonly time: BrokerTime;
-  readonly clients: LiveClients;
-  /** The metadata after the start. */
-  readonly initial: SavedMetadata;
-  /** The nodes that are neither stopped nor paused. */
-  readonly running: () => readonly KafkaNode[];
-  /** Makes all nodes run and reach each other. */
-  readonly repair: () => Promise<void>;
-  /** Removes injected faults and forgets the requests so far. */
-  readonly resetTraffic: () => void;
+interface SavedState {
+  readonly byPart: ReadonlyMap<StatePart, unknown>;
+  /** The size of the records. */
+  readonly sizeInBytes: number;
 }
 
 export class ClusterState implements StateHelpers {
-  readonly #parts: StateParts;
+  readonly #nodes: RunningNodes;
+  readonly #parts: readonly StatePart[];
   /** Least recently used first. */
   readonly #snapshots = new Map<string, SavedState>();
   #previous: Promise<unknown> = Promise.resolve();
 
-  constructor(private readonly options: ClusterStateOptions) {
-    const { running, platform, time, clients } = options;
-    this.#parts = { nodes: new RunningNodes(running, platform.clock), time, clients };
+  constructor(private readonly cluster: TestCluster) {
+    this.#nodes = new RunningNodes(() => cluster.running, cluster.platform.clock);
+    this.#parts = createParts(this.#nodes, cluster);
   }
 
   reset(): Promise<void> {
-    const { initial } = this.options;
-    return this.#restore({ ...initial, logs: new Map(), sizeInBytes: 0, time: REAL_TIME });
+    return this.#inOrder(() => this.#restore((part) => part.initial));
   }
 
   async snapshot(): Promise<Snapshot> {
-    const id = this.options.platform.random.bytes(8).toString('hex');
-    this.#keep(id, await this.#inOrder(() => save(this.#parts, MAX_SNAPSHOT_BYTES)));
+    const id = this.cluster.platform.random.bytes(8).toString('hex');
+    const save = () => this.#nodes.when(this.#obstacle, () => this.#save());
+    this.#keep(id, await this.#inOrder(save));
     return { id };
   }
 
@@ -59,7 +52,7 @@ export class ClusterState implements StateHelpers {
       );
     }
     this.#keep(snapshot.id, saved);
-    await this.#restore(saved);
+    await this.#inOrder(() => this.#restore((part) => saved.byPart.get(part)));
   }
 
   async advanceTime(duration: number | string, options: AdvanceTimeOptions = {}): Promise<void> {
@@ -67,16 +60,38 @@ export class ClusterState implements StateHelpers {
     checkFields('advanceTime', 'options', options, {
       sessions: rule('true or false', (value) => typeof value === 'boolean'),
     });
-    await this.#inOrder(() => advanceTime(this.#parts, durationMs, options.sessions === true));
+    const endsSessions = options.sessions === true;
+    await this.#inOrder(() => advanceTime(this.#nodes, this.#parts, durationMs, endsSessions));
   }
 
-  #restore(saved: SavedState): Promise<void> {
-    return this.#inOrder(async () => {
-      await this.options.repair();
-      await restore(this.#parts, saved, this.options.resetTraffic);
-    });
+  async #restore(savedOf: (part: StatePart) => unknown): Promise<void> {
+    const nodes = this.#nodes;
+    const parts = this.#parts;
+    // All replicas get their new logs in the same turn, so every node must take part.
+    await this.cluster.repair();
+    await nodes.until(() => fencedNode(nodes));
+    for (const part of parts) await part.prepare?.(savedOf(part));
+    await nodes.when(
+      () => this.#obstacle() ?? laggingReplica(nodes),
+      () => changeAll(parts, (part) => part.restore(savedOf(part))),
+    );
+    // The coordinators still have to read their new logs.
+    await nodes.until(this.#obstacle);
   }
 
+  readonly #obstacle = (): Obstacle => obstacleOf(this.#parts);
+
+  #save(): SavedState {
+    const sizeInBytes = this.#nodes.usedTopicLogs.reduce((sum, log) => sum + log.sizeInBytes, 0);
+    if (sizeInBytes > MAX_SNAPSHOT_BYTES) {
+      throw new Error(
+        `The topics have ${sizeInBytes} bytes. A snapshot holds at most ${MAX_SNAPSHOT_BYTES}.`,
+      );
+    }
+    return { byPart: new Map(this.#parts.map((part) => [part, part.save()])), sizeInBytes };
+  }
+
+  /** Marks the snapshot as the most recently used, and drops old ones beyond the limits. */
   #keep(id: string, saved: SavedState): void {
     const snapshots = this.#snapshots;
     snapshots.delete(id);
@@ -89,9 +104,22 @@ export class ClusterState implements StateHelpers {
     }
   }
 
+  /** Starts `work` when the calls before it have ended, whether they failed or not. */
   #inOrder<T>(work: () => Promise<T>): Promise<T> {
     const result = keepProcessAlive(() => this.#previous.then(work, work));
     this.#previous = result;
     return result;
   }
+}
+
+function fencedNode({ all, image }: RunningNodes): Obstacle {
+  const fenced = all.find(({ nodeId }) => image.broker(nodeId)?.isFenced !== false);
+  return fenced && `node ${fenced.nodeId} is fenced`;
+}
+
+function laggingReplica(nodes: RunningNodes): Obstacle {
+  const lagging = nodes.replicas.find(
+    ({ registration }) => registration?.isr.length !== registration?.replicas.length,
+  );
+  return lagging && `a replica of ${lagging.topic}-${lagging.index} is not in sync`;
 }

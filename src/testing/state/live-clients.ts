@@ -3,7 +3,7 @@
  * of groups and the transactional producers. docs/decisions/reset-and-time.md has the reasons.
  */
 import type { BrokerEpoch, Uuid } from '../../base/ids';
-import type { KafkaNode } from '../../broker/node';
+import type { TestableNode } from '../../broker/testable-node';
 import type { Clock } from '../../platform/platform';
 import type { RequestOf, ResponseDraft } from '../../protocol/api';
 import type { ConsumerGroupHeartbeat } from '../../protocol/apis/consumer-group-heartbeat';
@@ -117,7 +117,7 @@ export class LiveClients implements RequestInterceptor {
   }
 
   /** A reset has replaced the logs, ended all groups and ended these transactions. */
-  afterReset(nodes: readonly KafkaNode[], transactionalIds: Iterable<string>): void {
+  afterReset(nodes: readonly TestableNode[], transactionalIds: Iterable<string>): void {
     const nowMs = this.clock.monotonicMs();
     this.#wasReset = true;
     this.#positions.onReset();

@@ -1,27 +1,100 @@
-/** The records that take the metadata back to an earlier image. Brokers and leaders stay. */
-import { isInternalTopic } from '../../base/ids';
-import { METADATA_VERSION } from '../../metadata/features';
-import { RESOURCE_TYPES, resourceOfKey } from '../../metadata/image/config-resources';
-import { isSame } from '../../metadata/image/diff';
-import type { MetadataImage } from '../../metadata/image/image';
-import type { ShardedMap } from '../../metadata/image/sharded-map';
-import { NO_LEADER, type Topic } from '../../metadata/image/topics';
+/**
+ * The metadata: topics, settings, features, quotas, ACLs, users and tokens. To restore it, the
+ * controller writes records that undo the changes. Brokers and leaders stay as they are.
+ */
+
+import { isInternalTopic } from '../../../base/ids';
+import { removeExpiredTokens } from '../../../controller/requests/delegation-tokens';
+import { METADATA_VERSION } from '../../../metadata/features';
+import { RESOURCE_TYPES, resourceOfKey } from '../../../metadata/image/config-resources';
+import { isSame } from '../../../metadata/image/diff';
+import type { MetadataImage } from '../../../metadata/image/image';
+import type { ShardedMap } from '../../../metadata/image/sharded-map';
+import { NO_LEADER, type Topic } from '../../../metadata/image/topics';
 import {
   aclRecord,
   partitionRecord,
   scramRecord,
   tokenRecord,
-} from '../../metadata/records/conversion';
-import { type MetadataRecord, metadataRecord } from '../../metadata/records/metadata-record';
+} from '../../../metadata/records/conversion';
+import { type MetadataRecord, metadataRecord } from '../../../metadata/records/metadata-record';
+import type { TestCluster } from '../../cluster';
+import type { StatePart } from '../part';
+import type { RunningNodes } from '../running-nodes';
 
 export interface SavedMetadata {
   readonly image: MetadataImage;
-  /** The topics of the image that are to exist. Internal topics always stay. */
+  /** The topics to restore. All others are deleted, except for the internal ones. */
   readonly topics: readonly Topic[];
 }
 
+export const metadataPart = (
+  nodes: RunningNodes,
+  { time, initialMetadata }: TestCluster,
+): StatePart<SavedMetadata> => ({
+  initial: initialMetadata,
+
+  obstacle() {
+    const { all, image } = nodes;
+    const other = all.find(({ quorum }) => quorum.metadata.image.offset !== image.offset);
+    return other && `node ${other.nodeId} has other metadata`;
+  },
+
+  save() {
+    const { image } = nodes;
+    return { image, topics: [...image.topics()].filter(({ name }) => !isInternalTopic(name)) };
+  },
+
+  async prepare(saved) {
+    const kept = new Set(saved.topics.map(({ id }) => id));
+    for (const { topic, topicId, log } of nodes.replicas) {
+      if (kept.has(topicId) || isInternalTopic(topic)) continue;
+      // By default, the files of a deleted topic stay for a minute. They would fill the memory.
+      log?.updateSettings({ ...log.settings, fileDeleteDelayMs: 0 });
+    }
+    // A topic that is created again keeps its id. So the brokers must see its deletion first.
+    await write(nodes, (image) => deletionRecords(image, saved));
+    await write(nodes, (image) => restoringRecords(image, saved));
+  },
+
+  // The records need several turns to reach all nodes, so `prepare` has done the work.
+  restore: () => undefined,
+
+  async runDueTasks() {
+    if (nodes.image.tokensById.size === 0) return;
+    await write(nodes, (image) => removeExpiredTokens(image, time.clock.wallMs()).records);
+  },
+});
+
+/** Lets the active controller write the records, and waits until all nodes have applied them. */
+function write(
+  nodes: RunningNodes,
+  recordsFor: (newest: MetadataImage) => readonly MetadataRecord[],
+): Promise<void> {
+  let written: { readonly by: unknown; readonly offset: number } | undefined;
+  return nodes.until(() => {
+    const { all } = nodes;
+    const [active, former] = all.filter(({ quorum }) => quorum.controller?.isActive);
+    const controller = active?.quorum.controller;
+    const machine = controller?.machine;
+    if (machine === undefined || former !== undefined) return 'there is no active controller';
+    // After an election the records may be lost, so the new controller writes what is missing.
+    if (written?.by !== machine) {
+      const before = machine.state.image;
+      const records = recordsFor(before);
+      if (records.length > 0) controller?.write(records);
+      const { offset } = machine.state.image;
+      if (offset < before.offset + records.length) return 'the metadata log rejects records';
+      written = { by: machine, offset };
+    }
+    const { offset } = written;
+    const late = all.find(({ quorum }) => quorum.metadata.appliedOffset < offset);
+    return late && `node ${late.nodeId} does not have the newest metadata`;
+  });
+}
+
 /** Deletes the topics that are new, or have other partitions or replicas than before. */
-export function deletionRecords(current: MetadataImage, saved: SavedMetadata): MetadataRecord[] {
+function deletionRecords(current: MetadataImage, saved: SavedMetadata): MetadataRecord[] {
   const replicasOf = ({ partitions }: Topic) =>
     Array.from(partitions.entries(), ([, { replicas }]) => [...replicas].sort().join()).join(' ');
   const wanted = new Map(saved.topics.map((topic) => [topic.id, replicasOf(topic)]));
@@ -30,8 +103,8 @@ export function deletionRecords(current: MetadataImage, saved: SavedMetadata): M
     .map(({ id }) => metadataRecord('RemoveTopicRecord', 0, { topicId: id }));
 }
 
-/** Everything else. Brokers must have applied `deletionRecords`, since topics keep their ids. */
-export function restoringRecords(current: MetadataImage, saved: SavedMetadata): MetadataRecord[] {
+/** Creates the topics that are missing, and restores everything else. */
+function restoringRecords(current: MetadataImage, saved: SavedMetadata): MetadataRecord[] {
   return [
     ...featureRecords(current, saved.image),
     ...topicRecords(current, saved),
@@ -63,7 +136,8 @@ function* topicRecords(current: MetadataImage, saved: SavedMetadata): Iterable<M
         ...partition,
         ...{ isr: replicas, addingReplicas: [], removingReplicas: [], elr: [], lastKnownElr: [] },
         leader: replicas[0] ?? NO_LEADER,
-        // Clients ignore a lower epoch than they have seen. Each epoch has taken a record.
+        // Clients ignore an epoch that is lower than one they have seen. Each new epoch needs a
+        // record in the metadata log, so no epoch has been higher than the offset of that log.
         leaderEpoch: current.offset,
       };
       yield partitionRecord(topicId, index, registration, current.metadataVersion);

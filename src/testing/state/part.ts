@@ -1,0 +1,42 @@
+/** How a part of the brokers' state joins `reset`, `snapshot`, `restore` and `advanceTime`. */
+import type { Obstacle } from './running-nodes';
+
+/**
+ * One kind of state on all nodes, such as the groups. `parts/index.ts` lists the parts.
+ *
+ * `save`, `restore` and `advance` are called for all parts in the same turn of the event loop. A
+ * part must make its changes before its first `await`. Then no request sees half of a change.
+ */
+export interface StatePart<Saved = unknown> {
+  /** What `reset` restores. */
+  readonly initial: Saved;
+  /** Why this part cannot be saved, restored or advanced yet. */
+  obstacle?(): Obstacle;
+  save(): Saved;
+  /** Runs before any part is restored, and may take several turns. */
+  prepare?(saved: Saved): Promise<void>;
+  restore(saved: Saved): void | Promise<void>;
+  /**
+   * The moments at which `advanceTime` must stop, in milliseconds from now. These are the events
+   * that start another period: offsets begin to expire only when the last member has timed out.
+   */
+  deadlines?(endsSessions: boolean): Iterable<number>;
+  /** Lets `stepMs` pass. `endsSessions` says that the clients were silent during that time. */
+  advance?(stepMs: number, endsSessions: boolean): void | Promise<void>;
+  /** After a step, does the work that has become due. One part finishes before the next begins. */
+  runDueTasks?(): void | Promise<void>;
+}
+
+/** The first obstacle that a part reports. */
+export function obstacleOf(parts: readonly StatePart[]): Obstacle {
+  for (const part of parts) {
+    const obstacle = part.obstacle?.();
+    if (obstacle !== undefined) return obstacle;
+  }
+  return undefined;
+}
+
+/** Calls `change` for all parts in this turn. Resolves when all of them are done. */
+export function changeAll(parts: readonly StatePart[], change: (part: StatePart) => unknown) {
+  return Promise.all(parts.map(async (part) => change(part)));
+}

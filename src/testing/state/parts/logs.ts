@@ -1,0 +1,159 @@
+/** The records in the topics of users, and what their partitions know about producers. */
+import { isInternalTopic, type Offset } from '../../../base/ids';
+import { nextTurn } from '../../../base/next-turn';
+import { type WallMs, wallMs } from '../../../base/times';
+import * as batch from '../../../protocol/records/batch';
+import { buildTransactionMarker } from '../../../protocol/records/control';
+import { appendFetched } from '../../../replication/partition/follower-role';
+import type { Log } from '../../../storage/log/log';
+import type { TestCluster } from '../../cluster';
+import { partitionKey } from '../broker-time';
+import type { StatePart } from '../part';
+import type { RunningNodes } from '../running-nodes';
+
+/**
+ * Saved batches get producer ids that no client has. Otherwise a restored log would expect the
+ * sequence number that a producer had at the time of the snapshot.
+ */
+const PRODUCER_ID_SHIFT = 2 ** 32;
+
+export interface SavedLog {
+  readonly startOffset: Offset;
+  /** Without it, the cleaner would take all tombstones for new, and keep them longer. */
+  readonly firstDirtyOffset?: Offset | undefined;
+  /** The batches of each segment. The last segment may be empty. */
+  readonly segments: readonly Buffer[];
+}
+
+/** By `partitionKey`. Empty logs are missing. */
+export type SavedLogs = ReadonlyMap<string, SavedLog>;
+
+export const logsPart = (nodes: RunningNodes, { time }: TestCluster): StatePart<SavedLogs> => ({
+  initial: new Map(),
+
+  obstacle() {
+    const { all, image } = nodes;
+    for (const { name, partitions } of image.topics()) {
+      for (let index = 0; index < partitions.length; index++) {
+        const isLed = all.some(({ replicas }) => replicas.get(name, index)?.isLeader);
+        if (!isLed) return `${name}-${index} has no running leader`;
+      }
+    }
+    return undefined;
+  },
+
+  save() {
+    const nowMs = time.clock.wallMs();
+    return new Map(nodes.usedTopicLogs.map((log) => [partitionKey(log), saveRecords(log, nowMs)]));
+  },
+
+  async restore(saved) {
+    replaceLogs(nodes, (topic) => !isInternalTopic(topic), saved);
+    if ([...saved.values()].some(({ startOffset }) => startOffset > 0)) {
+      // A start offset survives a kill only if it is in a checkpoint.
+      const folders = nodes.all.flatMap(({ logs }) => logs.folders);
+      await nodes.finish(folders.map((folder) => folder.checkpointsCleaned()));
+    }
+    // A follower's Fetch with an offset of the old log may be on its way. It must arrive before new
+    // records do, or the leader would think that the follower has them. Node.js reads its sockets
+    // at least once within two turns.
+    await nextTurn(time.clock);
+    await nextTurn(time.clock);
+  },
+
+  *deadlines() {
+    // The time that a tombstone is kept counts from its first compaction.
+    const nowMs = time.clock.wallMs();
+    for (const log of nodes.leaderLogs.filter(({ settings }) => settings.isCompacting)) {
+      for (const { endedAtMs } of time.periodsOf(log)) {
+        const dueMs = endedAtMs + log.settings.minCompactionLagMs - nowMs;
+        if (dueMs > 0) yield dueMs;
+      }
+    }
+  },
+
+  async runDueTasks() {
+    // By itself, the cleaner waits until a log has enough new records. A test writes too few.
+    const forced = nodes.replicas.flatMap(({ topic, log }) =>
+      log?.settings.isCompacting && !isInternalTopic(topic) ? [log] : [],
+    );
+    await nodes.finish(nodes.all.map(({ logs }) => logs.compactNow(forced)));
+    const nowMs = time.clock.wallMs();
+    for (const { log } of nodes.replicas) {
+      log?.deleteOldSegments(nowMs);
+      log?.removeExpiredProducers(nowMs);
+    }
+  },
+});
+
+/** Gives all replicas of the selected topics their saved log, or else an empty one. */
+export function replaceLogs(
+  nodes: RunningNodes,
+  isSelected: (topic: string) => boolean,
+  logs: SavedLogs,
+): void {
+  // Only the leader can tell whether a partition is empty. A follower may be behind.
+  const used = new Set(nodes.leaderLogs.filter(({ endOffset }) => endOffset > 0).map(partitionKey));
+  for (const { replicas } of nodes.all) {
+    for (const replica of [...replicas.all()].filter(({ topic }) => isSelected(topic))) {
+      const key = partitionKey({ topicId: replica.topicId, partition: replica.index });
+      const saved = logs.get(key);
+      if (saved === undefined && !used.has(key)) continue;
+      replicas.recreate(replica, (log) => saved && fillLog(log, saved));
+    }
+  }
+}
+
+/** The copy ends with an abort marker for each open transaction. */
+function saveRecords(log: Log, nowMs: WallMs): SavedLog {
+  const { startOffset, endOffset } = log;
+  const segments: Buffer[] = [];
+  for (let offset = startOffset; offset < endOffset; ) {
+    // One read returns at most one segment.
+    const read = log.readBytes(offset, { maxBytes: log.sizeInBytes });
+    if (read === undefined || read.bytes.length === 0) break;
+    segments.push(read.bytes);
+    offset = read.nextOffset;
+  }
+  const markers = log
+    .activeProducers()
+    .filter(({ currentTxnFirstOffset }) => currentTxnFirstOffset >= 0)
+    .map((producer) => buildTransactionMarker({ ...producer, type: 'abort', timestampMs: nowMs }));
+  const isRolled = log.positionOf(endOffset).position === 0;
+  if (isRolled || markers.length > 0) segments.push(segmentOf(markers, endOffset, log));
+  for (const bytes of segments) shiftProducerIds(bytes);
+  return { startOffset, firstDirtyOffset: log.segments.firstDirtyOffset, segments };
+}
+
+/** `log` must be new. */
+function fillLog(log: Log, { startOffset, firstDirtyOffset, segments }: SavedLog): void {
+  if (startOffset > 0) log.truncateFullyAndStartAt(startOffset);
+  for (const bytes of segments) {
+    log.roll();
+    appendFetched(log, bytes);
+  }
+  if (firstDirtyOffset !== undefined) {
+    log.segments.firstDirtyOffset = Math.min(firstDirtyOffset, log.segments.active.baseOffset);
+  }
+  log.setHighWatermark(log.endOffset);
+  // The first batch may begin before the start offset.
+  log.increaseStartOffset(startOffset);
+  // No client has the producer ids of the saved batches, so the log can forget them.
+  log.removeExpiredProducers(wallMs(Number.MAX_SAFE_INTEGER));
+}
+
+/** Joins batches of one record each, and numbers them from `baseOffset` on. */
+export function segmentOf(batches: readonly Buffer[], baseOffset: Offset, log: Log): Buffer {
+  for (const [index, bytes] of batches.entries()) {
+    batch.setBaseOffset(bytes, 0, baseOffset + index);
+    batch.setLeaderEpoch(bytes, 0, log.latestEpoch ?? 0);
+  }
+  return Buffer.concat(batches);
+}
+
+function shiftProducerIds(bytes: Buffer): void {
+  for (let at = 0; at < bytes.length; at += batch.sizeInBytes(bytes, at)) {
+    if (batch.magic(bytes, at) < 2 || !batch.hasProducerId(bytes, at)) continue;
+    batch.setProducerId(bytes, at, batch.producerId(bytes, at) + PRODUCER_ID_SHIFT);
+  }
+}

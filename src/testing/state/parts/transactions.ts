@@ -1,0 +1,102 @@
+/**
+ * The transactions. A reset aborts those that are open, but keeps all transactional ids with their
+ * epochs. Otherwise a connected producer would get a fatal error. So there is nothing to save.
+ */
+import { after } from '../../../base/times';
+import { EXPIRATION_TIMER, TIMEOUT_CHECK_TIMER } from '../../../transaction/timers';
+import { isEnding, NO_PARTITIONS, type Transaction } from '../../../transaction/transaction';
+import { TransactionUpdate } from '../../../transaction/update';
+import type { TestCluster } from '../../cluster';
+import type { StatePart } from '../part';
+import { finishSearch, type Obstacle, type RunningNodes } from '../running-nodes';
+
+/** The reset removes the records of the transaction, so it needs no abort markers. */
+const ABORTED = { status: 'CompleteAbort', partitions: NO_PARTITIONS, clientVersion: 0 } as const;
+
+export const transactionsPart = (
+  nodes: RunningNodes,
+  { time, clients }: TestCluster,
+): StatePart<undefined> => ({
+  initial: undefined,
+
+  obstacle() {
+    const loading = nodes.all.find((node) => !node.brokerRole.transactions.coordinator.isLoaded);
+    if (loading !== undefined) return `node ${loading.nodeId} is loading its transactions`;
+    const ending = nodes.transactions.find(isEnding);
+    return ending && `the transaction of ${ending.transactionalId} is ending`;
+  },
+
+  save: () => undefined,
+
+  restore() {
+    const updatedAtMs = time.clock.wallMs();
+    return change(nodes, 'a test has reset the broker', (before) => {
+      if (before.status === 'Ongoing') return { ...before, ...ABORTED, updatedAtMs };
+      // The clock may have gone back. An id with a time in the future would expire too late.
+      return before.updatedAtMs > updatedAtMs ? { ...before, updatedAtMs } : undefined;
+    });
+  },
+
+  *deadlines() {
+    for (const { decider, nowMs } of nodes.transactionCoordinators) {
+      for (const atMs of decider.context.live.deadlines.values()) yield atMs + 1 - nowMs;
+    }
+  },
+
+  async advance(stepMs, endsSessions) {
+    for (const { decider } of nodes.transactionCoordinators) {
+      const { live } = decider.context;
+      for (const [transactionalId, atMs] of [...live.deadlines]) {
+        live.apply({ kind: 'deadline', transactionalId, deadlineMs: after(atMs, -stepMs) });
+      }
+    }
+    if (endsSessions || stepMs === 0) return;
+    // A connected producer counts as active, so its transactional id must not expire.
+    const updatedAtMs = time.clock.wallMs();
+    await change(nodes, 'time has passed', (before) =>
+      clients.isProducerConnected(before.transactionalId) ? { ...before, updatedAtMs } : undefined,
+    );
+  },
+
+  runDueTasks() {
+    // An id can expire only after the markers of its last transaction have been written.
+    return nodes.until(() => expire(nodes) ?? this.obstacle?.());
+  },
+});
+
+/** Removes the ids that have expired, and begins to abort the transactions that have timed out. */
+function expire(nodes: RunningNodes): Obstacle {
+  for (const { decider, runner, nowMs } of nodes.transactionCoordinators) {
+    const { live } = decider.context;
+    finishSearch(runner.timers, EXPIRATION_TIMER, () => live.expiration);
+    runner.timers.expireNow(TIMEOUT_CHECK_TIMER);
+    for (const [transactionalId, atMs] of live.deadlines) {
+      if (atMs < nowMs) return `the transaction of ${transactionalId} cannot be aborted`;
+    }
+  }
+  return undefined;
+}
+
+/** Replaces each transaction for which `changed` returns one. Resolves when that is committed. */
+async function change(
+  nodes: RunningNodes,
+  reason: string,
+  changed: (before: Transaction) => Transaction | undefined,
+): Promise<void> {
+  const writes = nodes.transactionCoordinators.flatMap(({ decider: { context }, runner }) =>
+    [...context.state.all()].map(async (before) => {
+      const next = changed(before);
+      if (next === undefined) return;
+      const result = await runner.request((ticket, now) => {
+        const update = new TransactionUpdate(context, now);
+        update.transition(before, next, reason);
+        update.respond(ticket, undefined);
+        return update.decision(-1);
+      });
+      if (result.kind === 'response') return;
+      const { transactionalId } = before;
+      throw new Error(`The coordinator of ${transactionalId} cannot write: ${result.rejection}.`);
+    }),
+  );
+  await nodes.finish(writes);
+}
