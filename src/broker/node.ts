@@ -90,6 +90,7 @@ export class KafkaNode implements TestableNode {
   readonly #logs: LogManager;
   readonly #authorizer: StandardAuthorizer | undefined;
   readonly #connectionQuotas: ConnectionQuotas;
+  readonly #quotas: ClientQuotas;
   readonly #server: Server;
   readonly #tls: NodeTls;
   readonly #listeners: NodeListeners;
@@ -144,6 +145,7 @@ export class KafkaNode implements TestableNode {
     );
     this.#authorizer = createAuthorizer(settings, platform.log.with({ module: 'security' }));
     this.#metadata.subscribe((image, delta) => this.#authorizer?.apply(image, delta));
+    this.#quotas = new ClientQuotas(clock, settings);
     this.#connectionQuotas = new ConnectionQuotas({
       clock,
       ...connectionQuotaOptions(settings, options.listeners),
@@ -211,6 +213,11 @@ export class KafkaNode implements TestableNode {
 
   get connections(): Server['connections'] {
     return this.#server.connections;
+  }
+
+  forgetQuotaUsage(): void {
+    this.#quotas.forgetUsage();
+    this.#connectionQuotas.forgetUsage();
   }
 
   /** Rejects with an Error that names the topic and the reason if one cannot be created. */
@@ -305,7 +312,7 @@ export class KafkaNode implements TestableNode {
 
     // From here to `server.start` nothing may wait: the quorum publishes its first image then, and
     // all listeners must have subscribed.
-    const quotas = new ClientQuotas(clock, settings);
+    const quotas = this.#quotas;
     const controller = new ControllerClient({ clock, settings, clients, quorum, quotas });
     this.#controller = controller;
     this.#metadata.subscribe((image, { configs }) => {

@@ -18,4 +18,6 @@ export interface TestableNode {
   readonly replicas: ReplicaManager;
   readonly logs: Pick<LogManager, 'folders' | 'compactNow'>;
   readonly connections: Server['connections'];
+  /** Forgets how much of their quotas the clients have used. */
+  forgetQuotaUsage(): void;
 }

@@ -74,6 +74,10 @@ export class ClientQuotaManager {
     return (limit * (count - 1) * lengthMs) / 1000;
   }
 
+  forgetUsage(): void {
+    this.#meters.clear();
+  }
+
   /** The most specific quota of a client. Those for its user come first, as in Kafka. */
   #quotaOf({ user, clientId }: QuotaClient): Quota | undefined {
     // Only quotas of users apply to clients without an id.

@@ -90,6 +90,10 @@ export class ClientQuotas {
     this.#isActive = [...this.#byName.values()].some((manager) => manager.isActive);
   }
 
+  forgetUsage(): void {
+    for (const manager of this.#byName.values()) manager.forgetUsage();
+  }
+
   /** Measures the time that the broker spends on a request. */
   startStopwatch(): Stopwatch {
     return new Stopwatch(this.clock);

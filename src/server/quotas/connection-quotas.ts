@@ -50,7 +50,7 @@ export interface NewConnection {
 /** The connections to one listener, or to all of them. */
 class Group {
   count = 0;
-  readonly rate: Rate;
+  rate: Rate;
 
   constructor(windows: QuotaWindows) {
     this.rate = new Rate(windows);
@@ -91,6 +91,14 @@ export class ConnectionQuotas {
     }
     // A setting may have changed, so that there is room for more connections.
     for (const listener of this.#listeners.values()) this.#admitFirst(listener);
+  }
+
+  /** Forgets how fast connections were opened. Those that are open still count. */
+  forgetUsage(): void {
+    this.#ratesByAddress.forgetUsage();
+    for (const group of [this.#broker, ...this.#listeners.values()]) {
+      group.rate = new Rate(this.#options.windows);
+    }
   }
 
   /** Admits or closes a connection, now or later. Returns which setting makes it wait. */

@@ -29,6 +29,10 @@ const PARTS = {
   transactions: transactionsPart,
   groups: groupsPart,
   logs: logsPart,
+  quotas: (nodes) =>
+    forgottenPart(() => {
+      for (const node of nodes.all) node.forgetQuotaUsage();
+    }),
 } satisfies Record<string, (nodes: RunningNodes, cluster: TestCluster) => StatePart>;
 
 export function createParts(nodes: RunningNodes, cluster: TestCluster): StatePart[] {
@@ -46,7 +50,7 @@ function forgottenPart(forget: () => void): StatePart<undefined> {
  */
 // biome-ignore format: a table
 ({
-  clock: 'clock', groups: 'groups', transactions: 'transactions', quotas: 'stays',
+  clock: 'clock', groups: 'groups', transactions: 'transactions', quotas: 'quotas',
   replicas: 'logs', purgatory: 'logs',
   image: 'metadata', settings: 'metadata', authorizer: 'metadata', listeners: 'metadata',
   clientMetrics: 'metadata', features: 'metadata', topicsById: 'metadata',
