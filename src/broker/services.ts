@@ -1,4 +1,5 @@
 /** What the handlers of requests may use of this node. */
+import { invariant } from '../base/invariant';
 import { SUPPORTED_FEATURES } from '../metadata/features';
 import type { Platform } from '../platform/platform';
 import type { ApiListener } from '../protocol/api';
@@ -33,10 +34,11 @@ export function createServices(context: ServicesContext): Services {
   const { platform, settings, registry, authorizer, clusterId, quorum, quotas, controller } =
     context;
   const { clock, log, offload, disk } = platform;
-  // Without the role, these services are missing. The node then does not serve the APIs that use
-  // them either.
-  const broker = (context.broker ?? {}) as BrokerRole;
-  const heartbeats = context.heartbeats as BrokerHeartbeats;
+  // A node that is only a controller serves no API that needs these services.
+  const broker = (): BrokerRole => {
+    invariant(context.broker !== undefined, 'only a broker has partitions and coordinators');
+    return context.broker;
+  };
   return {
     clock,
     logger: log,
@@ -53,15 +55,29 @@ export function createServices(context: ServicesContext): Services {
     image: () => quorum.metadata.image,
     controller,
     forwardedRequests: new ForwardedRequestHandler(registry),
-    heartbeats,
+    heartbeats: context.heartbeats,
     quorum,
-    replicas: broker.replicas,
-    purgatory: broker.purgatory,
-    fetchSessions: broker.fetchSessions,
-    producerIds: broker.producerIds,
-    groups: broker.groups,
-    transactions: broker.transactions,
-    clientMetrics: broker.clientMetrics,
+    get replicas() {
+      return broker().replicas;
+    },
+    get purgatory() {
+      return broker().purgatory;
+    },
+    get fetchSessions() {
+      return broker().fetchSessions;
+    },
+    get producerIds() {
+      return broker().producerIds;
+    },
+    get groups() {
+      return broker().groups;
+    },
+    get transactions() {
+      return broker().transactions;
+    },
+    get clientMetrics() {
+      return broker().clientMetrics;
+    },
     apiVersionManager: {
       apis: (listener, isOldClient) =>
         supportedApis(registry.advertised(listener, isOldClient), listener, controller),

@@ -15,7 +15,7 @@ import { decodeRequest } from '../protocol/codec/codec';
 import { Reader } from '../protocol/codec/reader';
 import { Writer } from '../protocol/codec/writer';
 import { ApiError, Errors, MalformedFrameError } from '../protocol/errors';
-import { readRequestHeader, writeEncodedFrame, writeResponseFrame } from '../protocol/header';
+import { readRequestHeader, writeResponseFrame } from '../protocol/header';
 import type { Part } from '../protocol/schema';
 import { CLUSTER, operationName } from '../security/authorizer/operations';
 import { principalText } from '../security/principal';
@@ -159,7 +159,7 @@ export class Dispatcher {
     const { quotas } = this.#services();
     const response = quotas === undefined ? result : quotas.throttle(request, result);
     if (response === undefined) return;
-    if (response instanceof EncodedResponse) writeEncoded(this.#writer, response);
+    if (response instanceof EncodedResponse) response.writeFrame(this.#writer);
     else writeResponseFrame(this.#writer, handler.api, apiVersion, correlationId, response);
   }
 
@@ -187,14 +187,6 @@ function insteadOf({ name, listeners }: AnyApi, listener: ApiListener): string {
   if (name.startsWith('Streams')) return 'set group.protocol=classic in Kafka Streams';
   if (name.includes('Share')) return 'use a consumer group, because ottla has no share groups';
   return 'use only the APIs in docs/apis.md';
-}
-
-function writeEncoded(writer: Writer, { bytes, isTruncated }: EncodedResponse): void {
-  if (isTruncated) {
-    writer.ensure(4);
-    writer.putInt32(bytes.length);
-    writer.raw(bytes.subarray(0, bytes.length >> 1));
-  } else writeEncodedFrame(writer, bytes);
 }
 
 /** Runs the handler of a request. A promise may still be rejected; see `errorResponse`. */

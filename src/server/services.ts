@@ -43,8 +43,12 @@ export interface Services {
   image(): MetadataImage;
   readonly controller: ControllerAccess;
   readonly forwardedRequests: ForwardedRequests;
-  readonly heartbeats: BrokerHeartbeats;
+  /** Undefined unless the node is a controller. */
+  readonly heartbeats: BrokerHeartbeats | undefined;
   readonly quorum: QuorumAccess;
+  readonly apiVersionManager: ApiVersionManager;
+
+  // Only a broker has the following services. On another node, reading them fails an invariant.
   /** The partitions that have a replica on this node. */
   readonly replicas: ReplicaManager;
   readonly purgatory: Purgatory;
@@ -53,7 +57,6 @@ export interface Services {
   readonly groups: GroupCoordinator;
   readonly transactions: TransactionServices;
   readonly clientMetrics: ClientMetricsManager;
-  readonly apiVersionManager: ApiVersionManager;
 }
 
 /**

@@ -127,3 +127,17 @@ describe('with three controllers', () => {
     expect(errors).toEqual(['NONE', 'NONE', 'NONE', 'BROKER_ID_NOT_REGISTERED']);
   });
 });
+
+test.each([
+  'replicas',
+  'purgatory',
+  'fetchSessions',
+  'producerIds',
+  'groups',
+  'transactions',
+  'clientMetrics',
+] as const)('code that reads the service %s on a controller fails at once', async (name) => {
+  const cluster = await BrokerCluster.start({ roles: ROLES });
+  expect(cluster.broker(BROKER).services[name]).toBeDefined();
+  expect(() => cluster.broker(CONTROLLER).services[name]).toThrow('only a broker has');
+});

@@ -1,8 +1,11 @@
 /** A response that another node has encoded. Its header and body are sent unchanged. */
+import type { Writer } from '../../protocol/codec/writer';
+import { writeEncodedFrame } from '../../protocol/header';
+
 export class EncodedResponse {
-  constructor(
-    readonly bytes: Uint8Array,
-    /** An injected fault: the frame has its full length, but only half of the bytes follow. */
-    readonly isTruncated = false,
-  ) {}
+  constructor(readonly bytes: Uint8Array) {}
+
+  writeFrame(writer: Writer): void {
+    writeEncodedFrame(writer, this.bytes);
+  }
 }

@@ -100,13 +100,22 @@ function failedFetch(
   return { ...response, responses: [...failed, ...others] };
 }
 
+/** The frame announces its full length, but only half of the bytes follow. */
+class TruncatedResponse extends EncodedResponse {
+  override writeFrame(writer: Writer): void {
+    writer.ensure(LENGTH_BYTES);
+    writer.putInt32(this.bytes.length);
+    writer.raw(this.bytes.subarray(0, this.bytes.length >> 1));
+  }
+}
+
 /** The response, of which the connection sends only the first half. */
 export function truncated(call: ClientRequest, response: unknown): EncodedResponse {
-  if (response instanceof EncodedResponse) return new EncodedResponse(response.bytes, true);
+  if (response instanceof EncodedResponse) return new TruncatedResponse(response.bytes);
   const parts = encoded(call, response).map((part) =>
     types.isUint8Array(part) ? part : takeBytes(part as FileSlice),
   );
-  return new EncodedResponse(Buffer.concat(parts).subarray(LENGTH_BYTES), true);
+  return new TruncatedResponse(Buffer.concat(parts).subarray(LENGTH_BYTES));
 }
 
 /** Releases the files of a response that is not sent. */

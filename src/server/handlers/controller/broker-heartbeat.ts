@@ -14,7 +14,7 @@ export const brokerHeartbeat = serve({
     const response = await services.controller.handleLocally(BrokerHeartbeat, request, context);
     const { brokerId, brokerEpoch } = request;
     if (response.errorCode === Errors.NONE)
-      services.heartbeats.onHeartbeat(brokerId, brokerEpoch, context);
+      services.heartbeats?.onHeartbeat(brokerId, brokerEpoch, context);
     return response;
   },
 });
