@@ -21,7 +21,7 @@ allowed.broker = [...lower, 'server'];
 allowed.admin = ['base', 'settings', 'platform', 'protocol', 'security', 'client'];
 allowed.http = ['base', 'platform'];
 allowed.testing = [...allowed.broker, 'broker', 'admin', 'http'];
-allowed.embed = ['base', 'settings', 'platform', 'broker', 'testing'];
+allowed.embed = ['base', 'settings', 'platform', 'admin', 'broker', 'testing'];
 allowed.runners = [];
 allowed.console = ['base', 'admin', 'broker', 'client', 'protocol', 'platform', 'settings'];
 allowed.cli = [...allowed.console, 'embed', 'testing', 'console', 'storage', 'metadata', 'machine'];
@@ -54,7 +54,10 @@ module.exports = {
     {
       name: 'only-migration-knows-both-group-protocols',
       severity: 'error',
-      from: { path: '^src/group/(classic|consumer|epochs)/', pathNot: '^src/group/consumer/groups\\.ts$' },
+      from: {
+        path: '^src/group/(classic|consumer|epochs)/',
+        pathNot: '^src/group/consumer/groups\\.ts$',
+      },
       to: { path: '^src/group/(classic|consumer|migration)/', pathNot: '^src/group/$1/' },
     },
     {

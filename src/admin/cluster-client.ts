@@ -1,25 +1,15 @@
 /** A client of a whole cluster of any Kafka: finds leaders and coordinators, and tries again. */
-import type { NodeId } from '../base/ids';
-import { ChannelError, type ChannelOptions, channelBuffers } from '../client/channel';
-import { NetworkClient, type NodeAddress } from '../client/network-client';
+import type { NodeId, TopicPartition } from '../base/ids';
+import { ChannelError } from '../client/channel';
+import type { NodeAddress } from '../client/network-client';
 import type { Platform } from '../platform/platform';
 import type { AnyApi, RequestDraft, ResponseOf } from '../protocol/api';
 import { FindCoordinator } from '../protocol/apis/find-coordinator';
 import { Metadata } from '../protocol/apis/metadata';
 import { ApiError, type ErrorCode, Errors, errorName, isRetriable } from '../protocol/errors';
-
-export interface ClusterClientOptions extends Pick<ChannelOptions, 'tls' | 'sasl'> {
-  readonly bootstrapServers: readonly { readonly host: string; readonly port: number }[];
-  /** How long one request can take, and how long `retry` tries again. */
-  readonly timeoutMs: number;
-}
+import type { Transport } from './transport';
 
 export type ClusterMetadata = ResponseOf<typeof Metadata>;
-
-export interface TopicPartition {
-  readonly topic: string;
-  readonly partition: number;
-}
 
 /** A request, or a function that creates it for the version that the broker supports. */
 type Body<A extends AnyApi> = RequestDraft<A> | CreateBody<A>;
@@ -40,38 +30,20 @@ const MAX_VERSIONS: Readonly<Record<string, number>> = {
   Produce: 11,
 };
 const RETRY_BACKOFF_MS = 100;
-/** After this time, the next broker gets a chance. */
-const CONNECT_TIMEOUT_MS = 10_000;
 const KEY_TYPES = { group: 0, transaction: 1 } as const;
 
 /** All methods reject with a ChannelError or an ApiError. Only `retry` tries again. */
 export class ClusterClient {
-  readonly timeoutMs: number;
-  readonly #network: NetworkClient;
-  readonly #bootstrap: readonly NodeAddress[];
   #brokers: readonly NodeAddress[] = [];
   /** The broker that last responded to `toAny`. */
   #responsive: NodeAddress | undefined;
 
   constructor(
-    readonly platform: Pick<Platform, 'clock' | 'network' | 'random'>,
-    { bootstrapServers, timeoutMs, tls, sasl }: ClusterClientOptions,
-  ) {
-    this.timeoutMs = timeoutMs;
-    this.#bootstrap = bootstrapServers.map(({ host, port }, at) => ({ id: -1 - at, host, port }));
-    this.#network = new NetworkClient(
-      { ...platform, buffers: channelBuffers() },
-      {
-        tls,
-        sasl,
-        clientId: 'ottla-cli',
-        connectTimeoutMs: Math.min(timeoutMs, CONNECT_TIMEOUT_MS),
-        requestTimeoutMs: timeoutMs,
-        reconnectBackoffMs: 0,
-        reconnectBackoffMaxMs: 0,
-      },
-    );
-  }
+    readonly platform: Pick<Platform, 'clock' | 'random'>,
+    private readonly transport: Transport,
+    /** How long `retry` tries again, and how long a broker may work on a request. */
+    readonly timeoutMs: number,
+  ) {}
 
   /** Whether any broker has responded so far. */
   get hasConnected(): boolean {
@@ -110,7 +82,7 @@ export class ClusterClient {
   async toAny<A extends AnyApi>(api: A, body: Body<A>): Promise<ResponseOf<A>> {
     const first = this.#responsive === undefined ? [] : [this.#responsive];
     let firstError: unknown;
-    for (const node of new Set([...first, ...this.#bootstrap, ...this.#brokers])) {
+    for (const node of new Set([...first, ...this.transport.bootstrap, ...this.#brokers])) {
       try {
         const response = await this.#send(node, api, body);
         this.#responsive = node;
@@ -137,7 +109,7 @@ export class ClusterClient {
   }
 
   /** With KRaft, this is any broker. With ZooKeeper, only one accepts changes of topics. */
-  async toController<A extends AnyApi>(api: A, body: Body<A>): Promise<ResponseOf<A>> {
+  async toController<A extends AnyApi>(api: A, body: RequestDraft<A>): Promise<ResponseOf<A>> {
     const { controllerId } = await this.metadata([]);
     if (controllerId < 0) throw new ApiError(Errors.NOT_CONTROLLER, 'there is no controller');
     return this.toBroker(controllerId, api, body);
@@ -156,11 +128,11 @@ export class ClusterClient {
   }
 
   close(): void {
-    this.#network.close();
+    this.transport.close();
   }
 
   async #send<A extends AnyApi>(node: NodeAddress, api: A, body: Body<A>): Promise<ResponseOf<A>> {
-    const channel = await this.#network.channelTo(node);
+    const channel = await this.transport.connect(node);
     const newest = channel.latestUsableVersion(api);
     if (newest === undefined) {
       const message = `${node.host}:${node.port} does not support the request ${api.name}`;
@@ -172,7 +144,8 @@ export class ClusterClient {
   }
 }
 
-function isTemporary(error: unknown): boolean {
+/** Whether the same call can succeed later. */
+export function isTemporary(error: unknown): boolean {
   if (error instanceof ApiError) return isRetriable(error.code);
   const failures = ['unreachable', 'closed', 'timed-out'];
   return error instanceof ChannelError && failures.includes(error.failure);
@@ -206,3 +179,6 @@ export function groupBy<K, T>(items: readonly T[], keyOf: (item: T) => K): [K, T
   }
   return [...groups];
 }
+
+export const sortedBy = <T>(items: readonly T[], nameOf: (item: T) => string): T[] =>
+  [...items].sort((one, other) => nameOf(one).localeCompare(nameOf(other), 'en'));

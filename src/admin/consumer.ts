@@ -2,14 +2,13 @@
 import type { Offset } from '../base/ids';
 import type { ResponseOf } from '../protocol/api';
 import { Fetch } from '../protocol/apis/fetch';
-import { Errors } from '../protocol/errors';
+import { ApiError, Errors } from '../protocol/errors';
 import { baseOffset } from '../protocol/records/batch';
 import { batchPositions } from '../protocol/records/batches';
-import { prepareZstd } from '../protocol/records/compression/zstd';
 import { fetchedRecords } from '../protocol/records/fetched';
-import type { BatchRecord } from '../protocol/records/record';
 import { NO_BYTES } from '../protocol/schema';
 import { type ClusterClient, checked, groupBy } from './cluster-client';
+import type { Message } from './messages';
 import { offsetsAt, type PartitionState, type Position, partitionsOf } from './partitions';
 
 export interface ConsumeOptions {
@@ -32,12 +31,14 @@ const MAX_RESPONSE_BYTES = 16 * MAX_PARTITION_BYTES;
 /** How often to look for new partitions. */
 const METADATA_MAX_AGE_MS = 5_000;
 
-/** Yields the records of each partition in order. Rejects like `ClusterClient.retry`. */
+/**
+ * Yields the messages of each partition in order. Rejects like `ClusterClient.retry`. A process
+ * without a broker must call `prepareZstd()` first.
+ */
 export async function* consume(
   client: ClusterClient,
   options: ConsumeOptions,
-): AsyncGenerator<{ readonly partition: number; readonly records: readonly BatchRecord[] }> {
-  await prepareZstd();
+): AsyncGenerator<Message[]> {
   const consumer = new Consumer(client, options);
   let isIdle = false;
   do {
@@ -45,8 +46,8 @@ export async function* consume(
     const results: Fetched[] = await client.retry(() => consumer.fetch(maxWaitMs));
     isIdle = results.every(({ records }) => !records?.length);
     for (const result of results) {
-      const records = consumer.advance(result);
-      if (records.length > 0) yield { partition: result.partitionIndex, records };
+      const messages = consumer.advance(result);
+      if (messages.length > 0) yield messages;
     }
     if (isIdle && !options.follows) await client.retry(() => consumer.skipFinalGaps());
   } while (!consumer.isDone);
@@ -89,8 +90,8 @@ class Consumer {
     }
   }
 
-  /** Returns the new records in a result of `fetch`, and moves the cursor behind them. */
-  advance({ partitionIndex, errorCode, records, abortedTransactions }: Fetched): BatchRecord[] {
+  /** Returns the new messages in a result of `fetch`, and moves the cursor behind them. */
+  advance({ partitionIndex, errorCode, records, abortedTransactions }: Fetched): Message[] {
     const cursor = this.#cursors.get(partitionIndex);
     if (cursor === undefined) return [];
     if (errorCode === Errors.OFFSET_OUT_OF_RANGE) {
@@ -101,7 +102,17 @@ class Consumer {
     }
     const read = fetchedRecords(records ?? NO_BYTES, cursor.offset, abortedTransactions ?? []);
     cursor.offset = read.nextOffset;
-    return read.records.filter(({ offset }) => offset < cursor.end);
+    const partition = partitionIndex;
+    return read.records
+      .filter(({ offset }) => offset < cursor.end)
+      .map(({ key, value, headers, offset, timestamp }) => ({
+        key,
+        value,
+        headers,
+        partition,
+        offset,
+        timestamp,
+      }));
   }
 
   /**
@@ -163,7 +174,13 @@ class Consumer {
     const results = checked(response, `topic ${topic}`).responses.flatMap((one) => one.partitions);
     for (const result of results) {
       if (result.errorCode === Errors.OFFSET_OUT_OF_RANGE) continue;
-      checked(result, `partition ${topic}-${result.partitionIndex}`);
+      const name = `partition ${topic}-${result.partitionIndex}`;
+      const { highWatermark, lastStableOffset } = checked(result, name);
+      const end = this.#cursors.get(result.partitionIndex)?.end ?? 0;
+      // Without this check, the reader would wait forever for an end that no longer exists.
+      if (!this.options.follows && (isCommitted ? lastStableOffset : highWatermark) < end) {
+        throw new ApiError(Errors.OFFSET_NOT_AVAILABLE, `${name} has become shorter`);
+      }
     }
     return results;
   }

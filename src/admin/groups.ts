@@ -1,14 +1,14 @@
-/** Describes groups of both consumer protocols in the same way, with their offsets and lag. */
-import type { Offset } from '../base/ids';
+/** Lists and deletes groups, and describes those of both consumer protocols in the same way. */
+import type { TopicPartition } from '../base/ids';
 import { ChannelError } from '../client/channel';
 import type { ResponseOf } from '../protocol/api';
 import { ConsumerGroupDescribe } from '../protocol/apis/consumer-group-describe';
+import { DeleteGroups } from '../protocol/apis/delete-groups';
 import { DescribeGroups } from '../protocol/apis/describe-groups';
-import { OffsetFetch } from '../protocol/apis/offset-fetch';
+import { ListGroups } from '../protocol/apis/list-groups';
 import { CONSUMER_PROTOCOL_TYPE, decodeAssignment } from '../protocol/consumer-protocol';
 import { Errors, MalformedFrameError } from '../protocol/errors';
-import { type ClusterClient, checked, partitionName, type TopicPartition } from './cluster-client';
-import { byPartition, offsetRanges, partitionsIn } from './partitions';
+import { type ClusterClient, checked, sortedBy } from './cluster-client';
 
 export interface GroupDescription {
   readonly group: string;
@@ -28,14 +28,26 @@ export interface Member {
   readonly assignment: readonly TopicPartition[];
 }
 
-export interface PartitionLag extends TopicPartition {
-  /** Null if the group has not committed. */
-  readonly committed: Offset | null;
-  /** Null if the partition has no leader. */
-  readonly end: Offset | null;
-  readonly lag: number | null;
-  /** Of the member that has the partition. */
-  readonly clientId: string | null;
+/** The groups of all kinds, sorted by id. */
+export async function listGroups(client: ClusterClient) {
+  const groups = (await client.toAll(ListGroups, {})).flatMap(
+    (one) => checked(one, 'groups').groups,
+  );
+  return sortedBy(groups, ({ groupId }) => groupId).map((one) => ({
+    group: one.groupId,
+    type: one.groupType.toLowerCase() || 'classic',
+    protocol: one.protocolType,
+    state: one.groupState,
+  }));
+}
+
+/** Deletes a group with its offsets. Returns false, and deletes nothing, if it has members. */
+export async function deleteGroup(client: ClusterClient, group: string): Promise<boolean> {
+  const request = { groupsNames: [group] };
+  const [result] = (await client.toCoordinator('group', group, DeleteGroups, request)).results;
+  if (result?.errorCode === Errors.NON_EMPTY_GROUP) return false;
+  checked(result, `group ${group}`);
+  return true;
 }
 
 /** Undefined if there is no such consumer group or classic group. */
@@ -124,55 +136,4 @@ function assignmentIn(bytes: Uint8Array): TopicPartition[] {
     if (error instanceof MalformedFrameError) return [];
     throw error;
   }
-}
-
-/** By `partitionName`. */
-export async function committedOffsets(
-  client: ClusterClient,
-  group: string,
-): Promise<Map<string, TopicPartition & { readonly offset: Offset }>> {
-  const request = { groupId: group, topics: null };
-  const response = await client.toCoordinator('group', group, OffsetFetch, request);
-  const offsets = checked(response, `group ${group}`).topics.flatMap(({ name, partitions }) =>
-    partitions.map((result) => ({
-      topic: name,
-      partition: result.partitionIndex,
-      offset: Number(checked(result, `topic ${name}`).committedOffset),
-    })),
-  );
-  const committed = offsets.filter(({ offset }) => offset >= 0);
-  return new Map(committed.map((one) => [partitionName(one), one]));
-}
-
-/** Each partition that is assigned to a member or has a committed offset, sorted. */
-export async function lagOf(
-  client: ClusterClient,
-  { group, members }: GroupDescription,
-): Promise<PartitionLag[]> {
-  const offsets = await committedOffsets(client, group);
-  const assigned = new Map(
-    members.flatMap(({ assignment, clientId }) =>
-      assignment.map((one) => [partitionName(one), { ...one, clientId }] as const),
-    ),
-  );
-  const all = new Map<string, TopicPartition>([...offsets, ...assigned]);
-  const metadata = await client.metadata([...new Set([...all.values()].map(({ topic }) => topic))]);
-  const led = partitionsIn(metadata).filter(
-    (one) => one.leader >= 0 && all.has(partitionName(one)),
-  );
-  const ranges = await offsetRanges(client, led);
-  const lags = [...all].map(([name, { topic, partition }]) => {
-    const committed = offsets.get(name)?.offset ?? null;
-    const end = ranges.get(name)?.end ?? null;
-    const lag = committed === null || end === null ? null : Math.max(0, end - committed);
-    return {
-      topic,
-      partition,
-      committed,
-      end,
-      lag,
-      clientId: assigned.get(name)?.clientId ?? null,
-    };
-  });
-  return lags.sort(byPartition);
 }

@@ -1,7 +1,7 @@
 /** A message, as the commands and the test helpers write and read it. */
 import type { Offset } from '../base/ids';
 
-export interface Header {
+interface Header {
   readonly key: string;
   readonly value: Buffer | null;
 }
@@ -14,6 +14,8 @@ export interface NewMessage {
   readonly headers: readonly Header[];
   /** Milliseconds since 1970. */
   readonly timestamp: number;
+  /** By default, the one that Kafka's Java client chooses for the key. */
+  readonly partition?: number | undefined;
 }
 
 export interface MessagePosition {
@@ -21,4 +23,4 @@ export interface MessagePosition {
   readonly offset: Offset;
 }
 
-export interface Message extends NewMessage, MessagePosition {}
+export type Message = NewMessage & MessagePosition;

@@ -1,5 +1,7 @@
 /** The partitions of topics: their leaders and offsets. */
-import type { NodeId, Offset } from '../base/ids';
+import type { NodeId, Offset, TopicPartition } from '../base/ids';
+import { AlterPartitionReassignments } from '../protocol/apis/alter-partition-reassignments';
+import { ElectLeaders } from '../protocol/apis/elect-leaders';
 import { ListOffsets } from '../protocol/apis/list-offsets';
 import { Errors } from '../protocol/errors';
 import {
@@ -9,7 +11,6 @@ import {
   groupBy,
   NotFoundError,
   partitionName,
-  type TopicPartition,
 } from './cluster-client';
 
 export interface PartitionState extends TopicPartition {
@@ -22,7 +23,9 @@ export interface PartitionState extends TopicPartition {
 /** A place in a partition. `relative` counts from an offset that the caller chooses. */
 export type Position =
   | { readonly kind: 'earliest' | 'latest' }
-  | { readonly kind: 'offset' | 'relative' | 'timestampMs'; readonly value: number };
+  | { readonly kind: 'offset' | 'relative' | 'timestampMs'; readonly value: number }
+  /** An offset by partition. The other partitions start at the earliest offset. */
+  | { readonly kind: 'offsets'; readonly values: Readonly<Record<number, Offset>> };
 
 /** The offsets that a consumer can read: from `start` to before `end`. */
 export interface OffsetRange extends TopicPartition {
@@ -34,7 +37,7 @@ const LATEST = -1;
 const EARLIEST = -2;
 
 /** Sorted by topic and partition. Topics with errors have no partitions. */
-export const partitionsIn = ({ topics }: ClusterMetadata): PartitionState[] =>
+const partitionsIn = ({ topics }: ClusterMetadata): PartitionState[] =>
   topics
     .flatMap(({ name, partitions }) =>
       partitions.map(({ partitionIndex, leaderId, replicaNodes, isrNodes }) => ({
@@ -49,6 +52,10 @@ export const partitionsIn = ({ topics }: ClusterMetadata): PartitionState[] =>
 
 export const byPartition = (one: TopicPartition, other: TopicPartition): number =>
   one.topic.localeCompare(other.topic, 'en') || one.partition - other.partition;
+
+/** The partitions of those of the topics that exist, sorted. */
+export const partitionsOfAll = async (client: ClusterClient, topics: readonly string[]) =>
+  partitionsIn(await client.metadata([...new Set(topics)]));
 
 /** All partitions of a topic, or `only` this one. Rejects with a NotFoundError if there is none. */
 export async function partitionsOf(
@@ -65,6 +72,23 @@ export async function partitionsOf(
   if (only === undefined) return all;
   if (only < all.length) return all.slice(only, only + 1);
   throw new NotFoundError(`the topic ${topic} has the partitions 0 to ${all.length - 1}`);
+}
+
+/** Makes an in-sync replica the preferred leader, and elects it. The brokers follow a moment later. */
+export async function electLeader(
+  client: ClusterClient,
+  { topic, partition, replicas }: Omit<PartitionState, 'leader' | 'isr'>,
+  leader: NodeId,
+): Promise<void> {
+  const subject = `partition ${topic}-${partition}`;
+  const at = replicas.indexOf(leader);
+  const rotated = [...replicas.slice(at), ...replicas.slice(0, at)];
+  const topics = [{ name: topic, partitions: [{ partitionIndex: partition, replicas: rotated }] }];
+  const reordered = await client.toController(AlterPartitionReassignments, { topics });
+  checked(checked(reordered, subject).responses[0]?.partitions[0], subject);
+  const topicPartitions = [{ topic, partitions: [partition] }];
+  const elected = await client.toController(ElectLeaders, { electionType: 0, topicPartitions });
+  checked(checked(elected, subject).replicaElectionResults[0]?.partitionResult[0], subject);
 }
 
 /** By `partitionName`. With `isCommitted`, a range ends before the first open transaction. */
@@ -99,6 +123,7 @@ export async function offsetsAt(
   const wantedIn = (range: OffsetRange): Offset => {
     if (position.kind === 'earliest') return range.start;
     if (position.kind === 'offset') return position.value;
+    if (position.kind === 'offsets') return position.values[range.partition] ?? range.start;
     if (position.kind === 'relative') return relativeTo(range) + position.value;
     return atTime?.get(partitionName(range)) ?? range.end;
   };

@@ -1,15 +1,18 @@
-/** Writes records to one topic. It is idempotent (KIP-98), so a retry writes no duplicates. */
+/**
+ * Writes messages to one topic, and never writes one twice. With a producer id (KIP-98), it repeats
+ * any request. Without one, it repeats only those that have written nothing.
+ */
 import type { Offset } from '../base/ids';
+import { ChannelError } from '../client/channel';
 import { InitProducerId } from '../protocol/apis/init-producer-id';
 import { Produce } from '../protocol/apis/produce';
-import { ApiError, Errors } from '../protocol/errors';
+import { ApiError, Errors, errorName } from '../protocol/errors';
 import { incrementSequence } from '../protocol/records/batch';
-import { type BatchOptions, buildBatch, type RecordIn } from '../protocol/records/builder';
+import { type BatchOptions, buildBatch } from '../protocol/records/builder';
 import { partitionOfKey } from '../protocol/records/partitioner';
 import { type ClusterClient, checked, groupBy, NotFoundError } from './cluster-client';
+import type { MessagePosition, NewMessage } from './messages';
 import { type PartitionState, partitionsOf } from './partitions';
-
-export type NewRecord = RecordIn & { readonly key: Buffer | null };
 
 /** What a producer has written to a partition. */
 export interface Written {
@@ -21,14 +24,22 @@ export interface Written {
 
 /** How long a broker gets to create a topic automatically. It does not say whether it will. */
 const AUTO_CREATION_MS = 5_000;
+const MESSAGES_PER_BATCH = 2_000;
+const SIZE_ERRORS: readonly number[] = [Errors.MESSAGE_TOO_LARGE, Errors.RECORD_LIST_TOO_LARGE];
+/** With these errors, the messages can be in the log. */
+const UNCERTAIN_ERRORS: readonly number[] = [
+  Errors.REQUEST_TIMED_OUT,
+  Errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND,
+];
 
 export class Producer {
   readonly #written = new Map<number, Written>();
   readonly #partitions: readonly number[];
-  /** All records without a key go here, so that they keep their order. */
-  readonly #indexWithoutKey: number;
 
-  /** With `only`, all records go to this partition. Can reject with a NotFoundError. */
+  /**
+   * A producer with an id. All messages without a key go to one partition, so that they keep their
+   * order. With `only`, all messages go to that partition. Can reject with a NotFoundError.
+   */
   static async open(client: ClusterClient, topic: string, only?: number): Promise<Producer> {
     const { clock } = client.platform;
     const deadlineMs = clock.monotonicMs() + Math.min(AUTO_CREATION_MS, client.timeoutMs);
@@ -41,17 +52,20 @@ export class Producer {
       checked(found, `topic ${topic}`);
       return partitionsOf(client, topic, only);
     });
-    return new Producer(client, topic, leaders, await client.retry(() => identify(client)));
+    const withoutKey = client.platform.random.below(leaders.length);
+    const identity = await client.retry(() => identify(client));
+    return new Producer(client, topic, leaders, () => withoutKey, identity);
   }
 
-  private constructor(
+  /** A message without a key goes to the partition `withoutKey()` modulo their number. */
+  constructor(
     private readonly client: ClusterClient,
     private readonly topic: string,
     private leaders: readonly PartitionState[],
-    private readonly identity: BatchOptions | undefined,
+    private readonly withoutKey: () => number,
+    private readonly identity?: BatchOptions,
   ) {
     this.#partitions = leaders.map(({ partition }) => partition);
-    this.#indexWithoutKey = client.platform.random.below(leaders.length);
   }
 
   /** Sorted by partition. */
@@ -59,54 +73,100 @@ export class Producer {
     return [...this.#written.values()].sort((one, other) => one.partition - other.partition);
   }
 
-  /** Resolves when all in-sync replicas have the records. Wait for it before the next call. */
-  async send(records: readonly NewRecord[]): Promise<void> {
-    const partitions = this.#partitions;
-    const batches = groupBy(records, ({ key }) =>
-      key === null ? this.#indexWithoutKey : partitionOfKey(key, partitions.length),
-    );
+  /**
+   * Resolves with the position of each message when all in-sync replicas have them. Wait for it
+   * before the next call.
+   */
+  async send(messages: readonly NewMessage[]): Promise<MessagePosition[]> {
+    const placed = messages.map((message) => ({
+      message,
+      partition: this.#partitionOf(message),
+      offset: -1,
+    }));
     const results = await Promise.allSettled(
-      batches.map(([index, batch]) => this.#write(partitions[index] ?? 0, batch)),
+      groupBy(placed, ({ partition }) => partition).map(async ([partition, all]) => {
+        for (let start = 0, size = MESSAGES_PER_BATCH; start < all.length; ) {
+          const batch = all.slice(start, start + size);
+          const first = await this.#write(
+            partition,
+            batch.map(({ message }) => message),
+          );
+          if (first === 'too large') size = Math.ceil(batch.length / 2);
+          else {
+            for (const [at, one] of batch.entries()) one.offset = first + at;
+            start += batch.length;
+          }
+        }
+      }),
     );
-    // Only now, so that `written` is complete.
+    // A failure is reported only now, so that `written` is complete.
     for (const result of results) if (result.status === 'rejected') throw result.reason;
+    return placed.map(({ partition, offset }) => ({ partition, offset }));
   }
 
-  async #write(partition: number, records: readonly NewRecord[]): Promise<void> {
+  #partitionOf({ key, partition }: NewMessage): number {
+    const { length } = this.#partitions;
+    if (partition === undefined) {
+      const index = key === null ? this.withoutKey() % length : partitionOfKey(key, length);
+      return this.#partitions[index] ?? 0;
+    }
+    if (this.#partitions.includes(partition)) return partition;
+    const size = `${length} partition${length === 1 ? '' : 's'}`;
+    throw new NotFoundError(`there is no partition ${partition}; topic ${this.topic} has ${size}`);
+  }
+
+  /** Returns the first offset. */
+  async #write(partition: number, messages: readonly NewMessage[]): Promise<Offset | 'too large'> {
     const before = this.#written.get(partition);
     const baseSequence = incrementSequence(0, before?.messages ?? 0);
-    const batch = buildBatch(records, this.identity && { ...this.identity, baseSequence });
+    const batch = buildBatch(messages, this.identity && { ...this.identity, baseSequence });
     try {
       const offset = await this.#produce(partition, batch);
       this.#written.set(partition, {
         partition,
-        messages: (before?.messages ?? 0) + records.length,
+        messages: (before?.messages ?? 0) + messages.length,
         firstOffset: before?.firstOffset ?? offset,
-        lastOffset: offset + records.length - 1,
+        lastOffset: offset + messages.length - 1,
       });
+      return offset;
     } catch (error) {
-      const isTooLarge = error instanceof ApiError && error.code === Errors.MESSAGE_TOO_LARGE;
-      if (!isTooLarge || records.length === 1) throw error;
-      await this.#write(partition, records.slice(0, records.length >> 1));
-      await this.#write(partition, records.slice(records.length >> 1));
+      const isTooLarge = error instanceof ApiError && SIZE_ERRORS.includes(error.code);
+      if (isTooLarge && messages.length > 1) return 'too large';
+      throw error;
     }
   }
 
   #produce(partition: number, batch: Buffer): Promise<Offset> {
     const { client, topic } = this;
+    const name = `${topic}-${partition}`;
+    const failUnlessIdempotent = (reason: string): void => {
+      if (this.identity !== undefined) return;
+      const message = `the replicas of ${name} have not all confirmed the messages (${reason})`;
+      throw new ApiError(Errors.UNKNOWN_SERVER_ERROR, message);
+    };
     let attempts = 0;
     return client.retry(async () => {
       if (attempts++ > 0) this.leaders = await partitionsOf(client, topic);
       const leader = this.leaders.find((one) => one.partition === partition)?.leader ?? -1;
-      const { responses } = await client.toBroker(leader, Produce, {
-        acks: -1,
-        timeoutMs: client.timeoutMs,
-        topicData: [{ name: topic, partitionData: [{ index: partition, records: batch }] }],
-      });
+      const topicData = [{ name: topic, partitionData: [{ index: partition, records: batch }] }];
+      const { responses } = await client
+        .toBroker(leader, Produce, { acks: -1, timeoutMs: client.timeoutMs, topicData })
+        .catch((error: unknown) => {
+          const wasSent =
+            error instanceof ChannelError && ['closed', 'timed-out'].includes(error.failure);
+          if (wasSent) failUnlessIdempotent(error.message);
+          throw error;
+        });
       const result = responses[0]?.partitionResponses[0];
+      if (
+        result?.errorCode &&
+        (result.baseOffset >= 0 || UNCERTAIN_ERRORS.includes(result.errorCode))
+      ) {
+        failUnlessIdempotent(errorName(result.errorCode));
+      }
       const errorMessage = result?.recordErrors[0]?.batchIndexErrorMessage ?? result?.errorMessage;
       const explained = result && { ...result, errorMessage: errorMessage ?? null };
-      return checked(explained, `partition ${topic}-${partition}`).baseOffset;
+      return checked(explained, `partition ${name}`).baseOffset;
     });
   }
 }

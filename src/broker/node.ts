@@ -8,8 +8,7 @@ import { OperatorError } from '../base/operator-error';
 import { resourceKey } from '../metadata/image/config-resources';
 import { MetadataCache } from '../metadata/metadata-cache';
 import type { Platform } from '../platform/platform';
-import { CreateTopics } from '../protocol/apis/create-topics';
-import { Errors, errorName } from '../protocol/errors';
+import type { AnyApi, RequestDraft, ResponseOf } from '../protocol/api';
 import type { ReplicaManager } from '../replication/replica-manager';
 import type { StandardAuthorizer } from '../security/authorizer/authorizer';
 import { createAuthorizer } from '../security/authorizer/create-authorizer';
@@ -55,15 +54,6 @@ import type { TestableNode } from './testable-node';
 const CONTROLLED_SHUTDOWN_TIMEOUT_MS = 30_000;
 
 export const REGISTRY = new Registry(handlers);
-
-export interface NewTopic {
-  readonly name: string;
-  readonly partitions?: number | undefined;
-  /** It is no error if the topic exists. */
-  readonly ifNotExists?: boolean | undefined;
-  /** Kafka's topic settings, for example `retention.ms`. */
-  readonly settings: ReadonlyMap<string, string>;
-}
 
 export type StopProgress = (closed: number, total: number) => void;
 
@@ -220,27 +210,11 @@ export class KafkaNode implements TestableNode {
     this.#connectionQuotas.forgetUsage();
   }
 
-  /** Rejects with an Error that names the topic and the reason if one cannot be created. */
-  async createTopics(topics: readonly NewTopic[]): Promise<void> {
-    const request = {
-      topics: topics.map(({ name, partitions, settings }) => ({
-        name,
-        numPartitions: partitions ?? -1,
-        replicationFactor: -1,
-        assignments: [],
-        configs: [...settings].map(([key, value]) => ({ name: key, value })),
-      })),
-    };
+  /** Sends a request to the active controller in the name of this node, so it needs no ACLs. */
+  askController<A extends AnyApi>(api: A, request: RequestDraft<A>): Promise<ResponseOf<A>> {
     invariant(this.#controller !== undefined, 'the node has started');
     // The purpose `node` is for fast requests: this one would delay those behind it.
-    const response = await this.#controller.sendAsNode(CreateTopics, request, 'client');
-    for (const { name, errorCode, errorMessage } of response.topics) {
-      if (errorCode === Errors.NONE) continue;
-      const mayExist = topics.some((topic) => topic.name === name && topic.ifNotExists === true);
-      if (errorCode === Errors.TOPIC_ALREADY_EXISTS && mayExist) continue;
-      const reason = errorMessage ?? errorName(errorCode);
-      throw new OperatorError(`The topic ${name} was not created: ${reason}`);
-    }
+    return this.#controller.sendAsNode(api, request, 'client');
   }
 
   /**

@@ -45,7 +45,7 @@ async function faults(broker: Broker): Promise<string> {
 async function laggingGroups(broker: Broker): Promise<string> {
   const rows = (await broker.groups()).flatMap(({ groupId, state, partitions }) =>
     partitions
-      .filter(({ lag, endOffset }) => (lag ?? endOffset) > 0)
+      .filter(({ unread, endOffset }) => (unread ?? endOffset) > 0)
       .map((partition) => ({ group: groupId, state, ...partition })),
   );
   if (rows.length === 0) return '';
@@ -57,6 +57,7 @@ async function laggingGroups(broker: Broker): Promise<string> {
     'committedOffset',
     'endOffset',
     'lag',
+    'unread',
   ]);
 }
 

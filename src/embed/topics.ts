@@ -1,5 +1,7 @@
 /** The topics and settings in the options of `startBroker` and `startCluster`. */
+import * as admin from '../admin/topics';
 import { OperatorError } from '../base/operator-error';
+import { errorMessage } from '../base/system-error';
 import type { KafkaNode } from '../broker/node';
 import { closestSetting } from '../settings/closest-setting';
 import { resolvePlaceholders, type SecretSources } from '../settings/config-providers';
@@ -7,6 +9,7 @@ import { isKnownSetting, type Properties } from '../settings/settings';
 import { checkFields, type OptionNames } from '../testing/helpers/arguments';
 import type { TopicOptions } from '../testing/types';
 
+const CREATE_TIMEOUT_MS = 60_000;
 const OPTION_NAMES: OptionNames<TopicOptions> = {
   topic: true,
   partitions: true,
@@ -21,18 +24,15 @@ export async function createTopics(
 ): Promise<void> {
   if (!Array.isArray(topics)) throw new TypeError("topics must be an array, like ['orders'].");
   if (topics.length === 0) return;
-  await node.createTopics(
-    topics.map((entry) => {
-      const topic: TopicOptions = typeof entry === 'string' ? { topic: entry } : entry;
-      checkFields('topics', 'a topic', topic, OPTION_NAMES);
-      return {
-        name: topic.topic,
-        partitions: topic.partitions,
-        ifNotExists: topic.ifNotExists,
-        settings: new Map(textEntries(topic.settings)),
-      };
-    }),
-  );
+  const newTopics = topics.map((entry) => {
+    const topic: TopicOptions = typeof entry === 'string' ? { topic: entry } : entry;
+    checkFields('topics', 'a topic', topic, OPTION_NAMES);
+    return { ...topic, settings: new Map(textEntries(topic.settings)) };
+  });
+  const client = { toController: node.askController.bind(node), timeoutMs: CREATE_TIMEOUT_MS };
+  await admin.createTopics(client, newTopics).catch((error: unknown) => {
+    throw new OperatorError(errorMessage(error));
+  });
 }
 
 /**

@@ -1,5 +1,7 @@
 /** ACLs in a cluster of several nodes. */
+
 import { ZERO_UUID } from '../../src/base/ids';
+import { createTopics } from '../../src/embed/topics';
 import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCES } from '../../src/metadata/acls/codes';
 import { CreateAcls } from '../../src/protocol/apis/create-acls';
 import { Metadata } from '../../src/protocol/apis/metadata';
@@ -17,7 +19,7 @@ test('an ACL is in force on every broker when CreateAcls returns', async () => {
   });
   for (const id of cluster.ids) {
     const name = `topic-${id}`;
-    await cluster.outcome(cluster.broker(id).createTopics([{ name, settings: new Map() }]));
+    await cluster.outcome(createTopics(cluster.broker(id), [name]));
     // From now on, only alice may use the topic.
     const acl = {
       resourceType: RESOURCES.topic,

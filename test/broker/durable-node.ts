@@ -1,5 +1,7 @@
 /** A single node that flushes every record, on a simulated disk that can fail or lose power. */
+
 import type { KafkaNode } from '../../src/broker/node';
+import { createTopics } from '../../src/embed/topics';
 import { createLogger } from '../../src/platform/logger';
 import type { Clock } from '../../src/platform/platform';
 import { Produce } from '../../src/protocol/apis/produce';
@@ -57,8 +59,7 @@ export class DurableNode {
   }
 
   async createTopic(name = 't', settings: Readonly<Record<string, string>> = {}): Promise<void> {
-    const topic = { name, settings: new Map(Object.entries(settings)) };
-    const created = this.#node.createTopics([topic]);
+    const created = createTopics(this.#node, [{ topic: name, settings }]);
     // A node that stops does not respond. The tests look at `failure`.
     await this.world.outcome(Promise.allSettled([Promise.race([created, this.#node.failed])]));
   }

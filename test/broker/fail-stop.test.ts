@@ -1,4 +1,5 @@
 import { InvariantError } from '../../src/base/invariant';
+import { createTopics } from '../../src/embed/topics';
 import { diskError } from '../../src/platform/disk-error';
 import { memoryDisk } from '../../src/platform/memory-disk';
 import type { Disk } from '../../src/platform/platform';
@@ -74,7 +75,7 @@ test('a bug in the metadata log closes all connections, and `failed` rejects', a
   const { disk, breakNow } = breakableDisk(new InvariantError('one and one is two'));
   const { broker, machine } = await startOn(world, disk);
   breakNow();
-  const creating = broker.createTopics([{ name: 'topic', settings: new Map() }]);
+  const creating = createTopics(broker, [{ topic: 'topic' }]);
   creating.catch(() => undefined);
   const failure: unknown = await world.outcome(broker.failed).catch((error: unknown) => error);
   expect(failure).toBeInstanceOf(InvariantError);
@@ -102,7 +103,7 @@ test('a single node stops within a second after its metadata log has failed on a
   const { disk, breakNow } = breakableDisk(diskError('ENOSPC', 'write', '/data'));
   const { broker, machine } = await startOn(world, disk);
   breakNow();
-  broker.createTopics([{ name: 'topic', settings: new Map() }]).catch(() => undefined);
+  createTopics(broker, [{ topic: 'topic' }]).catch(() => undefined);
   await world.advance(100);
   let isStopped = false;
   const stopping = broker.stop().then(() => {
@@ -120,7 +121,7 @@ test('without its metadata log, a node does not serve partitions in other folder
   const world = new TestWorld();
   const { disk, breakNow } = breakableDisk(diskError('ENOSPC', 'write', '/data'));
   const { broker } = await startOn(world, disk, { 'log.dirs': '/data,/other' });
-  await world.outcome(broker.createTopics([{ name: 'topic', partitions: 2, settings: new Map() }]));
+  await world.outcome(createTopics(broker, [{ topic: 'topic', partitions: 2 }]));
   const folders = ['/data', '/other'].map((folder) =>
     disk.list(folder).some(({ name }) => name.startsWith('topic-')),
   );
@@ -134,7 +135,7 @@ test('without its metadata log, a node does not serve partitions in other folder
   };
   expect(await errors()).toEqual([Errors.NONE, Errors.NONE]);
   breakNow();
-  broker.createTopics([{ name: 'another', settings: new Map() }]).catch(() => undefined);
+  createTopics(broker, [{ topic: 'another' }]).catch(() => undefined);
   await world.advance(100);
   expect(client.isClosed).toBe(true);
   await expect(broker.failed).rejects.toThrow('cannot work without /data');
@@ -177,8 +178,8 @@ const joined: RequestDraft<typeof JoinGroup> = {
 async function startInUse({ disk, breakNow }: BreakableDisk) {
   const world = new TestWorld();
   const { broker, machine } = await startOn(world, disk);
-  const settings = new Map([['flush.messages', '1']]);
-  await world.outcome(broker.createTopics([{ name: 'topic', settings }]));
+  const settings = { 'flush.messages': 1 };
+  await world.outcome(createTopics(broker, [{ topic: 'topic', settings }]));
   const client = new RawClient(world.machine('client').network, 'one', 9092);
   client.send(Produce, 11, produced('first'));
   client.send(FindCoordinator, 4, { keyType: 0, coordinatorKeys: ['group'] });
@@ -211,7 +212,7 @@ const PLACES: readonly [string, Operation, string, (node: InUse) => unknown][] =
     'write',
     '__cluster_metadata',
     ({ broker }) => {
-      broker.createTopics([{ name: 'other', settings: new Map() }]).catch(NOTHING);
+      createTopics(broker, [{ topic: 'other' }]).catch(NOTHING);
     },
   ],
 ];

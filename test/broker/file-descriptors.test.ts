@@ -1,5 +1,7 @@
 /** While a node cannot open files, requests may fail. Afterwards everything works again. */
+
 import type { KafkaNode } from '../../src/broker/node';
+import { createTopics } from '../../src/embed/topics';
 import { FaultyDisk } from '../storage/faulty-disk';
 import { batchOf, range } from '../storage/support';
 import { startSoleNode } from '../support/sole-node';
@@ -12,7 +14,7 @@ const SETTINGS = {
 };
 
 const create = (broker: KafkaNode, name: string): Promise<void> =>
-  broker.createTopics([{ name, partitions: 3, settings: new Map() }]);
+  createTopics(broker, [{ topic: name, partitions: 3 }]);
 
 /** Appends a record to each partition of the topic. */
 function append(broker: KafkaNode, topic: string): string[] {

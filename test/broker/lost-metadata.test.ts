@@ -1,6 +1,7 @@
 /** A node that has lost its metadata log, but still has its partitions. */
 
 import { OperatorError } from '../../src/base/operator-error';
+import { createTopics } from '../../src/embed/topics';
 import { memoryDisk } from '../../src/platform/memory-disk';
 import type { Disk } from '../../src/platform/platform';
 import { startSoleNode } from '../support/sole-node';
@@ -15,8 +16,7 @@ async function stopped(topics: readonly string[]) {
   const world = new TestWorld();
   const disk = memoryDisk();
   const broker = await start(world, disk);
-  const settings = new Map<string, string>();
-  await world.outcome(broker.createTopics(topics.map((name) => ({ name, settings }))));
+  await world.outcome(createTopics(broker, topics));
   await world.outcome(broker.stop());
   return { disk, world: new TestWorld(2) };
 }

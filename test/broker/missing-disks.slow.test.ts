@@ -1,6 +1,8 @@
 /** At the start, a log folder is missing, wrong or unusable. No replica may start empty unnoticed. */
+
 import { OperatorError } from '../../src/base/operator-error';
 import { startNode } from '../../src/broker/start-node';
+import { createTopics } from '../../src/embed/topics';
 import { memoryDisk } from '../../src/platform/memory-disk';
 import type { Disk } from '../../src/platform/platform';
 import { DescribeLogDirs } from '../../src/protocol/apis/describe-log-dirs';
@@ -401,7 +403,7 @@ describe('in a cluster', () => {
       'default.replication.factor': '2',
     };
     const cluster = await BrokerCluster.start({ roles: ['broker,controller', 'broker'], settings });
-    await cluster.outcome(cluster.broker(1).createTopics([{ name: 't', settings: new Map() }]));
+    await cluster.outcome(createTopics(cluster.broker(1), ['t']));
     await cluster.advance(100);
     const replicas = cluster.running.map((node) => node.replicas.get('t', 0));
     replicas.find((replica) => replica?.isLeader)?.appendAsLeader(batch(), true);

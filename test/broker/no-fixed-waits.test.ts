@@ -5,6 +5,7 @@ import {
 } from '../../src/broker/local-cluster';
 import type { KafkaNode } from '../../src/broker/node';
 import { startNode } from '../../src/broker/start-node';
+import { createTopics } from '../../src/embed/topics';
 import { TestWorld } from '../support/world';
 
 /** Messages take 10 µs here, and disks take no time. A longer step has waited for a timer. */
@@ -34,8 +35,7 @@ class Nodes {
   }
 
   async createTopic(partitions: number): Promise<void> {
-    const topic = { name: 't', partitions, settings: new Map() };
-    await this.world.outcome(this.broker(1).createTopics([topic]));
+    await this.world.outcome(createTopics(this.broker(1), [{ topic: 't', partitions }]));
     // Let the followers start first.
     await this.world.advance(5_000);
   }

@@ -1,4 +1,5 @@
 /** The files of a running node are deleted, for example because a test cleans up too early. */
+import { createTopics } from '../../src/embed/topics';
 import { memoryDisk } from '../../src/platform/memory-disk';
 import type { Disk } from '../../src/platform/platform';
 import type { AnyApi, RequestDraft, ResponseOf } from '../../src/protocol/api';
@@ -21,7 +22,7 @@ async function running(settings: Readonly<Record<string, string>> = {}) {
   const world = new TestWorld();
   const disk = memoryDisk();
   const broker = await startSoleNode(world, world.machine('one', disk), settings);
-  await world.outcome(broker.createTopics([{ name: 'old', partitions: 2, settings: new Map() }]));
+  await world.outcome(createTopics(broker, [{ topic: 'old', partitions: 2 }]));
   const client = new RawClient(world.machine('client').network, 'one', 9092);
   const ask = async <A extends AnyApi>(
     api: A,
@@ -62,7 +63,7 @@ describe.each(Object.entries(LOSSES))('a node %s', (_, lose) => {
   test('stops at once while a topic is being created', async () => {
     const { disk, broker, stop } = await running();
     lose(disk);
-    const created = broker.createTopics([{ name: 'new', settings: new Map() }]);
+    const created = createTopics(broker, [{ topic: 'new' }]);
     const rejected = expect(created).rejects.toThrow('was not created');
     await stop();
     await rejected;

@@ -1,6 +1,8 @@
 /** Attempts to get around authentication and ACLs, or to harm other clients without logging in. */
+
 import { devNull } from 'node:os';
 import { singleNodeProperties, withInternalListeners } from '../../src/broker/sole-node';
+import { createTopics } from '../../src/embed/topics';
 import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCES } from '../../src/metadata/acls/codes';
 import { createLogger, silentLogger } from '../../src/platform/logger';
 import { nodePlatform } from '../../src/platform/node';
@@ -186,7 +188,7 @@ describe('a user without the ACL', () => {
     await world.advance(1_000);
     // The controller knows a new topic before the published image has it.
     jest.spyOn(node.services, 'image').mockReturnValue(node.services.image());
-    await world.outcome(node.createTopics([{ name: 't', settings: new Map() }]));
+    await world.outcome(createTopics(node, [{ topic: 't' }]));
     bob.send(DeleteTopics, 5, { topicNames: ['t'], timeoutMs: 1_000 });
     await world.advance(1_000);
     expect(bob.response(DeleteTopics, 5).responses).toMatchObject([

@@ -1,7 +1,9 @@
 /** What a client with ALTER_CONFIGS cannot do, on either listener and by way of the metadata log. */
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are Kafka's placeholders
+
 import { resolve } from 'node:path';
 import type { KafkaNode } from '../../src/broker/node';
+import { createTopics } from '../../src/embed/topics';
 import { memoryDisk } from '../../src/platform/memory-disk';
 import { AlterConfigs } from '../../src/protocol/apis/alter-configs';
 import { DescribeConfigs } from '../../src/protocol/apis/describe-configs';
@@ -262,7 +264,7 @@ test('both listeners refuse the same changes with the same error', async () => {
 test('invalid defaults for topics in the metadata log are ignored', async () => {
   const target = await new Target().start();
   await target.store({ 'compression.type': 'nonsense', 'log.retention.hours': 'abc' });
-  await target.world.outcome(target.node.createTopics([{ name: 't', settings: new Map() }]));
+  await target.world.outcome(createTopics(target.node, [{ topic: 't' }]));
   const configurationKeys = ['compression.type', 'retention.ms'];
   const resources = [{ resourceType: 2, resourceName: 't', configurationKeys }];
   const { results } = await target.ask(BROKER_PORT, DescribeConfigs, 4, { resources });

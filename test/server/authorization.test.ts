@@ -1,7 +1,9 @@
 /** What each API returns to a client without any ACL, and to clients with some. */
+
 import { inspect } from 'node:util';
 import { ZERO_UUID } from '../../src/base/ids';
 import type { KafkaNode } from '../../src/broker/node';
+import { createTopics } from '../../src/embed/topics';
 import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCES } from '../../src/metadata/acls/codes';
 import { memoryDisk } from '../../src/platform/memory-disk';
 import type { AnyApi, ApiListener, RequestDraft } from '../../src/protocol/api';
@@ -66,7 +68,7 @@ class Cluster {
   }
 
   async createTopic(name: string): Promise<void> {
-    await this.world.outcome(this.broker.createTopics([{ name, settings: new Map() }]));
+    await this.world.outcome(createTopics(this.broker, [{ topic: name }]));
   }
 
   get image() {

@@ -53,9 +53,6 @@ export const cell = (value: unknown): string =>
 /** ISO 8601. Null for -1, and for other numbers that are no time. */
 export const timeOf = (ms: number): string | null => (ms < 0 ? null : new Date(ms).toJSON());
 
-export const sortedBy = <T>(items: readonly T[], nameOf: (item: T) => string): T[] =>
-  [...items].sort((one, other) => nameOf(one).localeCompare(nameOf(other), 'en'));
-
 /** Parses an option with an int32, if it is given. Throws ExitError. */
 export const optionalNumber = (name: string, value?: string, least = 0): number | undefined =>
   value === undefined ? undefined : wholeNumber(name, value, 2 ** 31 - 1, least);

@@ -1,7 +1,8 @@
 /** `ottla consume`: prints the messages of a topic, one per line. */
 import { groupBy } from '../../admin/cluster-client';
 import { consume } from '../../admin/consumer';
-import type { BatchRecord } from '../../protocol/records/record';
+import type { Message } from '../../admin/messages';
+import { prepareZstd } from '../../protocol/records/compression/zstd';
 import { NO_BYTES } from '../../protocol/schema';
 import { printError } from '../output';
 import {
@@ -45,6 +46,7 @@ export const CONSUME: AdminCommand<ConsumeArgs> = {
   async run(args, { client, isJson, write }) {
     const { topic } = args;
     let remaining = optionalNumber('--max', args.max, 1) ?? Number.POSITIVE_INFINITY;
+    await prepareZstd();
     const batches = consume(client, {
       topic,
       partition: optionalNumber('--partition', args.partition),
@@ -55,8 +57,8 @@ export const CONSUME: AdminCommand<ConsumeArgs> = {
         printError(`ottla: ${topic}-${partition} has no offset ${offset}: reading from its start.`),
     });
     if (args.table === true) await write(`${row(Object.keys(COLUMNS))}\n`);
-    for await (const { partition, records } of batches) {
-      const lines = records.slice(0, remaining).map((one) => lineOf(one, partition, args, isJson));
+    for await (const messages of batches) {
+      const lines = messages.slice(0, remaining).map((one) => lineOf(one, args, isJson));
       await write(Buffer.concat(lines.flatMap((line) => [line, NEWLINE])));
       remaining -= lines.length;
       if (remaining === 0) return;
@@ -65,8 +67,7 @@ export const CONSUME: AdminCommand<ConsumeArgs> = {
 };
 
 function lineOf(
-  { offset, timestamp, key, value, headers }: BatchRecord,
-  partition: number,
+  { partition, offset, timestamp, key, value, headers }: Message,
   { topic, table, encoding }: ConsumeArgs,
   isJson: boolean,
 ): Uint8Array {

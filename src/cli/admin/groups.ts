@@ -1,25 +1,21 @@
 /** `ottla groups`. */
 import {
   type ClusterClient,
-  checked,
   groupBy,
   NotFoundError,
   partitionName,
-  type TopicPartition,
 } from '../../admin/cluster-client';
 import {
   addressOf,
-  committedOffsets,
+  deleteGroup,
   describeGroup,
   type GroupDescription,
-  lagOf,
+  listGroups,
   type Member,
 } from '../../admin/groups';
-import { byPartition, offsetsAt, partitionsIn, partitionsOf } from '../../admin/partitions';
-import { DeleteGroups } from '../../protocol/apis/delete-groups';
-import { ListGroups } from '../../protocol/apis/list-groups';
-import { OffsetCommit } from '../../protocol/apis/offset-commit';
-import { Errors } from '../../protocol/errors';
+import { lagOf } from '../../admin/lag';
+import { commitOffsets, planOffsets } from '../../admin/offsets';
+import { byPartition, partitionsOf } from '../../admin/partitions';
 import { ExitError, FAILED, USAGE } from '../output';
 import {
   type AdminCommand,
@@ -28,7 +24,6 @@ import {
   optionalNumber,
   POSITIONS,
   positionOf,
-  sortedBy,
   table,
   text,
   texts,
@@ -42,15 +37,7 @@ const list: AdminCommand<object> = {
   usage: 'list',
   describe: 'list the groups',
   async run(_args, { client, print }) {
-    const groups = await client.retry(async () =>
-      (await client.toAll(ListGroups, {})).flatMap((one) => checked(one, 'groups').groups),
-    );
-    const rows = sortedBy(groups, ({ groupId }) => groupId).map((one) => ({
-      group: one.groupId,
-      type: one.groupType.toLowerCase() || 'classic',
-      protocol: one.protocolType,
-      state: one.groupState,
-    }));
+    const rows = await client.retry(() => listGroups(client));
     await print(rows, table(rows, ['group', 'type', 'protocol', 'state']));
   },
 };
@@ -60,9 +47,7 @@ const describe: AdminCommand<{ group: string }> = {
   describe: 'show the members, offsets and lag of a group',
   async run({ group }, { client, print }) {
     const found = await existingGroup(client, group);
-    const partitions = await client.retry(() => lagOf(client, found));
-    const lags = partitions.flatMap(({ lag }) => lag ?? []);
-    const lag = lags.length === 0 ? null : lags.reduce((sum, one) => sum + one);
+    const { lag, partitions } = await client.retry(() => lagOf(client, found));
     const members = found.members.map((one) => ({ ...one, assignment: assignmentOf(one) }));
     const summary = { ...found, members: members.length, lag };
     await print(
@@ -119,7 +104,7 @@ const reset: AdminCommand<ResetArgs> = {
     const offsets = await client.retry(() => planReset(client, args));
     const isActive = !!(await client.retry(() => describeGroup(client, group)))?.members.length;
     if (execute && isActive) throw hasMembers(group);
-    if (execute) await client.retry(() => commit(client, group, offsets));
+    if (execute) await client.retry(() => commitOffsets(client, group, offsets));
     const next = isActive ? 'Stop the consumers and add --execute' : 'Add --execute';
     await print(
       { group, executed: execute, offsets },
@@ -134,12 +119,7 @@ const remove: AdminCommand<{ groups: string[] }> = {
   describe: 'delete groups with their offsets',
   async run({ groups }, { client, print }) {
     for (const group of groups) {
-      await client.retry(async () => {
-        const request = { groupsNames: [group] };
-        const { results } = await client.toCoordinator('group', group, DeleteGroups, request);
-        if (results[0]?.errorCode === Errors.NON_EMPTY_GROUP) throw hasMembers(group);
-        checked(results[0], `group ${group}`);
-      });
+      if (!(await client.retry(() => deleteGroup(client, group)))) throw hasMembers(group);
       await print({ group, deleted: true }, `Deleted group ${group}.`);
     }
   },
@@ -162,7 +142,11 @@ const assignmentOf = ({ assignment }: Member): string =>
     .map(([topic, partitions]) => `${topic}:${partitions.map(({ partition }) => partition)}`)
     .join(' ');
 
-const nameOf = ({ clientId, host, memberId }: Omit<Member, 'assignment' | 'instanceId'>): string =>
+const nameOf = ({
+  clientId,
+  host,
+  memberId,
+}: Pick<Member, 'clientId' | 'host' | 'memberId'>): string =>
   `${clientId} at ${host} (member ${memberId})`;
 
 function lastRebalanceOf({ lastRebalance: last }: GroupDescription): string | undefined {
@@ -192,31 +176,17 @@ function changes(before: GroupDescription, now: GroupDescription): string[] {
   ].map(cell);
 }
 
-async function planReset(client: ClusterClient, { group, to, topic: named = [] }: ResetArgs) {
+async function planReset(client: ClusterClient, { group, to, topic = [] }: ResetArgs) {
   const position = positionOf('--to', to);
-  const offsets = await committedOffsets(client, group);
-  const committedIn = (one: TopicPartition) => offsets.get(partitionName(one))?.offset ?? null;
-  const topics = [...new Set([...offsets.values()].map(({ topic }) => topic))];
-  const partitions =
-    named.length > 0
-      ? await namedPartitions(client, named)
-      : partitionsIn(await client.metadata(topics)).filter((one) => committedIn(one) !== null);
-  if (partitions.length === 0) {
+  const named = topic.length > 0 ? await namedPartitions(client, topic) : undefined;
+  const offsets = await planOffsets(client, group, position, named);
+  if (offsets.length === 0) {
     throw new NotFoundError(`the group ${group} has no offsets: choose topics with --topic`);
   }
-  const relativeTo = (partition: TopicPartition): number => {
-    const committed = committedIn(partition);
-    if (committed !== null) return committed;
-    const name = partitionName(partition);
-    throw new ExitError(USAGE, `ottla: --to ${to} needs a committed offset, but ${name} has none.`);
-  };
-  return (await offsetsAt(client, partitions, position, { relativeTo })).map((one) => ({
-    topic: one.topic,
-    partition: one.partition,
-    committed: committedIn(one),
-    newOffset: one.offset,
-    newLag: one.end - one.offset,
-  }));
+  const uncommitted = offsets.find(({ committed }) => committed === null);
+  if (position.kind !== 'relative' || uncommitted === undefined) return offsets;
+  const name = partitionName(uncommitted);
+  throw new ExitError(USAGE, `ottla: --to ${to} needs a committed offset, but ${name} has none.`);
 }
 
 async function namedPartitions(client: ClusterClient, values: readonly string[]) {
@@ -229,25 +199,4 @@ async function namedPartitions(client: ClusterClient, values: readonly string[])
     named.map(({ topic, only }) => partitionsOf(client, topic, only)),
   );
   return [...new Map(found.flat().map((one) => [partitionName(one), one])).values()];
-}
-
-async function commit(
-  client: ClusterClient,
-  group: string,
-  offsets: readonly (TopicPartition & { readonly newOffset: number })[],
-): Promise<void> {
-  const { topics } = await client.toCoordinator('group', group, OffsetCommit, {
-    groupId: group,
-    topics: groupBy(offsets, ({ topic }) => topic).map(([name, partitions]) => ({
-      name,
-      partitions: partitions.map(({ partition, newOffset }) => ({
-        partitionIndex: partition,
-        committedOffset: BigInt(newOffset),
-        committedMetadata: '',
-      })),
-    })),
-  });
-  for (const { name, partitions } of topics) {
-    for (const result of partitions) checked(result, `partition ${name}-${result.partitionIndex}`);
-  }
 }

@@ -1,6 +1,7 @@
 /** `ottla produce`: writes the arguments, or each line of standard input, as a message. */
 
-import { type NewRecord, Producer } from '../../admin/producer';
+import type { NewMessage } from '../../admin/messages';
+import { Producer } from '../../admin/producer';
 import { errorMessage } from '../../base/system-error';
 import { settingsOf } from '../commands/start-options';
 import { ExitError, USAGE } from '../output';
@@ -78,10 +79,10 @@ async function* linesOf(input: AsyncIterable<Buffer>): AsyncGenerator<Buffer[]> 
   if (parts.length > 0) yield [Buffer.concat(parts)];
 }
 
-function parser(args: ProduceArgs): (line: Buffer) => NewRecord {
+function parser(args: ProduceArgs): (line: Buffer) => NewMessage {
   const { keySeparator, input, encoding = 'utf8' } = args;
   const pairs = (args.header ?? []).flatMap((pair) => [...settingsOf([pair], '--header')]);
-  const headers = pairs.map(([name, value]) => ({ key: name, value }));
+  const headers = pairs.map(([name, value]) => ({ key: name, value: Buffer.from(value) }));
   const key = args.key === undefined ? null : Buffer.from(args.key);
   let lineNumber = 0;
   return (line) => {
@@ -100,7 +101,7 @@ function parser(args: ProduceArgs): (line: Buffer) => NewRecord {
   };
 }
 
-function fromJson(line: Buffer, defaults: NewRecord, encoding: BufferEncoding): NewRecord {
+function fromJson(line: Buffer, defaults: NewMessage, encoding: BufferEncoding): NewMessage {
   const fields: Record<string, unknown> = { ...JSON.parse(line.toString()) };
   const { key, value, headers = {}, timestamp = defaults.timestamp } = fields;
   if (value === undefined) throw new Error('it needs a "value", which can be null');
@@ -119,6 +120,6 @@ function fromJson(line: Buffer, defaults: NewRecord, encoding: BufferEncoding): 
     timestamp: Number(timestamp),
     key: key === undefined ? defaults.key : bytesOf(key),
     value: bytesOf(value),
-    headers: [...own, ...(defaults.headers ?? [])],
+    headers: [...own, ...defaults.headers],
   };
 }

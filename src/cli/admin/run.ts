@@ -2,6 +2,7 @@
 
 import { ClusterClient, NotFoundError } from '../../admin/cluster-client';
 import { securityOf } from '../../admin/security';
+import { networkTransport } from '../../admin/transport';
 import { errorMessage, systemErrorCode } from '../../base/system-error';
 import { ChannelError } from '../../client/channel';
 import { keepProcessAlive } from '../../platform/keep-alive';
@@ -65,11 +66,12 @@ export function clientOf({ bootstrapServer, commandConfig, timeout }: CommonArgs
   const addresses = itemsOf(servers);
   if (addresses.length === 0) throw new ExitError(USAGE, 'ottla: the bootstrap server is empty.');
   const timeoutMs = 1000 * wholeNumber('--timeout', timeout ?? '15', 86_400, 1);
-  return new ClusterClient(platform, {
+  const transport = networkTransport(platform, {
     bootstrapServers: addresses.map(parseAddress),
     timeoutMs,
     ...securityOf(properties, platform, timeoutMs),
   });
+  return new ClusterClient(platform, transport, timeoutMs);
 }
 
 function parseAddress(address: string): { host: string; port: number } {

@@ -1,30 +1,23 @@
 /** `ottla topics`. */
-import { checked, partitionName } from '../../admin/cluster-client';
-import { offsetRanges, partitionsOf } from '../../admin/partitions';
-import { CreatePartitions } from '../../protocol/apis/create-partitions';
-import { CreateTopics } from '../../protocol/apis/create-topics';
-import { DeleteTopics } from '../../protocol/apis/delete-topics';
+import { describeConfigs } from '../../admin/configs';
+import {
+  addPartitions,
+  createTopics,
+  deleteTopic,
+  describeTopic,
+  listTopics,
+} from '../../admin/topics';
 import { ApiError, Errors } from '../../protocol/errors';
 import { settingsOf, topicsOf, wholeNumber } from '../commands/start-options';
 import { ExitError, FAILED } from '../output';
-import { type AdminCommand, flag, optionalNumber, sortedBy, table, text, texts } from './command';
-import { describeConfigs } from './configs';
+import { type AdminCommand, flag, optionalNumber, table, text, texts } from './command';
 
 const list: AdminCommand<{ internal?: boolean }> = {
   usage: 'list',
   describe: 'list the topics',
   options: { internal: flag('also list the topics of Kafka itself') },
   async run({ internal = false }, { client, print }) {
-    const { topics } = await client.retry(() => client.metadata(null));
-    const rows = sortedBy(topics, ({ name }) => name ?? '')
-      .filter(({ isInternal }) => internal || !isInternal)
-      .map(({ name, partitions }) => ({
-        topic: name,
-        partitions: partitions.length,
-        replicationFactor: partitions[0]?.replicaNodes.length ?? 0,
-        underReplicated: partitions.filter((one) => one.isrNodes.length < one.replicaNodes.length)
-          .length,
-      }));
+    const rows = await client.retry(() => listTopics(client, internal));
     await print(rows, table(rows, ['topic', 'partitions', 'replicationFactor', 'underReplicated']));
   },
 };
@@ -33,17 +26,7 @@ const describe: AdminCommand<{ topic: string }> = {
   usage: 'describe <topic>',
   describe: 'show the partitions, offsets and settings of a topic',
   async run({ topic }, { client, print }) {
-    const partitions = await client.retry(async () => {
-      const all = await partitionsOf(client, topic);
-      const ranges = await offsetRanges(
-        client,
-        all.filter(({ leader }) => leader >= 0),
-      );
-      return all.map(({ partition, leader, replicas, isr }) => {
-        const { start = null, end = null } = ranges.get(partitionName({ topic, partition })) ?? {};
-        return { partition, leader: leader < 0 ? null : leader, replicas, isr, start, end };
-      });
-    });
+    const partitions = await client.retry(() => describeTopic(client, topic));
     const configs = await client
       .retry(() => describeConfigs(client, { type: 'topic', name: topic }))
       .catch((error: unknown) => {
@@ -83,21 +66,15 @@ const create: AdminCommand<CreateArgs> = {
   async run(args, { client, print }) {
     const factor = args.replicationFactor;
     const topics = topicsOf(args.topics).map(({ topic, partitions }) => ({
-      name: topic,
-      numPartitions: partitions ?? optionalNumber('--partitions', args.partitions, 1) ?? -1,
+      topic,
+      partitions: partitions ?? optionalNumber('--partitions', args.partitions, 1),
       replicationFactor: factor ? wholeNumber('--replication-factor', factor, 2 ** 15 - 1, 1) : -1,
-      assignments: [],
-      configs: [...settingsOf(args.set ?? [])].map(([name, value]) => ({ name, value })),
+      settings: settingsOf(args.set ?? []),
+      ifNotExists: args.ifNotExists,
     }));
     for (const topic of topics) {
-      const { name } = topic;
-      const created = await client.retry(async () => {
-        const request = { topics: [topic], timeoutMs: client.timeoutMs };
-        const [result] = (await client.toController(CreateTopics, request)).topics;
-        if (args.ifNotExists && result?.errorCode === Errors.TOPIC_ALREADY_EXISTS) return false;
-        checked(result, `topic ${name}`);
-        return true;
-      });
+      const name = topic.topic;
+      const created = (await client.retry(() => createTopics(client, [topic]))).length > 0;
       const sentence = created ? `Created topic ${name}.` : `The topic ${name} already exists.`;
       await print({ topic: name, created }, sentence);
     }
@@ -110,16 +87,7 @@ const alter: AdminCommand<{ topic: string; partitions: string }> = {
   options: { partitions: { ...text('the new number of partitions'), demandOption: true } },
   async run({ topic, partitions }, { client, print }) {
     const count = wholeNumber('--partitions', partitions, 2 ** 31 - 1, 1);
-    await client.retry(async () => {
-      // Fails at once if the topic does not exist.
-      await partitionsOf(client, topic);
-      const { results } = await client.toController(CreatePartitions, {
-        topics: [{ name: topic, count, assignments: null }],
-        timeoutMs: client.timeoutMs,
-        validateOnly: false,
-      });
-      checked(results[0], `topic ${topic}`);
-    });
+    await client.retry(() => addPartitions(client, topic, count));
     await print({ topic, partitions: count }, `The topic ${topic} now has ${count} partitions.`);
   },
 };
@@ -130,13 +98,7 @@ const remove: AdminCommand<{ topics: string[]; ifExists?: boolean }> = {
   options: { 'if-exists': flag('it is no error if a topic does not exist') },
   async run({ topics, ifExists }, { client, print }) {
     for (const topic of topics) {
-      const deleted = await client.retry(async () => {
-        const request = { topicNames: [topic], timeoutMs: client.timeoutMs };
-        const [result] = (await client.toController(DeleteTopics, request)).responses;
-        if (result?.errorCode === Errors.UNKNOWN_TOPIC_OR_PARTITION) return false;
-        checked(result, `topic ${topic}`);
-        return true;
-      });
+      const deleted = await client.retry(() => deleteTopic(client, topic));
       const missing = `topic ${topic} does not exist.`;
       if (!deleted && !ifExists) throw new ExitError(FAILED, `ottla: the ${missing}`);
       await print({ topic, deleted }, deleted ? `Deleted topic ${topic}.` : `The ${missing}`);

@@ -31,6 +31,7 @@ import {
 import { GROUP_APIS, LEADER_APIS, moveLeader, TRANSACTION_APIS } from './move-leader';
 import { MissingTopic, Nodes } from './nodes';
 import { readMessages, writeMessages } from './records';
+import { inTime } from './transport';
 import type {
   Fault,
   Group,
@@ -153,7 +154,7 @@ export class LocalHelpers implements MessageSource {
       stableSinceMs = isStable ? (stableSinceMs ?? nowMs) : undefined;
       if (stableSinceMs === undefined) return false;
       // A consumer that starts at the latest offset would miss what the test produces next.
-      const hasFetched = group.partitions.every(({ lag }) => lag !== null);
+      const hasFetched = group.partitions.every(({ unread }) => unread !== null);
       return hasFetched || isLast || nowMs - stableSinceMs >= FIRST_FETCH_MS;
     });
   }
@@ -163,7 +164,11 @@ export class LocalHelpers implements MessageSource {
     check('waitForLag', 'lag', maxLag, integer(0));
     checkFields('waitForLag', 'options', options, WAIT_OPTIONS);
     const wait = this.#wait(`waitForLag('${groupId}', ${maxLag})`, options);
-    return await this.#waitForGroup(groupId, wait, ({ lag }) => lag !== null && lag <= maxLag);
+    return await this.#waitForGroup(
+      groupId,
+      wait,
+      ({ unread }) => unread !== null && unread <= maxLag,
+    );
   }
 
   async requests(filter: RequestFilter = {}) {
@@ -228,7 +233,9 @@ export class LocalHelpers implements MessageSource {
       const node = this.#nodes.newest;
       const coordinators = group === undefined ? node.transactions.coordinator : node.groups;
       const topic = coordinators.topic.name;
-      await this.#nodes.inTime('the controller', coordinatorTopic(topic, node));
+      await this.#nodes.attempt(() =>
+        inTime(this.clock, 'the controller', coordinatorTopic(topic, node)),
+      );
       const partition = coordinators.partitionFor(key);
       if (partition === undefined) throw new NotYet(`topic ${topic} could not be created`);
       return { topic, partition };

@@ -1,8 +1,6 @@
 /** Moves the leader of a partition as an operator does: reorders the replicas, then elects. */
-import { AlterPartitionReassignments } from '../../protocol/apis/alter-partition-reassignments';
-import { ElectLeaders } from '../../protocol/apis/elect-leaders';
-import { firstErrorCode } from '../traffic/journal';
-import { expectNoError, type Nodes } from './nodes';
+import { electLeader } from '../../admin/partitions';
+import type { Nodes } from './nodes';
 import { NotYet, type Wait, waitFor } from './wait';
 
 /** The requests in which a client notices that a leader or a coordinator has moved. */
@@ -48,16 +46,9 @@ export function moveLeader(
       throw new Error(`${wait.call}: only the nodes ${replicas.join(', ')} have ${name}.`);
     }
     if (!isReady(to)) throw new NotYet(`node ${to} is not a running in-sync replica of ${name}`);
-    if (leader !== to) {
-      const at = replicas.indexOf(to);
-      const rotated = [...replicas.slice(at), ...replicas.slice(0, at)];
-      const topics = [{ name: topic, partitions: [{ partitionIndex: index, replicas: rotated }] }];
-      const reordered = await nodes.askController(AlterPartitionReassignments, { topics });
-      expectNoError('the controller', firstErrorCode(reordered));
-      const topicPartitions = [{ topic, partitions: [index] }];
-      const elected = await nodes.askController(ElectLeaders, { electionType: 0, topicPartitions });
-      expectNoError('the controller', firstErrorCode(elected));
-    }
+    const wanted = to;
+    const state = { topic, partition: index, replicas };
+    if (leader !== to) await nodes.attempt((client) => electLeader(client, state, wanted));
     if (nodes.readable(topic, index).leaderId === to) return to;
     throw new NotYet(`node ${to} does not lead ${name} yet`);
   });

@@ -1,41 +1,15 @@
-/**
- * How helpers reach the running nodes. They call handlers and partitions directly, not through a
- * connection. So passwords, ACLs, quotas, faults and the journal do not apply to them.
- */
-
-import type { Offset } from '../../base/ids';
-import { nextTurn } from '../../base/next-turn';
-import { REGISTRY } from '../../broker/node';
+/** How helpers reach the running nodes. */
+import { ClusterClient, isTemporary, NotFoundError } from '../../admin/cluster-client';
+import { errorMessage } from '../../base/system-error';
+import { ChannelError } from '../../client/channel';
 import type { MetadataImage } from '../../metadata/image/image';
 import type { Topic } from '../../metadata/image/topics';
-import type { Clock, Timer } from '../../platform/platform';
-import type { AnyApi, RequestDraft, ResponseOf } from '../../protocol/api';
-import { withDefaults } from '../../protocol/codec/codec';
-import { Errors, errorName } from '../../protocol/errors';
-import { fetchedRecords } from '../../protocol/records/fetched';
+import type { Clock } from '../../platform/platform';
 import type { Partition } from '../../replication/partition/partition';
-import type { RequestContext } from '../../server/context';
-import { errorResponse, handleRequest } from '../../server/dispatch';
-import type { AnyHandler } from '../../server/handler';
 import type { Services } from '../../server/services';
-import { Session } from '../../server/session';
 import type { TestCluster } from '../cluster';
-import { takeBytes } from '../traffic/faulty-responses';
+import { localTransport } from './transport';
 import { listed, NotYet } from './wait';
-
-/** A node that is killed or paused never responds. Then the next attempt asks another one. */
-const RESPONSE_TIMEOUT_MS = 400;
-const READ_BYTES = 256 * 1024;
-
-/** Without an authorizer, it may do everything. */
-const SESSION = new Session({
-  connectionId: 0,
-  listener: '',
-  listenerType: 'broker',
-  securityProtocol: 'PLAINTEXT',
-  clientHost: '127.0.0.1',
-  clientPort: 0,
-});
 
 export class MissingTopic extends NotYet {}
 
@@ -79,86 +53,45 @@ export class Nodes {
     throw new MissingTopic(`topic ${name} does not exist (topics: ${others})`);
   }
 
-  leader(topic: string, index: number): { node: Services; partition: Partition } {
-    const leaderId = this.topic(topic).partitions.get(index)?.leader;
-    const node = this.running.find(({ nodeId }) => nodeId === leaderId);
-    const partition = node?.replicas.get(topic, index);
-    if (node !== undefined && partition?.isLeader === true) return { node, partition };
-    throw new NotYet(`${topic}-${index} has no running leader`);
-  }
-
   /** The leader, when it knows which records its predecessor has acknowledged (KIP-207). */
   readable(topic: string, index: number): Partition {
-    const { partition } = this.leader(topic, index);
+    const leaderId = this.topic(topic).partitions.get(index)?.leader;
+    const partition = this.running
+      .find(({ nodeId }) => nodeId === leaderId)
+      ?.replicas.get(topic, index);
+    if (partition?.isLeader !== true) throw new NotYet(`${topic}-${index} has no running leader`);
     if (partition.highWatermark >= (partition.leaderState?.epochStartOffset ?? 0)) return partition;
     throw new NotYet(`the new leader of ${topic}-${index} waits for its followers`);
   }
 
-  /** Runs the handler of a request on the node. */
-  async request<A extends AnyApi>(
-    node: Services,
-    api: A,
-    apiVersion: number,
-    draft: RequestDraft<A>,
-    timeoutMs?: number,
-  ): Promise<ResponseOf<A>> {
-    const handler = REGISTRY.find(api.key, 'broker') as AnyHandler;
-    const body = withDefaults(api.request, draft);
-    const context: RequestContext = {
-      apiVersion,
-      correlationId: 0,
-      clientId: 'ottla',
-      receivedAtMs: node.clock.monotonicMs(),
-      session: SESSION,
-      requestBytes: undefined,
-      stopwatch: undefined,
-      allowNextRequest: () => undefined,
-      closeAfterResponse: () => undefined,
-      onClosed: () => () => undefined,
+  /** `readable` for all partitions of a topic. */
+  leaders(topic: string): Partition[] {
+    const { length } = this.topic(topic).partitions;
+    return Array.from({ length }, (_, index) => this.readable(topic, index));
+  }
+
+  /** A client for the functions of `admin`. Its `retry` tries again for `timeoutMs`. */
+  client(timeoutMs: number): ClusterClient {
+    const find = (id: number): Services => {
+      try {
+        const node = id < 0 ? this.newest : this.running.find(({ nodeId }) => nodeId === id);
+        if (node === undefined) throw new NotYet(`node ${id} is not running`);
+        return node;
+      } catch (error) {
+        throw error instanceof NotYet ? new ChannelError('unreachable', error.message) : error;
+      }
     };
-    const response = Promise.resolve(handleRequest(handler, body, context, node)).catch((error) =>
-      errorResponse(handler, body, context, error, node),
-    );
-    const result = await this.inTime(`node ${node.nodeId}`, response, timeoutMs);
-    return withDefaults(api.response, result) as ResponseOf<A>;
+    const transport = localTransport(this.clock, find, timeoutMs);
+    return new ClusterClient(this.cluster.platform, transport, timeoutMs);
   }
 
-  /** For requests that can safely be sent twice. */
-  askController<A extends AnyApi>(api: A, draft: RequestDraft<A>): Promise<ResponseOf<A>> {
-    return this.inTime('the controller', this.newest.controller.sendAsNode(api, draft, 'client'));
+  /** Runs `work` once, and throws NotYet if it can succeed later. */
+  async attempt<T>(work: (client: ClusterClient) => Promise<T>): Promise<T> {
+    try {
+      return await work(this.client(0));
+    } catch (error) {
+      const canPass = isTemporary(error) || error instanceof NotFoundError;
+      throw canPass ? new NotYet(errorMessage(error)) : error;
+    }
   }
-
-  inTime<T>(who: string, response: Promise<T>, timeoutMs = RESPONSE_TIMEOUT_MS): Promise<T> {
-    let timer: Timer;
-    return new Promise<T>((resolve, reject) => {
-      timer = this.clock.setTimer(timeoutMs, () => reject(new NotYet(`${who} does not respond`)));
-      response.then(resolve, reject);
-    }).finally(() => timer.cancel());
-  }
-
-  /** Lets the nodes and clients work between the parts of a long task. */
-  nextTurn(): Promise<void> {
-    return nextTurn(this.clock);
-  }
-}
-
-/** The next records from `offset` on, as a consumer gets them. */
-export function readRecordsAt(partition: Partition, offset: Offset, isCommittedOnly: boolean) {
-  const from = Math.max(offset, partition.startOffset);
-  const { errorCode, slice, abortedTransactions } = partition.read({
-    fetchOffset: BigInt(from),
-    leaderEpoch: -1,
-    lastFetchedEpoch: -1,
-    isLeaderRequired: true,
-    maxBytes: READ_BYTES,
-    isAtLeastOneBatch: true,
-    upTo: isCommittedOnly ? 'last-stable' : 'high-watermark',
-  });
-  expectNoError(`${partition.topic}-${partition.index}`, errorCode);
-  if (slice === undefined) return { records: [], nextOffset: Infinity };
-  return fetchedRecords(takeBytes(slice), from, abortedTransactions);
-}
-
-export function expectNoError(who: string, errorCode: number): void {
-  if (errorCode !== Errors.NONE) throw new NotYet(`${who} reports ${errorName(errorCode)}`);
 }

@@ -47,7 +47,7 @@ export interface TestHelpers {
     group: string,
     options?: WaitOptions & { readonly members?: number },
   ): Promise<Group>;
-  /** Waits until the lag of the group is known and at most `lag`, by default 0. */
+  /** Waits until `unread` of the group is known and at most `lag`, by default 0. */
   waitForLag(group: string, lag?: number, options?: WaitOptions): Promise<Group>;
   /** The latest requests of clients, oldest first. `ottla.request.journal.size` limits them. */
   requests(filter?: RequestFilter): Promise<JournalEntry[]>;
@@ -143,8 +143,10 @@ export interface Group {
   /** Kafka's name, for example `Stable`, `PreparingRebalance` or `Empty`. */
   readonly state: string;
   readonly members: GroupMember[];
-  /** The sum for all `partitions`. Null if there are none, or the lag of one is unknown. */
+  /** Kafka's figure, as `ottla groups describe` shows it: the sum of the known lags, or null. */
   readonly lag: number | null;
+  /** What `waitForLag` waits for: the sum for all `partitions`. Null if it is not known. */
+  readonly unread: number | null;
   /** All partitions of the assigned topics; without any, of the topics that it has read. */
   readonly partitions: PartitionLag[];
 }
@@ -162,11 +164,13 @@ export interface PartitionLag {
   readonly committedOffset: number | null;
   /** The high watermark. */
   readonly endOffset: number;
+  /** `endOffset` minus `committedOffset`, with markers and aborted messages. Null without a commit. */
+  readonly lag: number | null;
   /**
    * The committed messages from `committedOffset` on, or else from the first offset that the group
    * fetched. Null if it has neither committed nor fetched.
    */
-  readonly lag: number | null;
+  readonly unread: number | null;
 }
 
 /** A request matches if it has everything that is given here. */

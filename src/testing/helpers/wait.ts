@@ -27,9 +27,10 @@ export interface Wait extends WaitOptions {
  * because that keeps working when leaders move and nodes restart.
  */
 export async function waitFor<T>(
-  { clock, call, explain, timeout = DEFAULT_TIMEOUT_MS }: Wait,
+  wait: Wait,
   attempt: (isLast: boolean) => T | Promise<T>,
 ): Promise<T> {
+  const { clock, explain, timeout = DEFAULT_TIMEOUT_MS } = wait;
   const startMs = clock.monotonicMs();
   const startWallMs = clock.wallMs();
   for (;;) {
@@ -40,15 +41,15 @@ export async function waitFor<T>(
       return await attempt(isLast);
     } catch (error) {
       if (!(error instanceof NotYet)) throw error;
-      if (isLast) {
-        const facts = [error.message, ...((await explain?.()) ?? [])];
-        throw new TimeoutError(`${call} timed out after ${timeout} ms: ${facts.join('; ')}`);
-      }
+      if (isLast) throw timedOut(wait, [error.message, ...((await explain?.()) ?? [])]);
     }
     // After an expensive attempt, the clients in this process get as much time.
     await clock.sleep(Math.min(clock.monotonicMs() - attemptMs + 1, 100));
   }
 }
+
+export const timedOut = ({ call, timeout = DEFAULT_TIMEOUT_MS }: Wait, facts: readonly string[]) =>
+  new TimeoutError(`${call} timed out after ${timeout} ms: ${facts.join('; ')}`);
 
 export const counted = (count: number, noun: string): string =>
   `${count} ${noun}${count === 1 ? '' : 's'}`;
@@ -58,14 +59,14 @@ export function listed(items: readonly string[], separator = ', '): string {
   return `${items.slice(0, MAX_LISTED).join(separator)}${more}`;
 }
 
-/** For example `group billing has 1 member, state Stable, lag 2 (orders-0: 2)`. */
-export function groupSummary({ groupId, members, state, lag, partitions }: Group): string {
+/** For example `group billing has 1 member, state Stable, unread 2 (orders-0: 2)`. */
+export function groupSummary({ groupId, members, state, unread, partitions }: Group): string {
   const behind = listed(
     partitions
-      .filter((one) => one.lag !== 0)
-      .map((one) => `${one.topic}-${one.partition}: ${one.lag ?? 'not fetched yet'}`),
+      .filter((one) => one.unread !== 0)
+      .map((one) => `${one.topic}-${one.partition}: ${one.unread ?? 'not fetched yet'}`),
   );
   const size = counted(members.length, 'member');
-  const lags = `lag ${lag ?? 'unknown'}${behind && ` (${behind})`}`;
-  return `group ${groupId} has ${size}, state ${state}, ${lags}`;
+  const rest = `unread ${unread ?? 'unknown'}${behind && ` (${behind})`}`;
+  return `group ${groupId} has ${size}, state ${state}, ${rest}`;
 }

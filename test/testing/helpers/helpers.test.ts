@@ -193,7 +193,7 @@ describe('lag', () => {
       ),
     );
     const lags = () =>
-      Promise.all(groups.map(async (id) => (await broker.waitForLag(id, 99, PATIENT)).lag));
+      Promise.all(groups.map(async (id) => (await broker.waitForLag(id, 99, PATIENT)).unread));
     expect(await lags()).toEqual([3, 0]);
     await broker.produce(topic, withValues('d'));
     expect(await lags()).toEqual([4, 1]);
@@ -209,7 +209,7 @@ describe('lag', () => {
     const { consumer } = await consume(broker, topic, topic, { autoCommit: false });
     for (const offset of [1, 2]) {
       await consumer.commitOffsets([{ topic, partition: 0, offset: String(offset) }]);
-      expect((await broker.waitForLag(topic, 9, PATIENT)).lag).toBe(2 - offset);
+      expect((await broker.waitForLag(topic, 9, PATIENT)).unread).toBe(2 - offset);
     }
   });
 });

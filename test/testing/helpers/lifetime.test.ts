@@ -71,13 +71,13 @@ test('a KIP-848 group has a lag from its first fetch on, also after a restart', 
     subscribedTopicNames: ['orders'],
     topicPartitions: [],
   });
-  expect(await broker.groups(PATIENT)).toMatchObject([{ type: 'consumer', lag: null }]);
+  expect(await broker.groups(PATIENT)).toMatchObject([{ type: 'consumer', unread: null }]);
   await channel.request(Fetch, 12, fetchOf('orders'));
   await remote.kill(1);
   await expect(broker.messages('orders', { timeout: 0 })).rejects.toThrow('no broker is running');
   const waiting = broker.waitForGroup('billing', PATIENT);
   await remote.restart(1);
-  expect(await waiting).toMatchObject({ lag: 2, members: [{ assignment: { orders: [0] } }] });
+  expect(await waiting).toMatchObject({ unread: 2, members: [{ assignment: { orders: [0] } }] });
   await broker.stop();
   expect(printed).not.toHaveBeenCalled();
 });

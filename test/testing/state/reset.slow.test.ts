@@ -262,9 +262,9 @@ describe('after a reset', () => {
     expect(await commit(memberEpoch)).toEqual(['NONE', null]);
     // It has discarded the first error.
     expect(await fetch(2n)).toBe('OFFSET_OUT_OF_RANGE');
-    expect(await broker.groups()).toMatchObject([{ lag: null }]);
+    expect(await broker.groups()).toMatchObject([{ unread: null }]);
     await fetch(0n);
-    expect(await broker.groups()).toMatchObject([{ lag: 3 }]);
+    expect(await broker.groups()).toMatchObject([{ unread: 3 }]);
     expect(await commit(memberEpoch)).toEqual(['NONE', 2]);
     await broker.advanceTime('8d', { sessions: true });
     expect(await broker.groups()).toEqual([]);

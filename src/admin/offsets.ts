@@ -1,0 +1,73 @@
+/** Reads and changes the committed offsets of a group. */
+import type { Offset, TopicPartition } from '../base/ids';
+import { OffsetCommit } from '../protocol/apis/offset-commit';
+import { OffsetFetch } from '../protocol/apis/offset-fetch';
+import { type ClusterClient, checked, groupBy, partitionName } from './cluster-client';
+import { offsetsAt, type PartitionState, type Position, partitionsOfAll } from './partitions';
+
+/** By `partitionName`. */
+export async function committedOffsets(
+  client: ClusterClient,
+  group: string,
+): Promise<Map<string, TopicPartition & { readonly offset: Offset }>> {
+  const request = { groupId: group, topics: null };
+  const response = await client.toCoordinator('group', group, OffsetFetch, request);
+  const offsets = checked(response, `group ${group}`).topics.flatMap(({ name, partitions }) =>
+    partitions.map((result) => ({
+      topic: name,
+      partition: result.partitionIndex,
+      offset: Number(checked(result, `topic ${name}`).committedOffset),
+    })),
+  );
+  const committed = offsets.filter(({ offset }) => offset >= 0);
+  return new Map(committed.map((one) => [partitionName(one), one]));
+}
+
+/**
+ * The offsets that would move a group to `position`, by default in all partitions in which it has
+ * committed. A relative position counts from the committed offset, or else from the start.
+ */
+export async function planOffsets(
+  client: ClusterClient,
+  group: string,
+  position: Position,
+  chosen?: readonly PartitionState[],
+) {
+  const offsets = await committedOffsets(client, group);
+  const committedIn = (one: TopicPartition) => offsets.get(partitionName(one))?.offset ?? null;
+  const topics = [...offsets.values()].map(({ topic }) => topic);
+  const partitions =
+    chosen ?? (await partitionsOfAll(client, topics)).filter((one) => committedIn(one) !== null);
+  const planned = await offsetsAt(client, partitions, position, {
+    relativeTo: (range) => committedIn(range) ?? range.start,
+  });
+  return planned.map((one) => ({
+    topic: one.topic,
+    partition: one.partition,
+    committed: committedIn(one),
+    newOffset: one.offset,
+    newLag: one.end - one.offset,
+  }));
+}
+
+/** The group must have no members. */
+export async function commitOffsets(
+  client: ClusterClient,
+  group: string,
+  offsets: readonly (TopicPartition & { readonly newOffset: number })[],
+): Promise<void> {
+  const { topics } = await client.toCoordinator('group', group, OffsetCommit, {
+    groupId: group,
+    topics: groupBy(offsets, ({ topic }) => topic).map(([name, partitions]) => ({
+      name,
+      partitions: partitions.map(({ partition, newOffset }) => ({
+        partitionIndex: partition,
+        committedOffset: BigInt(newOffset),
+        committedMetadata: '',
+      })),
+    })),
+  });
+  for (const { name, partitions } of topics) {
+    for (const result of partitions) checked(result, `partition ${name}-${result.partitionIndex}`);
+  }
+}

@@ -1,0 +1,49 @@
+/** Lists, describes and aborts transactions (KIP-664). */
+import { DescribeTransactions } from '../protocol/apis/describe-transactions';
+import { InitProducerId } from '../protocol/apis/init-producer-id';
+import { ListTransactions } from '../protocol/apis/list-transactions';
+import { type ClusterClient, checked, sortedBy } from './cluster-client';
+
+export type Transaction = Awaited<ReturnType<typeof describeTransaction>>;
+
+export const OPEN_STATES = ['Ongoing', 'PrepareCommit', 'PrepareAbort', 'PrepareEpochFence'];
+
+/** The transactional ids in one of these states, or all of them. They are sorted. */
+export async function listTransactions(client: ClusterClient, states: readonly string[] = []) {
+  const request = { stateFilters: states, producerIdFilters: [] };
+  const responses = await client.toAll(ListTransactions, request);
+  const all = responses.flatMap((one) => checked(one, 'transactions').transactionStates);
+  return sortedBy(all, (one) => one.transactionalId).map((one) => ({
+    transactionalId: one.transactionalId,
+    state: one.transactionState,
+    producerId: one.producerId,
+  }));
+}
+
+/** `startMs` is in milliseconds since 1970, or -1 if no transaction has started. */
+export async function describeTransaction(client: ClusterClient, id: string) {
+  const request = { transactionalIds: [id] };
+  const response = await client.toCoordinator('transaction', id, DescribeTransactions, request);
+  const found = checked(response.transactionStates[0], `transaction ${id}`);
+  return {
+    transactionalId: id,
+    state: found.transactionState,
+    producerId: found.producerId,
+    epoch: found.producerEpoch,
+    startMs: found.transactionStartTimeMs,
+    timeoutMs: found.transactionTimeoutMs,
+    partitions: found.topics.flatMap(({ topic, partitions }) =>
+      partitions.map((partition) => ({ topic, partition })),
+    ),
+  };
+}
+
+/** Does what a new producer with the same id does, so it also fences the current producer. */
+export async function abortTransaction(
+  client: ClusterClient,
+  { transactionalId: id, timeoutMs }: Transaction,
+): Promise<void> {
+  const request = { transactionalId: id, transactionTimeoutMs: timeoutMs };
+  const response = await client.toCoordinator('transaction', id, InitProducerId, request);
+  checked(response, `transaction ${id}`);
+}
