@@ -1,9 +1,10 @@
 /** What the helpers need from the nodes that they work on. `embed` implements it. */
 import type { TestableNode } from '../broker/testable-node';
+import type { MetadataImage } from '../metadata/image/image';
+import type { Topic } from '../metadata/image/topics';
 import type { Platform } from '../platform/platform';
 import type { BrokerTime } from './state/broker-time';
 import type { LiveClients } from './state/live-clients';
-import type { SavedMetadata } from './state/parts/metadata';
 import type { Traffic } from './traffic/traffic';
 
 /** A single broker is a cluster of one. */
@@ -36,4 +37,10 @@ export interface TestNode {
   restart(): Promise<void>;
   pause(): void;
   resume(): void;
+}
+
+export interface SavedMetadata {
+  readonly image: MetadataImage;
+  /** The topics to restore. All others are deleted, except for the internal ones. */
+  readonly topics: readonly Topic[];
 }

@@ -1,7 +1,8 @@
 /**
- * How far `advanceTime` has moved the wall time of the brokers. Clients still stamp their records
- * with the real time. So that these count as new, it remembers how far ahead the brokers were when
- * each offset was written. The records themselves stay as they are.
+ * How far `advanceTime` has moved the wall time of the brokers.
+ *
+ * Clients still write the real time into their records, so a new record would look old. To find its
+ * true age, a broker adds how far its clock was ahead when the record was written.
  */
 import type { Offset } from '../../base/ids';
 import { wallMs } from '../../base/times';
@@ -45,7 +46,7 @@ export class BrokerTime implements TimeShift {
   brokerTimeOf(partition: TopicIdPartition, offset: Offset, timestamp: number): number {
     const period = this.periodsOf(partition).find(({ endOffset }) => offset < endOffset);
     const shifted = timestamp + (period ?? this).aheadMs;
-    // A timestamp that would be in the future is in the time of the brokers already.
+    // If the result is in the future, the record already had the time of the brokers.
     return shifted > (period?.endedAtMs ?? this.clock.wallMs()) ? timestamp : shifted;
   }
 

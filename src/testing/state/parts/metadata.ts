@@ -18,15 +18,9 @@ import {
   tokenRecord,
 } from '../../../metadata/records/conversion';
 import { type MetadataRecord, metadataRecord } from '../../../metadata/records/metadata-record';
-import type { TestCluster } from '../../cluster';
+import type { SavedMetadata, TestCluster } from '../../cluster';
 import type { StatePart } from '../part';
 import type { RunningNodes } from '../running-nodes';
-
-export interface SavedMetadata {
-  readonly image: MetadataImage;
-  /** The topics to restore. All others are deleted, except for the internal ones. */
-  readonly topics: readonly Topic[];
-}
 
 export const metadataPart = (
   nodes: RunningNodes,
