@@ -69,8 +69,10 @@ export async function withHelpers<Broker extends { readonly bootstrapServers: st
 
   let state: StateHelpers | undefined;
   const loadState = (): StateHelpers => {
-    const loaded: typeof import('./state/cluster-state') = require('./state/cluster-state');
-    state ??= new loaded.ClusterState(cluster);
+    const {
+      ClusterState,
+    }: typeof import('./state/cluster-state') = require('./state/cluster-state');
+    state ??= new ClusterState(cluster);
     return state;
   };
 
