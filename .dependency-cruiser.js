@@ -91,7 +91,8 @@ module.exports = {
       name: 'no-development-package-in-the-product',
       severity: 'error',
       from: { path: '^src/', pathNot: '^src/runners/vitest/' },
-      to: { dependencyTypes: ['npm-dev'] },
+      // The build puts jose into the bundle, so users need not install it.
+      to: { dependencyTypes: ['npm-dev'], pathNot: 'node_modules/jose/' },
     },
   ],
   options: {

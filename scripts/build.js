@@ -85,7 +85,12 @@ async function main() {
       outExtension: { '.js': '.mjs' },
     }),
   ]);
-  for (const file of [...files.flat(), stamp]) write(file);
+  // The bundle contains jose, so the package must contain its license.
+  const license = {
+    path: join(folder, 'jose-license.txt'),
+    text: readFileSync(join(root, 'node_modules/jose/LICENSE.md'), 'utf8'),
+  };
+  for (const file of [...files.flat(), license, stamp]) write(file);
 }
 
 void main();
