@@ -5,7 +5,6 @@ import {
   type LogDestination,
   type LogFields,
   nodeLogger,
-  silentLogger,
 } from '../../src/platform/logger';
 import { ManualClock } from '../support/manual-context';
 
@@ -201,13 +200,19 @@ test('the tables of repeated lines keep only the start of long names', () => {
   expect(lines).toBe(2);
 });
 
-test('a silent logger writes nothing and does not load the libraries', () => {
+test.each([
+  ['silent', 0],
+  ['error', 1],
+] as const)('a logger with the level %s loads pino and writes %i times', (level, times) => {
+  // The logger ignores errors, so the mock counts instead of throwing.
+  const load = jest.fn(() => jest.requireActual('pino'));
+  const write = jest.fn();
   jest.isolateModules(() => {
-    jest.doMock('pino', () => {
-      throw new Error('pino was loaded');
-    });
+    jest.doMock('pino', load);
     const { nodeLogger: fresh } = require('../../src/platform/logger');
-    fresh({ level: 'silent' }).error('x');
+    fresh({ level, isPretty: false, destination: { write } }).with({ a: 1 }).error('x');
   });
-  silentLogger.with({ a: 1 }).error('x');
+  jest.dontMock('pino');
+  expect(load).toHaveBeenCalledTimes(times);
+  expect(write).toHaveBeenCalledTimes(times);
 });
