@@ -5,7 +5,8 @@ export function closest(name: string, candidates: readonly string[]): string {
   const typed = name.toLowerCase();
   const distances = candidates.map((candidate) => {
     const one = candidate.toLowerCase();
-    // A missing end counts as less than two mistakes, and a short one as less than a long one.
+    // People often type only the start of a name. That counts as fewer than two typing errors.
+    // The more of the name they have typed, the closer it is.
     return one.startsWith(typed) ? 2 - (2 * typed.length) / one.length : editDistance(typed, one);
   });
   return candidates[distances.indexOf(Math.min(...distances))] ?? '';

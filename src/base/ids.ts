@@ -25,6 +25,8 @@ export const ZERO_UUID: Uuid = 'AAAAAAAAAAAAAAAAAAAAAA';
 export const MAX_TOPIC_LENGTH = 249;
 /** The topic of the metadata log. */
 export const METADATA_TOPIC = '__cluster_metadata';
+/** Its only partition, which is also the name of its folder. */
+export const METADATA_PARTITION = `${METADATA_TOPIC}-0`;
 export const METADATA_TOPIC_ID: Uuid = 'AAAAAAAAAAAAAAAAAAAAAQ';
 
 /** The logs of the group coordinator and the transaction coordinator. */

@@ -2,7 +2,7 @@
  * This node's part in the metadata quorum. It publishes metadata images from the committed records
  * of `__cluster_metadata`, and runs the controller while this node is the quorum's leader.
  */
-import { METADATA_TOPIC, type NodeId, type Offset } from '../base/ids';
+import { METADATA_PARTITION, type NodeId, type Offset } from '../base/ids';
 import { invariant } from '../base/invariant';
 import { errorMessage } from '../base/system-error';
 import { type ControllerLog, QuorumController } from '../controller/controller';
@@ -318,7 +318,7 @@ export class MetadataQuorum implements RaftListener<MetadataRecord>, QuorumAcces
 /** Writes to a deleted folder succeed and are lost, so check that it exists before each write. */
 function assertExists(folder: LogFolder, disk: Platform['disk']): void {
   folder.assertAvailable(disk);
-  const path = `${folder.path}/${METADATA_TOPIC}-0`;
+  const path = `${folder.path}/${METADATA_PARTITION}`;
   if (!disk.exists(path)) throw folder.fail(`looking for ${path}`, new Error('it was deleted'));
 }
 

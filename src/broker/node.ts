@@ -347,9 +347,8 @@ export class KafkaNode implements TestableNode {
     await new Promise<void>((resolve, reject) => {
       const timeoutMs = settings.get('initial.broker.registration.timeout.ms');
       const timer = platform.clock.setTimer(timeoutMs, () => reject(noControllerError()));
-      const unsubscribe = this.#metadata.subscribe(() => {
+      this.#metadata.whenApplied(0, () => {
         timer.cancel();
-        unsubscribe();
         resolve();
       });
     });

@@ -53,7 +53,7 @@ export interface ChannelOptions {
 const DEFAULT_MAX_RESPONSE_BYTES = 256 * 1024 * 1024;
 /** When to authenticate again, as a part of the time that the other node allows. */
 const REAUTHENTICATE_AFTER = 0.85;
-const SOFTWARE = { clientSoftwareName: 'ottla', clientSoftwareVersion: '0' };
+export const SOFTWARE = { clientSoftwareName: 'ottla', clientSoftwareVersion: '0' };
 
 /**
  * - `unreachable`: the connection could not be opened

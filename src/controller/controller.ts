@@ -6,7 +6,7 @@
 import {
   type BrokerEpoch,
   type LeaderEpoch,
-  METADATA_TOPIC,
+  METADATA_PARTITION,
   type NodeId,
   type Offset,
 } from '../base/ids';
@@ -90,7 +90,7 @@ export class QuorumController {
     const isNew = committed.image.metadataVersion === 0;
     const machine = new ControllerStateMachine(committed, settings, isNew ? bootstrap() : []);
     const runner: Runner = new MachineRunner(machine, {
-      leadership: { name: `${METADATA_TOPIC}-0`, leaderEpoch: epoch },
+      leadership: { name: METADATA_PARTITION, leaderEpoch: epoch },
       log: this.logOf(epoch),
       now: () => this.now(),
       timers,

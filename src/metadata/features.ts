@@ -79,6 +79,13 @@ export const SUPPORTED_FEATURES: ReadonlyMap<string, FeatureRange> = new Map([
   [ELIGIBLE_LEADER_REPLICAS_VERSION, { min: 0, max: 1 }],
 ]);
 
+/** `SUPPORTED_FEATURES` as brokers and controllers send them when they register. */
+export const FEATURES_TO_REGISTER = [...SUPPORTED_FEATURES].map(([name, { min, max }]) => ({
+  name,
+  minSupportedVersion: min,
+  maxSupportedVersion: max,
+}));
+
 /**
  * The finalized features that ottla does not have at all. Folders of Apache Kafka contain some. A
  * node that is alone in its cluster keeps their records and does not serve their APIs.

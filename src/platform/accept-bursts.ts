@@ -20,10 +20,10 @@ export class AcceptBursts {
   /** True from an accepted connection until the first turn without one, or until a limit. */
   isRunning = false;
   /**
-   * The same, but false in the first turn. In a flood, one burst follows the other. Work that looks
-   * at `isRunning` once per turn would never see the moment between them.
+   * Connections postpone their queued requests while this is true. They cannot use `isRunning`:
+   * in a flood one burst follows the other, so they would never get a turn.
    */
-  isUnderWay = false;
+  isPastFirstTurn = false;
   #accepted = 0;
   #waiting: (() => void)[] = [];
 
@@ -46,7 +46,7 @@ export class AcceptBursts {
 
   #checkAfterTurn(acceptedBefore: number, startCpuMs: number): void {
     setImmediate(() => {
-      this.isUnderWay = true;
+      this.isPastFirstTurn = true;
       const accepted = this.#accepted;
       const isWithinLimits =
         accepted < MAX_BURST_CONNECTIONS && cpuMs() - startCpuMs < MAX_BURST_CPU_MS;
@@ -60,7 +60,7 @@ export class AcceptBursts {
     this.#waiting = [];
     this.#accepted = 0;
     this.isRunning = false;
-    this.isUnderWay = false;
+    this.isPastFirstTurn = false;
     for (const callback of waiting) callback();
   }
 }

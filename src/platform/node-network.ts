@@ -65,7 +65,7 @@ class NodeNetwork implements Network {
   }
 
   get isAccepting(): boolean {
-    return this.#bursts.isUnderWay;
+    return this.#bursts.isPastFirstTurn;
   }
 
   listen(options: ListenOptions, accept: Accept): Promise<ListeningSocket> {

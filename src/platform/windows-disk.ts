@@ -3,7 +3,7 @@
  * folder that contains an open file, and to replace an open file. It may keep the name of a removed
  * file until that is closed. Virus scanners and indexers also hold new files for a moment.
  */
-import { addTo } from '../base/add-to';
+import { groupBy } from '../base/group-by';
 import { invariant } from '../base/invariant';
 import { systemErrorCode } from '../base/system-error';
 import type { Disk, DiskFile } from './platform';
@@ -108,11 +108,7 @@ class Places {
 
   /** The open files at or below `path`, by their places. A file can be open several times. */
   within(path: string): ReadonlyMap<string, readonly MovableFile[]> {
-    const found = new Map<string, MovableFile[]>();
-    for (const file of this.#below.get(path) ?? []) {
-      addTo(found, this.#places.get(file) as string, file);
-    }
-    return found;
+    return groupBy(this.#below.get(path) ?? [], (file) => this.#places.get(file) as string);
   }
 
   set(file: MovableFile, place: string): void {

@@ -3,6 +3,7 @@
  * KIP-497), and repeats them until the controller responds or the metadata image has overtaken
  * them. A response never changes an ISR; only the metadata image does.
  */
+import { groupBy } from '../base/group-by';
 import type { BrokerEpoch, LeaderEpoch, NodeId, Uuid } from '../base/ids';
 import { errorMessage } from '../base/system-error';
 import { crashOnBug } from '../platform/crash';
@@ -136,13 +137,7 @@ const FINAL: ReadonlySet<number> = new Set([
 function byTopic(
   items: readonly AlterPartitionItem[],
 ): RequestDraft<typeof AlterPartition>['topics'] {
-  const topics = new Map<Uuid, AlterPartitionItem[]>();
-  for (const item of items) {
-    const known = topics.get(item.topicId);
-    if (known === undefined) topics.set(item.topicId, [item]);
-    else known.push(item);
-  }
-  return [...topics].map(([topicId, ofTopic]) => ({
+  return [...groupBy(items, ({ topicId }) => topicId)].map(([topicId, ofTopic]) => ({
     topicId,
     partitions: ofTopic.map(({ partition, leaderEpoch, partitionEpoch, isr }) => ({
       partitionIndex: partition,

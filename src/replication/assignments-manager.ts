@@ -2,6 +2,7 @@
  * Reports to the controller which log folder each replica of this broker is in (KIP-858). This is
  * needed on brokers with several log folders, until the metadata image contains the right folder.
  */
+import { groupBy } from '../base/group-by';
 import type { BrokerEpoch, NodeId, Uuid } from '../base/ids';
 import { errorMessage } from '../base/system-error';
 import { crashOnBug } from '../platform/crash';
@@ -125,16 +126,11 @@ const keyOf = (topicId: Uuid, partition: number): string => `${topicId}:${partit
 function byDirectory(
   assignments: readonly Assignment[],
 ): RequestDraft<typeof AssignReplicasToDirs>['directories'] {
-  const directories = new Map<Uuid, Map<Uuid, { partitionIndex: number }[]>>();
-  for (const { topicId, partition, directoryId } of assignments) {
-    const topics = directories.get(directoryId) ?? new Map<Uuid, { partitionIndex: number }[]>();
-    directories.set(directoryId, topics);
-    const partitions = topics.get(topicId) ?? [];
-    topics.set(topicId, partitions);
-    partitions.push({ partitionIndex: partition });
-  }
-  return [...directories].map(([id, topics]) => ({
+  return [...groupBy(assignments, ({ directoryId }) => directoryId)].map(([id, inDirectory]) => ({
     id,
-    topics: [...topics].map(([topicId, partitions]) => ({ topicId, partitions })),
+    topics: [...groupBy(inDirectory, ({ topicId }) => topicId)].map(([topicId, ofTopic]) => ({
+      topicId,
+      partitions: ofTopic.map(({ partition }) => ({ partitionIndex: partition })),
+    })),
   }));
 }

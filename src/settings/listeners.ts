@@ -4,6 +4,7 @@
 import { OperatorError } from '../base/operator-error';
 import type { Settings } from './settings';
 
+/** Requests and metadata records contain the index in this list as `securityProtocol`. */
 export const SECURITY_PROTOCOLS = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'] as const;
 export type SecurityProtocol = (typeof SECURITY_PROTOCOLS)[number];
 

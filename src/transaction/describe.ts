@@ -1,4 +1,5 @@
 /** DescribeTransactions and ListTransactions (KIP-664, KIP-994). */
+import { addTo } from '../base/group-by';
 import type { WallMs } from '../base/times';
 import type { ResponseDraft } from '../protocol/api';
 import type { DescribeTransactions } from '../protocol/apis/describe-transactions';
@@ -82,9 +83,7 @@ function topicsOf(
   }
   const byTopic = new Map<string, number[]>();
   for (const { topic, partition } of [...pending.sent.values(), ...pending.failed.values()]) {
-    const known = byTopic.get(topic);
-    if (known === undefined) byTopic.set(topic, [partition]);
-    else known.push(partition);
+    addTo(byTopic, topic, partition);
   }
   return [...byTopic].map(([topic, partitions]) => ({ topic, partitions }));
 }

@@ -38,7 +38,7 @@ test('work that checks in each turn gets a turn after each burst of a flood', as
   const bursts = new AcceptBursts();
   let freeTurns = 0;
   const check = (): void => {
-    if (!bursts.isUnderWay) freeTurns += 1;
+    if (!bursts.isPastFirstTurn) freeTurns += 1;
     next = setImmediate(check);
   };
   let next = setImmediate(check);

@@ -61,9 +61,13 @@ describe('all messages are those of Apache Kafka, with their defaults', () => {
   }
   // Version 0 of ListConfigResources had another name before Kafka 4.1.
   const formerNames = ['ListClientMetricsResourcesRequest', 'ListClientMetricsResourcesResponse'];
+  // ottla has no tiered storage, so it never reads these records.
+  const ofTieredStorage = /^Remote(Log|Partition)/;
 
   test('there are no missing and no additional ones', () => {
-    const expected = [...known.keys()].filter((name) => !formerNames.includes(name));
+    const expected = [...known.keys()].filter(
+      (name) => !formerNames.includes(name) && !ofTieredStorage.test(name),
+    );
     expect(ALL_MESSAGES.map(({ name }) => name).sort()).toEqual(expected.sort());
   });
 

@@ -6,14 +6,13 @@ import type { AnyMessage } from '../../src/protocol/api';
 import { APIS } from '../../src/protocol/apis';
 import { RequestHeader, ResponseHeader } from '../../src/protocol/header';
 import * as data from '../../src/protocol/messages';
-import * as remoteLog from '../../src/protocol/remote-log';
 import * as transaction from '../../src/transaction/records';
 
 export const ALL_MESSAGES: readonly AnyMessage[] = [
   RequestHeader,
   ResponseHeader,
   ...APIS.flatMap((api) => [api.request, api.response]),
-  ...[data, remoteLog, metadata, group, share, transaction].flatMap(messagesOf),
+  ...[data, metadata, group, share, transaction].flatMap(messagesOf),
 ];
 
 /** The versions of a message, in order. */

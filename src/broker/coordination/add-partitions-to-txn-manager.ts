@@ -2,7 +2,7 @@
  * Asks the coordinator of a transaction, here or on another broker, to add partitions to it or to
  * check that they belong to it (KIP-890).
  */
-import { addTo } from '../../base/add-to';
+import { addTo } from '../../base/group-by';
 import type { NodeId, TopicPartition } from '../../base/ids';
 import type { MetadataImage } from '../../metadata/image/image';
 import type { Logger } from '../../platform/platform';

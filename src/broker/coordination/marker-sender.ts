@@ -1,6 +1,5 @@
 /** Sends transaction markers to the leaders of the partitions, many in one request. */
-
-import { addTo } from '../../base/add-to';
+import { addTo, groupBy } from '../../base/group-by';
 import type { NodeId, TopicPartition } from '../../base/ids';
 import { invariant } from '../../base/invariant';
 import type { Effect, Marker, SendResult } from '../../machine/machine';
@@ -95,17 +94,14 @@ export class MarkerSender implements Sender {
 
 /** One entry for each transaction, with all its partitions. */
 function entriesOf(all: readonly QueuedMarker[]): RequestDraft<typeof WriteTxnMarkers>['markers'] {
-  const byMarker = new Map<Marker, Map<string, number[]>>();
-  for (const { marker, partition } of all) {
-    const topics = byMarker.get(marker) ?? new Map<string, number[]>();
-    byMarker.set(marker, topics);
-    addTo(topics, partition.topic, partition.partition);
-  }
-  return [...byMarker].map(([marker, topics]) => ({
+  return [...groupBy(all, ({ marker }) => marker)].map(([marker, queued]) => ({
     producerId: marker.producerId,
     producerEpoch: marker.producerEpoch,
     transactionResult: marker.outcome === 'commit',
-    topics: [...topics].map(([name, partitionIndexes]) => ({ name, partitionIndexes })),
+    topics: [...groupBy(queued, ({ partition }) => partition.topic)].map(([name, ofTopic]) => ({
+      name,
+      partitionIndexes: ofTopic.map(({ partition }) => partition.partition),
+    })),
     coordinatorEpoch: marker.coordinatorEpoch,
     transactionVersion: marker.transactionVersion ?? 0,
   }));

@@ -1,5 +1,5 @@
 /** Works out what a log folder needs that was written with other settings, or by Apache Kafka. */
-import { METADATA_TOPIC, type NodeId } from '../../base/ids';
+import { METADATA_PARTITION, type NodeId } from '../../base/ids';
 import { OperatorError } from '../../base/operator-error';
 import { unsupportedFeatures } from '../../metadata/features';
 import type { MetadataImage } from '../../metadata/image/image';
@@ -34,7 +34,7 @@ export function staticVotersOf(
   own: Endpoint | undefined,
 ): readonly Destination[] {
   if (namesControllers(settings) || own === undefined) return staticVoters(settings);
-  const voters = readQuorumState(disk, `${folder}/${METADATA_TOPIC}-0`)?.voters ?? [];
+  const voters = readQuorumState(disk, `${folder}/${METADATA_PARTITION}`)?.voters ?? [];
   if (voters.length > 0) checkVoters(folder, settings, voters);
   return voters.map((id) => ({ id, host: own.host, port: own.port }));
 }

@@ -3,8 +3,7 @@
  * and on a controller also the first snapshot of the metadata log, with the records that start a
  * cluster.
  */
-
-import { METADATA_TOPIC, type NodeId, type Uuid } from '../../base/ids';
+import { METADATA_PARTITION, type NodeId, type Uuid } from '../../base/ids';
 import { OperatorError } from '../../base/operator-error';
 import { KRAFT_VERSION, supports } from '../../metadata/features';
 import type { ScramCredential } from '../../metadata/image/access';
@@ -224,7 +223,7 @@ async function writeBootstrap(
   features: BootstrapFeatures,
   voters: VoterSet | undefined,
 ): Promise<void> {
-  const path = `${folder}/${METADATA_TOPIC}-0`;
+  const path = `${folder}/${METADATA_PARTITION}`;
   await makeFolder(disk, path);
   // The snapshot can contain SCRAM credentials. If this fails, the start of the node warns.
   disk.makePrivate?.(path);

@@ -1,6 +1,5 @@
 /** The log folders of a node. New folders are formatted automatically if this is safe. */
-
-import { METADATA_TOPIC } from '../../base/ids';
+import { METADATA_PARTITION } from '../../base/ids';
 import { OperatorError } from '../../base/operator-error';
 import { isOutOfDescriptors, systemErrorCode } from '../../base/system-error';
 import type { Disk, Platform } from '../../platform/platform';
@@ -26,8 +25,6 @@ type FolderPlatform = Pick<Platform, 'disk' | 'files' | 'random' | 'clock' | 'lo
 
 /** `in-use`: it has files, but no meta.properties. `unusable`: it cannot be read as a folder. */
 type FolderState = 'formatted' | 'empty' | 'in-use' | 'unusable';
-
-const METADATA_FOLDER = `${METADATA_TOPIC}-0`;
 
 /** The absolute paths of the folders for replicas. A controller needs none besides its metadata. */
 function replicaFolders(disk: Disk, settings: Settings): readonly string[] {
@@ -87,7 +84,7 @@ export async function formatNewFolders(
     throw new OperatorError(
       `${metadata} is empty, but ${formatted} was used before. The metadata log belongs in ` +
         `${metadata}: mount its disk, or set metadata.log.dir to the folder with ` +
-        `${METADATA_FOLDER}. If the disk is lost for good and other nodes have the metadata, run ` +
+        `${METADATA_PARTITION}. If the disk is lost for good and other nodes have the metadata, run ` +
         '`ottla storage format --ignore-formatted`.',
     );
   }
@@ -230,10 +227,10 @@ export function checkOwners(
       );
     }
     byId.set(properties.directoryId, folder);
-    if (folder === metadata || !disk.exists(`${folder}/${METADATA_FOLDER}`)) continue;
+    if (folder === metadata || !disk.exists(`${folder}/${METADATA_PARTITION}`)) continue;
     throw new OperatorError(
-      `${folder} contains ${METADATA_FOLDER}, but the metadata log belongs in ${metadata}. Set ` +
-        `metadata.log.dir to ${folder}, or move ${METADATA_FOLDER} out of it.`,
+      `${folder} contains ${METADATA_PARTITION}, but the metadata log belongs in ${metadata}. Set ` +
+        `metadata.log.dir to ${folder}, or move ${METADATA_PARTITION} out of it.`,
     );
   }
   return clusterId;
@@ -251,7 +248,7 @@ export function checkMetadataExists(
 ): void {
   if (partitionCount === 0 || !settings.hasRole('controller') || !isSingleNodeCluster(settings))
     return;
-  const path = `${metadata}/${METADATA_FOLDER}`;
+  const path = `${metadata}/${METADATA_PARTITION}`;
   if (disk.exists(path) && hasMetadata(disk, path)) return;
   throw new OperatorError(
     `The log folders contain ${partitionCount} partitions, but the metadata log in ${path} is ` +
@@ -293,8 +290,8 @@ const NO_DATA: readonly string[] = [
 function isEmpty(disk: Disk, folder: string): boolean {
   if (!disk.exists(folder)) return true;
   return disk.list(folder).every(({ name }) => {
-    if (name !== METADATA_FOLDER) return NO_DATA.includes(name);
-    const path = `${folder}/${METADATA_FOLDER}`;
+    if (name !== METADATA_PARTITION) return NO_DATA.includes(name);
+    const path = `${folder}/${METADATA_PARTITION}`;
     const bootstrap = listSnapshots(disk, path).filter(({ id }) => id.offset === 0);
     return bootstrap.length === disk.list(path).length;
   });

@@ -2,7 +2,7 @@
  * Finds replicas that the metadata assigns to this node, but whose logs are not on its disks. The
  * node would create them again without records, and acknowledge new records from offset 0.
  */
-import { addTo } from '../../base/add-to';
+import { addTo } from '../../base/group-by';
 import type { NodeId, Uuid } from '../../base/ids';
 import { OperatorError } from '../../base/operator-error';
 import type { MetadataImage } from '../../metadata/image/image';

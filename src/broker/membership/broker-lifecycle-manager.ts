@@ -4,13 +4,13 @@
  */
 import type { BrokerEpoch, NodeId, Uuid } from '../../base/ids';
 import { OperatorError } from '../../base/operator-error';
-import { SUPPORTED_FEATURES } from '../../metadata/features';
-import { SECURITY_PROTOCOLS } from '../../metadata/image/brokers';
+import { FEATURES_TO_REGISTER } from '../../metadata/features';
 import type { MetadataCache } from '../../metadata/metadata-cache';
 import type { Clock, Logger, Timer } from '../../platform/platform';
 import { BrokerHeartbeat } from '../../protocol/apis/broker-heartbeat';
 import { BrokerRegistration } from '../../protocol/apis/broker-registration';
 import { Errors, errorName } from '../../protocol/errors';
+import { SECURITY_PROTOCOLS, type SecurityProtocol } from '../../settings/listeners';
 import type { ControllerClient } from '../connections/controller-client';
 
 /** Pause before a failed request is sent again. */
@@ -34,7 +34,7 @@ export interface BrokerLifecycleOptions {
     readonly name: string;
     readonly host: string;
     readonly port: number;
-    readonly protocol: (typeof SECURITY_PROTOCOLS)[number];
+    readonly protocol: SecurityProtocol;
   }[];
   /** The ids of the log folders that are online, and of those that have failed since the start. */
   readonly directories: () => {
@@ -193,11 +193,7 @@ export class BrokerLifecycleManager {
         port,
         securityProtocol: SECURITY_PROTOCOLS.indexOf(protocol),
       })),
-      features: [...SUPPORTED_FEATURES].map(([name, { min, max }]) => ({
-        name,
-        minSupportedVersion: min,
-        maxSupportedVersion: max,
-      })),
+      features: FEATURES_TO_REGISTER,
       rack: options.rack,
       logDirs: [...options.directories().online],
       previousBrokerEpoch: options.previousBrokerEpoch ?? -1,

@@ -3,12 +3,12 @@
  * supports. Repeats that after each change of the active controller until the image shows it.
  */
 import type { NodeId, Uuid } from '../../base/ids';
-import { SUPPORTED_FEATURES, supports } from '../../metadata/features';
-import { SECURITY_PROTOCOLS } from '../../metadata/image/brokers';
+import { FEATURES_TO_REGISTER, supports } from '../../metadata/features';
 import type { Clock, Logger, Timer } from '../../platform/platform';
 import { ControllerRegistration } from '../../protocol/apis/controller-registration';
 import { Errors, errorName } from '../../protocol/errors';
 import type { ListenerConfig } from '../../settings/listeners';
+import { SECURITY_PROTOCOLS } from '../../settings/listeners';
 import type { ControllerClient } from '../connections/controller-client';
 import type { MetadataQuorum } from '../metadata-quorum';
 
@@ -91,11 +91,7 @@ export class ControllerRegistrationManager {
         port,
         securityProtocol: SECURITY_PROTOCOLS.indexOf(protocol),
       })),
-      features: [...SUPPORTED_FEATURES].map(([name, { min, max }]) => ({
-        name,
-        minSupportedVersion: min,
-        maxSupportedVersion: max,
-      })),
+      features: FEATURES_TO_REGISTER,
     });
     if (errorCode === Errors.NONE) return true;
     logger.debug('controller registration was rejected', { error: errorName(errorCode) });

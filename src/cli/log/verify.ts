@@ -1,6 +1,6 @@
 /** `ottla log verify`: finds the logs in a folder, and compares them with its checkpoints. */
 import { basename, dirname, join, resolve } from 'node:path';
-import { METADATA_TOPIC } from '../../base/ids';
+import { METADATA_PARTITION, METADATA_TOPIC } from '../../base/ids';
 import type { RecordValue } from '../../metadata/records/metadata-record';
 import { parsePartitionFolder, parseSegmentFile } from '../../storage/files/names';
 import { CLEAN_SHUTDOWN_FILE } from '../../storage/folder/locked-folder';
@@ -30,7 +30,6 @@ const CHECKPOINTS = [
   HIGH_WATERMARK_FILE,
   CLEANER_OFFSET_FILE,
 ];
-const METADATA_FOLDER = `${METADATA_TOPIC}-0`;
 
 /** `path` is a partition's folder, a log folder, or contains log folders. Else throws ExitError. */
 export function verify(path: string): Findings {
@@ -85,7 +84,7 @@ class FolderCheck {
     const names = new Set(
       subfolders(path).filter((name) => parsePartitionFolder(name)?.state === 'current'),
     );
-    if (names.delete(METADATA_FOLDER)) this.checkPartition(METADATA_FOLDER);
+    if (names.delete(METADATA_PARTITION)) this.checkPartition(METADATA_PARTITION);
     for (const name of names) this.checkPartition(name);
     if (!this.#isClean) return;
     // A folder's name can have a suffix, as in `Orders-0+1`.

@@ -4,6 +4,7 @@
  * distributes leaders and replicas evenly. The rules in order of priority: no two replicas on one
  * broker, an unfenced leader, different racks, different brokers.
  */
+import { groupBy } from '../../base/group-by';
 import type { NodeId } from '../../base/ids';
 
 /** A random source. Tests pass a deterministic one. */
@@ -70,12 +71,7 @@ class Stripes {
     private readonly unfenced: number,
     private readonly random: RandomSource,
   ) {
-    const byRack = new Map<string | null, UsableBroker[]>();
-    for (const broker of brokers) {
-      const rack = byRack.get(broker.rack);
-      if (rack === undefined) byRack.set(broker.rack, [broker]);
-      else rack.push(broker);
-    }
+    const byRack = groupBy(brokers, ({ rack }) => rack);
     const names = [...byRack.keys()].sort(byName);
     this.racks = names.map((name) => new Rack(byRack.get(name) ?? [], random));
     this.offset = random.below(this.racks.length);

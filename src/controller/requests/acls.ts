@@ -1,5 +1,5 @@
 /** CreateAcls and DeleteAcls: access control lists (KIP-140, KIP-290). */
-import { addTo } from '../../base/add-to';
+import { groupBy } from '../../base/group-by';
 import {
   ANY,
   CLUSTER_NAME,
@@ -141,8 +141,7 @@ export function deleteAcls(
 
 /** Tools delete many ACLs with one filter for each, so such a filter must not visit all ACLs. */
 function aclCandidates(acls: readonly Acl[]): (filter: Filter) => readonly Acl[] {
-  const byName = new Map<string, Acl[]>();
-  for (const acl of acls) addTo(byName, acl.resourceName, acl);
+  const byName = groupBy(acls, ({ resourceName }) => resourceName);
   return ({ resourceNameFilter: name, patternTypeFilter }) =>
     name === null || patternTypeFilter === PATTERN_TYPES.match ? acls : (byName.get(name) ?? []);
 }

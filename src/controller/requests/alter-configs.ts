@@ -224,8 +224,8 @@ export function changedList(
   before: string,
   value: string,
 ): string {
-  const parts = partsOf(before).filter((part) => part !== '');
-  const given = partsOf(value);
+  const parts = splitAtCommas(before).filter((part) => part !== '');
+  const given = splitAtCommas(value);
   return (operation === 'APPEND' ? appended : subtracted)(parts, given).join(',');
 }
 
@@ -246,7 +246,7 @@ function subtracted(parts: readonly string[], given: readonly string[]): readonl
 }
 
 /** Like Java's `split`: drops empty elements at the end. */
-function partsOf(text: string): string[] {
+function splitAtCommas(text: string): string[] {
   const parts = text.split(',');
   while (parts.length > 1 && parts.at(-1) === '') parts.pop();
   return parts;

@@ -8,18 +8,14 @@ import {
   supports,
   unsupportedFeatures,
 } from '../../metadata/features';
-import {
-  type Broker,
-  type FeatureRange,
-  isActive,
-  SECURITY_PROTOCOLS,
-} from '../../metadata/image/brokers';
+import { type Broker, type FeatureRange, isActive } from '../../metadata/image/brokers';
 import { type MetadataRecord, metadataRecord } from '../../metadata/records/metadata-record';
 import type { RequestOf, ResponseDraft } from '../../protocol/api';
 import type { BrokerHeartbeat } from '../../protocol/apis/broker-heartbeat';
 import type { BrokerRegistration } from '../../protocol/apis/broker-registration';
 import type { UnregisterBroker } from '../../protocol/apis/unregister-broker';
 import { Errors } from '../../protocol/errors';
+import { SECURITY_PROTOCOLS } from '../../settings/listeners';
 import type { BrokerSessionChange } from '../broker-sessions';
 import type {
   ControllerContext,

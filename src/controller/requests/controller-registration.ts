@@ -1,11 +1,11 @@
 /** Registration and unregistration of controllers (KIP-919, KIP-1312). */
 import { supports } from '../../metadata/features';
-import { SECURITY_PROTOCOLS } from '../../metadata/image/brokers';
 import { metadataRecord } from '../../metadata/records/metadata-record';
 import type { RequestOf, ResponseDraft } from '../../protocol/api';
 import type { ControllerRegistration } from '../../protocol/apis/controller-registration';
 import type { UnregisterController } from '../../protocol/apis/unregister-controller';
 import { Errors } from '../../protocol/errors';
+import { SECURITY_PROTOCOLS } from '../../settings/listeners';
 import type { ControllerContext, ControllerResult } from '../context';
 import { reject } from '../rejections';
 

@@ -1,6 +1,5 @@
 /** AlterPartitionReassignments and ListPartitionReassignments (KIP-455, KIP-860). */
-
-import { addTo } from '../../base/add-to';
+import { addTo } from '../../base/group-by';
 import { isReassigning, type PartitionRegistration, type Topic } from '../../metadata/image/topics';
 import type { MetadataRecord } from '../../metadata/records/metadata-record';
 import type { RequestOf, ResponseDraft } from '../../protocol/api';

@@ -33,10 +33,6 @@ export class ClassicGroupUpdate extends GroupUpdate {
     return this.#group;
   }
 
-  get isNewGroup(): boolean {
-    return this.#before === undefined;
-  }
-
   change(change: Partial<ClassicGroup>): void {
     this.#group = { ...this.#group, ...change };
   }

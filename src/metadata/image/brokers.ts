@@ -1,11 +1,8 @@
 /** Registrations of brokers and controllers. */
 import type { BrokerEpoch, NodeId, Uuid } from '../../base/ids';
 import type { UnknownTag } from '../../protocol/schema';
+import type { SecurityProtocol } from '../../settings/listeners';
 import { DIRECTORY_LOST, DIRECTORY_MIGRATING, DIRECTORY_UNASSIGNED } from './topics';
-
-/** Metadata records contain the index in this list as `securityProtocol`. */
-export const SECURITY_PROTOCOLS = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'] as const;
-type SecurityProtocol = (typeof SECURITY_PROTOCOLS)[number];
 
 export interface Endpoint {
   /** The name of the listener. */

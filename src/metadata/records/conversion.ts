@@ -2,15 +2,10 @@
 import type { Uuid } from '../../base/ids';
 import { invariant } from '../../base/invariant';
 import type { UnknownTag } from '../../protocol/schema';
+import { SECURITY_PROTOCOLS } from '../../settings/listeners';
 import { recordVersion, supports } from '../features';
 import type { Acl, DelegationToken, ScramCredential } from '../image/access';
-import {
-  type Broker,
-  type Controller,
-  type Endpoint,
-  type FeatureRange,
-  SECURITY_PROTOCOLS,
-} from '../image/brokers';
+import type { Broker, Controller, Endpoint, FeatureRange } from '../image/brokers';
 import { DIRECTORY_MIGRATING, type PartitionRegistration } from '../image/topics';
 import {
   metadataRecord,

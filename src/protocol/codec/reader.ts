@@ -5,6 +5,7 @@
  */
 import type { Uuid } from '../../base/ids';
 import { MalformedFrameError } from '../errors';
+import { asBuffer } from '../records/bytes';
 import type { UnknownTag } from '../schema';
 import { MAX_STRING_BYTES, truncate } from '../truncate';
 import { readUuid, UUID_BYTES } from '../uuid';
@@ -324,6 +325,3 @@ function fail(what: string): never {
 
 const viewOf = (buffer: Uint8Array): DataView =>
   new DataView(buffer.buffer, buffer.byteOffset, buffer.length);
-
-const asBuffer = (bytes: Uint8Array): Buffer =>
-  Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);

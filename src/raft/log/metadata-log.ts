@@ -1,5 +1,5 @@
 /** The folder `__cluster_metadata-0`: the log, its snapshots, and the file `quorum-state`. */
-import { METADATA_TOPIC, METADATA_TOPIC_ID, type Offset } from '../../base/ids';
+import { METADATA_PARTITION, METADATA_TOPIC, METADATA_TOPIC_ID, type Offset } from '../../base/ids';
 import { invariant } from '../../base/invariant';
 import type { Platform } from '../../platform/platform';
 import { isControl, lastOffset } from '../../protocol/records/batch';
@@ -65,7 +65,7 @@ export class MetadataLog {
     folder: LogFolder,
     settings: QuorumSettings,
   ): Promise<MetadataLog> {
-    const path = `${folder.path}/${METADATA_TOPIC}-0`;
+    const path = `${folder.path}/${METADATA_PARTITION}`;
     const context = new StorageContext(platform, {
       producerIdExpirationMs: Number.POSITIVE_INFINITY,
     });

@@ -4,6 +4,7 @@
  */
 import { METADATA_TOPIC, METADATA_TOPIC_ID, ZERO_UUID } from '../../base/ids';
 import type { Channel } from '../../client/channel';
+import { SOFTWARE } from '../../client/channel';
 import type { AnyApi, RequestDraft, ResponseOf } from '../../protocol/api';
 import { AddRaftVoter } from '../../protocol/apis/add-raft-voter';
 import { ApiVersions } from '../../protocol/apis/api-versions';
@@ -34,7 +35,6 @@ const KRAFT_VERSION = 'kraft.version';
 /** The first version with the replica id in `replicaState` (KIP-903). */
 const MIN_FETCH_VERSION = 15;
 const UNSUPPORTED: InboundResponse = { kind: 'failed', error: 'UNSUPPORTED_VERSION' };
-const SOFTWARE = { clientSoftwareName: 'ottla', clientSoftwareVersion: '0' };
 
 /**
  * Rejects with a ChannelError if there is no response. `listenerName` is the listener at the other

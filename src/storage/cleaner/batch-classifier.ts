@@ -2,6 +2,7 @@
  * Finds out what transactions and producers mean for the compaction of each batch (Kafka's
  * CleanedTransactionMetadata). It runs on the main thread and reads only the headers of batches.
  */
+import { groupBy } from '../../base/group-by';
 import type { ProducerId } from '../../base/ids';
 import * as batch from '../../protocol/records/batch';
 import { batchPositions } from '../../protocol/records/batches';
@@ -59,14 +60,9 @@ export class BatchClassifier {
   }
 
   #abortedByProducer(bytes: Buffer, lastPosition: number): Map<ProducerId, AbortedTransaction[]> {
-    const byProducer = new Map<ProducerId, AbortedTransaction[]>();
     const until = header.lastOffset(bytes, lastPosition) + 1;
-    for (const aborted of this.#log.abortedTransactions(header.baseOffset(bytes, 0), until)) {
-      const queue = byProducer.get(aborted.producerId);
-      if (queue === undefined) byProducer.set(aborted.producerId, [aborted]);
-      else queue.push(aborted);
-    }
-    return byProducer;
+    const aborted = this.#log.abortedTransactions(header.baseOffset(bytes, 0), until);
+    return groupBy(aborted, ({ producerId }) => producerId);
   }
 
   /**

@@ -1,5 +1,5 @@
 /** One of the folders in `log.dirs`. Starts online, and goes offline when its disk fails. */
-import { METADATA_TOPIC, type TopicPartition, type Uuid } from '../../base/ids';
+import { METADATA_PARTITION, type TopicPartition, type Uuid } from '../../base/ids';
 import { errorMessage, isOutOfDescriptors, systemErrorCode } from '../../base/system-error';
 import type { Disk } from '../../platform/platform';
 import {
@@ -133,7 +133,7 @@ export class LogFolder {
     logs: { hasPathLike(path: string): boolean },
   ): string {
     const isTaken = (name: string): boolean =>
-      (name.toLowerCase() === `${METADATA_TOPIC}-0` || logs.hasPathLike(`${this.path}/${name}`)) &&
+      (name.toLowerCase() === METADATA_PARTITION || logs.hasPathLike(`${this.path}/${name}`)) &&
       disk.exists(`${this.path}/${META_PROPERTIES_FILE.toUpperCase()}`);
     const name = partitionFolderName(partition, isTaken);
     if (name !== undefined) return `${this.path}/${name}`;

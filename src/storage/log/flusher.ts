@@ -34,7 +34,7 @@ export type SyncAll = () => Promise<boolean>;
 const SECTOR_BYTES = 512;
 
 interface Flush {
-  /** A truncation before the end of the flush lowers it. */
+  /** The flush covers the records below this offset. A truncation of the log lowers the offset. */
   upTo: Offset;
   readonly done: Promise<void>;
   readonly resolve: () => void;

@@ -370,11 +370,14 @@ export class Log implements LogFolderListener {
     this.#increaseStartOffset(offset);
   }
 
-  /** Applies retention, except during a compaction. Returns the number of deleted segments. */
+  /**
+   * Applies retention, except during a compaction. Returns the number of deleted segments. It also
+   * deletes the producer snapshots that earlier shutdowns have left behind.
+   */
   deleteOldSegments(now: WallMs): number {
     this.#assertUsable();
     return this.#attempt('deleting segments of', () => {
-      this.segments.snapshots.removeStray(this.segments.list.map(({ baseOffset }) => baseOffset));
+      this.segments.snapshots.removeStray(this.segments.list);
       const { startOffset, endOffset, highWatermark } = this;
       const view = { segments: this.segments.list, startOffset, endOffset, highWatermark };
       const count = deletableSegments(view, this.#settings, now, this.#context.brokerTimeIn(this));

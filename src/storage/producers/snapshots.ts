@@ -73,9 +73,9 @@ export class ProducerSnapshots {
   /**
    * Keeps the snapshots at the start of a segment, and the latest one if it is after all of those.
    */
-  removeStray(segmentBases: readonly Offset[]): void {
-    const bases = new Set(segmentBases);
-    const lastBase = segmentBases[segmentBases.length - 1] ?? 0;
+  removeStray(segments: readonly { readonly baseOffset: Offset }[]): void {
+    const bases = new Set(segments.map(({ baseOffset }) => baseOffset));
+    const lastBase = segments.at(-1)?.baseOffset ?? 0;
     const stray = this.#offsets.filter((offset) => !bases.has(offset));
     const newest = stray[stray.length - 1] ?? -1;
     this.removeWhere((offset) => !bases.has(offset) && (offset < newest || newest < lastBase));

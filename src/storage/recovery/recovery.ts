@@ -386,8 +386,7 @@ class Recovery {
   *#loadProducerState(startOffset: Offset, endOffset: Offset): Generator<number, void> {
     // Each clean shutdown leaves a snapshot. Deleting one can take longer than opening the log,
     // so the first retention check does that.
-    if (!this.#options.isClean)
-      this.#snapshots.removeStray(this.#segments.map(({ baseOffset }) => baseOffset));
+    if (!this.#options.isClean) this.#snapshots.removeStray(this.#segments);
     if (this.#hasProducerState) return;
     if (this.#options.isClean && this.#snapshots.latest === undefined) {
       // A clean shutdown writes a snapshot unless there was no producer state.

@@ -1,11 +1,9 @@
 /** Requests with many items take linear time, and duplicate items get one response. */
 import { type ClassicGroup, supportsProtocols } from '../../../src/group/classic/group';
 import type { RequestContext } from '../../../src/server/context';
-import {
-  type ConfigResourceChange,
-  changeConfigs,
-} from '../../../src/server/handlers/configs/config-changes';
+import { changeConfigs } from '../../../src/server/handlers/configs/config-changes';
 import { describeConfigs } from '../../../src/server/handlers/configs/describe-configs';
+import type { ConfigResourceChange } from '../../../src/server/handlers/configs/requested-change';
 import { describeGroups } from '../../../src/server/handlers/groups/describe-groups';
 import { offsetDelete } from '../../../src/server/handlers/groups/offset-delete';
 import { offsetFetch } from '../../../src/server/handlers/groups/offset-fetch';

@@ -99,10 +99,10 @@ test('only the snapshots at the start of a segment and the newest one after them
   disk.makeFolder('/log');
   const written = new ProducerSnapshots(disk, '/log', []);
   for (const offset of [5, 10, 12, 20, 25, 30]) written.write(offset, []);
-  written.removeStray([0, 10, 20]);
+  written.removeStray([0, 10, 20].map((baseOffset) => ({ baseOffset })));
   expect(written.offsets).toEqual([10, 20, 30]);
   const files = disk.list('/log').map(({ name }) => parseSegmentFile(name)?.offset);
   expect(new Set(files)).toEqual(new Set([10, 20, 30]));
-  written.removeStray([10, 40]);
+  written.removeStray([10, 40].map((baseOffset) => ({ baseOffset })));
   expect(written.offsets).toEqual([10]);
 });

@@ -1,4 +1,5 @@
 /** DescribeAcls 0–3 (KIP-140): the ACLs that match a filter, sorted and grouped by resource. */
+import { groupBy } from '../../../base/group-by';
 import { matchesFilter } from '../../../metadata/acls/filter';
 import type { Acl } from '../../../metadata/image/access';
 import type { ResponseDraft } from '../../../protocol/api';
@@ -26,13 +27,10 @@ function byResource(acls: readonly Acl[]): readonly Resource[] {
   const sorted = acls
     .map((acl) => ({ acl, key: sortKey(acl) }))
     .sort((one, other) => (one.key < other.key ? -1 : 1));
-  const resources = new Map<string, Acl[]>();
-  for (const { acl } of sorted) {
-    const key = `${acl.resourceType}:${acl.patternType}:${acl.resourceName}`;
-    const ofResource = resources.get(key);
-    if (ofResource === undefined) resources.set(key, [acl]);
-    else ofResource.push(acl);
-  }
+  const resources = groupBy(
+    sorted.map(({ acl }) => acl),
+    (acl) => `${acl.resourceType}:${acl.patternType}:${acl.resourceName}`,
+  );
   return Array.from(resources.values(), (ofResource) => {
     const { resourceType, resourceName, patternType } = ofResource[0] as Acl;
     return { resourceType, resourceName, patternType, acls: ofResource.map(entryOf) };

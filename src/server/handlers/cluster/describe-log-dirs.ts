@@ -2,6 +2,7 @@
  * DescribeLogDirs 0–5 (KIP-113, KIP-827): the log folders of this broker, the replicas in them,
  * also those that are moving there, the space on their disks, and which are cordoned (KIP-1066).
  */
+import { addTo } from '../../../base/group-by';
 import { systemErrorCode } from '../../../base/system-error';
 import type { DiskSpace } from '../../../platform/platform';
 import type { RequestOf, ResponseDraft } from '../../../protocol/api';
@@ -49,12 +50,10 @@ function describe(folder: LogFolder, isRequested: Filter, services: Services): R
     const future = services.replicas.futureLogOf(partition);
     const isFutureKey = future?.folder === folder;
     if (!isFutureKey && log.folder !== folder) continue;
-    const { sizeInBytes, endOffset } = isFutureKey ? future : log;
+    const { sizeInBytes: partitionSize, endOffset } = isFutureKey ? future : log;
     // A copy follows the log, a log follows the high watermark.
     const offsetLag = Math.max((isFutureKey ? log.endOffset : log.highWatermark) - endOffset, 0);
-    const partitions = topics.get(topic) ?? [];
-    topics.set(topic, partitions);
-    partitions.push({ partitionIndex: index, partitionSize: sizeInBytes, offsetLag, isFutureKey });
+    addTo(topics, topic, { partitionIndex: index, partitionSize, offsetLag, isFutureKey });
   }
   return {
     errorCode: Errors.NONE,

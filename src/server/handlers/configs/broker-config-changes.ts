@@ -3,7 +3,7 @@
  * brokers run, whether they are safe, and whether this node can work with the new values.
  */
 import { changedList } from '../../../controller/requests/alter-configs';
-import { type ErrorCode, Errors } from '../../../protocol/errors';
+import { Errors } from '../../../protocol/errors';
 import { BROKER_SETTINGS } from '../../../settings/broker-settings';
 import { findBrokerSetting } from '../../../settings/broker-synonyms';
 import { cordonProblem, folderList } from '../../../settings/cordoned-folders';
@@ -13,23 +13,15 @@ import { listenerPrefix, settingOfListener } from '../../../settings/listener-se
 import type { Services } from '../../services';
 import type { Session } from '../../session';
 import { bucketsFor, inKafkaOrder } from './kafka-order';
-
-export interface BrokerConfigChange {
-  readonly name: string;
-  readonly value: string | null;
-  /** Kafka's AlterConfigOp.OpType. Undefined in AlterConfigs, which replaces all settings. */
-  readonly configOperation?: number;
-}
-
-interface ConfigError {
-  readonly errorCode: ErrorCode;
-  readonly errorMessage: string;
-}
-
-const SET = 0;
-const DELETE = 1;
-const APPEND = 2;
-const SUBTRACT = 3;
+import {
+  APPEND,
+  type ConfigChange,
+  DELETE,
+  invalidRequest,
+  type Outcome,
+  SET,
+  SUBTRACT,
+} from './requested-change';
 
 type Texts = ReadonlyMap<string, string>;
 
@@ -39,10 +31,10 @@ type Texts = ReadonlyMap<string, string>;
  */
 export function brokerConfigError(
   name: string,
-  changes: readonly BrokerConfigChange[],
+  changes: readonly ConfigChange[],
   { listenerType, isForwarded }: Session,
   services: Services,
-): ConfigError | undefined {
+): Outcome | undefined {
   const { nodeId } = services;
   const isOneBroker = name !== '';
   if (isOneBroker && !/^[+-]?[0-9]+$/.test(name)) {
@@ -76,10 +68,7 @@ function otherNodeProblem(name: string, all: Texts, { image }: Services): string
   return fixedListenerProblem(all, (name) => before.get(name) === all.get(name), listeners);
 }
 
-function errorOfOperation({
-  name,
-  configOperation = SET,
-}: BrokerConfigChange): ConfigError | undefined {
+function errorOfOperation({ name, configOperation = SET }: ConfigChange): Outcome | undefined {
   if (configOperation < SET || configOperation > SUBTRACT) {
     return invalidRequest(`Unknown operations type ${configOperation}`);
   }
@@ -101,7 +90,7 @@ function validSettings(name: string, { image }: Services): Texts {
   );
 }
 
-function changed(existing: Texts, changes: readonly BrokerConfigChange[]): Texts {
+function changed(existing: Texts, changes: readonly ConfigChange[]): Texts {
   const all = new Map(existing);
   for (const { name, value, configOperation = SET } of changes) {
     if (configOperation === DELETE || value === null) {
@@ -272,8 +261,3 @@ function threadsProblem(name: string, before: number, after: number): string | u
   if (after <= before * 2) return undefined;
   return `${subject} not be greater than double the current value ${before}`;
 }
-
-const invalidRequest = (errorMessage: string): ConfigError => ({
-  errorCode: Errors.INVALID_REQUEST,
-  errorMessage,
-});

@@ -3,10 +3,20 @@
  * Kafka's names of loggers stand for the modules of ottla.
  */
 import type { LogLevels, LogThreshold } from '../../../platform/log-levels';
-import { type ErrorCode, Errors } from '../../../protocol/errors';
+import { Errors } from '../../../protocol/errors';
 import type { Services } from '../../services';
 import type { Session } from '../../session';
 import { configAclError } from './config-acls';
+import {
+  APPEND,
+  type ConfigChange,
+  type ConfigResourceChange,
+  DELETE,
+  invalidRequest,
+  type Outcome,
+  SET,
+  SUBTRACT,
+} from './requested-change';
 
 const ROOT = 'root';
 
@@ -28,30 +38,6 @@ const MODULES: Readonly<Record<string, string>> = {
 
 const LEVELS = ['DEBUG', 'ERROR', 'FATAL', 'INFO', 'TRACE', 'WARN'];
 
-/** Values of `configOperation`. */
-const SET = 0;
-const REMOVE = 1;
-const APPEND = 2;
-const SUBTRACT = 3;
-
-interface LoggerChange {
-  readonly name: string;
-  readonly value: string | null;
-  readonly configOperation?: number;
-}
-
-interface LoggersChange {
-  readonly resourceType: number;
-  /** The id of a node. */
-  readonly resourceName: string;
-  readonly configs: readonly LoggerChange[];
-}
-
-interface Outcome {
-  readonly errorCode: ErrorCode;
-  readonly errorMessage: string | null;
-}
-
 /** The level of each logger, in upper case. */
 export function loggerLevels(levels: LogLevels): readonly { name: string; value: string }[] {
   return [ROOT, ...Object.keys(MODULES)].map((name) => ({
@@ -62,7 +48,7 @@ export function loggerLevels(levels: LogLevels): readonly { name: string; value:
 
 /** Changes nothing if one of the changes is invalid, or with `validateOnly`. */
 export function changeLoggerLevels(
-  resource: LoggersChange,
+  resource: ConfigResourceChange,
   validateOnly: boolean,
   session: Session,
   { nodeId, logger }: Pick<Services, 'nodeId' | 'logger'>,
@@ -78,8 +64,8 @@ export function changeLoggerLevels(
   return { errorCode: Errors.NONE, errorMessage: null };
 }
 
-function apply({ name, value, configOperation }: LoggerChange, levels: LogLevels): void {
-  const isRemoved = configOperation === REMOVE;
+function apply({ name, value, configOperation }: ConfigChange, levels: LogLevels): void {
+  const isRemoved = configOperation === DELETE;
   const level = isRemoved ? undefined : (value?.toLowerCase() as LogThreshold);
   const module = MODULES[name];
   if (module !== undefined) levels.set(module, level);
@@ -94,12 +80,12 @@ function nodeError(node: string, nodeId: number): Outcome | undefined {
   return invalidRequest(`Unexpected node id. Expected ${nodeId}, but received ${Number(node)}`);
 }
 
-function changeError({ name, value, configOperation = SET }: LoggerChange): Outcome | undefined {
+function changeError({ name, value, configOperation = SET }: ConfigChange): Outcome | undefined {
   if (configOperation === APPEND || configOperation === SUBTRACT) {
     const operation = configOperation === APPEND ? 'APPEND' : 'SUBTRACT';
     return invalidRequest(`${operation} operation is not allowed for the BROKER_LOGGER resource`);
   }
-  if (configOperation !== SET && configOperation !== REMOVE) {
+  if (configOperation !== SET && configOperation !== DELETE) {
     return invalidRequest(
       `Unknown operation type ${configOperation} is not allowed for the BROKER_LOGGER resource`,
     );
@@ -107,7 +93,7 @@ function changeError({ name, value, configOperation = SET }: LoggerChange): Outc
   if (name !== ROOT && MODULES[name] === undefined) {
     return invalidConfig(`Logger ${name} does not exist!`);
   }
-  if (configOperation === REMOVE) {
+  if (configOperation === DELETE) {
     if (name !== ROOT) return undefined;
     return invalidRequest('Removing the log level of the root logger is not allowed');
   }
@@ -118,10 +104,6 @@ function changeError({ name, value, configOperation = SET }: LoggerChange): Outc
   );
 }
 
-const invalidRequest = (errorMessage: string): Outcome => ({
-  errorCode: Errors.INVALID_REQUEST,
-  errorMessage,
-});
 const invalidConfig = (errorMessage: string): Outcome => ({
   errorCode: Errors.INVALID_CONFIG,
   errorMessage,

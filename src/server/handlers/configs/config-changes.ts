@@ -5,29 +5,22 @@
  */
 import { nextTurn } from '../../../base/next-turn';
 import { resourceTypeOf } from '../../../metadata/image/config-resources';
-import { type ErrorCode, Errors } from '../../../protocol/errors';
+import { Errors } from '../../../protocol/errors';
 import type { Services } from '../../services';
 import type { Session } from '../../session';
-import { type BrokerConfigChange, brokerConfigError } from './broker-config-changes';
+import { brokerConfigError } from './broker-config-changes';
 import { configAclError } from './config-acls';
+import {
+  type ConfigResourceChange,
+  DELETE,
+  invalidRequest,
+  type Outcome,
+} from './requested-change';
 
-export interface ConfigResourceChange {
-  readonly resourceType: number;
-  readonly resourceName: string;
-  readonly configs: readonly BrokerConfigChange[];
-}
-
-/** The value of `configOperation` that needs no value. */
-const DELETE = 1;
-
-export interface ConfigResourceResult {
-  readonly errorCode: ErrorCode;
-  readonly errorMessage: string | null;
+export interface ConfigResourceResult extends Outcome {
   readonly resourceType: number;
   readonly resourceName: string;
 }
-
-type Outcome = Pick<ConfigResourceResult, 'errorCode' | 'errorMessage'>;
 
 /**
  * Calls `sendToController` with the valid changes. Returns the results of all, in order. Without
@@ -53,7 +46,7 @@ export async function changeConfigs<R extends ConfigResourceChange>(
   );
   const valid = resources.filter((resource) => outcomes.get(resource) === undefined);
   const resultsByKey = new Map<string, ConfigResourceResult>();
-  for (const part of partsOf(valid)) {
+  for (const part of resourcesInParts(valid)) {
     if (part.length < valid.length) await nextTurn(services.clock);
     for (const result of await sendToController(part)) resultsByKey.set(keyOf(result), result);
   }
@@ -69,7 +62,9 @@ export async function changeConfigs<R extends ConfigResourceChange>(
 const ITEMS_PER_PART = 1000;
 
 /** The controller handles a request in one turn, so it gets many resources in parts. */
-function* partsOf<R extends ConfigResourceChange>(resources: readonly R[]): Iterable<readonly R[]> {
+function* resourcesInParts<R extends ConfigResourceChange>(
+  resources: readonly R[],
+): Iterable<readonly R[]> {
   let [from, items] = [0, 0];
   for (const [at, { configs }] of resources.entries()) {
     items += 1 + configs.length;
@@ -118,11 +113,6 @@ function outcomeHere<R extends ConfigResourceChange>(
     brokerConfigError(resourceName, configs, session, services)
   );
 }
-
-const invalidRequest = (errorMessage: string): Outcome => ({
-  errorCode: Errors.INVALID_REQUEST,
-  errorMessage,
-});
 
 const REPEATED = invalidRequest('Each resource must appear at most once.');
 const NO_RESULT: Outcome = { errorCode: Errors.UNKNOWN_SERVER_ERROR, errorMessage: null };

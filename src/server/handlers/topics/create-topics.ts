@@ -42,7 +42,7 @@ export const createTopics = serve({
     const allowed = request.topics.filter((topic) => !denied.has(topic));
     const results: Result[] = [];
     let throttleTimeMs = 0;
-    for (const topics of partsOf(allowed, services.settings.get('num.partitions'))) {
+    for (const topics of topicsInParts(allowed, services.settings.get('num.partitions'))) {
       if (results.length > 0) await nextTurn(services.clock);
       const response = await controller.handleLocally(
         CreateTopics,
@@ -63,7 +63,7 @@ export const createTopics = serve({
  * The controller handles a request in one turn, so it gets many topics in parts. A request that it
  * will refuse as too large stays whole, because then no topic may be created.
  */
-function partsOf(topics: Topics, defaultPartitions: number): readonly Topics[] {
+function topicsInParts(topics: Topics, defaultPartitions: number): readonly Topics[] {
   let records = 0;
   for (const { numPartitions, assignments, configs } of topics) {
     const partitions =

@@ -6,8 +6,8 @@ import { AddOffsetsToTxn } from '../../../protocol/apis/add-offsets-to-txn';
 import { type ErrorCode, Errors } from '../../../protocol/errors';
 import { serve } from '../../handler';
 import { coordinatorTopic } from '../topics/auto-topic-creation';
+import { knownError } from './producer-fenced';
 
-/** Older clients do not know PRODUCER_FENCED. */
 const FIRST_WITH_FENCED = 2;
 
 export const addOffsetsToTxn = serve({
@@ -25,7 +25,6 @@ export const addOffsetsToTxn = serve({
       request.transactionalId,
       (ids, ticket, now) => ids.add(added, 0, ticket, now),
     );
-    const isTooNew = errorCode === Errors.PRODUCER_FENCED && context.apiVersion < FIRST_WITH_FENCED;
-    return { errorCode: isTooNew ? Errors.INVALID_PRODUCER_EPOCH : errorCode };
+    return { errorCode: knownError(errorCode, context.apiVersion >= FIRST_WITH_FENCED) };
   },
 });

@@ -12,6 +12,7 @@ import { CLUSTER } from '../../../security/authorizer/operations';
 import { serve } from '../../handler';
 import type { Services } from '../../services';
 import { mapInTurns } from '../../turns';
+import { knownError } from './producer-fenced';
 import { type How, transactionPartitions } from './transaction-partitions';
 
 type Request = RequestOf<typeof AddPartitionsToTxn>;
@@ -21,7 +22,6 @@ type Response = ResponseDraft<typeof AddPartitionsToTxn>;
 type Results = Response['resultsByTopicV3AndBelow'];
 
 const FIRST_OF_BROKERS = 4;
-/** Older clients do not know PRODUCER_FENCED. */
 const FIRST_WITH_FENCED = 2;
 
 export const addPartitionsToTxn = serve({
@@ -42,7 +42,7 @@ export const addPartitionsToTxn = serve({
       }
       const mayWrite = (topic: string) =>
         session.isAllowed('write', { type: 'topic', name: topic });
-      const code = (one: ErrorCode) => forVersion(one, apiVersion);
+      const code = (one: ErrorCode) => knownError(one, apiVersion >= FIRST_WITH_FENCED);
       const results = await resultsOf('add-for-client', onlyOne(request), services, code, mayWrite);
       return { resultsByTopicV3AndBelow: results };
     }
@@ -106,8 +106,3 @@ const listed = (topics: Topics): TopicPartition[] =>
   topics.flatMap(({ name, partitions }) =>
     partitions.map((partition) => ({ topic: name, partition })),
   );
-
-const forVersion = (errorCode: ErrorCode, apiVersion: number): ErrorCode =>
-  errorCode === Errors.PRODUCER_FENCED && apiVersion < FIRST_WITH_FENCED
-    ? Errors.INVALID_PRODUCER_EPOCH
-    : errorCode;

@@ -3,12 +3,11 @@
  * epoch after each transaction, or a new id when its epochs are exhausted (KIP-890).
  */
 import { EndTxn } from '../../../protocol/apis/end-txn';
-import { Errors } from '../../../protocol/errors';
 import type { EndRequest, EndResponse } from '../../../transaction/end-transaction';
 import { serve } from '../../handler';
+import { knownError } from './producer-fenced';
 
 const FIRST_WITH_NEW_EPOCH = 5;
-/** Older clients do not know PRODUCER_FENCED. */
 const FIRST_WITH_FENCED = 2;
 
 export const endTxn = serve({
@@ -24,8 +23,7 @@ export const endTxn = serve({
       request.transactionalId,
       (ids, ticket, now) => ids.end(end, ticket, now),
     );
-    const isTooNew =
-      response.errorCode === Errors.PRODUCER_FENCED && apiVersion < FIRST_WITH_FENCED;
-    return isTooNew ? { ...response, errorCode: Errors.INVALID_PRODUCER_EPOCH } : response;
+    const errorCode = knownError(response.errorCode, apiVersion >= FIRST_WITH_FENCED);
+    return { ...response, errorCode };
   },
 });

@@ -5,18 +5,18 @@
 import { types } from 'node:util';
 import type { RequestOf, ResponseDraft } from '../../../protocol/api';
 import { InitProducerId } from '../../../protocol/apis/init-producer-id';
-import { ApiError, type ErrorCode, Errors } from '../../../protocol/errors';
+import { ApiError, Errors } from '../../../protocol/errors';
 import { CLUSTER } from '../../../security/authorizer/operations';
 import type { InitRequest, InitResponse } from '../../../transaction/init-producer-id';
 import { serve } from '../../handler';
 import type { NewProducer, Services } from '../../services';
 import type { Session } from '../../session';
+import { knownError } from './producer-fenced';
 
 type Request = RequestOf<typeof InitProducerId>;
 type Response = ResponseDraft<typeof InitProducerId>;
 
 const NONE = -1;
-/** Older clients do not know PRODUCER_FENCED. */
 const FIRST_WITH_FENCED = 4;
 
 export const initProducerId = serve({
@@ -79,12 +79,10 @@ async function initTransactional(
     await producerIds.ready();
     response = await send();
   }
-  return { ...response, errorCode: forVersion(response.errorCode, apiVersion) };
+  return {
+    ...response,
+    errorCode: knownError(response.errorCode, apiVersion >= FIRST_WITH_FENCED),
+  };
 }
-
-const forVersion = (errorCode: ErrorCode, apiVersion: number): ErrorCode =>
-  errorCode === Errors.PRODUCER_FENCED && apiVersion < FIRST_WITH_FENCED
-    ? Errors.INVALID_PRODUCER_EPOCH
-    : errorCode;
 
 const respond = (producer: NewProducer): Response => ({ errorCode: Errors.NONE, ...producer });
