@@ -81,7 +81,7 @@ export class RunningNodes {
     return this.when(findObstacle, () => undefined);
   }
 
-  /** Waits for work of the nodes. Rejects if a node is killed or paused, since its work never ends. */
+  /** Waits for work of the nodes. Rejects if one is killed or paused, as its work never ends. */
   finish(work: readonly Promise<unknown>[]): Promise<unknown> {
     if (work.length === 0) return Promise.resolve();
     const started = this.all;
