@@ -12,6 +12,7 @@ import type { TopicOptions } from '../testing/types';
 import { ControlledShutdowns } from './controlled-shutdowns';
 import { EmbeddedNode, type NodePlan } from './embedded-node';
 import { NetworkPartitions } from './network-partitions';
+import { topicOptions } from './topics';
 
 /** One node that is broker and controller, and uses the disk of `platform`. Call `start` next. */
 export function singleNodeCluster(
@@ -138,7 +139,7 @@ export class EmbeddedCluster implements TestCluster {
     const image = this.running
       .map(({ quorum }) => quorum.controller?.machine?.state.image ?? quorum.metadata.image)
       .reduce((newest, other) => (other.offset > newest.offset ? other : newest));
-    const names = topics.map((entry) => (typeof entry === 'string' ? entry : entry.topic));
+    const names = topicOptions(topics).map(({ topic }) => topic);
     return { image, topics: names.flatMap((name) => image.topicByName(name) ?? []) };
   }
 

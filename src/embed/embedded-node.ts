@@ -25,7 +25,10 @@ export interface ClusterNode {
   kill(): void;
   /** Stops the node cleanly, after other brokers have taken over its partitions. */
   stop(): Promise<void>;
-  /** Starts the node again with the same ports and data. Resolves when it accepts clients. */
+  /**
+   * Starts the node again with the same ports and data. If it is running, it first stops cleanly.
+   * Resolves when it accepts clients. Calls that overlap share one start.
+   */
   restart(): Promise<void>;
   /** Pauses the node, like SIGSTOP. */
   pause(): void;
@@ -83,6 +86,8 @@ export class EmbeddedNode implements ClusterNode {
   #stopping: Promise<void> | undefined;
   /** Resolves when no start is under way. */
   #starts: Promise<void> | undefined;
+  /** The start that is under way, unless a stop or a kill has cancelled it. */
+  #starting: Promise<void> | undefined;
   /** How often the node was stopped or killed. */
   #stopCount = 0;
 
@@ -125,21 +130,27 @@ export class EmbeddedNode implements ClusterNode {
   }
 
   kill(): void {
-    this.#stopCount += 1;
+    this.#cancelStart();
     this.#options.beforeOutage(this.nodeId);
-    this.#process?.kill();
     this.#former = this.#process ?? this.#former;
+    // This also ends a process that is still stopping.
+    this.#former?.kill();
     this.#process = undefined;
     this.#broker = undefined;
   }
 
   stop(): Promise<void> {
-    this.#stopCount += 1;
+    this.#cancelStart();
     this.#options.beforeOutage(this.nodeId);
     this.#stopping ??= keepProcessAlive(() => this.#stop()).finally(() => {
       this.#stopping = undefined;
     });
     return this.#stopping;
+  }
+
+  #cancelStart(): void {
+    this.#stopCount += 1;
+    this.#starting = undefined;
   }
 
   async #stop(): Promise<void> {
@@ -150,11 +161,12 @@ export class EmbeddedNode implements ClusterNode {
     // A paused node could not stop.
     nodeProcess?.resume();
     this.#former = nodeProcess ?? this.#former;
-    if (broker !== undefined) {
+    if (broker !== undefined && nodeProcess !== undefined) {
+      const killed = new Promise<void>((resolve) => nodeProcess.addListener({ killed: resolve }));
       this.#isLeaving = true;
-      await this.#options.shutdowns.join(() => broker.controlledShutdown());
+      await this.#options.shutdowns.join(() => Promise.race([killed, broker.controlledShutdown()]));
       this.#isLeaving = false;
-      await broker.close();
+      if (!nodeProcess.isKilled) await Promise.race([killed, broker.close()]);
     }
     nodeProcess?.kill();
   }
@@ -172,7 +184,11 @@ export class EmbeddedNode implements ClusterNode {
   }
 
   restart(): Promise<void> {
-    const starting = keepProcessAlive(() => this.#restart());
+    if (this.#starting !== undefined) return this.#starting;
+    const starting = keepProcessAlive(() => this.#restart()).finally(() => {
+      if (this.#starting === starting) this.#starting = undefined;
+    });
+    this.#starting = starting;
     this.#starts = Promise.allSettled([this.#starts, starting]).then(() => undefined);
     return starting;
   }
@@ -185,12 +201,12 @@ export class EmbeddedNode implements ClusterNode {
   }
 
   async #restart(): Promise<void> {
+    const stopping = this.#process === undefined ? this.#stopping : this.stop();
     const stopCount = this.#stopCount;
     const message = `Node ${this.nodeId} was stopped before it had started.`;
-    if (this.#stopping !== undefined) await this.#stopping;
+    if (stopping !== undefined) await stopping;
     if (this.#stopCount !== stopCount) throw new Error(message);
     if (this.#options.isStopped()) throw new Error('Nothing can start again after stop().');
-    if (this.#process !== undefined) throw new Error(`Node ${this.nodeId} is already running.`);
     const nodeProcess = new VirtualProcess(this.#options.base.clock);
     const former = this.#former;
     this.#process = nodeProcess;
@@ -241,6 +257,10 @@ export class EmbeddedNode implements ClusterNode {
   }
 
   partition(...from: readonly number[]): void {
+    const unknown = from.filter((nodeId) => !this.#options.nodeIds.includes(nodeId));
+    if (unknown.length > 0) {
+      throw new Error(`The cluster has no node ${JSON.stringify(unknown[0])}. Give ids like 1, 2.`);
+    }
     for (const other of from.length === 0 ? this.#options.nodeIds : from) {
       this.#options.networkPartitions.separate(this.nodeId, other);
     }

@@ -12,7 +12,7 @@ import { keepProcessAlive } from '../platform/keep-alive';
 import { memoryDisk } from '../platform/memory-disk';
 import { nodePlatform } from '../platform/node';
 import { advertisedAddresses, hostAndPort } from '../settings/listeners';
-import { checkFields, type OptionNames } from '../testing/helpers/arguments';
+import { checkFields, integer, NAME, type OptionNames, rule } from '../testing/helpers/arguments';
 import type { ClientSecurity, TopicOptions } from '../testing/types';
 import {
   type HelperOptions,
@@ -22,10 +22,11 @@ import {
 } from '../testing/with-helpers';
 import { clientAccess, clientSecurity, type SecurityOptions } from './client-security';
 import { type EmbeddedCluster, singleNodeCluster } from './embedded-cluster';
+import { SHARED_OPTIONS } from './option-rules';
 import { brokerSettings } from './topics';
 
 export interface StartBrokerOptions extends SecurityOptions, HelperOptions {
-  /** Topics to create before `startBroker` resolves. A string is the name of a topic. */
+  /** Topics to create before `startBroker` resolves. `orders:6` has six partitions. */
   readonly topics?: readonly (string | TopicOptions)[];
   /** By default 0, which chooses a free port. */
   readonly port?: number;
@@ -44,19 +45,13 @@ export interface StartBrokerOptions extends SecurityOptions, HelperOptions {
 }
 
 const OPTION_NAMES: OptionNames<StartBrokerOptions> = {
-  topics: true,
-  port: true,
-  host: true,
-  dataFolder: true,
-  nodeId: true,
-  settings: true,
-  users: true,
-  tls: true,
-  control: true,
-  seed: true,
-  strict: true,
-  logLevel: true,
-  onLog: true,
+  ...SHARED_OPTIONS,
+  port: rule(
+    'a number from 0 to 65535',
+    (value) => integer(0)(value) === undefined && Number(value) < 2 ** 16,
+  ),
+  host: NAME,
+  nodeId: integer(0),
 };
 
 /** The options of `ottla/jest`, `ottla/vitest` and `ottla/node-test`. */
@@ -178,9 +173,7 @@ export function runningBroker(
     failed: cluster.failed,
     createTopics: (topics) => cluster.createTopics(topics),
     kill: async () => node.kill(),
-    restart: async () => {
-      await Promise.all([node.stop(), node.restart()]);
-    },
+    restart: () => node.restart(),
     pause: async () => node.pause(),
     resume: async () => node.resume(),
   };

@@ -14,7 +14,7 @@ import { workerFile } from '../broker/offload-tasks';
 import { keepProcessAlive } from '../platform/keep-alive';
 import { memoryDisk } from '../platform/memory-disk';
 import { nodePlatform } from '../platform/node';
-import { checkFields, type OptionNames } from '../testing/helpers/arguments';
+import { checkFields, integer, type OptionNames } from '../testing/helpers/arguments';
 import type { ClientSecurity, TopicOptions } from '../testing/types';
 import {
   type HelperOptions,
@@ -26,6 +26,7 @@ import { clientAccess, clientSecurity, type SecurityOptions } from './client-sec
 import { EmbeddedCluster } from './embedded-cluster';
 import type { ClusterNode } from './embedded-node';
 import { freePorts } from './free-ports';
+import { SHARED_OPTIONS } from './option-rules';
 import { brokerSettings } from './topics';
 
 export interface StartClusterOptions extends SecurityOptions, HelperOptions {
@@ -35,7 +36,7 @@ export interface StartClusterOptions extends SecurityOptions, HelperOptions {
    * How many of the brokers are also controllers: by default 3, or 1 if there are fewer brokers.
    */
   readonly controllers?: number;
-  /** Topics to create before `startCluster` resolves. A string is the name of a topic. */
+  /** Topics to create before `startCluster` resolves. `orders:6` has six partitions. */
   readonly topics?: readonly (string | TopicOptions)[];
   /** The folder for the data. By default, the data is in memory and lost when the cluster stops. */
   readonly dataFolder?: string;
@@ -48,18 +49,9 @@ export interface StartClusterOptions extends SecurityOptions, HelperOptions {
 }
 
 const OPTION_NAMES: OptionNames<StartClusterOptions> = {
-  brokers: true,
-  controllers: true,
-  topics: true,
-  dataFolder: true,
-  settings: true,
-  users: true,
-  tls: true,
-  control: true,
-  seed: true,
-  strict: true,
-  logLevel: true,
-  onLog: true,
+  ...SHARED_OPTIONS,
+  brokers: integer(1),
+  controllers: integer(1),
 };
 
 /** A running cluster. */

@@ -6,29 +6,70 @@ import type { KafkaNode } from '../broker/node';
 import { closestSetting } from '../settings/closest-setting';
 import { resolvePlaceholders, type SecretSources } from '../settings/config-providers';
 import { isKnownSetting, type Properties } from '../settings/settings';
-import { checkFields, type OptionNames } from '../testing/helpers/arguments';
+import {
+  BOOLEAN,
+  check,
+  checkFields,
+  integer,
+  isObject,
+  NAME,
+  type OptionNames,
+  rule,
+} from '../testing/helpers/arguments';
 import type { TopicOptions } from '../testing/types';
 
+type Topics = readonly (string | TopicOptions)[];
+
 const CREATE_TIMEOUT_MS = 60_000;
+const TOPICS = rule("an array like ['orders:6', { topic: 'invoices' }]", Array.isArray);
+const TOPIC_TEXT = rule("a text like 'orders' or 'orders:6'", (value) =>
+  /^[^:]+(:0*[1-9]\d*)?$/.test(String(value)),
+);
+const SETTING = rule('a string, a number, true or false', (value) =>
+  ['string', 'number', 'boolean'].includes(typeof value),
+);
 const OPTION_NAMES: OptionNames<TopicOptions> = {
-  topic: true,
-  partitions: true,
-  settings: true,
-  ifNotExists: true,
+  topic: NAME,
+  partitions: (value) => integer(1)(value) ?? (Number(value) < 2 ** 31 ? undefined : 'below 2^31'),
+  settings: rule("an object like { 'retention.ms': 1000 }", isObject),
+  ifNotExists: BOOLEAN,
 };
 
+/** Checks the topics, and parses texts like `orders:6,invoices` as `--topics` does. */
+export function topicOptions(topics: Topics): TopicOptions[] {
+  check('topics', 'topics', topics, TOPICS);
+  const all = Array.from(topics).flatMap((entry) =>
+    typeof entry === 'string' ? entry.split(',').map((text) => parseTopic(text.trim())) : [entry],
+  );
+  for (const topic of all) {
+    checkFields('topics', 'topic', topic, OPTION_NAMES);
+    check('topics', "the field 'topic'", topic.topic, NAME);
+    checkSettings('topics', topic.settings);
+  }
+  return all;
+}
+
+function parseTopic(text: string): TopicOptions {
+  check('topics', 'each topic', text, TOPIC_TEXT);
+  const [topic = '', partitions] = text.split(':');
+  return partitions === undefined ? { topic } : { topic, partitions: Number(partitions) };
+}
+
+/** Otherwise `undefined` or an object would become the text of a setting. */
+function checkSettings(method: string, settings: TopicOptions['settings'] = {}): void {
+  for (const [name, value] of Object.entries(settings)) {
+    // An array becomes a list with commas, as Kafka wants it.
+    for (const item of [value].flat()) check(method, `the setting ${name}`, item, SETTING);
+  }
+}
+
 /** Rejects with an Error that names the topic that could not be created, and the reason. */
-export async function createTopics(
-  node: KafkaNode,
-  topics: readonly (string | TopicOptions)[],
-): Promise<void> {
-  if (!Array.isArray(topics)) throw new TypeError("topics must be an array, like ['orders'].");
-  if (topics.length === 0) return;
-  const newTopics = topics.map((entry) => {
-    const topic: TopicOptions = typeof entry === 'string' ? { topic: entry } : entry;
-    checkFields('topics', 'a topic', topic, OPTION_NAMES);
-    return { ...topic, settings: new Map(textEntries(topic.settings)) };
-  });
+export async function createTopics(node: KafkaNode, topics: Topics): Promise<void> {
+  const newTopics = topicOptions(topics).map((topic) => ({
+    ...topic,
+    settings: new Map(textEntries(topic.settings)),
+  }));
+  if (newTopics.length === 0) return;
   const client = { toController: node.askController.bind(node), timeoutMs: CREATE_TIMEOUT_MS };
   await admin.createTopics(client, newTopics).catch((error: unknown) => {
     throw new OperatorError(errorMessage(error));
@@ -45,6 +86,7 @@ export function brokerSettings(
 ): Properties {
   const { strict } = options;
   const settings = { ...options.settings, ...(strict !== undefined && { 'ottla.strict': strict }) };
+  checkSettings('settings', settings);
   const unknown = Object.keys(settings).find((name) => !isKnownSetting(name));
   if (unknown === undefined) return resolvePlaceholders(new Map(textEntries(settings)), sources);
   throw new OperatorError(

@@ -80,6 +80,7 @@ export async function withHelpers<Broker extends { readonly bootstrapServers: st
   let stopped: Promise<void> | undefined;
   const stop = (): Promise<void> => {
     stopped ??= keepProcessAlive(async () => {
+      local?.onStop();
       if (cluster.traffic.connections.size > 0) {
         await local?.removeFaults();
         await takeLeaveOfClients(cluster, dataFolder === undefined);
@@ -104,6 +105,7 @@ export async function withHelpers<Broker extends { readonly bootstrapServers: st
     waitForLag: helper('waitForLag'),
     requests: helper('requests'),
     inject: (fault) => faultHandle(load().inject(fault), added),
+    faultHits: helper('faultHits'),
     removeFaults: helper('removeFaults'),
     faults: helper('faults'),
     moveLeader: helper('moveLeader'),

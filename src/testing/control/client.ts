@@ -4,7 +4,15 @@ import { environmentVariable } from '../../platform/host-process';
 import { keepProcessAlive } from '../../platform/keep-alive';
 import { postLocally } from '../../platform/local-post';
 import { nodeClock } from '../../platform/node-clock';
-import { check, checkFields, NAME, OBJECT, rule } from '../helpers/arguments';
+import {
+  check,
+  checkFields,
+  checkFilterIsDefined,
+  checkSurvivesJson,
+  NAME,
+  OBJECT,
+  rule,
+} from '../helpers/arguments';
 import { faultHandle } from '../helpers/fault-handle';
 import {
   checkMessagesOptions,
@@ -107,6 +115,8 @@ async function send(url: string, token: string, name: MethodName, values: readon
     if (field === OPTIONS) check(name, 'options', value ?? {}, OBJECT);
     Object.assign(fields, field === OPTIONS ? value : { [field]: value });
   }
+  if (name === 'requests' || name === 'inject') checkFilterIsDefined(name, fields);
+  if (name !== 'produce') checkSurvivesJson(name, fields);
   const { status, body } = await postLocally(`${url}/${name}`, token, JSON.stringify(fields))
     .then(({ status, text }) => ({ status, body: JSON.parse(text) }))
     .catch((cause: unknown) => {

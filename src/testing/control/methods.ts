@@ -17,6 +17,7 @@ export const METHODS = {
   waitForLag: ['group', 'lag', OPTIONS],
   requests: [OPTIONS],
   inject: [OPTIONS],
+  faultHits: ['id'],
   removeFaults: ['id'],
   faults: [],
   moveLeader: ['topic', 'partition', OPTIONS],

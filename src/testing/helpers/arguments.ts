@@ -30,6 +30,7 @@ export const oneOf =
 
 export const OBJECT = rule('an object', isObject);
 export const NAME = rule('a name', (value) => typeof value === 'string' && value !== '');
+export const BOOLEAN = rule('true or false', (value) => typeof value === 'boolean');
 export const MILLISECONDS = integer(0, ' of milliseconds');
 export const WAIT_OPTIONS = { timeout: MILLISECONDS };
 
@@ -90,4 +91,36 @@ function suggestion(name: string, known: readonly string[]): string {
     }
   }
   return `'${closest(name, known)}'`;
+}
+
+export const DEFINED = rule('left out or given a value', (value) => value !== undefined);
+
+/** `{ topic: TOPICS.mistyped }` would match the requests of all topics. */
+export function checkFilterIsDefined(method: string, filter: object): void {
+  for (const [name, value] of Object.entries(filter)) {
+    const isFilter = ['api', 'topic', 'group', 'transactionalId', 'clientId', 'node'].includes(
+      name,
+    );
+    if (isFilter) check(method, name, value, DEFINED);
+  }
+}
+
+const PLAIN = rule(
+  'a string, a finite number, true, false, an array or an object',
+  (value) =>
+    ['string', 'boolean', 'undefined'].includes(typeof value) ||
+    Number.isFinite(value) ||
+    Array.isArray(value) ||
+    isObject(value),
+);
+
+/**
+ * For arguments that go to another process. JSON drops a function, and turns NaN into null, which
+ * counts as missing. The other process would then accept a filter that matches everything.
+ */
+export function checkSurvivesJson(method: string, fields: object): void {
+  for (const [name, value] of Object.entries(fields)) {
+    check(method, name, value, PLAIN);
+    if (typeof value === 'object') checkSurvivesJson(method, value);
+  }
 }

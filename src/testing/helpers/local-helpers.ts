@@ -1,5 +1,6 @@
 /** The test helpers for the nodes in this process. `types.ts` says what each one does. */
 
+import { ArgumentError } from '../../base/argument-error';
 import type { Clock } from '../../platform/platform';
 import { APIS } from '../../protocol/apis';
 import { Errors } from '../../protocol/errors';
@@ -10,6 +11,7 @@ import { NAME_FIELDS } from '../traffic/journal';
 import {
   check,
   checkFields,
+  checkFilterIsDefined,
   integer,
   MILLISECONDS,
   NAME,
@@ -104,6 +106,10 @@ export class LocalHelpers implements MessageSource {
     this.#turns.clear();
   }
 
+  onStop(): void {
+    this.#faults.reportUnused();
+  }
+
   async produce(topic: string, messages: readonly NewMessage[], options: WaitOptions = {}) {
     check('produce', 'topic', topic, NAME);
     checkFields('produce', 'options', options, WAIT_OPTIONS);
@@ -173,20 +179,45 @@ export class LocalHelpers implements MessageSource {
 
   async requests(filter: RequestFilter = {}) {
     checkFields('requests', 'filter', filter, FILTER);
+    checkFilterIsDefined('requests', filter);
     checkCanMatch('requests', filter);
     const { journal } = this.cluster.traffic;
-    if (journal.limit > 0) return journal.find(filter);
-    throw new Error('The request journal is off. Set ottla.request.journal.size, e.g. to 10000.');
+    if (journal.limit === 0) {
+      throw new Error('The request journal is off. Set ottla.request.journal.size, e.g. to 10000.');
+    }
+    const found = journal.find(filter);
+    if (found.length === 0) this.#checkNoRequests(filter);
+    return found;
+  }
+
+  /** A test may expect no requests. So throws if the reason for none may be another one. */
+  #checkNoRequests({ api, topic, node }: RequestFilter): void {
+    const { journal } = this.cluster.traffic;
+    // Throws if there is no such node.
+    if (node !== undefined) this.cluster.node(node);
+    if (journal.hasDropped(api)) {
+      throw new Error(
+        'requests: none matches, but the journal has dropped older ones that might. ' +
+          'Call reset() between tests, or raise ottla.request.journal.size.',
+      );
+    }
+    if (topic === undefined || journal.find({ topic }).length > 0) return;
+    // During an outage, nobody can tell whether the topic exists.
+    if (!this.cluster.nodes.some(({ state }) => state === 'running')) return;
+    if (this.#nodes.image.topicByName(topic) === undefined) {
+      throw new Error(`requests: topic ${topic} does not exist, and no request has named it.`);
+    }
   }
 
   async inject(fault: Fault) {
     checkFields('inject', 'fault', fault, FAULT);
+    checkFilterIsDefined('inject', fault);
     checkCanMatch('inject', fault);
     if (EFFECTS.filter((name) => fault[name] !== undefined).length !== 1) {
-      throw new TypeError(`inject: a fault needs exactly one of ${EFFECTS.join(', ')}.`);
+      throw new ArgumentError(`inject: a fault needs exactly one of ${EFFECTS.join(', ')}.`);
     }
     if (fault.error !== undefined && fault.api === undefined) {
-      throw new TypeError("inject: an error needs an api, for example { api: 'Produce' }.");
+      throw new ArgumentError("inject: an error needs an api, for example { api: 'Produce' }.");
     }
     // Throws if there is no such node.
     if (fault.node !== undefined) this.cluster.node(fault.node);
@@ -199,6 +230,13 @@ export class LocalHelpers implements MessageSource {
       rule('Metadata', () => api === 'Metadata'),
     );
     return { id: this.#faults.add({ ...fault, api }, { staleImage: this.#nodes.image }) };
+  }
+
+  async faultHits(id: number) {
+    check('faultHits', 'id', id, integer(1));
+    const hits = this.#faults.hits(id);
+    if (hits === undefined) throw new ArgumentError(`faultHits: there is no fault ${id}.`);
+    return hits;
   }
 
   async removeFaults(id?: number) {
@@ -226,7 +264,7 @@ export class LocalHelpers implements MessageSource {
     const { group, transactionalId } = options;
     const key = group ?? transactionalId;
     if (key === undefined || (group !== undefined && transactionalId !== undefined)) {
-      throw new TypeError('moveCoordinator: give either a group or a transactionalId.');
+      throw new ArgumentError('moveCoordinator: give either a group or a transactionalId.');
     }
     const wait = this.#wait(`moveCoordinator('${key}')`, options);
     const { topic, partition } = await waitFor(wait, async () => {
@@ -281,6 +319,8 @@ function checkCanMatch(method: string, filter: RequestFilter): void {
   for (const name of ['topic', 'group', 'transactionalId'] as const) {
     if (api === undefined || filter[name] === undefined) continue;
     if (NAME_FIELDS[name].some((field) => field in api.request.shape)) continue;
-    throw new TypeError(`${method}: ${api.name} requests name no ${name}. Use clientId instead.`);
+    throw new ArgumentError(
+      `${method}: ${api.name} requests name no ${name}. Use clientId instead.`,
+    );
   }
 }

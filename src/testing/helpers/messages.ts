@@ -1,5 +1,7 @@
 /** Encodes, decodes, filters and awaits messages, for a broker in this process or in another. */
+
 import { isDeepStrictEqual, types } from 'node:util';
+import { ArgumentError } from '../../base/argument-error';
 import { errorMessage } from '../../base/system-error';
 import type { Clock } from '../../platform/platform';
 import {
@@ -123,7 +125,7 @@ export function checkMessagesOptions(method: string, topic: string, options: Mes
 }
 
 const notAtOnce = () =>
-  new TypeError('The function in where must return true or false. It cannot be async.');
+  new ArgumentError('The function in where must return true or false. It cannot be async.');
 
 /** Adds the partition of `where` to `from`, so that the read checks that it exists. */
 export function readOptions({ where, from, isolation = 'read_committed' }: MessagesOptions) {
@@ -142,7 +144,7 @@ export function selectMessages(
 ): Message<Decoding>[] {
   const found = matching(topic, messages, options);
   const doubt = found.length === 0 ? doubtAboutWhere(topic, messages, options) : undefined;
-  if (doubt !== undefined) throw new TypeError(`No message of ${topic} matches, but ${doubt}.`);
+  if (doubt !== undefined) throw new ArgumentError(`No message of ${topic} matches, but ${doubt}.`);
   return found;
 }
 
@@ -248,7 +250,7 @@ export async function waitForMessages(
   options: MessagesOptions = {},
 ): Promise<Message<Decoding>[]> {
   if (count === 0) {
-    throw new TypeError(
+    throw new ArgumentError(
       'waitForMessages: a count of 0 is always reached. ' +
         'To show that nothing was sent, call waitForLag() and then messages().',
     );

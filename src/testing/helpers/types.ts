@@ -52,7 +52,9 @@ export interface TestHelpers {
   /** The latest requests of clients, oldest first. `ottla.request.journal.size` limits them. */
   requests(filter?: RequestFilter): Promise<JournalEntry[]>;
   /** Makes matching requests of clients fail, until the fault is removed or used up. */
-  inject(fault: Fault): Promise<FaultHandle> & Pick<FaultHandle, 'remove'>;
+  inject(fault: Fault): Promise<FaultHandle> & Omit<FaultHandle, 'id'>;
+  /** The same as `hits()` of the handle with this id. */
+  faultHits(id: number): Promise<number>;
   /** Removes the fault with this id, or all faults. */
   removeFaults(id?: number): Promise<void>;
   /** What the faults have done, oldest first: `console.table(await broker.faults())`. */
@@ -234,6 +236,11 @@ export interface FaultEffects {
 
 export interface FaultHandle {
   readonly id: number;
+  /**
+   * How many requests the fault has hit so far. If it never hits one, `reset()` and `stop()` print
+   * a line.
+   */
+  hits(): Promise<number>;
   /** Ends the fault, and sends the responses that it delays. Can be called twice. */
   remove(): Promise<void>;
 }

@@ -3,8 +3,19 @@
  * everything or nothing by mistake would let a wrong test pass. So each kind of value either has a
  * meaning here, or is rejected.
  */
+
 import { inspect, types } from 'node:util';
-import { check, checkFields, integer, isObject, MILLISECONDS, type Rule, rule } from './arguments';
+import { ArgumentError } from '../../base/argument-error';
+import {
+  check,
+  checkFields,
+  DEFINED,
+  integer,
+  isObject,
+  MILLISECONDS,
+  type Rule,
+  rule,
+} from './arguments';
 import type { Decoding, Message, MessagePattern } from './types';
 
 /** The protocol of `expect.any(String)` and the like in Jest, Vitest and Playwright. */
@@ -52,7 +63,6 @@ const FIELDS = {
   offset: orMatcher(integer(0)),
   timestamp: orMatcher(MILLISECONDS),
 };
-const DEFINED = rule('left out or given a value', (value) => value !== undefined);
 const EXACT_NUMBER = rule(
   'a number below 2^53, or a string or a RegExp for the whole text',
   (value) => typeof value === 'number' && Math.abs(value) <= Number.MAX_SAFE_INTEGER,
@@ -68,14 +78,15 @@ const FIELDS_OF_JSON = rule(
 /** Throws a TypeError if the pattern has a part that cannot be compared. */
 export function checkPattern(method: string, pattern: MessagePattern): void {
   if (isMatcher(pattern)) {
-    throw new TypeError(
+    throw new ArgumentError(
       `${method}: where cannot be a matcher as a whole. ` +
         "Give the fields, like { key: 'a', value: expect.objectContaining({ paid: true }) }.",
     );
   }
   checkFields(method, 'where', pattern, FIELDS);
   const checkPart = (path: string, given: unknown, depth: number): void => {
-    if (depth > MAX_DEPTH) throw new TypeError(`${method}: where is too deep, or contains itself.`);
+    if (depth > MAX_DEPTH)
+      throw new ArgumentError(`${method}: where is too deep, or contains itself.`);
     if (isMatcher(given) || types.isRegExp(given)) return;
     const part = asInJson(given);
     check(method, path, part, DEFINED);

@@ -1,6 +1,7 @@
 /** The injected faults: which requests they hit, what they do to them, and their history. */
 import { createHash } from 'node:crypto';
 import type { MetadataImage } from '../../metadata/image/image';
+import { printWarning } from '../../platform/host-process';
 import { Errors } from '../../protocol/errors';
 import { CloseConnection } from '../../server/close-connection';
 import { errorResponse } from '../../server/dispatch';
@@ -12,6 +13,7 @@ import { matches } from './journal';
 import type { ClientRequest, Traffic } from './traffic';
 
 const MAX_FAULTS = 1000;
+const MAX_REMEMBERED = 10_000;
 const MAX_EVENTS = 10_000;
 
 /** If several faults hit a request, those further down act on the result of those above. */
@@ -39,6 +41,9 @@ export class Faults {
   /** The latest events, oldest first. */
   readonly events: FaultEvent[] = [];
   #faults: ActiveFault[] = [];
+  /** The latest faults of the tests, also those that are over, so that a handle can ask for hits. */
+  readonly #byId = new Map<number, ActiveFault>();
+  #lastReportedId = 0;
   /** Ids are never used again, so that the handle of an earlier test removes nothing. */
   #lastId = 0;
   #lastIdBeforeReset = 0;
@@ -57,7 +62,10 @@ export class Faults {
     const id = ++this.#lastId;
     // A test gets the same faults whether it runs alone or after others.
     const seed = String(fault.seed ?? `${this.seed} ${id - this.#lastIdBeforeReset}`);
-    this.#faults.push(new ActiveFault(id, fault, seed, context));
+    const active = new ActiveFault(id, fault, seed, context);
+    if (context.selects === undefined) this.#byId.set(id, active);
+    this.#byId.delete(id - MAX_REMEMBERED);
+    this.#faults.push(active);
     this.#faults.sort((one, other) => EFFECTS.indexOf(one.effect) - EFFECTS.indexOf(other.effect));
     this.traffic.disturb = (call, run) => this.#disturb(call, run);
     return id;
@@ -78,7 +86,30 @@ export class Faults {
     if (this.#faults.length === 0) this.traffic.disturb = undefined;
   }
 
+  /** How many requests the fault has hit. Undefined if there is no such fault. */
+  hits(id: number): number | undefined {
+    return this.#byId.get(id)?.hitCount;
+  }
+
+  /** The faults since the last report that have hit no request. A test with one proves nothing. */
+  get #unused(): string[] {
+    return [...this.#byId.values()]
+      .filter(({ id, hitCount }) => id > this.#lastReportedId && hitCount === 0)
+      .map(({ fault, matchCount }) => {
+        const matched = matchCount === 0 ? '' : ` (only ${matchCount} matched)`;
+        return `${JSON.stringify(fault)}${matched}`;
+      });
+  }
+
+  reportUnused(): void {
+    for (const fault of this.#unused) {
+      printWarning(`ottla: the fault ${fault} never hit a request. Check its names and its nth.`);
+    }
+    this.#lastReportedId = this.#lastId;
+  }
+
   reset(): void {
+    this.reportUnused();
     this.remove();
     this.events.length = 0;
     this.#lastIdBeforeReset = this.#lastId;
@@ -125,6 +156,7 @@ class ActiveFault {
   /** For example `latency 200`. */
   readonly name: string;
   matchCount = 0;
+  hitCount = 0;
   #hitsLeft: number;
   #isRemoved = false;
   /** Each function ends a delay early. */
@@ -133,7 +165,7 @@ class ActiveFault {
 
   constructor(
     readonly id: number,
-    private readonly fault: Fault,
+    readonly fault: Fault,
     private readonly seed: string,
     private readonly context: FaultContext,
   ) {
@@ -163,6 +195,7 @@ class ActiveFault {
     const draw = createHash('sha256').update(`${this.seed} ${this.matchCount}`).digest();
     if (draw.readUInt32BE() / 2 ** 32 >= probability) return false;
     this.#hitsLeft -= 1;
+    this.hitCount += 1;
     return true;
   }
 

@@ -20,12 +20,15 @@ export class Journal {
   #entries: JournalEntry[] = [];
   #first = 0;
   #weight = 0;
+  readonly #droppedApis = new Set<string>();
 
   add(entry: JournalEntry): void {
     this.#entries.push(entry);
     this.#weight += weightOf(entry);
     while (this.#weight > this.limit) {
-      this.#weight -= weightOf(this.#entries[this.#first++] as JournalEntry);
+      const oldest = this.#entries[this.#first++] as JournalEntry;
+      this.#weight -= weightOf(oldest);
+      this.#droppedApis.add(oldest.api);
     }
     if (this.#first * 4 < this.#entries.length) return;
     this.#entries = this.#entries.slice(this.#first);
@@ -39,7 +42,13 @@ export class Journal {
       .map((entry) => ({ ...entry, topics: [...entry.topics], groups: [...entry.groups] }));
   }
 
+  /** Whether a request of this API, or of any API, has made room for newer ones. */
+  hasDropped(api?: string): boolean {
+    return api === undefined ? this.#droppedApis.size > 0 : this.#droppedApis.has(api);
+  }
+
   clear(): void {
+    this.#droppedApis.clear();
     this.#entries = [];
     this.#first = 0;
     this.#weight = 0;
