@@ -34,7 +34,7 @@ const rules = Object.entries(allowed).map(([module, others]) => ({
     path: '^src/',
     pathNot: [
       `^src/(${[module, ...others].join('|')})/`,
-      ...(module === 'runners' ? ['^src/index\\.ts$'] : []),
+      ...(module === 'runners' ? ['^src/(index|embed/child-messages)\\.ts$'] : []),
       ...(module === 'cli' ? ['^src/[a-z-]+/(share/)?records\\.ts$'] : []),
     ],
   },

@@ -12,6 +12,7 @@ import { suite as compaction } from './compaction/suite';
 import { suite as crash } from './crash/suite';
 import { suite as disks } from './disks/suite';
 import { suites as examples } from './embed/examples';
+import { suite as httpMocks } from './embed/mocks';
 import { suites as nodeVersions } from './embed/node-versions';
 import { suite as embed } from './embed/suite';
 import { suites as fire } from './fire/suite';
@@ -39,6 +40,7 @@ const SUITES: readonly AnySuite[] = [
   torture,
   cluster,
   embed,
+  httpMocks,
   ...nodeVersions,
   ...windows,
   ...commands,

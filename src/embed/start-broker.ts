@@ -42,6 +42,11 @@ export interface StartBrokerOptions extends SecurityOptions, HelperOptions {
   readonly logLevel?: 'debug' | 'info' | 'warn' | 'error' | 'silent';
   /** Receives each log line as JSON, instead of standard error. It needs a `logLevel`. */
   readonly onLog?: (line: string) => void;
+  /**
+   * Runs the broker in a child process, which ends with this one. The broker then keeps working
+   * while this process is blocked, for example by `spawnSync` or by a debugger.
+   */
+  readonly process?: boolean;
 }
 
 const OPTION_NAMES: OptionNames<StartBrokerOptions> = {
@@ -52,6 +57,7 @@ const OPTION_NAMES: OptionNames<StartBrokerOptions> = {
   ),
   host: NAME,
   nodeId: integer(0),
+  process: rule('true or false', (value) => typeof value === 'boolean'),
 };
 
 /** The options of `ottla/jest`, `ottla/vitest` and `ottla/node-test`. */
@@ -92,9 +98,9 @@ export interface RunningBroker extends WithHelpers {
 }
 
 /**
- * Starts a broker in this process. Resolves when it accepts clients. The broker installs no signal
- * handlers, never ends the process, and does not keep it alive. If it cannot start, for example
- * because the port is in use, rejects with an Error that says why.
+ * Starts a broker, by default in this process. Resolves when it accepts clients. The broker
+ * installs no signal handlers, never ends the process, and does not keep it alive. If it cannot
+ * start, for example because the port is in use, rejects with an Error that says why.
  */
 export function startBroker(options: StartBrokerOptions = {}): Promise<RunningBroker> {
   return keepProcessAlive(() => start(options));
@@ -112,6 +118,10 @@ const SMALL_INTERNAL_TOPICS: readonly [string, string][] = [
 
 async function start(options: StartBrokerOptions): Promise<RunningBroker> {
   checkFields('startBroker', 'options', options, OPTION_NAMES);
+  if (options.process === true) {
+    const { startBrokerInChild }: typeof import('./broker-in-child') = require('./broker-in-child');
+    return (await startBrokerInChild(options)) as RunningBroker;
+  }
   const platform = nodePlatform({
     level: options.logLevel ?? 'silent',
     onLog: options.onLog,

@@ -1,7 +1,7 @@
 /** `ottla/node-test`: a broker for a test file of Node's own test runner. */
 import { beforeEach } from 'node:test';
 import { connectBroker, type RemoteBroker, type RunnerOptions } from '../index';
-import { makeCurrent, startTestBroker } from './test-broker';
+import { makeCurrent, RESET_TIMEOUT_MS, startTestBroker } from './test-broker';
 
 /**
  * Starts a broker for this test file and puts its address into `process.env`. Call it before you
@@ -23,10 +23,11 @@ export async function useBroker(
 
 function resetBeforeEach(broker: Promise<RemoteBroker>): void {
   let outerTest: AbortSignal | undefined;
-  beforeEach(async ({ signal }) => {
+  const reset = async ({ signal }: { readonly signal: AbortSignal }): Promise<void> => {
     // The hook also runs for subtests, which need the data of the test that contains them.
     if (outerTest?.aborted === false) return;
     outerTest = signal;
     await (await broker).reset();
-  });
+  };
+  beforeEach(reset, { timeout: RESET_TIMEOUT_MS });
 }

@@ -1,7 +1,16 @@
 /** What the integrations of all test runners have in common. */
 import { type RemoteBroker, type RunnerOptions, type RunningBroker, startBroker } from '../index';
 
-/** Starts a broker that `connectBroker()` can reach. Rejects if the options are wrong. */
+/**
+ * The timeout of the hooks that call `reset()`. A reset waits until running consumers have joined
+ * their groups again, which can take longer than test runners allow by default.
+ */
+export const RESET_TIMEOUT_MS = 120_000;
+
+/**
+ * Starts a broker that `connectBroker()` can reach. By default it runs in a child process, so that
+ * a test that calls `spawnSync` does not block it. Rejects if the options are wrong.
+ */
 export async function startTestBroker(options: RunnerOptions = {}): Promise<RunningBroker> {
   const { shared, resetBeforeEach, ...brokerOptions } = options;
   if (shared && resetBeforeEach) {
@@ -10,7 +19,7 @@ export async function startTestBroker(options: RunnerOptions = {}): Promise<Runn
         'a reset would delete the data of tests that run in other workers.',
     );
   }
-  return startBroker({ ...brokerOptions, control: true });
+  return startBroker({ process: true, ...brokerOptions, control: true });
 }
 
 /** A global, because test runners load a module several times. */

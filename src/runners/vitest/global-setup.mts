@@ -3,7 +3,9 @@ import type { TestProject } from 'vitest/node';
 import { startTestBroker } from '../test-broker.js';
 
 export default async function globalSetup(project: TestProject): Promise<() => Promise<void>> {
-  const broker = await startTestBroker(project.getProvidedContext().ottlaOptions);
+  // No test runs in this process, so none can block the broker.
+  const { ottlaOptions } = project.getProvidedContext();
+  const broker = await startTestBroker({ process: false, ...ottlaOptions });
   const { brokers, bootstrapServers, env } = broker;
   project.provide('ottla', { brokers, bootstrapServers, env });
   return () => broker.stop();

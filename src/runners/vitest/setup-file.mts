@@ -1,16 +1,31 @@
 /** Gives a test file its broker, before Vitest loads the application. */
 import { beforeEach, inject } from 'vitest';
-import { connectBroker } from '../../index.js';
-import { currentBroker, makeCurrent, startTestBroker } from '../test-broker.js';
+import { connectBroker, type RemoteBroker } from '../../index.js';
+import { makeCurrent, RESET_TIMEOUT_MS, startTestBroker } from '../test-broker.js';
 
 const options = inject('ottlaOptions');
 if (options.shared) {
   Object.assign(process.env, inject('ottla')?.env);
   makeCurrent(await connectBroker());
 } else {
-  // With `isolate: false`, a worker runs several files, and the application keeps the address.
-  const used = currentBroker();
-  await used?.reset();
-  const broker = makeCurrent(used ?? (await startTestBroker(options)));
-  if (options.resetBeforeEach) beforeEach(() => broker.reset());
+  const broker = makeCurrent(await brokerOfWorker());
+  if (options.resetBeforeEach) beforeEach(() => broker.reset(), RESET_TIMEOUT_MS);
+}
+
+/**
+ * A worker can run several files, which then use the same broker. With `isolate: false` they share
+ * their globals. In the pools `vmThreads` and `vmForks` they share only the object `process`.
+ */
+async function brokerOfWorker(): Promise<RemoteBroker> {
+  const key = Symbol.for(`ottla.env ${JSON.stringify(options)}`);
+  const worker = process as unknown as Record<symbol, RemoteBroker['env'] | undefined>;
+  const env = worker[key];
+  if (env === undefined) {
+    const started = await startTestBroker(options);
+    worker[key] = started.env;
+    return started;
+  }
+  const used = await connectBroker(env.OTTLA_URL, { token: env.OTTLA_TOKEN });
+  await used.reset();
+  return used;
 }

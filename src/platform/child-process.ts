@@ -1,0 +1,37 @@
+/** Runs a script in another process of Node.js, and exchanges JSON messages with it. */
+import { fork } from 'node:child_process';
+
+export interface Child<Message> {
+  send(message: Message): void;
+  /** Resolves after the last message, with the reason: for example `got SIGKILL`. */
+  readonly ended: Promise<string>;
+}
+
+/**
+ * The child does not keep this process alive. It gets the event `disconnect` when this process or
+ * thread ends, even after SIGKILL, because the operating system then closes the channel.
+ */
+export function startChild<Sent extends object, Received>(
+  file: string,
+  receive: (message: Received) => void,
+): Child<Sent> {
+  // The options of this process could load mocks, wait for a debugger or start another broker.
+  // But Yarn's Plug'n'Play needs NODE_OPTIONS to find packages.
+  const { NODE_OPTIONS, ...others } = process.env;
+  const env = process.versions.pnp === undefined ? others : process.env;
+  // The child shares our standard error. A pipe would fill up while this process is blocked.
+  const child = fork(file, { env, execArgv: [], stdio: ['ignore', 'ignore', 'inherit', 'ipc'] });
+  child.on('message', (message) => receive(message as Received));
+  child.unref();
+  child.channel?.unref();
+  return {
+    // This fails only if the child is gone, and `ended` reports that.
+    send: (message) => void child.send?.(message, () => undefined),
+    ended: new Promise((resolve) => {
+      child.on('error', ({ message }) => resolve(`could not run (${message})`));
+      child.on('close', (code, signal) =>
+        resolve(signal === null ? `ended with exit code ${code}` : `got ${signal}`),
+      );
+    }),
+  };
+}
