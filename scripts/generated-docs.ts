@@ -12,7 +12,7 @@ import { servedVersions } from '../src/server/registry';
 import { BROKER_SETTINGS } from '../src/settings/broker-settings';
 import { CLIENT_METRICS_SETTINGS } from '../src/settings/client-metrics-settings';
 import type { SettingDefinition } from '../src/settings/definition';
-import { FORGIVEN, KEPT } from '../src/settings/differences';
+import { FAST_DEFAULTS, FORGIVEN, KEPT } from '../src/settings/differences';
 import { GROUP_SETTINGS } from '../src/settings/group-settings';
 import { TOPIC_SETTINGS } from '../src/settings/topic-settings';
 
@@ -92,10 +92,23 @@ function differencesText(): string {
   const lines = [
     '# Where ottla is more forgiving than Kafka',
     '',
-    'Derived from the code by `npm run docs`.',
+    'Derived from the code by `npm run docs`. These differences make tests fast and let old clients work. They can also',
+    'let a test pass with ottla that would fail with Apache Kafka. To turn them off, use `strict: true` in `startBroker()`,',
+    '`startCluster()` and the presets, or `--strict` with `ottla start`, `ottla exec` and `ottla cluster`.',
+    'Both set `ottla.strict`. [compatibility.md](compatibility.md) also lists where ottla is stricter, or just different.',
+    '',
+    '- A setting that you give wins, also with `strict`.',
+    '- The defaults for *development* apply to all commands and functions. Those for *tests* apply to `ottla exec`,',
+    '  `startBroker()`, `startCluster()` and the presets.',
+    "- A compose file, `--env` and a properties file with `process.roles` get Kafka's defaults also without `strict`.",
+    '- With `strict`, a new classic group needs 3 s and a KIP-848 heartbeat 5 s. Raise the timeouts of your tests.',
     '',
     '| Apache Kafka 4.4 | ottla | with `strict` |',
     '|---|---|---|',
+    ...FAST_DEFAULTS.map(
+      ({ kafka, setting, value, use }) =>
+        `| ${kafka} | For ${use}: \`${setting}=${value}\`. | as Kafka |`,
+    ),
     ...Object.values(FORGIVEN).map(({ kafka, ottla }) => `| ${kafka} | ${ottla} | as Kafka |`),
     ...KEPT.map(({ kafka, ottla, reason }) => `| ${kafka} | ${ottla} | stays. ${reason} |`),
   ];

@@ -1,4 +1,5 @@
 /** A cluster of `ottla` processes on this machine. Each node can be killed and restarted. */
+
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import {
@@ -12,6 +13,7 @@ import { nodePlatform } from '../../src/platform/node';
 import type { AnyApi, RequestDraft, ResponseOf } from '../../src/protocol/api';
 import { DescribeQuorum } from '../../src/protocol/apis/describe-quorum';
 import { Metadata } from '../../src/protocol/apis/metadata';
+import { withFastDefaults } from '../../src/settings/differences';
 import { freePort } from './apache-kafka';
 import { startOttlaNode } from './ottla';
 import type { Server } from './process';
@@ -62,7 +64,8 @@ export class LocalCluster {
     });
     const nodes: LocalNode[] = [];
     for (const node of plan.nodes) {
-      const properties = [...clusterNodeProperties(plan, node), ...Object.entries(settings)];
+      const given = new Map([...clusterNodeProperties(plan, node), ...Object.entries(settings)]);
+      const properties = [...withFastDefaults(given, 'development')];
       const propertiesFile = join(folder, `node-${node.nodeId}.properties`);
       writeFileSync(propertiesFile, properties.map((pair) => `${pair.join('=')}\n`).join(''));
       await formatClusterNode(platform, plan, node);

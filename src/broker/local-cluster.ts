@@ -72,7 +72,6 @@ export function clusterNodeProperties(plan: ClusterPlan, node: ClusterNodePlan):
     ['offsets.topic.replication.factor', replicas],
     ['transaction.state.log.replication.factor', replicas],
     ['transaction.state.log.min.isr', minInsyncReplicas],
-    ['group.initial.rebalance.delay.ms', '0'],
     // All nodes start at the same time, so the first election can be quick.
     ['controller.quorum.election.timeout.ms', '250'],
   ]);

@@ -81,8 +81,9 @@ function checkConsumerGroups(settings: Settings): void {
     const [min, max] = [`group.consumer.min.${name}.ms`, `group.consumer.max.${name}.ms`] as const;
     const value = settings.get(`group.consumer.${name}.ms`);
     // Unlike in Kafka, a test can shorten a time without also changing the default of its limit.
-    const isTooLow = settings.isSet(min) && value < settings.get(min);
-    const isTooHigh = settings.isSet(max) && value > settings.get(max);
+    const checksDefaults = !settings.forgives('intervals-beyond-limits');
+    const isTooLow = (checksDefaults || settings.isSet(min)) && value < settings.get(min);
+    const isTooHigh = (checksDefaults || settings.isSet(max)) && value > settings.get(max);
     if (!isTooLow && !isTooHigh) continue;
     const limit = isTooLow ? min : max;
     throw new OperatorError(

@@ -37,7 +37,6 @@ export function singleNodeProperties(node: SingleNodeOptions): Properties {
     ['offsets.topic.replication.factor', '1'],
     ['transaction.state.log.replication.factor', '1'],
     ['transaction.state.log.min.isr', '1'],
-    ['group.initial.rebalance.delay.ms', '0'],
   ]);
 }
 

@@ -71,6 +71,8 @@ export interface RequestClient {
   readonly principal: string;
   /** The client is connected to the controller, so no broker has checked the request. */
   readonly isDirect?: boolean;
+  /** The response does not wait until all brokers have applied the change. */
+  readonly skipsVisibility?: boolean;
   /** Undefined if the client has no quota. */
   readonly partitionQuota?: PartitionChangeQuota | undefined;
 }

@@ -129,7 +129,7 @@ export class QuorumController {
   ): Promise<ResponseDraft<A>> {
     const { response, offset } = await this.handle(api, request, client);
     if (offset === undefined) return response;
-    if (waitsForBrokers(api)) await this.options.visible(offset);
+    if (waitsForBrokers(api) && client.skipsVisibility !== true) await this.options.visible(offset);
     if (!mustDelayShutdown(api, request, response)) return response;
     // The broker may stop as soon as the other brokers know the new leaders. Wait for that and
     // handle the heartbeat again.

@@ -11,12 +11,13 @@ import { singleNodeProperties, withInternalListeners } from '../broker/sole-node
 import { keepProcessAlive } from '../platform/keep-alive';
 import { memoryDisk } from '../platform/memory-disk';
 import { nodePlatform } from '../platform/node';
+import { withFastDefaults } from '../settings/differences';
 import { advertisedAddresses, hostAndPort } from '../settings/listeners';
 import { checkFields, integer, NAME, type OptionNames, rule } from '../testing/helpers/arguments';
 import type { ClientSecurity, TopicOptions } from '../testing/types';
 import {
   type HelperOptions,
-  TEST_SETTINGS,
+  JOURNAL_SIZE,
   type WithHelpers,
   withHelpers,
 } from '../testing/with-helpers';
@@ -106,16 +107,6 @@ export function startBroker(options: StartBrokerOptions = {}): Promise<RunningBr
   return keepProcessAlive(() => start(options));
 }
 
-/**
- * Kafka's 50 partitions spread the coordinators over many brokers. With one broker, they only make
- * the first group, the first transaction and each restart take twice as long. A data folder keeps
- * Kafka's defaults, because it may later be part of a cluster.
- */
-const SMALL_INTERNAL_TOPICS: readonly [string, string][] = [
-  ['offsets.topic.num.partitions', '1'],
-  ['transaction.state.log.num.partitions', '1'],
-];
-
 async function start(options: StartBrokerOptions): Promise<RunningBroker> {
   checkFields('startBroker', 'options', options, OPTION_NAMES);
   if (options.process === true) {
@@ -142,16 +133,12 @@ async function start(options: StartBrokerOptions): Promise<RunningBroker> {
     advertisedHost: undefined,
     dataFolder: dataFolder === undefined ? '/ottla' : resolve(dataFolder),
   });
+  const use = dataFolder === undefined ? 'tests with one broker in memory' : 'tests';
   const cluster = singleNodeCluster(
     { ...platform, disk },
     withClientAccess(
       withInternalListeners(
-        new Map([
-          ...TEST_SETTINGS,
-          ...(dataFolder === undefined ? SMALL_INTERNAL_TOPICS : []),
-          ...properties,
-          ...settings,
-        ]),
+        withFastDefaults(new Map([JOURNAL_SIZE, ...properties, ...settings]), use),
       ),
       access,
     ),

@@ -14,11 +14,12 @@ import { workerFile } from '../broker/offload-tasks';
 import { keepProcessAlive } from '../platform/keep-alive';
 import { memoryDisk } from '../platform/memory-disk';
 import { nodePlatform } from '../platform/node';
+import { withFastDefaults } from '../settings/differences';
 import { checkFields, integer, type OptionNames } from '../testing/helpers/arguments';
 import type { ClientSecurity, TopicOptions } from '../testing/types';
 import {
   type HelperOptions,
-  TEST_SETTINGS,
+  JOURNAL_SIZE,
   type WithHelpers,
   withHelpers,
 } from '../testing/with-helpers';
@@ -116,7 +117,7 @@ async function start(options: StartClusterOptions): Promise<RunningCluster> {
         nodeId: node.nodeId,
         isController: node.isController,
         properties: withNodesAsSuperUsers(
-          new Map([...TEST_SETTINGS, ...basic, ...settings]),
+          withFastDefaults(new Map([JOURNAL_SIZE, ...basic, ...settings]), 'tests'),
           access,
         ),
         localHost: () => node.host,

@@ -96,6 +96,11 @@ export class Dispatcher {
       const fix = `use a client that sends version ${servedVersions(handler).join(' to ')}`;
       throw notServed(`version ${requestApiVersion} of ${api.name} is not served`, clientId, fix);
     }
+    const isRemoved = requestApiVersion < api.servedVersions[0];
+    if (isSupported && isRemoved && !this.#services().settings.forgives('removed-versions')) {
+      const reason = `Kafka 4 has removed version ${requestApiVersion} of ${api.name}`;
+      throw notServed(reason, clientId, 'use a newer client, or a broker that is not strict');
+    }
     const request = new InFlightRequest(
       connection,
       handler,

@@ -1,7 +1,10 @@
 /**
- * Where ottla is more forgiving than Apache Kafka 4.4. `npm run docs` writes this table to
- * docs/differences.md. Whoever adds such a behaviour adds a row here.
+ * Where ottla is more forgiving than Apache Kafka 4.4. `npm run docs` writes these rows to
+ * docs/differences.md. Whoever adds such a behaviour adds a row here, and a test of both modes.
  */
+import type { BrokerSettingName } from './broker-settings';
+
+type Texts = ReadonlyMap<string, string>;
 
 export interface Difference {
   /** What Apache Kafka 4.4 does. */
@@ -10,21 +13,194 @@ export interface Difference {
   readonly ottla: string;
 }
 
-/** `ottla.strict` turns these off. The code asks `settings.forgives(name)`. */
+/** What a node is used for. Each use also gets the defaults of those before it. */
+const USES = ['development', 'tests', 'tests with one broker in memory'] as const;
+export type Use = (typeof USES)[number];
+
+interface FastDefault {
+  readonly setting: BrokerSettingName;
+  readonly value: string;
+  readonly use: Use;
+  readonly kafka: string;
+}
+
+/** Defaults that make tests fast. A strict node has Kafka's instead. */
+export const FAST_DEFAULTS: readonly FastDefault[] = [
+  {
+    setting: 'group.initial.rebalance.delay.ms',
+    value: '0',
+    use: 'development',
+    kafka: 'The first rebalance of a classic group waits 3 s for more members.',
+  },
+  {
+    setting: 'group.consumer.heartbeat.interval.ms',
+    value: '100',
+    use: 'tests',
+    kafka: 'Members of KIP-848 groups learn of a new assignment with a heartbeat every 5 s.',
+  },
+  {
+    setting: 'group.consumer.assignment.interval.ms',
+    value: '0',
+    use: 'tests',
+    kafka: 'A KIP-848 group gets a new assignment at most once a second.',
+  },
+  {
+    setting: 'ottla.fetch.max.wait.ms',
+    value: '50',
+    use: 'tests',
+    kafka: 'A Fetch that finds no records waits as long as the consumer has asked for.',
+  },
+  // With one broker, 50 partitions only make the first group, the first transaction and each
+  // restart take twice as long. A data folder keeps them, because it may later join a cluster.
+  {
+    setting: 'offsets.topic.num.partitions',
+    value: '1',
+    use: 'tests with one broker in memory',
+    kafka: '`__consumer_offsets` has 50 partitions.',
+  },
+  {
+    setting: 'transaction.state.log.num.partitions',
+    value: '1',
+    use: 'tests with one broker in memory',
+    kafka: '`__transaction_state` has 50 partitions.',
+  },
+];
+
+/** For code that has only the properties of a node. Other code asks `Settings.forgives`. */
+export const isStrict = (properties: Texts): boolean =>
+  properties.get('ottla.strict')?.trim().toLowerCase() === 'true';
+
+/** Adds the defaults that `properties` does not override. A strict node gets none. */
+export function withFastDefaults(properties: Texts, use: Use): Texts {
+  if (isStrict(properties)) return properties;
+  const rows = FAST_DEFAULTS.filter((row) => USES.indexOf(row.use) <= USES.indexOf(use));
+  return new Map([...rows.map(({ setting, value }) => [setting, value] as const), ...properties]);
+}
+
+/** Behaviour that `ottla.strict` turns off. The code asks `settings.forgives(name)`. */
 export const FORGIVEN = {
+  'new-topic-at-once': {
+    kafka: 'The Metadata request that creates a topic gets UNKNOWN_TOPIC_OR_PARTITION for it.',
+    ottla: 'It returns the topic, in every version.',
+  },
+  'coordinator-at-once': {
+    kafka: 'The FindCoordinator that creates an internal topic gets COORDINATOR_NOT_AVAILABLE.',
+    ottla: 'It returns the coordinator.',
+  },
+  'changes-visible-at-once': {
+    kafka: 'After CreateTopics and other admin requests, some brokers may not know the change yet.',
+    ottla: 'The response waits until all brokers know it.',
+  },
+  'crash-detection': {
+    kafka: 'The partitions of a crashed broker get new leaders when its session ends, after 9 s.',
+    ottla: 'They get them after 0.5 s.',
+  },
+  'regex-at-once': {
+    kafka: 'A KIP-848 pattern finds new topics after up to 10 s, and new ACLs after 10 min.',
+    ottla: 'It finds both with the next heartbeat.',
+  },
   'hidden-unknown-group': {
     kafka: 'A member of a KIP-848 group that no longer exists gets the fatal GROUP_ID_NOT_FOUND.',
     ottla: 'Brokers for tests tell the member to join again.',
+  },
+  'static-member-rejoins': {
+    kafka: 'A static KIP-848 member that joins again without leaving gets UNRELEASED_INSTANCE_ID.',
+    ottla: 'It may join if it has the same member id.',
+  },
+  'slow-sync': {
+    kafka: 'A member that sends no SyncGroup within the rebalance timeout is removed.',
+    ottla: 'It has at least its session timeout.',
+  },
+  'unused-member-ids': {
+    kafka: 'A member id that a client got and never used delays the next rebalance.',
+    ottla: 'The id is dropped when the connection joins with another one.',
+  },
+  'large-assignments': {
+    kafka: 'A rebalance fails if the assignment exceeds `max.message.bytes`.',
+    ottla: 'The limit is the size of a segment.',
+  },
+  'intervals-beyond-limits': {
+    kafka: 'The broker does not start if a `group.consumer.*` time is outside its `min` and `max`.',
+    ottla: 'Only the limits that are set count, not their defaults.',
+  },
+  'move-spares-offset-fetch': {
+    kafka: 'After a coordinator has moved, OffsetFetch also gets NOT_COORDINATOR.',
+    ottla: '`moveCoordinator()` on one broker spares it, because librdkafka may not recover.',
+  },
+  'removed-versions': {
+    kafka: 'The broker closes the connection if a request has a version that KIP-896 has removed.',
+    ottla: 'These versions work, and ApiVersions 0 to 2 list them.',
+  },
+  'removed-topic-settings': {
+    kafka:
+      '`message.format.version`, `message.downconversion.enable` and ' +
+      '`message.timestamp.difference.max.ms` get INVALID_CONFIG.',
+    ottla: 'Topics accept them.',
+  },
+  'offsets-without-transaction': {
+    kafka: 'TxnOffsetCommit of an unknown producer gets INVALID_PRODUCER_ID_MAPPING.',
+    ottla: 'Before version 3 it succeeds, and stores nothing.',
+  },
+  'null-error-message': {
+    kafka: 'DescribeConfigs has an empty error message if there is no error.',
+    ottla: 'Before version 4 the message is null.',
+  },
+  'repeated-nonce': {
+    kafka: 'SCRAM rejects the repeated nonce of librdkafka before 2.6.1.',
+    ottla: 'The login succeeds.',
   },
 } as const satisfies Record<string, Difference>;
 
 export type Forgiven = keyof typeof FORGIVEN;
 
-/** These stay in a strict broker. `reason` says why. */
+/** These stay in a strict node. `reason` says why. */
 export const KEPT: readonly (Difference & { readonly reason: string })[] = [
   {
     kafka: 'There is no reset.',
-    ottla: 'After `reset()` and `restore()`, commits of former members succeed without an effect.',
+    ottla:
+      'After `reset()` and `restore()`, former members are told to join again, and their commits ' +
+      'succeed without an effect.',
     reason: 'Running clients must survive a reset.',
+  },
+  {
+    kafka: 'A topic has one replica by default, and internal topics need three brokers.',
+    ottla:
+      'Internal topics fit the number of nodes. In a cluster, all topics have up to three ' +
+      'replicas, and two of three must be in sync.',
+    reason: 'Kafka needs the same settings on one node, and most clusters have them.',
+  },
+  {
+    kafka: 'Controllers need seconds to elect a leader.',
+    ottla: 'They [notice a crash](decisions/crash-detection.md) and vote sooner.',
+    reason: 'Clients see only that an admin request takes less time.',
+  },
+  {
+    kafka:
+      'A transactional request can get CONCURRENT_TRANSACTIONS while a record is committed, and ' +
+      'InitProducerId COORDINATOR_LOAD_IN_PROGRESS while the broker has no producer ids.',
+    ottla: 'The response waits.',
+    reason: 'In Kafka this depends on timing too. Use `inject()` to test these errors.',
+  },
+  {
+    kafka: 'Followers, retention and the compaction of internal topics start later.',
+    ottla: 'They start [sooner](decisions/replication-differences.md).',
+    reason: 'Kafka promises no time for them.',
+  },
+  {
+    kafka: 'Some rare sequences block a transactional id, a group or a reassignment.',
+    ottla:
+      'They complete: see [transactions](compatibility.md#differences-from-kafka) and ' +
+      '[groups](consumer-groups.md#differences-from-apache-kafka-44).',
+    reason: 'They depend on races or failures inside Kafka, which no test can rely on.',
+  },
+  {
+    kafka: "A group with librdkafka's `cooperative-sticky` cannot be upgraded to KIP-848.",
+    ottla: 'It can.',
+    reason: 'Try a migration between group protocols with Kafka itself.',
+  },
+  {
+    kafka: 'The broker needs formatted folders, and rejects the first token with a new OAuth key.',
+    ottla: 'It formats empty folders, and fetches the key at once.',
+    reason: 'This concerns operators, not applications.',
   },
 ];

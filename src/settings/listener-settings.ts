@@ -8,6 +8,7 @@ import {
   type BrokerSettingValue,
 } from './broker-settings';
 import { isSettingProblem, parseSetting, readSetting, type SettingDefinition } from './definition';
+import type { Forgiven } from './differences';
 
 const LISTENER_SETTING = /^listener\.name\.[^.]+\.(.+)$/;
 
@@ -30,6 +31,7 @@ export function settingOfListener(name: string): string | undefined {
 interface AllSettings {
   get<N extends BrokerSettingName>(name: N): BrokerSettingValue<N>;
   currentText(name: string): string | undefined;
+  forgives(difference: Forgiven): boolean;
 }
 
 export class ScopedSettings {
@@ -48,6 +50,10 @@ export class ScopedSettings {
       return readSetting(definition, text) as BrokerSettingValue<N>;
     }
     return this.all.get(name);
+  }
+
+  forgives(difference: Forgiven): boolean {
+    return this.all.forgives(difference);
   }
 
   /** Whether the setting has a value for this listener alone. */

@@ -20,6 +20,7 @@ import {
   type ValueOf,
   validGzipLevel,
 } from './definition';
+import { isStrict } from './differences';
 
 const bool = settingOfType('boolean');
 const string = settingOfType('string');
@@ -257,8 +258,10 @@ export function validateTopicSettings(
   brokerProperties: Texts,
 ): SettingProblem | undefined {
   const table = TOPIC_SETTINGS_2_4;
+  // This is the row `removed-topic-settings` in `differences.ts`.
+  const known = isStrict(brokerProperties) ? topicSettingsOf(brokerProperties) : table;
   for (const name of topic.keys()) {
-    if (!table.has(name)) return invalidSetting(`Unknown topic config name: ${name}`);
+    if (!known.has(name)) return invalidSetting(`Unknown topic config name: ${name}`);
   }
   const texts = new Map<string, string>();
   for (const definition of table.definitions) {

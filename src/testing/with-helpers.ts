@@ -11,15 +11,8 @@ import type { LocalHelpers } from './helpers/local-helpers';
 import type { TestHelpers } from './helpers/types';
 import type { StateHelpers } from './state/types';
 
-/** The defaults in which brokers for tests differ from `ottla start`. */
-export const TEST_SETTINGS: readonly [string, string][] = [
-  ['ottla.fetch.max.wait.ms', '50'],
-  ['ottla.request.journal.size', '10000'],
-  // Clients of KIP-848 cannot choose these. Kafka's 5 s would make a reset or a rebalance take
-  // longer than a test may.
-  ['group.consumer.heartbeat.interval.ms', '100'],
-  ['group.consumer.assignment.interval.ms', '0'],
-];
+/** Brokers for tests keep a journal for the helper `requests()`. */
+export const JOURNAL_SIZE = ['ottla.request.journal.size', '10000'] as const;
 
 export interface HelperOptions {
   /** Opens the control port on 127.0.0.1, for `connectBroker()` and for other languages. */

@@ -6,6 +6,7 @@ import {
 import type { KafkaNode } from '../../src/broker/node';
 import { startNode } from '../../src/broker/start-node';
 import { createTopics } from '../../src/embed/topics';
+import { withFastDefaults } from '../../src/settings/differences';
 import { TestWorld } from '../support/world';
 
 /** Messages take 10 µs here, and disks take no time. A longer step has waited for a timer. */
@@ -28,7 +29,7 @@ class Nodes {
     const starts = plan.nodes.map(async (node) => {
       const platform = this.world.machine('host');
       await formatClusterNode(platform, plan, node);
-      const properties = new Map(clusterNodeProperties(plan, node));
+      const properties = withFastDefaults(clusterNodeProperties(plan, node), 'development');
       return startNode({ platform, properties, localHost: () => 'host' });
     });
     this.brokers = await this.world.outcome(Promise.all(starts));

@@ -188,3 +188,15 @@ test('the first screen names the folder, and commands with the address of the br
     firstScreen({ listeners, folders: ['/data'], files: undefined, command: 'ottla' }),
   ).toMatch(/\/data\n.*Ctrl-C\n.*echo hello \| ottla produce greetings -b localhost:1234\n/s);
 });
+
+test.each<[string, () => StartOptions, string | undefined]>([
+  ['no source', () => ({}), '0'],
+  ['a file with a few settings', () => ({ file: fileWith('num.partitions=3') }), '0'],
+  ['--strict', () => ({ strict: true }), undefined],
+  ['ottla.strict in a file', () => ({ file: fileWith('ottla.strict=TRUE') }), undefined],
+  ['the variables of an image', () => ({ env: true }), undefined],
+])("with %s, the first rebalance has its delay or Kafka's", async (_name, options, delay) => {
+  const properties = await read(options(), APACHE);
+  expect(properties['group.initial.rebalance.delay.ms']).toBe(delay);
+  expect(properties['offsets.topic.replication.factor']).toBe('1');
+});

@@ -172,11 +172,10 @@ describe('the settings of a single node', () => {
     expect(settings.ignoredNames).toEqual([]);
   });
 
-  test('set one replica for internal topics and no rebalance delay', () => {
+  test('set one replica for internal topics', () => {
     const settings = new Settings(sole());
     expect(settings.get('offsets.topic.replication.factor')).toBe(1);
     expect(settings.get('min.insync.replicas')).toBe(1);
-    expect(settings.get('group.initial.rebalance.delay.ms')).toBe(0);
   });
 
   test('can contain IPv6 addresses', () => {

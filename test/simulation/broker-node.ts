@@ -1,4 +1,5 @@
 /** Runs the real broker as a node in the simulator. */
+
 import { METADATA_TOPIC } from '../../src/base/ids';
 import { type FormatOptions, formatFolders } from '../../src/broker/format/format';
 import { MetadataQuorum } from '../../src/broker/metadata-quorum';
@@ -7,6 +8,7 @@ import { startNode } from '../../src/broker/start-node';
 import { ELIGIBLE_LEADER_REPLICAS_VERSION } from '../../src/metadata/features';
 import type { Disk, Platform } from '../../src/platform/platform';
 import { uuidOf } from '../../src/protocol/uuid';
+import { withFastDefaults } from '../../src/settings/differences';
 import { patch } from './planted/plant';
 import type { MetadataLog } from './world/metadata-replay';
 import { CLIENT_PORT, nodeName, type StartNode } from './world/node';
@@ -83,14 +85,17 @@ function compactionProperties({ compaction }: Scenario): Iterable<readonly [stri
 }
 
 const soleProperties = (nodeId: number): Iterable<readonly [string, string]> =>
-  singleNodeProperties({
-    nodeId,
-    host: nodeName(nodeId),
-    port: CLIENT_PORT,
-    controllerPort: CONTROLLER_PORT,
-    advertisedHost: undefined,
-    dataFolder: DATA_FOLDER,
-  });
+  withFastDefaults(
+    singleNodeProperties({
+      nodeId,
+      host: nodeName(nodeId),
+      port: CLIENT_PORT,
+      controllerPort: CONTROLLER_PORT,
+      advertisedHost: undefined,
+      dataFolder: DATA_FOLDER,
+    }),
+    'development',
+  );
 
 function clusterProperties(
   nodeId: number,

@@ -1,7 +1,9 @@
 /** Starts a single node on a simulated machine. */
+
 import type { KafkaNode } from '../../src/broker/node';
 import { singleNodeProperties } from '../../src/broker/sole-node';
 import { startNode } from '../../src/broker/start-node';
+import { withFastDefaults } from '../../src/settings/differences';
 import type { TestMachine, TestWorld } from './world';
 
 /** The node uses host `one` with ports 9092 (clients) and 9093 (controllers), and folder /data. */
@@ -18,6 +20,9 @@ export function startSoleNode(
     advertisedHost: undefined,
     dataFolder: '/data',
   });
-  const properties = new Map([...sole, ...Object.entries(settings)]);
+  const properties = withFastDefaults(
+    new Map([...sole, ...Object.entries(settings)]),
+    'development',
+  );
   return world.outcome(startNode({ platform: machine, properties, localHost: () => 'one' }));
 }

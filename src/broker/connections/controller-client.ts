@@ -112,7 +112,7 @@ export class ControllerClient implements ControllerAccess {
     context: Pick<RequestContext, 'apiVersion' | 'session' | 'clientId'>,
   ): Promise<ResponseDraft<A>> {
     const { apiVersion, session } = context;
-    const { quotas } = this.#options;
+    const { quotas, settings } = this.#options;
     const partitionQuota = quotas.isActive ? quotas.partitionQuota(api, context) : undefined;
     const isDirect = session.listenerType === 'controller' && !session.isForwarded;
     const client = {
@@ -120,6 +120,8 @@ export class ControllerClient implements ControllerAccess {
       principal: principalText(session.principal),
       partitionQuota,
       isDirect,
+      // A node's own requests are not forwarded. It relies on the wait, also if it is strict.
+      skipsVisibility: session.isForwarded && !settings.forgives('changes-visible-at-once'),
     };
     const response = await this.#handleAsController(api, request, client);
     const throttleTimeMs = partitionQuota?.throttleTimeMs ?? 0;

@@ -54,7 +54,8 @@ export class GroupCoordinatorService extends CoordinatorRuntime<
       commitTimeoutMs: settings.get('offsets.commit.timeout.ms'),
       sender: assignorThread(offload),
       // A group that cannot store its assignment would rebalance for ever.
-      mayExceedMaxBytes: ({ type }) => type !== 'OffsetCommit',
+      mayExceedMaxBytes: ({ type }) =>
+        type !== 'OffsetCommit' && settings.forgives('large-assignments'),
     });
     this.#context = context;
   }

@@ -20,6 +20,8 @@ export interface BrokerFailureDetectorOptions {
   readonly logger: Logger;
   readonly quorum: MetadataQuorum;
   readonly nodeId: NodeId;
+  /** If it is false, only the end of its session fences a broker. */
+  readonly isEnabled: boolean;
   /** `ottla.broker.lost.grace.ms` */
   readonly graceMs: number;
 }
@@ -89,8 +91,8 @@ export class BrokerFailureDetector implements BrokerHeartbeats {
   }
 
   #suspect(broker: NodeId, delayMs = this.#options.graceMs): void {
-    const { clock, nodeId, quorum } = this.#options;
-    if (broker === nodeId || quorum.activeController === undefined) return;
+    const { clock, nodeId, quorum, isEnabled } = this.#options;
+    if (!isEnabled || broker === nodeId || quorum.activeController === undefined) return;
     this.#clearSuspicion(broker);
     const timer = clock.setTimer(delayMs, () => this.#check(broker, timer));
     this.#suspects.set(broker, timer);

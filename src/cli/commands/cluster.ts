@@ -11,12 +11,13 @@ import {
 } from '../../broker/local-cluster';
 import { freePorts } from '../../embed/free-ports';
 import { nodePlatform } from '../../platform/node';
+import { withFastDefaults } from '../../settings/differences';
 import type { Properties } from '../../settings/settings';
 import { ExitError, printLine, USAGE } from '../output';
 import { readProperties, writeProperties } from '../properties-file';
 import { stopAtEof } from '../signals';
 import { Supervisor } from '../supervisor';
-import { settingsOf, wholeNumber } from './start-options';
+import { START_OPTIONS, settingsOf, wholeNumber } from './start-options';
 
 /** The options as strings, as the user typed them. */
 export interface ClusterOptions {
@@ -26,6 +27,7 @@ export interface ClusterOptions {
   readonly data?: string;
   readonly profile?: string;
   readonly set?: readonly string[];
+  readonly strict?: boolean;
   readonly 'log-level'?: string;
   readonly json?: boolean;
   readonly 'stop-at-eof'?: boolean;
@@ -44,6 +46,7 @@ export const CLUSTER_OPTIONS = {
   data: { type: 'string', describe: 'folder for the data of all nodes (./ottla-cluster)' },
   profile: { type: 'string', describe: 'properties file with settings for all nodes' },
   set: { type: 'string', array: true, describe: 'a setting, key=value; can be repeated' },
+  strict: START_OPTIONS.strict,
   'log-level': { type: 'string', describe: 'debug, info, warn, error or silent (warn)' },
   json: { type: 'boolean', describe: 'print the ready message as JSON' },
   'stop-at-eof': { type: 'boolean', describe: 'stop cleanly when standard input ends' },
@@ -60,6 +63,7 @@ export async function clusterCommand(options: ClusterOptions): Promise<void> {
   const settings = new Map([
     ...(options.profile === undefined ? [] : readProperties(options.profile)),
     ...settingsOf(options.set ?? []),
+    ...(options.strict === true ? [['ottla.strict', 'true'] as const] : []),
   ]);
   const plan = await planIn(folder, options);
   const files = plan.nodes.map((node) => propertiesFile(folder, plan, node, settings));
@@ -130,7 +134,8 @@ function propertiesFile(
   settings: Properties,
 ): string {
   const file = join(folder, `node-${node.nodeId}.properties`);
-  writeProperties(file, new Map([...clusterNodeProperties(plan, node), ...settings]));
+  const properties = new Map([...clusterNodeProperties(plan, node), ...settings]);
+  writeProperties(file, withFastDefaults(properties, 'development'));
   return file;
 }
 

@@ -21,6 +21,7 @@ export interface StartOptions {
   readonly 'users-file'?: string;
   readonly tls?: boolean;
   readonly set?: readonly string[];
+  readonly strict?: boolean;
   readonly 'node-id'?: string;
   readonly 'log-level'?: string;
   readonly json?: boolean;
@@ -46,6 +47,7 @@ export const START_OPTIONS = {
   'users-file': { type: 'string', describe: 'the same for the users in a file: name=password' },
   tls: { type: 'boolean', describe: 'clients must use TLS; generates a certificate' },
   set: { type: 'string', multiple: true, describe: 'a setting, key=value; can be repeated' },
+  strict: { type: 'boolean', describe: 'be no more forgiving than Apache Kafka' },
   'node-id': { type: 'string', describe: 'id of this node (1)' },
   'log-level': { type: 'string', describe: 'debug, info, warn, error or silent (warn)' },
   json: { type: 'boolean', describe: 'print the ready message as JSON' },

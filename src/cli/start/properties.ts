@@ -9,6 +9,7 @@ import { nodeFiles } from '../../platform/node';
 import { nodeDisk } from '../../platform/node-disk';
 import type { Logger } from '../../platform/platform';
 import { ConfigProviders } from '../../settings/config-providers';
+import { withFastDefaults } from '../../settings/differences';
 import { isKnownSetting, type Properties } from '../../settings/settings';
 import type { TopicOptions } from '../../testing/types';
 import { type StartOptions, settingsOf, topicsOf, wholeNumber } from '../commands/start-options';
@@ -105,7 +106,10 @@ export async function propertiesOf(
       : folderProperties(nodeDisk(), options.data),
     given,
   );
-  const properties = isComplete ? merged : withInternalListeners(merged);
+  const completed = isComplete ? merged : withInternalListeners(merged);
+  // Whoever wrote the variables for an image of Kafka expects the defaults of that image.
+  const isForKafka = isComplete || options.env === true;
+  const properties = isForKafka ? completed : withFastDefaults(completed, 'development');
   const { port, host, 'advertised-host': advertisedHost } = options;
   // The default listeners already have the address of the flags.
   const hasDefaults = !given.has('listeners') && !given.has('advertised.listeners') && !isComplete;
@@ -177,11 +181,13 @@ function environmentSettings(variables: NodeJS.ProcessEnv): Properties {
   return variablesAsSettings(variables);
 }
 
-function flagProperties({ 'node-id': nodeId, memory, data, durable }: StartOptions): Properties {
+function flagProperties(options: StartOptions): Properties {
+  const { 'node-id': nodeId, memory, data, durable, strict } = options;
   const properties = new Map<string, string>();
   if (nodeId !== undefined) {
     properties.set('node.id', String(wholeNumber('--node-id', nodeId, MOST_NODE_ID)));
   }
+  if (strict === true) properties.set('ottla.strict', 'true');
   if (durable === true) properties.set('log.flush.interval.messages', '1');
   if (memory === true) properties.set('log.dirs', MEMORY_FOLDER);
   if (data !== undefined) properties.set('log.dirs', resolve(data));

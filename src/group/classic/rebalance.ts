@@ -235,7 +235,8 @@ function startGeneration(update: ClassicGroupUpdate, generationId: number): void
     isNew: false,
     isSyncPending: true,
   }));
-  update.setTimer(syncTimer(group.groupId), syncTimeoutMs(group));
+  const timeoutOf = update.settings.forgives('slow-sync') ? syncTimeoutMs : rebalanceTimeoutMs;
+  update.setTimer(syncTimer(group.groupId), timeoutOf(group));
   update.log('info', 'new generation started', {
     generation: generationId,
     members: group.members.size,

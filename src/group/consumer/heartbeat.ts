@@ -94,7 +94,7 @@ const isFullRequest = (request: ConsumerHeartbeatRequest): boolean =>
 function senderOf(update: ConsumerGroupUpdate, request: ConsumerHeartbeatRequest): Member {
   const { memberId, instanceId, memberEpoch, topicPartitions: owned } = request;
   if (memberEpoch === JOIN_EPOCH) {
-    checkReleased(update.group, memberId, instanceId);
+    checkReleased(update, memberId, instanceId);
     return admit(update, memberId || update.now.newUuid(), instanceId);
   }
   const member = identify(update.group, memberId, instanceId);

@@ -3,7 +3,6 @@
 import { ApiError, Errors } from '../../protocol/errors';
 import { AWAY_EPOCH, endSession, JOIN_EPOCH, restartSession } from '../epochs/sessions';
 import { rebalanceTimer } from '../timers';
-import type { ConsumerGroup } from './group';
 import { type Member, NO_PARTITIONS, newMember } from './member';
 import { assignmentRecord, memberRecord, memberTombstones, targetRecord } from './record';
 import { forgetRegexIfUnused } from './regex';
@@ -11,14 +10,14 @@ import type { ConsumerGroupUpdate } from './update';
 
 /** Throws UNRELEASED_INSTANCE_ID if another member has the instance id and has not left. */
 export function checkReleased(
-  group: ConsumerGroup,
+  { group, settings }: ConsumerGroupUpdate,
   memberId: string,
   instanceId: string | null,
 ): void {
   const owner = group.staticMember(instanceId);
   // Static members of the classic protocol do not say when they leave.
   if (owner === undefined || owner.classicMemberMetadata !== null) return;
-  if (owner.memberId === memberId) return;
+  if (owner.memberId === memberId && settings.forgives('static-member-rejoins')) return;
   if (group.assignmentOf(owner.memberId).memberEpoch === AWAY_EPOCH) return;
   throw new ApiError(
     Errors.UNRELEASED_INSTANCE_ID,

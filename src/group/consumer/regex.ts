@@ -13,6 +13,8 @@ import type { ConsumerGroupUpdate } from './update';
 /** The characters of topic names that one part tests, times the size of the expression. */
 const PART_STEPS = 200_000;
 const PART_PAUSE_MS = 10;
+/** Kafka looks for new topics no sooner than this after its last search. */
+const KAFKA_SEARCH_PAUSE_MS = 10_000;
 
 /**
  * Starts a search for the member's expression, unless the last one is still valid. It finds only
@@ -55,11 +57,11 @@ export function forgetRegexIfUnused(update: ConsumerGroupUpdate, regex: string |
 }
 
 function isCurrent({ now, settings }: ConsumerGroupUpdate, search: TopicSearch): boolean {
-  return (
-    search.image.topicIdsByName === now.image.topicIdsByName &&
-    search.image.aclsById === now.image.aclsById &&
-    now.nowMs - search.startedAtMs < settings.get('group.consumer.regex.refresh.interval.ms')
-  );
+  const ageMs = now.nowMs - search.startedAtMs;
+  if (ageMs >= settings.get('group.consumer.regex.refresh.interval.ms')) return false;
+  const hasSameTopics = search.image.topicIdsByName === now.image.topicIdsByName;
+  if (!settings.forgives('regex-at-once')) return hasSameTopics || ageMs < KAFKA_SEARCH_PAUSE_MS;
+  return hasSameTopics && search.image.aclsById === now.image.aclsById;
 }
 
 function searchPart(update: ConsumerGroupUpdate, regex: string, search: TopicSearch): void {

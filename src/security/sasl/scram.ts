@@ -107,7 +107,8 @@ class ScramServer implements SaslServer {
     const bothNonces = `${nonce}${this.context.random.bytes(24).toString('base64')}`;
     const response = `r=${bothNonces},s=${Buffer.from(salt).toString('base64')},i=${iterations}`;
     // librdkafka before 2.6.1 repeats its own nonce. That is safe: ours is still in the proof.
-    const nonces = [bothNonces, `${nonce}${bothNonces}`];
+    const nonces = [bothNonces];
+    if (this.context.settings.forgives('repeated-nonce')) nonces.push(`${nonce}${bothNonces}`);
     this.#first = { ...claim, nonces, messages: `${bare},${response}` };
     return response;
   }

@@ -281,7 +281,10 @@ export class LocalHelpers implements MessageSource {
     const to = await this.#move(`coordinator of ${key}`, topic, partition, wait);
     const error = 'NOT_COORDINATOR';
     if (group === undefined) this.#imitateMove({ transactionalId: key, error }, TRANSACTION_APIS);
-    else this.#imitateMove({ group, error }, GROUP_APIS);
+    else {
+      const isSpared = this.#nodes.newest.settings.forgives('move-spares-offset-fetch');
+      this.#imitateMove({ group, error }, isSpared ? GROUP_APIS : [...GROUP_APIS, 'OffsetFetch']);
+    }
     return to;
   }
 

@@ -291,6 +291,7 @@ export class LiveClients implements RequestInterceptor {
     // `advanceTime` can remove a member and then its empty group, and that error is fatal.
     if (
       response.errorCode === Errors.GROUP_ID_NOT_FOUND &&
+      services.settings.forgives('hidden-unknown-group') &&
       body.memberEpoch > 0 &&
       this.#members.has(memberKey(body))
     ) {

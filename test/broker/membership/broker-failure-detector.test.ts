@@ -47,6 +47,7 @@ async function lostBrokers(listeners: readonly { readonly host: string; readonly
     logger: machine.log,
     quorum,
     nodeId: 9,
+    isEnabled: true,
     graceMs: 500,
   });
   leaderChanged();

@@ -35,9 +35,10 @@ export const apiVersions = serve({
     // The quorum stores kraft.version outside the image.
     if (kraftVersion > 0) levels.set(KRAFT_VERSION, kraftVersion);
     const { supportedFeatures } = services.apiVersionManager;
+    const listsRemoved = apiVersion < 3 && services.settings.forgives('removed-versions');
     return {
       errorCode: Errors.NONE,
-      apiKeys: services.apiVersionManager.apis(session.listenerType, apiVersion < 3),
+      apiKeys: services.apiVersionManager.apis(session.listenerType, listsRemoved),
       // Older clients cannot read features whose minimum level is 0 (KAFKA-17492).
       supportedFeatures:
         apiVersion >= 4

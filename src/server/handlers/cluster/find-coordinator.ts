@@ -34,12 +34,15 @@ export const findCoordinator = serve({
     const type = request.keyType === GROUP ? 'group' : 'transactionalId';
     const isAllowed = (name: string) => context.session.isAllowed('describe', { type, name });
     const keys = apiVersion < 4 ? [request.key] : request.coordinatorKeys;
+    const isTooEarly =
+      !services.settings.forgives('coordinator-at-once') &&
+      services.image().topicByName(coordinator.topic.name) === undefined;
     const topic = keys.some(isAllowed)
       ? await coordinatorTopic(coordinator.topic.name, services)
       : undefined;
     const find = (key: string): CoordinatorNode => {
       if (!isAllowed(key)) return { ...NOT_AVAILABLE, ...ACL_ERRORS[type] };
-      if (topic === undefined) return NOT_AVAILABLE;
+      if (topic === undefined || isTooEarly) return NOT_AVAILABLE;
       return leaderOf(topic, coordinator.partitionFor(key), context, services);
     };
     if (apiVersion < 4) {

@@ -77,7 +77,11 @@ export const metadata = serve({
     });
     return Promise.resolve(checked)
       .then(() => createMissingTopics(creatable, context, services))
-      .then(respondWith);
+      .then((errors) => {
+        if (services.settings.forgives('new-topic-at-once')) return respondWith(errors);
+        const unknown = creatable.map((name) => [name, Errors.UNKNOWN_TOPIC_OR_PARTITION] as const);
+        return respondWith(new Map([...unknown, ...errors]));
+      });
   },
 });
 
@@ -172,7 +176,8 @@ function topicByName(
 ): TopicResponse {
   const image = services.image();
   const topic = image.topicByName(name);
-  if (topic !== undefined) return topicResponse(topic, image, context);
+  const isHidden = creationError !== undefined && !services.settings.forgives('new-topic-at-once');
+  if (topic !== undefined && !isHidden) return topicResponse(topic, image, context);
   const isValid = topicNameError(name) === undefined;
   const missing = isValid ? Errors.UNKNOWN_TOPIC_OR_PARTITION : Errors.INVALID_TOPIC_EXCEPTION;
   const errorCode = creationError ?? missing;

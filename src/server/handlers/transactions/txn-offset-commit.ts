@@ -44,7 +44,9 @@ export const txnOffsetCommit = serve({
     const valid: Request = { ...request, topics: known.topics };
     const checked = await check(valid, apiVersion, services);
     const isIgnored =
-      checked === Errors.INVALID_PRODUCER_ID_MAPPING && apiVersion < FIRST_WITH_UNKNOWN_PRODUCER;
+      checked === Errors.INVALID_PRODUCER_ID_MAPPING &&
+      apiVersion < FIRST_WITH_UNKNOWN_PRODUCER &&
+      services.settings.forgives('offsets-without-transaction');
     const topics =
       typeof checked === 'number'
         ? refused(valid, isIgnored ? Errors.NONE : checked, apiVersion)
