@@ -2,7 +2,6 @@
  * `--user`, `--users-file` and `--tls`: who may connect, and the files in the data folder with
  * which clients do. The next start reads these files, so passwords and certificates stay the same.
  */
-
 import { X509Certificate } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { isIP } from 'node:net';
@@ -33,6 +32,9 @@ export interface ClientFiles {
   readonly caCertificate?: string;
 }
 
+/** `folder` is where the files for clients belong. */
+type LocalAccess = ClientAccess & { readonly folder: string };
+
 /** A certificate is replaced this long before it expires. */
 const MIN_VALID_MS = 90 * 24 * 60 * 60 * 1000;
 
@@ -45,11 +47,12 @@ export function clientAccess(
   properties: Properties,
   platform: Platform,
   localHost: () => string,
-): ClientAccess | undefined {
+): LocalAccess | undefined {
   const { user: users = [], 'users-file': usersFile, tls = false } = options;
   if (users.length === 0 && usersFile === undefined && !tls) return undefined;
-  refuseContradictions(options, properties);
-  const folder = dataFolder(properties);
+  const settings = new Settings(properties);
+  refuseContradictions(options, properties, settings);
+  const folder = logFolders(nodeDisk(), settings).all[0] ?? '';
   const { random } = platform;
   const given = usersFile === undefined ? [] : readProperties(usersFile);
   const passwords = resolvePasswords(given, properties, platform);
@@ -62,25 +65,23 @@ export function clientAccess(
     throw new ExitError(USAGE, `ottla: ${usersFile} contains no users: write name=password.`);
   }
   const nodePassword = randomPassword(random);
-  if (!tls) return { passwords, nodePassword };
+  if (!tls) return { folder, passwords, nodePassword };
   const advertised = listenersIn(properties).hosts.map((host) =>
     isWildcardAddress(host) ? localHost() : host,
   );
   const hosts = [...new Set([...advertised, 'localhost', '127.0.0.1', '::1'])];
   const certificate =
     certificateIn(folder, hosts) ?? generateCertificate(hosts, wallMs(Date.now()));
-  return { passwords, nodePassword, certificate };
+  return { folder, passwords, nodePassword, certificate };
 }
 
 /** Call it after the start, because the first start creates the folder. */
 export function writeClientFiles(
   { user: users = [] }: StartOptions,
-  properties: Properties,
-  access: ClientAccess,
+  access: LocalAccess,
   bootstrapServers: string,
 ): ClientFiles {
-  const { certificate } = access;
-  const folder = dataFolder(properties);
+  const { folder, certificate } = access;
   const caCertificate = join(folder, 'ca.pem');
   if (certificate !== undefined) {
     writePrivate(join(folder, 'server.pem'), certificate.key + certificate.certificate);
@@ -101,9 +102,10 @@ export function writeClientFiles(
 function refuseContradictions(
   { memory, user: users = [], tls }: StartOptions,
   properties: Properties,
+  settings: Settings,
 ): void {
   const refuse = (reason: string): ExitError => new ExitError(USAGE, `ottla: ${reason}`);
-  if (!isSingleNodeCluster(new Settings(properties))) {
+  if (!isSingleNodeCluster(settings)) {
     throw refuse(
       '--user, --users-file and --tls are only for single nodes, because other nodes would not ' +
         'know the generated secrets. Set the security in the properties: see docs/security.md.',
@@ -125,9 +127,6 @@ function refuseContradictions(
     throw refuse('the names of --user must differ in more than upper and lower case.');
   }
 }
-
-const dataFolder = (properties: Properties): string =>
-  logFolders(nodeDisk(), new Settings(properties)).all[0] ?? '';
 
 const propertiesFile = (folder: string, user: string): string =>
   join(folder, `client-${user}.properties`);

@@ -62,14 +62,15 @@ export interface Clock {
 export interface TimeShift {
   readonly aheadMs: number;
   /** The timestamp of the record at `offset` in the broker's time, from which its age counts. */
-  brokerTimeOf(partition: TopicIdPartition, offset: Offset, timestamp: number): number;
+  brokerTimeOf(partition: LogId, offset: Offset, timestamp: number): number;
 }
 
 /** The wall time of clients and of the servers that issue their tokens. */
 export const clientWallMs = (clock: Pick<Clock, 'wallMs' | 'shift'>): WallMs =>
   wallMs(clock.wallMs() - (clock.shift?.aheadMs ?? 0));
 
-export interface TopicIdPartition {
+/** Logs from before KIP-516 have no topic id. */
+export interface LogId {
   readonly topicId: Uuid | undefined;
   readonly partition: number;
 }

@@ -1,7 +1,6 @@
 /** What all logs of a broker share: the platform, caches, and limits. */
-
 import type { Offset } from '../base/ids';
-import type { Clock, Disk, Logger, Random, TopicIdPartition } from '../platform/platform';
+import type { Clock, Disk, Logger, LogId, Random } from '../platform/platform';
 import { DelayedDeletion } from './files/delayed-deletion';
 import { OpenFiles } from './files/open-files';
 import { IndexCache } from './segment/index-cache';
@@ -65,7 +64,7 @@ export class StorageContext {
     this.recoveryPointDecreased = options.onRecoveryPointDecreased ?? (() => undefined);
   }
 
-  brokerTimeIn(log: TopicIdPartition): BrokerTimeOf {
+  brokerTimeIn(log: LogId): BrokerTimeOf {
     const { shift } = this.clock;
     if (shift === undefined) return SAME_TIME;
     return (offset, timestamp) => shift.brokerTimeOf(log, offset, timestamp);

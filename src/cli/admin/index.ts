@@ -19,6 +19,14 @@ const FAMILIES: readonly (readonly [string, string, Readonly<Record<string, Admi
   ['txns', 'show and abort transactions', TRANSACTIONS],
 ];
 
+const SINGLE_COMMANDS = [PRODUCE, CONSUME];
+
+/** Each starts with the name of a command. */
+export const ADMIN_USAGES = [
+  ...FAMILIES.map(([name]) => name),
+  ...SINGLE_COMMANDS.map(({ usage }) => usage),
+];
+
 /** `args` is the command line. */
 export function addAdminCommands(yargs: Argv, args: readonly string[]): void {
   for (const [name, describe, commands] of FAMILIES) {
@@ -33,7 +41,7 @@ export function addAdminCommands(yargs: Argv, args: readonly string[]): void {
       if (!isBare) family.demandCommand(1, `ottla: ${name} needs one of ${names}.`);
     });
   }
-  for (const command of [PRODUCE, CONSUME]) {
+  for (const command of SINGLE_COMMANDS) {
     add(yargs, { ...command, options: { ...command.options, ...COMMON_OPTIONS } }, false);
   }
 }

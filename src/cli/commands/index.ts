@@ -2,7 +2,7 @@
  * The subcommands and options for yargs. It also prints the help and the errors of `start`.
  */
 import type { Argv } from 'yargs';
-import { addAdminCommands } from '../admin';
+import { ADMIN_USAGES, addAdminCommands } from '../admin';
 import { ExitError, USAGE } from '../output';
 import { CLUSTER_OPTIONS, type ClusterOptions, clusterCommand } from './cluster';
 import { EXEC_OPTIONS } from './exec';
@@ -11,20 +11,37 @@ import { startCommand } from './start';
 import { START_OPTIONS, type StartOptions } from './start-options';
 import { type FormatFlags, randomUuidCommand, storageFormat, storageInfoCommand } from './storage';
 
+type Command = readonly [
+  usage: string,
+  describe: string,
+  options: (yargs: Argv) => Argv,
+  run?: (argv: unknown) => Promise<void>,
+];
+
+const COMMANDS: readonly Command[] = [
+  ['start [file]', 'run a node', startFlags, (argv) => startCommand(argv as StartOptions)],
+  ['exec', 'run a command, such as tests, with a broker', execFlags],
+  [
+    'cluster',
+    'run a cluster on this machine',
+    (yargs) => yargs.options(CLUSTER_OPTIONS),
+    (argv) => clusterCommand(argv as ClusterOptions),
+  ],
+  ['log', 'show and check the files in log folders', logCommands],
+  ['storage', 'format and inspect log folders', storage],
+];
+
 export async function runWithYargs(args: readonly string[]): Promise<void> {
   const { default: yargs } = await import('yargs');
   const { version } = require('../../../package.json') as { readonly version: string };
   const parser = yargs(args)
     .scriptName('ottla')
-    .usage('$0 <command>\n\nA broker that speaks Kafka’s wire protocol.')
-    .command('start [file]', 'run a node', startFlags, (argv) => startCommand(argv as StartOptions))
-    .command('exec', 'run a command, such as tests, with a broker', execFlags)
-    .command('cluster', 'run a cluster on this machine', clusterFlags, (argv) =>
-      clusterCommand(argv as ClusterOptions),
-    )
-    .command('log', 'show and check the files in log folders', logCommands)
-    .command('storage', 'format and inspect log folders', storage);
+    .usage('$0 <command>\n\nA broker that speaks Kafka’s wire protocol.');
+  for (const [usage, describe, options, run] of COMMANDS) {
+    parser.command(usage, describe, options, run);
+  }
   addAdminCommands(parser, args);
+  const typed = commandOf(args).replaceAll('%', '%%');
   await parser
     .recommendCommands()
     .wrap(Math.min(100, process.stdout.columns || 100))
@@ -39,19 +56,22 @@ export async function runWithYargs(args: readonly string[]): Promise<void> {
     .version(version)
     .help()
     .detectLocale(false)
+    // With a suggestion, yargs does not say what was wrong. It reads % as a placeholder.
+    .updateStrings({
+      'Did you mean %s?': `Unknown argument: ${typed}. Did you mean %s?`,
+    })
     .fail((message, error) => {
       // yargs reports some mistakes in options as errors of its own.
       if (error && error.name !== 'YError') throw error;
-      // With a suggestion, yargs does not say what was wrong.
-      const unknown = message.startsWith('Did you mean')
-        ? `Unknown argument: ${commandOf(args)}. `
-        : '';
-      const [command = '-'] = args;
-      const isKnown = !command.startsWith('-') && !`${unknown}${message}`.includes(`: ${command}`);
-      const help = isKnown ? `ottla ${command} --help` : 'ottla --help';
-      throw new ExitError(USAGE, `${unknown}${message}\nSee \`${help}\`.`);
+      throw new ExitError(USAGE, `${message}\nSee \`${helpFor(args[0])}\`.`);
     })
     .parseAsync();
+}
+
+function helpFor(command: string | undefined): string {
+  const usages = [...COMMANDS.map(([usage]) => usage), ...ADMIN_USAGES];
+  const exists = usages.some((usage) => usage.split(' ')[0] === command);
+  return exists ? `ottla ${command} --help` : 'ottla --help';
 }
 
 /** The words before the first option. */
@@ -70,10 +90,9 @@ function startFlags(yargs: Argv): Argv {
 }
 
 /** Only for the help: `main.ts` runs this command. */
-const execFlags = (yargs: Argv): Argv =>
-  yargs.usage('$0 exec [options] -- <command> [arguments]').options(EXEC_OPTIONS);
-
-const clusterFlags = (yargs: Argv): Argv => yargs.options(CLUSTER_OPTIONS);
+function execFlags(yargs: Argv): Argv {
+  return yargs.usage('$0 exec [options] -- <command> [arguments]').options(EXEC_OPTIONS);
+}
 
 function storage(yargs: Argv): Argv {
   return yargs

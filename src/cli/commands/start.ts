@@ -50,7 +50,7 @@ export async function startCommand(options: StartOptions): Promise<void> {
     return startWithControl(topics, node, access);
   });
   const bootstrapServers = advertisedAddresses(clientListeners(broker)).join(',');
-  const files = access && writeClientFiles(options, properties, access, bootstrapServers);
+  const files = access && writeClientFiles(options, access, bootstrapServers);
   process.on('uncaughtException', (error) => process.exit(reportCrash(error)));
   broker.failed.catch((error: unknown) => process.exit(reportCrash(error)));
   printLine(readyLine(broker, options.json === true, files));

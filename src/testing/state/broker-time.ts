@@ -6,7 +6,7 @@
  */
 import type { Offset } from '../../base/ids';
 import { wallMs } from '../../base/times';
-import type { Clock, TimeShift, TopicIdPartition } from '../../platform/platform';
+import type { Clock, LogId, TimeShift } from '../../platform/platform';
 
 /** The records of a partition that were written between two jumps. */
 interface Period {
@@ -24,7 +24,7 @@ export interface TimeState {
 
 export const REAL_TIME: TimeState = { aheadMs: 0, periods: new Map() };
 
-type OffsetRange = TopicIdPartition & { readonly startOffset: Offset; readonly endOffset: Offset };
+type OffsetRange = LogId & { readonly startOffset: Offset; readonly endOffset: Offset };
 
 export class BrokerTime implements TimeShift {
   /** The clock for the nodes. Its timers and its monotonic time are the real ones. */
@@ -39,11 +39,11 @@ export class BrokerTime implements TimeShift {
     return this.state.aheadMs;
   }
 
-  periodsOf(partition: TopicIdPartition): readonly Period[] {
+  periodsOf(partition: LogId): readonly Period[] {
     return this.state.periods.get(partitionKey(partition)) ?? [];
   }
 
-  brokerTimeOf(partition: TopicIdPartition, offset: Offset, timestamp: number): number {
+  brokerTimeOf(partition: LogId, offset: Offset, timestamp: number): number {
     const period = this.periodsOf(partition).find(({ endOffset }) => offset < endOffset);
     const shifted = timestamp + (period ?? this).aheadMs;
     // If the result is in the future, the record already had the time of the brokers.
@@ -65,5 +65,4 @@ export class BrokerTime implements TimeShift {
   }
 }
 
-export const partitionKey = ({ topicId, partition }: TopicIdPartition): string =>
-  `${topicId}-${partition}`;
+export const partitionKey = ({ topicId, partition }: LogId): string => `${topicId}-${partition}`;

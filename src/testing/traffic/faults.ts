@@ -31,7 +31,7 @@ export const EFFECTS = [
 interface FaultContext {
   /** For `staleMetadata`. */
   readonly staleImage?: MetadataImage;
-  /** The last word on a request that matches. */
+  /** Called for each request that matches the fault. If it returns false, the fault spares it. */
   readonly selects?: (call: ClientRequest) => boolean;
 }
 

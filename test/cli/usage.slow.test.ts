@@ -1,0 +1,17 @@
+/** What the command says about a command line that it does not understand. */
+import { Workplace } from './command';
+
+const place = new Workplace();
+afterAll(() => place.end());
+
+test.each([
+  [['topcs'], 'Unknown argument: topcs. Did you mean topics?', 'ottla'],
+  [['topi%s'], 'Unknown argument: topi%s. Did you mean topics?', 'ottla'],
+  [['topics', 'lisst'], 'Unknown argument: topics lisst. Did you mean list?', 'ottla topics'],
+  [['storage', 'random-uuid', '--storage'], 'Unknown argument: storage', 'ottla storage'],
+  [['consume', 'orders', '--consumer'], 'Unknown argument: consumer', 'ottla consume'],
+  [['unheard-of', '--bogus'], 'Unknown arguments: bogus, unheard-of', 'ottla'],
+])('an error points to the help of a command that exists: %j', async (args, error, command) => {
+  const { stderr } = await place.run(...args);
+  expect(stderr).toBe(`${error}\nSee \`${command} --help\`.\n`);
+});
