@@ -152,10 +152,13 @@ export class ConsumerStory {
       decide: Parameters<GroupStory['request']>[0],
       show: (response: Response) => string = format,
     ): void => {
-      void this.#base.request<Response>(decide).then((result) => {
-        const text = result.kind === 'response' ? show(result.response) : result.rejection;
-        this.#lines.push(`${who}: ${text}`);
-      });
+      void this.#base.request<Response>(decide).then(
+        (result) => {
+          const text = result.kind === 'response' ? show(result.response) : result.rejection;
+          this.#lines.push(`${who}: ${text}`);
+        },
+        (bug) => this.#base.context.failures.push(bug),
+      );
     };
     const heartbeat = (memberEpoch: number, owned: PartitionList | null, defaults = {}): void => {
       const fields: Words['named'] = { ...defaults, ...named };
