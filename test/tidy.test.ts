@@ -62,7 +62,6 @@ describe('sources', () => {
   /** Files that mostly contain tables may be longer. */
   const TABLES = [
     'src/settings/broker-settings.ts',
-    'src/group/records.ts',
     'src/metadata/records/schemas.ts',
     'src/metadata/configs/topic.ts',
   ];

@@ -4,10 +4,11 @@
  * no value.
  */
 import { invariant } from '../base/invariant';
-import type { AnyMessage, MessageOf } from '../protocol/api';
+import { type AnyMessage, type MessageOf, message } from '../protocol/api';
 import { encodeBytes, readMessage, writeMessage } from '../protocol/codec/codec';
 import { Reader } from '../protocol/codec/reader';
 import { MalformedFrameError } from '../protocol/errors';
+import type { Shape } from '../protocol/schema';
 
 /** The records of one internal topic, by name. */
 export interface RecordTable {
@@ -19,6 +20,43 @@ export interface RecordTable {
     /** The version in which values are written, unless the record has its own. */
     readonly version: number;
   };
+}
+
+interface RecordDefinition {
+  readonly id: number;
+  readonly key: Shape;
+  readonly value: Shape;
+  /** The versions of the value, the first flexible one, and the one that ottla writes. */
+  readonly format?: {
+    readonly versions: readonly [number, number];
+    readonly flexible: number | 'never';
+    readonly written: number;
+  };
+}
+
+/** Most values have only one version. */
+const USUAL_FORMAT = { versions: [0, 0], flexible: 0, written: 0 } as const;
+
+type TableOf<Definitions extends Record<string, RecordDefinition>> = {
+  readonly [Type in keyof Definitions]: Pick<RecordTable[string], 'id' | 'version'> & {
+    readonly key: ReturnType<typeof message<Definitions[Type]['key']>>;
+    readonly value: ReturnType<typeof message<Definitions[Type]['value']>>;
+  };
+};
+
+/** Defines the messages `<Type>Key` and `<Type>Value` for each type of record. */
+export function recordTable<const Definitions extends Record<string, RecordDefinition>>(
+  definitions: Definitions,
+): TableOf<Definitions> {
+  const entries = Object.entries(definitions).map(([type, { id, key, value, format }]) => {
+    const { versions, flexible, written } = format ?? USUAL_FORMAT;
+    const messages = {
+      key: message({ name: `${type}Key`, versions: [0, 0], flexible: 'never', fields: key }),
+      value: message({ name: `${type}Value`, versions, flexible, fields: value }),
+    };
+    return [type, { id, ...messages, version: written }];
+  });
+  return Object.fromEntries(entries);
 }
 
 /** A value of null is a tombstone. */

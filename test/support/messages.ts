@@ -1,18 +1,21 @@
 /** All messages that ottla defines. */
-import * as group from '../../src/group/records';
-import * as share from '../../src/group/share/records';
+import { GROUP_RECORDS } from '../../src/group/records';
+import { SHARE_RECORDS } from '../../src/group/share/records';
 import * as metadata from '../../src/metadata/records/schemas';
 import type { AnyMessage } from '../../src/protocol/api';
 import { APIS } from '../../src/protocol/apis';
 import { RequestHeader, ResponseHeader } from '../../src/protocol/header';
 import * as data from '../../src/protocol/messages';
-import * as transaction from '../../src/transaction/records';
+import { TRANSACTION_RECORDS } from '../../src/transaction/records';
 
 export const ALL_MESSAGES: readonly AnyMessage[] = [
   RequestHeader,
   ResponseHeader,
   ...APIS.flatMap((api) => [api.request, api.response]),
-  ...[data, metadata, group, share, transaction].flatMap(messagesOf),
+  ...[data, metadata].flatMap(messagesOf),
+  ...[GROUP_RECORDS, SHARE_RECORDS, TRANSACTION_RECORDS].flatMap((table) =>
+    Object.values(table).flatMap(messagesOf),
+  ),
 ];
 
 /** The versions of a message, in order. */

@@ -3,10 +3,10 @@
 import type { MessageOf } from '../../protocol/api';
 import type { PartitionKey } from '../epochs/partitions';
 import { JOIN_EPOCH } from '../epochs/sessions';
-import type { ConsumerGroupMemberMetadataValue } from '../records';
+import type { GROUP_RECORDS } from '../records';
 
 /** `classicMemberMetadata` is null unless the member still uses the classic protocol. */
-export type Member = MessageOf<typeof ConsumerGroupMemberMetadataValue> & {
+export type Member = MessageOf<(typeof GROUP_RECORDS)['ConsumerGroupMemberMetadata']['value']> & {
   readonly memberId: string;
 };
 
