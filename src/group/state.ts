@@ -18,7 +18,7 @@ import { currentFormat, type OffsetCommitRecord, offsetFromRecord } from './offs
 import type { GroupRecord } from './records';
 
 /** The kinds of groups that write each step, and how the names of their records start. */
-const EPOCH_KINDS = [{ prefix: 'ConsumerGroup', GroupClass: ConsumerGroup }];
+const EPOCH_KINDS = [{ type: 'consumer', prefix: 'ConsumerGroup', GroupClass: ConsumerGroup }];
 
 interface StoredGroup {
   /** Null for a group that has only committed offsets (a simple consumer). */
@@ -117,7 +117,7 @@ export class GroupState implements State<GroupRecord> {
     }
     const { groupId } = record.key;
     const stored = this.epochGroup(groupId);
-    const known: EpochGroup | undefined = stored instanceof kind.GroupClass ? stored : undefined;
+    const known = stored?.type === kind.type ? stored : undefined;
     if (known === undefined && record.value === null) return;
     const group: EpochGroup = known ?? new kind.GroupClass(groupId);
     group.replay(record);

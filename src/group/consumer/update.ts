@@ -3,11 +3,13 @@ import type { PartitionList } from '../epochs/partitions';
 import { type AssignorRun, EpochGroupUpdate } from '../epochs/update';
 import { assignorInput, metadataHashOf, sizeOf } from './assignment-input';
 import { computeTargets } from './assignors/compute';
+import { groupConfig } from './config';
 import type { ConsumerGroup } from './group';
 import { epochRecord, targetEpochRecord, targetRecord } from './record';
 import { type ConsumerSoftState, NO_SOFT_STATE } from './soft-state';
 
 export class ConsumerGroupUpdate extends EpochGroupUpdate<ConsumerGroup, ConsumerSoftState> {
+  readonly config = groupConfig(this.groupId, this.now.image, this.settings);
   readonly noSoft = NO_SOFT_STATE;
 
   metadataHash(): bigint {

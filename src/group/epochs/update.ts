@@ -2,9 +2,18 @@
 import type { Settings } from '../../settings/settings';
 import type { GroupNow } from '../group';
 import { GroupUpdate, type RebalanceCause } from '../update';
-import { type GroupConfig, groupConfig } from './config';
 import type { EpochGroup, EpochRecord } from './group';
 import type { AssignmentJob, EpochSoftState, NewTargets } from './soft-state';
+
+/** The settings in force for one group. */
+export interface GroupConfig {
+  readonly sessionTimeoutMs: number;
+  readonly heartbeatIntervalMs: number;
+  readonly assignmentIntervalMs: number;
+  readonly mayUseWorker: boolean;
+  /** The assignor if no member asks for one; undefined for the broker's default. */
+  readonly assignor: string | undefined;
+}
 
 /** A run of the assignor that has not started yet. */
 export interface AssignorRun {
@@ -24,7 +33,7 @@ export abstract class EpochGroupUpdate<
   Group extends EpochGroup = EpochGroup,
   Soft extends EpochSoftState = EpochSoftState,
 > extends GroupUpdate {
-  readonly config: GroupConfig;
+  abstract readonly config: GroupConfig;
   /** Set this if the group needs a new target assignment. `updateEpoch` acts on it. */
   cause: RebalanceCause | undefined;
   /** The soft state of a group without members. */
@@ -39,7 +48,6 @@ export abstract class EpochGroupUpdate<
     settings: Settings,
   ) {
     super(before.groupId, now, settings);
-    this.config = groupConfig(before, now.image, settings);
     this.#soft = soft;
   }
 
