@@ -19,6 +19,7 @@ const FILES = {
   disk: 'a folder is locked, recovered and compacted, and topics with any name are deleted',
   cluster: 'the processes of `ottla cluster` serve kafkajs and stop cleanly',
   exec: '`ottla exec` runs `npm test` and other commands',
+  child: 'a broker in a child process works, and ends when its parent is killed',
 };
 
 export const suites: readonly OwnBrokersSuite[] = [

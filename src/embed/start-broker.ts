@@ -13,7 +13,7 @@ import { memoryDisk } from '../platform/memory-disk';
 import { nodePlatform } from '../platform/node';
 import { withFastDefaults } from '../settings/differences';
 import { advertisedAddresses, hostAndPort } from '../settings/listeners';
-import { checkFields, integer, NAME, type OptionNames, rule } from '../testing/helpers/arguments';
+import { BOOLEAN, checkFields, integer, NAME, type OptionNames, rule } from '../testing/helpers/arguments';
 import type { ClientSecurity, TopicOptions } from '../testing/types';
 import {
   type HelperOptions,
@@ -58,7 +58,7 @@ const OPTION_NAMES: OptionNames<StartBrokerOptions> = {
   ),
   host: NAME,
   nodeId: integer(0),
-  process: rule('true or false', (value) => typeof value === 'boolean'),
+  process: BOOLEAN,
 };
 
 /** The options of `ottla/jest`, `ottla/vitest` and `ottla/node-test`. */

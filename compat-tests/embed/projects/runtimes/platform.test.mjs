@@ -40,6 +40,7 @@ for (const [name, start, compression] of [
   ],
   ['a broker with TLS and users', () => startBroker({ topics, tls: true, users: ['alice'] })],
   ['a cluster', () => startCluster({ topics })],
+  ['a broker in a child process', () => startBroker({ topics, process: true })],
 ]) {
   test(`${name} returns a large record unchanged`, async () => {
     const broker = await start();
