@@ -1,5 +1,8 @@
 /** The nodes behind `startBroker` and `startCluster`. A single broker is a cluster of one. */
+
+import { ArgumentError } from '../base/argument-error';
 import { invariant } from '../base/invariant';
+import { OperatorError } from '../base/operator-error';
 import type { KafkaNode } from '../broker/node';
 import { keepProcessAlive } from '../platform/keep-alive';
 import type { Platform } from '../platform/platform';
@@ -95,14 +98,14 @@ export class EmbeddedCluster implements TestCluster {
 
   node(nodeId: number): EmbeddedNode {
     const node = this.nodes.find((each) => each.nodeId === nodeId);
-    if (node === undefined) throw new Error(`The cluster has no node ${nodeId}.`);
+    if (node === undefined) throw new ArgumentError(`The cluster has no node ${nodeId}.`);
     return node;
   }
 
   /** A node that is neither stopped nor paused. Throws if there is none. */
   get runningNode(): EmbeddedNode {
     const node = this.nodes.find(({ state }) => state === 'running');
-    if (node === undefined) throw new Error('No node of the cluster is running.');
+    if (node === undefined) throw new OperatorError('No node of the cluster is running.');
     return node;
   }
 

@@ -1,5 +1,8 @@
 /** A node inside this process that can be killed, paused, disconnected and restarted. */
+
+import { ArgumentError } from '../base/argument-error';
 import type { NodeId } from '../base/ids';
+import { OperatorError } from '../base/operator-error';
 import type { BoundListener } from '../broker/bind-listener';
 import type { KafkaNode } from '../broker/node';
 import { startNode } from '../broker/start-node';
@@ -175,7 +178,7 @@ export class EmbeddedNode implements ClusterNode {
     const broker = this.#broker;
     const nodeProcess = this.#process;
     if (broker === undefined || nodeProcess === undefined) {
-      throw new Error(`Node ${this.nodeId} is not running.`);
+      throw new OperatorError(`Node ${this.nodeId} is not running.`);
     }
     const message = `Node ${this.nodeId} was stopped before it had created the topics.`;
     return keepProcessAlive(() =>
@@ -205,8 +208,8 @@ export class EmbeddedNode implements ClusterNode {
     const stopCount = this.#stopCount;
     const message = `Node ${this.nodeId} was stopped before it had started.`;
     if (stopping !== undefined) await stopping;
-    if (this.#stopCount !== stopCount) throw new Error(message);
-    if (this.#options.isStopped()) throw new Error('Nothing can start again after stop().');
+    if (this.#stopCount !== stopCount) throw new OperatorError(message);
+    if (this.#options.isStopped()) throw new OperatorError('Nothing can start again after stop().');
     const nodeProcess = new VirtualProcess(this.#options.base.clock);
     const former = this.#former;
     this.#process = nodeProcess;
@@ -215,7 +218,7 @@ export class EmbeddedNode implements ClusterNode {
         await former?.cleanedUp();
         return this.#startNode(nodeProcess);
       }, message);
-      if (nodeProcess.isKilled) throw new Error(message);
+      if (nodeProcess.isKilled) throw new OperatorError(message);
       this.#broker = broker;
       const { settings } = broker.services;
       this.#options.traffic.journal.limit = settings.get('ottla.request.journal.size');
@@ -259,7 +262,9 @@ export class EmbeddedNode implements ClusterNode {
   partition(...from: readonly number[]): void {
     const unknown = from.filter((nodeId) => !this.#options.nodeIds.includes(nodeId));
     if (unknown.length > 0) {
-      throw new Error(`The cluster has no node ${JSON.stringify(unknown[0])}. Give ids like 1, 2.`);
+      throw new ArgumentError(
+        `The cluster has no node ${JSON.stringify(unknown[0])}. Give ids like 1, 2.`,
+      );
     }
     for (const other of from.length === 0 ? this.#options.nodeIds : from) {
       this.#options.networkPartitions.separate(this.nodeId, other);

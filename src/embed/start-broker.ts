@@ -13,7 +13,14 @@ import { memoryDisk } from '../platform/memory-disk';
 import { nodePlatform } from '../platform/node';
 import { withFastDefaults } from '../settings/differences';
 import { advertisedAddresses, hostAndPort } from '../settings/listeners';
-import { BOOLEAN, checkFields, integer, NAME, type OptionNames, rule } from '../testing/helpers/arguments';
+import {
+  BOOLEAN,
+  checkFields,
+  integer,
+  NAME,
+  type OptionNames,
+  rule,
+} from '../testing/helpers/arguments';
 import type { ClientSecurity, TopicOptions } from '../testing/types';
 import {
   type HelperOptions,

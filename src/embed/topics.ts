@@ -1,7 +1,6 @@
 /** The topics and settings in the options of `startBroker` and `startCluster`. */
 import * as admin from '../admin/topics';
 import { OperatorError } from '../base/operator-error';
-import { errorMessage } from '../base/system-error';
 import type { KafkaNode } from '../broker/node';
 import { closestSetting } from '../settings/closest-setting';
 import { resolvePlaceholders, type SecretSources } from '../settings/config-providers';
@@ -16,6 +15,7 @@ import {
   type OptionNames,
   rule,
 } from '../testing/helpers/arguments';
+import { isClusterFailure } from '../testing/helpers/failures';
 import type { TopicOptions } from '../testing/types';
 
 type Topics = readonly (string | TopicOptions)[];
@@ -26,7 +26,7 @@ const TOPIC_TEXT = rule("a text like 'orders' or 'orders:6'", (value) =>
   /^[^:]+(:0*[1-9]\d*)?$/.test(String(value)),
 );
 const SETTING = rule('a string, a number, true or false', (value) =>
-  ['string', 'number', 'boolean'].includes(typeof value),
+  ['string', 'number', 'bigint', 'boolean'].includes(typeof value),
 );
 const OPTION_NAMES: OptionNames<TopicOptions> = {
   topic: NAME,
@@ -72,7 +72,7 @@ export async function createTopics(node: KafkaNode, topics: Topics): Promise<voi
   if (newTopics.length === 0) return;
   const client = { toController: node.askController.bind(node), timeoutMs: CREATE_TIMEOUT_MS };
   await admin.createTopics(client, newTopics).catch((error: unknown) => {
-    throw new OperatorError(errorMessage(error));
+    throw isClusterFailure(error) ? new OperatorError(error.message, { cause: error }) : error;
   });
 }
 

@@ -2,6 +2,7 @@
  * Lets a node behave as if it had a process of its own, which can be killed and paused: a killed or
  * paused node runs no callbacks.
  */
+import { OperatorError } from '../../base/operator-error';
 import type { Clock } from '../../platform/platform';
 
 export interface ProcessListener {
@@ -43,7 +44,7 @@ export class VirtualProcess {
    */
   runUnlessKilled<T>(work: () => Promise<T>, message: string): Promise<T> {
     return new Promise((resolve, reject) => {
-      const listener = { killed: () => reject(new Error(message)) };
+      const listener = { killed: () => reject(new OperatorError(message)) };
       if (this.#isKilled) listener.killed();
       this.#listeners.add(listener);
       const done = () => this.#listeners.delete(listener);

@@ -1,19 +1,17 @@
 /** The control port: the test helpers as JSON over HTTP, for other processes and languages. */
 import { ArgumentError } from '../../base/argument-error';
-import { asError, errorMessage } from '../../base/system-error';
+import { errorMessage } from '../../base/system-error';
 import { refuseWebPages, requireToken } from '../../http/guards';
 import { startHttpServer } from '../../http/server';
 import { HttpError, jsonResponse, type Route } from '../../http/types';
 import type { TestCluster } from '../cluster';
-import { check, integer, isObject, OBJECT, oneOf, rule } from '../helpers/arguments';
-import { encodeMessages } from '../helpers/messages';
-import type { NewMessage } from '../helpers/types';
+import { check, integer } from '../helpers/arguments';
+import { isClusterFailure, isWrongArgument } from '../helpers/failures';
 import { TimeoutError } from '../helpers/wait';
+import { type Fields, fieldsOf, jsonOf } from './bodies';
 import { METHODS, type MethodName, OPTIONS, STATUS } from './methods';
 
 const MAX_BODY_BYTES = 64 * 1024 * 1024;
-
-type Fields = Record<string, unknown>;
 
 export interface ControlPort {
   readonly url: string;
@@ -33,8 +31,8 @@ export async function openControlPort(cluster: TestCluster, broker: object): Pro
       maxBodyBytes: MAX_BODY_BYTES,
       async handle({ body }) {
         try {
-          const result = await call(cluster, broker as Fields, name, fieldsOf(name, `${body}`));
-          return jsonResponse(JSON.stringify(result ?? null));
+          const result = await call(cluster, broker as Fields, name, fieldsOf(name, body));
+          return jsonResponse(jsonOf(name, result));
         } catch (error) {
           throw withStatus(error);
         }
@@ -46,42 +44,16 @@ export async function openControlPort(cluster: TestCluster, broker: object): Pro
   return { url: `http://${host}:${port}`, token, close };
 }
 
+/** Any other error is a bug, and the server answers it with status 500. */
 function withStatus(error: unknown): unknown {
-  const { name, message } = asError(error);
+  const message = errorMessage(error);
+  if (isWrongArgument(error)) return new HttpError(STATUS.wrongArgument, message);
   if (error instanceof TimeoutError) return new HttpError(STATUS.timedOut, message);
-  return new HttpError(name === 'TypeError' ? STATUS.wrongArgument : STATUS.failed, message);
+  return isClusterFailure(error) ? new HttpError(STATUS.failed, message) : error;
 }
-
-/** Null counts as missing, because many languages write optional arguments that way. */
-function fieldsOf(name: MethodName, text: string): Fields {
-  let body: unknown;
-  try {
-    body = JSON.parse(text || '{}') ?? {};
-  } catch (error) {
-    throw new ArgumentError(`${name}: the body is not JSON: ${errorMessage(error)}`);
-  }
-  check(name, 'the body', body, OBJECT);
-  const fields = withoutNulls(body as Fields);
-  if (!Array.isArray(fields.messages)) return fields;
-  // A value that is null is a tombstone.
-  const messages = fields.messages.map((one) =>
-    isObject(one) ? { ...withoutNulls(one), value: one.value } : one,
-  );
-  return { ...fields, messages };
-}
-
-const withoutNulls = (fields: Fields): Fields =>
-  Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== null));
-
-const TOPICS = rule(
-  'an array like ["a", { "topic": "b", "partitions": 3 }]',
-  (value) =>
-    Array.isArray(value) &&
-    value.every((one) => typeof (isObject(one) ? one.topic : one) === 'string'),
-);
 
 function call(cluster: TestCluster, broker: Fields, name: MethodName, fields: Fields): unknown {
-  const values = argumentsOf(name, withBytes(name, fields));
+  const values = argumentsOf(name, fields);
   switch (name) {
     case 'info': {
       const { brokers, bootstrapServers, clusterId, security, env } = broker;
@@ -95,31 +67,18 @@ function call(cluster: TestCluster, broker: Fields, name: MethodName, fields: Fi
       check(name, 'node', fields.node, integer(0, ' (the id of a node)'));
       return cluster.node(fields.node as number)[name]();
     }
-    case 'createTopics':
-      check(name, 'topics', fields.topics, TOPICS);
   }
   return (broker[name] as (...values: unknown[]) => unknown)(...values);
 }
 
-/** JSON has no bytes, so they are strings: UTF-8 by default, or base64. */
-function withBytes(name: MethodName, fields: Fields): Fields {
-  const { as = 'string', ...rest } = fields;
-  if (name === 'produce') {
-    check(name, 'as', as, oneOf(['string', 'base64']));
-    if (as === 'string') return rest;
-    return { ...rest, messages: encodeMessages(rest.messages as NewMessage[], 'base64') };
-  }
-  if (name !== 'messages' && name !== 'waitForMessages') return fields;
-  check(name, 'as', as, oneOf(['string', 'json', 'base64']));
-  return { ...rest, as };
-}
-
 function argumentsOf(name: MethodName, fields: Fields): unknown[] {
   const names: readonly string[] = METHODS[name];
-  const rest = Object.entries(fields).filter(([field]) => !names.includes(field));
-  if (rest[0] !== undefined && !names.includes(OPTIONS)) {
+  const options = { ...fields };
+  for (const field of names) if (field !== OPTIONS) delete options[field];
+  const [unknown] = Object.keys(options);
+  if (unknown !== undefined && !names.includes(OPTIONS)) {
     const known = names.join(', ') || 'no arguments';
-    throw new ArgumentError(`${name}: '${rest[0][0]}' is unknown. It takes ${known}.`);
+    throw new ArgumentError(`${name}: '${unknown}' is unknown. It takes ${known}.`);
   }
-  return names.map((field) => (field === OPTIONS ? Object.fromEntries(rest) : fields[field]));
+  return names.map((field) => (field === OPTIONS ? options : fields[field]));
 }

@@ -1,6 +1,7 @@
 /** The test helpers for the nodes in this process. `types.ts` says what each one does. */
 
 import { ArgumentError } from '../../base/argument-error';
+import { OperatorError } from '../../base/operator-error';
 import type { Clock } from '../../platform/platform';
 import { APIS } from '../../protocol/apis';
 import { Errors } from '../../protocol/errors';
@@ -130,7 +131,7 @@ export class LocalHelpers implements MessageSource {
     checkMessagesOptions('messages', topic, options);
     const messages = await waitFor(this.#wait(`messages('${topic}')`, options), () =>
       this.read(topic, readOptions(options)).catch((error: unknown) => {
-        throw error instanceof MissingTopic ? new Error(error.message) : error;
+        throw error instanceof MissingTopic ? new OperatorError(error.message) : error;
       }),
     );
     return selectMessages(topic, messages, options);
@@ -183,7 +184,9 @@ export class LocalHelpers implements MessageSource {
     checkCanMatch('requests', filter);
     const { journal } = this.cluster.traffic;
     if (journal.limit === 0) {
-      throw new Error('The request journal is off. Set ottla.request.journal.size, e.g. to 10000.');
+      throw new OperatorError(
+        'The request journal is off. Set ottla.request.journal.size, e.g. to 10000.',
+      );
     }
     const found = journal.find(filter);
     if (found.length === 0) this.#checkNoRequests(filter);
@@ -196,7 +199,7 @@ export class LocalHelpers implements MessageSource {
     // Throws if there is no such node.
     if (node !== undefined) this.cluster.node(node);
     if (journal.hasDropped(api)) {
-      throw new Error(
+      throw new OperatorError(
         'requests: none matches, but the journal has dropped older ones that might. ' +
           'Call reset() between tests, or raise ottla.request.journal.size.',
       );
@@ -205,7 +208,9 @@ export class LocalHelpers implements MessageSource {
     // During an outage, nobody can tell whether the topic exists.
     if (!this.cluster.nodes.some(({ state }) => state === 'running')) return;
     if (this.#nodes.image.topicByName(topic) === undefined) {
-      throw new Error(`requests: topic ${topic} does not exist, and no request has named it.`);
+      throw new OperatorError(
+        `requests: topic ${topic} does not exist, and no request has named it.`,
+      );
     }
   }
 

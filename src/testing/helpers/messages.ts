@@ -2,6 +2,7 @@
 
 import { isDeepStrictEqual, types } from 'node:util';
 import { ArgumentError } from '../../base/argument-error';
+import { OperatorError } from '../../base/operator-error';
 import { errorMessage } from '../../base/system-error';
 import type { Clock } from '../../platform/platform';
 import {
@@ -16,6 +17,7 @@ import {
   rule,
   WAIT_OPTIONS,
 } from './arguments';
+import { JsonText } from './exact-json';
 import type { Decoding, Message, MessagesOptions, NewMessage, Payload, TestHelpers } from './types';
 import { counted, groupSummary, listed, NotYet, TimeoutError, waitFor } from './wait';
 import { checkPattern, type Difference, differences, shown } from './where';
@@ -76,11 +78,8 @@ const NEW_MESSAGE = {
   timestamp: MILLISECONDS,
 };
 
-/** Checks the messages for `produce`. `encoding` is that of their strings. */
-export function encodeMessages(
-  messages: readonly NewMessage[],
-  encoding: 'utf8' | 'base64' = 'utf8',
-): EncodedMessage[] {
+/** Checks the messages for `produce`. */
+export function encodeMessages(messages: readonly NewMessage[]): EncodedMessage[] {
   check('produce', 'messages', messages, rule("an array like [{ value: 'a' }]", Array.isArray));
   return Array.from(messages, (message, index) => {
     const name = `messages[${index}]`;
@@ -89,7 +88,7 @@ export function encodeMessages(
     check('produce', `${name}.value`, message.value, PAYLOAD);
     const contents = mapContents<Payload, Buffer>(message, (content) => {
       check('produce', `each header of ${name}`, content, PAYLOAD);
-      if (typeof content === 'string') return Buffer.from(content, encoding);
+      if (typeof content === 'string') return Buffer.from(content);
       if (types.isAnyArrayBuffer(content)) return Buffer.from(content);
       if (types.isUint8Array(content)) return Buffer.from(content);
       return Buffer.from(JSON.stringify(content));
@@ -148,9 +147,16 @@ export function selectMessages(
   return found;
 }
 
+/** With this option and `as: 'json'`, each value is a `JsonText`. Only the control port uses it. */
+export const KEEP_JSON_TEXT = Symbol('keep JSON text');
+
 function matching(topic: string, messages: readonly Message[], options: MessagesOptions) {
   const { as, where = {} } = options;
-  const decode = (message: Message) => decoded(topic, message, as);
+  const decode = (message: Message) => {
+    const result = decoded(topic, message, as);
+    if (!(KEEP_JSON_TEXT in options) || message.value === null) return result;
+    return { ...result, value: new JsonText(message.value.toString()) };
+  };
   if (typeof where !== 'function') {
     return messages.filter((one) => differences(one, where, as).length === 0).map(decode);
   }
@@ -202,7 +208,7 @@ function decoded(topic: string, message: Message, as: Decoding = 'buffer'): Mess
     return { ...message, ...texts, value: JSON.parse(texts.value) };
   } catch (error) {
     const problem = `The value at ${positionOf(topic, message)} is not JSON`;
-    throw new Error(`${problem}: ${errorMessage(error)}. Use { as: 'string' }.`);
+    throw new OperatorError(`${problem}: ${errorMessage(error)}. Use { as: 'string' }.`);
   }
 }
 

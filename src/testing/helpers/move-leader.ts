@@ -1,5 +1,7 @@
 /** Moves the leader of a partition as an operator does: reorders the replicas, then elects. */
+
 import { electLeader } from '../../admin/partitions';
+import { OperatorError } from '../../base/operator-error';
 import type { Nodes } from './nodes';
 import { NotYet, type Wait, waitFor } from './wait';
 
@@ -32,18 +34,21 @@ export function moveLeader(
   let { to } = wait;
   return waitFor(wait, async () => {
     const partition = nodes.topic(topic).partitions.get(index);
-    if (partition === undefined) throw new Error(`${wait.call}: there is no partition ${name}.`);
+    if (partition === undefined)
+      throw new OperatorError(`${wait.call}: there is no partition ${name}.`);
     const { leader, replicas, isr } = partition;
     if (nodes.isSingle) to ??= replicas[0];
     else if (replicas.length === 1) {
-      throw new Error(`${wait.call}: ${name} has only one replica. Create the topic with more.`);
+      throw new OperatorError(
+        `${wait.call}: ${name} has only one replica. Create the topic with more.`,
+      );
     }
     const isReady = (id: number) =>
       isr.includes(id) && nodes.running.some(({ nodeId }) => nodeId === id);
     to ??= replicas.find((id) => id !== leader && isReady(id));
     if (to === undefined) throw new NotYet(`${name} has no other running in-sync replica`);
     if (!replicas.includes(to)) {
-      throw new Error(`${wait.call}: only the nodes ${replicas.join(', ')} have ${name}.`);
+      throw new OperatorError(`${wait.call}: only the nodes ${replicas.join(', ')} have ${name}.`);
     }
     if (!isReady(to)) throw new NotYet(`node ${to} is not a running in-sync replica of ${name}`);
     const wanted = to;

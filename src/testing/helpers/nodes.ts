@@ -1,5 +1,7 @@
 /** How helpers reach the running nodes. */
+
 import { ClusterClient, isTemporary, NotFoundError } from '../../admin/cluster-client';
+import { OperatorError } from '../../base/operator-error';
 import { errorMessage } from '../../base/system-error';
 import { ChannelError } from '../../client/channel';
 import type { MetadataImage } from '../../metadata/image/image';
@@ -27,7 +29,7 @@ export class Nodes {
   }
 
   get running(): Services[] {
-    if (this.cluster.isStopped) throw new Error('The broker has been stopped with stop().');
+    if (this.cluster.isStopped) throw new OperatorError('The broker has been stopped with stop().');
     const running = this.cluster.running.map(({ services }) => services);
     if (running.length === 0) throw new NotYet('no broker is running; call restart() or resume()');
     return running;

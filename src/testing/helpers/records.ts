@@ -1,10 +1,13 @@
 /** Writes and reads the messages of a topic for the helpers. */
+
 import { isTemporary } from '../../admin/cluster-client';
 import { consume } from '../../admin/consumer';
 import { partitionsOf } from '../../admin/partitions';
 import { Producer } from '../../admin/producer';
 import { createTopics } from '../../admin/topics';
+import { OperatorError } from '../../base/operator-error';
 import { errorMessage } from '../../base/system-error';
+import { isClusterFailure } from './failures';
 import {
   type EncodedMessage,
   headerList,
@@ -66,13 +69,16 @@ export async function writeMessages(
   // The producer has no id, so that the test finds only the producers of its own clients.
   return await new Producer(client, topic, leaders, nextInTurn).send(complete).catch((error) => {
     if (isTemporary(error)) throw timedOut(wait, [errorMessage(error)]);
-    throw new Error(`produce: ${errorMessage(error)}.`, { cause: error });
+    if (!isClusterFailure(error)) throw error;
+    throw new OperatorError(`produce: ${error.message}.`, { cause: error });
   });
 }
 
 async function createMissing(nodes: Nodes, topic: string): Promise<void> {
   if (!nodes.newest.settings.get('auto.create.topics.enable') || topic.startsWith('__')) {
-    throw new Error(`produce: topic ${topic} does not exist. Create it with createTopics().`);
+    throw new OperatorError(
+      `produce: topic ${topic} does not exist. Create it with createTopics().`,
+    );
   }
   await nodes.attempt((client) => createTopics(client, [{ topic, ifNotExists: true }]));
 }

@@ -16,6 +16,7 @@ import {
   type Rule,
   rule,
 } from './arguments';
+import { parseWithBigInts } from './exact-json';
 import type { Decoding, Message, MessagePattern } from './types';
 
 /** The protocol of `expect.any(String)` and the like in Jest, Vitest and Playwright. */
@@ -64,7 +65,7 @@ const FIELDS = {
   timestamp: orMatcher(MILLISECONDS),
 };
 const EXACT_NUMBER = rule(
-  'a number below 2^53, or a string or a RegExp for the whole text',
+  'a number below 2^53, a bigint, or a string or a RegExp for the whole text',
   (value) => typeof value === 'number' && Math.abs(value) <= Number.MAX_SAFE_INTEGER,
 );
 const FIELDS_OF_JSON = rule(
@@ -90,8 +91,9 @@ export function checkPattern(method: string, pattern: MessagePattern): void {
     if (isMatcher(given) || types.isRegExp(given)) return;
     const part = asInJson(given);
     check(method, path, part, DEFINED);
-    if (part === null || typeof part === 'boolean' || isText(part)) return;
-    if (typeof part === 'number' || typeof part === 'bigint') {
+    if (part === null || typeof part === 'boolean' || typeof part === 'bigint') return;
+    if (isText(part)) return;
+    if (typeof part === 'number') {
       check(method, path, part, EXACT_NUMBER);
     } else if (Array.isArray(part)) {
       for (const [index, item] of part.entries()) checkPart(`${path}[${index}]`, item, depth + 1);
@@ -152,7 +154,7 @@ function compareBytes(path: string, bytes: Content, given: unknown, as?: Decodin
   if (kind === 'text' && as !== 'json') return compare(path, text, expected);
   let parsed: unknown;
   try {
-    parsed = JSON.parse(bytes.toString());
+    parsed = (hasBigInt(expected) ? parseWithBigInts : JSON.parse)(bytes.toString());
   } catch {
     if (kind === 'text') return compare(path, text, expected);
     return [{ path, expected, actual: text, isNotJson: true }];
@@ -161,6 +163,11 @@ function compareBytes(path: string, bytes: Content, given: unknown, as?: Decodin
   const isForText = kind === 'text' && typeof parsed === 'object' && !isMatcher(expected);
   return compare(path, isForText ? text : parsed, expected);
 }
+
+const hasBigInt = (value: unknown): boolean =>
+  typeof value === 'object' && value !== null && !isMatcher(value)
+    ? Object.values(value).some(hasBigInt)
+    : typeof value === 'bigint';
 
 function kindOf(expected: unknown, as?: Decoding): 'bytes' | 'text' | 'json' {
   if (types.isUint8Array(expected)) return 'bytes';
@@ -186,6 +193,9 @@ function compare(path: string, actual: unknown, given: unknown): Difference[] {
   }
   if (types.isUint8Array(expected)) {
     return unless(isText(actual) && Buffer.from(actual).equals(expected));
+  }
+  if (typeof expected === 'bigint' && Number.isSafeInteger(actual)) {
+    return unless(BigInt(actual as number) === expected);
   }
   if (Array.isArray(expected) && Array.isArray(actual) && actual.length === expected.length) {
     return expected.flatMap((item, index) => compare(`${path}[${index}]`, actual[index], item));

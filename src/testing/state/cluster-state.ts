@@ -2,6 +2,9 @@
  * `reset`, `snapshot`, `restore` and `advanceTime`. Each of them loops over the parts of the state
  * in `parts/`. A reset is a restore of the state that the parts had at the start.
  */
+
+import { ArgumentError } from '../../base/argument-error';
+import { OperatorError } from '../../base/operator-error';
 import { keepProcessAlive } from '../../platform/keep-alive';
 import type { TestCluster } from '../cluster';
 import { checkFields, rule } from '../helpers/arguments';
@@ -46,7 +49,7 @@ export class ClusterState implements StateHelpers {
   async restore(snapshot: Snapshot): Promise<void> {
     const saved = this.#snapshots.get(snapshot?.id);
     if (saved === undefined) {
-      throw new TypeError(
+      throw new ArgumentError(
         'This broker has no such snapshot: pass the result of `await snapshot()`. Only the last ' +
           `${MAX_SNAPSHOTS} snapshots are kept, with at most 1 GiB together.`,
       );
@@ -84,7 +87,7 @@ export class ClusterState implements StateHelpers {
   #save(): SavedState {
     const sizeInBytes = this.#nodes.usedTopicLogs.reduce((sum, log) => sum + log.sizeInBytes, 0);
     if (sizeInBytes > MAX_SNAPSHOT_BYTES) {
-      throw new Error(
+      throw new OperatorError(
         `The topics have ${sizeInBytes} bytes. A snapshot holds at most ${MAX_SNAPSHOT_BYTES}.`,
       );
     }

@@ -1,6 +1,8 @@
 /** The running nodes as one whole: their partitions and coordinators, and waiting for them. */
+
 import { isInternalTopic } from '../../base/ids';
 import { nextTurn } from '../../base/next-turn';
+import { OperatorError } from '../../base/operator-error';
 import type { TestableNode } from '../../broker/testable-node';
 import type { NamedTimers } from '../../machine/timers';
 import type { MetadataImage } from '../../metadata/image/image';
@@ -26,7 +28,8 @@ export class RunningNodes {
   /** Throws if there is none. */
   get all(): readonly [TestableNode, ...TestableNode[]] {
     const [first, ...others] = this.running();
-    if (first === undefined) throw new Error('No broker is running: restart or resume one first.');
+    if (first === undefined)
+      throw new OperatorError('No broker is running: restart or resume one first.');
     return [first, ...others];
   }
 
@@ -71,7 +74,7 @@ export class RunningNodes {
       const obstacle = findObstacle();
       if (obstacle === undefined) return act();
       if (clock.monotonicMs() > deadlineMs) {
-        throw new Error(`The brokers were not ready within ${TIMEOUT_MS} ms: ${obstacle}.`);
+        throw new OperatorError(`The brokers were not ready within ${TIMEOUT_MS} ms: ${obstacle}.`);
       }
       await (turn < EAGER_TURNS ? nextTurn(clock) : clock.sleep(PAUSE_MS));
     }
@@ -89,7 +92,10 @@ export class RunningNodes {
       const check = (): void => {
         const lost = started.find((node) => !this.running().includes(node));
         if (lost === undefined) timer = this.clock.setTimer(PAUSE_MS, check);
-        else reject(new Error(`Node ${lost.nodeId} was stopped or paused before it was done.`));
+        else
+          reject(
+            new OperatorError(`Node ${lost.nodeId} was stopped or paused before it was done.`),
+          );
       };
       let timer = this.clock.setTimer(PAUSE_MS, check);
       Promise.all(work)

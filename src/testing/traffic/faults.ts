@@ -1,5 +1,7 @@
 /** The injected faults: which requests they hit, what they do to them, and their history. */
+
 import { createHash } from 'node:crypto';
+import { OperatorError } from '../../base/operator-error';
 import type { MetadataImage } from '../../metadata/image/image';
 import { printWarning } from '../../platform/host-process';
 import { Errors } from '../../protocol/errors';
@@ -57,7 +59,9 @@ export class Faults {
   add(fault: Fault, context: FaultContext = {}): number {
     this.#faults = this.#faults.filter(({ isOver }) => !isOver);
     if (this.#faults.length >= MAX_FAULTS) {
-      throw new Error(`There are already ${MAX_FAULTS} faults. Call removeFaults() or reset().`);
+      throw new OperatorError(
+        `There are already ${MAX_FAULTS} faults. Call removeFaults() or reset().`,
+      );
     }
     const id = ++this.#lastId;
     // A test gets the same faults whether it runs alone or after others.

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { request } from 'node:http';
 import { join } from 'node:path';
-import { json } from 'node:stream/consumers';
+import { text as readText } from 'node:stream/consumers';
 import { connectBroker, type RunningBroker, startBroker } from '../../../src';
 import { METHODS, OPTIONS } from '../../../src/testing/control/methods';
 
@@ -12,16 +12,113 @@ beforeAll(async () => {
 });
 afterAll(() => broker.stop());
 
-function send(path: string, body: unknown, changed = {}, method = 'POST') {
+function sendText(path: string, body: unknown, changed = {}, method = 'POST') {
   const headers = { authorization: `Bearer ${broker.controlToken}`, ...changed };
-  return new Promise((resolve, reject) => {
+  return new Promise<[number | undefined, string]>((resolve, reject) => {
     request(`${broker.controlUrl}${path}`, { method, headers, agent: false }, (response) => {
-      json(response).then((result) => resolve([response.statusCode, result]), reject);
+      readText(response).then((text) => resolve([response.statusCode, text]), reject);
     })
       .on('error', reject)
-      .end(typeof body === 'string' ? body : JSON.stringify(body));
+      .end(typeof body === 'string' || Buffer.isBuffer(body) ? body : JSON.stringify(body));
   });
 }
+
+async function send(...values: Parameters<typeof sendText>) {
+  const [status, text] = await sendText(...values);
+  return [status, JSON.parse(text)];
+}
+
+describe('numbers', () => {
+  const MAX = '9223372036854775807';
+
+  test.each([
+    MAX,
+    '-9223372036854775808',
+    `{"id":${MAX},"all":[18446744073709551615,1.0,-0,1E+400,0.12345678901234567890]}`,
+    `{"a\\"1":"2 \\\\","__proto__":{"3":${MAX}},"text":"${MAX}"}`,
+  ])('stay as they are in %s', async (json) => {
+    await broker.reset();
+    const message = `{"key": ${json}, "value": ${json}, "headers": {"h": [${json}, 1.50]}, "partition": 0.0}`;
+    await send('/produce', `{"topic": "exact", "messages": [{"value": null}, ${message}]}`);
+    expect(await broker.messages('exact', { as: 'string' })).toMatchObject([
+      { value: null },
+      { key: json, value: json, headers: { h: [json, '1.50'] } },
+    ]);
+    for (const [path, more] of [['/messages'], ['/waitForMessages', { count: 2 }]] as const) {
+      const [, text] = await sendText(path, { topic: 'exact', as: 'json', ...more });
+      expect(text).toContain(`"value":${json},`);
+      expect(JSON.parse(text)[0].value).toBeNull();
+    }
+  });
+
+  test('in where match only the same number, also as a bigint in JavaScript', async () => {
+    const ids = ['9223372036854775806', MAX, `"${MAX}"`, '7'];
+    await broker.produce(
+      'ids',
+      ids.map((id) => ({ key: id, value: `{"id": ${id}}` })),
+    );
+    for (const where of [`{"value": {"id": ${MAX}}}`, `{"key": ${MAX}}`]) {
+      const [, found] = await send(
+        '/messages',
+        `{"topic": "ids", "as": "json", "where": ${where}}`,
+      );
+      expect(found).toMatchObject([{ offset: 1 }]);
+    }
+    const withId = (id: bigint) => broker.messages('ids', { where: { value: { id } } });
+    expect(await withId(BigInt(MAX))).toMatchObject([{ offset: 1 }]);
+    expect(await withId(7n)).toMatchObject([{ offset: 3 }]);
+  });
+
+  test('in the settings of a topic can have 64 bits', async () => {
+    const topic = `{"topic": "forever", "settings": {"retention.ms": ${MAX}}}`;
+    expect(await send('/createTopics', `{"topics": [${topic}]}`)).toEqual([200, null]);
+  });
+});
+
+test.each([new TypeError('x is undefined'), new RangeError('x'), new Error('x')])(
+  'a bug that throws %p gets 500, and no wait goes on after it',
+  async (bug) => {
+    const remote = await connectBroker(broker.controlUrl, { token: broker.controlToken });
+    const broken = jest.spyOn(broker, 'messages').mockRejectedValue(bug);
+    expect(await send('/messages', { topic: 'guarded' })).toEqual([
+      500,
+      { error: `ottla has a bug: ${bug.message}` },
+    ]);
+    await expect(remote.waitForMessages('guarded', 1)).rejects.toThrow(/^ottla has a bug/);
+    broken.mockRestore();
+  },
+);
+
+test('no method counts a wrong argument or a stopped node as a bug', async () => {
+  const own = await startBroker({ control: true, topics: ['a'] });
+  const call = async (name: string, fields: object) => {
+    const response = await fetch(`${own.controlUrl}/${name}`, {
+      method: 'POST',
+      headers: { authorization: `Bearer ${own.controlToken}` },
+      body: JSON.stringify(fields),
+    });
+    return `${response.status} ${name} ${JSON.stringify(fields)} ${await response.text()}`;
+  };
+  const valid: Record<string, unknown> = {
+    ...{ topic: 'a', topics: ['b'], messages: [{ value: 'a' }], count: 1, group: 'g' },
+    ...{ duration: 1, snapshot: await own.snapshot(), id: 1 },
+  };
+  const fieldsOf = (names: string[]) => Object.fromEntries(names.map((one) => [one, valid[one]]));
+  for (const [name, names] of Object.entries<string[]>(METHODS)) {
+    for (const field of names) {
+      for (const wrong of [-1.5, [[]], { a: {} }, true]) {
+        expect(await call(name, { ...fieldsOf(names), [field]: wrong })).toMatch(/^400/);
+      }
+    }
+  }
+  for (const [name, names] of Object.entries<string[]>(METHODS)) {
+    await own.kill();
+    const waits = /^(produce|messages|groups|wait|move)/.test(name);
+    const fields = { ...fieldsOf(names), ...(waits && { timeout: 0 }) };
+    expect(await call(name, fields)).not.toMatch(/^500/);
+  }
+  await own.stop();
+});
 
 test('messages are text by default, or JSON or base64', async () => {
   const topic = 'orders';
@@ -64,6 +161,13 @@ test.each([
   ['/groups', '{"__proto__": 1}', 400, 'is unknown'],
   ['/removeFaults', { fault: 1 }, 400, 'It takes id'],
   ['/createTopics', { topics: 'a' }, 400, 'must be an array'],
+  ['/createTopics', { topics: ['a b'] }, 400, 'a b'],
+  ['/createTopics', { topics: [{ topic: 'a', settings: { nope: 1 } }] }, 400, 'nope'],
+  ['/createTopics', { topics: ['guarded'] }, 409, 'exists'],
+  ['/produce', { topic: 'a', as: 'base64', messages: [{ value: 'tea?' }] }, 400, 'must be base64'],
+  ['/produce', { topic: 'a', messages: [{ key: 'a' }] }, 400, 'value must be'],
+  ['/produce', Buffer.from('{"topic": "ä"}', 'latin1'), 400, 'not UTF-8'],
+  ['/kill', { node: 7 }, 400, 'no node 7'],
   ['/messages', { topic: 'missing' }, 409, 'does not exist'],
   ['/waitForMessages', { topic: 'guarded', count: 2, timeout: 0 }, 504, '0 of 2 messages'],
 ])('%s with %j gets %d and an explanation', async (path, body, status, text) => {

@@ -2,6 +2,7 @@
  * The transactions. A reset aborts those that are open, but keeps all transactional ids with their
  * epochs. Otherwise a connected producer would get a fatal error. So there is nothing to save.
  */
+import { OperatorError } from '../../../base/operator-error';
 import { after } from '../../../base/times';
 import { EXPIRATION_TIMER, TIMEOUT_CHECK_TIMER } from '../../../transaction/timers';
 import { isEnding, NO_PARTITIONS, type Transaction } from '../../../transaction/transaction';
@@ -95,7 +96,9 @@ async function change(
       });
       if (result.kind === 'response') return;
       const { transactionalId } = before;
-      throw new Error(`The coordinator of ${transactionalId} cannot write: ${result.rejection}.`);
+      throw new OperatorError(
+        `The coordinator of ${transactionalId} cannot write: ${result.rejection}.`,
+      );
     }),
   );
   await nodes.finish(writes);

@@ -1,0 +1,77 @@
+/** Turns the body of a request into the arguments of a helper, and its result into JSON. */
+import { isUtf8 } from 'node:buffer';
+import { ArgumentError } from '../../base/argument-error';
+import { errorMessage } from '../../base/system-error';
+import { check, isObject, OBJECT, oneOf, rule } from '../helpers/arguments';
+import { JsonText, parseExactly, parseWithBigInts, stringifyExactly } from '../helpers/exact-json';
+import { KEEP_JSON_TEXT, mapContents } from '../helpers/messages';
+import type { MethodName } from './methods';
+
+export type Fields = Record<string | symbol, unknown>;
+
+/** Node.js would skip all other characters, and write different bytes than the caller meant. */
+const BASE64 = rule('base64', (text) => !/[^\w+/=\s-]|=[^=\s]/.test(text as string));
+
+/** JSON has no bytes, so keys, values and headers are strings: UTF-8 by default, or base64. */
+export function fieldsOf(name: MethodName, body: Buffer): Fields {
+  if (!isUtf8(body)) throw new ArgumentError(`${name}: the body is not UTF-8.`);
+  const json = body.toString() || '{}';
+  if (name === 'produce') return produceFields(json);
+  // A setting or a number in `where` can need all 64 bits.
+  const fields = parse(name, () => parseWithBigInts(json));
+  if (!returnsMessages(name)) return fields;
+  const { as = 'string' } = fields;
+  check(name, 'as', as, oneOf(['string', 'json', 'base64']));
+  return { ...fields, as, ...(as === 'json' && { [KEEP_JSON_TEXT]: true }) };
+}
+
+export const jsonOf = (name: MethodName, result: unknown): string =>
+  returnsMessages(name) ? stringifyExactly(result) : JSON.stringify(result ?? null);
+
+const returnsMessages = (name: MethodName): boolean =>
+  name === 'messages' || name === 'waitForMessages';
+
+function parse(name: MethodName, parseBody: () => unknown): Fields {
+  let body: unknown;
+  try {
+    body = parseBody() ?? {};
+  } catch (error) {
+    throw new ArgumentError(`${name}: the body is not JSON: ${errorMessage(error)}`);
+  }
+  check(name, 'the body', body, OBJECT);
+  return withoutNulls(body as Fields);
+}
+
+/** Null counts as missing, because many languages write optional arguments that way. */
+const withoutNulls = (fields: object): Fields =>
+  Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== null));
+
+/** Leaves whatever has the wrong shape as it is, because `produce` has the errors for that. */
+function produceFields(json: string): Fields {
+  const { as = 'string', ...fields } = parse('produce', () => JSON.parse(json));
+  check('produce', 'as', as, oneOf(['string', 'base64']));
+  if (!Array.isArray(fields.messages)) return fields;
+
+  const toBytes = (content: unknown): Buffer => {
+    if (typeof content !== 'string') return Buffer.from(stringifyExactly(content));
+    if (as === 'string') return Buffer.from(content);
+    check('produce', 'each key, value and header', content, BASE64);
+    return Buffer.from(content, 'base64');
+  };
+  let exact: Fields | undefined;
+  /** This takes time, so it is left out for messages that have only strings. */
+  const withExactNumbers = (index: number): object => {
+    exact ??= parse('produce', () => parseExactly(json, (text) => new JsonText(text)));
+    return (exact.messages as object[])[index] as object;
+  };
+  const messages = fields.messages.map((message: unknown, index) => {
+    if (!isObject(message) || message.value === undefined) return message;
+    const headers = message.headers ?? {};
+    if (!isObject(headers)) return message;
+    const contents = [message.key, message.value, ...Object.values(headers).flat()];
+    const hasOnlyStrings = contents.every((content) => typeof (content ?? '') === 'string');
+    const source = hasOnlyStrings ? message : withExactNumbers(index);
+    return { ...withoutNulls(message), ...mapContents(source, toBytes) };
+  });
+  return { ...fields, messages };
+}

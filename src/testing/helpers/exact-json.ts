@@ -1,0 +1,53 @@
+/**
+ * Reads and writes JSON without changing its numbers. `JSON.parse` turns 9223372036854775807 into
+ * 9223372036854776000, and Node.js 20 has no way to see the original text.
+ */
+import { isObject } from './arguments';
+
+/** `stringifyExactly` writes this text as it is. */
+export class JsonText {
+  constructor(readonly text: string) {}
+}
+
+/** Like `JSON.parse`, but `toNumber` makes each number from its text. */
+export function parseExactly(json: string, toNumber: (text: string) => unknown): unknown {
+  // The first parse tells which values are numbers. The second one has their texts.
+  const combine = (value: unknown, twin: unknown): unknown => {
+    if (typeof value === 'number') return toNumber(twin as string);
+    const part = (name: string | number, one: unknown) =>
+      combine(one, Reflect.get(twin as object, name));
+    if (Array.isArray(value)) return value.map((one, index) => part(index, one));
+    if (!isObject(value)) return value;
+    return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, part(name, one)]));
+  };
+  return combine(JSON.parse(json), JSON.parse(withQuotedNumbers(json)));
+}
+
+/** Like `JSON.parse`, but a whole number that a `number` cannot hold becomes a `bigint`. */
+export const parseWithBigInts = (json: string): unknown =>
+  parseExactly(json, (text) =>
+    // BigInt needs a long time for very long texts.
+    /^-?\d{16,1000}$/.test(text) && !Number.isSafeInteger(Number(text))
+      ? BigInt(text)
+      : Number(text),
+  );
+
+function withQuotedNumbers(json: string): string {
+  let isInString = false;
+  return json.replace(/\\.|"|-?\d[\d.eE+-]*/g, (token) => {
+    if (token !== '"') return isInString ? token : `"${token}"`;
+    isInString = !isInString;
+    return token;
+  });
+}
+
+/** Like `JSON.stringify`, for the values of JSON and for `JsonText`. */
+export function stringifyExactly(value: unknown): string {
+  if (value instanceof JsonText) return value.text;
+  if (Array.isArray(value)) return `[${value.map(stringifyExactly).join()}]`;
+  if (!isObject(value)) return JSON.stringify(value);
+  const fields = Object.entries(value).map(
+    ([name, one]) => `${JSON.stringify(name)}:${stringifyExactly(one)}`,
+  );
+  return `{${fields.join()}}`;
+}
