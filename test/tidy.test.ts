@@ -111,6 +111,15 @@ describe('sources', () => {
     ]);
   });
 
+  // The control port answers any other error with status 500, as a bug.
+  test('of the test helpers throw ArgumentError or OperatorError, not TypeError or Error', () => {
+    const plain = sources.filter(
+      ({ path, text }) =>
+        /^src\/testing\/(?!control\/client\.ts)/.test(path) && /new (Type)?Error\(/.test(text),
+    );
+    expect(plain.map(({ path }) => path)).toEqual([]);
+  });
+
   test('contain no notes about unfinished work', () => {
     const marks = /\b(T[O]DO|F[I]XME|X[X]X)\b/;
     const left = PROJECT.flatMap(filesBelow).filter((path) => marks.test(read(path)));
