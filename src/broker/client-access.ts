@@ -156,7 +156,7 @@ export function passwordIn(properties: Properties): string | undefined {
   return text && parseJaasConfig('sasl.jaas.config', text).options.get('password');
 }
 
-const protocolOf = ({ passwords, certificate }: ClientAccess): string =>
+export const protocolOf = ({ passwords, certificate }: ClientAccess): string =>
   `${passwords.size > 0 ? 'SASL_' : ''}${certificate === undefined ? 'PLAINTEXT' : 'SSL'}`;
 
 /** A value for `sasl.jaas.config`. */

@@ -63,6 +63,8 @@ export interface NodeOptions {
   readonly listeners: readonly ListenerConfig[];
   /** Only brokers with test helpers have one. */
   readonly interceptor?: RequestInterceptor | undefined;
+  /** Runs when the node works, before it opens its fixed ports for clients. */
+  readonly beforeClients?: ((node: KafkaNode) => Promise<void>) | undefined;
   /** Overwrites buffers when they are released, so that tests find code that still reads them. */
   readonly overwritesLentBytes?: boolean;
 }
@@ -335,6 +337,7 @@ export class KafkaNode implements TestableNode {
 
     if (empty.length > 0) await this.#addFolders(empty);
     await this.#brokerRole?.start();
+    await this.#options.beforeClients?.(this);
     await this.#listeners.bind(clientListeners.filter(({ port }) => port !== 0));
     this.#hasStarted = true;
     const areDynamic = settings.currentText('listeners') !== settings.properties.get('listeners');

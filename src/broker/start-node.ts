@@ -16,6 +16,8 @@ export interface StartNodeOptions {
   readonly localHost: () => string;
   /** Only brokers with test helpers have one. */
   readonly interceptor?: RequestInterceptor | undefined;
+  /** Runs when the node works, before it opens its fixed ports for clients. */
+  readonly beforeClients?: ((node: KafkaNode) => Promise<void>) | undefined;
   /** Overwrites buffers when they are released, so that tests find code that still reads them. */
   readonly overwritesLentBytes?: boolean;
 }
@@ -36,6 +38,7 @@ export async function startNode(options: StartNodeOptions): Promise<KafkaNode> {
     settings,
     listeners,
     interceptor: options.interceptor,
+    beforeClients: options.beforeClients,
     overwritesLentBytes: overwritesLentBytes === true,
   });
 }

@@ -1,11 +1,14 @@
 /**
- * `--user`, `--users-file` and `--tls`: who may connect, and the files in the data folder with
- * which clients do. The next start reads these files, so passwords and certificates stay the same.
+ * `--user`, `--users-file` and `--tls`: who may connect, and the files with which clients do.
+ * The next start reads these files, so passwords and certificates stay the same.
  */
+
 import { X509Certificate } from 'node:crypto';
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { isIP } from 'node:net';
-import { join } from 'node:path';
+import { tmpdir } from 'node:os';
+import { join, relative, resolve } from 'node:path';
+import { errorMessage } from '../base/system-error';
 import { wallMs } from '../base/times';
 import {
   type ClientAccess,
@@ -14,7 +17,7 @@ import {
   randomPassword,
   resolvePasswords,
 } from '../broker/client-access';
-import { isSingleNodeCluster, logFolders } from '../broker/format/log-folders';
+import { logFolders } from '../broker/format/log-folders';
 import { listenersIn } from '../broker/sole-node';
 import { type GeneratedCertificate, generateCertificate } from '../platform/generate-certificate';
 import { nodeDisk } from '../platform/node-disk';
@@ -32,11 +35,19 @@ export interface ClientFiles {
   readonly caCertificate?: string;
 }
 
-/** `folder` is where the files for clients belong. */
-type LocalAccess = ClientAccess & { readonly folder: string };
-
 /** A certificate is replaced this long before it expires. */
 const MIN_VALID_MS = 90 * 24 * 60 * 60 * 1000;
+
+/** The path from the current folder, unless that would lead out of it. */
+export function shortPath(path: string): string {
+  const short = relative(process.cwd(), path);
+  return short.startsWith('..') ? path : short;
+}
+
+/** What clients need, and the folder for their files. */
+export interface StoredAccess extends ClientAccess {
+  readonly folder: string;
+}
 
 /**
  * Undefined if none of the options is used. `localHost` is the address of this machine. Throws
@@ -47,12 +58,11 @@ export function clientAccess(
   properties: Properties,
   platform: Platform,
   localHost: () => string,
-): LocalAccess | undefined {
+): StoredAccess | undefined {
   const { user: users = [], 'users-file': usersFile, tls = false } = options;
   if (users.length === 0 && usersFile === undefined && !tls) return undefined;
-  const settings = new Settings(properties);
-  refuseContradictions(options, properties, settings);
-  const folder = logFolders(nodeDisk(), settings).all[0] ?? '';
+  refuseContradictions(options, properties);
+  const folder = folderOfFiles(options, properties);
   const { random } = platform;
   const given = usersFile === undefined ? [] : readProperties(usersFile);
   const passwords = resolvePasswords(given, properties, platform);
@@ -65,23 +75,23 @@ export function clientAccess(
     throw new ExitError(USAGE, `ottla: ${usersFile} contains no users: write name=password.`);
   }
   const nodePassword = randomPassword(random);
-  if (!tls) return { folder, passwords, nodePassword };
+  if (!tls) return { passwords, nodePassword, folder };
   const advertised = listenersIn(properties).hosts.map((host) =>
     isWildcardAddress(host) ? localHost() : host,
   );
   const hosts = [...new Set([...advertised, 'localhost', '127.0.0.1', '::1'])];
   const certificate =
     certificateIn(folder, hosts) ?? generateCertificate(hosts, wallMs(Date.now()));
-  return { folder, passwords, nodePassword, certificate };
+  return { passwords, nodePassword, certificate, folder };
 }
 
 /** Call it after the start, because the first start creates the folder. */
 export function writeClientFiles(
   { user: users = [] }: StartOptions,
-  access: LocalAccess,
+  access: StoredAccess,
   bootstrapServers: string,
 ): ClientFiles {
-  const { folder, certificate } = access;
+  const { certificate, folder } = access;
   const caCertificate = join(folder, 'ca.pem');
   if (certificate !== undefined) {
     writePrivate(join(folder, 'server.pem'), certificate.key + certificate.certificate);
@@ -100,23 +110,13 @@ export function writeClientFiles(
 }
 
 function refuseContradictions(
-  { memory, user: users = [], tls }: StartOptions,
+  { user: users = [], tls }: StartOptions,
   properties: Properties,
-  settings: Settings,
 ): void {
   const refuse = (reason: string): ExitError => new ExitError(USAGE, `ottla: ${reason}`);
-  if (!isSingleNodeCluster(settings)) {
-    throw refuse(
-      '--user, --users-file and --tls are only for single nodes, because other nodes would not ' +
-        'know the generated secrets. Set the security in the properties: see docs/security.md.',
-    );
-  }
   const store = [...properties.keys()].find((name) => /\bssl\.(key|trust)store\./.test(name));
   if (tls === true && store !== undefined) {
     throw refuse(`--tls generates its own certificates: remove either --tls or ${store}.`);
-  }
-  if (memory === true && (users.length > 0 || tls === true)) {
-    throw refuse('--user and --tls write files for clients: use --data instead of --memory.');
   }
   const invalid = users.find((user) => !/^[\w.@-]+$/.test(user));
   if (invalid !== undefined) {
@@ -126,6 +126,23 @@ function refuseContradictions(
   if (new Set(users.map((user) => user.toLowerCase())).size < new Set(users).size) {
     throw refuse('the names of --user must differ in more than upper and lower case.');
   }
+}
+
+/** A node in memory has no data folder. Its files are deleted when the process ends. */
+function folderOfFiles(options: StartOptions, properties: Properties): string {
+  const chosen = options['client-files'];
+  if (chosen !== undefined) {
+    try {
+      mkdirSync(chosen, { recursive: true });
+    } catch (error) {
+      throw new ExitError(USAGE, `ottla: cannot use --client-files: ${errorMessage(error)}.`);
+    }
+    return resolve(chosen);
+  }
+  if (options.memory !== true) return logFolders(nodeDisk(), new Settings(properties)).all[0] ?? '';
+  const folder = mkdtempSync(join(tmpdir(), 'ottla-clients-'));
+  process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
+  return folder;
 }
 
 const propertiesFile = (folder: string, user: string): string =>

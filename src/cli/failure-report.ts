@@ -10,14 +10,21 @@ type Broker = TestHelpers & { readonly bootstrapServers: string };
 
 const MAX_FAULTS = 20;
 
-/** `log` contains JSON lines. Never rejects: the command may have left the broker in any state. */
-export async function failureReport(broker: Broker, log: readonly string[]): Promise<string> {
+/**
+ * `log` contains JSON lines, and the file `commandConfig` what a client needs to log in. Never
+ * rejects: the command may have left the broker in any state.
+ */
+export async function failureReport(
+  broker: Broker,
+  log: readonly string[],
+  commandConfig = '',
+): Promise<string> {
   const sections = await keepProcessAlive(() =>
     Promise.all([
       section("End of the broker's log", async () => log.map(readable).join('\n')),
       section('Last injected faults', () => faults(broker)),
       section('Lagging groups', () => laggingGroups(broker)),
-      section('Open transactions', () => transactions(broker)),
+      section('Open transactions', () => transactions(broker, commandConfig)),
     ]),
   );
   return sections.join('\n');
@@ -61,9 +68,13 @@ async function laggingGroups(broker: Broker): Promise<string> {
   ]);
 }
 
-async function transactions(broker: Broker): Promise<string> {
+async function transactions(broker: Broker, commandConfig: string): Promise<string> {
   await broker.removeFaults();
-  const client = clientOf({ bootstrapServer: broker.bootstrapServers, timeout: '3' });
+  const client = clientOf({
+    bootstrapServer: broker.bootstrapServers,
+    commandConfig,
+    timeout: '3',
+  });
   try {
     const open = await openTransactions(client);
     return open.length === 0 ? '' : transactionTable(open);

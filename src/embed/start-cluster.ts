@@ -3,7 +3,12 @@
  * and uses free ports. Each node can be killed, paused, disconnected and restarted.
  */
 import { resolve } from 'node:path';
-import { withClientAccess, withNodesAsSuperUsers } from '../broker/client-access';
+import { OperatorError } from '../base/operator-error';
+import {
+  type ClientAccess,
+  withClientAccess,
+  withNodesAsSuperUsers,
+} from '../broker/client-access';
 import {
   clusterNodeProperties,
   defaultControllerCount,
@@ -14,7 +19,9 @@ import { workerFile } from '../broker/offload-tasks';
 import { keepProcessAlive } from '../platform/keep-alive';
 import { memoryDisk } from '../platform/memory-disk';
 import { nodePlatform } from '../platform/node';
+import type { Platform } from '../platform/platform';
 import { withFastDefaults } from '../settings/differences';
+import type { Properties } from '../settings/settings';
 import { checkFields, integer, type OptionNames } from '../testing/helpers/arguments';
 import type { ClientSecurity, TopicOptions } from '../testing/types';
 import {
@@ -37,6 +44,8 @@ export interface StartClusterOptions extends SecurityOptions, HelperOptions {
    * How many of the brokers are also controllers: by default 3, or 1 if there are fewer brokers.
    */
   readonly controllers?: number;
+  /** The port of the first broker; the others get the next ones. By default they are free ones. */
+  readonly port?: number;
   /** Topics to create before `startCluster` resolves. `orders:6` has six partitions. */
   readonly topics?: readonly (string | TopicOptions)[];
   /** The folder for the data. By default, the data is in memory and lost when the cluster stops. */
@@ -53,6 +62,7 @@ const OPTION_NAMES: OptionNames<StartClusterOptions> = {
   ...SHARED_OPTIONS,
   brokers: integer(1),
   controllers: integer(1),
+  port: integer(0),
 };
 
 /** A running cluster. */
@@ -86,12 +96,6 @@ export function startCluster(options: StartClusterOptions = {}): Promise<Running
 
 async function start(options: StartClusterOptions): Promise<RunningCluster> {
   checkFields('startCluster', 'options', options, OPTION_NAMES);
-  const {
-    brokers = 3,
-    controllers = defaultControllerCount(brokers),
-    dataFolder,
-    topics = [],
-  } = options;
   const base = nodePlatform({
     level: options.logLevel ?? 'silent',
     onLog: options.onLog,
@@ -99,7 +103,24 @@ async function start(options: StartClusterOptions): Promise<RunningCluster> {
     keepsProcessAlive: false,
   });
   const settings = brokerSettings(base, options);
-  const ports = await freePorts(base.network, base.random, 2 * brokers);
+  const access = clientAccess(options, 'localhost', settings, base);
+  return startNodes(base, options, withFastDefaults(settings, 'tests'), access);
+}
+
+/** Like `startCluster`, for a caller that has read the settings and made the passwords itself. */
+export async function startNodes(
+  base: Platform,
+  options: Omit<StartClusterOptions, 'settings' | keyof SecurityOptions>,
+  settings: Properties,
+  access: ClientAccess | undefined,
+): Promise<RunningCluster> {
+  const {
+    brokers = 3,
+    controllers = defaultControllerCount(brokers),
+    dataFolder,
+    topics = [],
+  } = options;
+  const ports = await portsOf(base, brokers, options.port ?? 0);
   const folder = dataFolder === undefined ? '/ottla' : resolve(dataFolder);
   const plan = planCluster(base.random, {
     brokers,
@@ -108,7 +129,6 @@ async function start(options: StartClusterOptions): Promise<RunningCluster> {
     ports,
     dataFolder: (nodeId) => (dataFolder === undefined ? folder : `${folder}/node-${nodeId}`),
   });
-  const access = clientAccess(options, 'localhost', settings, base);
   const cluster = new EmbeddedCluster(
     base,
     plan.nodes.map((node) => {
@@ -116,10 +136,7 @@ async function start(options: StartClusterOptions): Promise<RunningCluster> {
       return {
         nodeId: node.nodeId,
         isController: node.isController,
-        properties: withNodesAsSuperUsers(
-          withFastDefaults(new Map([JOURNAL_SIZE, ...basic, ...settings]), 'tests'),
-          access,
-        ),
+        properties: withNodesAsSuperUsers(new Map([JOURNAL_SIZE, ...basic, ...settings]), access),
         localHost: () => node.host,
         disk: dataFolder === undefined ? memoryDisk() : base.disk,
         format: (platform) => formatClusterNode(platform, plan, node),
@@ -129,6 +146,19 @@ async function start(options: StartClusterOptions): Promise<RunningCluster> {
   );
   await cluster.start(topics);
   return withHelpers(cluster, options, running(cluster, clientSecurity(access)));
+}
+
+/** For each node, the port for clients and then the one for controllers. */
+async function portsOf({ network, random }: Platform, brokers: number, first: number) {
+  if (first === 0) return freePorts(network, random, 2 * brokers);
+  if (first + brokers > 65_536) {
+    throw new OperatorError(
+      `The port must be a number from 0 to ${65_536 - brokers}, not ${first}.`,
+    );
+  }
+  const free = await freePorts(network, random, 2 * brokers);
+  const ofControllers = free.filter((port) => port < first || port >= first + brokers);
+  return ofControllers.slice(0, brokers).flatMap((port, index) => [first + index, port]);
 }
 
 function running(

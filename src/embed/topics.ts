@@ -87,8 +87,14 @@ export function brokerSettings(
   const { strict } = options;
   const settings = { ...options.settings, ...(strict !== undefined && { 'ottla.strict': strict }) };
   checkSettings('settings', settings);
-  const unknown = Object.keys(settings).find((name) => !isKnownSetting(name));
-  if (unknown === undefined) return resolvePlaceholders(new Map(textEntries(settings)), sources);
+  checkSettingNames(Object.keys(settings));
+  return resolvePlaceholders(new Map(textEntries(settings)), sources);
+}
+
+/** Throws an OperatorError if no broker setting has one of these names. */
+export function checkSettingNames(names: readonly string[]): void {
+  const unknown = names.find((name) => !isKnownSetting(name));
+  if (unknown === undefined) return;
   throw new OperatorError(
     `No broker setting has the name '${unknown}'. The closest one is '${closestSetting(unknown)}'.`,
   );

@@ -90,7 +90,6 @@ test('--users-file takes users with their passwords', async () => {
 
 test.each([
   [['--user', '../alice'], /--user needs a name/],
-  [['--memory', '--tls'], /use --data instead of --memory/],
   [['--tls', '--set', 'controller.quorum.voters=1@a:1,2@b:1'], /only for single nodes/],
   [['--tls', '--set', 'ssl.keystore.location=a.jks'], /remove either --tls or ssl.keystore/],
   [['--user', 'ann', '--user', 'Ann'], /must differ in more than upper and lower case/],

@@ -40,7 +40,7 @@ test('a command gets signals, and its failure shows the log, lag and open transa
   }
   expect(server.exitCode).toBe(7);
   expect(server.stderr).toMatch(/log:\n.* INFO broker is ready .*\n.* INFO /);
-  expect(server.stderr).toMatch(/Lagging groups:\n.*\n +billing +Empty +orders +1 +0 +2 +1\n/);
+  expect(server.stderr).toMatch(/Lagging groups:\n.*\n +billing +Empty +orders +1 +0 +2 +2 +1\n/);
   expect(server.stderr).toMatch(/Open transactions:\n.*\n +pay +Ongoing .* orders-1\n/);
 });
 

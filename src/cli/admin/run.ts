@@ -74,7 +74,8 @@ export function clientOf({ bootstrapServer, commandConfig, timeout }: CommonArgs
   return new ClusterClient(platform, transport, timeoutMs);
 }
 
-function parseAddress(address: string): { host: string; port: number } {
+/** Throws ExitError. */
+export function parseAddress(address: string): { host: string; port: number } {
   const match = /^(?:[\w-]+:\/\/)?(?:\[(.+)\]|([^:]+))(?::(\d+))?$/.exec(address);
   const [, ipv6, host = ipv6, port = '9092'] = match ?? [];
   if (host !== undefined && Number(port) <= 65_535) return { host, port: Number(port) };

@@ -4,23 +4,43 @@ import { constants } from 'node:os';
 import { isatty } from 'node:tty';
 import { parseArgs } from 'node:util';
 import { errorMessage, systemErrorCode } from '../../base/system-error';
-import { startBroker } from '../../embed/start-broker';
-import { startCluster } from '../../embed/start-cluster';
+import { workerFile } from '../../broker/offload-tasks';
+import { keepProcessAlive } from '../../platform/keep-alive';
+import { nodePlatform } from '../../platform/node';
+import { writeClientFiles } from '../client-files';
+import { startForCommand } from '../exec/broker';
+import { checkExports, commandVariables } from '../exec/variables';
 import { ExitError, printError, reportCrash, USAGE } from '../output';
 import { ECHO_MS, STOP_SIGNALS } from '../signals';
 import { endWithChildren, spawnOnWindows } from '../windows-command';
-import { logLevelOf, START_OPTIONS, settingsOf, topicsOf, wholeNumber } from './start-options';
+import { logLevelOf, START_OPTIONS, wholeNumber } from './start-options';
 
 /** Used by `parseArgs`, and by yargs for the help. */
 export const EXEC_OPTIONS = {
-  topics: START_OPTIONS.topics,
+  file: { type: 'string', describe: 'server.properties or docker-compose.yml' },
+  env: START_OPTIONS.env,
   set: START_OPTIONS.set,
-  port: { type: 'string', describe: 'port of a single broker (a free one)' },
+  strict: START_OPTIONS.strict,
+  topics: START_OPTIONS.topics,
   nodes: { type: 'string', describe: 'number of brokers (1)' },
+  port: { type: 'string', describe: 'port of the first broker (that of the file, or a free one)' },
+  host: START_OPTIONS.host,
+  'advertised-host': START_OPTIONS['advertised-host'],
+  user: START_OPTIONS.user,
+  'users-file': START_OPTIONS['users-file'],
+  tls: START_OPTIONS.tls,
+  'client-files': START_OPTIONS['client-files'],
+  export: {
+    type: 'string',
+    multiple: true,
+    describe: 'one more variable: NAME for the brokers, or NAME={host}:{port}; can be repeated',
+  },
   'log-level': { type: 'string', describe: 'of the log that is printed after a failure (info)' },
 } as const;
 
 const MOST_NODES = 100;
+/** No command has such a name, so it needs no `--file`. */
+const SETTINGS_FILE = /\.(ya?ml|properties)$/i;
 /** Only the end of the log is kept. */
 const MAX_LOG_LINES = 100;
 const FORWARDED = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGUSR2'] as const;
@@ -31,24 +51,22 @@ const NOT_FOUND = 127;
 /** `args` follow the word `exec`. Sets the exit code of the process to that of the command. */
 export async function execCommand(args: readonly string[]): Promise<void> {
   const { options, command } = parseExec(args);
-  const brokers = wholeNumber('--nodes', options.nodes ?? '1', MOST_NODES, 1);
-  const port = wholeNumber('--port', options.port ?? '0', 65_535);
-  if (port !== 0 && brokers > 1) {
-    throw new ExitError(USAGE, 'ottla: --port and --nodes cannot be used together.');
-  }
+  const nodes = wholeNumber('--nodes', options.nodes ?? '1', MOST_NODES, 1);
+  checkExports(options);
   let log: string[] = [];
-  const common = {
-    topics: topicsOf(options.topics),
-    settings: Object.fromEntries(settingsOf(options.set ?? [])),
-    control: true,
-    logLevel: logLevelOf(options['log-level'] ?? 'info'),
-    onLog: (line: string) => {
+  const platform = nodePlatform({
+    level: logLevelOf(options['log-level'] ?? 'info'),
+    onLog: (line) => {
       if (log.push(line) > MAX_LOG_LINES) log.shift();
     },
-  };
-  const broker = await (brokers === 1
-    ? startBroker(port === 0 ? common : { ...common, port })
-    : startCluster({ ...common, brokers }));
+    workerFile,
+    keepsProcessAlive: false,
+  });
+  const { broker, access } = await keepProcessAlive(() =>
+    startForCommand(options, nodes, platform),
+  );
+  const files = access && writeClientFiles(options, access, broker.bootstrapServers);
+  const variables = commandVariables(options, broker, access, files);
   // How the quorum elected its leader does not explain why a test failed.
   log = log.filter((line) => /"level":"(warn|error)"/.test(line));
   const ready = { level: 'info', event: 'broker is ready', address: broker.bootstrapServers };
@@ -57,25 +75,30 @@ export async function execCommand(args: readonly string[]): Promise<void> {
   broker.failed.catch((error: unknown) => {
     crashCode = reportCrash(error);
   });
-  const exitCode = await run(command, broker.env);
+  const exitCode = await run(command, variables);
   process.exitCode = exitCode || crashCode;
   // The broker needs no stop: its data is in memory, and it does not keep the process alive.
   if (exitCode === 0) return;
   const { failureReport }: typeof import('../failure-report') = require('../failure-report');
   printError(`\nottla: ${command[0]} failed with exit code ${exitCode}.`);
-  printError(await failureReport(broker, [...log]));
+  printError(await failureReport(broker, [...log], variables.KAFKA_COMMAND_CONFIG));
 }
 
-/** The command starts after `--`, or else at the first word that belongs to no option. */
+/** The command starts after `--`, or else at the first word that is no option and no file. */
 function parseExec(args: readonly string[]) {
   const usage = 'Example: ottla exec --topics orders:6 -- npm test';
   const config = { args: [...args], options: EXEC_OPTIONS };
   const { tokens } = parseArgs({ ...config, strict: false, tokens: true });
-  const start = tokens.find(({ kind }) => kind === 'positional')?.index;
+  const end = tokens.find(({ kind }) => kind === 'option-terminator')?.index ?? args.length;
+  const [first, second] = tokens.filter((token) => token.kind === 'positional');
+  const isFile = first !== undefined && first.index < end && SETTINGS_FILE.test(first.value);
+  const start = (isFile ? second : first)?.index;
   if (start === undefined) throw new ExitError(USAGE, `ottla: the command is missing. ${usage}`);
   try {
-    const { values } = parseArgs({ ...config, args: args.slice(0, start) });
-    return { options: values, command: args.slice(start) };
+    const { values } = parseArgs({ ...config, args: args.slice(0, start), allowPositionals: true });
+    if (isFile && values.file !== undefined) throw new Error('there can be only one file');
+    const options = isFile ? { ...values, file: first.value } : values;
+    return { options, command: args.slice(start) };
   } catch (error) {
     throw new ExitError(USAGE, `ottla: ${errorMessage(error)}. ${usage}`);
   }

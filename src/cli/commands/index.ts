@@ -7,6 +7,7 @@ import { ExitError, USAGE } from '../output';
 import { CLUSTER_OPTIONS, type ClusterOptions, clusterCommand } from './cluster';
 import { EXEC_OPTIONS } from './exec';
 import { logCommands } from './log';
+import { READY_OPTIONS, type ReadyOptions, readyCommand } from './ready';
 import { startCommand } from './start';
 import { START_OPTIONS, type StartOptions } from './start-options';
 import { type FormatFlags, randomUuidCommand, storageFormat, storageInfoCommand } from './storage';
@@ -21,6 +22,12 @@ type Command = readonly [
 const COMMANDS: readonly Command[] = [
   ['start [file]', 'run a node', startFlags, (argv) => startCommand(argv as StartOptions)],
   ['exec', 'run a command, such as tests, with a broker', execFlags],
+  [
+    'ready',
+    'wait until a broker accepts clients',
+    (yargs) => yargs.options(READY_OPTIONS),
+    (argv) => readyCommand(argv as ReadyOptions),
+  ],
   [
     'cluster',
     'run a cluster on this machine',
@@ -91,7 +98,7 @@ function startFlags(yargs: Argv): Argv {
 
 /** Only for the help: `main.ts` runs this command. */
 function execFlags(yargs: Argv): Argv {
-  return yargs.usage('$0 exec [options] -- <command> [arguments]').options(EXEC_OPTIONS);
+  return yargs.usage('$0 exec [file] [options] -- <command> [arguments]').options(EXEC_OPTIONS);
 }
 
 function storage(yargs: Argv): Argv {

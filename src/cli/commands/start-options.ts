@@ -20,6 +20,7 @@ export interface StartOptions {
   readonly user?: readonly string[];
   readonly 'users-file'?: string;
   readonly tls?: boolean;
+  readonly 'client-files'?: string;
   readonly set?: readonly string[];
   readonly strict?: boolean;
   readonly 'node-id'?: string;
@@ -46,6 +47,10 @@ export const START_OPTIONS = {
   },
   'users-file': { type: 'string', describe: 'the same for the users in a file: name=password' },
   tls: { type: 'boolean', describe: 'clients must use TLS; generates a certificate' },
+  'client-files': {
+    type: 'string',
+    describe: 'folder for the files of --user and --tls (the data folder, or a temporary one)',
+  },
   set: { type: 'string', multiple: true, describe: 'a setting, key=value; can be repeated' },
   strict: { type: 'boolean', describe: 'be no more forgiving than Apache Kafka' },
   'node-id': { type: 'string', describe: 'id of this node (1)' },

@@ -1,22 +1,18 @@
 /** `ottla start`: runs one node until a signal stops it. */
-import { networkInterfaces } from 'node:os';
-import { relative } from 'node:path';
 import { warnOfUnknownHosts } from '../../broker/advertised-hosts';
-import { withClientAccess } from '../../broker/client-access';
-import { isSingleNodeCluster, logFolders } from '../../broker/format/log-folders';
+import { logFolders } from '../../broker/format/log-folders';
 import type { KafkaNode } from '../../broker/node';
 import { workerFile } from '../../broker/offload-tasks';
 import { type StartNodeOptions, startNode } from '../../broker/start-node';
-import { memoryDisk } from '../../platform/memory-disk';
 import { nodePlatform } from '../../platform/node';
 import { preferFastestCrc32c } from '../../protocol/records/crc32c';
 import { advertisedAddresses, hostAndPort, type ListenerConfig } from '../../settings/listeners';
 import { Settings } from '../../settings/settings';
 import type { TopicOptions } from '../../testing/types';
-import { type ClientFiles, clientAccess, writeClientFiles } from '../client-files';
-import { ExitError, printLine, reportCrash, USAGE } from '../output';
+import { type ClientFiles, shortPath, writeClientFiles } from '../client-files';
+import { printLine, reportCrash } from '../output';
 import { stopAtEof, stopOnSignals } from '../signals';
-import { nodeSetup } from '../start/properties';
+import { prepareNode } from '../start/prepare-node';
 import { logLevelOf, type StartOptions } from './start-options';
 
 type StartedNode = Pick<KafkaNode, 'nodeId' | 'clusterId' | 'listeners' | 'failed' | 'stop'> & {
@@ -26,24 +22,10 @@ type StartedNode = Pick<KafkaNode, 'nodeId' | 'clusterId' | 'listeners' | 'faile
 
 export async function startCommand(options: StartOptions): Promise<void> {
   const platform = nodePlatform({ level: logLevelOf(options['log-level'] ?? 'warn'), workerFile });
-  const { properties, topics, variables } = await nodeSetup(options, process.env, platform.log);
-  for (const flag of ['memory', 'control'] as const) {
-    if (options[flag] !== true || isSingleNodeCluster(new Settings(properties))) continue;
-    const source = options.file ?? (options.env === true ? '--env' : '--set');
-    throw new ExitError(
-      USAGE,
-      `ottla: --${flag} is only for single nodes, but ${source} has other nodes.`,
-    );
-  }
+  const { node, topics, access } = await prepareNode(options, platform);
+  const { properties } = node;
   const signals = stopOnSignals();
   if (options['stop-at-eof'] === true) stopAtEof(signals);
-  const disk = options.memory === true ? memoryDisk() : platform.disk;
-  const access = clientAccess(options, properties, { ...platform, variables }, localHost);
-  const node = {
-    platform: { ...platform, disk, variables },
-    properties: withClientAccess(properties, access),
-    localHost,
-  };
   const broker = await holdingProcess(() => {
     if (options.control !== true) return startWithTopics(topics, node);
     const { startWithControl }: typeof import('../start/control') = require('../start/control');
@@ -56,7 +38,8 @@ export async function startCommand(options: StartOptions): Promise<void> {
   printLine(readyLine(broker, options.json === true, files));
   if (options.json !== true && process.stdout.isTTY) {
     const screen: typeof import('../start/first-screen') = require('../start/first-screen');
-    const folders = options.memory === true ? [] : logFolders(disk, new Settings(properties)).all;
+    const folders =
+      options.memory === true ? [] : logFolders(platform.disk, new Settings(properties)).all;
     const command = process.env.npm_command === undefined ? 'ottla' : 'npx ottla';
     printLine(screen.firstScreen({ listeners: clientListeners(broker), folders, files, command }));
   }
@@ -65,20 +48,14 @@ export async function startCommand(options: StartOptions): Promise<void> {
   preferFastestCrc32c();
 }
 
-async function startWithTopics(
+/** The topics exist before the port opens, so that whoever waits for the port can use them. */
+function startWithTopics(
   topics: readonly TopicOptions[],
   options: StartNodeOptions,
 ): Promise<KafkaNode> {
-  const node = await startNode(options);
-  if (topics.length === 0) return node;
+  if (topics.length === 0) return startNode(options);
   const { createTopics }: typeof import('../../embed/topics') = require('../../embed/topics');
-  try {
-    await createTopics(node, topics);
-    return node;
-  } catch (error) {
-    await node.stop();
-    throw error;
-  }
+  return startNode({ ...options, beforeClients: (node) => createTopics(node, topics) });
 }
 
 /**
@@ -109,7 +86,7 @@ function readyLine(broker: StartedNode, isJson: boolean, files?: ClientFiles): s
       advertisedServers === bootstrapServers ? '' : `, advertised as ${advertisedServers}`;
     const address = bootstrapServers || broker.listeners.map(hostAndPort).join(',');
     const paths = [...Object.values(files?.clientProperties ?? {}), files?.caCertificate ?? []];
-    const needed = paths.flat().map((path) => relative(process.cwd(), path));
+    const needed = paths.flat().map(shortPath);
     const hint = needed.length === 0 ? '' : `; clients need ${needed.join(', ')}`;
     const control = controlUrl ? `\nOTTLA_URL=${controlUrl}\nOTTLA_TOKEN=${controlToken}` : '';
     return `ottla ready on ${address}${note}${hint}${control}`;
@@ -126,14 +103,4 @@ function readyLine(broker: StartedNode, isJson: boolean, files?: ClientFiles): s
     controlToken,
     pid: process.pid,
   });
-}
-
-/** An address at which other machines can reach this one, or else `localhost`. */
-function localHost(): string {
-  const addresses = Object.values(networkInterfaces()).flatMap((list) => list ?? []);
-  const reachable = addresses.filter(
-    ({ internal, address }) => !internal && !address.startsWith('fe80:'),
-  );
-  const first = reachable.find(({ family }) => family === 'IPv4') ?? reachable[0];
-  return first?.address ?? 'localhost';
 }

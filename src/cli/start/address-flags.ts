@@ -65,11 +65,11 @@ export function withAddressFlags(properties: Properties, flags: AddressFlags): P
 }
 
 /** Set-ups with containers have one listener for the host, and one for brokers and containers. */
-function mainListener(
-  clients: readonly Endpoint[],
+export function mainListener<Listener extends Endpoint>(
+  clients: readonly Listener[],
   advertised: readonly Endpoint[],
   interBrokerName: string,
-): Endpoint {
+): Listener {
   const local = clients.filter(({ name }) =>
     advertised.some((one) => one.name === name && isLoopback(one.host)),
   );

@@ -1,7 +1,6 @@
 /** What `ottla start` shows below the ready line if standard output is a terminal. */
-import { relative } from 'node:path';
 import { hostAndPort, type ListenerConfig } from '../../settings/listeners';
-import type { ClientFiles } from '../client-files';
+import { type ClientFiles, shortPath } from '../client-files';
 import { isLoopback } from './lists';
 
 export interface FirstScreen {
@@ -24,9 +23,7 @@ export function firstScreen({ listeners, folders, files, command }: FirstScreen)
   const isOpen = listener.protocol === 'PLAINTEXT';
   const options =
     (address === 'localhost:9092' ? '' : ` -b ${address}`) +
-    (isOpen
-      ? ''
-      : ` --command-config ${file === undefined ? 'FILE' : relative(process.cwd(), file)}`);
+    (isOpen ? '' : ` --command-config ${file === undefined ? 'FILE' : shortPath(file)}`);
   return [
     ...lines,
     '  Send and read a first message in another terminal:',

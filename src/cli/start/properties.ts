@@ -1,15 +1,15 @@
 /**
- * The properties with which `ottla start` runs its node. Each source overrides those before it:
- * defaults, file, environment, `--set`, flags.
+ * The properties with which `ottla start` and `ottla exec` run their nodes. Each source overrides
+ * those before it: defaults, file, environment, `--set`, flags.
  */
 import { resolve } from 'node:path';
 import { folderProperties } from '../../broker/format/existing-folder';
-import { singleNodeProperties, withInternalListeners } from '../../broker/sole-node';
+import { listenersIn, singleNodeProperties, withInternalListeners } from '../../broker/sole-node';
 import { nodeFiles } from '../../platform/node';
 import { nodeDisk } from '../../platform/node-disk';
 import type { Logger } from '../../platform/platform';
 import { ConfigProviders } from '../../settings/config-providers';
-import { withFastDefaults } from '../../settings/differences';
+import { type Use, withFastDefaults } from '../../settings/differences';
 import { isKnownSetting, type Properties } from '../../settings/settings';
 import type { TopicOptions } from '../../testing/types';
 import { type StartOptions, settingsOf, topicsOf, wholeNumber } from '../commands/start-options';
@@ -37,37 +37,91 @@ interface NodeSetup {
   readonly variables: NodeJS.ProcessEnv;
 }
 
+/** What a command chooses if no source says otherwise. */
+export interface Defaults {
+  readonly use: Use;
+  readonly port: string;
+}
+
+const START_DEFAULTS: Defaults = { use: 'development', port: '9092' };
+
 /** The file can also be a docker-compose file. */
 export async function nodeSetup(
-  options: StartOptions,
+  given: StartOptions,
   shell: NodeJS.ProcessEnv,
   log: Logger,
+  defaults = START_DEFAULTS,
 ): Promise<NodeSetup> {
-  const { file = '', ...flags } = options;
-  if (!/\.ya?ml$/i.test(file)) {
-    const properties = await propertiesOf(options, shell, log);
-    return { properties, topics: topicsToCreate(options, shell), variables: shell };
+  const { options, variables, service } = withoutComposeFile(given, shell);
+  const topics = topicsToCreate(options, variables);
+  if (service === undefined) {
+    const properties = await propertiesOf(options, variables, log, defaults);
+    return { properties, topics, variables };
   }
-  const {
-    asPublished,
-    onLocalhost,
-    readComposeFile,
-  }: typeof import('./compose-file') = require('./compose-file');
-  const service = readComposeFile(file, shell);
-  const variables = { ...service.variables, ...(flags.env === true ? shell : {}) };
-  const withEnv = { ...flags, env: true };
-  const properties = await propertiesOf(withEnv, variables, log, (outside, inContainer) =>
-    asPublished(outside, inContainer, service, log),
+  const { asPublished, onLocalhost }: typeof import('./compose-file') = require('./compose-file');
+  const properties = await propertiesOf(
+    options,
+    variables,
+    log,
+    START_DEFAULTS,
+    (outside, inContainer) => asPublished(outside, inContainer, service, log),
   );
   const keepsHosts =
-    (flags.host ?? flags['advertised-host']) !== undefined ||
-    flags.set?.some((pair) => /^(advertised\.)?listeners=/.test(pair)) ||
+    (options.host ?? options['advertised-host']) !== undefined ||
+    options.set?.some((pair) => /^(advertised\.)?listeners=/.test(pair)) ||
     hasOtherNodes(properties);
   return {
     properties: keepsHosts ? properties : onLocalhost(properties, service),
-    topics: topicsToCreate(withEnv, variables),
+    topics,
     variables,
   };
+}
+
+/** The identity, addresses and folders of one node. */
+const OF_ONE_NODE = [
+  /^(node\.id|broker\.id|broker\.rack|process\.roles|(metadata\.)?log\.dirs?|ottla\.format\..*)$/,
+  /listener|^security\.inter\.broker\.protocol$/,
+  /^controller\.quorum\.(voters|bootstrap\.servers)$/,
+];
+
+/**
+ * The settings for all nodes of a cluster that ottla lays out itself. They come from the same
+ * sources as in `nodeSetup`, but without what describes one node.
+ */
+export async function clusterSetup(
+  given: StartOptions,
+  shell: NodeJS.ProcessEnv,
+  log: Logger,
+): Promise<NodeSetup> {
+  const { options, variables } = withoutComposeFile(given, shell);
+  const { file, existing, set } = await readSources(options, variables, log, (outside) => outside);
+  const { clients, protocolOfListener } = listenersIn(existing);
+  const secured = clients.find((name) => /SASL|SSL/.test(protocolOfListener(name) ?? ''));
+  if (secured !== undefined) {
+    throw new ExitError(
+      USAGE,
+      `ottla: with --nodes, the listener ${secured} would lose its security. Remove --nodes, or ` +
+        'use --user and --tls instead of that listener.',
+    );
+  }
+  const shared = [...existing].filter(([name]) => !OF_ONE_NODE.some((one) => one.test(name)));
+  const merged = merge(new Map(shared), set, flagProperties(options));
+  const properties = isForKafka(options, file) ? merged : withFastDefaults(merged, 'tests');
+  return { properties, topics: topicsToCreate(options, variables), variables };
+}
+
+/** Whoever wrote a complete file or the variables of an image expects Kafka's defaults. */
+const isForKafka = ({ env }: StartOptions, file: Properties): boolean =>
+  env === true || file.has('process.roles');
+
+/** A docker-compose file is the same as `--env` with the variables of its Kafka service. */
+function withoutComposeFile(options: StartOptions, shell: NodeJS.ProcessEnv) {
+  const { file = '', ...flags } = options;
+  if (!/\.ya?ml$/i.test(file)) return { options, variables: shell, service: undefined };
+  const { readComposeFile }: typeof import('./compose-file') = require('./compose-file');
+  const service = readComposeFile(file, shell);
+  const variables = { ...service.variables, ...(flags.env === true ? shell : {}) };
+  return { options: { ...flags, env: true } as StartOptions, variables, service };
 }
 
 function topicsToCreate(options: StartOptions, variables: NodeJS.ProcessEnv): TopicOptions[] {
@@ -86,6 +140,7 @@ export async function propertiesOf(
   options: StartOptions,
   variables: NodeJS.ProcessEnv,
   log: Logger,
+  defaults = START_DEFAULTS,
   adapt: Adapt = (outside) => outside,
 ): Promise<Properties> {
   if (options.memory === true && options.data !== undefined) {
@@ -100,16 +155,17 @@ export async function propertiesOf(
   const isComplete = file.has('process.roles') || hasOtherNodes(existing);
   const folder = options.file === undefined ? [['log.dirs', resolve(DEFAULT_FOLDER)] as const] : [];
   const merged = merge(
-    isComplete ? new Map(folder) : soleNode(given.has('listeners') ? {} : options),
+    isComplete
+      ? new Map(folder)
+      : soleNode(given.has('listeners') ? {} : { port: defaults.port, ...options }),
     isComplete || options.data === undefined
       ? new Map()
       : folderProperties(nodeDisk(), options.data),
     given,
   );
   const completed = isComplete ? merged : withInternalListeners(merged);
-  // Whoever wrote the variables for an image of Kafka expects the defaults of that image.
-  const isForKafka = isComplete || options.env === true;
-  const properties = isForKafka ? completed : withFastDefaults(completed, 'development');
+  const keepsDefaults = isComplete || isForKafka(options, file);
+  const properties = keepsDefaults ? completed : withFastDefaults(completed, defaults.use);
   const { port, host, 'advertised-host': advertisedHost } = options;
   // The default listeners already have the address of the flags.
   const hasDefaults = !given.has('listeners') && !given.has('advertised.listeners') && !isComplete;

@@ -1,0 +1,89 @@
+/** The environment variables that `ottla exec` gives its command. docs/commands.md lists them. */
+import { type ClientAccess, protocolOf } from '../../broker/client-access';
+import type { ClientFiles } from '../client-files';
+import type { StartOptions } from '../commands/start-options';
+import { ExitError, USAGE } from '../output';
+import type { CommandBroker } from './broker';
+
+type Options = StartOptions & { readonly export?: readonly string[] };
+
+/** What `--export NAME=…` can contain, and whether the options provide it. */
+const PLACEHOLDERS = {
+  brokers: () => true,
+  host: () => true,
+  port: () => true,
+  protocol: (options: Options) => hasUsers(options) || options.tls === true,
+  user: hasUsers,
+  password: hasUsers,
+  properties: ({ user }: Options) => user !== undefined,
+  ca: ({ tls }: Options) => tls === true,
+};
+const PLACEHOLDER = /\{(\w+)\}/g;
+
+/** With `--user`, `--users-file` or `--tls`, the command gets those of these that have a value. */
+const SECURITY_VARIABLES = {
+  KAFKA_SECURITY_PROTOCOL: 'protocol',
+  KAFKA_SASL_USERNAME: 'user',
+  KAFKA_SASL_PASSWORD: 'password',
+  KAFKA_SSL_CA_LOCATION: 'ca',
+  KAFKA_COMMAND_CONFIG: 'properties',
+} as const;
+
+function hasUsers(options: Options): boolean {
+  return (options.user ?? options['users-file']) !== undefined;
+}
+
+/** A name without a value stands for the addresses of the brokers. */
+function parseExport(text: string): readonly [name: string, template: string] {
+  const [name = '', ...value] = text.split('=');
+  return [name, value.length === 0 ? '{brokers}' : value.join('=')];
+}
+
+/** Call it before the broker starts. Throws ExitError. */
+export function checkExports(options: Options): void {
+  const usable = Object.entries(PLACEHOLDERS)
+    .filter(([, isProvided]) => isProvided(options))
+    .map(([name]) => `{${name}}`);
+  for (const [name, template] of (options.export ?? []).map(parseExport)) {
+    if (!/^[\w.-]+$/.test(name)) {
+      throw new ExitError(USAGE, `ottla: --export needs one NAME or NAME=value, not '${name}'.`);
+    }
+    const unknown = template.match(PLACEHOLDER)?.find((one) => !usable.includes(one));
+    if (unknown === undefined) continue;
+    throw new ExitError(
+      USAGE,
+      `ottla: --export ${name} has ${unknown}, but these options offer only ${usable.join(', ')}.`,
+    );
+  }
+}
+
+/** `{host}` and `{port}` are those of the first broker, and `{user}` is the first user. */
+export function commandVariables(
+  options: Options,
+  { env, bootstrapServers }: CommandBroker,
+  access: ClientAccess | undefined,
+  files: ClientFiles | undefined,
+): Record<string, string> {
+  const [, host, port] = /^(.*?):(\d+)(?:,|$)/.exec(bootstrapServers) ?? [];
+  const user = options.user?.[0] ?? access?.passwords.keys().next().value;
+  const values: Record<string, string | undefined> = {
+    brokers: bootstrapServers,
+    host,
+    port,
+    protocol: access && protocolOf(access),
+    user,
+    password: user && access?.passwords.get(user),
+    properties: user && files?.clientProperties[user],
+    ca: files?.caCertificate,
+  };
+  const variables = { ...env };
+  for (const [name, placeholder] of Object.entries(SECURITY_VARIABLES)) {
+    const value = values[placeholder];
+    if (value !== undefined) variables[name] = value;
+  }
+  if (user !== undefined) variables.KAFKA_SASL_MECHANISM = 'PLAIN';
+  for (const [name, template] of (options.export ?? []).map(parseExport)) {
+    variables[name] = template.replace(PLACEHOLDER, (all, key: string) => values[key] ?? all);
+  }
+  return variables;
+}

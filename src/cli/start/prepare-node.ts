@@ -1,0 +1,73 @@
+/** Turns the options of `ottla start` or `ottla exec` into everything that one node starts with. */
+import { networkInterfaces } from 'node:os';
+import { withClientAccess } from '../../broker/client-access';
+import { isSingleNodeCluster } from '../../broker/format/log-folders';
+import type { StartNodeOptions } from '../../broker/start-node';
+import { memoryDisk } from '../../platform/memory-disk';
+import type { Platform } from '../../platform/platform';
+import { Settings } from '../../settings/settings';
+import type { TopicOptions } from '../../testing/types';
+import { clientAccess, type StoredAccess } from '../client-files';
+import type { StartOptions } from '../commands/start-options';
+import { ExitError, USAGE } from '../output';
+import { type Defaults, nodeSetup } from './properties';
+
+export interface PreparedNode {
+  readonly node: StartNodeOptions;
+  readonly topics: readonly TopicOptions[];
+  /** Undefined if clients need neither a password nor TLS. */
+  readonly access: StoredAccess | undefined;
+}
+
+/** Rejects with an ExitError or OperatorError that says which option or setting is wrong. */
+export async function prepareNode(
+  options: StartOptions,
+  platform: Platform,
+  defaults?: Defaults,
+): Promise<PreparedNode> {
+  const { properties, topics, variables } = await nodeSetup(
+    options,
+    process.env,
+    platform.log,
+    defaults,
+  );
+  const refusal = whyOnlySingleNodes(options);
+  if (refusal !== undefined && !isSingleNodeCluster(new Settings(properties))) {
+    throw new ExitError(USAGE, `ottla: ${refusal}`);
+  }
+  const disk = options.memory === true ? memoryDisk() : platform.disk;
+  const access = clientAccess(options, properties, { ...platform, variables }, localHost);
+  const node = {
+    platform: { ...platform, disk, variables },
+    properties: withClientAccess(properties, access),
+    localHost,
+  };
+  return { node, topics, access };
+}
+
+/** Undefined if the options also work for a node of a cluster. */
+function whyOnlySingleNodes(options: StartOptions): string | undefined {
+  const flag = (['memory', 'control'] as const).find((name) => options[name] === true);
+  if (flag !== undefined) {
+    const source = options.file ?? (options.env === true ? '--env' : '--set');
+    return (
+      `--${flag} is only for single nodes, but ${source} has other nodes. ` +
+      'For a cluster in memory, run `ottla exec --nodes 3`.'
+    );
+  }
+  if ((options.user ?? options['users-file'] ?? options.tls) === undefined) return undefined;
+  return (
+    '--user, --users-file and --tls are only for single nodes, because other nodes would not ' +
+    'know the generated secrets. Set the security in the properties: see docs/security.md.'
+  );
+}
+
+/** An address at which other machines can reach this one, or else `localhost`. */
+function localHost(): string {
+  const addresses = Object.values(networkInterfaces()).flatMap((list) => list ?? []);
+  const reachable = addresses.filter(
+    ({ internal, address }) => !internal && !address.startsWith('fe80:'),
+  );
+  const first = reachable.find(({ family }) => family === 'IPv4') ?? reachable[0];
+  return first?.address ?? 'localhost';
+}
