@@ -63,12 +63,23 @@ describe('all messages are those of Apache Kafka, with their defaults', () => {
   const formerNames = ['ListClientMetricsResourcesRequest', 'ListClientMetricsResourcesResponse'];
   // ottla has no tiered storage, so it never reads these records.
   const ofTieredStorage = /^Remote(Log|Partition)/;
+  // The code that reads and writes these needs no schema.
+  const withoutSchema = [
+    'AbortedTxn',
+    'ControlRecordTypeSchema',
+    'DefaultPrincipalData',
+    'ProducerSnapshot',
+    'QuorumStateData',
+  ];
   // Only the preview of share groups in Kafka 3.9 wrote this record.
   const ofPreview = /^ShareGroupPartitionMetadata/;
 
   test('there are no missing and no additional ones', () => {
     const expected = [...known.keys()].filter(
-      (name) => !formerNames.includes(name) && !ofTieredStorage.test(name) && !ofPreview.test(name),
+      (name) =>
+        ![...formerNames, ...withoutSchema].includes(name) &&
+        !ofTieredStorage.test(name) &&
+        !ofPreview.test(name),
     );
     expect(ALL_MESSAGES.map(({ name }) => name).sort()).toEqual(expected.sort());
   });

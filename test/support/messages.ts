@@ -1,7 +1,7 @@
 /** All messages that ottla defines. */
 import { GROUP_RECORDS } from '../../src/group/records';
 import { SHARE_RECORDS } from '../../src/group/share/records';
-import * as metadata from '../../src/metadata/records/schemas';
+import { METADATA_RECORDS } from '../../src/metadata/records/schemas';
 import type { AnyMessage } from '../../src/protocol/api';
 import { APIS } from '../../src/protocol/apis';
 import { RequestHeader, ResponseHeader } from '../../src/protocol/header';
@@ -12,8 +12,8 @@ export const ALL_MESSAGES: readonly AnyMessage[] = [
   RequestHeader,
   ResponseHeader,
   ...APIS.flatMap((api) => [api.request, api.response]),
-  ...[data, metadata].flatMap(messagesOf),
-  ...[GROUP_RECORDS, SHARE_RECORDS, TRANSACTION_RECORDS].flatMap((table) =>
+  ...messagesOf(data),
+  ...[METADATA_RECORDS, GROUP_RECORDS, SHARE_RECORDS, TRANSACTION_RECORDS].flatMap((table) =>
     Object.values(table).flatMap(messagesOf),
   ),
 ];

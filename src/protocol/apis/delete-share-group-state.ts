@@ -1,5 +1,6 @@
 import { api } from '../api';
-import { array, int16, int32, string, truncatedString, uuid } from '../schema';
+import { array, int32, string, uuid } from '../schema';
+import { StateChangeResponse, stateChangeError } from './shared/share-group-state';
 
 /** Deletes the persistent state of share partitions (KIP-932). */
 export const DeleteShareGroupState = api({
@@ -19,24 +20,6 @@ export const DeleteShareGroupState = api({
       }),
     }),
   },
-  response: {
-    results: array({
-      topicId: uuid,
-      partitions: array({
-        partition: int32,
-        errorCode: int16,
-        errorMessage: truncatedString.nullable().default(null),
-      }),
-    }),
-  },
-  errorResponse: ({ topics }, errorCode, _version, message) => ({
-    results: topics.map((topic) => ({
-      topicId: topic.topicId,
-      partitions: topic.partitions.map(({ partition }) => ({
-        partition,
-        errorCode,
-        errorMessage: message,
-      })),
-    })),
-  }),
+  response: StateChangeResponse,
+  errorResponse: stateChangeError,
 });

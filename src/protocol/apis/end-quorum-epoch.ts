@@ -1,5 +1,6 @@
 import { api } from '../api';
-import { array, int16, int32, string, uint16, uuid } from '../schema';
+import { array, int32, string, uuid } from '../schema';
+import { EpochResponse, leaderEndpoints } from './shared/quorum';
 
 /** A quorum leader announces to voters that it resigns (KIP-595, KIP-853). */
 export const EndQuorumEpoch = api({
@@ -27,32 +28,8 @@ export const EndQuorumEpoch = api({
           .ignorable(),
       }),
     }),
-    leaderEndpoints: array({
-      name: string,
-      host: string,
-      port: uint16,
-    })
-      .since(1)
-      .ignorable(),
+    leaderEndpoints,
   },
-  response: {
-    errorCode: int16,
-    topics: array({
-      topicName: string,
-      partitions: array({
-        partitionIndex: int32,
-        errorCode: int16,
-        leaderId: int32,
-        leaderEpoch: int32,
-      }),
-    }),
-    nodeEndpoints: array({
-      nodeId: int32,
-      host: string,
-      port: uint16,
-    })
-      .since(1)
-      .tag(0),
-  },
+  response: EpochResponse,
   errorResponse: (_request, errorCode) => ({ errorCode, topics: [] }),
 });

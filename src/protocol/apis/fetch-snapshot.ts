@@ -1,5 +1,6 @@
 import { api } from '../api';
-import { array, int16, int32, int64, records, string, struct, uint16, uuid } from '../schema';
+import { array, int16, int32, int64, records, string, struct, uuid } from '../schema';
+import { nodeEndpoints } from './shared/quorum';
 
 /** Reads part of a snapshot of the metadata log (KIP-630). */
 export const FetchSnapshot = api({
@@ -48,13 +49,7 @@ export const FetchSnapshot = api({
         unalignedRecords: records,
       }),
     }),
-    nodeEndpoints: array({
-      nodeId: int32,
-      host: string,
-      port: uint16,
-    })
-      .since(1)
-      .tag(0),
+    nodeEndpoints,
   },
   errorResponse: (_request, errorCode) => ({ errorCode, topics: [] }),
 });

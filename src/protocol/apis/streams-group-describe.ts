@@ -1,64 +1,18 @@
 import { api } from '../api';
+import { array, bool, int8, int16, int32, string, struct, truncatedString } from '../schema';
 import {
-  array,
-  bigint64,
-  bool,
-  int8,
-  int16,
-  int32,
-  string,
-  struct,
-  truncatedString,
-  uint16,
-} from '../schema';
+  Endpoint,
+  KeyValue,
+  TaskIds,
+  TaskOffset,
+  TopicInfo,
+  TopologyDescription,
+} from './shared/streams';
 
-const KeyValue = {
-  key: string,
-  value: string,
-};
-const TopicInfo = {
-  name: string,
-  partitions: int32,
-  replicationFactor: int16,
-  topicConfigs: array(KeyValue),
-};
-const Endpoint = {
-  host: string,
-  port: uint16,
-};
-const TaskOffset = {
-  subtopologyId: string,
-  partition: int32,
-  offset: bigint64,
-};
-const TaskIds = {
-  subtopologyId: string,
-  partitions: array(int32),
-};
 const Assignment = {
   activeTasks: array(TaskIds),
   standbyTasks: array(TaskIds),
   warmupTasks: array(TaskIds),
-};
-const TopologyDescriptionNode = {
-  name: string,
-  nodeType: int8,
-  sourceTopics: array(string),
-  sinkTopic: string.nullable().default(null),
-  stores: array(string),
-  successors: array(string),
-};
-const TopologyDescriptionSubtopology = {
-  subtopologyId: string,
-  nodes: array(TopologyDescriptionNode),
-};
-const TopologyDescriptionGlobalStore = {
-  source: struct(TopologyDescriptionNode),
-  processor: struct(TopologyDescriptionNode),
-};
-const TopologyDescription = {
-  subtopologies: array(TopologyDescriptionSubtopology),
-  globalStores: array(TopologyDescriptionGlobalStore),
 };
 
 /** Describes streams groups (KIP-1071). */

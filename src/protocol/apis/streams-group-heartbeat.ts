@@ -1,41 +1,7 @@
 import { api } from '../api';
-import {
-  array,
-  bigint64,
-  bool,
-  int8,
-  int16,
-  int32,
-  int64,
-  string,
-  struct,
-  truncatedString,
-  uint16,
-} from '../schema';
+import { array, bool, int8, int16, int32, int64, string, struct, truncatedString } from '../schema';
+import { Endpoint, KeyValue, TaskIds, TaskOffset, TopicInfo } from './shared/streams';
 
-const KeyValue = {
-  key: string,
-  value: string,
-};
-const TopicInfo = {
-  name: string,
-  partitions: int32,
-  replicationFactor: int16,
-  topicConfigs: array(KeyValue),
-};
-const TaskIds = {
-  subtopologyId: string,
-  partitions: array(int32),
-};
-const Endpoint = {
-  host: string,
-  port: uint16,
-};
-const TaskOffset = {
-  subtopologyId: string,
-  partition: int32,
-  offset: bigint64,
-};
 const Status = {
   statusCode: int8,
   statusDetail: string,

@@ -1,26 +1,6 @@
 import { api } from '../api';
-import { array, int8, int16, int32, string, struct, truncatedString } from '../schema';
-
-const TopologyDescriptionNode = {
-  name: string,
-  nodeType: int8,
-  sourceTopics: array(string),
-  sinkTopic: string.nullable().default(null),
-  stores: array(string),
-  successors: array(string),
-};
-const TopologyDescriptionSubtopology = {
-  subtopologyId: string,
-  nodes: array(TopologyDescriptionNode),
-};
-const TopologyDescriptionGlobalStore = {
-  source: struct(TopologyDescriptionNode),
-  processor: struct(TopologyDescriptionNode),
-};
-const TopologyDescription = {
-  subtopologies: array(TopologyDescriptionSubtopology),
-  globalStores: array(TopologyDescriptionGlobalStore),
-};
+import { int16, int32, string, struct, truncatedString } from '../schema';
+import { TopologyDescription } from './shared/streams';
 
 /** Stores a description of a streams group's topology. */
 export const StreamsGroupTopologyDescriptionUpdate = api({

@@ -1,5 +1,6 @@
 import { api } from '../api';
-import { array, bool, int16, int32, int64, string, uint16, uuid } from '../schema';
+import { array, bool, int16, int32, int64, string, uuid } from '../schema';
+import { nodeEndpoints } from './shared/quorum';
 
 /**
  * A candidate requests a vote, or asks in a pre-vote whether it would get one (KIP-595, KIP-996).
@@ -42,13 +43,7 @@ export const Vote = api({
         voteGranted: bool,
       }),
     }),
-    nodeEndpoints: array({
-      nodeId: int32,
-      host: string,
-      port: uint16,
-    })
-      .since(1)
-      .tag(0),
+    nodeEndpoints,
   },
   errorResponse: (_request, errorCode) => ({ errorCode, topics: [] }),
 });

@@ -370,10 +370,7 @@ export class Log implements LogFolderListener {
     this.#increaseStartOffset(offset);
   }
 
-  /**
-   * Applies retention, except during a compaction. Returns the number of deleted segments. It also
-   * deletes the producer snapshots that earlier shutdowns have left behind.
-   */
+  /** Applies retention and deletes stray snapshots. Returns the number of deleted segments. */
   deleteOldSegments(now: WallMs): number {
     this.#assertUsable();
     return this.#attempt('deleting segments of', () => {
