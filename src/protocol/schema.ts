@@ -13,7 +13,6 @@ export type ScalarKind =
   | 'int16'
   | 'uint16'
   | 'int32'
-  | 'uint32'
   | 'int64'
   | 'bigint64'
   | 'float64'
@@ -191,7 +190,6 @@ export const int8 = scalar<number>('int8');
 export const int16 = scalar<number>('int16');
 export const uint16 = scalar<number>('uint16');
 export const int32 = scalar<number>('int32');
-export const uint32 = scalar<number>('uint32');
 /** A 64-bit integer as a number. Decoding a value beyond ±(2^53 - 1) throws MalformedFrameError. */
 export const int64 = scalar<number>('int64');
 /** A 64-bit integer as a bigint, for fields in which every value must be readable. */

@@ -76,7 +76,6 @@ const SCALARS = {
   int16: fc.integer({ min: -0x8000, max: 0x7fff }),
   uint16: fc.integer({ min: 0, max: 0xffff }),
   int32: fc.integer({ min: -0x8000_0000, max: 0x7fff_ffff }),
-  uint32: fc.integer({ min: 0, max: 0xffff_ffff }),
   int64: fc.maxSafeInteger(),
   bigint64: fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }),
   float64: fc.double({ noNaN: true }),

@@ -101,7 +101,6 @@ function scalar(kind: string, value: unknown): Buffer {
     case 'uint16':
       return int(value as number, 2);
     case 'int32':
-    case 'uint32':
       return int(value as number, 4);
     case 'int64':
     case 'bigint64':
@@ -230,8 +229,6 @@ function readAny(type: FieldType, input: Input, isCompact: boolean, context: Con
       return Number(input.int(2, false));
     case 'int32':
       return Number(input.int(4));
-    case 'uint32':
-      return Number(input.int(4, false));
     case 'int64':
       return Number(input.int(8));
     case 'bigint64':

@@ -84,8 +84,8 @@ export async function formatNewFolders(
     throw new OperatorError(
       `${metadata} is empty, but ${formatted} was used before. The metadata log belongs in ` +
         `${metadata}: mount its disk, or set metadata.log.dir to the folder with ` +
-        `${METADATA_PARTITION}. If the disk is lost for good and other nodes have the metadata, run ` +
-        '`ottla storage format --ignore-formatted`.',
+        `${METADATA_PARTITION}. If the disk is lost for good and other nodes have the metadata, ` +
+        'run `ottla storage format --ignore-formatted`.',
     );
   }
   if (!settings.get('ottla.format.enable')) {
@@ -229,8 +229,8 @@ export function checkOwners(
     byId.set(properties.directoryId, folder);
     if (folder === metadata || !disk.exists(`${folder}/${METADATA_PARTITION}`)) continue;
     throw new OperatorError(
-      `${folder} contains ${METADATA_PARTITION}, but the metadata log belongs in ${metadata}. Set ` +
-        `metadata.log.dir to ${folder}, or move ${METADATA_PARTITION} out of it.`,
+      `${folder} contains ${METADATA_PARTITION}, but the metadata log belongs in ${metadata}. ` +
+        `Set metadata.log.dir to ${folder}, or move ${METADATA_PARTITION} out of it.`,
     );
   }
   return clusterId;

@@ -12,7 +12,6 @@ export const FIXED_BYTES = {
   int16: 2,
   uint16: 2,
   int32: 4,
-  uint32: 4,
   int64: 8,
   bigint64: 8,
   float64: 8,

@@ -64,7 +64,6 @@ const FITS: Readonly<Record<ScalarKind, (value: unknown) => boolean>> = {
   int16: integer(-0x8000, 0x7fff),
   uint16: integer(0, 0xffff),
   int32: integer(-0x8000_0000, 0x7fff_ffff),
-  uint32: integer(0, 0xffff_ffff),
   int64: Number.isSafeInteger,
   bigint64: (value) => typeof value === 'bigint' && BigInt.asIntN(64, value) === value,
   float64: (value) => typeof value === 'number',

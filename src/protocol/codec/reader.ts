@@ -111,10 +111,6 @@ export class Reader {
     return this.#view.getInt32(this.take(4));
   }
 
-  uint32(): number {
-    return this.#view.getUint32(this.take(4));
-  }
-
   int64(): number {
     const at = this.take(8);
     const high = this.#view.getInt32(at);

@@ -147,12 +147,6 @@ export class Writer {
     this.#position += 4;
   }
 
-  putUint32(value: number): void {
-    if (value >>> 0 !== value) invalid('uint32', value);
-    this.#view.setUint32(this.#position, value);
-    this.#position += 4;
-  }
-
   putInt64(value: number): void {
     if (!Number.isSafeInteger(value)) invalid('int64', value);
     this.#view.setInt32(this.#position, Math.floor(value / 0x1_0000_0000));
