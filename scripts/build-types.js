@@ -25,10 +25,11 @@ const declarations = {
   resolveId(name, importer) {
     if (importer === undefined) return name;
     if (!name.startsWith('.')) return { id: name, external: true };
-    const path = posix.join(importer, '..', name.replace(/\.js$/, ''));
+    const path = posix.join(importer, '..', name.replace(/\.m?js$/, ''));
     // The integrations of test runners refer to the library's types instead of copying them.
     if (path === 'index') return { id: manifest.name, external: true };
-    return [`${path}.d.ts`, `${path}/index.d.ts`].find((id) => program.getSourceFile(sourceOf(id)));
+    const ids = [`${path}.d.ts`, `${path}.d.mts`, `${path}/index.d.ts`];
+    return ids.find((id) => program.getSourceFile(sourceOf(id)));
   },
   load(file) {
     const texts = [];

@@ -2,12 +2,12 @@
  * Tests the package in small projects with Vitest and Jest, and tests its types. `node-versions.ts`
  * does the same with node:test.
  */
-import { deepEqual, equal, match, rejects } from 'node:assert';
+import { deepEqual, equal, match, ok, rejects } from 'node:assert';
 import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { runWell } from '../support/process';
+import { run, runWell } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';
-import { inCopyOf, inProject, packedPackage, QUIET_ENV } from './project';
+import { inCopyOf, inProject, packedPackage, QUIET_ENV, ROOT } from './project';
 
 const TSC = join('node_modules', 'typescript', 'bin', 'tsc');
 const STRICT = ['--noEmit', '--strict', '--target', 'es2022', '--types', 'node'];
@@ -18,6 +18,13 @@ const ENVIRONMENTS = [
   ['jsdom', 'jsdom'],
   ['happy-dom', '@happy-dom/jest-environment'],
 ] as const;
+
+const JEST_TYPES = new Map(
+  ['@types/jest', '@jest/globals', 'expect'].map((name) => [
+    name,
+    join(ROOT, 'node_modules', name),
+  ]),
+);
 
 const RESOLUTIONS = [
   ['node16', 'node16'],
@@ -88,7 +95,19 @@ export const suite: OwnBrokersSuite = {
           await node(TSC, ...STRICT, '--module', 'node16', '--skipLibCheck', 'vitest.mts');
         }),
     },
+    {
+      name: 'the matchers have types with @types/jest and with @jest/globals',
+      run: () =>
+        inCopyOf(join(__dirname, 'projects', 'types'), JEST_TYPES, async (cwd) => {
+          const options = ['--module', 'node16', '--skipLibCheck', '--types', 'node,jest'];
+          await runWell(process.execPath, [TSC, ...STRICT, ...options, 'jest.ts'], { cwd });
+        }),
+    },
     ...(['jest', 'vitest'] as const).flatMap((runner) => [
+      ...['with', 'without'].map((preset) => ({
+        name: `the matchers fail the right tests in ${runner} ${preset} the preset`,
+        run: () => checkMatchers(runner, preset),
+      })),
       {
         name: `ottla/${runner} gives each worker a broker, and cleans it for each file`,
         run: async () => {
@@ -110,6 +129,22 @@ export const suite: OwnBrokersSuite = {
     ]),
   ],
 };
+
+/** A test of the project must fail if its name ends with the text of an error, and only then. */
+function checkMatchers(runner: 'jest' | 'vitest', preset: string): Promise<void> {
+  return inCopyOf(join(__dirname, 'projects', 'matchers'), new Map(), async (cwd) => {
+    const args = runner === 'jest' ? ['--json', '--runInBand'] : ['run', '--reporter=json'];
+    const env = { ...QUIET_ENV, PRESET: preset };
+    const { stdout, stderr } = await run(`node_modules/.bin/${runner}`, args, { cwd, env });
+    const results = JSON.parse(stdout).testResults[0].assertionResults;
+    equal(results.length, 7, stdout + stderr);
+    for (const { title, status, failureMessages } of results) {
+      const [, error] = title.split(' fails with ');
+      equal(status, error === undefined ? 'passed' : 'failed', `${title}: ${failureMessages}`);
+      if (error !== undefined) ok(failureMessages.join().includes(error), failureMessages.join());
+    }
+  });
+}
 
 /** Runs three test files that each write a message, on two workers. Counts workers and brokers. */
 function runThreeFiles(runner: 'jest' | 'vitest', options: object) {

@@ -3,6 +3,9 @@ import { test as base, type TestAPI } from 'vitest';
 import type { RemoteBroker, RunnerOptions } from '../../index.js';
 import { currentBroker, makeCurrent, startTestBroker } from '../test-broker.js';
 
+// Loading this file adds the matchers, also without the plugin.
+export { addMatchers, type BrokerMatchers, type MatcherOptions } from './matchers.mjs';
+
 declare module 'vitest' {
   interface ProvidedContext {
     /** The addresses of the shared broker; undefined without the option `shared`. */

@@ -2,6 +2,9 @@
 import { beforeEach, inject } from 'vitest';
 import { connectBroker, type RemoteBroker } from '../../index.js';
 import { makeCurrent, RESET_TIMEOUT_MS, startTestBroker } from '../test-broker.js';
+import { addMatchers } from './matchers.mjs';
+
+addMatchers();
 
 const options = inject('ottlaOptions');
 if (options.shared) {

@@ -1,0 +1,42 @@
+/** The same tests for Jest and Vitest. Some must fail, and their names say with which error. */
+const { connectBroker, startBroker } = require('ottla');
+
+module.exports = ({ test, expect, beforeAll }) => {
+  let broker;
+  beforeAll(async () => {
+    broker = await (process.env.PRESET === 'with' ? connectBroker() : startBroker());
+    await broker.produce('orders', [{ key: 'a', value: { amount: 6 } }], { timeout: 60_000 });
+  }, 60_000);
+
+  test('another value fails with - value.amount: 5', async () => {
+    await expect(broker).toHaveMessage('orders', { value: { amount: 5 } }, { timeout: 0 });
+  });
+
+  test('a message after .not fails with Expected 0 matching messages, but found 1', async () => {
+    await expect(broker).not.toHaveMessage('orders', { key: expect.stringMatching(/a/) });
+  });
+
+  test('a mistyped topic fails with topic ordres does not exist', async () => {
+    await expect(broker).not.toHaveMessage('ordres', {}, { during: 0 });
+  });
+
+  test("a forgotten await fails with Is an 'await' missing?", () => {
+    expect(broker).toHaveMessage('orders', { key: 'b' }, { timeout: 200 });
+  });
+
+  test('the next test is not affected', async () => {
+    await expect(broker).not.toHaveMessage('orders', { key: 'b' });
+  });
+
+  test.concurrent('a concurrent test may still wait when another one ends', async () => {
+    await expect(broker).toHaveMessageCount('orders', 1);
+  });
+
+  test.concurrent('the matchers of the runner work inside the fields', async () => {
+    await expect(broker).toHaveMessage('orders', {
+      key: expect.any(String),
+      value: expect.objectContaining({ amount: expect.closeTo(6) }),
+      headers: expect.not.objectContaining({ a: 'b' }),
+    });
+  });
+};

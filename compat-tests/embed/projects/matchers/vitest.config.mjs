@@ -1,0 +1,6 @@
+import { ottla } from 'ottla/vitest/config';
+
+export default {
+  plugins: process.env.PRESET === 'with' ? [ottla()] : [],
+  test: { include: ['*.test.mjs'], testTimeout: 60_000 },
+};

@@ -1,0 +1,21 @@
+/** `ottla/jest/matchers`: adds the matchers to Jest's `expect`. The preset loads this file. */
+import { type BrokerMatchers, checkAllAwaited, matchers } from '../matchers';
+
+export type { BrokerMatchers, MatcherOptions } from '../matchers';
+
+// The types of `@types/jest`.
+declare global {
+  namespace jest {
+    interface Matchers<R> extends BrokerMatchers {}
+  }
+}
+
+// The types of `@jest/globals`.
+declare module 'expect' {
+  interface Matchers<R> extends BrokerMatchers {}
+}
+
+const { afterEach, expect } = require('@jest/globals');
+
+expect.extend(matchers);
+afterEach(() => checkAllAwaited(expect.getState()));

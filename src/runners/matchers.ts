@@ -1,0 +1,171 @@
+/** The matchers for Jest and Vitest. docs/test-helpers.md explains them with examples. */
+import { inspect } from 'node:util';
+import type { Message, MessagePattern, MessagesOptions, TestHelpers } from '../index';
+
+type Decoding = NonNullable<MessagesOptions['as']>;
+type Where<As extends Decoding> = MessagePattern | ((message: Message<As>) => unknown);
+
+export interface MatcherOptions<As extends Decoding = Decoding>
+  extends Omit<MessagesOptions<As>, 'where'> {
+  /**
+   * For how many milliseconds no further message may arrive, after `.not` or when the count is
+   * reached. By default 500. After `.not`, a `timeout` without `during` has the same meaning.
+   */
+  readonly during?: number;
+}
+
+/** For `expect(broker)`. Always await them. `where` is the option of `messages()`. */
+export interface BrokerMatchers {
+  /** Waits for a matching message. After `.not`, the topic must exist and must not get one. */
+  toHaveMessage<As extends Decoding = 'buffer'>(
+    topic: string,
+    where?: Where<As>,
+    options?: MatcherOptions<As>,
+  ): Promise<void>;
+  /** Waits for `count` matching messages, and fails if there are more. */
+  toHaveMessageCount<As extends Decoding = 'buffer'>(
+    topic: string,
+    count: number,
+    where?: Where<As>,
+    options?: MatcherOptions<As>,
+  ): Promise<void>;
+}
+
+/** What Jest and Vitest pass to a matcher as `this`. */
+interface MatcherState {
+  readonly isNot?: boolean;
+  /** Only Jest has it. It tells tests apart that run at the same time. */
+  readonly currentConcurrentTestName?: () => string | undefined;
+}
+
+type Broker = Pick<TestHelpers, 'messages' | 'waitForMessages'>;
+type WhereAndOptions = [where?: Where<Decoding>, options?: MatcherOptions];
+type Result = { readonly pass: boolean; message(): string };
+
+const DURING_MS = 500;
+const MAX_SHOWN = 5;
+
+/** The calls of matchers that have not finished. */
+const running = new Set<{ readonly text: string; readonly test: string | undefined }>();
+
+/** The argument for `expect.extend`. */
+export const matchers = {
+  toHaveMessage(this: MatcherState, broker: unknown, topic: string, ...rest: WhereAndOptions) {
+    const text = `expect(broker).${this.isNot ? 'not.' : ''}toHaveMessage(${inspect(topic)})`;
+    checkBroker(text, broker);
+    const { during, ...options } = optionsOf(text, rest);
+    return track(this, text, () =>
+      this.isNot
+        ? whyNotExactly(broker, topic, 0, options, during ?? options.timeout)
+        : whyNotAtLeast(broker, topic, 1, options),
+    );
+  },
+
+  toHaveMessageCount(
+    this: MatcherState,
+    broker: unknown,
+    topic: string,
+    count: number,
+    ...rest: WhereAndOptions
+  ) {
+    const text = `expect(broker).toHaveMessageCount(${inspect(topic)}, ${inspect(count)})`;
+    checkBroker(text, broker);
+    if (this.isNot) {
+      throw new TypeError(`${text}: with .not it would pass too early. Give the right count.`);
+    }
+    const { during, ...options } = optionsOf(text, rest);
+    return track(this, text, async () => {
+      const tooFew = count === 0 ? undefined : await whyNotAtLeast(broker, topic, count, options);
+      return tooFew ?? (await whyNotExactly(broker, topic, count, options, during));
+    });
+  },
+};
+
+/** For the end of a test. Throws if a matcher is still running, because it could not fail it. */
+export function checkAllAwaited(state: MatcherState = {}): void {
+  const test = state.currentConcurrentTestName?.();
+  const forgotten = [...running].filter((call) => call.test === test);
+  for (const call of forgotten) running.delete(call);
+  if (forgotten.length === 0) return;
+  const texts = forgotten.map(({ text }) => text).join(' and ');
+  throw new Error(`The test has ended before ${texts}. Is an 'await' missing?`);
+}
+
+/** `findProblem` returns why the expectation does not hold, whether it has `.not` or not. */
+async function track(
+  state: MatcherState,
+  text: string,
+  findProblem: () => Promise<string | undefined>,
+): Promise<Result> {
+  const call = { text, test: state.currentConcurrentTestName?.() };
+  running.add(call);
+  const [outcome] = await Promise.allSettled([findProblem()]);
+  // If the call is gone, its test has already failed. A second failure would hit the next test.
+  const isAwaited = running.delete(call);
+  if (isAwaited && outcome.status === 'rejected') throw outcome.reason;
+  const problem = isAwaited && outcome.status === 'fulfilled' ? outcome.value : undefined;
+  const holds = problem === undefined;
+  return { pass: state.isNot ? !holds : holds, message: () => `${text}\n\n${problem}` };
+}
+
+function checkBroker(text: string, broker: unknown): asserts broker is Broker {
+  if (typeof (broker as Partial<Broker> | undefined)?.waitForMessages === 'function') return;
+  throw new TypeError(`${text}: expect() needs a broker, not ${inspect(broker, { depth: 0 })}.`);
+}
+
+function optionsOf(text: string, given: WhereAndOptions): MessagesOptions & MatcherOptions {
+  const [where = {}, options = {}] = given;
+  // A variable that is undefined by mistake would match every message.
+  if (given.length > 0 && given[0] === undefined) {
+    throw new TypeError(`${text}: the fields are undefined. For any message, give {}.`);
+  }
+  if (typeof options !== 'object' || options === null || 'where' in options) {
+    throw new TypeError(`${text}: give the fields, and then options like { timeout: 1000 }.`);
+  }
+  const { during = 0 } = options;
+  if (!Number.isSafeInteger(during) || during < 0) {
+    throw new TypeError(`${text}: during must be milliseconds, not ${inspect(during)}.`);
+  }
+  return { ...options, where };
+}
+
+async function whyNotAtLeast(
+  broker: Broker,
+  topic: string,
+  count: number,
+  options: MessagesOptions,
+) {
+  try {
+    await broker.waitForMessages(topic, count, options);
+    return undefined;
+  } catch (error) {
+    const { name, message } = error as Error;
+    if (name !== 'TimeoutError') throw error;
+    return message.replace(/^waitForMessages\(.*?\) timed out/, 'Timed out');
+  }
+}
+
+async function whyNotExactly(
+  broker: Broker,
+  topic: string,
+  count: number,
+  options: MessagesOptions,
+  duringMs = DURING_MS,
+) {
+  const hasMore =
+    (await whyNotAtLeast(broker, topic, count + 1, { ...options, timeout: duringMs })) ===
+    undefined;
+  // The wait also times out if the topic is mistyped or the broker is down. This read rejects then.
+  const found = await broker.messages(topic, options);
+  if (!hasMore && found.length === count) return undefined;
+  const lines = found.slice(0, MAX_SHOWN).map(({ partition, offset, key, value }) => {
+    return `  offset ${offset} of ${topic}-${partition}: key ${shown(key)}, value ${shown(value)}`;
+  });
+  return [`Expected ${count} matching messages, but found ${found.length}:`, ...lines].join('\n');
+}
+
+const shown = (content: unknown): string =>
+  inspect(Buffer.isBuffer(content) ? content.toString() : content, {
+    maxStringLength: 200,
+    breakLength: Infinity,
+  });
