@@ -138,6 +138,7 @@ function checkMatchers(runner: 'jest' | 'vitest', preset: string): Promise<void>
     const { stdout, stderr } = await run(`node_modules/.bin/${runner}`, args, { cwd, env });
     const results = JSON.parse(stdout).testResults[0].assertionResults;
     equal(results.length, 7, stdout + stderr);
+    if (preset === 'with') match(stderr, /the fault .*ordres.* never hit a request/);
     for (const { title, status, failureMessages } of results) {
       const [, error] = title.split(' fails with ');
       equal(status, error === undefined ? 'passed' : 'failed', `${title}: ${failureMessages}`);

@@ -1,5 +1,5 @@
 /** `ottla/node-test`: a broker for a test file of Node's own test runner. */
-import { beforeEach } from 'node:test';
+import { after, beforeEach } from 'node:test';
 import { connectBroker, type RemoteBroker, type RunnerOptions } from '../index';
 import { makeCurrent, RESET_TIMEOUT_MS, startTestBroker } from './test-broker';
 
@@ -18,6 +18,11 @@ export async function useBroker(
   }
   const starting = startTestBroker(options).then(makeCurrent);
   if (options.resetBeforeEach) resetBeforeEach(starting);
+  // Nobody stops this broker. So this call reports the unused faults of the last test.
+  after(async () => {
+    const [started] = await Promise.allSettled([starting]);
+    if (started.status === 'fulfilled') await started.value.removeFaults();
+  });
   return starting;
 }
 

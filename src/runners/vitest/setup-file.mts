@@ -1,5 +1,5 @@
 /** Gives a test file its broker, before Vitest loads the application. */
-import { beforeEach, inject } from 'vitest';
+import { afterAll, beforeEach, inject } from 'vitest';
 import { connectBroker, type RemoteBroker } from '../../index.js';
 import { makeCurrent, RESET_TIMEOUT_MS, startTestBroker } from '../test-broker.js';
 import { addMatchers } from './matchers.mjs';
@@ -13,6 +13,8 @@ if (options.shared) {
 } else {
   const broker = makeCurrent(await brokerOfWorker());
   if (options.resetBeforeEach) beforeEach(() => broker.reset(), RESET_TIMEOUT_MS);
+  // Nobody stops this broker. So this call reports the unused faults of the last test.
+  afterAll(() => broker.removeFaults(), RESET_TIMEOUT_MS);
 }
 
 /**

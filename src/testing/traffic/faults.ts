@@ -83,8 +83,9 @@ export class Faults {
     this.add({ ...fault, times: open.size }, { selects });
   }
 
-  /** Without an id, removes all faults. */
+  /** Without an id, removes all faults, and reports those that have hit no request. */
   remove(id?: number): void {
+    if (id === undefined) this.reportUnused();
     for (const fault of this.#faults) if (id === undefined || fault.id === id) fault.remove();
     this.#faults = this.#faults.filter(({ isOver }) => !isOver);
     if (this.#faults.length === 0) this.traffic.disturb = undefined;
@@ -113,7 +114,6 @@ export class Faults {
   }
 
   reset(): void {
-    this.reportUnused();
     this.remove();
     this.events.length = 0;
     this.#lastIdBeforeReset = this.#lastId;

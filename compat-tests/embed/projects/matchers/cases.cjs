@@ -21,10 +21,12 @@ module.exports = ({ test, expect, beforeAll }) => {
   });
 
   test("a forgotten await fails with Is an 'await' missing?", () => {
-    expect(broker).toHaveMessage('orders', { key: 'b' }, { timeout: 200 });
+    expect(broker).toHaveMessage('late', {}, { timeout: 60_000 });
   });
 
   test('the next test is not affected', async () => {
+    await broker.produce('late', [{ value: 'tea' }], { timeout: 60_000 });
+    await broker.inject({ topic: 'ordres', latency: 1 });
     await expect(broker).not.toHaveMessage('orders', { key: 'b' });
   });
 
