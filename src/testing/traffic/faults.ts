@@ -43,7 +43,7 @@ export class Faults {
   /** The latest events, oldest first. */
   readonly events: FaultEvent[] = [];
   #faults: ActiveFault[] = [];
-  /** The latest faults of the tests, also those that are over, so that a handle can ask for hits. */
+  /** The latest faults of the tests. Handles ask for their hits, also when they are over. */
   readonly #byId = new Map<number, ActiveFault>();
   #lastReportedId = 0;
   /** Ids are never used again, so that the handle of an earlier test removes nothing. */
