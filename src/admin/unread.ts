@@ -12,6 +12,16 @@ export interface PartitionProgress extends Omit<PartitionLag, 'end' | 'clientId'
   readonly end: Offset;
   /** Null if the group has neither committed nor started to read. */
   readonly unread: number | null;
+  /** The messages that the group has passed over without receiving them. */
+  readonly skipped: number;
+}
+
+/** What only an observer of the group's fetches can know about a partition. */
+export interface ReadStart extends TopicPartition {
+  /** Where the group began to read. Undefined if it has not. */
+  readonly offset: Offset | undefined;
+  /** `to` is the first offset after a range. */
+  readonly skipped: readonly { readonly from: Offset; readonly to: Offset }[];
 }
 
 const READ_BYTES = 256 * 1024;
@@ -20,11 +30,11 @@ const READ_BYTES = 256 * 1024;
 export async function progressOf(
   client: ClusterClient,
   group: GroupDescription,
-  starts: readonly (TopicPartition & { readonly offset: Offset })[],
+  starts: readonly ReadStart[],
 ) {
   const { lag, partitions: lags } = await lagOf(client, group);
   const lagsByName = new Map(lags.map((one) => [partitionName(one), one]));
-  const startsByName = new Map(starts.map((one) => [partitionName(one), one.offset]));
+  const startsByName = new Map(starts.map((one) => [partitionName(one), one]));
   const assigned = group.members.flatMap(({ assignment }) => assignment);
   // Topics that only earlier members have read would stay unread forever.
   const topics = (assigned.length > 0 ? assigned : [...lags, ...starts]).map(({ topic }) => topic);
@@ -35,14 +45,20 @@ export async function progressOf(
     const name = partitionName(one);
     const { start = 0, end = 0 } = ranges.get(name) ?? {};
     const { committed = null, lag = null } = lagsByName.get(name) ?? {};
-    const position = committed ?? startsByName.get(name);
+    const position = committed ?? startsByName.get(name)?.offset;
     const unread =
       position === undefined ? null : await countFrom(client, one, Math.max(position, start), end);
-    partitions.push({ topic: one.topic, partition: one.partition, committed, end, lag, unread });
+    let skipped = 0;
+    for (const { from, to } of startsByName.get(name)?.skipped ?? []) {
+      skipped += await countFrom(client, one, Math.max(from, start), Math.min(to, end));
+    }
+    const { topic, partition } = one;
+    partitions.push({ topic, partition, committed, end, lag, unread, skipped });
   }
   const isKnown = partitions.length > 0 && partitions.every(({ unread }) => unread !== null);
   const unread = isKnown ? partitions.reduce((sum, one) => sum + (one.unread ?? 0), 0) : null;
-  return { lag, unread, partitions };
+  const skipped = partitions.reduce((sum, one) => sum + one.skipped, 0);
+  return { lag, unread, skipped, partitions };
 }
 
 /**
@@ -70,8 +86,8 @@ async function countFrom(
       next,
       found.abortedTransactions ?? [],
     );
-    if (records.length > 0)
-      return records.length + Math.max(found.lastStableOffset - nextOffset, 0);
+    const count = records.filter(({ offset }) => offset < end).length;
+    if (count > 0) return count + Math.max(Math.min(found.lastStableOffset, end) - nextOffset, 0);
     if (nextOffset === next) break;
     next = nextOffset;
   }

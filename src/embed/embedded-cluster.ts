@@ -7,9 +7,9 @@ import type { KafkaNode } from '../broker/node';
 import { keepProcessAlive } from '../platform/keep-alive';
 import type { Platform } from '../platform/platform';
 import type { Properties } from '../settings/settings';
+import { LiveClients } from '../testing/clients/live-clients';
 import type { SavedMetadata, TestCluster } from '../testing/cluster';
 import { BrokerTime } from '../testing/state/broker-time';
-import { LiveClients } from '../testing/state/live-clients';
 import { Traffic } from '../testing/traffic/traffic';
 import type { TopicOptions } from '../testing/types';
 import { ControlledShutdowns } from './controlled-shutdowns';
@@ -56,8 +56,8 @@ export class EmbeddedCluster implements TestCluster {
     const shutdowns = new ControlledShutdowns(() => this.#hasMajority);
     const nodeIds = plans.map(({ nodeId }) => nodeId);
     this.time = new BrokerTime(platform.clock);
-    this.clients = new LiveClients(platform.clock, this.traffic.connections);
-    this.traffic.inner = this.clients;
+    this.clients = new LiveClients(platform.clock, this.traffic.connections, () => this.running);
+    this.traffic.inner = (call) => this.clients.handle(call);
     const shared = {
       base: { ...platform, clock: this.time.clock },
       traffic: this.traffic,

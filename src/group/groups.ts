@@ -46,7 +46,7 @@ export class Groups implements Decider<GroupRecord, GroupChange, GroupNow> {
 
   constructor(
     readonly state: GroupState,
-    private readonly live: LiveGroups,
+    readonly live: LiveGroups,
     private readonly settings: Settings,
   ) {
     this.classic = new ClassicGroups(state, live, settings, (groupId) => this.kindOf(groupId));

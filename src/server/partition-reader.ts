@@ -6,12 +6,7 @@ import { type BrokerEpoch, type NodeId, ZERO_UUID } from '../base/ids';
 import { Errors } from '../protocol/errors';
 import type { FetchRequestPartition, FetchSessionWatch } from '../replication/fetch-session-cache';
 import type { Partition } from '../replication/partition/partition';
-import {
-  EMPTY_READ,
-  failedRead,
-  type PartitionRead,
-  type ReadRequest,
-} from '../replication/partition/reads';
+import { failedRead, type PartitionRead, type ReadRequest } from '../replication/partition/reads';
 import {
   ANY_CHANGE,
   Change,
@@ -57,8 +52,6 @@ export class PartitionReader {
   readonly #maxBytes: number;
   readonly #minBytes: number;
   #hasWaited = false;
-  /** See `FetchGuard`. */
-  #withheld: Set<Partition> | undefined;
   #allowedTopics: Map<string, boolean> | undefined;
 
   constructor(
@@ -114,26 +107,7 @@ export class PartitionReader {
       isFirstRead: !this.#hasWaited,
     };
     if (this.isForFollower) return partition.readForFollower(this.options.replicaId, read);
-    return (
-      this.#guard(partition, wanted) ??
-      this.options.redirect?.(partition, wanted) ??
-      partition.read(read)
-    );
-  }
-
-  /** The result for a consumer that does not know yet that a test has reset the broker. */
-  #guard(partition: Partition, { fetchOffset }: FetchRequestPartition): PartitionRead | undefined {
-    const { session, clientId } = this.context;
-    if (session.fetchGuard === undefined) return undefined;
-    if (session.fetchGuard.rejects(partition, fetchOffset, clientId)) {
-      return failedRead(Errors.OFFSET_OUT_OF_RANGE);
-    }
-    // A member that joins while this request waits may discard the response.
-    const wasWithheld = this.#withheld?.has(partition) === true;
-    if (!wasWithheld && !session.fetchGuard.withholds(partition, clientId)) return undefined;
-    this.#withheld = (this.#withheld ?? new Set<Partition>()).add(partition);
-    const { highWatermark, lastStableOffset, startOffset } = partition;
-    return { ...EMPTY_READ, highWatermark, lastStableOffset, startOffset };
+    return this.options.redirect?.(partition, wanted) ?? partition.read(read);
   }
 
   /** The partition, or an error code if this broker does not have it. */
@@ -276,7 +250,6 @@ export class PartitionReader {
       minBytes: this.#minBytes,
       upTo: this.options.upTo,
     };
-    if (this.#withheld?.has(partition) === true) return () => 0;
     if (!this.isForFollower) return () => partition.readableBytes(read);
     return () =>
       BigInt(partition.highWatermark) > wanted.highWatermark

@@ -1,6 +1,5 @@
 /** What handlers know about a client's connection. There is one session per connection. */
 import type { ApiListener } from '../protocol/api';
-import type { Partition } from '../replication/partition/partition';
 import type { AclClient, Authorizer } from '../security/authorizer/authorizer';
 import {
   type AclOperation,
@@ -30,14 +29,6 @@ interface Client {
   readonly authorizer?: Authorizer | undefined;
 }
 
-/** Keeps a consumer from continuing where it was before a test has reset the broker. */
-export interface FetchGuard {
-  /** Whether this read gets OFFSET_OUT_OF_RANGE. Call it once for each read. */
-  rejects(partition: Partition, fetchOffset: bigint, clientId: string | null): boolean;
-  /** Whether the client gets no records of the partition for now. */
-  withholds(partition: Partition, clientId: string | null): boolean;
-}
-
 export class Session implements AclClient {
   readonly connectionId: number;
   readonly listener: string;
@@ -54,8 +45,6 @@ export class Session implements AclClient {
   clientSoftwareVersion = 'unknown';
   /** Only on listeners with SASL. */
   authenticator: SaslAuthenticator | undefined;
-  /** Only after `reset` or `restore`. */
-  fetchGuard: FetchGuard | undefined;
 
   constructor(client: Client) {
     this.connectionId = client.connectionId;

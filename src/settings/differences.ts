@@ -158,8 +158,8 @@ export const KEPT: readonly (Difference & { readonly reason: string })[] = [
   {
     kafka: 'There is no reset.',
     ottla:
-      'After `reset()` and `restore()`, former members are told to join again, and their commits ' +
-      'succeed without an effect.',
+      'After `reset()` and `restore()`, former members are told to join again. Their old commits ' +
+      'succeed without an effect, and they begin at offset 0 of each partition that was empty.',
     reason: 'Running clients must survive a reset.',
   },
   {

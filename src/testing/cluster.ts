@@ -3,8 +3,8 @@ import type { TestableNode } from '../broker/testable-node';
 import type { MetadataImage } from '../metadata/image/image';
 import type { Topic } from '../metadata/image/topics';
 import type { Platform } from '../platform/platform';
+import type { LiveClients } from './clients/live-clients';
 import type { BrokerTime } from './state/broker-time';
-import type { LiveClients } from './state/live-clients';
 import type { Traffic } from './traffic/traffic';
 
 /** A single broker is a cluster of one. */

@@ -4,7 +4,7 @@ import { describeGroup, listGroups, type Member } from '../../admin/groups';
 import { byPartition } from '../../admin/partitions';
 import { progressOf } from '../../admin/unread';
 import { OFFSETS_TOPIC } from '../../base/ids';
-import type { FirstFetches } from '../traffic/first-fetches';
+import type { Progress } from '../clients/progress';
 import type { Nodes } from './nodes';
 import type { Group, GroupMember } from './types';
 
@@ -12,7 +12,7 @@ import type { Group, GroupMember } from './types';
 export class GroupReader {
   constructor(
     private readonly nodes: Nodes,
-    private readonly firstFetches: FirstFetches,
+    private readonly progress: Progress,
   ) {}
 
   /** All groups, or only the one with this id if it exists. */
@@ -45,12 +45,11 @@ export class GroupReader {
     return [{ groupId, type, state, members: members.map(memberOf), ...progress, partitions }];
   }
 
-  /** Where the group began to read each partition. */
+  /** Where the group began to read each partition, and what it has skipped. */
   #startsOf(groupId: string) {
-    return [...this.firstFetches.of(groupId)].flatMap(([topicId, offsets]) => {
-      const topic = this.nodes.image.topicById(topicId)?.name;
-      if (topic === undefined) return [];
-      return [...offsets].map(([partition, offset]) => ({ topic, partition, offset }));
+    return this.progress.of(groupId).flatMap(({ topicId, partition, start, skipped }) => {
+      const topic = this.nodes.image.topicById(topicId ?? '')?.name;
+      return topic === undefined ? [] : { topic, partition, offset: start, skipped };
     });
   }
 }

@@ -98,7 +98,7 @@ export class LocalHelpers implements MessageSource {
   ) {
     this.clock = cluster.platform.clock;
     this.#nodes = new Nodes(cluster);
-    this.#groups = new GroupReader(this.#nodes, cluster.traffic.firstFetches);
+    this.#groups = new GroupReader(this.#nodes, cluster.clients.progress);
     this.#faults = new Faults(cluster.traffic, seed);
   }
 
@@ -174,7 +174,7 @@ export class LocalHelpers implements MessageSource {
     return await this.#waitForGroup(
       groupId,
       wait,
-      ({ unread }) => unread !== null && unread <= maxLag,
+      ({ unread, skipped }) => unread !== null && unread + skipped <= maxLag,
     );
   }
 

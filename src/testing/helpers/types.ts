@@ -149,6 +149,8 @@ export interface Group {
   readonly lag: number | null;
   /** What `waitForLag` waits for: the sum for all `partitions`. Null if it is not known. */
   readonly unread: number | null;
+  /** The sum over its partitions. */
+  readonly skipped: number;
   /** All partitions of the assigned topics; without any, of the topics that it has read. */
   readonly partitions: PartitionLag[];
 }
@@ -173,6 +175,8 @@ export interface PartitionLag {
    * fetched. Null if it has neither committed nor fetched.
    */
   readonly unread: number | null;
+  /** The messages that the group has passed over without receiving them. */
+  readonly skipped: number;
 }
 
 /** A request matches if it has everything that is given here. */

@@ -60,7 +60,14 @@ export function listed(items: readonly string[], separator = ', '): string {
 }
 
 /** For example `group billing has 1 member, state Stable, unread 2 (orders-0: 2)`. */
-export function groupSummary({ groupId, members, state, unread, partitions }: Group): string {
+export function groupSummary({
+  groupId,
+  members,
+  state,
+  unread,
+  skipped,
+  partitions,
+}: Group): string {
   const behind = listed(
     partitions
       .filter((one) => one.unread !== 0)
@@ -68,5 +75,14 @@ export function groupSummary({ groupId, members, state, unread, partitions }: Gr
   );
   const size = counted(members.length, 'member');
   const rest = `unread ${unread ?? 'unknown'}${behind && ` (${behind})`}`;
-  return `group ${groupId} has ${size}, state ${state}, ${rest}`;
+  const summary = `group ${groupId} has ${size}, state ${state}, ${rest}`;
+  if (skipped === 0) return summary;
+  const where = listed(
+    partitions.filter((one) => one.skipped > 0).map((one) => `${one.topic}-${one.partition}`),
+  );
+  return (
+    `${summary}. It has skipped ${counted(skipped, 'message')} of ${where}, probably because it ` +
+    'began at the latest offset. Call waitForGroup() before you produce, or let the consumer ' +
+    'begin at the earliest offset'
+  );
 }

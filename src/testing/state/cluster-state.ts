@@ -68,10 +68,19 @@ export class ClusterState implements StateHelpers {
   }
 
   async #restore(savedOf: (part: StatePart) => unknown): Promise<void> {
-    const nodes = this.#nodes;
-    const parts = this.#parts;
+    const { clients, traffic } = this.cluster;
     // All replicas get their new logs in the same turn, so every node must take part.
     await this.cluster.repair();
+    // Injected faults could keep the members from joining again.
+    traffic.reset();
+    await clients.whileMembersWait(() => this.#replaceState(savedOf));
+    // The next test must not find the requests with which they have joined.
+    traffic.journal.clear();
+  }
+
+  async #replaceState(savedOf: (part: StatePart) => unknown): Promise<void> {
+    const nodes = this.#nodes;
+    const parts = this.#parts;
     await nodes.until(() => fencedNode(nodes));
     for (const part of parts) await part.prepare?.(savedOf(part));
     await nodes.when(

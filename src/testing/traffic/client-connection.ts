@@ -8,12 +8,18 @@ import { topicName } from './journal';
 
 export class ClientConnection {
   isClosed = false;
+  /** A test has stopped or killed the node, so the client has not closed the connection itself. */
+  hasLostNode = false;
   /** The offsets of the latest Fetch, by topic and partition. */
   readonly fetchOffsets = new Map<string, Map<number, Offset>>();
-  /** The groups for which the connection may fetch. More than one if that is not clear. */
+  /** The partitions that it has fetched at a valid offset since the last reset, by `partitionKey`. */
+  readonly fetched = new Set<string>();
+  /** The partitions that it fetched only before the last reset, with the offset that was refused. */
+  readonly oldPositions = new Map<string, Offset | undefined>();
+  /** The latest answers of ListOffsets and OffsetFetch since the last reset. */
+  readonly lookedUp = new Map<string, Offset>();
+  /** The group in which its client is a member, if it is the connection to the coordinator. */
   groups: readonly string[] = [];
-  /** Its latest ListOffsets asked for the end of a partition. */
-  startsAtEnd = false;
   /** It belongs to a member of a classic group. */
   isMember = false;
 

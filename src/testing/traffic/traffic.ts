@@ -3,13 +3,8 @@
  * groups, and for injected faults. All nodes of a cluster share one `Traffic`, across restarts.
  */
 import { types } from 'node:util';
-import type { RequestOf, ResponseDraft } from '../../protocol/api';
-import type { ConsumerGroupHeartbeat } from '../../protocol/apis/consumer-group-heartbeat';
-import type { DeleteGroups } from '../../protocol/apis/delete-groups';
+import type { RequestOf } from '../../protocol/api';
 import type { Fetch } from '../../protocol/apis/fetch';
-import type { LeaveGroup } from '../../protocol/apis/leave-group';
-import type { ListOffsets } from '../../protocol/apis/list-offsets';
-import type { SyncGroup } from '../../protocol/apis/sync-group';
 import { decodeResponse } from '../../protocol/codec/codec';
 import { Reader } from '../../protocol/codec/reader';
 import { decodeAssignment } from '../../protocol/consumer-protocol';
@@ -21,7 +16,6 @@ import { EncodedResponse } from '../../server/forwarding/encoded-response';
 import type { Services } from '../../server/services';
 import type { Session } from '../../server/session';
 import { ClientConnection } from './client-connection';
-import { FirstFetches } from './first-fetches';
 import { firstErrorCode, Journal, newEntry, type OpenEntry } from './journal';
 
 /** The client ids with which brokers connect to each other, on the listener of clients. */
@@ -35,32 +29,29 @@ export interface ClientRequest {
   readonly entry: OpenEntry;
 }
 
-const HANDLERS: RequestInterceptor = {
-  handle: (request, services) => handleRequest(request.handler, request.body, request, services),
-};
+/** Lets the broker handle the request as usual, or a changed `body` in its place. */
+export const runHandler = ({ request, services }: ClientRequest, body = request.body): unknown =>
+  handleRequest(request.handler, body, request, services);
 
 export class Traffic implements RequestInterceptor {
   readonly journal = new Journal();
-  readonly firstFetches = new FirstFetches();
   /** The open connections on which a client has sent a request. */
   readonly connections = new Map<Session, ClientConnection>();
   /** Handles the requests of clients that no fault has stopped. */
-  inner = HANDLERS;
+  inner: (call: ClientRequest) => unknown = runHandler;
   /** Set while there are faults. `run` handles the request as usual. */
   disturb: ((call: ClientRequest, run: (services: Services) => unknown) => unknown) | undefined;
   onReset: (() => void) | undefined;
 
   handle(request: InFlightRequest, services: Services): unknown {
     const connection = this.connections.get(request.session) ?? this.#add(request, services);
-    if (connection === undefined) return HANDLERS.handle(request, services);
+    if (connection === undefined)
+      return handleRequest(request.handler, request.body, request, services);
     const entry = newEntry(request, services);
     const call = { request, services, connection, entry };
     this.#onRequest(call);
     this.journal.add(entry);
     const result = this.#run(call);
-    if (entry.api === 'Fetch' && (types.isPromise(result) || !isRefused(result))) {
-      this.firstFetches.onFetch(connection, services.image());
-    }
     if (!types.isPromise(result)) return this.#onResponse(call, result);
     return result.then(
       (response) => this.#onResponse(call, response),
@@ -75,7 +66,6 @@ export class Traffic implements RequestInterceptor {
   reset(): void {
     this.onReset?.();
     this.journal.clear();
-    this.firstFetches.clear();
   }
 
   /** A killed node does not report that its connections are closed. */
@@ -86,12 +76,11 @@ export class Traffic implements RequestInterceptor {
   }
 
   #run(call: ClientRequest): unknown {
-    const { request, services, entry } = call;
     if (this.disturb !== undefined) {
-      return this.disturb(call, (changed) => this.inner.handle(request, changed));
+      return this.disturb(call, (services) => this.inner({ ...call, services }));
     }
-    const result = this.inner.handle(request, services);
-    if (entry.api !== 'Fetch' || !types.isPromise(result)) return result;
+    const result = this.inner(call);
+    if (call.entry.api !== 'Fetch' || !types.isPromise(result)) return result;
     // A Fetch that already waits must not carry records past a new fault.
     return result.then((response) => this.disturb?.(call, () => response) ?? response);
   }
@@ -117,59 +106,23 @@ export class Traffic implements RequestInterceptor {
       const fetch = body as RequestOf<typeof Fetch>;
       connection.onFetch(fetch, services.image());
       if (fetch.sessionEpoch > 0) entry.topics = [...connection.fetchOffsets.keys()];
-    } else if (entry.api === 'ListOffsets') {
-      const [topic] = (body as RequestOf<typeof ListOffsets>).topics;
-      connection.startsAtEnd = topic?.partitions[0]?.timestamp === -1n;
     } else if (entry.api === 'JoinGroup' || entry.api === 'Heartbeat') {
       connection.isMember = true;
+      connection.groups = entry.groups;
+    } else if (entry.api === 'ConsumerGroupHeartbeat') {
+      connection.groups = entry.groups;
     } else if (entry.api === 'LeaveGroup') {
-      const leave = body as RequestOf<typeof LeaveGroup>;
       connection.isMember = false;
-      for (const { memberId } of [leave, ...leave.members]) {
-        this.firstFetches.onLeave(leave.groupId, memberId);
-      }
     }
   }
 
   /** Returns `result`. */
-  #onResponse({ request, services, connection, entry }: ClientRequest, result: unknown): unknown {
+  #onResponse({ request, entry }: ClientRequest, result: unknown): unknown {
     const response = result instanceof EncodedResponse ? decoded(request, result) : result;
     const errorCode = firstErrorCode(response);
     if (errorCode !== Errors.NONE) entry.error = errorName(errorCode);
-    if (entry.api === 'SyncGroup' && errorCode === Errors.NONE) {
-      const { assignment } = response as ResponseDraft<typeof SyncGroup>;
-      const topics = assignedPartitions(assignment).map(({ topic, partitions }) => ({
-        topicId: services.image().topicByName(topic)?.id,
-        partitions,
-      }));
-      const member = request.body as RequestOf<typeof SyncGroup>;
-      this.firstFetches.onAssignment(member, connection, topics);
-    } else if (entry.api === 'ConsumerGroupHeartbeat' && errorCode === Errors.NONE) {
-      const sent = request.body as RequestOf<typeof ConsumerGroupHeartbeat>;
-      const { assignment, memberId } = response as ResponseDraft<typeof ConsumerGroupHeartbeat>;
-      const member = { groupId: sent.groupId, memberId: memberId ?? sent.memberId };
-      if (sent.memberEpoch < 0) this.firstFetches.onLeave(member.groupId, member.memberId);
-      else if (assignment) {
-        this.firstFetches.onAssignment(member, connection, assignment.topicPartitions);
-      }
-    } else if (entry.api === 'DeleteGroups') {
-      for (const group of (response as ResponseDraft<typeof DeleteGroups>).results) {
-        if (group.errorCode === Errors.NONE) this.firstFetches.onGroupDeleted(group.groupId);
-      }
-    }
     return result;
   }
-}
-
-/** The offsets of such a Fetch may be from before a reset, so no lag must count from them. */
-function isRefused(response: unknown): boolean {
-  const { errorCode = Errors.NONE, responses } = response as ResponseDraft<typeof Fetch>;
-  return (
-    errorCode !== Errors.NONE ||
-    responses.some(({ partitions }) =>
-      partitions.some((one) => one.errorCode === Errors.OFFSET_OUT_OF_RANGE),
-    )
-  );
 }
 
 function decoded({ handler, apiVersion }: InFlightRequest, { bytes }: EncodedResponse): unknown {

@@ -119,24 +119,20 @@ describe('after a reset', () => {
     };
   }
 
-  test('only the first Fetch on an old connection is out of range, unless its offset is 0', async () => {
+  test('a position from before it is out of range until the client changes it, unless it is 0', async () => {
     const broker = await oneBroker({ settings: { 'ottla.fetch.max.wait.ms': 100_000 } });
     await broker.produce('t', messages(...'abc'));
     const open = () => fetcherOf(broker.port);
-    const [unused, atZero, inSession, waiting] = await Promise.all([
-      open(),
-      open(),
-      open(),
-      open(),
-    ]);
-    await inSession(3n);
+    const [idle, atZero, inSession, waiting] = await Promise.all([open(), open(), open(), open()]);
+    await Promise.all([idle(3n), atZero(3n), inSession(3n)]);
     const waited = waiting(3n, 100_000);
-    await eventually(async () => (await broker.requests({ api: 'Fetch' })).length === 2);
+    await eventually(async () => (await broker.requests({ api: 'Fetch' })).length === 4);
     await broker.reset();
     await broker.produce('t', messages(...'defgh'));
     expect(await waited).toBe('OFFSET_OUT_OF_RANGE');
     expect(await inSession('unchanged')).toBe('OFFSET_OUT_OF_RANGE');
-    expect([await unused(3n), await unused(3n)]).toEqual(['OFFSET_OUT_OF_RANGE', 'NONE']);
+    for (const _ of [1, 2]) expect(await idle(3n)).toBe('OFFSET_OUT_OF_RANGE');
+    expect([await idle(5n), await idle(3n)]).toEqual(['NONE', 'NONE']);
     expect([await atZero(0n), await atZero(3n)]).toEqual(['NONE', 'NONE']);
     expect(await (await open())(3n)).toBe('NONE');
   });
@@ -191,12 +187,11 @@ describe('after a reset', () => {
       await join();
       return { channel, join };
     };
-    await memberWith('vanished');
+    (await memberWith('vanished')).channel.close();
     await broker.advanceTime('1m', { sessions: true });
     const { channel, join } = await memberWith('successor');
-    await broker.reset();
+    await Promise.all([broker.reset(), join()]);
     await broker.produce('t', messages('a'));
-    await join();
     const partitions = [{ partition: 0, fetchOffset: 0n, partitionMaxBytes: 1000 }];
     const { responses } = await channel.request(Fetch, 11, {
       maxWaitMs: 0,
@@ -251,19 +246,24 @@ describe('after a reset', () => {
     await channel.request(FindCoordinator, 0, { key: 'g' });
     const before = await eventually(async () => (await heartbeat(0)).memberEpoch || undefined);
     const fetch = await fetcherOf(broker.port);
-    await broker.reset();
-    await broker.produce('t', messages(...'abc'));
-    expect(errorName((await heartbeat(before)).errorCode)).toBe('FENCED_MEMBER_EPOCH');
-    expect(await fetch(2n)).toBe('OFFSET_OUT_OF_RANGE');
+    await broker.produce('t', messages(...'xy'));
+    await fetch(2n);
+    const reset = broker.reset();
+    await eventually(
+      async () => errorName((await heartbeat(before)).errorCode) === 'FENCED_MEMBER_EPOCH',
+    );
     expect(await commit(before)).toEqual(['NONE', null]);
     const { memberEpoch, heartbeatIntervalMs } = await heartbeat(0);
     // With Kafka's 5 s, a wait would time out before the member has noticed the reset.
     expect(heartbeatIntervalMs).toBe(100);
     expect(await commit(memberEpoch)).toEqual(['NONE', null]);
+    expect(await fetch(2n)).toBe('OFFSET_OUT_OF_RANGE');
+    await broker.produce('t', messages(...'abc'));
     // It has discarded the first error.
     expect(await fetch(2n)).toBe('OFFSET_OUT_OF_RANGE');
     expect(await broker.groups()).toMatchObject([{ unread: null }]);
     await fetch(0n);
+    await reset;
     expect(await broker.groups()).toMatchObject([{ unread: 3 }]);
     expect(await commit(memberEpoch)).toEqual(['NONE', 2]);
     await broker.advanceTime('8d', { sessions: true });
@@ -276,6 +276,7 @@ describe('after a reset', () => {
     const { received } = await consumerOf(broker);
     await broker.reset();
     await broker.inject({ api: 'Heartbeat', times: 1, resetConnection: true });
+    await eventually(async () => (await broker.faults()).length === 1);
     await broker.produce('t', messages('a'));
     await broker.waitForLag('g', 0, PATIENT);
     expect(received).toEqual(['a']);

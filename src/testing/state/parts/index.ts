@@ -1,6 +1,7 @@
 /** The list of all parts with state, and the check that none is missing. */
 import type { ImageParts } from '../../../metadata/image/image';
 import type { Services } from '../../../server/services';
+import type { SavedProgress } from '../../clients/progress';
 import type { TestCluster } from '../../cluster';
 import type { StatePart } from '../part';
 import type { RunningNodes } from '../running-nodes';
@@ -12,23 +13,20 @@ import { transactionsPart } from './transactions';
 
 /**
  * The order matters. The clock comes first, because other parts read it. A transaction must time
- * out before its offsets can expire, and before its records can be compacted.
+ * out before its offsets can expire, and before its records can be compacted. The clients come
+ * after the logs, because they look at the new logs.
  */
 const PARTS = {
   clock: clockPart,
   metadata: metadataPart,
-  clients: (nodes, { traffic, clients }) =>
-    forgottenPart(() => {
-      traffic.reset();
-      const open = nodes.transactions.filter(({ status }) => status === 'Ongoing');
-      clients.afterReset(
-        nodes.all,
-        open.map(({ transactionalId }) => transactionalId),
-      );
-    }),
   transactions: transactionsPart,
   groups: groupsPart,
   logs: logsPart,
+  clients: (_nodes, { clients }): StatePart<SavedProgress> => ({
+    initial: [],
+    save: () => clients.progress.save(),
+    restore: (saved) => clients.onStateReplaced(saved),
+  }),
   quotas: (nodes) =>
     forgottenPart(() => {
       for (const node of nodes.all) node.forgetQuotaUsage();

@@ -24,7 +24,7 @@ import type { RunningNodes } from '../running-nodes';
 
 export const metadataPart = (
   nodes: RunningNodes,
-  { time, initialMetadata }: TestCluster,
+  { time, clients, initialMetadata }: TestCluster,
 ): StatePart<SavedMetadata> => ({
   initial: initialMetadata,
 
@@ -39,7 +39,12 @@ export const metadataPart = (
     return { image, topics: [...image.topics()].filter(({ name }) => !isInternalTopic(name)) };
   },
 
-  async prepare(saved) {
+  async prepare({ image, topics }) {
+    // Clients take minutes to notice that a topic is back. So the topics of members stay.
+    const inUse = [...clients.topicsInUse].flatMap((id) => nodes.image.topicById(id) ?? []);
+    const isNew = ({ name }: Topic) =>
+      !isInternalTopic(name) && !topics.some((one) => one.name === name);
+    const saved = { image, topics: [...topics, ...inUse.filter(isNew)] };
     const kept = new Set(saved.topics.map(({ id }) => id));
     for (const { topic, topicId, log } of nodes.replicas) {
       if (kept.has(topicId) || isInternalTopic(topic)) continue;

@@ -32,7 +32,10 @@ export const transactionsPart = (
   restore() {
     const updatedAtMs = time.clock.wallMs();
     return change(nodes, 'a test has reset the broker', (before) => {
-      if (before.status === 'Ongoing') return { ...before, ...ABORTED, updatedAtMs };
+      if (before.status === 'Ongoing') {
+        clients.producers.onTransactionEnded(before.transactionalId);
+        return { ...before, ...ABORTED, updatedAtMs };
+      }
       // The clock may have gone back. An id with a time in the future would expire too late.
       return before.updatedAtMs > updatedAtMs ? { ...before, updatedAtMs } : undefined;
     });
@@ -55,7 +58,9 @@ export const transactionsPart = (
     // A connected producer counts as active, so its transactional id must not expire.
     const updatedAtMs = time.clock.wallMs();
     await change(nodes, 'time has passed', (before) =>
-      clients.isProducerConnected(before.transactionalId) ? { ...before, updatedAtMs } : undefined,
+      clients.producers.isConnected(before.transactionalId)
+        ? { ...before, updatedAtMs }
+        : undefined,
     );
   },
 

@@ -1,0 +1,37 @@
+/** What the running nodes know about groups and partitions, without sending a request. */
+import type { Offset } from '../../base/ids';
+import type { TestableNode } from '../../broker/testable-node';
+import type { Partition } from '../../replication/partition/partition';
+
+export class ClusterView {
+  constructor(private readonly running: () => readonly TestableNode[]) {}
+
+  /** The partitions that running nodes lead. */
+  get leaders(): { readonly nodeId: number; readonly partition: Partition }[] {
+    return this.running().flatMap(({ nodeId, replicas }) =>
+      [...replicas.all()].flatMap((partition) => (partition.isLeader ? { nodeId, partition } : [])),
+    );
+  }
+
+  /** Undefined if no running node leads the partition. */
+  endOffset(topic: string, index: number): Offset | undefined {
+    const replicas = this.running().map(({ replicas }) => replicas.get(topic, index));
+    return replicas.find((replica) => replica?.isLeader)?.log?.endOffset;
+  }
+
+  /** For example `Stable`. Undefined if no running coordinator has the group. */
+  stateOf(groupId: string): string | undefined {
+    return this.#coordinatorOf(groupId)?.live.find(groupId)?.state;
+  }
+
+  committedOffset(groupId: string, topic: string, index: number): Offset | undefined {
+    const committed = this.#coordinatorOf(groupId)?.state.offsets.get(groupId, topic, index);
+    return committed && Number(committed.offset);
+  }
+
+  #coordinatorOf(groupId: string) {
+    return this.running()
+      .map(({ brokerRole: { groups } }) => groups.terms.get(groups.partitionFor(groupId) ?? -1))
+      .find((term) => term !== undefined)?.decider;
+  }
+}

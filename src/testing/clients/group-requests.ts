@@ -1,0 +1,193 @@
+/**
+ * The requests of members to their coordinator. They keep the table of members up to date. During
+ * a reset, they also make each member join again, and hold its join until the state is replaced.
+ */
+import { nextTurn } from '../../base/next-turn';
+import type { Clock } from '../../platform/platform';
+import type { RequestOf, ResponseDraft } from '../../protocol/api';
+import type { ConsumerGroupHeartbeat } from '../../protocol/apis/consumer-group-heartbeat';
+import type { JoinGroup } from '../../protocol/apis/join-group';
+import type { LeaveGroup } from '../../protocol/apis/leave-group';
+import type { OffsetCommit } from '../../protocol/apis/offset-commit';
+import type { SyncGroup } from '../../protocol/apis/sync-group';
+import { type ErrorCode, Errors } from '../../protocol/errors';
+import { topicName } from '../traffic/journal';
+import { assignedPartitions, type ClientRequest, runHandler } from '../traffic/traffic';
+import type { ClusterView } from './cluster-view';
+import type { Member, MemberIds, Members } from './members';
+
+/** How long a member may take to join after it was told. Clients first end a wait of up to 5 s. */
+export const REJOIN_MS = 7000;
+
+export class GroupRequests {
+  /** While this is set, requests to join wait for it. */
+  #hold: Promise<void> | undefined;
+
+  constructor(
+    private readonly members: Members,
+    private readonly cluster: ClusterView,
+    private readonly clock: Clock,
+  ) {}
+
+  /** Makes all members join again. Their joins wait until the returned function is called. */
+  recallMembers(): () => void {
+    for (const member of this.members.all) {
+      member.status = 'outdated';
+      member.formerId = member.memberId;
+      member.toldAtMs = undefined;
+    }
+    let release = (): void => undefined;
+    this.#hold = new Promise((resolve) => {
+      release = resolve;
+    });
+    return () => {
+      this.#hold = undefined;
+      release();
+    };
+  }
+
+  /** ILLEGAL_GENERATION makes a member give up all its partitions, also a cooperative one. */
+  heartbeat(call: ClientRequest): unknown {
+    const member = this.#senderOf(call);
+    if (member?.status !== 'outdated') return runHandler(call);
+    const nowMs = this.clock.monotonicMs();
+    // kafkajs sends one heartbeat for each node before it joins, and would log each error.
+    if (nowMs - (member.toldAtMs ?? -Infinity) < REJOIN_MS) return answer(call, Errors.NONE);
+    member.toldAtMs = nowMs;
+    return answer(call, Errors.ILLEGAL_GENERATION);
+  }
+
+  async joinGroup(call: ClientRequest): Promise<unknown> {
+    const body = call.request.body as RequestOf<typeof JoinGroup>;
+    const member = await this.#admit(call);
+    const isFormerId = body.memberId !== '' && body.memberId === member.formerId;
+    const response = await (isFormerId ? this.#joinAsNewMember(call) : joinAs(call, body.memberId));
+    if (response.memberId) this.members.setId(member, response.memberId);
+    if (response.errorCode !== Errors.MEMBER_ID_REQUIRED) this.#forgetIfRefused(member, response);
+    return response;
+  }
+
+  async syncGroup(call: ClientRequest): Promise<unknown> {
+    const member = this.#senderOf(call);
+    if (member?.status === 'outdated') return answer(call, Errors.ILLEGAL_GENERATION);
+    const response = (await runHandler(call)) as ResponseDraft<typeof SyncGroup>;
+    if (member !== undefined && response.errorCode === Errors.NONE) {
+      member.isJoining = false;
+      member.generation = (call.request.body as RequestOf<typeof SyncGroup>).generationId;
+      member.assign(assignedPartitions(response.assignment), call.services.image());
+    }
+    return response;
+  }
+
+  leaveGroup(call: ClientRequest): unknown {
+    const body = call.request.body as RequestOf<typeof LeaveGroup>;
+    const leaving = [body, ...body.members].flatMap(
+      ({ memberId }) => this.members.withId({ groupId: body.groupId, memberId }) ?? [],
+    );
+    for (const member of leaving) this.members.remove(member);
+    return runHandler(call);
+  }
+
+  /** KIP-848 has one request for everything. The epoch is 0 to join, and negative to leave. */
+  async consumerGroupHeartbeat(call: ClientRequest): Promise<unknown> {
+    const { memberEpoch, memberId } = call.request.body as RequestOf<typeof ConsumerGroupHeartbeat>;
+    const member = memberEpoch === 0 ? await this.#admit(call) : this.#senderOf(call);
+    if (member === undefined) return runHandler(call);
+    if (memberEpoch < 0) this.members.remove(member);
+    if (memberEpoch !== 0 && member.status === 'outdated') {
+      member.toldAtMs ??= this.clock.monotonicMs();
+      return answer(call, Errors.FENCED_MEMBER_EPOCH);
+    }
+    const response = (await runHandler(call)) as ResponseDraft<typeof ConsumerGroupHeartbeat>;
+    this.#forgetIfRefused(member, response);
+    if (response.errorCode === Errors.NONE) {
+      this.members.setId(member, response.memberId ?? memberId);
+      member.isJoining = false;
+      member.generation = response.memberEpoch;
+      const { assignment } = response;
+      if (assignment) member.assign(assignment.topicPartitions, call.services.image());
+    }
+    // `advanceTime` can remove a member and then its empty group, and that error is fatal.
+    const isGroupGone = response.errorCode === Errors.GROUP_ID_NOT_FOUND && memberEpoch > 0;
+    const isHidden = isGroupGone && call.services.settings.forgives('hidden-unknown-group');
+    return isHidden ? answer(call, Errors.UNKNOWN_MEMBER_ID) : response;
+  }
+
+  /** A commit for records from before a reset succeeds without an effect. */
+  offsetCommit(call: ClientRequest): unknown {
+    const member = this.#senderOf(call);
+    const isOld = member?.formerId !== undefined && this.#isFromBeforeReset(call, member);
+    return isOld ? answer(call, Errors.NONE) : runHandler(call);
+  }
+
+  /** The coordinator no longer has the group of an outdated member, and that error is fatal. */
+  txnOffsetCommit(call: ClientRequest): unknown {
+    const member = this.members.withId(call.request.body as MemberIds);
+    const isGroupGone = member?.status === 'outdated' && this.#hold === undefined;
+    return isGroupGone ? answer(call, Errors.UNKNOWN_MEMBER_ID) : runHandler(call);
+  }
+
+  #senderOf({ request, connection }: ClientRequest): Member | undefined {
+    return this.members.senderOf(request.body as MemberIds, connection);
+  }
+
+  /** Notes that the sender is joining, and resolves when its request may reach the coordinator. */
+  async #admit(call: ClientRequest): Promise<Member> {
+    const { groupId } = call.request.body as MemberIds;
+    const member = this.#senderOf(call) ?? this.members.add(groupId, call.connection);
+    member.isJoining = true;
+    member.isLate = false;
+    await this.#hold;
+    if (member.status === 'outdated') {
+      member.status = 'returning';
+      member.partitions.clear();
+    }
+    return member;
+  }
+
+  /**
+   * The coordinator no longer knows the member's id. This takes the steps that the client would
+   * take after an error, so that the client neither logs the error nor waits for its backoff.
+   */
+  async #joinAsNewMember(call: ClientRequest): Promise<ResponseDraft<typeof JoinGroup>> {
+    const { groupId } = call.request.body as MemberIds;
+    let response = await joinAs(call, '');
+    if (response.errorCode === Errors.MEMBER_ID_REQUIRED) {
+      response = await joinAs(call, response.memberId);
+    }
+    // The first member gets a generation of its own, which ends when the others join.
+    await nextTurn(this.clock);
+    const isOvertaken =
+      response.errorCode === Errors.NONE && this.cluster.stateOf(groupId) === 'PreparingRebalance';
+    return isOvertaken ? joinAs(call, response.memberId) : response;
+  }
+
+  /** No reset must wait for a client that the coordinator has never accepted. */
+  #forgetIfRefused(member: Member, { errorCode }: { readonly errorCode?: number }): void {
+    if (errorCode !== Errors.NONE && member.generation === undefined) this.members.remove(member);
+  }
+
+  #isFromBeforeReset({ request, services }: ClientRequest, member: Member): boolean {
+    const commit = request.body as RequestOf<typeof OffsetCommit>;
+    const hasCurrentIds =
+      commit.memberId === member.memberId && commit.generationIdOrMemberEpoch === member.generation;
+    if (member.status === 'outdated') return true;
+    if (member.status === 'returning' && !hasCurrentIds) return true;
+    // Some clients keep a pending commit while they join, and then send it with their new ids.
+    return commit.topics.some((topic) =>
+      topic.partitions.some(({ partitionIndex, committedOffset }) => {
+        const end = this.cluster.endOffset(topicName(topic, services.image()), partitionIndex);
+        return end !== undefined && committedOffset > end;
+      }),
+    );
+  }
+}
+
+const joinAs = async (call: ClientRequest, memberId: string) =>
+  (await runHandler(call, { ...(call.request.body as MemberIds), memberId })) as ResponseDraft<
+    typeof JoinGroup
+  >;
+
+/** Responds without asking the coordinator. */
+const answer = ({ request }: ClientRequest, errorCode: ErrorCode): unknown =>
+  request.handler.api.errorResponse(request.body, errorCode, request.apiVersion);

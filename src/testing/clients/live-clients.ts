@@ -1,0 +1,190 @@
+/**
+ * Leads the clients that stay connected through a reset. Read `whileMembersWait` first.
+ * docs/decisions/reset-and-time.md has the reasons.
+ */
+import type { Uuid } from '../../base/ids';
+import type { TestableNode } from '../../broker/testable-node';
+import { printWarning } from '../../platform/host-process';
+import type { Clock } from '../../platform/platform';
+import type { ResponseDraft } from '../../protocol/api';
+import type { DeleteGroups } from '../../protocol/apis/delete-groups';
+import { Errors } from '../../protocol/errors';
+import type { Session } from '../../server/session';
+import { partitionKey } from '../state/broker-time';
+import type { ClientConnection } from '../traffic/client-connection';
+import { type ClientRequest, runHandler } from '../traffic/traffic';
+import { ClusterView } from './cluster-view';
+import { GroupRequests, REJOIN_MS } from './group-requests';
+import { type Member, Members } from './members';
+import { OldPositions } from './old-positions';
+import { Producers } from './producers';
+import { Progress, type SavedProgress } from './progress';
+import { ReadRequests } from './read-requests';
+
+/** How long a reset waits for the next heartbeat of a member: twice the longest default interval. */
+const HEARTBEAT_MS = 10_000;
+/** How long it waits for the assignments. With Kafka's settings, they take several heartbeats. */
+const ASSIGNMENT_MS = 25_000;
+/** How long it then waits for the first fetches. A paused consumer sends none. */
+const FIRST_FETCH_MS = 3000;
+const POLL_MS = 2;
+
+export class LiveClients {
+  readonly progress = new Progress();
+  readonly producers = new Producers();
+  readonly #members = new Members();
+  readonly #cluster: ClusterView;
+  readonly #oldPositions: OldPositions;
+  readonly #groups: GroupRequests;
+  readonly #reads: ReadRequests;
+
+  /** `open` has the open connections of clients. */
+  constructor(
+    private readonly clock: Clock,
+    private readonly open: ReadonlyMap<Session, ClientConnection>,
+    running: () => readonly TestableNode[],
+  ) {
+    this.#cluster = new ClusterView(running);
+    this.#oldPositions = new OldPositions(open);
+    this.#groups = new GroupRequests(this.#members, this.#cluster, clock);
+    this.#reads = new ReadRequests(this.#members, this.#cluster, this.#oldPositions, this.progress);
+  }
+
+  /**
+   * Calls `replaceState` while all members wait in their request to join, where they neither
+   * process nor commit. Resolves when they read again.
+   */
+  async whileMembersWait(replaceState: () => Promise<void>): Promise<void> {
+    const releaseMembers = this.#groups.recallMembers();
+    try {
+      await this.#untilAllAreJoining();
+      await replaceState();
+    } finally {
+      releaseMembers();
+    }
+    await this.#untilAllAreAssigned();
+    await this.#untilAllHaveFetched();
+  }
+
+  /** Call it in the same turn in which the logs were replaced. */
+  onStateReplaced(progress: SavedProgress): void {
+    const leaders = new Map<string, number>();
+    const restored = new Set<string>();
+    for (const { nodeId, partition } of this.#cluster.leaders) {
+      const key = partitionKey({ topicId: partition.topicId, partition: partition.index });
+      leaders.set(key, nodeId);
+      if (partition.log?.endOffset !== 0) restored.add(key);
+    }
+    this.#oldPositions.onReset(leaders);
+    this.#reads.restored = restored;
+    this.progress.restore(progress);
+  }
+
+  /** The topics that are assigned to members. */
+  get topicsInUse(): Set<Uuid> {
+    const assigned = this.#members.present.flatMap(({ partitions }) => [...partitions.values()]);
+    return new Set(assigned.map(({ topicId }) => topicId));
+  }
+
+  /** The clients of this node will come back on new connections, perhaps only after a reset. */
+  beforeOutage(nodeId: number): void {
+    for (const connection of this.open.values()) {
+      if (connection.nodeId !== nodeId) continue;
+      connection.hasLostNode = true;
+      this.#oldPositions.onNodeLost(connection);
+    }
+  }
+
+  handle(call: ClientRequest): unknown {
+    switch (call.entry.api) {
+      case 'Fetch':
+        return this.#reads.fetch(call);
+      case 'ListOffsets':
+        return this.#reads.listOffsets(call);
+      case 'OffsetFetch':
+        return this.#reads.offsetFetch(call);
+      case 'Heartbeat':
+        return this.#groups.heartbeat(call);
+      case 'JoinGroup':
+        return this.#groups.joinGroup(call);
+      case 'SyncGroup':
+        return this.#groups.syncGroup(call);
+      case 'LeaveGroup':
+        return this.#groups.leaveGroup(call);
+      case 'ConsumerGroupHeartbeat':
+        return this.#groups.consumerGroupHeartbeat(call);
+      case 'OffsetCommit':
+        return this.#groups.offsetCommit(call);
+      case 'TxnOffsetCommit':
+        return this.#groups.txnOffsetCommit(call);
+      case 'DeleteGroups':
+        return this.#deleteGroups(call);
+      case 'InitProducerId':
+        return this.producers.initProducerId(call);
+      case 'EndTxn':
+        return this.producers.endTxn(call);
+      default:
+        return runHandler(call);
+    }
+  }
+
+  get #awaited(): Member[] {
+    return this.#members.present.filter(({ isLate }) => !isLate);
+  }
+
+  async #untilAllAreJoining(): Promise<void> {
+    const late = await this.#waitFor(
+      ({ isJoining }) => isJoining,
+      ({ toldAtMs }, startMs) =>
+        toldAtMs === undefined ? startMs + HEARTBEAT_MS : toldAtMs + REJOIN_MS,
+    );
+    giveUp(late, 'did not join again. Its handler may be stuck, or nobody polls it');
+  }
+
+  async #untilAllAreAssigned(): Promise<void> {
+    const late = await this.#waitFor(
+      ({ status, isJoining, groupId }) =>
+        status !== 'outdated' && !isJoining && this.#cluster.stateOf(groupId) === 'Stable',
+      (_member, startMs) => startMs + ASSIGNMENT_MS,
+    );
+    giveUp(late, 'got no assignment. Look for an error in its log');
+  }
+
+  async #untilAllHaveFetched(): Promise<void> {
+    await this.#waitFor(
+      ({ hasFetchedAll }) => hasFetchedAll,
+      (_member, startMs) => startMs + FIRST_FETCH_MS,
+    );
+  }
+
+  /** Waits until each member is ready or past its deadline. Returns those that are not ready. */
+  async #waitFor(
+    isReady: (member: Member) => boolean,
+    deadlineMs: (member: Member, startMs: number) => number,
+  ): Promise<Member[]> {
+    const startMs = this.clock.monotonicMs();
+    for (;;) {
+      const missing = this.#awaited.filter((member) => !isReady(member));
+      const nowMs = this.clock.monotonicMs();
+      if (missing.every((member) => nowMs >= deadlineMs(member, startMs))) return missing;
+      await this.clock.sleep(POLL_MS);
+    }
+  }
+
+  async #deleteGroups(call: ClientRequest): Promise<unknown> {
+    const response = (await runHandler(call)) as ResponseDraft<typeof DeleteGroups>;
+    for (const { groupId, errorCode } of response.results) {
+      if (errorCode === Errors.NONE) this.progress.forget(groupId);
+    }
+    return response;
+  }
+}
+
+function giveUp(members: readonly Member[], reason: string): void {
+  for (const member of members) {
+    member.isLate = true;
+    const client = JSON.stringify(member.connection.clientId);
+    const group = JSON.stringify(member.groupId);
+    printWarning(`ottla: the reset went on without ${client} of group ${group}, which ${reason}.`);
+  }
+}

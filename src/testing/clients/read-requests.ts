@@ -1,0 +1,185 @@
+/** The requests with which consumers look up offsets and fetch. They show what a group has read. */
+import { types } from 'node:util';
+import type { Offset } from '../../base/ids';
+import { whenReady } from '../../base/when-ready';
+import type { ResponseDraft } from '../../protocol/api';
+import type { Fetch } from '../../protocol/apis/fetch';
+import type { ListOffsets } from '../../protocol/apis/list-offsets';
+import type { OffsetFetch } from '../../protocol/apis/offset-fetch';
+import { Errors } from '../../protocol/errors';
+import { NO_BYTES } from '../../protocol/schema';
+import type { FileSlice, Log } from '../../storage/log/log';
+import { partitionKey } from '../state/broker-time';
+import type { ClientConnection } from '../traffic/client-connection';
+import { type NamedTopic, topicName } from '../traffic/journal';
+import { type ClientRequest, runHandler } from '../traffic/traffic';
+import type { ClusterView } from './cluster-view';
+import type { AssignedPartition, Members } from './members';
+import type { OldPositions } from './old-positions';
+import type { OffsetRange, Progress } from './progress';
+
+type FetchResponse = ResponseDraft<typeof Fetch>;
+type FetchedPartition = FetchResponse['responses'][number]['partitions'][number];
+
+/** Without a wait, a client whose records are withheld would fetch in a tight loop. */
+const WITHHELD_MS = 10;
+
+export class ReadRequests {
+  /** The partitions that had records right after the last reset, by `partitionKey`. */
+  restored: ReadonlySet<string> = new Set();
+
+  constructor(
+    private readonly members: Members,
+    private readonly cluster: ClusterView,
+    private readonly oldPositions: OldPositions,
+    private readonly progress: Progress,
+  ) {}
+
+  async listOffsets(call: ClientRequest): Promise<unknown> {
+    const response = (await runHandler(call)) as ResponseDraft<typeof ListOffsets>;
+    for (const topic of response.topics) {
+      for (const { partitionIndex, offset, oldStyleOffsets } of topic.partitions) {
+        noteLookUp(call, keyOf(call, topic, partitionIndex), oldStyleOffsets?.[0] ?? offset ?? -1);
+      }
+    }
+    return response;
+  }
+
+  /**
+   * A member that returns from a reset starts at offset 0 of a partition that was empty then. If it
+   * is slow and looked up the latest offset itself, it would skip the records of the next test.
+   */
+  async offsetFetch(call: ClientRequest): Promise<unknown> {
+    const response = (await runHandler(call)) as ResponseDraft<typeof OffsetFetch>;
+    const { groupId: onlyId } = call.request.body as { readonly groupId: string };
+    const groups = [{ ...response, groupId: onlyId }, ...(response.groups ?? [])];
+    for (const { groupId, topics = [] } of groups) {
+      const member = this.members.onConnection(groupId, call.connection);
+      for (const topic of topics) {
+        for (const partition of topic.partitions) {
+          const key = keyOf(call, topic, partition.partitionIndex);
+          const wasEmpty = member?.status === 'returning' && !this.restored.has(key ?? '');
+          if (wasEmpty && partition.committedOffset < 0) {
+            Object.assign(partition, { committedOffset: 0n });
+          }
+          noteLookUp(call, key, partition.committedOffset);
+        }
+      }
+    }
+    return response;
+  }
+
+  fetch(call: ClientRequest): unknown {
+    const result = runHandler(call) as FetchResponse | Promise<FetchResponse>;
+    if (!types.isPromise(result) && result.errorCode) return result;
+    for (const [topic, offsets] of call.connection.fetchOffsets) {
+      for (const [index, offset] of offsets) {
+        const log = call.services.replicas.get(topic, index)?.log;
+        if (log !== undefined) this.#onFetch(call.connection, log, offset);
+      }
+    }
+    return whenReady(result, (response) => {
+      if (this.members.isBetweenAssignments(call.connection)) return withhold(call, response);
+      for (const topic of response.responses) {
+        for (const partition of topic.partitions) this.#onFetched(call, topic, partition);
+      }
+      return response;
+    });
+  }
+
+  #onFetch(connection: ClientConnection, log: Log, offset: Offset): void {
+    const { startOffset, endOffset } = log;
+    const key = partitionKey(log);
+    if (this.oldPositions.isOld(connection, key, offset, startOffset)) return;
+    if (offset < startOffset || offset > endOffset) return;
+    const isFirst = !connection.fetched.has(key);
+    if (isFirst) this.members.identify(connection, key, offset);
+    connection.fetched.add(key);
+    const owners = this.members.fetchingOn(connection, key);
+    for (const member of owners) {
+      const assigned = member.partitions.get(key) as AssignedPartition;
+      const progress = this.progress.entry(member.groupId, log);
+      // A member that starts on a partition cannot rely on what other members have received.
+      const received = isFirst && !assigned.isFetched ? 0 : progress.receivedUpTo;
+      if (owners.length === 1) progress.skipped = below(progress.skipped, offset);
+      if (offset > received) {
+        const committed = this.cluster.committedOffset(member.groupId, log.topic, log.partition);
+        const from = Math.max(received, committed ?? 0, startOffset);
+        if (from < offset)
+          progress.skipped = [...below(progress.skipped, from), { from, to: offset }];
+      }
+      progress.receivedUpTo = Math.max(progress.receivedUpTo, offset);
+      assigned.fetchers.add(connection);
+      if (assigned.isFetched) continue;
+      // If the connection may belong to several members, each has fetched once all of them have.
+      assigned.isFetched = assigned.fetchers.size >= owners.length;
+      if (assigned.isFetched) progress.start ??= offset;
+      if (member.status === 'returning' && member.hasFetchedAll) member.status = 'current';
+    }
+  }
+
+  /** Notes the records in a response, or replaces them with an error if the position is old. */
+  #onFetched(call: ClientRequest, topic: NamedTopic, fetched: FetchedPartition): void {
+    const { connection, services } = call;
+    const index = fetched.partitionIndex;
+    const log = services.replicas.get(topicName(topic, services.image()), index)?.log;
+    const offset = connection.fetchOffsets.get(log?.topic ?? '')?.get(index);
+    if (log === undefined || offset === undefined || fetched.errorCode) return;
+    const key = partitionKey(log);
+    // A reset may have happened while the request was waiting.
+    if (!connection.fetched.has(key)) this.#onFetch(connection, log, offset);
+    if (connection.oldPositions.has(key)) {
+      replace(fetched, Errors.OFFSET_OUT_OF_RANGE);
+    } else if (fetched.records?.length) {
+      for (const { groupId } of this.members.fetchingOn(connection, key)) {
+        this.progress.entry(groupId, log).receivedUpTo = Number(fetched.highWatermark);
+      }
+    }
+  }
+}
+
+/**
+ * A member that is about to get new offsets gets neither records nor errors for its old ones. It
+ * would process the records twice, and log the errors.
+ */
+async function withhold({ services }: ClientRequest, response: FetchResponse) {
+  for (const fetched of response.responses.flatMap(({ partitions }) => partitions)) {
+    const { errorCode = Errors.NONE } = fetched;
+    replace(fetched, errorCode === Errors.OFFSET_OUT_OF_RANGE ? Errors.NONE : errorCode);
+  }
+  await services.clock.sleep(WITHHELD_MS);
+  return response;
+}
+
+/** Removes the records and offsets from the result for a partition. */
+function replace(fetched: FetchedPartition, errorCode: number): void {
+  if (fetched.records && !types.isUint8Array(fetched.records))
+    (fetched.records as FileSlice).release();
+  const noOffsets = { highWatermark: -1, logStartOffset: -1, divergingEpoch: undefined };
+  Object.assign(fetched, { errorCode, records: NO_BYTES, ...noOffsets });
+}
+
+/** Undefined if the partition does not exist. */
+function keyOf({ services }: ClientRequest, named: NamedTopic, partition: number) {
+  const image = services.image();
+  const topic = image.topicByName(topicName(named, image));
+  if (topic === undefined || partition < 0 || partition >= topic.partitions.length)
+    return undefined;
+  return partitionKey({ topicId: topic.id, partition });
+}
+
+function noteLookUp(
+  { connection }: ClientRequest,
+  key: string | undefined,
+  offset: number | bigint,
+) {
+  if (key === undefined) return;
+  if (offset >= 0) connection.lookedUp.set(key, Number(offset));
+  else connection.lookedUp.delete(key);
+}
+
+/** The parts of the ranges that are below the offset. */
+const below = (ranges: readonly OffsetRange[], offset: Offset): OffsetRange[] =>
+  ranges
+    .filter(({ from }) => from < offset)
+    .map(({ from, to }) => ({ from, to: Math.min(to, offset) }));
