@@ -1,7 +1,7 @@
 /** Runs the scripts of examples/package.json with the packed package, and tests Bun and Deno. */
-import { equal, match } from 'node:assert';
+import { doesNotMatch, equal, match, rejects } from 'node:assert';
 import { createHash } from 'node:crypto';
-import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { cacheFolder, installOnce } from '../support/cache';
 import { confluentPython, missingConfluentKafka } from '../support/confluent-kafka';
@@ -20,30 +20,32 @@ export const NEW_NODE = 24;
 const downloads = Object.entries(manifestIn(EXAMPLES).devDependencies).filter(
   ([name, version]) => manifestIn(ROOT).devDependencies[name] !== version,
 );
-export const cache = cacheFolder(
-  `examples-${createHash('sha256').update(downloads.join()).digest('hex').slice(0, 8)}`,
-);
+const cacheFor = (packages: readonly unknown[]): string =>
+  cacheFolder(`examples-${createHash('sha256').update(packages.join()).digest('hex').slice(0, 8)}`);
+export const cache = cacheFor(downloads);
 
-export function missingDownloads(): Promise<string | undefined> {
-  return installOnce('the npm packages of the examples', cache, async () => {
-    mkdirSync(cache, { recursive: true });
-    const dependencies = Object.fromEntries(downloads);
+export function missingDownloads(packages = downloads): Promise<string | undefined> {
+  const cwd = cacheFor(packages);
+  return installOnce('the npm packages of the examples', cwd, async () => {
+    mkdirSync(cwd, { recursive: true });
+    const dependencies = Object.fromEntries(packages);
     // The install scripts of Bun and Deno choose the program for this machine.
     const manifest = { dependencies, allowScripts: { bun: true, deno: true } };
-    writeFileSync(join(cache, 'package.json'), JSON.stringify(manifest));
-    await runWell('npm', ['install', '--no-audit', '--no-fund'], {
-      cwd: cache,
-      timeoutMs: 600_000,
-    });
+    writeFileSync(join(cwd, 'package.json'), JSON.stringify(manifest));
+    await runWell('npm', ['install', '--no-audit', '--no-fund'], { cwd, timeoutMs: 600_000 });
   });
 }
 
 const missingProgram = async (program: string): Promise<string | undefined> =>
   (await isInstalled(program)) ? undefined : `${program} is not installed`;
 
-function inExamples(use: (folder: string) => Promise<void>): Promise<void> {
-  const packages = new Map(downloads.map(([name]) => [name, join(cache, 'node_modules', name)]));
-  return inCopyOf(EXAMPLES, packages, use);
+function inExamples(
+  use: (folder: string) => Promise<void>,
+  project = EXAMPLES,
+  packages = downloads,
+): Promise<void> {
+  const modules = join(cacheFor(packages), 'node_modules');
+  return inCopyOf(project, new Map(packages.map(([name]) => [name, join(modules, name)])), use);
 }
 
 interface Script {
@@ -51,12 +53,14 @@ interface Script {
   readonly args?: readonly string[];
   /** A program whose folder comes first in the PATH. */
   readonly program?: string;
+  readonly env?: Readonly<Record<string, string>>;
 }
 
 async function runScript(cwd: string, script: Script, rounds = 1): Promise<string> {
   const { args = [], program = process.execPath } = script;
   const env = {
     ...QUIET_ENV,
+    ...script.env,
     PATH: [dirname(program), process.env.PATH].join(delimiter),
     JAVA_TOOL_OPTIONS: '-XX:TieredStopAtLevel=1 -XX:+UseSerialGC',
   };
@@ -118,6 +122,19 @@ const runtime = (name: string, passed: RegExp, ...args: string[]): Case => ({
     ),
 });
 
+/** It has its own packages, because NestJS must find KafkaJS, and ts-jest must find TypeScript. */
+const NESTJS = join(EXAMPLES, 'nestjs');
+const nestPackages = Object.entries(manifestIn(NESTJS).devDependencies);
+
+async function checkNestjs(folder: string): Promise<void> {
+  const script = { script: 'test', args: ['--runInBand', '--testTimeout=60000'] };
+  match(await runScript(folder, script), /Tests:\s+2 passed/);
+  const file = join(folder, 'billing.ts');
+  const broken = readFileSync(file, 'utf8').replace('amount === 0', 'amount !== 0');
+  writeFileSync(file, broken);
+  await rejects(runScript(folder, script), /Tests:\s+2 failed/);
+}
+
 const needing = (missing: OwnBrokersSuite['missing'], ...cases: Case[]): OwnBrokersSuite => ({
   name: 'examples',
   broker: 'own',
@@ -128,7 +145,16 @@ const needing = (missing: OwnBrokersSuite['missing'], ...cases: Case[]): OwnBrok
 export const suites: readonly OwnBrokersSuite[] = [
   needing(
     async () => undefined,
-    recipe('first-test', /Tests:\s+2 passed/),
+    {
+      name: "the recipe 'first-test' works, and prints no warning",
+      run: () =>
+        inExamples(async (folder) => {
+          const env = { KAFKAJS_NO_PARTITIONER_WARNING: '' };
+          const output = await runScript(folder, { script: 'first-test', env });
+          match(output, /Tests:\s+2 passed/);
+          doesNotMatch(output, /"WARN"|"ERROR"|ottla:|did not exit/);
+        }),
+    },
     shop({
       script: 'jest',
       args: ['--runInBand', '--verbose', '--reporters=default'],
@@ -165,6 +191,10 @@ export const suites: readonly OwnBrokersSuite[] = [
       result: /(?<seconds>[\d.]+)s call +test_shop.*::(?<test>\w+)/g,
     }),
   ),
+  needing(() => missingDownloads(nestPackages), {
+    name: "the recipe 'nestjs' works, and its tests fail if the service is broken",
+    run: () => inExamples(checkNestjs, NESTJS, nestPackages),
+  }),
   // Without optimization, Go compiles its libraries faster.
   needing(
     () => missingProgram('go'),
