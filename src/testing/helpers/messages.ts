@@ -67,8 +67,14 @@ export function headersByName(list: readonly Header[]): Message['headers'] {
 export const headerList = (headers: Message['headers']): Header[] =>
   Object.entries(headers).flatMap(([key, all]) => [all].flat().map((value) => ({ key, value })));
 
-const PAYLOAD = rule('a string, a Buffer, null or a value for JSON', (value) =>
-  ['string', 'number', 'boolean', 'object'].includes(typeof value),
+/** JSON would turn a promise, a Map or a Set into `{}`, and NaN into null. */
+const PAYLOAD = rule(
+  'a string, a Buffer, null or a value for JSON',
+  (value) =>
+    ['string', 'boolean'].includes(typeof value) ||
+    Number.isFinite(value) ||
+    (typeof value === 'object' &&
+      ![types.isPromise, types.isMap, types.isSet, types.isRegExp].some((is) => is(value))),
 );
 const NEW_MESSAGE = {
   key: PAYLOAD,

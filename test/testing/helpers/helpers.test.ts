@@ -120,6 +120,8 @@ describe.each(['in this process', 'over the control port'])('%s, with TLS and AC
     ['produce', ['a', { value: 'x' }], 'messages must be an array'],
     ['produce', ['a', ['x']], "messages[0] must be an object like { value: 'a' }, not 'x'"],
     ['produce', ['a', [{ vaule: 'x' }]], "Did you mean 'value'?"],
+    ['produce', ['a', [{ value: Promise.resolve(1) }]], 'messages[0].value must be'],
+    ['produce', ['a', [{ value: 'x', key: new Map() }]], 'messages[0].key must be'],
     ['produce', ['a', [{ key: 'x' }]], 'messages[0].value must be'],
     ['produce', ['a', [{ value: 'x', partition: 1 }]], 'topic a has 1 partition'],
     ['produce', ['a b', [{ value: 'x' }]], 'INVALID_TOPIC_EXCEPTION'],
