@@ -60,11 +60,7 @@ describe('every module', () => {
 
 describe('sources', () => {
   /** Files that mostly contain tables may be longer. */
-  const TABLES = [
-    'src/settings/broker-settings.ts',
-    'src/metadata/records/schemas.ts',
-    'src/metadata/configs/topic.ts',
-  ];
+  const TABLES = ['src/settings/broker-settings.ts'];
 
   test('have at most 600 lines, except tables', () => {
     const long = sources.filter(
