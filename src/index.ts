@@ -1,6 +1,5 @@
 /** The API of the package: starts a broker or a cluster inside the caller's process. */
 
-export type { ClusterNode } from './embed/embedded-node';
 export {
   type RunnerOptions,
   type RunningBroker,
@@ -27,4 +26,4 @@ export type {
   TestHelpers,
 } from './testing/helpers/types';
 export type { AdvanceTimeOptions, Snapshot } from './testing/state/types';
-export type { TopicOptions } from './testing/types';
+export type { ClusterNode, TopicOptions } from './testing/types';

@@ -14,10 +14,9 @@ import type { StandardAuthorizer } from '../security/authorizer/authorizer';
 import { createAuthorizer } from '../security/authorizer/create-authorizer';
 import { NodeTls } from '../security/tls/node-tls';
 import type { RequestInterceptor } from '../server/dispatch';
-import { handlers } from '../server/handlers';
+import { REGISTRY } from '../server/handlers';
 import { ClientQuotas } from '../server/quotas/client-quotas';
 import { ConnectionQuotas } from '../server/quotas/connection-quotas';
-import { Registry } from '../server/registry';
 import { Server } from '../server/server';
 import type { Services } from '../server/services';
 import type { ListenerConfig } from '../settings/listeners';
@@ -52,8 +51,6 @@ import type { TestableNode } from './testable-node';
 
 /** How long a stopping broker waits for other brokers to take over its partitions. */
 const CONTROLLED_SHUTDOWN_TIMEOUT_MS = 30_000;
-
-export const REGISTRY = new Registry(handlers);
 
 export type StopProgress = (closed: number, total: number) => void;
 

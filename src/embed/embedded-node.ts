@@ -10,41 +10,12 @@ import { keepProcessAlive } from '../platform/keep-alive';
 import type { Disk, Platform } from '../platform/platform';
 import type { Properties } from '../settings/settings';
 import type { Traffic } from '../testing/traffic/traffic';
-import type { TopicOptions } from '../testing/types';
+import type { ClusterNode, TopicOptions } from '../testing/types';
 import type { ControlledShutdowns } from './controlled-shutdowns';
 import type { NetworkPartitions } from './network-partitions';
 import { processPlatform } from './process/platform';
 import { VirtualProcess } from './process/virtual-process';
 import { createTopics } from './topics';
-
-/** One broker of a cluster, with methods that simulate failures. */
-export interface ClusterNode {
-  readonly nodeId: number;
-  readonly host: string;
-  readonly port: number;
-  /** `frozen` after `pause()`. `stopped` after `stop()`, `kill()` or a failure. */
-  readonly state: 'running' | 'frozen' | 'stopped';
-  /** Ends the node immediately, like SIGKILL. */
-  kill(): void;
-  /** Stops the node cleanly, after other brokers have taken over its partitions. */
-  stop(): Promise<void>;
-  /**
-   * Starts the node again with the same ports and data. If it is running, it first stops cleanly.
-   * Resolves when it accepts clients. Calls that overlap share one start.
-   */
-  restart(): Promise<void>;
-  /** Pauses the node, like SIGSTOP. */
-  pause(): void;
-  /** Continues a paused node. */
-  resume(): void;
-  /**
-   * Disconnects the node from the nodes with these ids, or from all other nodes. Clients stay
-   * connected. Data between the nodes is delayed until `heal`.
-   */
-  partition(...from: readonly number[]): void;
-  /** Reconnects the node to all other nodes. */
-  heal(): void;
-}
 
 /** What stays the same in all starts of a node. */
 export interface NodePlan {

@@ -6,11 +6,9 @@ import { resolve } from 'node:path';
 import { warnOfUnknownHosts } from '../broker/advertised-hosts';
 import { withClientAccess } from '../broker/client-access';
 import { nodeIdOf } from '../broker/format/existing-folder';
-import { workerFile } from '../broker/offload-tasks';
 import { singleNodeProperties, withInternalListeners } from '../broker/sole-node';
 import { keepProcessAlive } from '../platform/keep-alive';
 import { memoryDisk } from '../platform/memory-disk';
-import { nodePlatform } from '../platform/node';
 import { withFastDefaults } from '../settings/differences';
 import { advertisedAddresses, hostAndPort } from '../settings/listeners';
 import {
@@ -21,35 +19,20 @@ import {
   type OptionNames,
   rule,
 } from '../testing/helpers/arguments';
-import type { ClientSecurity, TopicOptions } from '../testing/types';
-import {
-  type HelperOptions,
-  JOURNAL_SIZE,
-  type WithHelpers,
-  withHelpers,
-} from '../testing/with-helpers';
-import { clientAccess, clientSecurity, type SecurityOptions } from './client-security';
+import type { ClientSecurity } from '../testing/types';
+import { JOURNAL_SIZE, type WithHelpers, withHelpers } from '../testing/with-helpers';
+import { clientAccess, clientSecurity } from './client-security';
 import { type EmbeddedCluster, singleNodeCluster } from './embedded-cluster';
-import { SHARED_OPTIONS } from './option-rules';
+import { platformFor, type Running, SHARED_OPTIONS, type SharedOptions } from './shared';
 import { brokerSettings } from './topics';
 
-export interface StartBrokerOptions extends SecurityOptions, HelperOptions {
-  /** Topics to create before `startBroker` resolves. `orders:6` has six partitions. */
-  readonly topics?: readonly (string | TopicOptions)[];
+export interface StartBrokerOptions extends SharedOptions {
   /** By default 0, which chooses a free port. */
   readonly port?: number;
   /** The host to listen on. By default `localhost`, with IPv4 and IPv6. */
   readonly host?: string;
-  /** The folder for the data. By default, the data is in memory and lost when the broker stops. */
-  readonly dataFolder?: string;
   /** 1 by default. */
   readonly nodeId?: number;
-  /** Kafka's broker settings: `{ 'num.partitions': 3 }`. */
-  readonly settings?: Readonly<Record<string, string | number | boolean>>;
-  /** The lowest level that is logged to standard error; `silent` by default. */
-  readonly logLevel?: 'debug' | 'info' | 'warn' | 'error' | 'silent';
-  /** Receives each log line as JSON, instead of standard error. It needs a `logLevel`. */
-  readonly onLog?: (line: string) => void;
   /**
    * Runs the broker in a child process, which ends with this one. The broker then keeps working
    * while this process is blocked, for example by `spawnSync` or by a debugger.
@@ -77,21 +60,11 @@ export interface RunnerOptions extends Omit<StartBrokerOptions, 'control' | 'onL
 }
 
 /** A running broker. */
-export interface RunningBroker extends WithHelpers {
-  /** `host:port` of each listener: the `brokers` option of KafkaJS. */
-  readonly brokers: string[];
-  /** The same as one string: the `bootstrap.servers` option of other clients. */
-  readonly bootstrapServers: string;
+export interface RunningBroker extends Running {
   readonly host: string;
   readonly port: number;
   /** The addresses that clients receive; see `advertised.listeners`. */
   readonly advertised: string[];
-  /** What clients need to connect. */
-  readonly security: ClientSecurity;
-  readonly clusterId: string;
-  /** Rejects if the broker stops because of a bug, or a full or broken disk. Never resolves. */
-  readonly failed: Promise<never>;
-  createTopics(topics: readonly (string | TopicOptions)[]): Promise<void>;
   /** Ends the broker immediately, like SIGKILL. Its data stays, also in memory. */
   kill(): Promise<void>;
   /**
@@ -120,12 +93,7 @@ async function start(options: StartBrokerOptions): Promise<RunningBroker> {
     const { startBrokerInChild }: typeof import('./broker-in-child') = require('./broker-in-child');
     return (await startBrokerInChild(options)) as RunningBroker;
   }
-  const platform = nodePlatform({
-    level: options.logLevel ?? 'silent',
-    onLog: options.onLog,
-    workerFile,
-    keepsProcessAlive: false,
-  });
+  const platform = platformFor(options);
   const disk = options.dataFolder === undefined ? memoryDisk() : platform.disk;
   const { host = 'localhost', port = 0, dataFolder } = options;
   const nodeId =

@@ -15,29 +15,21 @@ import {
   formatClusterNode,
   planCluster,
 } from '../broker/local-cluster';
-import { workerFile } from '../broker/offload-tasks';
 import { keepProcessAlive } from '../platform/keep-alive';
 import { memoryDisk } from '../platform/memory-disk';
-import { nodePlatform } from '../platform/node';
 import type { Platform } from '../platform/platform';
 import { withFastDefaults } from '../settings/differences';
 import type { Properties } from '../settings/settings';
 import { checkFields, integer, type OptionNames } from '../testing/helpers/arguments';
-import type { ClientSecurity, TopicOptions } from '../testing/types';
-import {
-  type HelperOptions,
-  JOURNAL_SIZE,
-  type WithHelpers,
-  withHelpers,
-} from '../testing/with-helpers';
+import type { ClientSecurity, ClusterNode } from '../testing/types';
+import { JOURNAL_SIZE, type WithHelpers, withHelpers } from '../testing/with-helpers';
 import { clientAccess, clientSecurity, type SecurityOptions } from './client-security';
 import { EmbeddedCluster } from './embedded-cluster';
-import type { ClusterNode } from './embedded-node';
 import { freePorts } from './free-ports';
-import { SHARED_OPTIONS } from './option-rules';
+import { platformFor, type Running, SHARED_OPTIONS, type SharedOptions } from './shared';
 import { brokerSettings } from './topics';
 
-export interface StartClusterOptions extends SecurityOptions, HelperOptions {
+export interface StartClusterOptions extends SharedOptions {
   /** The number of brokers; 3 by default. Their ids start with 1. */
   readonly brokers?: number;
   /**
@@ -46,16 +38,6 @@ export interface StartClusterOptions extends SecurityOptions, HelperOptions {
   readonly controllers?: number;
   /** The port of the first broker; the others get the next ones. By default they are free ones. */
   readonly port?: number;
-  /** Topics to create before `startCluster` resolves. `orders:6` has six partitions. */
-  readonly topics?: readonly (string | TopicOptions)[];
-  /** The folder for the data. By default, the data is in memory and lost when the cluster stops. */
-  readonly dataFolder?: string;
-  /** Kafka's broker settings, for all brokers: `{ 'min.insync.replicas': 1 }`. */
-  readonly settings?: Readonly<Record<string, string | number | boolean>>;
-  /** The lowest level that is logged to standard error; `silent` by default. */
-  readonly logLevel?: 'debug' | 'info' | 'warn' | 'error' | 'silent';
-  /** Receives each log line as JSON, instead of standard error. It needs a `logLevel`. */
-  readonly onLog?: (line: string) => void;
 }
 
 const OPTION_NAMES: OptionNames<StartClusterOptions> = {
@@ -66,22 +48,12 @@ const OPTION_NAMES: OptionNames<StartClusterOptions> = {
 };
 
 /** A running cluster. */
-export interface RunningCluster extends WithHelpers {
-  readonly clusterId: string;
-  /** `host:port` of every broker, running or not: the `brokers` option of KafkaJS. */
-  readonly brokers: string[];
-  /** The same as one string: the `bootstrap.servers` option of other clients. */
-  readonly bootstrapServers: string;
-  /** What clients need to connect. */
-  readonly security: ClientSecurity;
-  /** Rejects if a node stops because of a bug, or a full or broken disk. Never resolves. */
-  readonly failed: Promise<never>;
+export interface RunningCluster extends Running {
   readonly nodes: readonly ClusterNode[];
   /** The node with this id. */
   node(nodeId: number): ClusterNode;
   /** The active controller; undefined while there is none. */
   readonly activeController: ClusterNode | undefined;
-  createTopics(topics: readonly (string | TopicOptions)[]): Promise<void>;
   /** Reconnects all nodes. */
   heal(): void;
 }
@@ -96,12 +68,7 @@ export function startCluster(options: StartClusterOptions = {}): Promise<Running
 
 async function start(options: StartClusterOptions): Promise<RunningCluster> {
   checkFields('startCluster', 'options', options, OPTION_NAMES);
-  const base = nodePlatform({
-    level: options.logLevel ?? 'silent',
-    onLog: options.onLog,
-    workerFile,
-    keepsProcessAlive: false,
-  });
+  const base = platformFor(options);
   const settings = brokerSettings(base, options);
   const access = clientAccess(options, 'localhost', settings, base);
   return startNodes(base, options, withFastDefaults(settings, 'tests'), access);

@@ -6,6 +6,7 @@ import type { Platform } from '../platform/platform';
 import type { LiveClients } from './clients/live-clients';
 import type { BrokerTime } from './state/broker-time';
 import type { Traffic } from './traffic/traffic';
+import type { ClusterNode } from './types';
 
 /** A single broker is a cluster of one. */
 export interface TestCluster {
@@ -27,16 +28,9 @@ export interface TestCluster {
   stop(): Promise<void>;
 }
 
-export interface TestNode {
-  readonly nodeId: number;
-  readonly state: 'running' | 'frozen' | 'stopped';
+export interface TestNode extends ClusterNode {
   /** Undefined while the node is stopped. Each start creates a new one. */
   readonly broker: TestableNode | undefined;
-  kill(): void;
-  stop(): Promise<void>;
-  restart(): Promise<void>;
-  pause(): void;
-  resume(): void;
 }
 
 export interface SavedMetadata {

@@ -1,4 +1,4 @@
-/** Types that a broker in this process shares with one from `connectBroker()`. */
+/** The public types that `embed` shares with the helpers. */
 
 /** A topic to create. */
 export interface TopicOptions {
@@ -26,4 +26,33 @@ export interface ClientSecurity {
       readonly password: string;
     };
   };
+}
+
+/** One broker of a cluster, with methods that simulate failures. */
+export interface ClusterNode {
+  readonly nodeId: number;
+  readonly host: string;
+  readonly port: number;
+  /** `frozen` after `pause()`. `stopped` after `stop()`, `kill()` or a failure. */
+  readonly state: 'running' | 'frozen' | 'stopped';
+  /** Ends the node immediately, like SIGKILL. */
+  kill(): void;
+  /** Stops the node cleanly, after other brokers have taken over its partitions. */
+  stop(): Promise<void>;
+  /**
+   * Starts the node again with the same ports and data. If it is running, it first stops cleanly.
+   * Resolves when it accepts clients. Calls that overlap share one start.
+   */
+  restart(): Promise<void>;
+  /** Pauses the node, like SIGSTOP. */
+  pause(): void;
+  /** Continues a paused node. */
+  resume(): void;
+  /**
+   * Disconnects the node from the nodes with these ids, or from all other nodes. Clients stay
+   * connected. Data between the nodes is delayed until `heal`.
+   */
+  partition(...from: readonly number[]): void;
+  /** Reconnects the node to all other nodes. */
+  heal(): void;
 }

@@ -3,11 +3,7 @@ import { after, type MonotonicMs, monotonicMs } from '../../base/times';
 import { type Clock, type Timer, TOLERATED_LATENESS_MS } from '../../platform/platform';
 import type { VirtualProcess } from './virtual-process';
 
-export function processClock(base: Clock, nodeProcess: VirtualProcess): Clock {
-  return new ProcessClock(base, nodeProcess);
-}
-
-class ProcessClock implements Clock {
+export class ProcessClock implements Clock {
   readonly #gapListeners = new Set<(gapMs: number) => void>();
   #pausedAtMs: MonotonicMs | undefined;
   #leftOutMs = 0;

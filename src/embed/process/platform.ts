@@ -3,7 +3,7 @@ import type { NodeId } from '../../base/ids';
 import { createLogger } from '../../platform/logger';
 import type { Offload, Platform } from '../../platform/platform';
 import type { NetworkPartitions } from '../network-partitions';
-import { processClock } from './clock';
+import { ProcessClock } from './clock';
 import { processDisk } from './disk';
 import { ProcessNetwork } from './network';
 import type { VirtualProcess } from './virtual-process';
@@ -14,7 +14,7 @@ export function processPlatform(
   nodeId: NodeId,
   networkPartitions: NetworkPartitions,
 ): Platform {
-  const clock = processClock(base.clock, nodeProcess);
+  const clock = new ProcessClock(base.clock, nodeProcess);
   return {
     clock,
     random: base.random,

@@ -1,5 +1,7 @@
 /** All APIs that ottla serves. ApiVersions reports exactly these. */
+
 import type { AnyHandler } from '../handler';
+import { Registry } from '../registry';
 import { createAcls } from './acls/create-acls';
 import { deleteAcls } from './acls/delete-acls';
 import { describeAcls } from './acls/describe-acls';
@@ -138,3 +140,5 @@ export const handlers: readonly AnyHandler[] = [
   ...delegationTokens,
   ...forwarded,
 ];
+
+export const REGISTRY = new Registry(handlers);

@@ -5,7 +5,6 @@
 import { types } from 'node:util';
 import type { Transport } from '../../admin/transport';
 import { nextTurn } from '../../base/next-turn';
-import { REGISTRY } from '../../broker/node';
 import { ChannelError } from '../../client/channel';
 import type { Clock, Timer } from '../../platform/platform';
 import type { AnyApi, RequestDraft, ResponseOf } from '../../protocol/api';
@@ -15,6 +14,7 @@ import { withDefaults } from '../../protocol/codec/codec';
 import type { RequestContext } from '../../server/context';
 import { errorResponse, handleRequest } from '../../server/dispatch';
 import type { AnyHandler } from '../../server/handler';
+import { REGISTRY } from '../../server/handlers';
 import type { Services } from '../../server/services';
 import { Session } from '../../server/session';
 import { interBrokerListenerName } from '../../settings/listeners';
