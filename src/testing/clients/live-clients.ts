@@ -128,6 +128,13 @@ export class LiveClients {
     }
   }
 
+  /** Whether each present member of the group has fetched all the partitions that it has now. */
+  haveAllFetched(groupId: string): boolean {
+    return this.#members.present
+      .filter((member) => member.groupId === groupId)
+      .every(({ isJoining, hasFetchedAll }) => !isJoining && hasFetchedAll);
+  }
+
   get #awaited(): Member[] {
     return this.#members.present.filter(({ isLate }) => !isLate);
   }

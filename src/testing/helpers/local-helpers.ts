@@ -44,10 +44,7 @@ import type {
   RequestFilter,
   WaitOptions,
 } from './types';
-import { groupSummary, listed, NotYet, type Wait, waitFor } from './wait';
-
-/** How long `waitForGroup` waits for the first fetches of a stable group. It may be paused. */
-const FIRST_FETCH_MS = 1000;
+import { DEFAULT_TIMEOUT_MS, groupSummary, listed, NotYet, type Wait, waitFor } from './wait';
 
 const TRUE = rule('true', (value) => value === true);
 const FILTER = {
@@ -152,6 +149,8 @@ export class LocalHelpers implements MessageSource {
     const { members } = options;
     const wanted = members === undefined ? '' : `, { members: ${members} }`;
     const wait = this.#wait(`waitForGroup('${groupId}'${wanted})`, options);
+    // A paused consumer never fetches. So the first fetches get only a part of the time.
+    const firstFetchMs = (options.timeout ?? DEFAULT_TIMEOUT_MS) / 2;
     let stableSinceMs: number | undefined;
     return await this.#waitForGroup(groupId, wait, (group, isLast) => {
       const count = group.members.length;
@@ -161,8 +160,8 @@ export class LocalHelpers implements MessageSource {
       stableSinceMs = isStable ? (stableSinceMs ?? nowMs) : undefined;
       if (stableSinceMs === undefined) return false;
       // A consumer that starts at the latest offset would miss what the test produces next.
-      const hasFetched = group.partitions.every(({ unread }) => unread !== null);
-      return hasFetched || isLast || nowMs - stableSinceMs >= FIRST_FETCH_MS;
+      const hasFetched = group.unread !== null && this.cluster.clients.haveAllFetched(groupId);
+      return hasFetched || isLast || nowMs - stableSinceMs >= firstFetchMs;
     });
   }
 
