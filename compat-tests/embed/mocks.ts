@@ -23,9 +23,9 @@ const cache = cacheFolder(
 );
 
 const RUNNERS = {
-  jest: [['--experimental-vm-modules', 'node_modules/jest/bin/jest.js'], /Tests:\s+4 passed/],
-  vitest: [['node_modules/vitest/vitest.mjs', 'run'], /Tests\s+4 passed/],
-  'node-test': [['--test', 'node.test.mjs'], /pass 4/],
+  jest: [['--experimental-vm-modules', 'node_modules/jest/bin/jest.js'], /Tests:\s+5 passed/],
+  vitest: [['node_modules/vitest/vitest.mjs', 'run'], /Tests\s+5 passed/],
+  'node-test': [['--test', 'node.test.mjs'], /pass 5/],
 } as const;
 
 const missingMocks = (): Promise<string | undefined> =>

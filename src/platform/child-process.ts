@@ -23,7 +23,8 @@ export function startChild<Sent extends object, Received>(
   const child = fork(file, { env, execArgv: [], stdio: ['ignore', 'ignore', 'inherit', 'ipc'] });
   child.on('message', (message) => receive(message as Received));
   child.unref();
-  child.channel?.unref();
+  // Bun has no such method, and needs none.
+  child.channel?.unref?.();
   return {
     // This fails only if the child is gone, and `ended` reports that.
     send: (message) => void child.send?.(message, () => undefined),

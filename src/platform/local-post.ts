@@ -33,7 +33,8 @@ export async function postLocally(
     const socket = new Socket();
     socket.on('data', (chunk) => chunks.push(chunk));
     socket.on('error', reject).on('close', () => resolve(Buffer.concat(chunks)));
-    socket.connect({ host: hostname.replace(/^\[|\]$/g, ''), port: Number(port || 80) });
+    const address = { host: hostname.replace(/^\[|\]$/g, ''), port: Number(port || 80) };
+    connectPastMocks(() => socket.connect(address));
     socket.write(request.join('\r\n'));
   });
   const bodyStart = response.indexOf('\r\n\r\n') + 4;
@@ -41,4 +42,16 @@ export async function postLocally(
   const [, status, length] = /^HTTP\/1\.1 (\d+).*\ncontent-length: (\d+)/is.exec(head) ?? [];
   if (Number(length) !== response.length - bodyStart) throw new Error('the connection was closed');
   return { status: Number(status), text: response.toString('utf8', bodyStart) };
+}
+
+/**
+ * nock 15 and msw 3 let a socket pass only after a timer, which never fires under fake timers. They
+ * skip that for their own connections, so we use the same way while they offer it.
+ */
+function connectPastMocks(connect: () => void): void {
+  const { __MSW_INTERNAL_CONNECTION_CONTEXT: context } = globalThis as {
+    readonly __MSW_INTERNAL_CONNECTION_CONTEXT?: { run(connect: () => void): void };
+  };
+  if (context === undefined) connect();
+  else context.run(connect);
 }

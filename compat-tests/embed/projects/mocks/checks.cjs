@@ -39,6 +39,11 @@ const checks = {
     await expectOnly(broker, 'tea');
     await expectOnly(await connectBroker(), 'tea');
   },
+  'the helpers work while timers are fake': async (broker) => {
+    const { setImmediate, setTimeout } = globalThis;
+    Object.assign(globalThis, { setImmediate: () => undefined, setTimeout: () => undefined });
+    await broker.reset().finally(() => Object.assign(globalThis, { setImmediate, setTimeout }));
+  },
   'a child of spawnSync reaches the broker': async (broker) => {
     const { status, stderr } = spawnSync(process.execPath, [__filename], {
       env: process.env,

@@ -2,6 +2,7 @@ module.exports = {
   preset: 'ottla/jest',
   globals: { ottla: { topics: ['orders'], resetBeforeEach: true } },
   testMatch: ['**/jest.test.js'],
-  testTimeout: 120_000,
+  // The hook of the preset must have a timeout of its own.
+  testTimeout: 1,
   transform: {},
 };

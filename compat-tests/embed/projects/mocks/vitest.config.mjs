@@ -2,5 +2,6 @@ import { ottla } from 'ottla/vitest/config';
 
 export default {
   plugins: [ottla({ topics: ['orders'], resetBeforeEach: true })],
-  test: { include: ['vitest.test.mjs'], testTimeout: 120_000 },
+  // The hook of the plugin must have a timeout of its own.
+  test: { include: ['vitest.test.mjs'], testTimeout: 120_000, hookTimeout: 1 },
 };
