@@ -6,6 +6,7 @@
 
 import { execFileSync } from 'node:child_process';
 import { parseArgs } from 'node:util';
+import { suites as brokenServices } from './broken-services/suite';
 import { suite as cluster } from './cluster/suite';
 import { suites as commands } from './commands/suite';
 import { suite as compaction } from './compaction/suite';
@@ -46,6 +47,7 @@ const SUITES: readonly AnySuite[] = [
   ...commands,
   ...reset,
   ...examples,
+  ...brokenServices,
   kcat,
   kafkajs,
   librdkafka,
