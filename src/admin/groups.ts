@@ -6,7 +6,11 @@ import { ConsumerGroupDescribe } from '../protocol/apis/consumer-group-describe'
 import { DeleteGroups } from '../protocol/apis/delete-groups';
 import { DescribeGroups } from '../protocol/apis/describe-groups';
 import { ListGroups } from '../protocol/apis/list-groups';
-import { CONSUMER_PROTOCOL_TYPE, decodeAssignment } from '../protocol/consumer-protocol';
+import {
+  CONSUMER_PROTOCOL_TYPE,
+  decodeAssignment,
+  decodeSubscribedTopics,
+} from '../protocol/consumer-protocol';
 import { Errors, MalformedFrameError } from '../protocol/errors';
 import { type ClusterClient, checked, sortedBy } from './cluster-client';
 
@@ -26,6 +30,10 @@ export interface Member {
   readonly clientId: string;
   readonly host: string;
   readonly assignment: readonly TopicPartition[];
+  /** A classic group reports them only while it is stable. */
+  readonly subscribedTopics: readonly string[];
+  /** In RE2 syntax (KIP-848). Members of classic groups resolve their patterns themselves. */
+  readonly subscribedPattern: string | null;
 }
 
 /** The groups of all kinds, sorted by id. */
@@ -82,12 +90,14 @@ async function describeConsumerGroup(
     type: 'consumer',
     state: groupState,
     assignor: assignorName,
-    members: members.map(({ memberId, instanceId, clientId, clientHost, assignment }) => ({
-      memberId,
-      instanceId,
-      clientId,
-      host: addressOf(clientHost),
-      assignment: assignment.topicPartitions.flatMap(({ topicName, partitions }) =>
+    members: members.map((member) => ({
+      memberId: member.memberId,
+      instanceId: member.instanceId,
+      clientId: member.clientId,
+      host: addressOf(member.clientHost),
+      subscribedTopics: member.subscribedTopicNames,
+      subscribedPattern: member.subscribedTopicRegex || null,
+      assignment: member.assignment.topicPartitions.flatMap(({ topicName, partitions }) =>
         partitions.map((partition) => ({ topic: topicName, partition })),
       ),
     })),
@@ -106,7 +116,8 @@ async function describeClassicGroup(
   if (groups[0]?.errorCode === Errors.GROUP_ID_NOT_FOUND) return undefined;
   const found = checked(groups[0], `group ${group}`);
   if (found.groupState === 'Dead') return undefined;
-  const hasConsumers = found.protocolType === CONSUMER_PROTOCOL_TYPE;
+  const decoded = <T>(decode: () => readonly T[]) =>
+    found.protocolType === CONSUMER_PROTOCOL_TYPE ? noneIfMalformed(decode) : [];
   return {
     group,
     type: 'classic',
@@ -117,7 +128,9 @@ async function describeClassicGroup(
       instanceId: member.groupInstanceId,
       clientId: member.clientId,
       host: addressOf(member.clientHost),
-      assignment: hasConsumers ? assignmentIn(member.memberAssignment) : [],
+      subscribedTopics: decoded(() => decodeSubscribedTopics(member.memberMetadata)),
+      subscribedPattern: null,
+      assignment: decoded(() => assignmentIn(member.memberAssignment)),
     })),
     lastRebalance: found.lastRebalance,
   };
@@ -126,11 +139,14 @@ async function describeClassicGroup(
 /** Brokers put a slash before the IP address of a client, as Java prints it. */
 export const addressOf = (clientHost: string): string => clientHost.replace(/^\//, '');
 
-function assignmentIn(bytes: Uint8Array): TopicPartition[] {
+const assignmentIn = (bytes: Uint8Array): TopicPartition[] =>
+  decodeAssignment(bytes).assignedPartitions.flatMap(({ topic, partitions }) =>
+    partitions.map((partition) => ({ topic, partition })),
+  );
+
+function noneIfMalformed<T>(decode: () => readonly T[]): readonly T[] {
   try {
-    return decodeAssignment(bytes).assignedPartitions.flatMap(({ topic, partitions }) =>
-      partitions.map((partition) => ({ topic, partition })),
-    );
+    return decode();
   } catch (error) {
     // Members can agree on any format. The rest of the description is still useful.
     if (error instanceof MalformedFrameError) return [];

@@ -2,6 +2,7 @@
 import type { Offset, TopicPartition } from '../base/ids';
 import { OffsetCommit } from '../protocol/apis/offset-commit';
 import { OffsetFetch } from '../protocol/apis/offset-fetch';
+import { Errors } from '../protocol/errors';
 import { type ClusterClient, checked, groupBy, partitionName } from './cluster-client';
 import { offsetsAt, type PartitionState, type Position, partitionsOfAll } from './partitions';
 
@@ -21,6 +22,28 @@ export async function committedOffsets(
   );
   const committed = offsets.filter(({ offset }) => offset >= 0);
   return new Map(committed.map((one) => [partitionName(one), one]));
+}
+
+/** The `partitionName` of each of the partitions whose next offset is in an open transaction (KIP-447). */
+export async function pendingOffsets(
+  client: ClusterClient,
+  group: string,
+  partitions: readonly TopicPartition[],
+): Promise<Set<string>> {
+  const response = await client.toCoordinator('group', group, OffsetFetch, {
+    groupId: group,
+    requireStable: true,
+    topics: groupBy(partitions, ({ topic }) => topic).map(([name, all]) => ({
+      name,
+      partitionIndexes: all.map(({ partition }) => partition),
+    })),
+  });
+  const names = checked(response, `group ${group}`).topics.flatMap(({ name, partitions }) =>
+    partitions
+      .filter(({ errorCode }) => errorCode === Errors.UNSTABLE_OFFSET_COMMIT)
+      .map(({ partitionIndex }) => partitionName({ topic: name, partition: partitionIndex })),
+  );
+  return new Set(names);
 }
 
 /**

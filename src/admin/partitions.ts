@@ -35,6 +35,12 @@ export interface OffsetRange extends TopicPartition {
 
 const LATEST = -1;
 const EARLIEST = -2;
+/** Who asks in ListOffsets. The replica id of debugging tools also sees unreplicated records. */
+const READERS = {
+  committed: { replicaId: -1, isolationLevel: 1 },
+  uncommitted: { replicaId: -1, isolationLevel: 0 },
+  debugging: { replicaId: -2, isolationLevel: 0 },
+};
 
 /** Sorted by topic and partition. Topics with errors have no partitions. */
 const partitionsIn = ({ topics }: ClusterMetadata): PartitionState[] =>
@@ -97,8 +103,9 @@ export async function offsetRanges(
   partitions: readonly PartitionState[],
   isCommitted = false,
 ): Promise<Map<string, OffsetRange>> {
-  const starts = await listOffsets(client, partitions, EARLIEST, isCommitted);
-  const ends = await listOffsets(client, partitions, LATEST, isCommitted);
+  const reader = isCommitted ? 'committed' : 'uncommitted';
+  const starts = await listOffsets(client, partitions, EARLIEST, reader);
+  const ends = await listOffsets(client, partitions, LATEST, reader);
   return new Map(
     partitions.map(({ topic, partition }) => {
       const name = partitionName({ topic, partition });
@@ -106,6 +113,10 @@ export async function offsetRanges(
     }),
   );
 }
+
+/** By `partitionName`. After a write with `acks=1`, the end of the log is above the high watermark. */
+export const logEndOffsets = (client: ClusterClient, partitions: readonly PartitionState[]) =>
+  listOffsets(client, partitions, LATEST, 'debugging');
 
 /** The offset of a position in each partition, but not before its start or after its end. */
 export async function offsetsAt(
@@ -118,7 +129,12 @@ export async function offsetsAt(
   const ranges = await offsetRanges(client, partitions, isCommitted);
   const atTime =
     position.kind === 'timestampMs'
-      ? await listOffsets(client, partitions, position.value, isCommitted)
+      ? await listOffsets(
+          client,
+          partitions,
+          position.value,
+          isCommitted ? 'committed' : 'uncommitted',
+        )
       : undefined;
   const wantedIn = (range: OffsetRange): Offset => {
     if (position.kind === 'earliest') return range.start;
@@ -138,12 +154,11 @@ async function listOffsets(
   client: ClusterClient,
   partitions: readonly PartitionState[],
   timestamp: number,
-  isCommitted: boolean,
+  reader: keyof typeof READERS,
 ): Promise<Map<string, Offset>> {
   const requests = groupBy(partitions, ({ leader }) => leader).map(([leader, led]) =>
     client.toBroker(leader, ListOffsets, {
-      replicaId: -1,
-      isolationLevel: Number(isCommitted),
+      ...READERS[reader],
       timeoutMs: client.timeoutMs,
       topics: groupBy(led, ({ topic }) => topic).map(([name, ofTopic]) => ({
         name,

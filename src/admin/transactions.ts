@@ -6,7 +6,9 @@ import { type ClusterClient, checked, sortedBy } from './cluster-client';
 
 export type Transaction = Awaited<ReturnType<typeof describeTransaction>>;
 
-export const OPEN_STATES = ['Ongoing', 'PrepareCommit', 'PrepareAbort', 'PrepareEpochFence'];
+/** The outcome is decided and the producer may know it, but some markers are not written yet. */
+export const ENDING_STATES = ['PrepareCommit', 'PrepareAbort'];
+export const OPEN_STATES = ['Ongoing', ...ENDING_STATES, 'PrepareEpochFence'];
 
 /** The transactional ids in one of these states, or all of them. They are sorted. */
 export async function listTransactions(client: ClusterClient, states: readonly string[] = []) {

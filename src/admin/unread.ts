@@ -1,95 +1,163 @@
-/** Counts the messages that a group still has to process. */
-import type { Offset, TopicPartition } from '../base/ids';
+/**
+ * Counts the messages that a group still has to process. A count of 0 must be certain, so whatever
+ * leaves a doubt makes the count unknown.
+ */
+import type { Offset, ProducerId, TopicPartition } from '../base/ids';
 import { Fetch } from '../protocol/apis/fetch';
-import { fetchedRecords } from '../protocol/records/fetched';
+import { compilePattern } from '../protocol/patterns';
+import * as batch from '../protocol/records/batch';
+import { batchPositions } from '../protocol/records/batches';
+import { transactionMarkerOf } from '../protocol/records/control';
+import { readRecords } from '../protocol/records/record';
 import { NO_BYTES } from '../protocol/schema';
 import { type ClusterClient, checked, partitionName } from './cluster-client';
-import type { GroupDescription } from './groups';
-import { lagOf, type PartitionLag } from './lag';
-import { offsetRanges, type PartitionState, partitionsOfAll } from './partitions';
+import type { GroupDescription, Member } from './groups';
+import type { PartitionLag } from './lag';
+import { pendingOffsets } from './offsets';
+import { logEndOffsets, offsetRanges, type PartitionState, partitionsOfAll } from './partitions';
+import { listTopics } from './topics';
 
 export interface PartitionProgress extends Omit<PartitionLag, 'end' | 'clientId'> {
   readonly end: Offset;
-  /** Null if the group has neither committed nor started to read. */
   readonly unread: number | null;
+  /** Why `unread` is null. */
+  readonly unknownBecause?: string;
   /** The messages that the group has passed over without receiving them. */
   readonly skipped: number;
 }
 
+/** `to` is the first offset after the range. */
+interface Range {
+  readonly from: Offset;
+  readonly to: Offset;
+}
+
 /** What only an observer of the group's fetches can know about a partition. */
 export interface ReadStart extends TopicPartition {
-  /** Where the group began to read. Undefined if it has not. */
+  /** Where the group began to read. This offset counts until the group commits one. */
   readonly offset: Offset | undefined;
-  /** `to` is the first offset after a range. */
-  readonly skipped: readonly { readonly from: Offset; readonly to: Offset }[];
+  readonly skipped: readonly Range[];
 }
 
 const READ_BYTES = 256 * 1024;
+/** In all other states the group rebalances, and its members may be about to read other topics. */
+const SETTLED_STATES = ['Stable', 'Empty'];
 
-/** The lag and the unread messages. `starts` says where the group began to read. */
-export async function progressOf(
+/**
+ * The unread and the skipped messages of a group. `lags` is from `lagOf`.
+ *
+ * The offsets in `lags` are older than the topics and ends that this function reads. So the result
+ * includes the messages that a consumer wrote before it committed, such as those for a retry.
+ */
+export async function unreadOf(
   client: ClusterClient,
   group: GroupDescription,
+  lags: readonly PartitionLag[],
   starts: readonly ReadStart[],
 ) {
-  const { lag, partitions: lags } = await lagOf(client, group);
   const lagsByName = new Map(lags.map((one) => [partitionName(one), one]));
   const startsByName = new Map(starts.map((one) => [partitionName(one), one]));
-  const assigned = group.members.flatMap(({ assignment }) => assignment);
-  // Topics that only earlier members have read would stay unread forever.
-  const topics = (assigned.length > 0 ? assigned : [...lags, ...starts]).map(({ topic }) => topic);
-  const all = await partitionsOfAll(client, topics);
+  const known = [...lags, ...starts].map(({ topic }) => topic);
+  const subscribed = await subscribedTopics(client, group.members);
+  const wanted = new Set(subscribed.length > 0 ? subscribed : known);
+  const all = (await partitionsOfAll(client, [...wanted, ...known])).filter(
+    (one) => wanted.has(one.topic) || lagsByName.has(partitionName(one)),
+  );
   const ranges = await offsetRanges(client, all);
+  const logEnds = await logEndOffsets(client, all);
+  const pending = await pendingOffsets(client, group.group, all);
+
   const partitions: PartitionProgress[] = [];
   for (const one of all) {
-    const name = partitionName(one);
-    const { start = 0, end = 0 } = ranges.get(name) ?? {};
-    const { committed = null, lag = null } = lagsByName.get(name) ?? {};
-    const position = committed ?? startsByName.get(name)?.offset;
-    const unread =
-      position === undefined ? null : await countFrom(client, one, Math.max(position, start), end);
-    let skipped = 0;
-    for (const { from, to } of startsByName.get(name)?.skipped ?? []) {
-      skipped += await countFrom(client, one, Math.max(from, start), Math.min(to, end));
-    }
     const { topic, partition } = one;
-    partitions.push({ topic, partition, committed, end, lag, unread, skipped });
+    const name = partitionName(one);
+    const { start = 0, end: highWatermark = 0 } = ranges.get(name) ?? {};
+    const { committed = null, lag = null, end, clientId } = lagsByName.get(name) ?? {};
+    const figures = { topic, partition, committed, end: end ?? highWatermark, lag };
+    // A topic that only earlier members have read would stay unread forever.
+    if (!wanted.has(topic)) {
+      partitions.push({ ...figures, unread: 0, skipped: 0 });
+      continue;
+    }
+    const logEnd = logEnds.get(name) ?? 0;
+    const count = ({ from, to }: Range) =>
+      countMessages(client, one, { from: Math.max(from, start), to: Math.min(to, logEnd) }, logEnd);
+    let skipped = 0;
+    for (const range of startsByName.get(name)?.skipped ?? []) skipped += await count(range);
+    const unknown = (unknownBecause: string) =>
+      partitions.push({ ...figures, unread: null, unknownBecause, skipped });
+    const from = committed ?? startsByName.get(name)?.offset;
+    if (pending.has(name)) unknown('its offset is in an open transaction');
+    else if (from === undefined) unknown(clientId == null ? 'not assigned yet' : 'not fetched yet');
+    else if (from > logEnd) unknown(`the offset ${from} is beyond the end`);
+    else partitions.push({ ...figures, unread: await count({ from, to: logEnd }), skipped });
   }
-  const isKnown = partitions.length > 0 && partitions.every(({ unread }) => unread !== null);
+  const isKnown =
+    SETTLED_STATES.includes(group.state) &&
+    all.some(({ topic }) => wanted.has(topic)) &&
+    partitions.every(({ unread }) => unread !== null);
   const unread = isKnown ? partitions.reduce((sum, one) => sum + (one.unread ?? 0), 0) : null;
   const skipped = partitions.reduce((sum, one) => sum + one.skipped, 0);
-  return { lag, unread, skipped, partitions };
+  return { unread, skipped, partitions };
+}
+
+/** A topic that was created after the last rebalance is subscribed, but not assigned yet. */
+async function subscribedTopics(client: ClusterClient, members: readonly Member[]) {
+  const patterns = [...new Set(members.flatMap((one) => one.subscribedPattern ?? []))];
+  const existing = patterns.length > 0 ? await listTopics(client) : [];
+  const names = existing.map(({ topic }) => topic);
+  return [
+    ...patterns.flatMap((pattern) => names.filter(compilePattern(pattern).matches)),
+    ...members.flatMap((member) => member.subscribedTopics),
+    ...members.flatMap(({ assignment }) => assignment.map(({ topic }) => topic)),
+  ];
 }
 
 /**
  * Markers and aborted records have offsets too, but most consumers never commit past them. So this
  * counts the messages in the first part of the log that has any, and only the rest by its offsets.
+ * The messages of a transaction count from its commit on. Other messages count at once, even if
+ * consumers cannot see them yet because of an open transaction or a slow follower.
  */
-async function countFrom(
+async function countMessages(
   client: ClusterClient,
   { topic, partition, leader }: PartitionState,
-  position: Offset,
-  end: Offset,
+  range: Range,
+  logEnd: Offset,
 ): Promise<number> {
-  for (let next = position; next < end; ) {
+  const inTransaction = new Map<ProducerId, number>();
+  let count = 0;
+  let next = range.from;
+  // The marker of a transaction can be behind the range.
+  while (count === 0 && next < (inTransaction.size > 0 ? logEnd : range.to)) {
     const partitions = [{ partition, fetchOffset: BigInt(next), partitionMaxBytes: READ_BYTES }];
-    const request = {
-      maxWaitMs: 0,
-      minBytes: 1,
-      isolationLevel: 1,
-      topics: [{ topic, partitions }],
-    };
+    const request = { maxWaitMs: 0, minBytes: 1, topics: [{ topic, partitions }] };
     const { responses } = await client.toBroker(leader, Fetch, request);
     const found = checked(responses[0]?.partitions[0], `partition ${topic}-${partition}`);
-    const { records, nextOffset } = fetchedRecords(
-      found.records ?? NO_BYTES,
-      next,
-      found.abortedTransactions ?? [],
-    );
-    const count = records.filter(({ offset }) => offset < end).length;
-    if (count > 0) return count + Math.max(Math.min(found.lastStableOffset, end) - nextOffset, 0);
-    if (nextOffset === next) break;
-    next = nextOffset;
+    const bytes = found.records ?? NO_BYTES;
+    const positions = batchPositions(bytes);
+    if (positions.length === 0) return Math.max(range.to - Math.max(next, found.highWatermark), 0);
+    for (const at of positions) {
+      const producerId = batch.producerId(bytes, at);
+      const earlier = inTransaction.get(producerId) ?? 0;
+      if (batch.isControl(bytes, at)) {
+        if (transactionMarkerOf(bytes, at)?.type === 'commit') count += earlier;
+        inTransaction.delete(producerId);
+      } else if (!batch.isTransactional(bytes, at)) count += messagesIn(bytes, at, range);
+      else if (next < range.to)
+        inTransaction.set(producerId, earlier + messagesIn(bytes, at, range));
+      next = batch.lastOffset(bytes, at) + 1;
+    }
   }
-  return 0;
+  if (next >= range.to) return count;
+  // The transactions that are open here may end in the rest of the log.
+  return [...inTransaction.values()].reduce((sum, one) => sum + one, count + range.to - next);
+}
+
+/** The messages of a batch that are in the range. Only a batch at its edge must be decoded. */
+function messagesIn(bytes: Uint8Array, at: number, { from, to }: Range): number {
+  if (batch.baseOffset(bytes, at) >= to) return 0;
+  const isInside = batch.baseOffset(bytes, at) >= from && batch.lastOffset(bytes, at) < to;
+  if (isInside) return batch.recordCount(bytes, at);
+  return [...readRecords(bytes, at)].filter(({ offset }) => offset >= from && offset < to).length;
 }

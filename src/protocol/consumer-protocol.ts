@@ -24,6 +24,10 @@ export type ConsumerAssignment = MessageOf<typeof ConsumerProtocolAssignment>;
 export const decodeSubscription = (bytes: Uint8Array): ConsumerSubscription =>
   decode(ConsumerProtocolSubscription, bytes);
 
+/** Only the topics of a subscription. Some clients leave out the later fields of their version. */
+export const decodeSubscribedTopics = (bytes: Uint8Array): readonly string[] =>
+  decode(ConsumerProtocolSubscription, bytes, 0).topics;
+
 /** Decodes a member's assignment in the same way. Zero bytes are an empty assignment. */
 export const decodeAssignment = (bytes: Uint8Array): ConsumerAssignment =>
   bytes.length === 0
@@ -40,13 +44,17 @@ export const encodeAssignment = (
   version = ConsumerProtocolAssignment.versions[1],
 ): Buffer => encode(ConsumerProtocolAssignment, version, assignment);
 
-function decode<M extends AnyMessage>(message: M, bytes: Uint8Array): MessageOf<M> {
+function decode<M extends AnyMessage>(
+  message: M,
+  bytes: Uint8Array,
+  newest = message.versions[1],
+): MessageOf<M> {
   const reader = new Reader(bytes).limit(DEFAULT_MAX_ITEMS);
   const version = reader.int16();
   if (version < message.versions[0]) {
     throw new MalformedFrameError(`unknown version ${version} of ${message.name}`);
   }
-  return readMessage(message, Math.min(version, message.versions[1]), reader);
+  return readMessage(message, Math.min(version, newest), reader);
 }
 
 function encode<M extends AnyMessage>(message: M, version: number, value: MessageDraft<M>): Buffer {

@@ -1,11 +1,14 @@
 /** Describes groups for the helpers: their members, their lag, and what they have not read. */
 import { type ClusterClient, groupBy } from '../../admin/cluster-client';
 import { describeGroup, listGroups, type Member } from '../../admin/groups';
+import { lagOf } from '../../admin/lag';
 import { byPartition } from '../../admin/partitions';
-import { progressOf } from '../../admin/unread';
+import { unreadOf } from '../../admin/unread';
 import { OFFSETS_TOPIC } from '../../base/ids';
 import type { Progress } from '../clients/progress';
+import type { Traffic } from '../traffic/traffic';
 import type { Nodes } from './nodes';
+import { waitForMarkers } from './settling';
 import type { Group, GroupMember } from './types';
 
 /** Throws NotYet while a coordinator or a leader is not available. */
@@ -13,6 +16,7 @@ export class GroupReader {
   constructor(
     private readonly nodes: Nodes,
     private readonly progress: Progress,
+    private readonly traffic: Traffic,
   ) {}
 
   /** All groups, or only the one with this id if it exists. */
@@ -21,6 +25,7 @@ export class GroupReader {
     return nodes.attempt(async (client) => {
       // Asking for a coordinator would create this topic.
       if (nodes.image.topicByName(OFFSETS_TOPIC) === undefined) return [];
+      await waitForMarkers(nodes, client);
       if (onlyId !== undefined) return this.#describe(client, onlyId);
       // A list silently leaves out the groups that have no coordinator.
       nodes.leaders(OFFSETS_TOPIC);
@@ -35,14 +40,35 @@ export class GroupReader {
   async #describe(client: ClusterClient, groupId: string): Promise<Group[]> {
     const group = await describeGroup(client, groupId);
     if (group === undefined) return [];
-    const progress = await progressOf(client, group, this.#startsOf(groupId));
+    const { lag, partitions: lags } = await lagOf(client, group);
+    // These offsets may come from a transaction that has ended only just now.
+    await waitForMarkers(this.nodes, client);
+    const members = group.members.map((member) => this.#withMissingTopics(member));
+    const progress = await unreadOf(client, { ...group, members }, lags, this.#startsOf(groupId));
     const partitions = progress.partitions.map(({ committed, end, ...rest }) => ({
       ...rest,
       committedOffset: committed,
       endOffset: end,
     }));
-    const { type, state, members } = group;
-    return [{ groupId, type, state, members: members.map(memberOf), ...progress, partitions }];
+    const { type, state } = group;
+    return [{ groupId, type, state, members: members.map(memberOf), lag, ...progress, partitions }];
+  }
+
+  /**
+   * librdkafka looks up the topics that a consumer subscribes to, and names only the existing ones
+   * when it joins a classic group. It notices the others minutes after they are created.
+   */
+  #withMissingTopics(member: Member): Member {
+    const { clientId, subscribedTopics } = member;
+    const missing = [...this.traffic.connections.values()].flatMap((connection) => {
+      const { found = [], missing = [] } = connection.failedLookup ?? {};
+      const isSubscription =
+        connection.clientId === clientId &&
+        found.length === subscribedTopics.length &&
+        found.every((topic) => subscribedTopics.includes(topic));
+      return isSubscription ? missing : [];
+    });
+    return { ...member, subscribedTopics: [...subscribedTopics, ...missing] };
   }
 
   /** Where the group began to read each partition, and what it has skipped. */

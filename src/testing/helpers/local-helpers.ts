@@ -95,7 +95,7 @@ export class LocalHelpers implements MessageSource {
   ) {
     this.clock = cluster.platform.clock;
     this.#nodes = new Nodes(cluster);
-    this.#groups = new GroupReader(this.#nodes, cluster.clients.progress);
+    this.#groups = new GroupReader(this.#nodes, cluster.clients.progress, cluster.traffic);
     this.#faults = new Faults(cluster.traffic, seed);
   }
 

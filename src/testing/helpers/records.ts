@@ -16,6 +16,7 @@ import {
   type ReadOptions,
 } from './messages';
 import { MissingTopic, type Nodes } from './nodes';
+import { waitForWrites } from './settling';
 import type { Message, MessagePosition } from './types';
 import { DEFAULT_TIMEOUT_MS, NotYet, timedOut, type Wait, waitFor } from './wait';
 
@@ -25,6 +26,7 @@ export function readMessages(
   { isolation, from = {} }: ReadOptions,
 ): Promise<Message[]> {
   return nodes.attempt(async (client) => {
+    await waitForWrites(nodes, client, topic);
     const endOffsets = nodes.leaders(topic).map(({ highWatermark }) => highWatermark);
     const problem = problemWithFrom(topic, from, endOffsets);
     if (problem !== undefined) throw new MissingTopic(problem);

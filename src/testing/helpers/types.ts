@@ -147,11 +147,14 @@ export interface Group {
   readonly members: GroupMember[];
   /** Kafka's figure, as `ottla groups describe` shows it: the sum of the known lags, or null. */
   readonly lag: number | null;
-  /** What `waitForLag` waits for: the sum for all `partitions`. Null if it is not known. */
+  /**
+   * What `waitForLag` waits for: the sum for all `partitions`.
+   * Null if one of them is unknown, if there are none, or during a rebalance.
+   */
   readonly unread: number | null;
   /** The sum over its partitions. */
   readonly skipped: number;
-  /** All partitions of the assigned topics; without any, of the topics that it has read. */
+  /** Those with a commit, and all of the subscribed topics or, without members, the topics read. */
   readonly partitions: PartitionLag[];
 }
 
@@ -171,12 +174,15 @@ export interface PartitionLag {
   /** `endOffset` minus `committedOffset`, with markers and aborted messages. Null without a commit. */
   readonly lag: number | null;
   /**
-   * The committed messages from `committedOffset` on, or else from the first offset that the group
-   * fetched. Null if it has neither committed nor fetched.
+   * The messages from `committedOffset` on, or else from the first offset that the group fetched.
+   * Those of open and aborted transactions do not count. It is 0 if no member subscribes to the
+   * topic any more, and null if it is unknown.
    */
   readonly unread: number | null;
   /** The messages that the group has passed over without receiving them. */
   readonly skipped: number;
+  /** Why `unread` is null, for example `not fetched yet`. */
+  readonly unknownBecause?: string;
 }
 
 /** A request matches if it has everything that is given here. */

@@ -71,7 +71,7 @@ export function groupSummary({
   const behind = listed(
     partitions
       .filter((one) => one.unread !== 0)
-      .map((one) => `${one.topic}-${one.partition}: ${one.unread ?? 'not fetched yet'}`),
+      .map((one) => `${one.topic}-${one.partition}: ${one.unread ?? one.unknownBecause}`),
   );
   const size = counted(members.length, 'member');
   const rest = `unread ${unread ?? 'unknown'}${behind && ` (${behind})`}`;

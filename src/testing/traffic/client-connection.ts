@@ -3,6 +3,7 @@ import type { Offset } from '../../base/ids';
 import type { MetadataImage } from '../../metadata/image/image';
 import type { RequestOf } from '../../protocol/api';
 import type { Fetch } from '../../protocol/apis/fetch';
+import type { Metadata } from '../../protocol/apis/metadata';
 import type { Session } from '../../server/session';
 import { topicName } from './journal';
 
@@ -22,12 +23,23 @@ export class ClientConnection {
   groups: readonly string[] = [];
   /** It belongs to a member of a classic group. */
   isMember = false;
+  /** The latest Metadata request that named both existing and missing topics. */
+  failedLookup: { readonly found: string[]; readonly missing: string[] } | undefined;
 
   constructor(
     readonly session: Session,
     readonly clientId: string,
     readonly nodeId: number,
   ) {}
+
+  /** A client that lets the broker create topics does not miss any. */
+  onMetadata(request: RequestOf<typeof Metadata>, image: MetadataImage): void {
+    if (request.allowAutoTopicCreation) return;
+    const names = [...new Set(request.topics?.flatMap(({ name }) => name ?? []))];
+    const found = names.filter((name) => image.topicByName(name) !== undefined);
+    const missing = names.filter((name) => image.topicByName(name) === undefined);
+    if (found.length > 0 && missing.length > 0) this.failedLookup = { found, missing };
+  }
 
   /** A request in a fetch session names only the partitions that have changed (KIP-227). */
   onFetch(request: RequestOf<typeof Fetch>, image: MetadataImage): void {

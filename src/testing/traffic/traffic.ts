@@ -5,6 +5,7 @@
 import { types } from 'node:util';
 import type { RequestOf } from '../../protocol/api';
 import type { Fetch } from '../../protocol/apis/fetch';
+import type { Metadata } from '../../protocol/apis/metadata';
 import { decodeResponse } from '../../protocol/codec/codec';
 import { Reader } from '../../protocol/codec/reader';
 import { decodeAssignment } from '../../protocol/consumer-protocol';
@@ -106,6 +107,8 @@ export class Traffic implements RequestInterceptor {
       const fetch = body as RequestOf<typeof Fetch>;
       connection.onFetch(fetch, services.image());
       if (fetch.sessionEpoch > 0) entry.topics = [...connection.fetchOffsets.keys()];
+    } else if (entry.api === 'Metadata') {
+      connection.onMetadata(body as RequestOf<typeof Metadata>, services.image());
     } else if (entry.api === 'JoinGroup' || entry.api === 'Heartbeat') {
       connection.isMember = true;
       connection.groups = entry.groups;

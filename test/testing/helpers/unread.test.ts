@@ -1,0 +1,159 @@
+/** `waitForLag` must not resolve while a message is left. These members never process one. */
+import { type RunningBroker, startBroker } from '../../../src';
+import type { ClusterClient } from '../../../src/admin/cluster-client';
+import { commitOffsets } from '../../../src/admin/offsets';
+import { addPartitions } from '../../../src/admin/topics';
+import { clientOf } from '../../../src/cli/admin/run';
+import { ConsumerGroupHeartbeat, JoinGroup, Metadata, SyncGroup } from '../../../src/protocol/apis';
+import { encodeAssignment, encodeSubscription } from '../../../src/protocol/consumer-protocol';
+import { channelTo, ONCE, PATIENT, producerOf, withValues } from './support';
+
+let broker: RunningBroker;
+let client: ClusterClient;
+let count = 0;
+/** The group and its first topic have the same name. */
+let name = '';
+let later = '';
+
+beforeAll(async () => {
+  const settings = { 'offsets.topic.num.partitions': 1, 'transaction.state.log.num.partitions': 1 };
+  broker = await startBroker({ settings });
+  client = clientOf({ bootstrapServer: broker.bootstrapServers, timeout: '60' });
+});
+afterAll(() => {
+  client.close();
+  return broker.stop();
+});
+beforeEach(async () => {
+  name = `t${++count}`;
+  later = `${name}-later`;
+  await broker.createTopics([name]);
+  await commit(0);
+});
+
+const commit = (newOffset: number, topic = name) =>
+  client.retry(() => commitOffsets(client, name, [{ topic, partition: 0, newOffset }]));
+
+const expectWait = (text: string) => expect(broker.waitForLag(name, 0, ONCE)).rejects.toThrow(text);
+
+/** Resolves with a function that ends the rebalance, and gives the member the first topic. */
+async function joinClassic(metadata: Buffer) {
+  const channel = await channelTo(broker);
+  const { memberId, generationId } = await channel.request(JoinGroup, 3, {
+    groupId: name,
+    memberId: '',
+    sessionTimeoutMs: 600_000,
+    rebalanceTimeoutMs: 600_000,
+    protocolType: 'consumer',
+    protocols: [{ name: 'range', metadata }],
+  });
+  const assignment = encodeAssignment({ assignedPartitions: [{ topic: name, partitions: [0] }] });
+  const assignments = [{ memberId, assignment }];
+  return () =>
+    channel.request(SyncGroup, 2, { groupId: name, memberId, generationId, assignments });
+}
+
+const subscribeClassic = async (topics: string[]) =>
+  (await joinClassic(encodeSubscription({ topics })))();
+
+async function subscribe(subscribedTopicNames: string[], subscribedTopicRegex = '') {
+  await (await channelTo(broker)).request(ConsumerGroupHeartbeat, 1, {
+    groupId: name,
+    memberId: 'a',
+    memberEpoch: 0,
+    rebalanceTimeoutMs: 600_000,
+    subscribedTopicNames,
+    subscribedTopicRegex,
+    topicPartitions: [],
+  });
+}
+
+test.each<[string, () => Promise<unknown>]>([
+  ['a classic member', () => subscribeClassic([name, later])],
+  [
+    'a classic member whose subscription lacks the fields of its version',
+    async () => {
+      const metadata = encodeSubscription({ topics: [name, later] }, 0);
+      metadata.writeInt16BE(1);
+      await (await joinClassic(metadata))();
+    },
+  ],
+  [
+    'a member that names only existing topics in its subscription, as librdkafka does',
+    async () => {
+      const request = { topics: [{ name }, { name: later }], allowAutoTopicCreation: false };
+      await (await channelTo(broker)).request(Metadata, 9, request);
+      await subscribeClassic([name]);
+    },
+  ],
+  ['a KIP-848 member', () => subscribe([name, later])],
+  ['a KIP-848 member with a pattern', () => subscribe([name], `${name}-l.*`)],
+])('a topic counts that is created after the assignment of %s', async (_who, join) => {
+  await join();
+  await broker.produce(`other-${later}`, withValues('a'));
+  const { partitions } =
+    (await broker.groups(PATIENT)).find(({ groupId }) => groupId === name) ?? {};
+  expect(partitions).toMatchObject([{ topic: name, unread: 0 }]);
+  await broker.produce(later, withValues('a'));
+  await expectWait(`${later}-0: not assigned yet`);
+});
+
+test('a partition counts that is added after the assignment', async () => {
+  await subscribeClassic([name]);
+  await broker.waitForLag(name, 0, PATIENT);
+  await addPartitions(client, name, 2);
+  await expectWait(`${name}-1: not assigned yet`);
+});
+
+test('nothing is certain during a rebalance', async () => {
+  const sync = await joinClassic(encodeSubscription({ topics: [name] }));
+  await expectWait('state CompletingRebalance, unread unknown');
+  await sync();
+  await broker.waitForLag(name, 0, PATIENT);
+});
+
+test('a topic that only earlier members have read has a lag, but nobody waits for it', async () => {
+  await broker.produce(later, withValues('a', 'b'));
+  await commit(1, later);
+  await expectWait(`${later}-0: 1`);
+  await subscribeClassic([name]);
+  expect(await broker.waitForLag(name, 0, PATIENT)).toMatchObject({ lag: 1, unread: 0 });
+});
+
+test('an offset beyond the end does not count as progress', async () => {
+  await commit(5);
+  await broker.produce(name, withValues('a'));
+  await expectWait('the offset 5 is beyond the end');
+});
+
+test('an offset in an open transaction is waited for', async () => {
+  const transaction = await (await producerOf(broker, { transactionalId: name })).transaction();
+  const topics = [{ topic: name, partitions: [{ partition: 0, offset: '0' }] }];
+  await transaction.sendOffsets({ consumerGroupId: name, topics });
+  await expectWait('its offset is in an open transaction');
+  await transaction.commit();
+  await broker.waitForLag(name, 0, PATIENT);
+});
+
+test('messages behind an open transaction count, but not those in it', async () => {
+  const begin = async (transactionalId: string) => {
+    const transaction = await (await producerOf(broker, { transactionalId })).transaction();
+    await transaction.send({ topic: name, messages: withValues('a', 'b') });
+    return transaction;
+  };
+  const open = await begin(name);
+  expect(await broker.waitForLag(name, 0, PATIENT)).toMatchObject({ lag: 2, unread: 0 });
+  await broker.produce(name, withValues('c'));
+  await (await begin(later)).commit();
+  expect(await broker.waitForLag(name, 9, PATIENT)).toMatchObject({ lag: 6, unread: 3 });
+  await open.abort();
+  expect(await broker.waitForLag(name, 9, PATIENT)).toMatchObject({ lag: 7, unread: 3 });
+});
+
+test('a transaction that is larger than one read counts with all its messages', async () => {
+  const transaction = await (await producerOf(broker, { transactionalId: name })).transaction();
+  const messages = withValues('x'.repeat(200_000));
+  for (let sent = 0; sent < 3; sent++) await transaction.send({ topic: name, messages });
+  await transaction.commit();
+  expect(await broker.waitForLag(name, 9, PATIENT)).toMatchObject({ lag: 4, unread: 3 });
+});
