@@ -1,4 +1,5 @@
 /** A client of a whole cluster of any Kafka: finds leaders and coordinators, and tries again. */
+import { groupBy } from '../base/group-by';
 import type { NodeId, TopicPartition } from '../base/ids';
 import { ChannelError } from '../client/channel';
 import type { NodeAddress } from '../client/network-client';
@@ -168,17 +169,15 @@ export function checked<T extends { errorCode: number; errorMessage?: string | n
 export const partitionName = ({ topic, partition }: TopicPartition): string =>
   `${topic}-${partition}`;
 
-/** The items by their keys. Node.js 20 does not have `Map.groupBy`. */
-export function groupBy<K, T>(items: readonly T[], keyOf: (item: T) => K): [K, T[]][] {
-  const groups = new Map<K, T[]>();
-  for (const item of items) {
-    const key = keyOf(item);
-    const group = groups.get(key);
-    if (group === undefined) groups.set(key, [item]);
-    else group.push(item);
-  }
-  return [...groups];
-}
+/** The shape in which requests name partitions. */
+export const byTopic = <Item extends TopicPartition, Part>(
+  items: readonly Item[],
+  partOf: (item: Item) => Part,
+) =>
+  Array.from(
+    groupBy(items, ({ topic }) => topic),
+    ([name, all]) => ({ name, partitions: all.map(partOf) }),
+  );
 
 export const sortedBy = <T>(items: readonly T[], nameOf: (item: T) => string): T[] =>
   [...items].sort((one, other) => nameOf(one).localeCompare(nameOf(other), 'en'));

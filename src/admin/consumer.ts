@@ -1,4 +1,5 @@
 /** Reads one topic without a group, so it commits nothing and disturbs no other consumer. */
+import { groupBy } from '../base/group-by';
 import type { Offset } from '../base/ids';
 import type { ResponseOf } from '../protocol/api';
 import { Fetch } from '../protocol/apis/fetch';
@@ -7,7 +8,7 @@ import { baseOffset } from '../protocol/records/batch';
 import { batchPositions } from '../protocol/records/batches';
 import { fetchedRecords } from '../protocol/records/fetched';
 import { NO_BYTES } from '../protocol/schema';
-import { type ClusterClient, checked, groupBy } from './cluster-client';
+import { type ClusterClient, checked } from './cluster-client';
 import type { Message } from './messages';
 import { offsetsAt, type PartitionState, type Position, partitionsOf } from './partitions';
 
@@ -80,7 +81,7 @@ class Consumer {
       // The first partitions of a request can fill the response, so they take turns.
       this.#partitions.push(...this.#partitions.splice(0, 1));
       const byLeader = groupBy(this.#unfinished, ({ leader }) => leader);
-      const fetches = byLeader.map(([leader, led]) =>
+      const fetches = Array.from(byLeader, ([leader, led]) =>
         this.#fetchFrom(leader, led, maxWaitMs, isCommitted),
       );
       return (await Promise.all(fetches)).flat();

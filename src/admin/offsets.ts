@@ -3,7 +3,7 @@ import type { Offset, TopicPartition } from '../base/ids';
 import { OffsetCommit } from '../protocol/apis/offset-commit';
 import { OffsetFetch } from '../protocol/apis/offset-fetch';
 import { Errors } from '../protocol/errors';
-import { type ClusterClient, checked, groupBy, partitionName } from './cluster-client';
+import { byTopic, type ClusterClient, checked, partitionName } from './cluster-client';
 import { offsetsAt, type PartitionState, type Position, partitionsOfAll } from './partitions';
 
 /** By `partitionName`. */
@@ -33,9 +33,9 @@ export async function pendingOffsets(
   const response = await client.toCoordinator('group', group, OffsetFetch, {
     groupId: group,
     requireStable: true,
-    topics: groupBy(partitions, ({ topic }) => topic).map(([name, all]) => ({
+    topics: byTopic(partitions, ({ partition }) => partition).map(({ name, partitions }) => ({
       name,
-      partitionIndexes: all.map(({ partition }) => partition),
+      partitionIndexes: partitions,
     })),
   });
   const names = checked(response, `group ${group}`).topics.flatMap(({ name, partitions }) =>
@@ -81,13 +81,10 @@ export async function commitOffsets(
 ): Promise<void> {
   const { topics } = await client.toCoordinator('group', group, OffsetCommit, {
     groupId: group,
-    topics: groupBy(offsets, ({ topic }) => topic).map(([name, partitions]) => ({
-      name,
-      partitions: partitions.map(({ partition, newOffset }) => ({
-        partitionIndex: partition,
-        committedOffset: BigInt(newOffset),
-        committedMetadata: '',
-      })),
+    topics: byTopic(offsets, ({ partition, newOffset }) => ({
+      partitionIndex: partition,
+      committedOffset: BigInt(newOffset),
+      committedMetadata: '',
     })),
   });
   for (const { name, partitions } of topics) {

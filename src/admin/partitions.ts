@@ -1,14 +1,15 @@
 /** The partitions of topics: their leaders and offsets. */
+import { groupBy } from '../base/group-by';
 import type { NodeId, Offset, TopicPartition } from '../base/ids';
 import { AlterPartitionReassignments } from '../protocol/apis/alter-partition-reassignments';
 import { ElectLeaders } from '../protocol/apis/elect-leaders';
 import { ListOffsets } from '../protocol/apis/list-offsets';
 import { Errors } from '../protocol/errors';
 import {
+  byTopic,
   type ClusterClient,
   type ClusterMetadata,
   checked,
-  groupBy,
   NotFoundError,
   partitionName,
 } from './cluster-client';
@@ -156,16 +157,13 @@ async function listOffsets(
   timestamp: number,
   reader: keyof typeof READERS,
 ): Promise<Map<string, Offset>> {
-  const requests = groupBy(partitions, ({ leader }) => leader).map(([leader, led]) =>
+  const requests = [...groupBy(partitions, ({ leader }) => leader)].map(([leader, led]) =>
     client.toBroker(leader, ListOffsets, {
       ...READERS[reader],
       timeoutMs: client.timeoutMs,
-      topics: groupBy(led, ({ topic }) => topic).map(([name, ofTopic]) => ({
-        name,
-        partitions: ofTopic.map(({ partition }) => ({
-          partitionIndex: partition,
-          timestamp: BigInt(timestamp),
-        })),
+      topics: byTopic(led, ({ partition }) => ({
+        partitionIndex: partition,
+        timestamp: BigInt(timestamp),
       })),
     }),
   );

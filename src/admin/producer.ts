@@ -2,6 +2,7 @@
  * Writes messages to one topic, and never writes one twice. With a producer id (KIP-98), it repeats
  * any request. Without one, it repeats only those that have written nothing.
  */
+import { groupBy } from '../base/group-by';
 import type { Offset } from '../base/ids';
 import { ChannelError } from '../client/channel';
 import { InitProducerId } from '../protocol/apis/init-producer-id';
@@ -10,7 +11,7 @@ import { ApiError, Errors, errorName } from '../protocol/errors';
 import { incrementSequence } from '../protocol/records/batch';
 import { type BatchOptions, buildBatch } from '../protocol/records/builder';
 import { partitionOfKey } from '../protocol/records/partitioner';
-import { type ClusterClient, checked, groupBy, NotFoundError } from './cluster-client';
+import { type ClusterClient, checked, NotFoundError } from './cluster-client';
 import type { MessagePosition, NewMessage } from './messages';
 import { type PartitionState, partitionsOf } from './partitions';
 
@@ -84,7 +85,7 @@ export class Producer {
       offset: -1,
     }));
     const results = await Promise.allSettled(
-      groupBy(placed, ({ partition }) => partition).map(async ([partition, all]) => {
+      [...groupBy(placed, ({ partition }) => partition)].map(async ([partition, all]) => {
         for (let start = 0, size = MESSAGES_PER_BATCH; start < all.length; ) {
           const batch = all.slice(start, start + size);
           const first = await this.#write(

@@ -1,7 +1,8 @@
 /** `ottla consume`: prints the messages of a topic, one per line. */
-import { groupBy } from '../../admin/cluster-client';
+
 import { consume } from '../../admin/consumer';
 import type { Message } from '../../admin/messages';
+import { groupBy } from '../../base/group-by';
 import { prepareZstd } from '../../protocol/records/compression/zstd';
 import { NO_BYTES } from '../../protocol/schema';
 import { printError } from '../output';
@@ -76,7 +77,7 @@ function lineOf(
     return Buffer.from(row([partition, offset, timeOf(timestamp), textOf(key), textOf(value)]));
   }
   if (!isJson) return encoding ? Buffer.from(textOf(value) ?? '') : (value ?? NO_BYTES);
-  const byName = groupBy(headers, (header) => header.key).map(([name, same]) => {
+  const byName = [...groupBy(headers, (header) => header.key)].map(([name, same]) => {
     const values = same.map((header) => textOf(header.value));
     return [name, values.length === 1 ? values[0] : values];
   });

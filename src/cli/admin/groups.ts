@@ -1,7 +1,7 @@
 /** `ottla groups`. */
 import {
+  byTopic,
   type ClusterClient,
-  groupBy,
   NotFoundError,
   partitionName,
 } from '../../admin/cluster-client';
@@ -138,8 +138,8 @@ async function existingGroup(client: ClusterClient, group: string): Promise<Grou
 
 /** For example `orders:0,1 events:2`. */
 const assignmentOf = ({ assignment }: Member): string =>
-  groupBy([...assignment].sort(byPartition), ({ topic }) => topic)
-    .map(([topic, partitions]) => `${topic}:${partitions.map(({ partition }) => partition)}`)
+  byTopic([...assignment].sort(byPartition), ({ partition }) => partition)
+    .map(({ name, partitions }) => `${name}:${partitions}`)
     .join(' ');
 
 const nameOf = ({

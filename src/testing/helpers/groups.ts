@@ -1,5 +1,5 @@
 /** Describes groups for the helpers: their members, their lag, and what they have not read. */
-import { type ClusterClient, groupBy } from '../../admin/cluster-client';
+import { byTopic, type ClusterClient } from '../../admin/cluster-client';
 import { describeGroup, listGroups, type Member } from '../../admin/groups';
 import { lagOf } from '../../admin/lag';
 import { byPartition } from '../../admin/partitions';
@@ -81,7 +81,7 @@ export class GroupReader {
 }
 
 function memberOf({ memberId, clientId, assignment }: Member): GroupMember {
-  const byTopic = groupBy([...assignment].sort(byPartition), ({ topic }) => topic);
-  const entries = byTopic.map(([topic, all]) => [topic, all.map(({ partition }) => partition)]);
+  const topics = byTopic([...assignment].sort(byPartition), ({ partition }) => partition);
+  const entries = topics.map(({ name, partitions }) => [name, partitions]);
   return { memberId, clientId, assignment: Object.fromEntries(entries) };
 }
