@@ -4,6 +4,9 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Kafka, logLevel } from 'kafkajs';
 import { checked } from '../../src/admin/cluster-client';
+import { describeGroup } from '../../src/admin/groups';
+import { lagOf } from '../../src/admin/lag';
+import { unreadOf } from '../../src/admin/unread';
 import { clientOf } from '../../src/cli/admin/run';
 import { ConsumerGroupHeartbeat } from '../../src/protocol/apis';
 import {
@@ -91,9 +94,25 @@ async function steps(address: string, explanation: RegExp): Promise<void> {
   await (await producer.transaction()).send({ topic: 'automatic', messages: [{ value: 'open' }] });
   await producer.disconnect();
   await prints('txns --open', /^pay +Ongoing/m);
+  await prints('groups reset audit --topic automatic --to 1 --execute', /Committed/);
+  await expectUnread(address, 'audit', { lag: 2, unread: 1 });
   await prints('txns abort pay', /^Aborted/);
   await prints('consume automatic', /^007\n-1\.0\n$/);
   await prints('topics delete 1.0 automatic', /^Deleted topic automatic\.$/m);
+}
+
+/** No command prints `unread`, but it too must work with any cluster. */
+async function expectUnread(address: string, groupId: string, expected: object): Promise<void> {
+  const client = clientOf({ bootstrapServer: address, timeout: '60' });
+  try {
+    const group = await describeGroup(client, groupId);
+    assert(group !== undefined);
+    const { lag, partitions } = await lagOf(client, group);
+    const { unread } = await unreadOf(client, group, partitions, []);
+    assert.deepEqual({ lag, unread }, expected);
+  } finally {
+    client.close();
+  }
 }
 
 /** Joins with the protocol of KIP-848. The member stays until its session ends. */

@@ -66,6 +66,13 @@ export async function describeGroup(
   return (await describeConsumerGroup(client, group)) ?? describeClassicGroup(client, group);
 }
 
+/** Only a classic group can have the empty id. */
+const MAY_BE_CLASSIC: readonly number[] = [
+  Errors.GROUP_ID_NOT_FOUND,
+  Errors.UNSUPPORTED_VERSION,
+  Errors.INVALID_GROUP_ID,
+];
+
 /** KIP-848. */
 async function describeConsumerGroup(
   client: ClusterClient,
@@ -83,7 +90,7 @@ async function describeConsumerGroup(
     });
   const found = response?.groups[0];
   const code = found?.errorCode ?? Errors.UNSUPPORTED_VERSION;
-  if (code === Errors.GROUP_ID_NOT_FOUND || code === Errors.UNSUPPORTED_VERSION) return undefined;
+  if (MAY_BE_CLASSIC.includes(code)) return undefined;
   const { groupState, assignorName, members, lastRebalance } = checked(found, `group ${group}`);
   return {
     group,

@@ -4,7 +4,13 @@ import type { ClusterClient } from '../../../src/admin/cluster-client';
 import { commitOffsets } from '../../../src/admin/offsets';
 import { addPartitions } from '../../../src/admin/topics';
 import { clientOf } from '../../../src/cli/admin/run';
-import { ConsumerGroupHeartbeat, JoinGroup, Metadata, SyncGroup } from '../../../src/protocol/apis';
+import {
+  AlterClientQuotas,
+  ConsumerGroupHeartbeat,
+  JoinGroup,
+  Metadata,
+  SyncGroup,
+} from '../../../src/protocol/apis';
 import { encodeAssignment, encodeSubscription } from '../../../src/protocol/consumer-protocol';
 import { channelTo, ONCE, PATIENT, producerOf, withValues } from './support';
 
@@ -156,4 +162,18 @@ test('a transaction that is larger than one read counts with all its messages', 
   for (let sent = 0; sent < 3; sent++) await transaction.send({ topic: name, messages });
   await transaction.commit();
   expect(await broker.waitForLag(name, 9, PATIENT)).toMatchObject({ lag: 4, unread: 3 });
+});
+
+test('the group with the empty id, which old clients use, is listed like any other', async () => {
+  await commitOffsets(client, '', [{ topic: name, partition: 0, newOffset: 0 }]);
+  expect((await broker.groups(PATIENT))[0]).toMatchObject({ groupId: '', lag: 0, unread: 0 });
+});
+
+test('no quota applies to the helpers', async () => {
+  const entity = [{ entityType: 'client-id', entityName: null }];
+  const ops = [{ key: 'consumer_byte_rate', value: 1, remove: false }];
+  await client.toController(AlterClientQuotas, { entries: [{ entity, ops }], validateOnly: false });
+  await broker.produce(name, withValues('a'.repeat(1000)));
+  expect(await broker.messages(name, PATIENT)).toHaveLength(1);
+  expect(await broker.waitForLag(name, 1, PATIENT)).toMatchObject({ unread: 1 });
 });
