@@ -24,7 +24,7 @@ export async function committedOffsets(
   return new Map(committed.map((one) => [partitionName(one), one]));
 }
 
-/** The `partitionName` of each of the partitions whose next offset is in an open transaction (KIP-447). */
+/** Those partitions whose next offset is in an open transaction (KIP-447), by `partitionName`. */
 export async function pendingOffsets(
   client: ClusterClient,
   group: string,

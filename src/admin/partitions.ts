@@ -81,7 +81,7 @@ export async function partitionsOf(
   throw new NotFoundError(`the topic ${topic} has the partitions 0 to ${all.length - 1}`);
 }
 
-/** Makes an in-sync replica the preferred leader, and elects it. The brokers follow a moment later. */
+/** Makes an in-sync replica the preferred leader, and elects it. */
 export async function electLeader(
   client: ClusterClient,
   { topic, partition, replicas }: Omit<PartitionState, 'leader' | 'isr'>,
@@ -115,7 +115,7 @@ export async function offsetRanges(
   );
 }
 
-/** By `partitionName`. After a write with `acks=1`, the end of the log is above the high watermark. */
+/** By `partitionName`. After a write with `acks=1`, this offset can exceed the high watermark. */
 export const logEndOffsets = (client: ClusterClient, partitions: readonly PartitionState[]) =>
   listOffsets(client, partitions, LATEST, 'debugging');
 

@@ -171,7 +171,7 @@ export interface PartitionLag {
   readonly committedOffset: number | null;
   /** The high watermark. */
   readonly endOffset: number;
-  /** `endOffset` minus `committedOffset`, with markers and aborted messages. Null without a commit. */
+  /** Kafka's figure: `endOffset` minus `committedOffset`. Null without a commit. */
   readonly lag: number | null;
   /**
    * The messages from `committedOffset` on, or else from the first offset that the group fetched.
