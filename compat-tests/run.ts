@@ -26,6 +26,7 @@ import { suites as librdkafkaGroups } from './librdkafka/consumer-protocol';
 import { suite as librdkafka } from './librdkafka/suite';
 import { suite as mixed } from './mixed/suite';
 import { suite as oldClients } from './old-clients/suite';
+import { suites as randomResets } from './reset/random';
 import { suites as reset } from './reset/suite';
 import { suites as security } from './security/suite';
 import { suite as streams } from './streams/suite';
@@ -46,6 +47,7 @@ const SUITES: readonly AnySuite[] = [
   ...windows,
   ...commands,
   ...reset,
+  ...randomResets,
   ...examples,
   ...brokenServices,
   kcat,

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Kafka, logLevel, Partitioners, type ProducerConfig } from 'kafkajs';
+import { Kafka, logLevel, Partitioners, type ProducerConfig, type TopicPartitionOffset } from 'kafkajs';
 import {
   type RunningBroker,
   type RunningCluster,
@@ -12,7 +12,7 @@ import {
 } from '../../../src';
 
 export type Target = RunningBroker | RunningCluster;
-type Options = Pick<StartClusterOptions, 'topics' | 'settings' | 'dataFolder'>;
+type Options = Pick<StartClusterOptions, 'topics' | 'settings' | 'dataFolder' | 'strict'>;
 
 /** For waits on a busy machine. */
 export const PATIENT = { timeout: 120_000 };
@@ -51,8 +51,14 @@ export const TARGETS: [string, (options?: Options) => Promise<Target>][] = [
   ['a cluster with a data folder', (options) => threeBrokers(withFolder(options))],
 ];
 
-const kafkaOf = ({ brokers }: Target) =>
-  new Kafka({ brokers, logLevel: logLevel.NOTHING, retry: { initialRetryTime: 10, retries: 20 } });
+/** `errors` gets the lines that the client logs as errors. */
+const kafkaOf = ({ brokers }: Target, errors: string[] = []) =>
+  new Kafka({
+    brokers,
+    logLevel: logLevel.ERROR,
+    logCreator: () => ({ log }) => void errors.push(log.message),
+    retry: { initialRetryTime: 10, retries: 20 },
+  });
 
 async function connected<Client extends Record<'connect' | 'disconnect', () => Promise<void>>>(
   client: Client,
@@ -73,17 +79,34 @@ export const producerOf = (target: Target, config: ProducerConfig = {}) =>
     }),
   );
 
+interface ConsumerOptions {
+  readonly groupId?: string;
+  readonly fromBeginning?: boolean;
+  readonly autoCommit?: boolean;
+  readonly handler?: () => Promise<void>;
+}
+
 /** A member of the group `g` that reads `t`. `received` has all values so far. */
-export async function consumerOf(target: Target) {
+export async function consumerOf(target: Target, options: ConsumerOptions = {}) {
+  const { groupId = 'g', fromBeginning = true, autoCommit = true, handler } = options;
+  const errors: string[] = [];
   const consumer = await connected(
-    kafkaOf(target).consumer({ groupId: 'g', heartbeatInterval: 100, maxWaitTimeInMs: 50 }),
+    kafkaOf(target, errors).consumer({ groupId, heartbeatInterval: 100, maxWaitTimeInMs: 50 }),
   );
   const received: string[] = [];
-  await consumer.subscribe({ topic: 't', fromBeginning: true });
+  const uncommitted = new Map<number, TopicPartitionOffset>();
+  consumer.on(consumer.events.GROUP_JOIN, () => uncommitted.clear());
+  await consumer.subscribe({ topic: 't', fromBeginning });
   await consumer.run({
-    eachMessage: async ({ message }) => void received.push(`${message.value}`),
+    autoCommit,
+    async eachMessage({ topic, partition, message }) {
+      received.push(`${message.value}`);
+      uncommitted.set(partition, { topic, partition, offset: `${Number(message.offset) + 1}` });
+      await handler?.();
+    },
   });
-  return { consumer, received };
+  const commit = () => consumer.commitOffsets([...uncommitted.values()]);
+  return { consumer, received, errors, commit };
 }
 
 export const messages = (...values: string[]) => values.map((value) => ({ value }));

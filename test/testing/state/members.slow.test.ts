@@ -1,0 +1,152 @@
+/** What a reset does about the members of groups, and what happens to skipped records. */
+import { Kafka, logLevel } from 'kafkajs';
+import { eventually } from '../../support/eventually';
+import { atEnd, consumerOf, contents, messages, oneBroker, PATIENT, TARGETS } from './support';
+
+const LATEST = { fromBeginning: false };
+const ONCE = { timeout: 0 };
+
+test.each(TARGETS)(
+  'on %s, members that begin at the latest offset get every new record, and log one error each',
+  async (_name, start) => {
+    const target = await start({ topics: [{ topic: 't', partitions: 3 }] });
+    const members = await Promise.all([1, 2].map(() => consumerOf(target, LATEST)));
+    await target.waitForGroup('g', { members: 2, ...PATIENT });
+    for (const round of ['abcdef', 'gh', 'ijklmnop']) {
+      for (const { errors } of members) errors.length = 0;
+      await target.reset();
+      expect(await target.requests({ api: 'JoinGroup' })).toEqual([]);
+      await target.produce('t', messages(...round), PATIENT);
+      await target.waitForLag('g', 0, PATIENT);
+      expect(members.flatMap(({ received }) => received.splice(0)).sort()).toEqual([...round]);
+      for (const { errors } of members) expect(errors).toEqual([expect.stringContaining('Heartbeat')]);
+    }
+  },
+);
+
+test('a consumer with default settings survives the reset of a strict broker', async () => {
+  const broker = await oneBroker({ strict: true });
+  const consumer = new Kafka({ brokers: broker.brokers, logLevel: logLevel.NOTHING }).consumer({
+    groupId: 'g',
+  });
+  atEnd(() => consumer.disconnect());
+  const received: string[] = [];
+  await consumer.subscribe({ topic: 't' });
+  await consumer.run({ eachMessage: async ({ message }) => void received.push(`${message.value}`) });
+  await broker.reset();
+  await broker.produce('t', messages('a'));
+  await broker.waitForLag('g', 0, PATIENT);
+  expect(received).toEqual(['a']);
+});
+
+test('a topic that a member reads is emptied, and deleted only when the member has left', async () => {
+  const broker = await oneBroker({ topics: [] });
+  const { consumer, received } = await consumerOf(broker, LATEST);
+  await broker.produce('unread', messages('x'));
+  for (const value of 'ab') {
+    await broker.reset();
+    await broker.produce('t', messages(value));
+    await broker.waitForLag('g', 0, PATIENT);
+    expect(await contents(broker)).toEqual([`0:${value}`]);
+  }
+  expect(received).toEqual(['a', 'b']);
+  await expect(contents(broker, 'unread')).rejects.toThrow('unread');
+  await consumer.disconnect();
+  await broker.reset();
+  await expect(contents(broker)).rejects.toThrow('does not exist');
+});
+
+test('what a busy handler still writes does not reach the next test', async () => {
+  const broker = await oneBroker({ topics: ['t', 'out'] });
+  let reset: Promise<void> | undefined;
+  const handler = async () => {
+    reset = broker.reset();
+    await broker.groups(PATIENT);
+    await broker.produce('out', messages('late'));
+  };
+  await consumerOf(broker, { handler });
+  await broker.produce('t', messages('a'));
+  await eventually(() => reset !== undefined);
+  await reset;
+  expect(await contents(broker, 'out')).toEqual([]);
+});
+
+test('an injected fault does not keep a member from joining again', async () => {
+  const broker = await oneBroker();
+  const { received } = await consumerOf(broker, LATEST);
+  await broker.inject({ api: 'JoinGroup', error: 'GROUP_AUTHORIZATION_FAILED' });
+  const printed = jest.spyOn(process.stderr, 'write').mockReturnValue(true);
+  await broker.reset().finally(() => printed.mockRestore());
+  await broker.produce('t', messages('a'));
+  await broker.waitForLag('g', 0, PATIENT);
+  expect(received).toEqual(['a']);
+});
+
+test('a paused member gets the new records when it resumes', async () => {
+  const broker = await oneBroker();
+  const { consumer, received } = await consumerOf(broker, LATEST);
+  consumer.pause([{ topic: 't' }]);
+  await broker.reset();
+  await broker.produce('t', messages('a'));
+  await expect(broker.waitForLag('g', 0, ONCE)).rejects.toThrow('not fetched yet');
+  consumer.resume([{ topic: 't' }]);
+  await broker.waitForLag('g', 0, PATIENT);
+  expect(received).toEqual(['a']);
+});
+
+test('a reset names a stuck member once, and the member still gets every new record', async () => {
+  const broker = await oneBroker();
+  let unblock = (): void => undefined;
+  const blocked = new Promise<void>((resolve) => {
+    unblock = resolve;
+  });
+  const { received } = await consumerOf(broker, { ...LATEST, handler: () => blocked });
+  atEnd(unblock);
+  await broker.waitForLag('g', 0, PATIENT);
+  await broker.produce('t', messages('a'));
+  await eventually(() => received.length === 1);
+  const printed = jest.spyOn(process.stderr, 'write').mockReturnValue(true);
+  atEnd(() => printed.mockRestore());
+  await broker.reset();
+  await broker.reset();
+  expect(printed.mock.calls).toEqual([[expect.stringMatching(/"kafkajs" of group "g".*stuck/)]]);
+  await broker.produce('t', messages(...'bc'));
+  await expect(broker.waitForLag('g', 0, ONCE)).rejects.toThrow('does not exist');
+  unblock();
+  await broker.waitForLag('g', 0, PATIENT);
+  expect(received).toEqual([...'abc']);
+});
+
+describe.each(TARGETS)('on %s, skipped records', (_name, start) => {
+  test('never count as processed, also after later commits and in a snapshot', async () => {
+    const target = await start();
+    await target.produce('t', messages(...'ab'), PATIENT);
+    const { consumer } = await consumerOf(target, LATEST);
+    const expectSkipped = async (committedOffset: number | null) => {
+      await eventually(async () => {
+        const [group] = await target.groups(PATIENT);
+        return group?.unread === 0 && group.partitions[0]?.committedOffset === committedOffset;
+      });
+      await expect(target.waitForLag('g', 0, { timeout: 500 })).rejects.toThrow('timed out');
+      expect(await target.waitForLag('g', 2, PATIENT)).toMatchObject({ unread: 0, skipped: 2 });
+    };
+    await expectSkipped(null);
+    await target.produce('t', messages('c'), PATIENT);
+    await expectSkipped(3);
+    await target.restore(await target.snapshot());
+    await expectSkipped(3);
+    consumer.seek({ topic: 't', partition: 0, offset: '0' });
+    await target.waitForLag('g', 0, PATIENT);
+  });
+});
+
+test('waitForLag says why records were skipped, although another group has read them', async () => {
+  const broker = await oneBroker();
+  await broker.produce('t', messages(...'ab'));
+  await Promise.all([consumerOf(broker, LATEST), consumerOf(broker, { groupId: 'other' })]);
+  await broker.waitForLag('other', 0, PATIENT);
+  await broker.waitForLag('g', 2, PATIENT);
+  await expect(broker.waitForLag('g', 0, ONCE)).rejects.toThrow(
+    'It has skipped 2 messages of t-0, probably because it began at the latest offset.',
+  );
+});

@@ -1,0 +1,25 @@
+/** Seeded sequences against kafkajs. compat-tests/reset/random.ts has them for other clients. */
+import { runRandomResets, type Service } from '../../support/random-resets';
+import { consumerOf, oneBroker, PATIENT, type Target, threeBrokers } from './support';
+
+async function serviceOf(target: Target, fromBeginning: boolean, autoCommit: boolean, size: number) {
+  const members = await Promise.all(
+    Array.from({ length: size }, () => consumerOf(target, { fromBeginning, autoCommit })),
+  );
+  await target.waitForGroup('g', { members: size, ...PATIENT });
+  const seen = () => members.flatMap(({ received }) => received);
+  const commit = async () => void (await Promise.all(members.map((one) => one.commit())));
+  return (autoCommit ? { seen } : { seen, commit }) satisfies Service;
+}
+
+test.each([
+  { nodes: 1, members: 1, fromBeginning: false, autoCommit: true },
+  { nodes: 1, members: 2, fromBeginning: true, autoCommit: false },
+  { nodes: 1, members: 1, fromBeginning: false, autoCommit: false },
+  { nodes: 3, members: 2, fromBeginning: false, autoCommit: true },
+])('the handlers have seen every record whenever waitForLag resolves: %j', async (variant) => {
+  const start = variant.nodes === 1 ? oneBroker : threeBrokers;
+  const target = await start({ topics: [{ topic: 't', partitions: 3 }] });
+  const service = await serviceOf(target, variant.fromBeginning, variant.autoCommit, variant.members);
+  await runRandomResets(target, service, `${process.env.SEED ?? 1} ${JSON.stringify(variant)}`, 40);
+});
