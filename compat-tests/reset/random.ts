@@ -21,7 +21,8 @@ const CLIENTS = [
   {
     name: 'confluent-kafka',
     missing: missingConfluentKafka,
-    start: (args: string[]) => new Server(confluentPython, [join(__dirname, 'recorder.py'), ...args]),
+    start: (args: string[]) =>
+      new Server(confluentPython, [join(__dirname, 'recorder.py'), ...args]),
     variants: {
       eager: RDKAFKA_FAST,
       cooperative: { ...RDKAFKA_FAST, 'partition.assignment.strategy': 'cooperative-sticky' },
@@ -53,14 +54,13 @@ async function check(
   const folder = temporaryFolder();
   const path = join(folder.path, 'seen');
   writeFileSync(path, '');
-  const target = await start({ strict: !!process.env.STRICT });
+  const target = await start();
   // The topic is not in the option `topics`, so only its consumer keeps it from being deleted.
   await target.createTopics([{ topic: 't', partitions: 2 }]);
   const service = startService([target.bootstrapServers, path, JSON.stringify(settings)]);
   try {
     const seen = () => readFileSync(path, 'utf8').split('\n');
-    await runRandomResets(target, { seen }, seed, Number(process.env.STEPS ?? STEPS));
-    console.log(service.output);
+    await runRandomResets(target, { seen }, seed, STEPS);
   } catch (error) {
     throw new Error(`${error}\nThe service printed:\n${service.output}`, { cause: error });
   } finally {

@@ -69,7 +69,8 @@ export async function runRandomResets(
       await target.produce('t', messages, PATIENT);
     } else if (step === 'commit') await service.commit?.();
     else if (step === 'wait') await wait();
-    else if (step === 'snapshot') snapshots.push({ snapshot: await target.snapshot(), isProcessed });
+    else if (step === 'snapshot')
+      snapshots.push({ snapshot: await target.snapshot(), isProcessed });
     else {
       const saved = step === 'restore' ? snapshots[random(snapshots.length || 1)] : undefined;
       await (saved ? target.restore(saved.snapshot) : target.reset());

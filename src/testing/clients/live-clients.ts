@@ -42,7 +42,7 @@ export class LiveClients {
   constructor(
     private readonly clock: Clock,
     private readonly open: ReadonlyMap<Session, ClientConnection>,
-    running: () => readonly TestableNode[],
+    private readonly running: () => readonly TestableNode[],
   ) {
     this.#cluster = new ClusterView(running);
     this.#oldPositions = new OldPositions(open);
@@ -170,12 +170,15 @@ export class LiveClients {
     deadlineMs: (member: Member, startMs: number) => number,
   ): Promise<Member[]> {
     const startMs = this.clock.monotonicMs();
-    for (;;) {
+    while (this.running().length > 0) {
       const missing = this.#awaited.filter((member) => !isReady(member));
       const nowMs = this.clock.monotonicMs();
       if (missing.every((member) => nowMs >= deadlineMs(member, startMs))) return missing;
       await this.clock.sleep(POLL_MS);
     }
+    throw new Error(
+      'The broker was stopped during a reset. Wait for the reset before you stop it.',
+    );
   }
 
   async #deleteGroups(call: ClientRequest): Promise<unknown> {

@@ -117,6 +117,11 @@ export class Members {
     return (this.#byFetcher.get(connection) ?? []).filter((member) => member.owns(key));
   }
 
+  /** Whether all members for which the connection has fetched are gone. */
+  hasOutlivedMembers(connection: ClientConnection): boolean {
+    return this.#byFetcher.has(connection) && this.#knownOn(connection).length === 0;
+  }
+
   /** Whether the connection fetches only for members that a reset has left without partitions. */
   isBetweenAssignments(connection: ClientConnection): boolean {
     const members = this.#knownOn(connection);
@@ -145,10 +150,17 @@ export class Members {
       known,
       owners.filter((one) => !hasOtherConnection(one)),
     ];
-    this.#byFetcher.set(connection, bestFirst.find((candidates) => candidates.length > 0) ?? []);
+    const best = bestFirst.find((candidates) => candidates.length > 0);
+    if (best !== undefined) this.#byFetcher.set(connection, best);
   }
 
   add(groupId: string, connection: ClientConnection): Member {
+    for (const other of this.all) {
+      // The new member may be a client that has lost its node and its id. Nobody must wait for both.
+      const isSameClient =
+        other.groupId === groupId && other.connection.clientId === connection.clientId;
+      if (isSameClient) other.connection.hasLostNode = false;
+    }
     const member = new Member(groupId, connection);
     const [oldest = member] = this.all.add(member);
     if (this.all.size > MAX_MEMBERS) this.remove(oldest);

@@ -93,7 +93,9 @@ export class ReadRequests {
     if (this.oldPositions.isOld(connection, key, offset, startOffset)) return;
     if (offset < startOffset || offset > endOffset) return;
     const isFirst = !connection.fetched.has(key);
-    if (isFirst) this.members.identify(connection, key, offset);
+    if (isFirst || this.members.hasOutlivedMembers(connection)) {
+      this.members.identify(connection, key, offset);
+    }
     connection.fetched.add(key);
     const owners = this.members.fetchingOn(connection, key);
     for (const member of owners) {

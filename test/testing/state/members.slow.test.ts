@@ -1,5 +1,8 @@
 /** What a reset does about the members of groups, and what happens to skipped records. */
 import { Kafka, logLevel } from 'kafkajs';
+import { ConsumerGroupHeartbeat } from '../../../src/protocol/apis/consumer-group-heartbeat';
+import { FindCoordinator } from '../../../src/protocol/apis/find-coordinator';
+import { connect } from '../../embed/cluster-requests';
 import { eventually } from '../../support/eventually';
 import { atEnd, consumerOf, contents, messages, oneBroker, PATIENT, TARGETS } from './support';
 
@@ -19,7 +22,8 @@ test.each(TARGETS)(
       await target.produce('t', messages(...round), PATIENT);
       await target.waitForLag('g', 0, PATIENT);
       expect(members.flatMap(({ received }) => received.splice(0)).sort()).toEqual([...round]);
-      for (const { errors } of members) expect(errors).toEqual([expect.stringContaining('Heartbeat')]);
+      for (const { errors } of members)
+        expect(errors).toEqual([expect.stringContaining('Heartbeat')]);
     }
   },
 );
@@ -32,7 +36,9 @@ test('a consumer with default settings survives the reset of a strict broker', a
   atEnd(() => consumer.disconnect());
   const received: string[] = [];
   await consumer.subscribe({ topic: 't' });
-  await consumer.run({ eachMessage: async ({ message }) => void received.push(`${message.value}`) });
+  await consumer.run({
+    eachMessage: async ({ message }) => void received.push(`${message.value}`),
+  });
   await broker.reset();
   await broker.produce('t', messages('a'));
   await broker.waitForLag('g', 0, PATIENT);
@@ -115,6 +121,31 @@ test('a reset names a stuck member once, and the member still gets every new rec
   unblock();
   await broker.waitForLag('g', 0, PATIENT);
   expect(received).toEqual([...'abc']);
+});
+
+test('a reset does not wait for a member that an outage has replaced with a new one', async () => {
+  const broker = await oneBroker();
+  const lost = await connect(broker.port);
+  atEnd(() => lost.close());
+  await lost.request(FindCoordinator, 0, { key: 'g' });
+  const join = { groupId: 'g', memberEpoch: 0, rebalanceTimeoutMs: 300_000, topicPartitions: [] };
+  const request = { ...join, subscribedTopicNames: [] };
+  await eventually(async () => {
+    const response = await lost.request(ConsumerGroupHeartbeat, 1, { ...request, memberId: 'a' });
+    return response.memberEpoch > 0;
+  });
+  await broker.restart();
+  const next = await connect(broker.port);
+  atEnd(() => next.close());
+  await eventually(async () => {
+    const response = await next.request(ConsumerGroupHeartbeat, 1, { ...request, memberId: 'b' });
+    return response.memberEpoch > 0;
+  });
+  await next.request(ConsumerGroupHeartbeat, 1, { groupId: 'g', memberId: 'b', memberEpoch: -1 });
+  const printed = jest.spyOn(process.stderr, 'write').mockReturnValue(true);
+  atEnd(() => printed.mockRestore());
+  await broker.reset();
+  expect(printed).not.toHaveBeenCalled();
 });
 
 describe.each(TARGETS)('on %s, skipped records', (_name, start) => {

@@ -2,7 +2,12 @@
 import { runRandomResets, type Service } from '../../support/random-resets';
 import { consumerOf, oneBroker, PATIENT, type Target, threeBrokers } from './support';
 
-async function serviceOf(target: Target, fromBeginning: boolean, autoCommit: boolean, size: number) {
+async function serviceOf(
+  target: Target,
+  fromBeginning: boolean,
+  autoCommit: boolean,
+  size: number,
+) {
   const members = await Promise.all(
     Array.from({ length: size }, () => consumerOf(target, { fromBeginning, autoCommit })),
   );
@@ -20,6 +25,11 @@ test.each([
 ])('the handlers have seen every record whenever waitForLag resolves: %j', async (variant) => {
   const start = variant.nodes === 1 ? oneBroker : threeBrokers;
   const target = await start({ topics: [{ topic: 't', partitions: 3 }] });
-  const service = await serviceOf(target, variant.fromBeginning, variant.autoCommit, variant.members);
+  const service = await serviceOf(
+    target,
+    variant.fromBeginning,
+    variant.autoCommit,
+    variant.members,
+  );
   await runRandomResets(target, service, `${process.env.SEED ?? 1} ${JSON.stringify(variant)}`, 40);
 });

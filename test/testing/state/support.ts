@@ -2,7 +2,13 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Kafka, logLevel, Partitioners, type ProducerConfig, type TopicPartitionOffset } from 'kafkajs';
+import {
+  Kafka,
+  logLevel,
+  Partitioners,
+  type ProducerConfig,
+  type TopicPartitionOffset,
+} from 'kafkajs';
 import {
   type RunningBroker,
   type RunningCluster,
@@ -56,7 +62,10 @@ const kafkaOf = ({ brokers }: Target, errors: string[] = []) =>
   new Kafka({
     brokers,
     logLevel: logLevel.ERROR,
-    logCreator: () => ({ log }) => void errors.push(log.message),
+    logCreator:
+      () =>
+      ({ log }) =>
+        void errors.push(log.message),
     retry: { initialRetryTime: 10, retries: 20 },
   });
 
