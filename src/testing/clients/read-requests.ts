@@ -2,7 +2,7 @@
 import { types } from 'node:util';
 import type { Offset } from '../../base/ids';
 import { whenReady } from '../../base/when-ready';
-import type { ResponseDraft } from '../../protocol/api';
+import type { RequestOf, ResponseDraft } from '../../protocol/api';
 import type { Fetch } from '../../protocol/apis/fetch';
 import type { ListOffsets } from '../../protocol/apis/list-offsets';
 import type { OffsetFetch } from '../../protocol/apis/offset-fetch';
@@ -83,7 +83,9 @@ export class ReadRequests {
       for (const topic of response.responses) {
         for (const partition of topic.partitions) this.#onFetched(call, topic, partition);
       }
-      return response;
+      return mustEndSession(call, response)
+        ? withhold(call, { ...response, sessionId: 0 })
+        : response;
     });
   }
 
@@ -138,6 +140,19 @@ export class ReadRequests {
       }
     }
   }
+}
+
+/**
+ * A client learns that its position is old only outside of a fetch session. Some clients lose count
+ * of their session after an error, and the next error then ends them. A broker may end a session at
+ * any time (KIP-227), and the client then sends a full request.
+ */
+function mustEndSession({ request, connection }: ClientRequest, response: FetchResponse): boolean {
+  const isInSession = (request.body as RequestOf<typeof Fetch>).sessionEpoch > 0;
+  if (!isInSession || connection.oldPositions.size === 0) return false;
+  return response.responses.some(({ partitions }) =>
+    partitions.some(({ errorCode }) => errorCode === Errors.OFFSET_OUT_OF_RANGE),
+  );
 }
 
 /**

@@ -103,7 +103,10 @@ describe('after a reset', () => {
     atEnd(() => channel.close());
     await channel.fetchApiVersions();
     let session = { sessionId: 0, sessionEpoch: 0 };
-    return async (fetchOffset: bigint | 'unchanged', maxWaitMs = 0) => {
+    let position = 0n;
+    return async function fetch(fetchOffset: bigint | 'unchanged', maxWaitMs = 0): Promise<string> {
+      if (fetchOffset !== 'unchanged') position = fetchOffset;
+      const isInSession = session.sessionEpoch > 0;
       const topics =
         fetchOffset === 'unchanged'
           ? []
@@ -114,8 +117,12 @@ describe('after a reset', () => {
         minBytes: 1,
         topics,
       });
-      session = { sessionId, sessionEpoch: session.sessionEpoch + 1 };
-      return errorName(responses[0]?.partitions[0]?.errorCode ?? 0);
+      session = { sessionId, sessionEpoch: sessionId === 0 ? 0 : session.sessionEpoch + 1 };
+      const error = errorName(responses[0]?.partitions[0]?.errorCode ?? 0);
+      // @platformatic/kafka loses count of its session after an error.
+      if (isInSession) expect(error).toBe('NONE');
+      const hasSessionEnded = isInSession && sessionId === 0;
+      return hasSessionEnded ? fetch(position, maxWaitMs) : error;
     };
   }
 
