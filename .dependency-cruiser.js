@@ -20,7 +20,9 @@ allowed.server = lower;
 allowed.broker = [...lower, 'server'];
 allowed.admin = ['base', 'settings', 'platform', 'protocol', 'security', 'client'];
 allowed.http = ['base', 'platform'];
-allowed.testing = [...allowed.broker, 'broker', 'admin', 'http'];
+allowed.testing = [...allowed.broker, 'broker', 'admin', 'http'].filter(
+  (module) => module !== 'raft' && module !== 'security',
+);
 allowed.embed = ['base', 'settings', 'platform', 'admin', 'broker', 'testing'];
 allowed.runners = [];
 allowed.console = ['base', 'admin', 'broker', 'client', 'protocol', 'platform', 'settings'];
@@ -51,6 +53,18 @@ module.exports = {
   forbidden: [
     { name: 'no-cycles', severity: 'error', from: {}, to: { circular: true } },
     ...rules,
+    {
+      name: 'testing-sees-a-node-through-one-interface',
+      severity: 'error',
+      from: { path: '^src/testing/' },
+      to: { path: '^src/broker/', pathNot: '^src/broker/testable-node\\.ts$' },
+    },
+    {
+      name: 'only-the-state-helpers-know-the-state-machines',
+      severity: 'error',
+      from: { path: '^src/testing/', pathNot: '^src/testing/state/' },
+      to: { path: '^src/(controller|group|transaction|machine)/' },
+    },
     {
       name: 'only-migration-knows-both-group-protocols',
       severity: 'error',

@@ -7,7 +7,7 @@ import { ArgumentError } from '../../base/argument-error';
 import { OperatorError } from '../../base/operator-error';
 import { keepProcessAlive } from '../../platform/keep-alive';
 import type { TestCluster } from '../cluster';
-import { checkFields, rule } from '../helpers/arguments';
+import { BOOLEAN, checkFields } from '../helpers/arguments';
 import { advanceTime, parseDuration } from './advance-time';
 import { changeAll, obstacleOf, type StatePart } from './part';
 import { createParts } from './parts';
@@ -60,9 +60,7 @@ export class ClusterState implements StateHelpers {
 
   async advanceTime(duration: number | string, options: AdvanceTimeOptions = {}): Promise<void> {
     const durationMs = parseDuration(duration);
-    checkFields('advanceTime', 'options', options, {
-      sessions: rule('true or false', (value) => typeof value === 'boolean'),
-    });
+    checkFields('advanceTime', 'options', options, { sessions: BOOLEAN });
     const endsSessions = options.sessions === true;
     await this.#inOrder(() => advanceTime(this.#nodes, this.#parts, durationMs, endsSessions));
   }
@@ -74,7 +72,7 @@ export class ClusterState implements StateHelpers {
     // Injected faults could keep the members from joining again.
     traffic.reset();
     await clients.whileMembersWait(() => this.#replaceState(savedOf));
-    // The next test must not find the requests with which they have joined.
+    // The next test must not find the requests with which the members have joined.
     traffic.journal.clear();
   }
 

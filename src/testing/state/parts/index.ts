@@ -27,19 +27,17 @@ const PARTS = {
     save: () => clients.progress.save(),
     restore: (saved) => clients.onStateReplaced(saved),
   }),
-  quotas: (nodes) =>
-    forgottenPart(() => {
+  quotas: (nodes): StatePart<undefined> => ({
+    initial: undefined,
+    save: () => undefined,
+    restore() {
       for (const node of nodes.all) node.forgetQuotaUsage();
-    }),
+    },
+  }),
 } satisfies Record<string, (nodes: RunningNodes, cluster: TestCluster) => StatePart>;
 
 export function createParts(nodes: RunningNodes, cluster: TestCluster): StatePart[] {
   return Object.values(PARTS).map((create) => create(nodes, cluster));
-}
-
-/** State that no snapshot contains. Each reset and each restore forgets it. */
-function forgottenPart(forget: () => void): StatePart<undefined> {
-  return { initial: undefined, save: () => undefined, restore: forget };
 }
 
 /**
