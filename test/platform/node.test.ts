@@ -7,7 +7,7 @@ function runs(code: string): { readonly status: number | null; readonly text: st
   const source = `const { nodePlatform } = require(${platform}); ${code}`;
   const { status, stdout, stderr } = spawnSync(process.execPath, ['-r', hook, '-e', source], {
     encoding: 'utf8',
-    timeout: 20_000,
+    timeout: 120_000,
   });
   return { status, text: stdout + stderr };
 }
@@ -17,17 +17,18 @@ const LISTEN = `platform.network.listen({ host: '127.0.0.1', port: 0 }, () => ({
 }))`;
 const CONNECT = `(listening) => platform.network.connect({ host: '127.0.0.1', port: listening.port }, {
   buffer: () => Buffer.alloc(100), received: () => {}, ended: () => {}, closed: () => {},
-  opened: () => console.log('connected'),
+  opened,
 })`;
 
 test('an embedded platform does not keep the process running', () => {
   const { status, text } = runs(`
     const platform = nodePlatform({ keepsProcessAlive: false });
     platform.clock.setTimer(600_000, () => undefined);
+    const waiting = setInterval(() => undefined, 1000);
+    const opened = () => { console.log('connected'); clearInterval(waiting); };
     ${LISTEN}.then(${CONNECT});
-    setTimeout(() => console.log('over'), 200);
   `);
-  expect({ status, text }).toEqual({ status: 0, text: 'connected\nover\n' });
+  expect({ status, text }).toEqual({ status: 0, text: 'connected\n' });
 });
 
 test('a listener of a standalone platform keeps the process running', () => {

@@ -48,7 +48,10 @@ export class GroupStory {
 
   /** Starts a coordinator that replays the log, as after a crash or an election. */
   begin(): void {
-    this.machine = groupMachine({ get: (name) => this.settings.get(name) } as Settings);
+    this.machine = groupMachine({
+      get: (name) => this.settings.get(name),
+      forgives: (name) => this.settings.forgives(name),
+    } as Settings);
     this.context = manualContext({ clock: this.clock, log: this.log });
     this.runner = new MachineRunner<GroupRecord, GroupChange, GroupNow>(this.machine, {
       ...this.context,
