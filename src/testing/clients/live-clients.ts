@@ -2,7 +2,9 @@
  * Leads the clients that stay connected through a reset. Read `whileMembersWait` first.
  * docs/decisions/reset-and-time.md has the reasons.
  */
+
 import type { Uuid } from '../../base/ids';
+import { OperatorError } from '../../base/operator-error';
 import type { TestableNode } from '../../broker/testable-node';
 import { printWarning } from '../../platform/host-process';
 import type { Clock } from '../../platform/platform';
@@ -176,7 +178,7 @@ export class LiveClients {
       if (missing.every((member) => nowMs >= deadlineMs(member, startMs))) return missing;
       await this.clock.sleep(POLL_MS);
     }
-    throw new Error(
+    throw new OperatorError(
       'The broker was stopped during a reset. Wait for the reset before you stop it.',
     );
   }
