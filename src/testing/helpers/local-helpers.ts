@@ -44,7 +44,15 @@ import type {
   RequestFilter,
   WaitOptions,
 } from './types';
-import { DEFAULT_TIMEOUT_MS, groupSummary, listed, NotYet, type Wait, waitFor } from './wait';
+import {
+  DEFAULT_TIMEOUT_MS,
+  groupSummary,
+  listed,
+  NotYet,
+  STRICT_TIMEOUT_MS,
+  type Wait,
+  waitFor,
+} from './wait';
 
 const TRUE = rule('true', (value) => value === true);
 const FILTER = {
@@ -316,7 +324,11 @@ export class LocalHelpers implements MessageSource {
   }
 
   #wait<Options extends WaitOptions>(call: string, options: Options): Wait & Options {
-    return { ...options, clock: this.clock, call };
+    const isStrict = this.cluster.running.some(({ services }) =>
+      services.settings.get('ottla.strict'),
+    );
+    const { timeout = isStrict ? STRICT_TIMEOUT_MS : DEFAULT_TIMEOUT_MS } = options;
+    return { ...options, timeout, clock: this.clock, call };
   }
 }
 

@@ -71,7 +71,10 @@ export interface TestHelpers {
 }
 
 export interface WaitOptions {
-  /** Milliseconds of real time; 4000 by default. Then the error says what was there. */
+  /**
+   * Milliseconds of real time: by default 4000, or 20,000 on a strict broker. Then the error says
+   * what was there.
+   */
   readonly timeout?: number;
 }
 

@@ -4,6 +4,8 @@ import type { Group, WaitOptions } from './types';
 
 /** Less than the 5 s of Jest and Vitest, so that the test fails with our explanation. */
 export const DEFAULT_TIMEOUT_MS = 4000;
+/** On a strict broker, a rebalance takes up to 10 s, and so does the failover after a crash. */
+export const STRICT_TIMEOUT_MS = 20_000;
 const MAX_LISTED = 5;
 
 /** An attempt may succeed later. The message says what is there now, in lower case. */
