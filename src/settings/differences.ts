@@ -159,7 +159,8 @@ export const KEPT: readonly (Difference & { readonly reason: string })[] = [
     kafka: 'There is no reset.',
     ottla:
       'After `reset()` and `restore()`, former members are told to join again. Their old commits ' +
-      'succeed without an effect, and they begin at offset 0 of each partition that was empty.',
+      'succeed without an effect, and they begin at offset 0 of each partition that was empty. ' +
+      'A position from before the reset gets OFFSET_OUT_OF_RANGE, together with the new offsets.',
     reason: 'Running clients must survive a reset.',
   },
   {

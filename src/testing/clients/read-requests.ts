@@ -27,6 +27,8 @@ const WITHHELD_MS = 10;
 export class ReadRequests {
   /** The partitions that had records right after the last reset, by `partitionKey`. */
   restored: ReadonlySet<string> = new Set();
+  /** The connections whose latest Fetch had an error for its fetch session. */
+  readonly #retrying = new WeakSet<ClientConnection>();
 
   constructor(
     private readonly members: Members,
@@ -71,7 +73,13 @@ export class ReadRequests {
 
   fetch(call: ClientRequest): unknown {
     const result = runHandler(call) as FetchResponse | Promise<FetchResponse>;
-    if (!types.isPromise(result) && result.errorCode) return result;
+    if (!types.isPromise(result) && result.errorCode) {
+      this.#retrying.add(call.connection);
+      return result;
+    }
+    // @platformatic/kafka ends if it gets OFFSET_OUT_OF_RANGE while it retries. So that error waits.
+    const isTooEarly =
+      this.#retrying.delete(call.connection) && call.connection.oldPositions.size > 0;
     for (const [topic, offsets] of call.connection.fetchOffsets) {
       for (const [index, offset] of offsets) {
         const log = call.services.replicas.get(topic, index)?.log;
@@ -79,7 +87,9 @@ export class ReadRequests {
       }
     }
     return whenReady(result, (response) => {
-      if (this.members.isBetweenAssignments(call.connection)) return withhold(call, response);
+      if (isTooEarly || this.members.isBetweenAssignments(call.connection)) {
+        return withhold(call, response);
+      }
       for (const topic of response.responses) {
         for (const partition of topic.partitions) this.#onFetched(call, topic, partition);
       }
@@ -126,14 +136,19 @@ export class ReadRequests {
   #onFetched(call: ClientRequest, topic: NamedTopic, fetched: FetchedPartition): void {
     const { connection, services } = call;
     const index = fetched.partitionIndex;
-    const log = services.replicas.get(topicName(topic, services.image()), index)?.log;
+    const partition = services.replicas.get(topicName(topic, services.image()), index);
+    const log = partition?.log;
     const offset = connection.fetchOffsets.get(log?.topic ?? '')?.get(index);
-    if (log === undefined || offset === undefined || fetched.errorCode) return;
+    const hasOtherError = fetched.errorCode && fetched.errorCode !== Errors.OFFSET_OUT_OF_RANGE;
+    if (!partition || !log || offset === undefined || hasOtherError) return;
     const key = partitionKey(log);
     // A reset may have happened while the request was waiting.
     if (!connection.fetched.has(key)) this.#onFetch(connection, log, offset);
     if (connection.oldPositions.has(key)) {
-      replace(fetched, Errors.OFFSET_OUT_OF_RANGE);
+      // With these offsets, @platformatic/kafka finds its new position without another request.
+      const { highWatermark, startOffset: logStartOffset } = partition;
+      replace(fetched, { errorCode: Errors.OFFSET_OUT_OF_RANGE, highWatermark, logStartOffset });
+      connection.lookedUp.set(key, highWatermark);
     } else if (fetched.records?.length) {
       for (const { groupId } of this.members.fetchingOn(connection, key)) {
         this.progress.entry(groupId, log).receivedUpTo = Number(fetched.highWatermark);
@@ -161,19 +176,21 @@ function mustEndSession({ request, connection }: ClientRequest, response: FetchR
  */
 async function withhold({ services }: ClientRequest, response: FetchResponse) {
   for (const fetched of response.responses.flatMap(({ partitions }) => partitions)) {
-    const { errorCode = Errors.NONE } = fetched;
-    replace(fetched, errorCode === Errors.OFFSET_OUT_OF_RANGE ? Errors.NONE : errorCode);
+    replace(
+      fetched,
+      fetched.errorCode === Errors.OFFSET_OUT_OF_RANGE ? { errorCode: Errors.NONE } : {},
+    );
   }
   await services.clock.sleep(WITHHELD_MS);
   return response;
 }
 
-/** Removes the records and offsets from the result for a partition. */
-function replace(fetched: FetchedPartition, errorCode: number): void {
-  if (fetched.records && !types.isUint8Array(fetched.records))
+/** Removes the records from the result for a partition, and makes the changes. */
+function replace(fetched: FetchedPartition, changes: Partial<FetchedPartition>): void {
+  if (fetched.records && !types.isUint8Array(fetched.records)) {
     (fetched.records as FileSlice).release();
-  const noOffsets = { highWatermark: -1, logStartOffset: -1, divergingEpoch: undefined };
-  Object.assign(fetched, { errorCode, records: NO_BYTES, ...noOffsets });
+  }
+  Object.assign(fetched, { records: NO_BYTES, divergingEpoch: undefined, ...changes });
 }
 
 /** Undefined if the partition does not exist. */

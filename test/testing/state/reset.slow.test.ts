@@ -144,6 +144,23 @@ describe('after a reset', () => {
     expect(await (await open())(3n)).toBe('NONE');
   });
 
+  test('the error for an old position has the new offsets, and never answers a retry', async () => {
+    const broker = await oneBroker();
+    const channel = await connect(broker.port);
+    atEnd(() => channel.close());
+    const partitions = [{ partition: 0, fetchOffset: 3n, partitionMaxBytes: 1000 }];
+    const request = { maxWaitMs: 0, minBytes: 1, topics: [{ topic: 't', partitions }] };
+    const fetch = async () =>
+      (await channel.request(Fetch, 11, request)).responses[0]?.partitions[0];
+    await broker.produce('t', messages(...'abc'));
+    await fetch();
+    await broker.reset();
+    await broker.produce('t', messages('d'));
+    await channel.request(Fetch, 11, { ...request, sessionId: 7, sessionEpoch: 7 });
+    expect(await fetch()).toMatchObject({ errorCode: 0, records: { length: 0 } });
+    expect(await fetch()).toMatchObject({ errorCode: 1, highWatermark: 1, logStartOffset: 0 });
+  });
+
   test.each(['kill', 'restart'] as const)(
     'a consumer that reconnects after a %s does not continue at its old offset',
     async (outage) => {
