@@ -23,7 +23,7 @@ import { Producers } from './producers';
 import { Progress, type SavedProgress } from './progress';
 import { ReadRequests } from './read-requests';
 
-/** How long a reset waits for the next heartbeat of a member: twice the longest default interval. */
+/** How long a reset waits for the next heartbeat of a member. Most send one in 3 s. */
 const HEARTBEAT_MS = 10_000;
 /** How long it waits for the assignments. With Kafka's settings, they take several heartbeats. */
 const ASSIGNMENT_MS = 25_000;

@@ -100,7 +100,7 @@ export class Members {
     return this.#byId.get(keyOf(ids));
   }
 
-  /** The sender of a request. A client that has dropped its member id is known by its connection. */
+  /** The sender of a request. Without a known member id, the connection decides. */
   senderOf(ids: MemberIds, connection: ClientConnection): Member | undefined {
     const member = this.withId(ids);
     if (member === undefined) return this.onConnection(ids.groupId, connection);
@@ -156,7 +156,7 @@ export class Members {
 
   add(groupId: string, connection: ClientConnection): Member {
     for (const other of this.all) {
-      // The new member may be a client that has lost its node and its id. Nobody must wait for both.
+      // The client may have lost its id together with its node. Then the old member never returns.
       const isSameClient =
         other.groupId === groupId && other.connection.clientId === connection.clientId;
       if (isSameClient) other.connection.hasLostNode = false;

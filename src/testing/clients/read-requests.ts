@@ -77,7 +77,7 @@ export class ReadRequests {
       this.#retrying.add(call.connection);
       return result;
     }
-    // @platformatic/kafka ends if it gets OFFSET_OUT_OF_RANGE while it retries. So that error waits.
+    // @platformatic/kafka ends if it gets OFFSET_OUT_OF_RANGE in a retry. So that error waits.
     const isTooEarly =
       this.#retrying.delete(call.connection) && call.connection.oldPositions.size > 0;
     for (const [topic, offsets] of call.connection.fetchOffsets) {

@@ -13,9 +13,9 @@ export class ClientConnection {
   hasLostNode = false;
   /** The offsets of the latest Fetch, by topic and partition. */
   readonly fetchOffsets = new Map<string, Map<number, Offset>>();
-  /** The partitions that it has fetched at a valid offset since the last reset, by `partitionKey`. */
+  /** The `partitionKey` of each partition that it has fetched successfully since the last reset. */
   readonly fetched = new Set<string>();
-  /** The partitions that it fetched only before the last reset, with the offset that was refused. */
+  /** The partitions that it has fetched only before the last reset, with the refused offset. */
   readonly oldPositions = new Map<string, Offset | undefined>();
   /** The latest answers of ListOffsets and OffsetFetch since the last reset. */
   readonly lookedUp = new Map<string, Offset>();
