@@ -16,6 +16,7 @@ import { suites as examples } from './embed/examples';
 import { suite as httpMocks } from './embed/mocks';
 import { suites as nodeVersions } from './embed/node-versions';
 import { suite as embed } from './embed/suite';
+import { suite as falsePasses } from './false-passes/suite';
 import { suites as fire } from './fire/suite';
 import { suites as groups } from './groups/suite';
 import { suite as java } from './java/suite';
@@ -50,6 +51,7 @@ const SUITES: readonly AnySuite[] = [
   ...randomResets,
   ...examples,
   ...brokenServices,
+  falsePasses,
   kcat,
   kafkajs,
   librdkafka,

@@ -95,7 +95,7 @@ export class Server {
     args: readonly string[],
     env: Readonly<Record<string, string>> = {},
     cwd?: string,
-    stdin?: number,
+    stdin?: number | 'pipe',
   ) {
     this.#child = spawn(program, args, {
       env: { ...process.env, ...env },
@@ -103,6 +103,11 @@ export class Server {
       cwd,
     });
     endsWithUs(this.#child);
+    // A write fails if the process has ended, and `until` reports that.
+    this.#child.stdin?.on('error', () => undefined);
+    // Any number of calls of `until` may wait at the same time.
+    this.#child.stdout?.setMaxListeners(0);
+    this.#child.stderr?.setMaxListeners(0);
     this.#child.stdout?.on('data', (chunk: Buffer) => {
       this.#output += chunk;
       this.#stdout += chunk;
@@ -171,6 +176,11 @@ export class Server {
       });
       look();
     });
+  }
+
+  /** Writes to the standard input, which must be a pipe. */
+  write(text: string): void {
+    this.#child.stdin?.write(text);
   }
 
   signal(signal: NodeJS.Signals): void {

@@ -1,0 +1,182 @@
+/**
+ * No helper lets a wrong test pass. For each flaw there are two services. The first has the flaw
+ * from the start. Its twin is healthy until the reset, and gets the flaw afterwards, so that
+ * nothing from before the reset can make a test pass. One more service is always healthy.
+ */
+import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
+import { JestAssertionError } from 'expect';
+import { startBroker, startCluster } from '../../src';
+import { cache, missingDownloads, NEW_NODE } from '../embed/examples';
+import { missingNode, nodeProgram } from '../embed/node-versions';
+import { confluentPython, missingConfluentKafka } from '../support/confluent-kafka';
+import { Server } from '../support/process';
+import type { ClientTestsSuite } from '../support/suite';
+import { Billing, PATIENT, type Target, topicsOf } from './billing';
+import { FLAWS, type Flaw, USER_TESTS, type UserTest } from './user-tests';
+
+const NAME = 'false-passes';
+/** librdkafka commits every 5 s. */
+const UNTIL_COMMITTED_MS = 6_000;
+/** A helper always looks once more when its time is over, so a short time hides no wrong pass. */
+const BRIEF = { timeout: 50 };
+const ALL_TESTS = Object.keys(USER_TESTS) as UserTest[];
+
+const inFolder = (file: string): string => join(__dirname, file);
+const CLIENTS: Record<string, (servers: string) => Server> = {
+  kafkajs: (servers) =>
+    new Server(
+      process.execPath,
+      [inFolder('services.mjs'), servers, 'kafkajs'],
+      {},
+      __dirname,
+      'pipe',
+    ),
+  '@platformatic/kafka': (servers) =>
+    new Server(
+      nodeProgram(NEW_NODE),
+      [inFolder('services.mjs'), servers, '@platformatic/kafka'],
+      {},
+      cache,
+      'pipe',
+    ),
+  'confluent-kafka': (servers) =>
+    new Server(confluentPython, [inFolder('services.py'), servers], {}, __dirname, 'pipe'),
+};
+/**
+ * This client commits records when it fetches them, before the handler sees them. So no broker can
+ * tell that its handler hangs. docs/test-helpers.md warns of that.
+ */
+const COMMITS_AHEAD = '@platformatic/kafka';
+const TARGETS = { 'one node': startBroker, 'three nodes': startCluster };
+
+/** The verdicts of one client on one broker or cluster. */
+class Verdicts {
+  passed = 0;
+  readonly failures: string[] = [];
+
+  constructor(private readonly client: string) {}
+
+  async expectPasses(service: Billing, tests: readonly UserTest[], when: string): Promise<void> {
+    await service.order();
+    for (const name of tests) {
+      await this.#count(`${when}, ${name} must pass for the healthy ${service.name}`, async () => {
+        await USER_TESTS[name](service, PATIENT);
+      });
+    }
+    await service.untilHandled();
+  }
+
+  /** Each test runs twice, because a helper may pass too early, or only after a commit. */
+  async expectFails(service: Billing, flaw: Flaw, when: string): Promise<void> {
+    await flaw.provoke(service);
+    const isHidden = flaw.name === 'hangs' && this.client === COMMITS_AHEAD;
+    const tests = flaw.mustFail.filter((name) => !isHidden || name !== 'waitForLag');
+    for (const pauseMs of [0, UNTIL_COMMITTED_MS]) {
+      await setTimeout(pauseMs);
+      for (const name of tests) {
+        const what = `${when}, ${name} must fail for ${service.name} after ${pauseMs} ms`;
+        await this.#count(what, () => fails(name, service));
+      }
+    }
+  }
+
+  async #count(what: string, check: () => Promise<void>): Promise<void> {
+    try {
+      await check();
+      this.passed++;
+    } catch (error) {
+      this.failures.push(`${what}: ${error}`);
+    }
+  }
+}
+
+/** Rejects if the user's test passes, or if it fails for another reason than what it found. */
+async function fails(name: UserTest, service: Billing): Promise<void> {
+  let result: unknown;
+  try {
+    result = await USER_TESTS[name](service, BRIEF);
+  } catch (error) {
+    const isVerdict = /^(Timeout|Assertion)Error$/.test((error as Error).name);
+    if (isVerdict || error instanceof JestAssertionError) return;
+    throw error;
+  }
+  throw new Error(`it passed with ${JSON.stringify(result)}`);
+}
+
+const namesOf = ({ name }: Flaw) => [name, `twin-of-${name}`] as const;
+const SERVICES = ['service', ...FLAWS.flatMap(namesOf)];
+
+async function judge(broker: Target, host: Server, verdicts: Verdicts): Promise<void> {
+  const healthy = new Billing('service', broker, host);
+  const pairs = FLAWS.map((flaw) => {
+    const [name, twinName] = namesOf(flaw);
+    return {
+      flaw,
+      broken: new Billing(name, broker, host),
+      twin: new Billing(twinName, broker, host),
+    };
+  });
+  const all = [healthy, ...pairs.flatMap(({ broken, twin }) => [broken, twin])];
+  // All at once, they would open so many connections that some time out on a busy machine.
+  for (const service of all) await service.start();
+  await Promise.all([
+    verdicts.expectPasses(healthy, ALL_TESTS, 'at first'),
+    ...pairs.map(({ twin, flaw }) => verdicts.expectPasses(twin, flaw.mustFail, 'at first')),
+    ...pairs.map(({ broken, flaw }) => verdicts.expectFails(broken, flaw, 'at first')),
+  ]);
+  // The orders follow at once: a running service must get them without any further call.
+  await broker.reset();
+  await Promise.all([
+    verdicts.expectPasses(healthy, ALL_TESTS, 'after reset()'),
+    ...pairs.flatMap(({ broken, twin, flaw }) =>
+      [broken, twin].map((service) => verdicts.expectFails(service, flaw, 'after reset()')),
+    ),
+  ]);
+}
+
+async function run(
+  name: string,
+  verdicts: Verdicts,
+  startTarget: (typeof TARGETS)[keyof typeof TARGETS],
+  startHost: (servers: string) => Server,
+): Promise<Verdicts> {
+  const startedAt = Date.now();
+  const broker = await startTarget({ topics: SERVICES.flatMap(topicsOf) });
+  const host = startHost(broker.bootstrapServers);
+  try {
+    await judge(broker, host, verdicts);
+  } catch (error) {
+    verdicts.failures.push(`the scenario did not finish: ${error}`);
+  }
+  const { passed, failures } = verdicts;
+  const lines = failures.map((failure) => `${NAME}: FAILED ${name}: ${failure}`);
+  if (failures.length > 0) lines.push(`The services printed:\n${host.output}`);
+  lines.push(`${NAME}: ${name}: ${passed} right verdicts (${Date.now() - startedAt} ms)`);
+  process.stdout.write(`${lines.join('\n')}\n`);
+  await host.stop('SIGKILL');
+  await broker.stop();
+  return verdicts;
+}
+
+export const suite: ClientTestsSuite = {
+  name: NAME,
+  missing: async () =>
+    (await missingConfluentKafka()) ?? (await missingNode(NEW_NODE)) ?? missingDownloads(),
+  async runTests({ only = '' }) {
+    // The clients mostly wait for their own timers, so all combinations run at the same time.
+    const runs = Object.entries(CLIENTS).flatMap(([client, startHost]) =>
+      Object.entries(TARGETS).flatMap(([nodes, startTarget]) => {
+        const name = `${client} on ${nodes}`;
+        if (!new RegExp(only).test(name)) return [];
+        return [run(name, new Verdicts(client), startTarget, startHost)];
+      }),
+    );
+    const results = await Promise.all(runs);
+    return {
+      passed: results.reduce((sum, { passed }) => sum + passed, 0),
+      failed: results.reduce((sum, { failures }) => sum + failures.length, 0),
+      skipped: 0,
+    };
+  },
+};

@@ -1,0 +1,127 @@
+/** Tests that a user would write for the billing service, and the flaws that each must find. */
+import { deepStrictEqual } from 'node:assert/strict';
+import { expect } from 'expect';
+import { type BrokerMatchers, matchers } from '../../src/runners/matchers';
+import type { Billing, Target } from './billing';
+
+expect.extend(matchers as never);
+const expectOf = (broker: Target) =>
+  expect(broker) as unknown as BrokerMatchers & { readonly not: BrokerMatchers };
+
+interface Wait {
+  readonly timeout: number;
+}
+
+/** The helpers that do not wait get their turn when the service has handled the orders. */
+export const USER_TESTS = {
+  waitForMessages: ({ broker, name }, wait) => broker.waitForMessages(`${name}.invoices`, 3, wait),
+  'waitForMessages with where': ({ broker, name }, wait) =>
+    broker.waitForMessages(`${name}.invoices`, 1, { ...wait, where: { value: { total: 6 } } }),
+  'messages with a RegExp': (service) => expectNoInvoice(service, { value: /4111/ }),
+  'messages with an object': (service) =>
+    expectNoInvoice(service, { value: { card: '4111-1111' } }),
+  'messages with a function': (service) =>
+    expectNoInvoice(service, ({ value }) => String(value).includes('card')),
+  'messages with a matcher': (service) =>
+    expectNoInvoice(service, { value: expect.objectContaining({ card: expect.any(String) }) }),
+  toHaveMessage: ({ broker, name }, wait) =>
+    expectOf(broker).toHaveMessage(`${name}.invoices`, { value: { total: 6 } }, wait),
+  async 'not.toHaveMessage'(service) {
+    await service.untilHandled();
+    await expectOf(service.broker).not.toHaveMessage(`${service.name}.audit`);
+  },
+  async toHaveMessageCount(service, wait) {
+    await service.untilHandled();
+    await expectOf(service.broker).toHaveMessageCount(`${service.name}.invoices`, 3, {}, wait);
+  },
+  async requests(service) {
+    const { broker, name } = service;
+    await service.untilHandled();
+    deepStrictEqual(await broker.requests({ api: 'Produce', topic: `${name}.audit` }), []);
+  },
+  waitForGroup: ({ broker, name }, wait) => broker.waitForGroup(name, wait),
+  waitForLag: ({ broker, name }, wait) => broker.waitForLag(name, 0, wait),
+} satisfies Record<string, (service: Billing, wait: Wait) => Promise<unknown>>;
+
+export type UserTest = keyof typeof USER_TESTS;
+
+type Where = NonNullable<NonNullable<Parameters<Billing['broker']['messages']>[1]>['where']>;
+
+async function expectNoInvoice(service: Billing, where: Where): Promise<void> {
+  await service.untilHandled();
+  deepStrictEqual(await service.broker.messages(`${service.name}.invoices`, { where }), []);
+}
+
+export interface Flaw {
+  readonly name: string;
+  /** Breaks a service, sends it orders, and resolves when the flaw has had its effect. */
+  provoke(service: Billing): Promise<void>;
+  readonly mustFail: readonly UserTest[];
+}
+
+const inHandler = (name: Parameters<Billing['plant']>[0], ...mustFail: UserTest[]): Flaw => ({
+  name,
+  mustFail,
+  async provoke(service) {
+    await service.plant(name);
+    await service.order();
+    await (name === 'hangs' ? service.untilHanging() : service.untilHandled());
+  },
+});
+
+export const FLAWS: readonly Flaw[] = [
+  inHandler('drops', 'waitForMessages', 'toHaveMessage', 'toHaveMessageCount'),
+  inHandler('repeats', 'toHaveMessageCount'),
+  inHandler('miscalculates', 'waitForMessages with where', 'toHaveMessage'),
+  inHandler('aborts', 'waitForMessages', 'waitForMessages with where', 'toHaveMessage'),
+  inHandler(
+    'leaks',
+    'messages with a RegExp',
+    'messages with an object',
+    'messages with a function',
+    'messages with a matcher',
+    'not.toHaveMessage',
+    'requests',
+  ),
+  inHandler('hangs', 'waitForMessages', 'waitForLag'),
+  {
+    name: 'never-reads',
+    mustFail: ['waitForMessages', 'waitForLag'],
+    async provoke(service) {
+      await service.stop();
+      await service.plant('never-reads');
+      await service.startWithoutWaiting();
+      await service.order();
+    },
+  },
+  {
+    name: 'stops',
+    mustFail: ['waitForMessages', 'waitForGroup', 'waitForLag'],
+    async provoke(service) {
+      await service.stop();
+      await service.order();
+    },
+  },
+  {
+    name: 'joins-another-group',
+    mustFail: ['waitForGroup', 'waitForLag'],
+    async provoke(service) {
+      await service.stop();
+      await service.start(`${service.name}-typo`);
+      await service.order();
+      await service.untilHandled();
+    },
+  },
+  {
+    // It skips the first orders. Then it commits an offset beyond them, so Kafka's lag is 0.
+    name: 'starts-late',
+    mustFail: ['waitForLag'],
+    async provoke(service) {
+      await service.stop();
+      await service.order();
+      await service.start();
+      await service.order();
+      await service.untilHandled();
+    },
+  },
+];
