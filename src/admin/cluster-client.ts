@@ -1,4 +1,4 @@
-/** A client of a whole cluster of any Kafka: finds leaders and coordinators, and tries again. */
+/** A client for any Kafka cluster. It finds leaders and coordinators, and tries again. */
 import { groupBy } from '../base/group-by';
 import type { NodeId, TopicPartition } from '../base/ids';
 import { ChannelError } from '../client/channel';
@@ -21,7 +21,7 @@ export class NotFoundError extends Error {
   override readonly name = 'NotFoundError';
 }
 
-/** Later versions have topic ids or lists instead of names. Kafka 4.4 still serves these. */
+/** The last versions that take plain names instead of ids or lists. Kafka 4.4 still serves them. */
 const MAX_VERSIONS: Readonly<Record<string, number>> = {
   DeleteTopics: 5,
   Fetch: 12,

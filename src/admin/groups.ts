@@ -66,7 +66,7 @@ export async function describeGroup(
   return (await describeConsumerGroup(client, group)) ?? describeClassicGroup(client, group);
 }
 
-/** Only a classic group can have the empty id. */
+/** After these errors, the group may be a classic one. Only such a group can have the empty id. */
 const MAY_BE_CLASSIC: readonly number[] = [
   Errors.GROUP_ID_NOT_FOUND,
   Errors.UNSUPPORTED_VERSION,
@@ -78,12 +78,13 @@ async function describeConsumerGroup(
   client: ClusterClient,
   group: string,
 ): Promise<GroupDescription | undefined> {
-  const request = { groupIds: [group], includeAuthorizedOperations: false };
+  const request = {
+    groupIds: [group],
+    includeAuthorizedOperations: false,
+    includeLastRebalance: true,
+  };
   const response = await client
-    .toCoordinator('group', group, ConsumerGroupDescribe, {
-      ...request,
-      includeLastRebalance: true,
-    })
+    .toCoordinator('group', group, ConsumerGroupDescribe, request)
     .catch((error: unknown) => {
       if (error instanceof ChannelError && error.failure === 'unsupported') return undefined;
       throw error;

@@ -10,9 +10,9 @@ export interface PartitionLag extends TopicPartition {
   readonly committed: Offset | null;
   /** The high watermark. Null if the partition has no leader. */
   readonly end: Offset | null;
-  /** `end` minus `committed`, as `kafka-consumer-groups.sh` shows it. Null without one of them. */
+  /** `end` minus `committed`, but at least 0. Null if one of them is null. */
   readonly lag: number | null;
-  /** Of the member that has the partition. */
+  /** The client id of the member that has the partition. */
   readonly clientId: string | null;
 }
 

@@ -1,7 +1,7 @@
 /** A message, as the commands and the test helpers write and read it. */
 import type { Offset } from '../base/ids';
 
-interface Header {
+export interface Header {
   readonly key: string;
   readonly value: Buffer | null;
 }

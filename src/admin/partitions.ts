@@ -128,14 +128,10 @@ export async function offsetsAt(
 ): Promise<(OffsetRange & { readonly offset: Offset })[]> {
   const { relativeTo, isCommitted = false } = options;
   const ranges = await offsetRanges(client, partitions, isCommitted);
+  const reader = isCommitted ? 'committed' : 'uncommitted';
   const atTime =
     position.kind === 'timestampMs'
-      ? await listOffsets(
-          client,
-          partitions,
-          position.value,
-          isCommitted ? 'committed' : 'uncommitted',
-        )
+      ? await listOffsets(client, partitions, position.value, reader)
       : undefined;
   const wantedIn = (range: OffsetRange): Offset => {
     if (position.kind === 'earliest') return range.start;

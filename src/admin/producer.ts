@@ -23,7 +23,7 @@ export interface Written {
   readonly lastOffset: Offset;
 }
 
-/** How long a broker gets to create a topic automatically. It does not say whether it will. */
+/** How long to wait for the automatic creation of a topic. Brokers do not say whether it is on. */
 const AUTO_CREATION_MS = 5_000;
 const MESSAGES_PER_BATCH = 2_000;
 const SIZE_ERRORS: readonly number[] = [Errors.MESSAGE_TOO_LARGE, Errors.RECORD_LIST_TOO_LARGE];
@@ -38,8 +38,8 @@ export class Producer {
   readonly #partitions: readonly number[];
 
   /**
-   * A producer with an id. All messages without a key go to one partition, so that they keep their
-   * order. With `only`, all messages go to that partition. Can reject with a NotFoundError.
+   * Opens a producer with an id. All messages without a key go to one partition, so that they keep
+   * their order. With `only`, all messages go to that partition. Can reject with a NotFoundError.
    */
   static async open(client: ClusterClient, topic: string, only?: number): Promise<Producer> {
     const { clock } = client.platform;
@@ -88,10 +88,8 @@ export class Producer {
       [...groupBy(placed, ({ partition }) => partition)].map(async ([partition, all]) => {
         for (let start = 0, size = MESSAGES_PER_BATCH; start < all.length; ) {
           const batch = all.slice(start, start + size);
-          const first = await this.#write(
-            partition,
-            batch.map(({ message }) => message),
-          );
+          const contents = batch.map(({ message }) => message);
+          const first = await this.#write(partition, contents);
           if (first === 'too large') size = Math.ceil(batch.length / 2);
           else {
             for (const [at, one] of batch.entries()) one.offset = first + at;

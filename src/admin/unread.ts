@@ -46,8 +46,8 @@ const SETTLED_STATES = ['Stable', 'Empty'];
 /**
  * The unread and the skipped messages of a group. `lags` is from `lagOf`.
  *
- * The offsets in `lags` are older than the topics and ends that this function reads. So the result
- * includes the messages that a consumer wrote before it committed, such as those for a retry.
+ * The order matters: `lagOf` reads the committed offsets first, and this function then reads the
+ * ends. So it also counts what a consumer has written before its commit, such as a retry.
  */
 export async function unreadOf(
   client: ClusterClient,
@@ -115,7 +115,7 @@ async function subscribedTopics(client: ClusterClient, members: readonly Member[
 
 /**
  * Markers and aborted records have offsets too, but most consumers never commit past them. So this
- * counts the messages in the first part of the log that has any, and only the rest by its offsets.
+ * reads the log until it finds messages. It counts each offset that it has not read as a message.
  * The messages of a transaction count from its commit on. Other messages count at once, even if
  * consumers cannot see them yet because of an open transaction or a slow follower.
  */
@@ -128,7 +128,7 @@ async function countMessages(
   const inTransaction = new Map<ProducerId, number>();
   let count = 0;
   let next = range.from;
-  // The marker of a transaction can be behind the range.
+  // The marker that ends a transaction can come after the end of the range.
   while (count === 0 && next < (inTransaction.size > 0 ? logEnd : range.to)) {
     const partitions = [{ partition, fetchOffset: BigInt(next), partitionMaxBytes: READ_BYTES }];
     const request = { maxWaitMs: 0, minBytes: 1, topics: [{ topic, partitions }] };

@@ -88,7 +88,7 @@ function missingRoute({ prefix, routes }: Mount, router: Router, path: string): 
   return new HttpError(404, `There is no ${path}. Did you mean ${meant}?`);
 }
 
-/** Reads to the end even if there is too much, because many clients read no response before. */
+/** Also reads a body that is too large. Many clients see no response while they still send. */
 async function readBody(request: http.IncomingMessage, maxBytes: number): Promise<Buffer> {
   const chunks: Buffer[] = [];
   let length = 0;

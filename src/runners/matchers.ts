@@ -81,7 +81,7 @@ export const matchers = {
   },
 };
 
-/** For the end of a test. Throws if a matcher is still running, because it could not fail it. */
+/** Call it after each test. A matcher that still runs could not fail the test, so this throws. */
 export function checkAllAwaited(state: MatcherState = {}): void {
   const test = state.currentConcurrentTestName?.();
   const forgotten = [...running].filter((call) => call.test === test);
@@ -91,7 +91,7 @@ export function checkAllAwaited(state: MatcherState = {}): void {
   throw new Error(`The test has ended before ${texts}. Is an 'await' missing?`);
 }
 
-/** `findProblem` returns why the expectation does not hold, whether it has `.not` or not. */
+/** `findProblem` returns why the expectation fails. It has already taken `.not` into account. */
 async function track(
   state: MatcherState,
   text: string,

@@ -1,4 +1,4 @@
-/** `ottla ready`: waits for a broker that was started in the background, of any Kafka. */
+/** `ottla ready`: waits for a broker that was started in the background. It need not be ottla. */
 import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect as connectTls } from 'node:tls';
@@ -83,7 +83,7 @@ function ask(socket: Socket, deadlineMs: number): Promise<string | undefined> {
   });
   socket.on('error', (error) => {
     const code = systemErrorCode(error) ?? errorMessage(error);
-    // A listener that asks for the certificate of its clients is up, and would say no more.
+    // A listener that demands a client certificate is running. It would never answer the request.
     isReady ||= /CERTIFICATE_REQUIRED/.test(code);
     if (problem !== NO_ANSWER) problem = code;
   });

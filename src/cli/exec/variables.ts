@@ -20,7 +20,7 @@ const PLACEHOLDERS = {
 };
 const PLACEHOLDER = /\{(\w+)\}/g;
 
-/** With `--user`, `--users-file` or `--tls`, the command gets those of these that have a value. */
+/** Variables for `--user`, `--users-file` and `--tls`. Those without a value are not set. */
 const SECURITY_VARIABLES = {
   KAFKA_SECURITY_PROTOCOL: 'protocol',
   KAFKA_SASL_USERNAME: 'user',

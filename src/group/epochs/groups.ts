@@ -89,7 +89,7 @@ export abstract class EpochGroups<Update extends EpochGroupUpdate> {
     }
   }
 
-  /** The last step of each input: raises the group epoch, if that is due. */
+  /** Ends each request or event. Raises the group epoch if the update has a cause for that. */
   protected finish(update: Update): GroupDecision {
     if (update.cause !== undefined) updateEpoch(update);
     return update.decision(this.state.metadataOffsetOf(update.groupId));

@@ -1,4 +1,5 @@
 /** Sets of partitions: as lists by topic in messages and records, and as keys in maps. */
+import { addTo } from '../../base/group-by';
 import type { Uuid } from '../../base/ids';
 
 export type PartitionList = readonly {
@@ -28,9 +29,7 @@ export function listOf(keys: Iterable<PartitionKey>): PartitionList {
   const byTopic = new Map<Uuid, number[]>();
   for (const key of keys) {
     const topicId = topicIdOf(key);
-    const partitions = byTopic.get(topicId) ?? [];
-    partitions.push(Number(key.slice(topicId.length + 1)));
-    byTopic.set(topicId, partitions);
+    addTo(byTopic, topicId, Number(key.slice(topicId.length + 1)));
   }
   return Array.from(byTopic, ([topicId, partitions]) => ({
     topicId,

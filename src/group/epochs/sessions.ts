@@ -9,7 +9,7 @@ export const JOIN_EPOCH = 0;
 /** A static member has left, and keeps its partitions until its session times out. */
 export const AWAY_EPOCH = -2;
 
-/** The instance id decides if there is one. So the result can have another member id. */
+/** A static member is found by its instance id. So the result can have another member id. */
 export const findMember = <Member extends EpochMember>(
   group: EpochGroup<Member>,
   memberId: string,

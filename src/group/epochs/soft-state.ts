@@ -11,7 +11,7 @@ export interface EpochSoftState {
 export interface AssignmentJob {
   readonly id: string;
   readonly groupEpoch: number;
-  /** Computes the same on the main thread. */
+  /** Computes the assignment on the main thread if the worker fails. */
   readonly compute: () => NewTargets;
 }
 

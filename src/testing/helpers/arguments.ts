@@ -42,7 +42,7 @@ export function check(method: string, name: string, value: unknown, valid: Rule)
   throw new ArgumentError(`${method}: ${name} must be ${expected}, not ${inspect(value, limits)}.`);
 }
 
-/** The same for an object with optional fields. Also throws for a field without a rule. */
+/** Checks each field of an object that is not undefined. Throws for a field without a rule. */
 export function checkFields(
   method: string,
   name: string,
@@ -97,11 +97,9 @@ export const DEFINED = rule('left out or given a value', (value) => value !== un
 
 /** `{ topic: TOPICS.mistyped }` would match the requests of all topics. */
 export function checkFilterIsDefined(method: string, filter: object): void {
+  const names = ['api', 'topic', 'group', 'transactionalId', 'clientId', 'node'];
   for (const [name, value] of Object.entries(filter)) {
-    const isFilter = ['api', 'topic', 'group', 'transactionalId', 'clientId', 'node'].includes(
-      name,
-    );
-    if (isFilter) check(method, name, value, DEFINED);
+    if (names.includes(name)) check(method, name, value, DEFINED);
   }
 }
 

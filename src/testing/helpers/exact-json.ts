@@ -11,7 +11,7 @@ export class JsonText {
 
 /** Like `JSON.parse`, but `toNumber` makes each number from its text. */
 export function parseExactly(json: string, toNumber: (text: string) => unknown): unknown {
-  // The first parse tells which values are numbers. The second one has their texts.
+  // The text is parsed twice. `twin` is the same as `value`, but has each number as a string.
   const combine = (value: unknown, twin: unknown): unknown => {
     if (typeof value === 'number') return toNumber(twin as string);
     const part = (name: string | number, one: unknown) =>

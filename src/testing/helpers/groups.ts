@@ -41,7 +41,7 @@ export class GroupReader {
     const group = await describeGroup(client, groupId);
     if (group === undefined) return [];
     const { lag, partitions: lags } = await lagOf(client, group);
-    // These offsets may come from a transaction that has ended only just now.
+    // A transaction may just have committed these offsets. Its messages must be visible too.
     await waitForMarkers(this.nodes, client);
     const members = group.members.map((member) => this.#withMissingTopics(member));
     const progress = await unreadOf(client, { ...group, members }, lags, this.#startsOf(groupId));

@@ -55,6 +55,7 @@ import {
 } from './wait';
 
 const TRUE = rule('true', (value) => value === true);
+const METADATA = rule('Metadata', (value) => value === 'Metadata');
 const FILTER = {
   api: oneOf(
     APIS.map(({ name }) => name),
@@ -200,7 +201,7 @@ export class LocalHelpers implements MessageSource {
     return found;
   }
 
-  /** A test may expect no requests. So throws if the reason for none may be another one. */
+  /** An empty result lets a test pass. So this throws if a mistake may have made it empty. */
   #checkNoRequests({ api, topic, node }: RequestFilter): void {
     const { journal } = this.cluster.traffic;
     // Throws if there is no such node.
@@ -235,12 +236,7 @@ export class LocalHelpers implements MessageSource {
     if (fault.node !== undefined) this.cluster.node(fault.node);
     if (fault.staleMetadata !== true) return { id: this.#faults.add({ ...fault }) };
     const { api = 'Metadata' } = fault;
-    check(
-      'inject',
-      'the api of staleMetadata',
-      api,
-      rule('Metadata', () => api === 'Metadata'),
-    );
+    check('inject', 'the api of staleMetadata', api, METADATA);
     return { id: this.#faults.add({ ...fault, api }, { staleImage: this.#nodes.image }) };
   }
 

@@ -1,7 +1,9 @@
 /** Encodes, decodes, filters and awaits messages, for a broker in this process or in another. */
 
 import { isDeepStrictEqual, types } from 'node:util';
+import type { Header } from '../../admin/messages';
 import { ArgumentError } from '../../base/argument-error';
+import { addTo } from '../../base/group-by';
 import { OperatorError } from '../../base/operator-error';
 import { errorMessage } from '../../base/system-error';
 import type { Clock } from '../../platform/platform';
@@ -46,18 +48,10 @@ export function mapContents<From, To>(
   return { key: one(message.key), value: one(message.value), headers: Object.fromEntries(headers) };
 }
 
-interface Header {
-  readonly key: string;
-  readonly value: Buffer | null;
-}
-
 /** The headers of a record by name. As in KafkaJS, a repeated header has an array of values. */
 export function headersByName(list: readonly Header[]): Message['headers'] {
   const byName = new Map<string, Header['value'][]>();
-  for (const { key, value } of list) {
-    if (!byName.has(key)) byName.set(key, []);
-    byName.get(key)?.push(value);
-  }
+  for (const { key, value } of list) addTo(byName, key, value);
   return Object.fromEntries(
     Array.from(byName, ([name, all]) => [name, all.length > 1 ? all : (all[0] ?? null)]),
   );
@@ -221,7 +215,7 @@ function decoded(topic: string, message: Message, as: Decoding = 'buffer'): Mess
 const positionOf = (topic: string, { partition, offset }: Message<Decoding>): string =>
   `offset ${offset} of ${topic}-${partition}`;
 
-/** The messages with the fewest differences from `where`; among equals, the latest. */
+/** Shows the messages that differ least from `where`. In a tie, the later message wins. */
 function closestMessages(topic: string, others: readonly Message[], options: MessagesOptions) {
   const { as, where = {} } = options;
   const describe = ({ path, expected, actual, isNotJson }: Difference) => [
@@ -321,7 +315,7 @@ class TopicReader {
     return this.#lastOffsetsPlus(1);
   }
 
-  /** Starts again if a last message has changed or is gone, for example after a reset. */
+  /** Also reads each last message again. If one has changed, as after a reset, it starts anew. */
   async readNew(
     isolation: NonNullable<ReadOptions['isolation']>,
   ): Promise<{ added: Message[]; hasRestarted: boolean }> {

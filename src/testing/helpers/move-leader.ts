@@ -7,7 +7,7 @@ import { NotYet, type Wait, waitFor } from './wait';
 
 /** The requests in which a client notices that a leader or a coordinator has moved. */
 export const LEADER_APIS = ['Produce', 'Fetch', 'ListOffsets'];
-/** Only a strict broker adds OffsetFetch: after this error there, librdkafka may never read. */
+/** Only a strict broker adds OffsetFetch. If that request fails, librdkafka may never read. */
 export const GROUP_APIS = [
   'JoinGroup',
   'SyncGroup',

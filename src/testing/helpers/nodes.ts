@@ -55,7 +55,7 @@ export class Nodes {
     throw new MissingTopic(`topic ${name} does not exist (topics: ${others})`);
   }
 
-  /** The leader, when it knows which records its predecessor has acknowledged (KIP-207). */
+  /** The leader's replica. A new leader counts only when its high watermark is certain (KIP-207). */
   readable(topic: string, index: number): Partition {
     const leaderId = this.topic(topic).partitions.get(index)?.leader;
     const partition = this.running
@@ -92,8 +92,8 @@ export class Nodes {
     try {
       return await work(this.client(0));
     } catch (error) {
-      const canPass = isTemporary(error) || error instanceof NotFoundError;
-      throw canPass ? new NotYet(errorMessage(error)) : error;
+      const mayRecover = isTemporary(error) || error instanceof NotFoundError;
+      throw mayRecover ? new NotYet(errorMessage(error)) : error;
     }
   }
 }

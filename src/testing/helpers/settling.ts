@@ -37,7 +37,7 @@ export async function waitForWrites(nodes: Nodes, client: ClusterClient, topic: 
   if (hasTransactions) await waitForMarkers(nodes, client);
 }
 
-/** Ignores names that appear later, because a busy client would otherwise never let it end. */
+/** Waits only for the names that `list` returns first. A busy client would always add new ones. */
 async function waitUntilGone(
   { clock }: Nodes,
   problem: string,

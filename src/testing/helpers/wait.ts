@@ -45,7 +45,7 @@ export async function waitFor<T>(
       if (!(error instanceof NotYet)) throw error;
       if (isLast) throw timedOut(wait, [error.message, ...((await explain?.()) ?? [])]);
     }
-    // After an expensive attempt, the clients in this process get as much time.
+    // Sleep as long as the attempt took, so that the clients in this process can also work.
     await clock.sleep(Math.min(clock.monotonicMs() - attemptMs + 1, 100));
   }
 }

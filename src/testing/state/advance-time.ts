@@ -38,7 +38,7 @@ export async function advanceTime(
     for (const part of parts) await nodes.when(obstacle, () => part.runDueTasks?.());
     return stepMs;
   };
-  // What is due already must happen at the old time.
+  // Work that is already due must happen before the clock moves.
   await step(0);
   // Connections close before sessions end. A member whose session has ended looks for its
   // coordinator at once, and kafkajs stops for good if the connection closes during that.

@@ -8,7 +8,7 @@ import type { Offset } from '../../base/ids';
 import { wallMs } from '../../base/times';
 import type { Clock, LogId, TimeShift } from '../../platform/platform';
 
-/** The records of a partition that were written between two jumps. */
+/** The records that a partition got between two jumps of the clock. */
 interface Period {
   readonly endOffset: Offset;
   readonly aheadMs: number;

@@ -1,6 +1,6 @@
 /**
  * `reset`, `snapshot`, `restore` and `advanceTime`. Each of them loops over the parts of the state
- * in `parts/`. A reset is a restore of the state that the parts had at the start.
+ * in `parts/`. A reset restores the state that the parts had at the start: read `#restore` first.
  */
 
 import { ArgumentError } from '../../base/argument-error';
@@ -26,7 +26,7 @@ interface SavedState {
 export class ClusterState implements StateHelpers {
   readonly #nodes: RunningNodes;
   readonly #parts: readonly StatePart[];
-  /** Least recently used first. */
+  /** The snapshot that was used longest ago comes first. */
   readonly #snapshots = new Map<string, SavedState>();
   #previous: Promise<unknown> = Promise.resolve();
 
@@ -69,10 +69,10 @@ export class ClusterState implements StateHelpers {
     const { clients, traffic } = this.cluster;
     // All replicas get their new logs in the same turn, so every node must take part.
     await this.cluster.repair();
-    // Injected faults could keep the members from joining again.
+    // This removes the injected faults, which could keep the members of groups from joining again.
     traffic.reset();
     await clients.whileMembersWait(() => this.#replaceState(savedOf));
-    // The next test must not find the requests with which the members have joined.
+    // The members have sent requests to join again. The next test must not find these.
     traffic.journal.clear();
   }
 

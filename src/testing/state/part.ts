@@ -1,4 +1,4 @@
-/** How a part of the brokers' state joins `reset`, `snapshot`, `restore` and `advanceTime`. */
+/** What each kind of state must implement for `reset`, `snapshot`, `restore` and `advanceTime`. */
 import type { Obstacle } from './running-nodes';
 
 /**
@@ -17,13 +17,13 @@ export interface StatePart<Saved = unknown> {
   prepare?(saved: Saved): Promise<void>;
   restore(saved: Saved): void | Promise<void>;
   /**
-   * The moments at which `advanceTime` must stop, in milliseconds from now. These are the events
-   * that start another period: offsets begin to expire only when the last member has timed out.
+   * The moments at which `advanceTime` must pause, in milliseconds from now. At these moments one
+   * timeout can start another. For example, offsets begin to age when the last member times out.
    */
   deadlines?(endsSessions: boolean): Iterable<number>;
   /** Lets `stepMs` pass. `endsSessions` says that the clients were silent during that time. */
   advance?(stepMs: number, endsSessions: boolean): void | Promise<void>;
-  /** After a step, does the work that has become due. One part finishes before the next begins. */
+  /** Does the work that `advance` has made due. One part finishes before the next begins. */
   runDueTasks?(): void | Promise<void>;
 }
 

@@ -1,4 +1,4 @@
-/** The running nodes as one whole: their partitions and coordinators, and waiting for them. */
+/** Lists the partitions and coordinators of all running nodes, and waits until they are ready. */
 
 import { isInternalTopic } from '../../base/ids';
 import { nextTurn } from '../../base/next-turn';
@@ -12,7 +12,7 @@ import type { Log } from '../../storage/log/log';
 import type { Transaction } from '../../transaction/transaction';
 
 const TIMEOUT_MS = 30_000;
-/** A wait checks in each turn at first, because most take only a few. After that, it pauses. */
+/** Most waits are short. So a wait checks in this many turns of the event loop before it sleeps. */
 const EAGER_TURNS = 200;
 const PAUSE_MS = 10;
 
@@ -84,7 +84,7 @@ export class RunningNodes {
     return this.when(findObstacle, () => undefined);
   }
 
-  /** Waits for work of the nodes. Rejects if one is killed or paused, as its work never ends. */
+  /** Waits for the work. Rejects if a node is killed or paused, because its work would never end. */
   finish(work: readonly Promise<unknown>[]): Promise<unknown> {
     if (work.length === 0) return Promise.resolve();
     const started = this.all;
@@ -112,8 +112,8 @@ function withTime<Term>({ services }: TestableNode, terms: ReadonlyMap<number, T
 }
 
 /**
- * A coordinator searches for expired entries in portions, one each time the timer `name` expires.
- * This lets the timer expire until the search is complete, or its `position` no longer changes.
+ * Each time the timer `name` fires, a coordinator checks some of its entries for expiry. This
+ * function fires the timer until the search is complete, or its `position` no longer changes.
  */
 export function finishSearch(timers: NamedTimers, name: string, position: () => unknown): void {
   let before: unknown;

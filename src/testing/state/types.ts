@@ -5,7 +5,8 @@ export interface StateHelpers {
   /**
    * Empties the topics of the option `topics`, deletes all others, ends groups and transactions,
    * and restores settings, ACLs, quotas, users, injected faults and the clock. Restarts and resumes
-   * nodes. Clients stay connected.
+   * nodes. Clients stay connected. The topics of running consumers are emptied instead of deleted,
+   * and the promise resolves when these consumers read again.
    */
   reset(): Promise<void>;
   /**

@@ -38,7 +38,7 @@ export class Traffic implements RequestInterceptor {
   readonly journal = new Journal();
   /** The open connections on which a client has sent a request. */
   readonly connections = new Map<Session, ClientConnection>();
-  /** Handles the requests of clients that no fault has stopped. */
+  /** Handles each request that no fault has stopped. `embed` sets it to `LiveClients.handle`. */
   inner: (call: ClientRequest) => unknown = runHandler;
   /** Set while there are faults. `run` handles the request as usual. */
   disturb: ((call: ClientRequest, run: (services: Services) => unknown) => unknown) | undefined;

@@ -12,7 +12,7 @@ export const clockPart = (nodes: RunningNodes, { time }: TestCluster): StatePart
     time.state = saved;
   },
   advance(stepMs) {
-    // A segment expires as a whole. So the records after the jump need a new one.
+    // Retention deletes only whole segments. So old and new records must not share a segment.
     for (const { topic, log } of nodes.replicas) if (!isInternalTopic(topic)) log?.roll();
     time.jump(stepMs, nodes.leaderLogs);
   },

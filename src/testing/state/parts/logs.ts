@@ -19,13 +19,13 @@ const PRODUCER_ID_SHIFT = 2 ** 32;
 
 export interface SavedLog {
   readonly startOffset: Offset;
-  /** Without it, the cleaner would take all tombstones for new, and keep them longer. */
+  /** How far the log was compacted. Without it, the cleaner would keep tombstones for too long. */
   readonly firstDirtyOffset?: Offset | undefined;
   /** The batches of each segment. The last segment may be empty. */
   readonly segments: readonly Buffer[];
 }
 
-/** By `partitionKey`. Empty logs are missing. */
+/** The keys are from `partitionKey`. An empty log has no entry. */
 export type SavedLogs = ReadonlyMap<string, SavedLog>;
 
 export const logsPart = (nodes: RunningNodes, { time }: TestCluster): StatePart<SavedLogs> => ({
@@ -50,19 +50,19 @@ export const logsPart = (nodes: RunningNodes, { time }: TestCluster): StatePart<
   async restore(saved) {
     replaceLogs(nodes, (topic) => !isInternalTopic(topic), saved);
     if ([...saved.values()].some(({ startOffset }) => startOffset > 0)) {
-      // A start offset survives a kill only if it is in a checkpoint.
+      // A node that is killed forgets its start offsets unless it has written a checkpoint.
       const folders = nodes.all.flatMap(({ logs }) => logs.folders);
       await nodes.finish(folders.map((folder) => folder.checkpointsCleaned()));
     }
-    // A follower's Fetch with an offset of the old log may be on its way. It must arrive before new
-    // records do, or the leader would think that the follower has them. Node.js reads its sockets
-    // at least once within two turns.
+    // A follower may just have sent a Fetch with an offset of the old log. If new records arrived
+    // first, the leader would think that the follower has them. So wait for that Fetch: Node.js
+    // reads its sockets at least once in two turns.
     await nextTurn(time.clock);
     await nextTurn(time.clock);
   },
 
   *deadlines() {
-    // The time that a tombstone is kept counts from its first compaction.
+    // A tombstone begins to age when it is first compacted. So pause when a compaction is due.
     const nowMs = time.clock.wallMs();
     for (const log of nodes.leaderLogs.filter(({ settings }) => settings.isCompacting)) {
       for (const { endedAtMs } of time.periodsOf(log)) {

@@ -40,7 +40,7 @@ export const metadataPart = (
   },
 
   async prepare({ image, topics }) {
-    // Clients take minutes to notice that a topic is back. So the topics of members stay.
+    // Keep the topics that members read. Clients take minutes to notice a re-created topic.
     const inUse = [...clients.topicsInUse].flatMap((id) => nodes.image.topicById(id) ?? []);
     const isNew = ({ name }: Topic) =>
       !isInternalTopic(name) && !topics.some((one) => one.name === name);
@@ -51,7 +51,7 @@ export const metadataPart = (
       // By default, the files of a deleted topic stay for a minute. They would fill the memory.
       log?.updateSettings({ ...log.settings, fileDeleteDelayMs: 0 });
     }
-    // A topic that is created again keeps its id. So the brokers must see its deletion first.
+    // A re-created topic keeps its id. In a single write, the brokers would miss its deletion.
     await write(nodes, (image) => deletionRecords(image, saved));
     await write(nodes, (image) => restoringRecords(image, saved));
   },
@@ -115,7 +115,7 @@ function restoringRecords(current: MetadataImage, saved: SavedMetadata): Metadat
 
 function* featureRecords(current: MetadataImage, saved: MetadataImage): Iterable<MetadataRecord> {
   for (const [name, featureLevel = 0] of differences(current.features, saved.features)) {
-    // The log may contain records that an earlier metadata.version does not have.
+    // This version cannot go back, because the log may have records that need the newer one.
     if (name === METADATA_VERSION) continue;
     yield metadataRecord('FeatureLevelRecord', 0, { name, featureLevel });
   }
@@ -135,8 +135,8 @@ function* topicRecords(current: MetadataImage, saved: SavedMetadata): Iterable<M
         ...partition,
         ...{ isr: replicas, addingReplicas: [], removingReplicas: [], elr: [], lastKnownElr: [] },
         leader: replicas[0] ?? NO_LEADER,
-        // Clients ignore an epoch that is lower than one they have seen. Each new epoch needs a
-        // record in the metadata log, so no epoch has been higher than the offset of that log.
+        // Clients ignore an epoch that is lower than one they have seen. The offset of the metadata
+        // log is always high enough, because each new epoch adds a record to that log.
         leaderEpoch: current.offset,
       };
       yield partitionRecord(topicId, index, registration, current.metadataVersion);
@@ -187,7 +187,7 @@ function* accessRecords(current: MetadataImage, saved: MetadataImage): Iterable<
 
 type Entries<Value> = ReadonlyMap<string, Value> | ShardedMap<Value> | undefined;
 
-/** First the entries that have to go, then those that are missing or different. */
+/** Yields the entries to remove, and then those to add or change. */
 function* differences<Value>(
   actual: Entries<Value>,
   wanted: Entries<Value>,

@@ -36,7 +36,7 @@ export const transactionsPart = (
         clients.producers.onTransactionEnded(before.transactionalId);
         return { ...before, ...ABORTED, updatedAtMs };
       }
-      // The clock may have gone back. An id with a time in the future would expire too late.
+      // A reset undoes `advanceTime`. An id that was last used in the future would expire late.
       return before.updatedAtMs > updatedAtMs ? { ...before, updatedAtMs } : undefined;
     });
   },
@@ -83,7 +83,7 @@ function expire(nodes: RunningNodes): Obstacle {
   return undefined;
 }
 
-/** Replaces each transaction for which `changed` returns one. Resolves when that is committed. */
+/** Stores what `changed` returns for each transaction, unless it is undefined. */
 async function change(
   nodes: RunningNodes,
   reason: string,
