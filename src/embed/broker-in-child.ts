@@ -4,6 +4,7 @@
  * failures travel as messages between the two processes.
  */
 import { join } from 'node:path';
+import { deferred } from '../base/deferred';
 import { startChild } from '../platform/child-process';
 import { keepProcessAlive } from '../platform/keep-alive';
 import { connect } from '../testing/control/client';
@@ -70,13 +71,3 @@ export async function startBrokerInChild({ onLog, ...options }: Options): Promis
 
 const errorOf = (sent: SentError): Error =>
   Object.assign(sent.name === 'TypeError' ? new TypeError() : new Error(), sent);
-
-/** Nobody has to await the promise: a rejection does not count as unhandled. */
-function deferred<T>() {
-  let settlers!: { resolve(value: T): void; reject(error: unknown): void };
-  const promise = new Promise<T>((resolve, reject) => {
-    settlers = { resolve, reject };
-  });
-  promise.catch(() => undefined);
-  return { promise, ...settlers };
-}

@@ -1,6 +1,7 @@
 /** The nodes behind `startBroker` and `startCluster`. A single broker is a cluster of one. */
 
 import { ArgumentError } from '../base/argument-error';
+import { deferred } from '../base/deferred';
 import { invariant } from '../base/invariant';
 import { OperatorError } from '../base/operator-error';
 import type { KafkaNode } from '../broker/node';
@@ -46,12 +47,8 @@ export class EmbeddedCluster implements TestCluster {
     readonly platform: Platform,
     plans: readonly NodePlan[],
   ) {
-    let failed: (error: unknown) => void = () => undefined;
-    this.failed = new Promise<never>((_resolve, reject) => {
-      failed = reject;
-    });
-    // It may reject although nobody waits for it.
-    this.failed.catch(() => undefined);
+    const { promise, reject: failed } = deferred<never>();
+    this.failed = promise;
     const networkPartitions = new NetworkPartitions();
     const shutdowns = new ControlledShutdowns(() => this.#hasMajority);
     const nodeIds = plans.map(({ nodeId }) => nodeId);

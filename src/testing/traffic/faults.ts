@@ -1,6 +1,7 @@
 /** The injected faults: which requests they hit, what they do to them, and their history. */
 
 import { createHash } from 'node:crypto';
+import { deferred } from '../../base/deferred';
 import { OperatorError } from '../../base/operator-error';
 import type { MetadataImage } from '../../metadata/image/image';
 import { printWarning } from '../../platform/host-process';
@@ -256,10 +257,7 @@ class ActiveFault {
   /** Ends early if the fault is removed or the connection closes. */
   async #delay({ request, services }: ClientRequest, delayMs: number): Promise<void> {
     if (this.#isRemoved) return;
-    let end = (): void => undefined;
-    const ended = new Promise<void>((resolve) => {
-      end = resolve;
-    });
+    const { promise: ended, resolve: end } = deferred();
     const timer = services.clock.setTimer(delayMs, end);
     const stopWatching = request.onClosed(end);
     this.#delays.add(end);

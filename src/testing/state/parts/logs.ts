@@ -136,7 +136,7 @@ function fillLog(log: Log, { startOffset, firstDirtyOffset, segments }: SavedLog
     log.segments.firstDirtyOffset = Math.min(firstDirtyOffset, log.segments.active.baseOffset);
   }
   log.setHighWatermark(log.endOffset);
-  // The first batch may begin before the start offset.
+  // The start offset can be in the middle of the first batch.
   log.increaseStartOffset(startOffset);
   // No client has the producer ids of the saved batches, so the log can forget them.
   log.removeExpiredProducers(wallMs(Number.MAX_SAFE_INTEGER));
