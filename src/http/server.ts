@@ -39,8 +39,12 @@ export async function startHttpServer(options: HttpServerOptions): Promise<Liste
   server.on('connection', (socket) => socket.unref());
   await new Promise<void>((resolve, reject) => {
     // Exclusive: workers of `node:cluster` must not share the port.
-    server.on('error', reject).listen({ host, port, exclusive: true }, resolve);
+    server.once('error', reject).listen({ host, port, exclusive: true }, resolve);
   });
+  // Usually no file descriptor is free. The server accepts connections again later.
+  server.on('error', (error) =>
+    log.recurring('warn', 'cannot accept HTTP connection', { error }, error.message),
+  );
   server.unref();
   return {
     host,

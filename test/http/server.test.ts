@@ -1,3 +1,4 @@
+import http from 'node:http';
 import { connect } from 'node:net';
 import { refuseWebPages, requireToken } from '../../src/http/guards';
 import { startHttpServer } from '../../src/http/server';
@@ -99,4 +100,16 @@ test.each([
   await new Promise((resolve) => socket.on('error', resolve).on('close', resolve));
   expect(await send('/health')).toEqual([200, { body: '' }]);
   expect(lines).toEqual([]);
+});
+
+test('a connection that cannot be accepted is logged', async () => {
+  const written: string[] = [];
+  const destination = { write: (line: string) => void written.push(line) };
+  const log = nodeLogger({ level: 'warn', timers: nodeClock(), destination, isPretty: false });
+  const createServer = jest.spyOn(http, 'createServer');
+  const other = await startHttpServer({ host: '127.0.0.1', port: 0, log, mounts: [] });
+  createServer.mock.results[0]?.value.emit('error', new Error('accept EMFILE'));
+  createServer.mockRestore();
+  await other.close();
+  expect(written.join()).toContain('accept EMFILE');
 });
