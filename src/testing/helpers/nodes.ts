@@ -55,7 +55,7 @@ export class Nodes {
     throw new MissingTopic(`topic ${name} does not exist (topics: ${others})`);
   }
 
-  /** The leader's replica. A new leader counts only when its high watermark is certain (KIP-207). */
+  /** The leader's replica. A new leader counts only when it knows the high watermark (KIP-207). */
   readable(topic: string, index: number): Partition {
     const leaderId = this.topic(topic).partitions.get(index)?.leader;
     const partition = this.running

@@ -84,7 +84,7 @@ export class RunningNodes {
     return this.when(findObstacle, () => undefined);
   }
 
-  /** Waits for the work. Rejects if a node is killed or paused, because its work would never end. */
+  /** Waits for the work. Rejects if a node is killed or paused, because its work never ends. */
   finish(work: readonly Promise<unknown>[]): Promise<unknown> {
     if (work.length === 0) return Promise.resolve();
     const started = this.all;
