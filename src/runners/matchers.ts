@@ -4,6 +4,8 @@ import type { Message, MessagePattern, MessagesOptions, TestHelpers } from '../i
 
 type Decoding = NonNullable<MessagesOptions['as']>;
 type Where<As extends Decoding> = MessagePattern | ((message: Message<As>) => unknown);
+type JsonWhere<Value> = MessagePattern | ((message: Message<'json', Value>) => unknown);
+type JsonOptions = MatcherOptions<'json'> & { readonly as: 'json' };
 
 export interface MatcherOptions<As extends Decoding = Decoding>
   extends Omit<MessagesOptions<As>, 'where'> {
@@ -22,12 +24,21 @@ export interface BrokerMatchers {
     where?: Where<As>,
     options?: MatcherOptions<As>,
   ): Promise<void>;
+  /** The same with a type for the values, which is not checked: `toHaveMessage<Order>(…)`. */
+  toHaveMessage<Value>(topic: string, where: JsonWhere<Value>, options: JsonOptions): Promise<void>;
   /** Waits for `count` matching messages, and fails if there are more. */
   toHaveMessageCount<As extends Decoding = 'buffer'>(
     topic: string,
     count: number,
     where?: Where<As>,
     options?: MatcherOptions<As>,
+  ): Promise<void>;
+  /** The same with a type for the values, which is not checked. */
+  toHaveMessageCount<Value>(
+    topic: string,
+    count: number,
+    where: JsonWhere<Value>,
+    options: JsonOptions,
   ): Promise<void>;
 }
 

@@ -19,6 +19,14 @@ test('toHaveMessage waits for a message, also of a topic that is created later',
   await expect(broker).toHaveMessage('orders');
 });
 
+test('a function can have a type for JSON values', async () => {
+  type Order = { amount: number };
+  const json = { as: 'json', ...PATIENT, ...NOW } as const;
+  await expect(broker).toHaveMessage<Order>('orders', ({ value }) => value.amount === 6, json);
+  // @ts-expect-error an order has no price
+  await expect(broker).toHaveMessageCount<Order>('orders', 0, ({ value }) => value.price > 0, json);
+});
+
 test('a failure shows how the closest message differs', async () => {
   await expect(
     expect(broker).toHaveMessage('orders', { key: 'a', value: { amount: 5 } }, ONCE),
