@@ -1,6 +1,7 @@
 /** What `ottla exec` prints about the broker if its command fails. */
 import { errorMessage } from '../base/system-error';
 import { keepProcessAlive } from '../platform/keep-alive';
+import type { Properties } from '../settings/settings';
 import type { TestHelpers } from '../testing/helpers/types';
 import { table } from './admin/command';
 import { clientOf } from './admin/run';
@@ -11,20 +12,20 @@ type Broker = TestHelpers & { readonly bootstrapServers: string };
 const MAX_FAULTS = 20;
 
 /**
- * `log` contains JSON lines, and the file `commandConfig` what a client needs to log in. Never
- * rejects: the command may have left the broker in any state.
+ * `log` contains JSON lines, and `security` what a client needs to connect. Never rejects:
+ * the command may have left the broker in any state.
  */
 export async function failureReport(
   broker: Broker,
   log: readonly string[],
-  commandConfig = '',
+  security: Properties = new Map(),
 ): Promise<string> {
   const sections = await keepProcessAlive(() =>
     Promise.all([
       section("End of the broker's log", async () => log.map(readable).join('\n')),
       section('Last injected faults', () => faults(broker)),
       section('Lagging groups', () => laggingGroups(broker)),
-      section('Open transactions', () => transactions(broker, commandConfig)),
+      section('Open transactions', () => transactions(broker, security)),
     ]),
   );
   return sections.join('\n');
@@ -68,13 +69,9 @@ async function laggingGroups(broker: Broker): Promise<string> {
   ]);
 }
 
-async function transactions(broker: Broker, commandConfig: string): Promise<string> {
+async function transactions(broker: Broker, security: Properties): Promise<string> {
   await broker.removeFaults();
-  const client = clientOf({
-    bootstrapServer: broker.bootstrapServers,
-    commandConfig,
-    timeout: '3',
-  });
+  const client = clientOf({ bootstrapServer: broker.bootstrapServers, timeout: '3' }, security);
   try {
     const open = await openTransactions(client);
     return open.length === 0 ? '' : transactionTable(open);

@@ -120,6 +120,19 @@ describe.each(['1', '3'])('with --nodes %s', (nodes) => {
   });
 });
 
+test.each(['--tls', '--users-file=users', '--user=alice'])(
+  'with %s, the report of a failure can ask the broker for its transactions',
+  async (option) => {
+    place.write('users', 'carol=secret');
+    const { stderr } = await place.run('exec', option, process.execPath, '-e', 'process.exit(1)');
+    expect(stderr).toContain('Open transactions: none');
+  },
+);
+
+test('a file that was taken for the command gets a hint', async () => {
+  expect((await place.run('exec', 'kafka.conf', '--', 'pytest')).stderr).toContain('add --file');
+});
+
 test('with --port, the brokers of a cluster have consecutive ports', async () => {
   let port = 0;
   do [port = 0] = await freePorts(network, random, 1);
@@ -141,6 +154,8 @@ test.each([
   [['--set', 'num.partition=1'], /closest one is 'num.partitions'/],
   [['secure.yml', '--nodes', '3'], /OUTSIDE would lose its security/],
   [['secure.yml', '--file', 'secure.yml'], /only one file/],
+  [['--memory'], /exec has no option --memory: see --help/],
+  [['--env', 'A=1'], /to set a variable, write --export A=1/],
   [['--nodes', '3', '--host', '0.0.0.0'], /with --nodes the host is localhost/],
 ])('%j is refused, and the command does not run', async (options, message) => {
   place.write('secure.yml', compose(19_092, 'SASL_PLAINTEXT'));

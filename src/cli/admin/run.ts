@@ -54,10 +54,12 @@ export async function runAdmin<Args>(
   }
 }
 
-/** Throws ExitError or OperatorError. */
-export function clientOf({ bootstrapServer, commandConfig, timeout }: CommonArgs): ClusterClient {
+/** `given` are the settings of the client. Throws ExitError or OperatorError. */
+export function clientOf(
+  { bootstrapServer, commandConfig, timeout }: CommonArgs,
+  given: Properties = commandConfig ? readProperties(commandConfig) : new Map(),
+): ClusterClient {
   const platform = nodePlatform({ keepsProcessAlive: false });
-  const given: Properties = commandConfig ? readProperties(commandConfig) : new Map();
   const properties = new ConfigProviders(given, platform).resolveAll(given, () => true);
   const servers =
     bootstrapServer ??

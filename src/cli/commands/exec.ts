@@ -4,12 +4,13 @@ import { constants } from 'node:os';
 import { isatty } from 'node:tty';
 import { parseArgs } from 'node:util';
 import { errorMessage, systemErrorCode } from '../../base/system-error';
+import { clientProperties } from '../../broker/client-access';
 import { workerFile } from '../../broker/offload-tasks';
 import { keepProcessAlive } from '../../platform/keep-alive';
 import { nodePlatform } from '../../platform/node';
 import { writeClientFiles } from '../client-files';
 import { startForCommand } from '../exec/broker';
-import { checkExports, commandVariables } from '../exec/variables';
+import { checkExports, commandVariables, firstUser } from '../exec/variables';
 import { ExitError, printError, reportCrash, USAGE } from '../output';
 import { ECHO_MS, STOP_SIGNALS } from '../signals';
 import { endWithChildren, spawnOnWindows } from '../windows-command';
@@ -81,7 +82,10 @@ export async function execCommand(args: readonly string[]): Promise<void> {
   if (exitCode === 0) return;
   const { failureReport }: typeof import('../failure-report') = require('../failure-report');
   printError(`\nottla: ${command[0]} failed with exit code ${exitCode}.`);
-  printError(await failureReport(broker, [...log], variables.KAFKA_COMMAND_CONFIG));
+  const user = (access && firstUser(options, access)) ?? '';
+  const ca = files?.caCertificate ?? '';
+  const security = access && clientProperties(access, user, broker.bootstrapServers, ca);
+  printError(await failureReport(broker, [...log], security));
 }
 
 /** The command starts after `--`, or else at the first word that is no option and no file. */
@@ -92,8 +96,17 @@ function parseExec(args: readonly string[]) {
   const end = tokens.find(({ kind }) => kind === 'option-terminator')?.index ?? args.length;
   const [first, second] = tokens.filter((token) => token.kind === 'positional');
   const isFile = first !== undefined && first.index < end && SETTINGS_FILE.test(first.value);
-  const start = (isFile ? second : first)?.index;
-  if (start === undefined) throw new ExitError(USAGE, `ottla: the command is missing. ${usage}`);
+  const program = isFile ? second : first;
+  if (program === undefined) throw new ExitError(USAGE, `ottla: the command is missing. ${usage}`);
+  const start = program.index;
+  for (const token of tokens) {
+    if (token.kind !== 'option' || token.index > start || token.name in EXEC_OPTIONS) continue;
+    throw new ExitError(USAGE, `ottla: exec has no option ${token.rawName}: see --help. ${usage}`);
+  }
+  // Docker has `--env NAME=value`.
+  if (start < end && /^\w+=/.test(program.value)) {
+    throw new ExitError(USAGE, `ottla: to set a variable, write --export ${program.value}.`);
+  }
   try {
     const { values } = parseArgs({ ...config, args: args.slice(0, start), allowPositionals: true });
     if (isFile && values.file !== undefined) throw new Error('there can be only one file');
@@ -126,7 +139,9 @@ function run([program = '', ...args]: readonly string[], env: NodeJS.ProcessEnv)
   return new Promise<number>((resolve, reject) => {
     child.on('error', (error) => {
       const isMissing = systemErrorCode(error) === 'ENOENT';
-      const reason = isMissing ? 'there is no such command' : error.message;
+      // `ottla exec kafka.conf -- npm test` takes the file for the command.
+      const hint = args.includes('--') ? '. If it is a file with settings, add --file' : '';
+      const reason = isMissing ? `there is no such command${hint}` : error.message;
       const exitCode = isMissing ? NOT_FOUND : NOT_EXECUTABLE;
       reject(new ExitError(exitCode, `ottla: cannot run ${program}: ${reason}.`));
     });

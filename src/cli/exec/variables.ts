@@ -57,6 +57,10 @@ export function checkExports(options: Options): void {
   }
 }
 
+/** Undefined if clients need no login. */
+export const firstUser = (options: Options, { passwords }: ClientAccess): string | undefined =>
+  options.user?.[0] ?? passwords.keys().next().value;
+
 /** `{host}` and `{port}` are those of the first broker, and `{user}` is the first user. */
 export function commandVariables(
   options: Options,
@@ -65,7 +69,7 @@ export function commandVariables(
   files: ClientFiles | undefined,
 ): Record<string, string> {
   const [, host, port] = /^(.*?):(\d+)(?:,|$)/.exec(bootstrapServers) ?? [];
-  const user = options.user?.[0] ?? access?.passwords.keys().next().value;
+  const user = access && firstUser(options, access);
   const values: Record<string, string | undefined> = {
     brokers: bootstrapServers,
     host,
