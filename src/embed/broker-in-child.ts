@@ -8,7 +8,7 @@ import { deferred } from '../base/deferred';
 import { startChild } from '../platform/child-process';
 import { keepProcessAlive } from '../platform/keep-alive';
 import { connect } from '../testing/control/client';
-import { checkSurvivesJson } from '../testing/helpers/arguments';
+import { toJson } from '../testing/helpers/arguments';
 import type { FromChild, SentError, StartedFields, ToChild } from './child-messages';
 
 /** Node.js cannot run TypeScript sources, so they use the built file too. */
@@ -20,8 +20,8 @@ interface Options {
 }
 
 /** Resolves with all that a `RunningBroker` has. If it rejects, the child has ended. */
-export async function startBrokerInChild({ onLog, ...options }: Options): Promise<object> {
-  checkSurvivesJson('startBroker', options);
+export async function startBrokerInChild({ onLog, ...given }: Options): Promise<object> {
+  const options: Options = JSON.parse(toJson('startBroker', given));
   const started = deferred<StartedFields>();
   const failed = deferred<never>();
   let ending: { readonly error?: SentError } | undefined;

@@ -8,10 +8,10 @@ import {
   check,
   checkFields,
   checkFilterIsDefined,
-  checkSurvivesJson,
   NAME,
   OBJECT,
   rule,
+  toJson,
 } from '../helpers/arguments';
 import { faultHandle } from '../helpers/fault-handle';
 import {
@@ -112,12 +112,17 @@ async function send(url: string, token: string, name: MethodName, values: readon
   const fields: Record<string, unknown> = {};
   for (const [index, field] of METHODS[name].entries()) {
     const value = values[index];
-    if (field === OPTIONS) check(name, 'options', value ?? {}, OBJECT);
+    if (field === OPTIONS && value !== undefined) {
+      check(name, 'options', value, OBJECT);
+      // In the body, such an option would replace the argument with the same name.
+      const twice = Object.keys(value as object).find((option) => Object.hasOwn(fields, option));
+      if (twice !== undefined) throw new TypeError(`${name}: '${twice}' is unknown in options.`);
+    }
     Object.assign(fields, field === OPTIONS ? value : { [field]: value });
   }
   if (name === 'requests' || name === 'inject') checkFilterIsDefined(name, fields);
-  if (name !== 'produce') checkSurvivesJson(name, fields);
-  const { status, body } = await postLocally(`${url}/${name}`, token, JSON.stringify(fields))
+  const json = name === 'produce' ? JSON.stringify(fields) : toJson(name, fields);
+  const { status, body } = await postLocally(`${url}/${name}`, token, json)
     .then(({ status, text }) => ({ status, body: JSON.parse(text) }))
     .catch((cause: unknown) => {
       const problem = `No control port of ottla answers at ${url}: ${errorMessage(cause)}`;

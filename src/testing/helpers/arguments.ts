@@ -21,12 +21,15 @@ export const integer = (least: number, unit = ''): Rule =>
     (value) => Number.isSafeInteger(value) && (value as number) >= least,
   );
 
+/** `String` would throw for an object with a field `toString`. */
+const textOf = (value: unknown): string => (typeof value === 'string' ? value : inspect(value));
+
 export const oneOf =
   (names: readonly string[], kind = `one of ${names.join(', ')}`): Rule =>
   (value) =>
     names.includes(value as string)
       ? undefined
-      : `${kind} (the closest is '${closest(String(value).slice(0, 100), names)}')`;
+      : `${kind} (the closest is '${closest(textOf(value).slice(0, 100), names)}')`;
 
 export const OBJECT = rule('an object', isObject);
 export const NAME = rule('a name', (value) => typeof value === 'string' && value !== '');
@@ -106,7 +109,7 @@ export function checkFilterIsDefined(method: string, filter: object): void {
 const PLAIN = rule(
   'a string, a finite number, true, false, an array or an object',
   (value) =>
-    ['string', 'boolean', 'undefined'].includes(typeof value) ||
+    ['string', 'boolean', 'bigint', 'undefined'].includes(typeof value) ||
     Number.isFinite(value) ||
     Array.isArray(value) ||
     isObject(value),
@@ -116,7 +119,13 @@ const PLAIN = rule(
  * For arguments that go to another process. JSON drops a function, and turns NaN into null, which
  * counts as missing. The other process would then accept a filter that matches everything.
  */
-export function checkSurvivesJson(method: string, fields: object): void {
+export function toJson(method: string, fields: object): string {
+  checkSurvivesJson(method, fields);
+  // Only a setting can be a bigint, and each setting can also be a string.
+  return JSON.stringify(fields, (_, value) => (typeof value === 'bigint' ? String(value) : value));
+}
+
+function checkSurvivesJson(method: string, fields: object): void {
   for (const [name, value] of Object.entries(fields)) {
     check(method, name, value, PLAIN);
     if (typeof value === 'object') checkSurvivesJson(method, value);

@@ -19,10 +19,11 @@ import {
   rule,
   WAIT_OPTIONS,
 } from './arguments';
+import { doubtAboutWhere } from './doubts';
 import { JsonText } from './exact-json';
 import type { Decoding, Message, MessagesOptions, NewMessage, Payload, TestHelpers } from './types';
 import { counted, groupSummary, listed, NotYet, TimeoutError, waitFor } from './wait';
-import { checkPattern, type Difference, differences, shown } from './where';
+import { checkPattern, type Difference, differences, positionOf, shown } from './where';
 
 const CLOSEST_COUNT = 3;
 const SHOWN_DIFFERENCES = 10;
@@ -109,7 +110,7 @@ const OPTIONS = {
     (value) =>
       isObject(value) &&
       Object.entries(value).every(
-        ([key, offset]) => /^\d+$/.test(key) && integer(0)(offset) === undefined,
+        ([key, offset]) => /^(0|[1-9]\d*)$/.test(key) && integer(0)(offset) === undefined,
       ),
   ),
   ...WAIT_OPTIONS,
@@ -142,7 +143,7 @@ export function selectMessages(
   options: MessagesOptions,
 ): Message<Decoding>[] {
   const found = matching(topic, messages, options);
-  const doubt = found.length === 0 ? doubtAboutWhere(topic, messages, options) : undefined;
+  const doubt = found.length === 0 ? doubtAbout(topic, messages, options) : undefined;
   if (doubt !== undefined) throw new ArgumentError(`No message of ${topic} matches, but ${doubt}.`);
   return found;
 }
@@ -167,37 +168,8 @@ function matching(topic: string, messages: readonly Message[], options: Messages
   });
 }
 
-/** Why `where` may be the reason that none of the messages matches. */
-function doubtAboutWhere(topic: string, messages: readonly Message[], options: MessagesOptions) {
-  const { as, where = {} } = options;
-  if (messages.length === 0) return undefined;
-  if (typeof where !== 'function') {
-    for (const message of messages) {
-      const all = differences(message, where, as);
-      if (!all.every(({ isNotJson }) => isNotJson)) continue;
-      const problem = `the ${all[0]?.path} at ${positionOf(topic, message)} is not JSON`;
-      return `${problem}. Compare it with a string, a RegExp or a Buffer`;
-    }
-    return undefined;
-  }
-  for (const other of as === undefined ? (['string', 'json'] as const) : []) {
-    if (messages.some((message) => matchesAs(other, message, where))) {
-      return `the function in where has got Buffers, and one would match with { as: '${other}' }`;
-    }
-  }
-  return messages.every((message) => where(decoded(topic, message, as)) === undefined)
-    ? 'the function in where has only returned undefined. Return true or false'
-    : undefined;
-}
-
-function matchesAs(as: Decoding, message: Message, where: (one: Message<Decoding>) => unknown) {
-  try {
-    return Boolean(where(decoded('', message, as)));
-  } catch {
-    // The value is not JSON, or the function really needs Buffers.
-    return false;
-  }
-}
+const doubtAbout = (topic: string, messages: readonly Message[], options: MessagesOptions) =>
+  doubtAboutWhere(topic, messages, options, (message, as) => decoded(topic, message, as));
 
 function decoded(topic: string, message: Message, as: Decoding = 'buffer'): Message<Decoding> {
   if (as === 'buffer') return message;
@@ -211,9 +183,6 @@ function decoded(topic: string, message: Message, as: Decoding = 'buffer'): Mess
     throw new OperatorError(`${problem}: ${errorMessage(error)}. Use { as: 'string' }.`);
   }
 }
-
-const positionOf = (topic: string, { partition, offset }: Message<Decoding>): string =>
-  `offset ${offset} of ${topic}-${partition}`;
 
 /** Shows the messages that differ least from `where`. In a tie, the later message wins. */
 function closestMessages(topic: string, others: readonly Message[], options: MessagesOptions) {
@@ -280,7 +249,7 @@ export async function waitForMessages(
     return [
       listed(groups.map(groupSummary), '; '),
       hidden.length > 0 ? `${hidden.length} more in or behind an open or aborted transaction` : '',
-      (found.length === 0 && doubtAboutWhere(topic, read, options)) || '',
+      (found.length === 0 && doubtAbout(topic, read, options)) || '',
       ...(await faultSummary(source)),
       others.length > 0 ? closestMessages(topic, others, options) : '',
     ].filter((fact) => fact !== '');

@@ -76,6 +76,23 @@ const FIELDS_OF_JSON = rule(
     (Object.keys(value).length > 0 || (value.constructor?.name ?? 'Object') === 'Object'),
 );
 
+const anyOf = (...classes: string[]): Rule =>
+  rule(`expect.any() of one of ${classes.join(', ')}`, (given) =>
+    classes.includes((given as { readonly name: string }).name),
+  );
+const JSON_CLASSES = ['String', 'Number', 'Boolean', 'Object', 'Array'];
+const JSON_CLASS = anyOf(...JSON_CLASSES);
+const CONTENT_CLASS = anyOf(...JSON_CLASSES, 'Buffer', 'Uint8Array');
+/** A matcher compares by the rules of its test runner. For them, a Date never equals a string. */
+const IN_MATCHER = rule(
+  'a plain value of JSON inside a matcher (write the fields without the matcher)',
+  (value) =>
+    Object.is(asInJson(value), value) &&
+    typeof value !== 'bigint' &&
+    !types.isRegExp(value) &&
+    !types.isUint8Array(value),
+);
+
 /** Throws a TypeError if the pattern has a part that cannot be compared. */
 export function checkPattern(method: string, pattern: MessagePattern): void {
   if (isMatcher(pattern)) {
@@ -85,10 +102,18 @@ export function checkPattern(method: string, pattern: MessagePattern): void {
     );
   }
   checkFields(method, 'where', pattern, FIELDS);
-  const checkPart = (path: string, given: unknown, depth: number): void => {
+  const checkPart = (path: string, given: unknown, depth: number, isInMatcher = false): void => {
     if (depth > MAX_DEPTH)
       throw new ArgumentError(`${method}: where is too deep, or contains itself.`);
-    if (isMatcher(given) || types.isRegExp(given)) return;
+    if (isMatcher(given)) {
+      const [kind, { sample }] = [String(given), given];
+      const isInJson = isInMatcher || /^where\.(key|value)[.[]/.test(path);
+      if (kind === 'Any') check(method, path, sample, isInJson ? JSON_CLASS : CONTENT_CLASS);
+      if (/^(Object|Array)(Not)?Containing$/.test(kind)) checkPart(path, sample, depth + 1, true);
+      return;
+    }
+    if (isInMatcher) check(method, path, given, IN_MATCHER);
+    if (types.isRegExp(given)) return;
     const part = asInJson(given);
     check(method, path, part, DEFINED);
     if (part === null || typeof part === 'boolean' || typeof part === 'bigint') return;
@@ -96,11 +121,12 @@ export function checkPattern(method: string, pattern: MessagePattern): void {
     if (typeof part === 'number') {
       check(method, path, part, EXACT_NUMBER);
     } else if (Array.isArray(part)) {
-      for (const [index, item] of part.entries()) checkPart(`${path}[${index}]`, item, depth + 1);
+      for (const [index, item] of part.entries())
+        checkPart(`${path}[${index}]`, item, depth + 1, isInMatcher);
     } else {
       check(method, path, part, FIELDS_OF_JSON);
       for (const [name, field] of Object.entries(part as object)) {
-        checkPart(`${path}.${name}`, field, depth + 1);
+        checkPart(`${path}.${name}`, field, depth + 1, isInMatcher);
       }
     }
   };
@@ -159,10 +185,13 @@ function compareBytes(path: string, bytes: Content, given: unknown, as?: Decodin
     if (kind === 'text') return compare(path, text, expected);
     return [{ path, expected, actual: text, isNotJson: true }];
   }
-  // A string or a RegExp never equals an object, so it stands for the text of the object.
-  const isForText = kind === 'text' && typeof parsed === 'object' && !isMatcher(expected);
+  // A pattern for a text never equals an object or a number, so it stands for their text.
+  const isForText = kind === 'text' && typeof parsed !== 'string' && !isForAnyText(expected);
   return compare(path, isForText ? text : parsed, expected);
 }
+
+/** Such a matcher asks for the type of the parsed value. */
+const isForAnyText = (value: unknown): boolean => isMatcher(value) && String(value) === 'Any';
 
 const hasBigInt = (value: unknown): boolean =>
   typeof value === 'object' && value !== null && !isMatcher(value)
@@ -205,6 +234,9 @@ function compare(path: string, actual: unknown, given: unknown): Difference[] {
     compare(`${path}.${name}`, Object.hasOwn(actual, name) ? actual[name] : undefined, field),
   );
 }
+
+export const positionOf = (topic: string, { partition, offset }: Message<Decoding>): string =>
+  `offset ${offset} of ${topic}-${partition}`;
 
 /** One line, short enough for an error. */
 export function shown(value: unknown): string {

@@ -1,4 +1,10 @@
-import { connectBroker, type RunningBroker, startBroker, type TestHelpers } from '../../../src';
+import {
+  connectBroker,
+  type MessagesOptions,
+  type RunningBroker,
+  startBroker,
+  type TestHelpers,
+} from '../../../src';
 import { ONCE, PATIENT } from './support';
 
 let broker: RunningBroker;
@@ -6,6 +12,8 @@ const at = new Date(0);
 class Order {
   constructor(readonly item: string) {}
 }
+/** Like the matchers of `expect.extend`, it does not tell which type it expects. */
+const isTea = { asymmetricMatch: (value?: Order) => value?.item === 'tea' };
 
 beforeAll(async () => {
   broker = await startBroker({ control: true, topics: ['empty'] });
@@ -15,6 +23,7 @@ beforeAll(async () => {
     { key: 7, value: null },
     { value: 'null' },
   ]);
+  await broker.produce('mixed', [{ value: 'broken' }, { value: { item: 'tea' } }]);
   await broker.produce('binary', [{ key: 'a', value: Buffer.from([0, 255]) }]);
 });
 afterAll(() => broker.stop());
@@ -39,6 +48,8 @@ describe.each(['in this process', 'over the control port'])('%s', (place) => {
     [{ key: expect.not.stringContaining('li') }, [1, 2, 3]],
     [{ value: null }, [2]],
     [{ value: /cake/ }, [1]],
+    [{ value: expect.stringContaining('cake') }, [1]],
+    [{ value: expect.stringMatching(/cake/) }, [1]],
     [{ value: '{"item":"cake","n":2}' }, [1]],
     [{ value: { item: 'tea' } }, [0]],
     [{ value: { item: 'milk' } }, []],
@@ -78,6 +89,14 @@ describe.each(['in this process', 'over the control port'])('%s', (place) => {
     [{ value: new (class Hidden {})() }, 'where.value must be a string'],
     [{ value: { n: Number.NaN } }, 'where.value.n must be a number below'],
     [{ value: { id: 2 ** 63 } }, 'where.value.id must be a number below'],
+    [{ value: { at: expect.any(Date) } }, 'where.value.at must be expect.any() of one of'],
+    [{ value: { at: expect.any(Buffer) } }, 'where.value.at must be expect.any() of one of'],
+    [{ value: expect.any(Order) }, 'where.value must be expect.any() of one of'],
+    [{ value: expect.objectContaining({ at }) }, 'where.value.at must be a plain value'],
+    [{ value: expect.objectContaining({ id: 1n }) }, 'where.value.id must be a plain value'],
+    [{ value: expect.objectContaining({ id: undefined }) }, 'where.value.id must be left out'],
+    [{ value: expect.arrayContaining([/a/]) }, 'where.value[0] must be a plain value'],
+    [{ headers: expect.objectContaining({ a: Buffer.from('a') }) }, 'must be a plain value'],
     [{ value: circle }, 'contains itself'],
     [{ item: 'tea' }, "'item' is unknown in where"],
     [/tea/, 'where must be a function or fields'],
@@ -91,7 +110,12 @@ describe.each(['in this process', 'over the control port'])('%s', (place) => {
 
   test.each<[string, object, string]>([
     ['orders', { where: () => Promise.resolve(false) }, 'cannot be async'],
-    ['orders', { where: () => undefined }, 'has only returned undefined'],
+    ['orders', { where: () => {} }, 'has only returned undefined'],
+    ['orders', { where: ({ item }: Order) => item }, "has no field 'item'"],
+    ['orders', { where: (one: { value?: Order }) => one.value?.item, as: 'string' }, "'json'"],
+    ['orders', { where: { value: isTea } }, "with { as: 'json' }"],
+    ['orders', { where: { key: 'bob' }, as: 'base64' }, "with { as: 'string' }"],
+    ['orders', { from: { '00': 1 } }, 'from must be offsets by partition'],
     ['orders', { where: ({ key }: { key: unknown }) => key === 'bob' }, "with { as: 'string' }"],
     ['orders', { where: ({ value }: { value?: Order }) => value?.item }, "with { as: 'json' }"],
     ['binary', { where: { value: { id: 1 } } }, 'the value at offset 0 of binary-0 is not JSON'],
@@ -112,6 +136,29 @@ describe.each(['in this process', 'over the control port'])('%s', (place) => {
     const where = ({ key }: { key: Buffer | null }) => key?.equals(Buffer.from('eve'));
     expect(await helpers.messages('orders', { where })).toEqual([]);
     expect(await helpers.messages('binary', { where: { key: 'b', value: { id: 1 } } })).toEqual([]);
+  });
+
+  test.each<[string, MessagesOptions]>([
+    ['mixed', { where: { value: { item: 'cake' } } }],
+    ['orders', { where: ({ headers }) => headers.retry }],
+    ['orders', { where: (message) => message.headers.retry, as: 'string' }],
+    ['orders', { where: ({ value }) => (value as { error?: string })?.error, as: 'json' }],
+    ['mixed', { where: ({ value }) => !/broken|tea/.test(String(value)) }],
+  ])('other messages do not make a right question fail: %s, %p', async (topic, options) => {
+    expect(await helpers.messages(topic, options)).toEqual([]);
+  });
+
+  test('a caller without types can give a setting as a bigint', async () => {
+    const target = helpers as RunningBroker;
+    const topic = place.replaceAll(' ', '-');
+    await target.createTopics([{ topic, settings: { 'retention.ms': (2n ** 63n - 1n) as never } }]);
+    expect(await helpers.messages(topic)).toEqual([]);
+  });
+
+  test('an option cannot replace an argument, and null is no filter', async () => {
+    await expect(helpers.waitForLag('g', 0, { lag: 5 } as never)).rejects.toThrow('is unknown');
+    await expect(helpers.requests(null as never)).rejects.toThrow('must be an object');
+    await expect(helpers.requests({ api: { toString: 1 } } as never)).rejects.toThrow('API of');
   });
 
   test('a wait for 0 messages is rejected, because it cannot fail', async () => {
