@@ -1,5 +1,5 @@
 /** `ottla/vitest/matchers`: adds the matchers to Vitest's `expect`. The plugin loads this file. */
-import { afterEach, expect } from 'vitest';
+import { afterAll, afterEach, expect } from 'vitest';
 import { type BrokerMatchers, checkAllAwaited, matchers } from '../matchers.js';
 
 export type { BrokerMatchers, MatcherOptions } from '../matchers.js';
@@ -18,6 +18,8 @@ export function addMatchers(): void {
     // Vitest does not tell a matcher which of several concurrent tests has called it.
     if (!task.concurrent) checkAllAwaited();
   });
+  // So a missing `await` in the last concurrent tests makes their file fail.
+  afterAll(() => checkAllAwaited());
 }
 
 addMatchers();
