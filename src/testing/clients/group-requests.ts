@@ -16,7 +16,7 @@ import { assignedPartitions, type ClientRequest, runHandler } from '../traffic/t
 import type { ClusterView } from './cluster-view';
 import type { Member, MemberIds, Members } from './members';
 
-/** How long a member may take to join after it was told. Clients first end a wait of up to 5 s. */
+/** How long a member may take to join after it was told to. Its last Fetch may still wait 5 s. */
 export const REJOIN_MS = 7000;
 
 export class GroupRequests {
@@ -46,12 +46,12 @@ export class GroupRequests {
     };
   }
 
-  /** ILLEGAL_GENERATION makes a member give up all its partitions, also a cooperative one. */
+  /** After ILLEGAL_GENERATION, even a cooperative member gives up all its partitions. */
   heartbeat(call: ClientRequest): unknown {
     const member = this.#senderOf(call);
     if (member?.status !== 'outdated') return runHandler(call);
     const nowMs = this.clock.monotonicMs();
-    // kafkajs sends one heartbeat for each node before it joins, and would log each error.
+    // Tell it only once. kafkajs sends a heartbeat for each node, and would log each error.
     if (nowMs - (member.toldAtMs ?? -Infinity) < REJOIN_MS) return answer(call, Errors.NONE);
     member.toldAtMs = nowMs;
     return answer(call, Errors.ILLEGAL_GENERATION);
@@ -107,20 +107,20 @@ export class GroupRequests {
       const { assignment } = response;
       if (assignment) member.assign(assignment.topicPartitions, call.services.image());
     }
-    // `advanceTime` can remove a member and then its empty group, and that error is fatal.
+    // `advanceTime` can remove a member and then its group. GROUP_ID_NOT_FOUND would be fatal.
     const isGroupGone = response.errorCode === Errors.GROUP_ID_NOT_FOUND && memberEpoch > 0;
     const isHidden = isGroupGone && call.services.settings.forgives('hidden-unknown-group');
     return isHidden ? answer(call, Errors.UNKNOWN_MEMBER_ID) : response;
   }
 
-  /** A commit for records from before a reset succeeds without an effect. */
+  /** If a commit is for records from before a reset, it succeeds but stores nothing. */
   offsetCommit(call: ClientRequest): unknown {
     const member = this.#senderOf(call);
     const isOld = member?.formerId !== undefined && this.#isFromBeforeReset(call, member);
     return isOld ? answer(call, Errors.NONE) : runHandler(call);
   }
 
-  /** The coordinator no longer has the group of an outdated member, and that error is fatal. */
+  /** A reset has deleted the group of an outdated member. The error for that would be fatal. */
   txnOffsetCommit(call: ClientRequest): unknown {
     const member = this.members.withId(call.request.body as MemberIds);
     const isGroupGone = member?.status === 'outdated' && this.#hold === undefined;
@@ -155,14 +155,14 @@ export class GroupRequests {
     if (response.errorCode === Errors.MEMBER_ID_REQUIRED) {
       response = await joinAs(call, response.memberId);
     }
-    // The first member gets a generation of its own, which ends when the others join.
+    // The first member forms the group alone. If others have joined since, it must join again.
     await nextTurn(this.clock);
     const isOvertaken =
       response.errorCode === Errors.NONE && this.cluster.stateOf(groupId) === 'PreparingRebalance';
     return isOvertaken ? joinAs(call, response.memberId) : response;
   }
 
-  /** No reset must wait for a client that the coordinator has never accepted. */
+  /** A reset must not wait for a client that the coordinator has never accepted. */
   #forgetIfRefused(member: Member, { errorCode }: { readonly errorCode?: number }): void {
     if (errorCode !== Errors.NONE && member.generation === undefined) this.members.remove(member);
   }

@@ -53,8 +53,8 @@ export class LiveClients {
   }
 
   /**
-   * Calls `replaceState` while all members wait in their request to join, where they neither
-   * process nor commit. Resolves when they read again.
+   * Makes all members join again, and calls `replaceState` while they wait for the response. At
+   * that point they neither process nor commit. Resolves when they read again.
    */
   async whileMembersWait(replaceState: () => Promise<void>): Promise<void> {
     const releaseMembers = this.#groups.recallMembers();
@@ -88,7 +88,7 @@ export class LiveClients {
     return new Set(assigned.map(({ topicId }) => topicId));
   }
 
-  /** The clients of this node will come back on new connections, perhaps only after a reset. */
+  /** Call it before a node stops. Its clients will reconnect, perhaps only after a reset. */
   beforeOutage(nodeId: number): void {
     for (const connection of this.open.values()) {
       if (connection.nodeId !== nodeId) continue;
@@ -137,10 +137,6 @@ export class LiveClients {
       .every(({ isJoining, hasFetchedAll }) => !isJoining && hasFetchedAll);
   }
 
-  get #awaited(): Member[] {
-    return this.#members.present.filter(({ isLate }) => !isLate);
-  }
-
   async #untilAllAreJoining(): Promise<void> {
     const late = await this.#waitFor(
       ({ isJoining }) => isJoining,
@@ -173,7 +169,7 @@ export class LiveClients {
   ): Promise<Member[]> {
     const startMs = this.clock.monotonicMs();
     while (this.running().length > 0) {
-      const missing = this.#awaited.filter((member) => !isReady(member));
+      const missing = this.#members.present.filter((member) => !member.isLate && !isReady(member));
       const nowMs = this.clock.monotonicMs();
       if (missing.every((member) => nowMs >= deadlineMs(member, startMs))) return missing;
       await this.clock.sleep(POLL_MS);

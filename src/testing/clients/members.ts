@@ -1,4 +1,4 @@
-/** The one table of the members of groups. It learns about them from their requests. */
+/** The table of the members of all groups. Their requests keep it up to date. */
 import type { Offset, Uuid } from '../../base/ids';
 import type { MetadataImage } from '../../metadata/image/image';
 import { partitionKey } from '../state/broker-time';
@@ -88,7 +88,7 @@ export class Member {
 
 export class Members {
   readonly all = new Set<Member>();
-  /** The members for which a connection may fetch. More than one if that is not clear. */
+  /** The member for which a connection fetches. If that is not certain, it has all candidates. */
   readonly #byFetcher = new WeakMap<ClientConnection, readonly Member[]>();
   readonly #byId = new Map<string, Member>();
 
@@ -130,7 +130,8 @@ export class Members {
 
   /**
    * A Fetch names no member, and clients fetch on connections of their own. So the sender is one of
-   * the members that have the same client id and are assigned the partition.
+   * the members that have the same client id and are assigned the partition. Among them, prefer
+   * one that has not fetched it yet, and above all one that has looked up this very offset.
    */
   identify(connection: ClientConnection, key: string, offset: Offset): void {
     const known = this.#knownOn(connection);
@@ -173,8 +174,7 @@ export class Members {
     if (memberId !== '' && this.all.has(member)) this.#byId.set(keyOf(member), member);
   }
 
-  remove(member: Member | undefined): void {
-    if (member === undefined) return;
+  remove(member: Member): void {
     this.all.delete(member);
     this.#byId.delete(keyOf(member));
   }

@@ -9,8 +9,8 @@ import type { ClientConnection } from '../traffic/client-connection';
 
 export class OldPositions {
   /**
-   * Positions that a client will bring to another connection, because its node is gone or no longer
-   * the leader. The value says whether the position is from before a reset.
+   * The partitions that a client will fetch on another connection, because the node is gone or no
+   * longer the leader. The value is true if the client's position is from before a reset.
    */
   readonly #moving = new Map<string, boolean>();
 

@@ -31,8 +31,8 @@ export class Producers {
   }
 
   /**
-   * A producer whose transaction a reset has ended gets an empty one to commit or abort. An error
-   * would leave some clients unable to begin the next transaction.
+   * If a reset has ended the transaction, this begins an empty one, so that the request succeeds.
+   * After an error, some clients could not begin their next transaction.
    */
   endTxn(call: ClientRequest): unknown {
     const body = call.request.body as RequestOf<typeof EndTxn>;

@@ -54,7 +54,7 @@ export class Progress {
     return Array.from(this.#groups.keys(), (groupId) => [groupId, this.of(groupId)]);
   }
 
-  /** Only the skipped offsets come back. The members begin to read again. */
+  /** Restores only the skipped offsets. The rest follows from the next fetches of the members. */
   restore(saved: SavedProgress): void {
     this.#groups.clear();
     for (const [groupId, entries] of saved) {

@@ -48,8 +48,8 @@ export class ReadRequests {
   }
 
   /**
-   * A member that returns from a reset starts at offset 0 of a partition that was empty then. If it
-   * is slow and looked up the latest offset itself, it would skip the records of the next test.
+   * Tells a returning member to start at offset 0 in each partition that the reset has emptied.
+   * Otherwise a slow member would look up the latest offset too late, and skip new records.
    */
   async offsetFetch(call: ClientRequest): Promise<unknown> {
     const response = (await runHandler(call)) as ResponseDraft<typeof OffsetFetch>;
@@ -77,7 +77,7 @@ export class ReadRequests {
       this.#retrying.add(call.connection);
       return result;
     }
-    // @platformatic/kafka ends if it gets OFFSET_OUT_OF_RANGE in a retry. So that error waits.
+    // OFFSET_OUT_OF_RANGE in a retry would stop @platformatic/kafka. So a later Fetch gets it.
     const isTooEarly =
       this.#retrying.delete(call.connection) && call.connection.oldPositions.size > 0;
     for (const [topic, offsets] of call.connection.fetchOffsets) {
@@ -113,8 +113,9 @@ export class ReadRequests {
     for (const member of owners) {
       const assigned = member.partitions.get(key) as AssignedPartition;
       const progress = this.progress.entry(member.groupId, log);
-      // A member that starts on a partition cannot rely on what other members have received.
+      // For a new member only commits count. Others may not have processed what they received.
       const received = isFirst && !assigned.isFetched ? 0 : progress.receivedUpTo;
+      // If the group has gone back, it now reads what it had skipped.
       if (owners.length === 1) progress.skipped = below(progress.skipped, offset);
       if (offset > received) {
         const committed = this.cluster.committedOffset(member.groupId, log.topic, log.partition);
@@ -125,7 +126,7 @@ export class ReadRequests {
       progress.receivedUpTo = Math.max(progress.receivedUpTo, offset);
       assigned.fetchers.add(connection);
       if (assigned.isFetched) continue;
-      // If the connection may belong to several members, each has fetched once all of them have.
+      // With several candidates, all have fetched when there are as many connections as members.
       assigned.isFetched = assigned.fetchers.size >= owners.length;
       if (assigned.isFetched) progress.start ??= offset;
       if (member.status === 'returning' && member.hasFetchedAll) member.status = 'current';
@@ -158,9 +159,9 @@ export class ReadRequests {
 }
 
 /**
- * A client learns that its position is old only outside of a fetch session. Some clients lose count
- * of their session after an error, and the next error then ends them. A broker may end a session at
- * any time (KIP-227), and the client then sends a full request.
+ * A fetch session must end before a client gets OFFSET_OUT_OF_RANGE for an old position. After an
+ * error in a session, some clients send a wrong session epoch, and that second error stops them.
+ * A broker may end a session at any time (KIP-227). The client then sends a full request.
  */
 function mustEndSession({ request, connection }: ClientRequest, response: FetchResponse): boolean {
   const isInSession = (request.body as RequestOf<typeof Fetch>).sessionEpoch > 0;
@@ -176,10 +177,8 @@ function mustEndSession({ request, connection }: ClientRequest, response: FetchR
  */
 async function withhold({ services }: ClientRequest, response: FetchResponse) {
   for (const fetched of response.responses.flatMap(({ partitions }) => partitions)) {
-    replace(
-      fetched,
-      fetched.errorCode === Errors.OFFSET_OUT_OF_RANGE ? { errorCode: Errors.NONE } : {},
-    );
+    const isOutOfRange = fetched.errorCode === Errors.OFFSET_OUT_OF_RANGE;
+    replace(fetched, isOutOfRange ? { errorCode: Errors.NONE } : {});
   }
   await services.clock.sleep(WITHHELD_MS);
   return response;
