@@ -6,6 +6,7 @@ test.each([
   [{ config: {} }, "Did you mean 'settings'?"],
   [{ 'num.partitions': 3 }, "Did you mean settings: { 'num.partitions': … }?"],
   [{ brokers: 3 }, 'Did you mean startCluster({ brokers })?'],
+  [{ resetBeforeEach: true }, "Did you mean a preset like 'ottla/jest'?"],
   [{ topics: [{ topic: 'a', numPartitions: 3 }] }, "Did you mean 'partitions'?"],
   [{ topics: 'orders' }, 'topics must be an array'],
   [{ topics: null }, 'topics must be an array'],

@@ -88,6 +88,7 @@ function suggestion(name: string, known: readonly string[]): string {
   if (synonym !== undefined) return `'${synonym[1]}'`;
   if (hasSettings) {
     if (/^(brokers|nodes|controllers)$/.test(name)) return 'startCluster({ brokers })';
+    if (/^(resetBeforeEach|shared)$/.test(name)) return "a preset like 'ottla/jest'";
     if (/replica/i.test(name)) return "the broker setting 'default.replication.factor'";
     if (/partitions/i.test(name) && known.includes('topics')) {
       return 'topics: [{ topic, partitions }]';
