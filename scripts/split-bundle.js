@@ -7,6 +7,24 @@
 const { build } = require('esbuild');
 const { basename, relative, resolve, sep } = require('node:path');
 
+/**
+ * As soon as one of several concurrent tests has ended, Jest refuses to load files for the others.
+ * So in Jest, the library reads its lazy half at once, and lets Node.js load a package that Jest
+ * refuses. Jest's `Module` extends the real one. Child processes inherit the variable, too.
+ */
+const IN_JEST = `
+  const isInJest = 'JEST_WORKER_ID' in process.env && !(module instanceof require('node:module'));
+  if (isInJest) require = new Proxy(require, {
+    apply(jestRequire, _, [name]) {
+      try {
+        return jestRequire(name);
+      } catch (error) {
+        if (!String(error).includes('outside of the scope of the test code')) throw error;
+        return Object.getPrototypeOf(jestRequire('node:module')).createRequire(__filename)(name);
+      }
+    },
+  });`;
+
 /** `entryPoints` maps names to sources. `options` are those of esbuild. Resolves with the files. */
 async function splitBundles(entryPoints, options) {
   const { metafile } = await build({ ...options, entryPoints, metafile: true, sourcemap: false });
@@ -52,6 +70,10 @@ async function split(name, entry, inputs, options) {
       ...more,
     });
 
+  const isLibrary = name === 'index';
+  const start = `'use strict'; ${isLibrary ? IN_JEST : ''}`;
+  const loadLazy = `(lazyModules ??= require('./${name}.lazy.js')(sharedModules))`;
+
   // The lazy half gets the shared modules as an argument. If it required the main file instead,
   // it would get a second copy after `jest.resetModules()`.
   const main = half(
@@ -65,9 +87,10 @@ async function split(name, entry, inputs, options) {
     {
       banner: {
         js:
-          `'use strict'; const sharedModules = {}; let lazyModules; const lazyModule = (path) => ` +
-          `(lazyModules ??= require('./${name}.lazy.js')(sharedModules))[path]();`,
+          `${start}const sharedModules = {}; let lazyModules; ` +
+          `const lazyModule = (path) => ${loadLazy}[path]();`,
       },
+      footer: { js: isLibrary ? `if (isInJest) ${loadLazy};` : '' },
       plugins: [
         replacing(
           (_, kind) => kind === 'require-call',
@@ -80,7 +103,7 @@ async function split(name, entry, inputs, options) {
     `${name}.lazy.js`,
     required.map((path) => `lazyModules['${path}'] = () => require('./${path}');`),
     {
-      banner: { js: `'use strict'; module.exports = (sharedModules) => { const lazyModules = {};` },
+      banner: { js: `${start}module.exports = (sharedModules) => { const lazyModules = {};` },
       footer: { js: 'return lazyModules; };' },
       plugins: [replacing((path) => shared.includes(path), sharedModule)],
     },
