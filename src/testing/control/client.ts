@@ -4,16 +4,9 @@ import { environmentVariable } from '../../platform/host-process';
 import { keepProcessAlive } from '../../platform/keep-alive';
 import { postLocally } from '../../platform/local-post';
 import { nodeClock } from '../../platform/node-clock';
-import {
-  check,
-  checkFields,
-  checkFilterIsDefined,
-  NAME,
-  OBJECT,
-  rule,
-  toJson,
-} from '../helpers/arguments';
+import { check, checkFields, NAME, OBJECT, rule, toJson, WAIT_OPTIONS } from '../helpers/arguments';
 import { faultHandle } from '../helpers/fault-handle';
+import { checkFault, checkFilter } from '../helpers/filters';
 import {
   checkMessagesOptions,
   encodeMessages,
@@ -99,7 +92,9 @@ export async function connect(
   return {
     ...plain,
     ...readers,
-    async produce(topic, messages, options) {
+    async produce(topic, messages, options = {}) {
+      check('produce', 'topic', topic, NAME);
+      checkFields('produce', 'options', options, WAIT_OPTIONS);
       const toText = (bytes: Buffer) => bytes.toString('base64');
       const sent = encodeMessages(messages).map((one) => ({ ...one, ...mapContents(one, toText) }));
       return await call('produce', topic, sent, { ...options, as: 'base64' });
@@ -120,7 +115,9 @@ async function send(url: string, token: string, name: MethodName, values: readon
     }
     Object.assign(fields, field === OPTIONS ? value : { [field]: value });
   }
-  if (name === 'requests' || name === 'inject') checkFilterIsDefined(name, fields);
+  // JSON drops `{ mistyped: undefined }`, and the filter would then match everything.
+  if (name === 'requests') checkFilter(fields);
+  if (name === 'inject') checkFault(fields);
   const json = name === 'produce' ? JSON.stringify(fields) : toJson(name, fields);
   const { status, body } = await postLocally(`${url}/${name}`, token, json)
     .then(({ status, text }) => ({ status, body: JSON.parse(text) }))

@@ -99,14 +99,6 @@ function suggestion(name: string, known: readonly string[]): string {
 
 export const DEFINED = rule('left out or given a value', (value) => value !== undefined);
 
-/** `{ topic: TOPICS.mistyped }` would match the requests of all topics. */
-export function checkFilterIsDefined(method: string, filter: object): void {
-  const names = ['api', 'topic', 'group', 'transactionalId', 'clientId', 'node'];
-  for (const [name, value] of Object.entries(filter)) {
-    if (names.includes(name)) check(method, name, value, DEFINED);
-  }
-}
-
 const PLAIN = rule(
   'a string, a finite number, true, false, an array or an object',
   (value) =>

@@ -4,22 +4,12 @@ import { ArgumentError } from '../../base/argument-error';
 import { OperatorError } from '../../base/operator-error';
 import type { Clock } from '../../platform/platform';
 import { APIS } from '../../protocol/apis';
-import { Errors } from '../../protocol/errors';
 import { coordinatorTopic } from '../../server/handlers/topics/auto-topic-creation';
 import type { TestCluster } from '../cluster';
 import { EFFECTS, Faults } from '../traffic/faults';
 import { NAME_FIELDS } from '../traffic/journal';
-import {
-  check,
-  checkFields,
-  checkFilterIsDefined,
-  integer,
-  MILLISECONDS,
-  NAME,
-  oneOf,
-  rule,
-  WAIT_OPTIONS,
-} from './arguments';
+import { check, checkFields, integer, NAME, rule, WAIT_OPTIONS } from './arguments';
+import { checkFault, checkFilter } from './filters';
 import { GroupReader } from './groups';
 import {
   checkMessagesOptions,
@@ -54,40 +44,7 @@ import {
   waitFor,
 } from './wait';
 
-const TRUE = rule('true', (value) => value === true);
 const METADATA = rule('Metadata', (value) => value === 'Metadata');
-const FILTER = {
-  api: oneOf(
-    APIS.map(({ name }) => name),
-    'the name of an API of Kafka',
-  ),
-  topic: NAME,
-  group: NAME,
-  transactionalId: NAME,
-  clientId: rule('a string', (value) => typeof value === 'string'),
-  node: integer(0),
-};
-const FAULT = {
-  ...FILTER,
-  nth: integer(1),
-  times: integer(1),
-  probability: rule(
-    'from 0 to 1',
-    (value) => typeof value === 'number' && value >= 0 && value <= 1,
-  ),
-  seed: integer(0),
-  error: oneOf(
-    Object.keys(Errors).filter((name) => name !== 'NONE'),
-    'the name of an error of Kafka',
-  ),
-  latency: MILLISECONDS,
-  throttle: (value: unknown) =>
-    MILLISECONDS(value) ?? (Number(value) < 2 ** 31 ? undefined : 'less than 2^31'),
-  loseResponse: TRUE,
-  truncateResponse: TRUE,
-  resetConnection: TRUE,
-  staleMetadata: TRUE,
-} satisfies Record<keyof Fault, unknown>;
 const MOVE_OPTIONS = { to: integer(0), ...WAIT_OPTIONS };
 
 export class LocalHelpers implements MessageSource {
@@ -187,13 +144,18 @@ export class LocalHelpers implements MessageSource {
   }
 
   async requests(filter: RequestFilter = {}) {
-    checkFields('requests', 'filter', filter, FILTER);
-    checkFilterIsDefined('requests', filter);
+    checkFilter(filter);
     checkCanMatch('requests', filter);
     const { journal } = this.cluster.traffic;
     if (journal.limit === 0) {
       throw new OperatorError(
         'The request journal is off. Set ottla.request.journal.size, e.g. to 10000.',
+      );
+    }
+    if (journal.hasDropped(filter)) {
+      throw new OperatorError(
+        'requests: the journal has dropped older ones that might match. Use a narrower filter, ' +
+          'call reset() between tests, or raise ottla.request.journal.size.',
       );
     }
     const found = journal.find(filter);
@@ -202,16 +164,10 @@ export class LocalHelpers implements MessageSource {
   }
 
   /** An empty result lets a test pass. So this throws if a mistake may have made it empty. */
-  #checkNoRequests({ api, topic, node }: RequestFilter): void {
+  #checkNoRequests({ topic, node }: RequestFilter): void {
     const { journal } = this.cluster.traffic;
     // Throws if there is no such node.
     if (node !== undefined) this.cluster.node(node);
-    if (journal.hasDropped(api)) {
-      throw new OperatorError(
-        'requests: none matches, but the journal has dropped older ones that might. ' +
-          'Call reset() between tests, or raise ottla.request.journal.size.',
-      );
-    }
     if (topic === undefined || journal.find({ topic }).length > 0) return;
     // During an outage, nobody can tell whether the topic exists.
     if (!this.cluster.nodes.some(({ state }) => state === 'running')) return;
@@ -223,8 +179,7 @@ export class LocalHelpers implements MessageSource {
   }
 
   async inject(fault: Fault) {
-    checkFields('inject', 'fault', fault, FAULT);
-    checkFilterIsDefined('inject', fault);
+    checkFault(fault);
     checkCanMatch('inject', fault);
     if (EFFECTS.filter((name) => fault[name] !== undefined).length !== 1) {
       throw new ArgumentError(`inject: a fault needs exactly one of ${EFFECTS.join(', ')}.`);

@@ -92,9 +92,25 @@ export function encodeMessages(messages: readonly NewMessage[]): EncodedMessage[
       if (typeof content === 'string') return Buffer.from(content);
       if (types.isAnyArrayBuffer(content)) return Buffer.from(content);
       if (types.isUint8Array(content)) return Buffer.from(content);
-      return Buffer.from(JSON.stringify(content));
+      return Buffer.from(payloadJson(name, content));
     });
     return { ...message, ...contents };
+  });
+}
+
+const NESTED_PAYLOAD = rule('a value for JSON', (value) =>
+  types.isDate(value) ? !Number.isNaN(value.getTime()) : PAYLOAD(value) === undefined,
+);
+
+/** Like `JSON.stringify`, but throws for a part that would become `{}` or null by mistake. */
+function payloadJson(name: string, content: Payload): string {
+  return JSON.stringify(content, function (this: Record<string, unknown>, field, value: unknown) {
+    const isLeftOut = value === undefined || typeof value === 'function';
+    if (isLeftOut && field !== '' && !Array.isArray(this)) return undefined;
+    // `value` is the result of `toJSON`, which is null for an invalid Date.
+    const part = value === null && types.isDate(this[field]) ? this[field] : value;
+    check('produce', field === '' ? name : `'${field}' in ${name}`, part, NESTED_PAYLOAD);
+    return value;
   });
 }
 

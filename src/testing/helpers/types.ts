@@ -49,7 +49,10 @@ export interface TestHelpers {
   ): Promise<Group>;
   /** Waits until `unread` of the group is known and at most `lag`, by default 0. */
   waitForLag(group: string, lag?: number, options?: WaitOptions): Promise<Group>;
-  /** The latest requests of clients, oldest first. `ottla.request.journal.size` limits them. */
+  /**
+   * The requests of clients, oldest first. Rejects if one that matches is no longer among the
+   * latest `ottla.request.journal.size` requests.
+   */
   requests(filter?: RequestFilter): Promise<JournalEntry[]>;
   /** Makes matching requests of clients fail, until the fault is removed or used up. */
   inject(fault: Fault): Promise<FaultHandle> & Omit<FaultHandle, 'id'>;

@@ -10,6 +10,9 @@ import type { JournalEntry, RequestFilter } from '../helpers/types';
 /** An entry counts once more for each of these many characters in its names. */
 const CHARACTERS_PER_ENTRY = 500;
 
+/** Limits the memory for the names of dropped entries. */
+const MAX_DROPPED_WEIGHT = 10_000;
+
 /** An entry whose request may still be running. */
 export type OpenEntry = { -readonly [field in keyof JournalEntry]: JournalEntry[field] };
 
@@ -20,6 +23,10 @@ export class Journal {
   #entries: JournalEntry[] = [];
   #first = 0;
   #weight = 0;
+  /** One dropped entry for each combination of names. Clients repeat only a few of them. */
+  readonly #dropped = new Map<string, JournalEntry>();
+  #droppedWeight = 0;
+  /** The APIs of the dropped entries for which `#dropped` had no room. */
   readonly #droppedApis = new Set<string>();
 
   add(entry: JournalEntry): void {
@@ -28,7 +35,7 @@ export class Journal {
     while (this.#weight > this.limit) {
       const oldest = this.#entries[this.#first++] as JournalEntry;
       this.#weight -= weightOf(oldest);
-      this.#droppedApis.add(oldest.api);
+      this.#rememberDropped(oldest);
     }
     if (this.#first * 4 < this.#entries.length) return;
     this.#entries = this.#entries.slice(this.#first);
@@ -42,12 +49,26 @@ export class Journal {
       .map((entry) => ({ ...entry, topics: [...entry.topics], groups: [...entry.groups] }));
   }
 
-  /** Whether a request of this API, or of any API, has made room for newer ones. */
-  hasDropped(api?: string): boolean {
-    return api === undefined ? this.#droppedApis.size > 0 : this.#droppedApis.has(api);
+  /** Whether a request that may match has made room for newer ones. */
+  hasDropped(filter: RequestFilter): boolean {
+    const { api } = filter;
+    if (api === undefined ? this.#droppedApis.size > 0 : this.#droppedApis.has(api)) return true;
+    return [...this.#dropped.values()].some((entry) => matches(entry, filter));
+  }
+
+  #rememberDropped(entry: JournalEntry): void {
+    const { api, node, clientId, transactionalId, topics, groups } = entry;
+    if (this.#droppedApis.has(api)) return;
+    const key = JSON.stringify([api, node, clientId, transactionalId, topics, groups]);
+    if (this.#dropped.has(key)) return;
+    this.#droppedWeight += weightOf(entry);
+    if (this.#droppedWeight > MAX_DROPPED_WEIGHT) this.#droppedApis.add(api);
+    else this.#dropped.set(key, entry);
   }
 
   clear(): void {
+    this.#dropped.clear();
+    this.#droppedWeight = 0;
     this.#droppedApis.clear();
     this.#entries = [];
     this.#first = 0;

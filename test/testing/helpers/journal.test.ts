@@ -3,7 +3,7 @@ import { MetadataImage } from '../../../src/metadata/image/image';
 import { APIS } from '../../../src/protocol/apis';
 import type { InFlightRequest } from '../../../src/server/connection/in-flight-request';
 import type { Services } from '../../../src/server/services';
-import { firstErrorCode, newEntry } from '../../../src/testing/traffic/journal';
+import { firstErrorCode, Journal, newEntry } from '../../../src/testing/traffic/journal';
 import { valuesOf } from '../../support/message-values';
 
 const services = { nodeId: 1, clock: { wallMs: () => 0 }, image: () => MetadataImage.empty };
@@ -22,3 +22,13 @@ test.each(APIS.filter(({ listeners }) => listeners.includes('broker')))(
     }
   },
 );
+
+test('a journal that has dropped too many different names still knows their APIs', () => {
+  const journal = new Journal();
+  const entry = { timestamp: 0, node: 1, api: 'Fetch', version: 4, topics: [], groups: [] };
+  for (let id = 0; id <= 10_000; id++) {
+    journal.add({ ...entry, clientId: `${id}`, transactionalId: null, error: null, fault: null });
+  }
+  expect(journal.hasDropped({ clientId: '10000' })).toBe(true);
+  expect(journal.hasDropped({ api: 'Produce' })).toBe(false);
+});

@@ -44,9 +44,11 @@ test('the journal keeps only the latest requests, and fewer if they are large', 
   const ask = (name: string) =>
     channel.request(Metadata, 9, { topics: [{ name }], allowAutoTopicCreation: false });
   for (const name of 'abcdefgh') await ask(name);
-  expect((await broker.requests()).flatMap(({ topics }) => topics)).toEqual(['f', 'g', 'h']);
+  for (const topic of 'fgh') expect(await broker.requests({ topic })).toHaveLength(1);
+  await expect(broker.requests({ topic: 'e' })).rejects.toThrow('has dropped');
   await ask('x'.repeat(1000));
-  expect(await broker.requests()).toHaveLength(1);
+  expect(await broker.requests({ topic: 'x'.repeat(1000) })).toHaveLength(1);
+  await expect(broker.requests({ topic: 'h' })).rejects.toThrow('has dropped');
   await broker.stop();
 });
 

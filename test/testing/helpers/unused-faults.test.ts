@@ -73,10 +73,11 @@ describe.each(['in this process', 'over the control port'])('%s', (place) => {
     await expect(helpers.requests({ topic: 'ordres' })).rejects.toThrow('does not exist');
     expect(await helpers.requests({ topic: 'orders' })).toEqual([]);
     await askForOrders(6);
-    await expect(helpers.requests({ api: 'Metadata', clientId: 'early' })).rejects.toThrow(
+    await expect(helpers.requests({ api: 'Metadata', topic: 'orders' })).rejects.toThrow(
       'has dropped',
     );
     expect(await helpers.requests({ api: 'Produce' })).toEqual([]);
+    expect(await helpers.requests({ api: 'Metadata', clientId: 'early' })).toEqual([]);
     await broker.reset();
     expect(await helpers.requests()).toEqual([]);
   });

@@ -1,0 +1,57 @@
+/** Checks the arguments of `requests` and `inject`, for a broker in this process or in another. */
+import { APIS } from '../../protocol/apis';
+import { Errors } from '../../protocol/errors';
+import { check, checkFields, DEFINED, integer, MILLISECONDS, NAME, oneOf, rule } from './arguments';
+import type { Fault, RequestFilter } from './types';
+
+const TRUE = rule('true', (value) => value === true);
+const FILTER = {
+  api: oneOf(
+    APIS.map(({ name }) => name),
+    'the name of an API of Kafka',
+  ),
+  topic: NAME,
+  group: NAME,
+  transactionalId: NAME,
+  clientId: rule('a string', (value) => typeof value === 'string'),
+  node: integer(0),
+};
+const FAULT = {
+  ...FILTER,
+  nth: integer(1),
+  times: integer(1),
+  probability: rule(
+    'from 0 to 1',
+    (value) => typeof value === 'number' && value >= 0 && value <= 1,
+  ),
+  seed: integer(0),
+  error: oneOf(
+    Object.keys(Errors).filter((name) => name !== 'NONE'),
+    'the name of an error of Kafka',
+  ),
+  latency: MILLISECONDS,
+  throttle: (value: unknown) =>
+    MILLISECONDS(value) ?? (Number(value) < 2 ** 31 ? undefined : 'less than 2^31'),
+  loseResponse: TRUE,
+  truncateResponse: TRUE,
+  resetConnection: TRUE,
+  staleMetadata: TRUE,
+} satisfies Record<keyof Fault, unknown>;
+
+export function checkFilter(filter: RequestFilter): void {
+  checkFields('requests', 'filter', filter, FILTER);
+  checkFilterIsDefined('requests', filter);
+}
+
+export function checkFault(fault: Fault): void {
+  checkFields('inject', 'fault', fault, FAULT);
+  checkFilterIsDefined('inject', fault);
+}
+
+/** `{ topic: TOPICS.mistyped }` would match the requests of all topics. */
+function checkFilterIsDefined(method: string, filter: object): void {
+  const names = ['api', 'topic', 'group', 'transactionalId', 'clientId', 'node'];
+  for (const [name, value] of Object.entries(filter)) {
+    if (names.includes(name)) check(method, name, value, DEFINED);
+  }
+}
