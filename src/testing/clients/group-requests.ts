@@ -10,7 +10,10 @@ import type { JoinGroup } from '../../protocol/apis/join-group';
 import type { LeaveGroup } from '../../protocol/apis/leave-group';
 import type { OffsetCommit } from '../../protocol/apis/offset-commit';
 import type { SyncGroup } from '../../protocol/apis/sync-group';
-import { type ErrorCode, Errors } from '../../protocol/errors';
+import { decodeSubscribedTopics } from '../../protocol/consumer-protocol';
+import { type ErrorCode, Errors, MalformedFrameError } from '../../protocol/errors';
+import type { Session } from '../../server/session';
+import type { ClientConnection } from '../traffic/client-connection';
 import { topicName } from '../traffic/journal';
 import { assignedPartitions, type ClientRequest, runHandler } from '../traffic/traffic';
 import type { ClusterView } from './cluster-view';
@@ -27,6 +30,7 @@ export class GroupRequests {
     private readonly members: Members,
     private readonly cluster: ClusterView,
     private readonly clock: Clock,
+    private readonly open: ReadonlyMap<Session, ClientConnection>,
   ) {}
 
   /** Makes all members join again. Their joins wait until the returned function is called. */
@@ -134,7 +138,8 @@ export class GroupRequests {
   /** Notes that the sender is joining, and resolves when its request may reach the coordinator. */
   async #admit(call: ClientRequest): Promise<Member> {
     const { groupId } = call.request.body as MemberIds;
-    const member = this.#senderOf(call) ?? this.members.add(groupId, call.connection);
+    const member = this.#senderOf(call) ?? this.#addMember(groupId, call);
+    member.subscribedTopics = subscribedTopicsIn(call);
     member.isJoining = true;
     member.isLate = false;
     await this.#hold;
@@ -142,6 +147,17 @@ export class GroupRequests {
       member.status = 'returning';
       member.partitions.clear();
     }
+    return member;
+  }
+
+  /** A classic member does not send its pattern. It asks for all topics before it joins. */
+  #addMember(groupId: string, { connection, entry, services }: ClientRequest): Member {
+    const member = this.members.add(groupId, connection);
+    const hasListedTopics = [...this.open.values()].some(
+      (one) =>
+        one.clientId === connection.clientId && one.hasListedTopics && !one.isProducerOrAdmin,
+    );
+    if (hasListedTopics && entry.api === 'JoinGroup') member.imageAtStart = services.image();
     return member;
   }
 
@@ -180,6 +196,20 @@ export class GroupRequests {
         return end !== undefined && committedOffset > end;
       }),
     );
+  }
+}
+
+/** The topics in a request to join. Empty if the group has its own format, like Connect. */
+function subscribedTopicsIn({ request: { body }, entry }: ClientRequest): readonly string[] {
+  if (entry.api !== 'JoinGroup') {
+    return (body as RequestOf<typeof ConsumerGroupHeartbeat>).subscribedTopicNames ?? [];
+  }
+  const [protocol] = (body as RequestOf<typeof JoinGroup>).protocols;
+  try {
+    return protocol === undefined ? [] : decodeSubscribedTopics(protocol.metadata);
+  } catch (error) {
+    if (error instanceof MalformedFrameError) return [];
+    throw error;
   }
 }
 

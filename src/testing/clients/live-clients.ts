@@ -6,6 +6,7 @@
 import type { Uuid } from '../../base/ids';
 import { OperatorError } from '../../base/operator-error';
 import type { TestableNode } from '../../broker/testable-node';
+import type { MetadataImage } from '../../metadata/image/image';
 import { printWarning } from '../../platform/host-process';
 import type { Clock } from '../../platform/platform';
 import type { ResponseDraft } from '../../protocol/api';
@@ -48,7 +49,7 @@ export class LiveClients {
   ) {
     this.#cluster = new ClusterView(running);
     this.#oldPositions = new OldPositions(open);
-    this.#groups = new GroupRequests(this.#members, this.#cluster, clock);
+    this.#groups = new GroupRequests(this.#members, this.#cluster, clock, open);
     this.#reads = new ReadRequests(this.#members, this.#cluster, this.#oldPositions, this.progress);
   }
 
@@ -82,10 +83,21 @@ export class LiveClients {
     this.progress.restore(progress);
   }
 
-  /** The topics that are assigned to members. */
-  get topicsInUse(): Set<Uuid> {
-    const assigned = this.#members.present.flatMap(({ partitions }) => [...partitions.values()]);
-    return new Set(assigned.map(({ topicId }) => topicId));
+  /** The topics that members read. A member that is just starting has only its subscription. */
+  topicsInUse(image: MetadataImage): Set<Uuid> {
+    return new Set(
+      this.#members.present.flatMap(({ partitions, subscribedTopics }) => [
+        ...Array.from(partitions.values(), ({ topicId }) => topicId),
+        ...subscribedTopics.flatMap((name) => image.topicByName(name)?.id ?? []),
+      ]),
+    );
+  }
+
+  /** Whether a member may have a pattern that it resolved before the topic was created. */
+  mayHaveMissed(groupId: string, topic: string): boolean {
+    return this.#members.present.some(
+      (one) => one.groupId === groupId && one.imageAtStart && !one.imageAtStart.topicByName(topic),
+    );
   }
 
   /** Call it before a node stops. Its clients will reconnect, perhaps only after a reset. */

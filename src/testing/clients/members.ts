@@ -28,6 +28,10 @@ export class Member {
   generation: number | undefined;
   /** By `partitionKey`. */
   partitions = new Map<string, AssignedPartition>();
+  /** The topics that it has named in its latest subscription. */
+  subscribedTopics: readonly string[] = [];
+  /** The metadata when it first asked to join. Only set if it may subscribe with a pattern. */
+  imageAtStart: MetadataImage | undefined;
   /** True from its request to join until the coordinator has given it an assignment. */
   isJoining = false;
   /** The member id that it had at the last reset. Undefined if it has never seen a reset. */

@@ -5,17 +5,23 @@ import { lagOf } from '../../admin/lag';
 import { byPartition } from '../../admin/partitions';
 import { unreadOf } from '../../admin/unread';
 import { OFFSETS_TOPIC } from '../../base/ids';
-import type { Progress } from '../clients/progress';
+import type { LiveClients } from '../clients/live-clients';
 import type { Traffic } from '../traffic/traffic';
 import type { Nodes } from './nodes';
 import { waitForMarkers } from './settling';
 import type { Group, GroupMember } from './types';
 
+const MAY_MATCH =
+  'a pattern of the consumer may match this new topic; create it before the consumer starts';
+
 /** Throws NotYet while a coordinator or a leader is not available. */
 export class GroupReader {
+  /** The topics to which `produce` has written since the last reset. */
+  readonly inputTopics = new Set<string>();
+
   constructor(
     private readonly nodes: Nodes,
-    private readonly progress: Progress,
+    private readonly clients: LiveClients,
     private readonly traffic: Traffic,
   ) {}
 
@@ -43,10 +49,16 @@ export class GroupReader {
     const { lag, partitions: lags } = await lagOf(client, group);
     // A transaction may just have committed these offsets. Its messages must be visible too.
     await waitForMarkers(this.nodes, client);
-    const members = group.members.map((member) => this.#withMissingTopics(member));
+    const named = group.members.map((member) => this.#withMissingTopics(member));
+    const missed = this.#missedByPatterns(groupId, named);
+    const members = named.map((member) => ({
+      ...member,
+      subscribedTopics: [...member.subscribedTopics, ...missed],
+    }));
     const progress = await unreadOf(client, { ...group, members }, lags, this.#startsOf(groupId));
     const partitions = progress.partitions.map(({ committed, end, ...rest }) => ({
       ...rest,
+      ...(rest.unread === null && missed.includes(rest.topic) && { unknownBecause: MAY_MATCH }),
       committedOffset: committed,
       endOffset: end,
     }));
@@ -71,9 +83,20 @@ export class GroupReader {
     return { ...member, subscribedTopics: [...subscribedTopics, ...missing] };
   }
 
+  /**
+   * The broker cannot tell whether a new topic matches the pattern of a classic member. The topics
+   * that the test writes to are probably meant for it. Those that services write to may be output.
+   */
+  #missedByPatterns(groupId: string, members: readonly Member[]): string[] {
+    const subscribed = new Set(members.flatMap(({ subscribedTopics }) => subscribedTopics));
+    return [...this.inputTopics].filter(
+      (topic) => !subscribed.has(topic) && this.clients.mayHaveMissed(groupId, topic),
+    );
+  }
+
   /** Where the group began to read each partition, and what it has skipped. */
   #startsOf(groupId: string) {
-    return this.progress.of(groupId).flatMap(({ topicId, partition, start, skipped }) => {
+    return this.clients.progress.of(groupId).flatMap(({ topicId, partition, start, skipped }) => {
       const topic = this.nodes.image.topicById(topicId ?? '')?.name;
       return topic === undefined ? [] : { topic, partition, offset: start, skipped };
     });

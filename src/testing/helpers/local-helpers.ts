@@ -61,13 +61,14 @@ export class LocalHelpers implements MessageSource {
   ) {
     this.clock = cluster.platform.clock;
     this.#nodes = new Nodes(cluster);
-    this.#groups = new GroupReader(this.#nodes, cluster.clients.progress, cluster.traffic);
+    this.#groups = new GroupReader(this.#nodes, cluster.clients, cluster.traffic);
     this.#faults = new Faults(cluster.traffic, seed);
   }
 
   onReset(): void {
     this.#faults.reset();
     this.#turns.clear();
+    this.#groups.inputTopics.clear();
   }
 
   onStop(): void {
@@ -77,6 +78,7 @@ export class LocalHelpers implements MessageSource {
   async produce(topic: string, messages: readonly NewMessage[], options: WaitOptions = {}) {
     check('produce', 'topic', topic, NAME);
     checkFields('produce', 'options', options, WAIT_OPTIONS);
+    this.#groups.inputTopics.add(topic);
     const nextInTurn = (): number => {
       const turn = this.#turns.get(topic) ?? 0;
       this.#turns.set(topic, turn + 1);

@@ -25,6 +25,10 @@ export class ClientConnection {
   isMember = false;
   /** The latest Metadata request that named both existing and missing topics. */
   failedLookup: { readonly found: string[]; readonly missing: string[] } | undefined;
+  /** It has asked for all topics, as a consumer does to resolve a pattern. */
+  hasListedTopics = false;
+  /** Such clients ask for all topics too, and often have the same client id as a consumer. */
+  isProducerOrAdmin = false;
 
   constructor(
     readonly session: Session,
@@ -32,8 +36,9 @@ export class ClientConnection {
     readonly nodeId: number,
   ) {}
 
-  /** A client that lets the broker create topics does not miss any. */
   onMetadata(request: RequestOf<typeof Metadata>, image: MetadataImage): void {
+    if (request.topics === null) this.hasListedTopics = true;
+    // A client that lets the broker create topics does not miss any.
     if (request.allowAutoTopicCreation) return;
     const names = [...new Set(request.topics?.flatMap(({ name }) => name ?? []))];
     const found = names.filter((name) => image.topicByName(name) !== undefined);

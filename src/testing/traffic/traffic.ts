@@ -21,6 +21,7 @@ import { firstErrorCode, Journal, newEntry, type OpenEntry } from './journal';
 
 /** The client ids with which brokers connect to each other, on the listener of clients. */
 const BROKER_CLIENT_ID = /^broker-\d+-(fetcher|transaction)-/;
+const PRODUCER_AND_ADMIN_APIS = new Set(['Produce', 'InitProducerId', 'CreateTopics']);
 
 /** A request of a client, before its handler has run. */
 export interface ClientRequest {
@@ -116,6 +117,8 @@ export class Traffic implements RequestInterceptor {
       connection.groups = entry.groups;
     } else if (entry.api === 'LeaveGroup') {
       connection.isMember = false;
+    } else if (PRODUCER_AND_ADMIN_APIS.has(entry.api)) {
+      connection.isProducerOrAdmin = true;
     }
   }
 

@@ -41,7 +41,8 @@ export const metadataPart = (
 
   async prepare({ image, topics }) {
     // Keep the topics that members read. Clients take minutes to notice a re-created topic.
-    const inUse = [...clients.topicsInUse].flatMap((id) => nodes.image.topicById(id) ?? []);
+    const idsInUse = clients.topicsInUse(nodes.image);
+    const inUse = [...idsInUse].flatMap((id) => nodes.image.topicById(id) ?? []);
     const isNew = ({ name }: Topic) =>
       !isInternalTopic(name) && !topics.some((one) => one.name === name);
     const saved = { image, topics: [...topics, ...inUse.filter(isNew)] };
