@@ -132,6 +132,11 @@ export class Members {
     return members.length > 0 && members.every(({ isBetweenAssignments }) => isBetweenAssignments);
   }
 
+  /** Whether the connection may fetch for a member that is not back from a reset yet. */
+  isInReset(connection: ClientConnection): boolean {
+    return this.#knownOn(connection).some(({ status }) => status !== 'current');
+  }
+
   /**
    * A Fetch names no member, and clients fetch on connections of their own. So the sender is one of
    * the members that have the same client id and are assigned the partition. Among them, prefer

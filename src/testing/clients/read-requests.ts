@@ -23,6 +23,7 @@ type FetchedPartition = FetchResponse['responses'][number]['partitions'][number]
 
 /** Without a wait, a client whose records are withheld would fetch in a tight loop. */
 const WITHHELD_MS = 10;
+const MAX_WAIT_IN_RESET_MS = 100;
 
 export class ReadRequests {
   /** The partitions that had records right after the last reset, by `partitionKey`. */
@@ -72,7 +73,7 @@ export class ReadRequests {
   }
 
   fetch(call: ClientRequest): unknown {
-    const result = runHandler(call) as FetchResponse | Promise<FetchResponse>;
+    const result = runHandler(call, this.#bodyOf(call)) as FetchResponse | Promise<FetchResponse>;
     if (!types.isPromise(result) && result.errorCode) {
       this.#retrying.add(call.connection);
       return result;
@@ -97,6 +98,16 @@ export class ReadRequests {
         ? withhold(call, { ...response, sessionId: 0 })
         : response;
     });
+  }
+
+  /**
+   * A client sends its next Fetch only when the last one has returned, often after 5 s. A reset
+   * does not wait that long for the first fetch of a member, so its fetches return sooner.
+   */
+  #bodyOf({ request, connection }: ClientRequest): RequestOf<typeof Fetch> {
+    const body = request.body as RequestOf<typeof Fetch>;
+    if (!this.members.isInReset(connection)) return body;
+    return { ...body, maxWaitMs: Math.min(body.maxWaitMs, MAX_WAIT_IN_RESET_MS) };
   }
 
   #onFetch(connection: ClientConnection, log: Log, offset: Offset): void {
