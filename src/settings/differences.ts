@@ -160,7 +160,8 @@ export const KEPT: readonly (Difference & { readonly reason: string })[] = [
     ottla:
       'After `reset()` and `restore()`, former members are told to join again. Their old commits ' +
       'succeed without an effect, and they begin at offset 0 of each partition that was empty. ' +
-      'A position from before the reset gets OFFSET_OUT_OF_RANGE, together with the new offsets.',
+      'A position from before the reset gets OFFSET_OUT_OF_RANGE, together with the new offsets. ' +
+      'Until a member reads again, its fetches wait at most 100 ms.',
     reason: 'Running clients must survive a reset.',
   },
   {
