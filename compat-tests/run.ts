@@ -6,7 +6,6 @@
 
 import { execFileSync } from 'node:child_process';
 import { parseArgs } from 'node:util';
-import { suites as brokenServices } from './broken-services/suite';
 import { suite as cluster } from './cluster/suite';
 import { suites as commands } from './commands/suite';
 import { suite as compaction } from './compaction/suite';
@@ -50,7 +49,6 @@ const SUITES: readonly AnySuite[] = [
   ...reset,
   ...randomResets,
   ...examples,
-  ...brokenServices,
   falsePasses,
   kcat,
   kafkajs,

@@ -76,9 +76,13 @@ class Verdicts {
       await setTimeout(pauseMs);
       for (const name of tests) {
         const what = `${when}, ${name} must fail for ${service.name} after ${pauseMs} ms`;
-        await this.#count(what, () => fails(name, service));
+        await this.expectFailure(what, () => USER_TESTS[name](service, BRIEF));
       }
     }
+  }
+
+  expectFailure(what: string, test: () => Promise<unknown>): Promise<void> {
+    return this.#count(what, () => fails(test));
   }
 
   async #count(what: string, check: () => Promise<void>): Promise<void> {
@@ -92,10 +96,10 @@ class Verdicts {
 }
 
 /** Rejects if the user's test passes, or if it fails for another reason than what it found. */
-async function fails(name: UserTest, service: Billing): Promise<void> {
+async function fails(test: () => Promise<unknown>): Promise<void> {
   let result: unknown;
   try {
-    result = await USER_TESTS[name](service, BRIEF);
+    result = await test();
   } catch (error) {
     const isVerdict = /^(Timeout|Assertion)Error$/.test((error as Error).name);
     if (isVerdict || error instanceof JestAssertionError) return;
@@ -133,6 +137,15 @@ async function judge(broker: Target, host: Server, verdicts: Verdicts): Promise<
       [broken, twin].map((service) => verdicts.expectFails(service, flaw, 'after reset()')),
     ),
   ]);
+  await verdicts.expectFailure('waitForGroup must fail if one of two members is missing', () =>
+    broker.waitForGroup(healthy.name, { members: 2, ...BRIEF }),
+  );
+  // This comes last, because all services share the process. They stay members of their groups.
+  await host.stop('SIGKILL');
+  await healthy.order();
+  await verdicts.expectFailure('waitForLag must fail for a killed service', () =>
+    USER_TESTS.waitForLag(healthy, BRIEF),
+  );
 }
 
 async function run(
