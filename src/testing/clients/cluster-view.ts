@@ -24,6 +24,11 @@ export class ClusterView {
     return this.#coordinatorOf(groupId)?.live.find(groupId)?.state;
   }
 
+  /** False if a running coordinator has the group, but not this member. */
+  mayHaveMember(groupId: string, memberId: string): boolean {
+    return this.#coordinatorOf(groupId)?.live.find(groupId)?.members.has(memberId) !== false;
+  }
+
   committedOffset(groupId: string, topic: string, index: number): Offset | undefined {
     const committed = this.#coordinatorOf(groupId)?.state.offsets.get(groupId, topic, index);
     return committed && Number(committed.offset);

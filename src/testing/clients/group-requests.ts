@@ -79,6 +79,7 @@ export class GroupRequests {
       member.isJoining = false;
       member.generation = (call.request.body as RequestOf<typeof SyncGroup>).generationId;
       member.assign(assignedPartitions(response.assignment), call.services.image());
+      this.#forgetReplaced(member);
     }
     return response;
   }
@@ -109,7 +110,10 @@ export class GroupRequests {
       member.isJoining = false;
       member.generation = response.memberEpoch;
       const { assignment } = response;
-      if (assignment) member.assign(assignment.topicPartitions, call.services.image());
+      if (assignment) {
+        member.assign(assignment.topicPartitions, call.services.image());
+        this.#forgetReplaced(member);
+      }
     }
     // `advanceTime` can remove a member and then its group. GROUP_ID_NOT_FOUND would be fatal.
     const isGroupGone = response.errorCode === Errors.GROUP_ID_NOT_FOUND && memberEpoch > 0;
@@ -181,6 +185,19 @@ export class GroupRequests {
   /** A reset must not wait for a client that the coordinator has never accepted. */
   #forgetIfRefused(member: Member, { errorCode }: { readonly errorCode?: number }): void {
     if (errorCode !== Errors.NONE && member.generation === undefined) this.members.remove(member);
+  }
+
+  /**
+   * A client whose session has ended may join on a new connection and leave its old one open. Then
+   * the table has the client twice, and the helpers would wait for an entry that never comes back.
+   */
+  #forgetReplaced({ groupId, connection }: Member): void {
+    for (const other of this.members.all) {
+      const isSameClient =
+        other.groupId === groupId && other.connection.clientId === connection.clientId;
+      if (!isSameClient || other.isJoining || other.status !== 'current') continue;
+      if (!this.cluster.mayHaveMember(groupId, other.memberId)) this.members.remove(other);
+    }
   }
 
   #isFromBeforeReset({ request, services }: ClientRequest, member: Member): boolean {

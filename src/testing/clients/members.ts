@@ -144,9 +144,9 @@ export class Members {
    */
   identify(connection: ClientConnection, key: string, offset: Offset): void {
     const known = this.#knownOn(connection);
-    const owners = (known.length > 0 ? known : this.present).filter(
-      (one) => one.connection.clientId === connection.clientId && one.owns(key),
-    );
+    const isOwner = (one: Member) =>
+      one.connection.clientId === connection.clientId && one.owns(key);
+    const owners = (known.length > 0 ? known : this.present).filter(isOwner);
     const starting = owners.filter(({ partitions }) => !partitions.get(key)?.isFetched);
     const lookedUp = (member: Member) => member.connection.lookedUp.get(key);
     const hasOtherConnection = ({ partitions }: Member) =>
@@ -162,6 +162,8 @@ export class Members {
     ];
     const best = bestFirst.find((candidates) => candidates.length > 0);
     if (best !== undefined) this.#byFetcher.set(connection, best);
+    // A client that reconnects can fetch before it reaches its coordinator. Try again next time.
+    else if (known.length === 0 && [...this.all].some(isOwner)) this.#byFetcher.set(connection, []);
   }
 
   add(groupId: string, connection: ClientConnection): Member {

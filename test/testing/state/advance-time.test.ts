@@ -137,6 +137,11 @@ test('live members, their offsets and connections survive, unless sessions end',
   await expect(channel.request(Metadata, 9, { topics: [] })).rejects.toThrow();
   await broker.removeFaults();
   await broker.waitForGroup('g', PATIENT);
+  // The consumer has a new member id now. A reset must not wait for its old one.
+  const printed = jest.spyOn(process.stderr, 'write').mockReturnValue(true);
+  atEnd(() => printed.mockRestore());
+  await broker.reset();
+  expect(printed).not.toHaveBeenCalledWith(expect.stringContaining('went on without'));
 });
 
 test('offsets expire seven days after the last member has left', async () => {
