@@ -94,9 +94,7 @@ export class ReadRequests {
       for (const topic of response.responses) {
         for (const partition of topic.partitions) this.#onFetched(call, topic, partition);
       }
-      return mustEndSession(call, response)
-        ? withhold(call, { ...response, sessionId: 0 })
-        : response;
+      return mustEndSession(call) ? withhold(call, { ...response, sessionId: 0 }) : response;
     });
   }
 
@@ -160,7 +158,8 @@ export class ReadRequests {
       // With these offsets, @platformatic/kafka finds its new position without another request.
       const { highWatermark, startOffset: logStartOffset } = partition;
       replace(fetched, { errorCode: Errors.OFFSET_OUT_OF_RANGE, highWatermark, logStartOffset });
-      connection.lookedUp.set(key, highWatermark);
+      // In a session the client never sees this error (`mustEndSession`), so it learns no offset.
+      if (!isInSession(call)) connection.lookedUp.set(key, highWatermark);
     } else if (fetched.records?.length) {
       for (const { groupId } of this.members.fetchingOn(connection, key)) {
         this.progress.entry(groupId, log).receivedUpTo = Number(fetched.highWatermark);
@@ -169,16 +168,22 @@ export class ReadRequests {
   }
 }
 
+const isInSession = ({ request }: ClientRequest): boolean =>
+  (request.body as RequestOf<typeof Fetch>).sessionEpoch > 0;
+
 /**
  * A fetch session must end before a client gets OFFSET_OUT_OF_RANGE for an old position. After an
  * error in a session, some clients send a wrong session epoch, and that second error stops them.
  * A broker may end a session at any time (KIP-227). The client then sends a full request.
+ *
+ * The response does not show all old positions. In a session, it leaves out a partition whose new
+ * end happens to be the old one.
  */
-function mustEndSession({ request, connection }: ClientRequest, response: FetchResponse): boolean {
-  const isInSession = (request.body as RequestOf<typeof Fetch>).sessionEpoch > 0;
-  if (!isInSession || connection.oldPositions.size === 0) return false;
-  return response.responses.some(({ partitions }) =>
-    partitions.some(({ errorCode }) => errorCode === Errors.OFFSET_OUT_OF_RANGE),
+function mustEndSession(call: ClientRequest): boolean {
+  const { oldPositions, fetchOffsets } = call.connection;
+  if (!isInSession(call) || oldPositions.size === 0) return false;
+  return [...fetchOffsets].some(([name, offsets]) =>
+    [...offsets.keys()].some((index) => oldPositions.has(keyOf(call, { name }, index) ?? '')),
   );
 }
 

@@ -144,6 +144,19 @@ describe('after a reset', () => {
     expect(await (await open())(3n)).toBe('NONE');
   });
 
+  test.each(['de', 'def', 'defg'])(
+    'a client in a fetch session gets the error for its old position if the new records are %s',
+    async (values) => {
+      const broker = await oneBroker();
+      await broker.produce('t', messages(...'abc'));
+      const fetch = await fetcherOf(broker.port);
+      await fetch(3n);
+      await broker.reset();
+      await broker.produce('t', messages(...values));
+      expect(await fetch('unchanged')).toBe('OFFSET_OUT_OF_RANGE');
+    },
+  );
+
   test('the error for an old position has the new offsets, and never answers a retry', async () => {
     const broker = await oneBroker();
     const channel = await connect(broker.port);
