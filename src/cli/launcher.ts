@@ -25,7 +25,8 @@ void command.main(args);
 
 function canCache(): boolean {
   const { env, versions, sourceMapsEnabled } = process;
-  if ((args[0] !== 'start' && args[0] !== 'exec') || args.includes('--help')) return false;
+  if (!['start', 'exec', 'container'].includes(args[0] ?? '') || args.includes('--help'))
+    return false;
   if (env.NODE_DISABLE_COMPILE_CACHE !== undefined || sourceMapsEnabled) return false;
   if (versions.bun !== undefined || versions.deno !== undefined) return false;
   return ifPossible(() => accessSync(__dirname, constants.W_OK)) !== null;

@@ -1,6 +1,7 @@
 /** The command `ottla`. `launcher.ts` loads and calls it. */
 import { startCommand } from './commands/start';
 import { parseStart } from './commands/start-options';
+import { containerCommand } from './container/command';
 import { reportFailure } from './output';
 
 export async function main(args: readonly string[]): Promise<void> {
@@ -16,6 +17,10 @@ async function run(args: readonly string[]): Promise<void> {
   const options = args[0] === 'start' ? parseStart(args.slice(1)) : undefined;
   if (options !== undefined) {
     await startCommand(options);
+    return;
+  }
+  if (args[0] === 'container') {
+    await containerCommand(args.slice(1));
     return;
   }
   if (args[0] === 'exec' && args[1] !== '--help') {

@@ -26,7 +26,7 @@ export async function startCommand(options: StartOptions): Promise<void> {
   const { properties } = node;
   const signals = stopOnSignals();
   if (options['stop-at-eof'] === true) stopAtEof(signals);
-  const broker = await holdingProcess(() => {
+  const broker = await holdingProcess<StartedNode>(() => {
     if (options.control !== true) return startWithTopics(topics, node);
     const { startWithControl }: typeof import('../start/control') = require('../start/control');
     return startWithControl(topics, node, access);
@@ -49,7 +49,7 @@ export async function startCommand(options: StartOptions): Promise<void> {
 }
 
 /** The topics exist before the port opens, so that whoever waits for the port can use them. */
-function startWithTopics(
+export function startWithTopics(
   topics: readonly TopicOptions[],
   options: StartNodeOptions,
 ): Promise<KafkaNode> {
@@ -62,7 +62,7 @@ function startWithTopics(
  * The timers of a node do not keep the process alive, and a starting node may have no connection
  * yet. So this interval keeps the process alive until the start fails or `process.exit` is called.
  */
-async function holdingProcess(start: () => Promise<StartedNode>): Promise<StartedNode> {
+export async function holdingProcess<Node>(start: () => Promise<Node>): Promise<Node> {
   const hold = setInterval(() => undefined, 2 ** 30);
   try {
     return await start();

@@ -63,7 +63,7 @@ function whyOnlySingleNodes(options: StartOptions): string | undefined {
 }
 
 /** An address at which other machines can reach this one, or else `localhost`. */
-function localHost(): string {
+export function localHost(): string {
   const addresses = Object.values(networkInterfaces()).flatMap((list) => list ?? []);
   const reachable = addresses.filter(
     ({ internal, address }) => !internal && !address.startsWith('fe80:'),
