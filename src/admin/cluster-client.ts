@@ -21,6 +21,20 @@ export class NotFoundError extends Error {
   override readonly name = 'NotFoundError';
 }
 
+/** A response has an error code. */
+export class ResponseError extends ApiError {
+  constructor(
+    code: number,
+    subject: string,
+    /** What the broker itself says about it, if anything. */
+    readonly brokerMessage: string | undefined,
+  ) {
+    const name = errorName(code);
+    const text = brokerMessage && brokerMessage !== name ? `${brokerMessage} (${name})` : name;
+    super(code as ErrorCode, `${subject}: ${text}`);
+  }
+}
+
 /** The last versions that take plain names instead of ids or lists. Kafka 4.4 still serves them. */
 const MAX_VERSIONS: Readonly<Record<string, number>> = {
   DeleteTopics: 5,
@@ -152,7 +166,7 @@ export function isTemporary(error: unknown): boolean {
   return error instanceof ChannelError && failures.includes(error.failure);
 }
 
-/** Returns a part of a response. Throws an ApiError about `subject` if it has an error code. */
+/** Returns a part of a response. Throws a ResponseError about `subject` if it has an error code. */
 export function checked<T extends { errorCode: number; errorMessage?: string | null }>(
   part: T | undefined,
   subject: string,
@@ -160,9 +174,7 @@ export function checked<T extends { errorCode: number; errorMessage?: string | n
   if (part === undefined) throw new ChannelError('malformed', `a response lacks ${subject}`);
   const { errorCode, errorMessage } = part;
   if (errorCode === Errors.NONE) return part;
-  const name = errorName(errorCode);
-  const text = errorMessage && errorMessage !== name ? `${errorMessage} (${name})` : name;
-  throw new ApiError(errorCode as ErrorCode, `${subject}: ${text}`);
+  throw new ResponseError(errorCode, subject, errorMessage || undefined);
 }
 
 /** For example `orders-0`. */

@@ -15,6 +15,7 @@ export interface Transport {
 
 export interface NetworkOptions extends Pick<ChannelOptions, 'tls' | 'sasl'> {
   readonly bootstrapServers: readonly { readonly host: string; readonly port: number }[];
+  readonly clientId?: string | undefined;
   /** How long one request can take. */
   readonly timeoutMs: number;
 }
@@ -25,14 +26,14 @@ const CONNECT_TIMEOUT_MS = 10_000;
 /** Keeps one connection to each node until it is closed. */
 export function networkTransport(
   platform: Pick<Platform, 'clock' | 'network' | 'random'>,
-  { bootstrapServers, timeoutMs, tls, sasl }: NetworkOptions,
+  { bootstrapServers, timeoutMs, tls, sasl, clientId = 'ottla-cli' }: NetworkOptions,
 ): Transport {
   const network = new NetworkClient(
     { ...platform, buffers: channelBuffers() },
     {
       tls,
       sasl,
-      clientId: 'ottla-cli',
+      clientId,
       connectTimeoutMs: Math.min(timeoutMs, CONNECT_TIMEOUT_MS),
       requestTimeoutMs: timeoutMs,
       reconnectBackoffMs: 0,

@@ -2,6 +2,7 @@
 import { startCommand } from './commands/start';
 import { parseStart } from './commands/start-options';
 import { containerCommand } from './container/command';
+import { KAFKA_TOOLS } from './kafka-tools';
 import { reportFailure } from './output';
 
 export async function main(args: readonly string[]): Promise<void> {
@@ -26,6 +27,13 @@ async function run(args: readonly string[]): Promise<void> {
   if (args[0] === 'exec' && args[1] !== '--help') {
     const { execCommand }: typeof import('./commands/exec') = require('./commands/exec');
     await execCommand(args.slice(1));
+    return;
+  }
+  const name = args[0]?.replace(/\.sh$/, '') ?? '';
+  const loadTool = KAFKA_TOOLS[name];
+  if (loadTool !== undefined && Object.hasOwn(KAFKA_TOOLS, name)) {
+    const { toolCommand }: typeof import('./kafka-tools/run') = require('./kafka-tools/run');
+    await toolCommand(name, loadTool(), args.slice(1));
     return;
   }
   const commands: typeof import('./commands') = require('./commands');

@@ -1,7 +1,9 @@
 /** The output and exit codes of the command. */
+import { once } from 'node:events';
 import { types } from 'node:util';
 import { InvariantError } from '../base/invariant';
 import { OperatorError } from '../base/operator-error';
+import { systemErrorCode } from '../base/system-error';
 
 /** Ends the command with this message and exit code. */
 export class ExitError extends Error {
@@ -23,6 +25,18 @@ const BUG = 70;
 
 export function printLine(line: string): void {
   process.stdout.write(`${line}\n`);
+}
+
+/** Writes to standard output. Resolves when the reader is ready for more. */
+export async function write(data: string | Buffer): Promise<void> {
+  if (!process.stdout.write(data)) await once(process.stdout, 'drain');
+}
+
+/** A reader such as `head` closes the pipe when it has enough. */
+export function exitWhenOutputCloses(): void {
+  process.stdout.on('error', (error) =>
+    process.exit(systemErrorCode(error) === 'EPIPE' ? 0 : reportFailure(error)),
+  );
 }
 
 export function printError(line: string): void {

@@ -1,8 +1,6 @@
 /** Adds the admin commands to yargs. They work with any Kafka cluster. */
-import { once } from 'node:events';
 import type { Argv } from 'yargs';
-import { systemErrorCode } from '../../base/system-error';
-import { ExitError, printError, reportFailure, USAGE } from '../output';
+import { ExitError, exitWhenOutputCloses, printError, USAGE, write } from '../output';
 import type { AdminCommand } from './command';
 import { CONFIGS } from './configs';
 import { CONSUME } from './consume';
@@ -63,10 +61,7 @@ function add(yargs: Argv, command: AdminCommand, isDefault: boolean): void {
         throw new ExitError(USAGE, `ottla: --${name} can be used only once.`);
       }
       addRest(args, /(\w+)\.\./.exec(usage)?.[1]);
-      // A reader such as `head` closes the pipe when it has enough.
-      process.stdout.on('error', (error) =>
-        process.exit(systemErrorCode(error) === 'EPIPE' ? 0 : reportFailure(error)),
-      );
+      exitWhenOutputCloses();
       await runAdmin(command, args as never, { input, write });
     },
   );
@@ -83,8 +78,4 @@ function addRest(args: Record<string, unknown>, list: string | undefined): void 
 function input(): AsyncIterable<Buffer> {
   if (process.stdin.isTTY) printError('Type one message per line. Ctrl-D ends the input.');
   return process.stdin;
-}
-
-async function write(data: string | Buffer): Promise<void> {
-  if (!process.stdout.write(data)) await once(process.stdout, 'drain');
 }

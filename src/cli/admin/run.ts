@@ -19,7 +19,7 @@ import { type AdminCommand, type AdminContext, flag, text } from './command';
 
 export interface CommonArgs {
   bootstrapServer?: string;
-  commandConfig?: string;
+  commandConfig?: string | undefined;
   timeout?: string;
   json?: boolean;
 }
@@ -58,6 +58,7 @@ export async function runAdmin<Args>(
 export function clientOf(
   { bootstrapServer, commandConfig, timeout }: CommonArgs,
   given: Properties = commandConfig ? readProperties(commandConfig) : new Map(),
+  timeoutMs = 1000 * wholeNumber('--timeout', timeout ?? '15', 86_400, 1),
 ): ClusterClient {
   const platform = nodePlatform({ keepsProcessAlive: false });
   const properties = new ConfigProviders(given, platform).resolveAll(given, () => true);
@@ -67,9 +68,9 @@ export function clientOf(
     (process.env.KAFKA_BOOTSTRAP_SERVERS || 'localhost:9092');
   const addresses = itemsOf(servers);
   if (addresses.length === 0) throw new ExitError(USAGE, 'ottla: the bootstrap server is empty.');
-  const timeoutMs = 1000 * wholeNumber('--timeout', timeout ?? '15', 86_400, 1);
   const transport = networkTransport(platform, {
     bootstrapServers: addresses.map(parseAddress),
+    clientId: properties.get('client.id'),
     timeoutMs,
     ...securityOf(properties, platform, timeoutMs),
   });
@@ -85,9 +86,9 @@ export function parseAddress(address: string): { host: string; port: number } {
 }
 
 /** Undefined if the error is a bug or already has a message for the user. */
-function explain(
+export function explain(
   error: unknown,
-  { hasConnected }: ClusterClient,
+  { hasConnected }: Pick<ClusterClient, 'hasConnected'>,
   { commandConfig }: CommonArgs,
 ): string | undefined {
   if (error instanceof ApiError || error instanceof NotFoundError) return error.message;

@@ -1,0 +1,99 @@
+/** Runs a tool: reads its options, prints its help, and turns its errors into exit codes. */
+import { constants } from 'node:os';
+import type { ClusterClient } from '../../admin/cluster-client';
+import { OperatorError } from '../../base/operator-error';
+import { keepProcessAlive } from '../../platform/keep-alive';
+import { explain } from '../admin/run';
+import { ExitError, exitWhenOutputCloses, FAILED, printError, write } from '../output';
+import { STOP_SIGNALS } from '../signals';
+import { Arguments, optionsOf, UsageError } from './arguments';
+import { clientProperties, openClient, waitForBrokers } from './connection';
+import { ToolError } from './java-errors';
+import type { Terminal, Tool, ToolContext } from './tool';
+
+/** The release whose tools these behave like. */
+const KAFKA_VERSION = '4.4.0';
+
+/** Runs a tool as this process, and ends the process. */
+export async function toolCommand(name: string, tool: Tool, words: readonly string[]) {
+  exitWhenOutputCloses();
+  const exitCode = await keepProcessAlive(() =>
+    runTool(name, tool, words, {
+      env: process.env,
+      input: () => process.stdin,
+      write,
+      warn: printError,
+      onStop(stop) {
+        for (const signal of STOP_SIGNALS) {
+          process.once(signal, () => stop(128 + constants.signals[signal]));
+        }
+      },
+    }),
+  );
+  // Standard input can still be open, and the lookup of a host name can still be under way.
+  process.stdout.write('', () => process.stderr.write('', () => process.exit(exitCode)));
+}
+
+/** Resolves with the exit code. Rejects only because of a bug or a failed system call. */
+export async function runTool(
+  name: string,
+  tool: Tool,
+  words: readonly string[],
+  terminal: Terminal,
+): Promise<number> {
+  const clients: ClusterClient[] = [];
+  const print: ToolContext['print'] = (...lines) =>
+    terminal.write(lines.map((line) => `${line}\n`).join(''));
+  let commandConfig: string | undefined;
+  try {
+    const args = new Arguments(words, tool);
+    const isJopt = tool.options !== undefined && !tool.isArgparse;
+    if (args.has('help') || (isJopt && words.length === 0)) {
+      if (isJopt) terminal.warn(helpOf(name, tool));
+      else await print(helpOf(name, tool));
+      return isJopt ? FAILED : 0;
+    }
+    if (isJopt && args.has('version')) return await print(KAFKA_VERSION).then(() => 0);
+    if (isJopt && args.words.length > 0) {
+      terminal.warn(`${name}: these words belong to no option: ${args.words.join(' ')}`);
+    }
+    [commandConfig] = args.all('command-config');
+    const connect: ToolContext['connect'] = async (properties = clientProperties(args)) => {
+      const client = openClient(properties);
+      clients.push(client);
+      await waitForBrokers(client, 1, terminal.warn);
+      return client;
+    };
+    return (await tool.run(args, { ...terminal, print, connect })) ?? 0;
+  } catch (error) {
+    if (error instanceof UsageError) {
+      terminal.warn(`${name}: ${error.message}\nSee \`${name} --help\`.`);
+      return FAILED;
+    }
+    const hasConnected = clients.some((client) => client.hasConnected);
+    const isOfSettings = error instanceof ExitError || error instanceof OperatorError;
+    const sentence =
+      isOfSettings || error instanceof ToolError
+        ? error.message
+        : explain(error, { hasConnected }, { commandConfig });
+    if (sentence === undefined) throw error;
+    if (tool.failureLine && !isOfSettings) await print(tool.failureLine(error));
+    terminal.warn(`${name}: ${sentence.replace(/^ottla: /, '')}`);
+    return FAILED;
+  } finally {
+    for (const client of clients) client.close();
+  }
+}
+
+function helpOf(name: string, tool: Tool): string {
+  const rows = Object.entries(optionsOf(tool)).map(([option, { describe, takes, aliases }]) => {
+    const value = { nothing: '', value: ' VALUE', optional: ' [VALUE]' }[takes];
+    const also = aliases.length > 0 ? ` (also ${aliases.map(dashed).join(', ')})` : '';
+    return `  ${`${dashed(option)}${value}`.padEnd(36)} ${describe}${also}`;
+  });
+  const { unsupported = [] } = tool;
+  const missing = `\nottla does not support ${unsupported.map(dashed).join(', ')}.`;
+  return [`${name}: ${tool.summary}\n`, ...rows, ...(unsupported[0] ? [missing] : [])].join('\n');
+}
+
+const dashed = (option: string): string => `${option.length > 1 ? '--' : '-'}${option}`;
