@@ -13,6 +13,7 @@ import type { ReplicaManager } from '../replication/replica-manager';
 import type { StandardAuthorizer } from '../security/authorizer/authorizer';
 import { createAuthorizer } from '../security/authorizer/create-authorizer';
 import { NodeTls } from '../security/tls/node-tls';
+import { ClientAddresses } from '../server/client-addresses';
 import type { RequestInterceptor } from '../server/dispatch';
 import { REGISTRY } from '../server/handlers';
 import { ClientQuotas } from '../server/quotas/client-quotas';
@@ -147,6 +148,7 @@ export class KafkaNode implements TestableNode {
       limits: serverLimits(settings),
       connectionQuotas: this.#connectionQuotas,
       authorizer: this.#authorizer,
+      addresses: new ClientAddresses(platform, settings),
       interceptor: options.interceptor,
       overwritesLentBytes: overwritesLentBytes === true,
     });

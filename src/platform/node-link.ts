@@ -26,6 +26,7 @@ const LONG_READ_BYTES = 16 * 1024;
 export interface LinkAddresses {
   readonly remoteAddress: string;
   readonly remotePort: number;
+  readonly localAddress: string;
   readonly localPort: number;
 }
 
@@ -38,6 +39,7 @@ export interface OnRead {
 export class NodeLink implements Link {
   remoteAddress: string;
   remotePort: number;
+  readonly localAddress: string;
   localPort: number;
   peerName: string | undefined;
 
@@ -66,6 +68,7 @@ export class NodeLink implements Link {
   constructor(addresses: LinkAddresses, log: Logger, bursts: AcceptBursts) {
     this.remoteAddress = plainAddress(addresses.remoteAddress);
     this.remotePort = addresses.remotePort;
+    this.localAddress = plainAddress(addresses.localAddress);
     this.localPort = addresses.localPort;
     this.#log = log;
     this.#bursts = bursts;

@@ -92,7 +92,7 @@ class NodeNetwork implements Network {
 
   connect(options: ConnectOptions, owner: LinkOwner): Link {
     const { host, port, tls } = options;
-    const addresses = { remoteAddress: host, remotePort: port, localPort: 0 };
+    const addresses = { remoteAddress: host, remotePort: port, localAddress: '', localPort: 0 };
     const link = new NodeLink(addresses, this.#log, this.#bursts);
     link.own(owner);
     const isFed = tls !== undefined || !this.#readsInPlace;
@@ -206,9 +206,9 @@ function detachHandle(socket: net.Socket): NativeHandle | undefined {
 }
 
 function addressesOf(socket: net.Socket): LinkAddresses | undefined {
-  const { remoteAddress, remotePort, localPort } = socket;
+  const { remoteAddress, remotePort, localAddress = '', localPort = 0 } = socket;
   if (remoteAddress === undefined || remotePort === undefined) return undefined;
-  return { remoteAddress, remotePort, localPort: localPort ?? 0 };
+  return { remoteAddress, remotePort, localAddress, localPort };
 }
 
 /** Closes the port, but not the accepted connections, and does not wait for them. */

@@ -277,6 +277,8 @@ export interface ListeningSocket {
 export interface Link {
   readonly remoteAddress: string;
   readonly remotePort: number;
+  /** The IP address on this side. Empty for a link that this side has opened. */
+  readonly localAddress: string;
   readonly localPort: number;
   /** The subject of the client's certificate (RFC 2253), with mutual TLS, after `opened`. */
   readonly peerName?: string | undefined;

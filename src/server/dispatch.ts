@@ -20,6 +20,7 @@ import type { Part } from '../protocol/schema';
 import { CLUSTER, operationName } from '../security/authorizer/operations';
 import { principalText } from '../security/principal';
 import { ACL_ERRORS } from './acl-errors';
+import type { ClientAddresses } from './client-addresses';
 import { CloseConnection } from './close-connection';
 import { InFlightRequest, type RequestConnection } from './connection/in-flight-request';
 import type { SaslAuthenticator } from './connection/sasl-authenticator';
@@ -56,6 +57,7 @@ export class Dispatcher {
   constructor(
     private readonly registry: Registry,
     private readonly interceptor?: RequestInterceptor,
+    private readonly addresses?: ClientAddresses,
   ) {}
 
   /**
@@ -122,6 +124,7 @@ export class Dispatcher {
     }
     if (!isSupported) request.result = unsupportedVersion(handler);
     else if (isAllowed) {
+      if (connection.session.isBootstrapping) this.addresses?.observe(request, this.#services());
       const result =
         this.interceptor === undefined
           ? handleRequest(handler, request.body, request, this.#services())

@@ -11,6 +11,7 @@ import type { Authorizer } from '../security/authorizer/authorizer';
 import type { SaslListener } from '../security/sasl/sasl-listener';
 import type { ListenerTls } from '../security/tls/listener-tls';
 import type { SecurityProtocol } from '../settings/listeners';
+import type { ClientAddresses } from './client-addresses';
 import { Connection, type ConnectionDependencies } from './connection/connection';
 import { RequestMemoryPool } from './connection/memory-pool';
 import { SaslAuthenticator } from './connection/sasl-authenticator';
@@ -57,6 +58,8 @@ export interface ServerOptions {
   readonly connectionQuotas?: ConnectionQuotas;
   /** Undefined if everyone may do everything. */
   readonly authorizer?: Authorizer | undefined;
+  /** Undefined if all clients get the registered address, and nobody checks that it works. */
+  readonly addresses?: ClientAddresses;
   /** Only brokers with test helpers have one. */
   readonly interceptor?: RequestInterceptor | undefined;
   /** Overwrites buffers when they are released, so that tests find code that still reads them. */
@@ -98,7 +101,7 @@ export class Server {
     const overwrites = overwritesLentBytes === true;
     const requestBuffers = new BufferPool({ overwrites });
     this.#requestMemory = new RequestMemoryPool(clock, limits.maxQueuedBytes, limits.maxFrameBytes);
-    this.#dispatcher = new Dispatcher(registry, options.interceptor);
+    this.#dispatcher = new Dispatcher(registry, options.interceptor, options.addresses);
     this.#dependencies = {
       clock,
       logger,
@@ -181,8 +184,11 @@ export class Server {
     await Promise.all([stopped, this.#allClosed]);
   }
 
-  #accept({ name, type, protocol, tls, sasl }: ListenerOptions, link: Link): Connection {
+  #accept(listener: ListenerOptions, link: Link): Connection {
+    const { name, type, protocol, tls, sasl } = listener;
     const clientHost = link.remoteAddress;
+    const local = { host: link.localAddress, port: link.localPort };
+    const addresses = type === 'broker' ? this.options.addresses : undefined;
     const session = new Session({
       connectionId: this.#nextConnectionId,
       listener: name,
@@ -190,6 +196,8 @@ export class Server {
       securityProtocol: protocol,
       clientHost,
       clientPort: link.remotePort,
+      local,
+      ownAddress: addresses?.ownAddress(listener, clientHost, local),
       authorizer: this.options.authorizer,
     });
     this.#nextConnectionId += 1;

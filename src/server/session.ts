@@ -1,4 +1,6 @@
 /** What handlers know about a client's connection. There is one session per connection. */
+import type { NodeId } from '../base/ids';
+import { type Broker, type Controller, endpointOf } from '../metadata/image/brokers';
 import type { ApiListener } from '../protocol/api';
 import type { AclClient, Authorizer } from '../security/authorizer/authorizer';
 import {
@@ -9,8 +11,13 @@ import {
   SUPPORTED_OPERATIONS,
 } from '../security/authorizer/operations';
 import { ANONYMOUS, type Principal } from '../security/principal';
-import type { SecurityProtocol } from '../settings/listeners';
+import type { Address, SecurityProtocol } from '../settings/listeners';
 import type { SaslAuthenticator } from './connection/sasl-authenticator';
+
+/** The address at which one client reaches this broker. */
+export interface OwnAddress extends Address {
+  readonly nodeId: NodeId;
+}
 
 interface Client {
   /** Unique while the node runs. */
@@ -22,6 +29,10 @@ interface Client {
   /** IP address. */
   readonly clientHost: string;
   readonly clientPort: number;
+  /** The IP address and port of the connection on this side. */
+  readonly local?: Address | undefined;
+  /** Replaces the address that this broker has registered. */
+  readonly ownAddress?: OwnAddress | undefined;
   readonly principal?: Principal;
   /** The request was forwarded by a broker, which may be this node. */
   readonly isForwarded?: boolean;
@@ -36,6 +47,8 @@ export class Session implements AclClient {
   readonly securityProtocol: SecurityProtocol;
   readonly clientHost: string;
   readonly clientPort: number;
+  readonly local: Address | undefined;
+  readonly ownAddress: OwnAddress | undefined;
   /** Changes when the client authenticates. */
   principal: Principal;
   readonly isForwarded: boolean;
@@ -43,6 +56,8 @@ export class Session implements AclClient {
   /** Clients report their software with ApiVersions, from version 3 on. */
   clientSoftwareName = 'unknown';
   clientSoftwareVersion = 'unknown';
+  /** The client has sent only requests with which it looks for brokers. */
+  isBootstrapping = true;
   /** Only on listeners with SASL. */
   authenticator: SaslAuthenticator | undefined;
 
@@ -53,6 +68,8 @@ export class Session implements AclClient {
     this.securityProtocol = client.securityProtocol;
     this.clientHost = client.clientHost;
     this.clientPort = client.clientPort;
+    this.local = client.local;
+    this.ownAddress = client.ownAddress;
     this.principal = client.principal ?? ANONYMOUS;
     this.isForwarded = client.isForwarded ?? false;
     this.authorizer = client.authorizer;
@@ -61,6 +78,12 @@ export class Session implements AclClient {
   /** The session for a request that was forwarded on this connection. */
   with(changes: Partial<Client>): Session {
     return new Session({ ...this, ...changes });
+  }
+
+  /** The address to give this client for a node. Undefined if the node lacks its listener. */
+  endpointOf(node: Broker | Controller): Address | undefined {
+    const registered = endpointOf(node, this.listener);
+    return registered && this.ownAddress?.nodeId === node.id ? this.ownAddress : registered;
   }
 
   /** Whether the client may do this with the resource. */

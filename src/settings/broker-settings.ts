@@ -1092,6 +1092,12 @@ const ROWS = [
   long('replica.alter.log.dirs.io.max.bytes.per.second', '9223372036854775807', 'medium',
     'The most bytes per second that this broker copies to move replicas between log folders.',
     { valid: atLeast(0), update: 'cluster-wide', isInternal: true }),
+  bool('ottla.advertised.listeners.auto', 'false', 'medium',
+    'Without `advertised.listeners`, each client gets the address at which it reaches this ' +
+    'broker. It is `true` in the [image](containers.md#addresses).'),
+  list('ottla.published.ports', '', 'medium',
+    'With `ottla.advertised.listeners.auto`, the ports that a container publishes under other ' +
+    'numbers, like `19092:9092`. In the image, the variable is `OTTLA_PUBLISHED_PORT`.'),
   long('ottla.broker.lost.grace.ms', '500', 'medium',
     'How long after a broker disconnects and refuses connections it is considered dead.',
     { valid: atLeast(0) }),

@@ -8,11 +8,14 @@ import type { Settings } from './settings';
 export const SECURITY_PROTOCOLS = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'] as const;
 export type SecurityProtocol = (typeof SECURITY_PROTOCOLS)[number];
 
-/** A listener name with a host and port. An empty host means all network interfaces. */
-export interface Endpoint {
-  readonly name: string;
+export interface Address {
   readonly host: string;
   readonly port: number;
+}
+
+/** A listener name with a host and port. An empty host means all network interfaces. */
+export interface Endpoint extends Address {
+  readonly name: string;
 }
 
 export interface ListenerConfig extends Endpoint {
@@ -77,11 +80,37 @@ export function parseEndpoint(setting: string, text: string): Endpoint {
   return { name: (match[1] ?? '').toUpperCase(), host: match[2] ?? match[3] ?? '', port };
 }
 
+/**
+ * Reads `ottla.published.ports`: for a port in the container, its number on the host. An item is
+ * written as for `docker run -p`. Throws an OperatorError.
+ */
+export function publishedPorts(settings: Settings): ReadonlyMap<number, number> {
+  const items = settings.get('ottla.published.ports');
+  const ports = settings
+    .get('listeners')
+    .map((text) => parseEndpoint('listeners', text))
+    .filter(({ name }) => !settings.get('controller.listener.names').includes(name))
+    .map(({ port }) => port);
+  const usualPort = ports.length === 1 ? ports[0] : 9092;
+  return new Map(
+    items.map((item) => {
+      const [, onHost, inside = usualPort] = /^(\d+)(?::(\d+))?$/.exec(item) ?? [];
+      if (Number(onHost) >= 1 && Number(onHost) <= 65_535 && ports.includes(Number(inside))) {
+        return [Number(inside), Number(onHost)];
+      }
+      throw new OperatorError(
+        `ottla.published.ports (OTTLA_PUBLISHED_PORT) contains '${item}': use the port on the ` +
+          `host and the port of a listener, like 19092:${ports[0] ?? 9092}.`,
+      );
+    }),
+  );
+}
+
 /** Puts an IPv6 address in brackets, so that a port can follow. */
 export const bracketIpv6 = (host: string): string => (host.includes(':') ? `[${host}]` : host);
 
 /** For example `localhost:9092` or `[::1]:9092`. */
-export const hostAndPort = ({ host, port }: Endpoint): string => `${bracketIpv6(host)}:${port}`;
+export const hostAndPort = ({ host, port }: Address): string => `${bracketIpv6(host)}:${port}`;
 
 /** The addresses that clients connect to. */
 export const advertisedAddresses = (listeners: readonly ListenerConfig[]): string[] =>

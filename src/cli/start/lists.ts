@@ -25,8 +25,7 @@ export function setEndpoints(
   else properties.set(setting, texts.join(','));
 }
 
-export const isLoopback = (host: string): boolean =>
-  /^(localhost|(::ffff:)?127\.[\d.]+|[0:]*:0*1)$/i.test(host);
+export { isLoopback } from '../../base/addresses';
 
 /** Whether the node has only one of the two roles, or there are several controllers. */
 export const hasOtherNodes = (properties: Properties): boolean =>

@@ -72,6 +72,10 @@ export class ProcessLink implements Link, LinkOwner {
     return this.#base?.remotePort ?? this.#remote.port;
   }
 
+  get localAddress(): string {
+    return this.#base?.localAddress ?? '';
+  }
+
   get localPort(): number {
     return this.#base?.localPort ?? 0;
   }

@@ -31,6 +31,7 @@ type Parcel =
 export class SimulatedLink implements Link {
   readonly remoteAddress: string;
   readonly remotePort: number;
+  readonly localAddress: string;
   readonly localPort: number;
   readonly life: Life;
   readonly place: LinkPlace;
@@ -66,6 +67,7 @@ export class SimulatedLink implements Link {
     this.life = place.life;
     this.remoteAddress = remote.host;
     this.remotePort = remote.port;
+    this.localAddress = place.host;
     this.localPort = place.port;
   }
 

@@ -3,7 +3,7 @@
  * controller's listener.
  */
 import { supports } from '../../../metadata/features';
-import { type Broker, type Controller, endpointOf } from '../../../metadata/image/brokers';
+import type { Broker, Controller } from '../../../metadata/image/brokers';
 import type { ResponseDraft } from '../../../protocol/api';
 import { DescribeCluster } from '../../../protocol/apis/describe-cluster';
 import { ApiError, type ErrorName, Errors } from '../../../protocol/errors';
@@ -97,7 +97,7 @@ function nodeOf(
   rack: string | null,
   isFenced: boolean,
 ): readonly Node[] {
-  const endpoint = endpointOf(node, session.listener);
+  const endpoint = session.endpointOf(node);
   if (endpoint === undefined) return [];
   return [{ brokerId: node.id, host: endpoint.host, port: endpoint.port, rack, isFenced }];
 }

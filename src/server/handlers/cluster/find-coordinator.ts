@@ -3,7 +3,6 @@
  * them from version 4 on (KIP-699). The first request creates the internal topic. Not supported:
  * share groups.
  */
-import { endpointOf } from '../../../metadata/image/brokers';
 import type { Topic } from '../../../metadata/image/topics';
 import { FindCoordinator } from '../../../protocol/apis/find-coordinator';
 import { type ErrorCode, Errors } from '../../../protocol/errors';
@@ -90,7 +89,7 @@ function leaderOf(
   const leader = partition === undefined ? undefined : topic.partitions.get(partition)?.leader;
   const broker = leader === undefined ? undefined : services.image().broker(leader);
   if (broker === undefined || broker.isFenced) return NOT_AVAILABLE;
-  const endpoint = endpointOf(broker, session.listener);
+  const endpoint = session.endpointOf(broker);
   if (endpoint === undefined) return NOT_AVAILABLE;
   const { host, port } = endpoint;
   return { errorCode: Errors.NONE, nodeId: broker.id, host, port };

@@ -6,7 +6,6 @@
 import { isInternalTopic, type Uuid, ZERO_UUID } from '../../../base/ids';
 import { whenReady } from '../../../base/when-ready';
 import { topicNameError } from '../../../controller/topic-names';
-import { endpointOf } from '../../../metadata/image/brokers';
 import type { MetadataImage } from '../../../metadata/image/image';
 import type { PartitionRegistration, Topic } from '../../../metadata/image/topics';
 import type { RequestOf, ResponseDraft } from '../../../protocol/api';
@@ -131,7 +130,7 @@ function respond(
 ): Response {
   const image = services.image();
   const brokers = [...image.brokers.values()].flatMap((broker) => {
-    const endpoint = broker.isFenced ? undefined : endpointOf(broker, session.listener);
+    const endpoint = broker.isFenced ? undefined : session.endpointOf(broker);
     if (endpoint === undefined) return [];
     return [{ nodeId: broker.id, host: endpoint.host, port: endpoint.port, rack: broker.rack }];
   });

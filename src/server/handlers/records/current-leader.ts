@@ -1,6 +1,5 @@
 /** The leader in responses to clients that sent a request to the wrong broker (KIP-951). */
 import type { LeaderEpoch, NodeId } from '../../../base/ids';
-import { endpointOf } from '../../../metadata/image/brokers';
 import type { RequestContext } from '../../context';
 import type { Services } from '../../services';
 
@@ -40,7 +39,7 @@ export class NodeEndpoints {
   add(nodeId: NodeId): void {
     const broker = this.services.image().broker(nodeId);
     if (broker === undefined || broker.isFenced) return;
-    const endpoint = endpointOf(broker, this.context.session.listener);
+    const endpoint = this.context.session.endpointOf(broker);
     if (endpoint === undefined) return;
     const { host, port } = endpoint;
     this.#byId.set(nodeId, { nodeId, host, port, rack: broker.rack });
