@@ -44,9 +44,10 @@ const filesOf = async (options) => (await build(options)).outputFiles;
 function write({ path, text }) {
   const name = basename(path);
   // src/cli/launcher.ts compares the hash with that of its cache.
-  const end = name === 'command.js' ? `// ${hashOf(text)}` : '';
-  if (name === 'command.js' && /\P{ASCII}/u.test(text)) {
-    throw new Error('command.js must be ASCII: use \\u escapes in regular expressions');
+  const isCached = name === 'command.js' || name === 'command.lazy.js';
+  const end = isCached ? `// ${hashOf(text)}` : '';
+  if (isCached && /\P{ASCII}/u.test(text)) {
+    throw new Error(`${name} must be ASCII: use \\u escapes in regular expressions`);
   }
   mkdirSync(dirname(path), { recursive: true });
   // Write to a temporary name first, so that a starting broker never reads an incomplete file.

@@ -1,0 +1,101 @@
+#!/bin/bash
+# Creates the folders, scripts and files that the images of Apache, Confluent, Bitnami and
+# wurstmeister have, and those of their ZooKeeper images.
+set -euo pipefail
+image=/usr/lib/ottla/image
+
+# Kafka's scripts that ottla has. Each gets all the paths that it has in any of the images.
+kafka_tools=(
+  kafka-acls
+  kafka-broker-api-versions
+  kafka-cluster
+  kafka-configs
+  kafka-console-consumer
+  kafka-console-producer
+  kafka-consumer-groups
+  kafka-storage
+  kafka-topics
+)
+# Other commands of ottla that are called by their own name.
+other_tools=(
+  cub
+  dub
+  ub
+)
+
+# The container may run with any user id, and a new named volume gets the mode of the folder on
+# which it is mounted. So everybody may write here. With the sticky bit, `sed -i` would fail.
+writable_folders=(
+  /home/appuser
+  /etc/kafka/{,docker,kraft,secrets}
+  /etc/confluent/{,docker}
+  /mnt/shared/config
+  /opt/kafka/{,bin,config,config/kraft,data,logs}
+  /opt/bitnami/kafka/{,config,config/certs,logs}
+  /opt/bitnami/scripts/{kafka,zookeeper}
+  /bitnami/{,kafka,kafka/config,kafka/data,zookeeper,zookeeper/data}
+  /var/lib/kafka/{,data}
+  /var/lib/zookeeper/{,data,log}
+  /var/log/kafka
+  /tmp/{kafka-logs,kraft-combined-logs}
+  /kafka
+  /data
+  /datalog
+)
+
+# link TARGET PATH…
+link() {
+  for path in "${@:2}"; do
+    mkdir -p "${path%/*}/"
+    ln -sfn "$1" "$path"
+  done
+}
+
+# copy FILE PATH…: for files that people edit. Each path gets a copy that everybody may change.
+copy() {
+  for path in "${@:2}"; do install --mode a+rwX --owner 1000 "$image/$1" "$path"; done
+}
+copy_script() {
+  copy "$@"
+  chmod a+x "${@:2}"
+}
+
+# The modes in a clone depend on the system and on the umask.
+chmod -R u=rwX,go=rX "$image"
+chmod 755 "$image"/scripts/*
+install --directory --mode 777 --owner 1000 "${writable_folders[@]}"
+
+link "$image/scripts/ottla" /usr/bin/ottla
+for tool in "${kafka_tools[@]}"; do
+  link "$image/scripts/tool" {/usr/bin,/opt/kafka/bin}/"$tool"{,.sh}
+done
+for tool in "${other_tools[@]}"; do link "$image/scripts/tool" "/usr/bin/$tool"; done
+link "$image/scripts/server-start" {/usr/bin,/opt/kafka/bin}/kafka-server-start{,.sh}
+
+# Apache
+copy_script scripts/run /etc/kafka/docker/{run,launch}
+copy_script scripts/no-step /etc/kafka/docker/{configure,configureDefaults}
+copy confluent/bash-config /etc/kafka/docker/bash-config
+link "$image/scripts/entrypoint" /__cacert_entrypoint.sh
+
+# Confluent
+for script in run configure bash-config; do
+  copy_script "confluent/$script" "/etc/confluent/docker/$script"
+done
+copy_script scripts/no-step /etc/confluent/docker/ensure
+copy_script scripts/run /etc/confluent/docker/launch
+
+# Bitnami
+link /opt/kafka/bin /opt/bitnami/kafka/bin
+link "$image/scripts/entrypoint" /opt/bitnami/scripts/{kafka,zookeeper}/entrypoint.sh /entrypoint.sh
+copy_script scripts/no-step /opt/bitnami/scripts/{kafka,zookeeper}/setup.sh
+copy_script scripts/run /opt/bitnami/scripts/{kafka,zookeeper}/run.sh /run.sh
+
+# wurstmeister
+copy_script scripts/run /usr/bin/start-kafka.sh
+
+# The images start in /, /home/appuser or /opt/kafka. With these links, relative paths such as
+# bin/kafka-topics.sh and opt/kafka/bin/kafka-topics.sh work in the one working directory.
+for path in /opt/kafka/{bin,config} /etc /opt /tmp /usr; do
+  link "$path" "/home/appuser/${path##*/}"
+done

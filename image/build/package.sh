@@ -1,0 +1,24 @@
+#!/bin/bash
+# package.sh FOLDER: builds the command, and puts only what it loads at run time into FOLDER.
+set -euo pipefail
+target=$1
+
+node scripts/build.js
+npm prune --omit=dev --ignore-scripts --no-audit --no-fund --offline
+
+mkdir -p "$target/dist"
+cp dist/{ottla.js,command.js,command.lazy.js,offload-worker.js,jose-license.txt} "$target/dist"
+cp -r LICENSE package.json node_modules "$target"
+
+cd "$target/node_modules"
+# Native code for other systems.
+rm -rf -- */*-musl
+find . -path '*/prebuilds/*' -prune ! -name "linux-$(node -p process.arch)" -exec rm -r {} +
+# Builds for browsers.
+rm -rf node-forge/{dist,flash} yaml/browser
+# Tests, documents and types. The licenses stay.
+find . -type d \( -name test -o -name tests -o -name docs -o -name 'example*' \
+  -o -name 'benchmark*' -o -name coverage -o -name '.?*' \) -prune -exec rm -r {} +
+find . -type f ! -iname '*licen[sc]e*' ! -iname 'notice*' \( -name '*.md' -o -name '*.map' \
+  -o -name '*.ts' -o -name '*.[cm]ts' -o -name '*.bare' -o -name '*.png' -o -name '.*' \) -delete
+find . -type d -empty -delete
