@@ -4,25 +4,6 @@
 set -euo pipefail
 image=/usr/lib/ottla/image
 
-# Kafka's scripts that ottla has. Each gets all the paths that it has in any of the images.
-kafka_tools=(
-  kafka-acls
-  kafka-broker-api-versions
-  kafka-cluster
-  kafka-configs
-  kafka-console-consumer
-  kafka-console-producer
-  kafka-consumer-groups
-  kafka-storage
-  kafka-topics
-)
-# Other commands of ottla that are called by their own name.
-other_tools=(
-  cub
-  dub
-  ub
-)
-
 # The container may run with any user id, and a new named volume gets the mode of the folder on
 # which it is mounted. So everybody may write here. With the sticky bit, `sed -i` would fail.
 writable_folders=(
@@ -66,10 +47,9 @@ chmod 755 "$image"/scripts/*
 install --directory --mode 777 --owner 1000 "${writable_folders[@]}"
 
 link "$image/scripts/ottla" /usr/bin/ottla
-for tool in "${kafka_tools[@]}"; do
-  link "$image/scripts/tool" {/usr/bin,/opt/kafka/bin}/"$tool"{,.sh}
-done
-for tool in "${other_tools[@]}"; do link "$image/scripts/tool" "/usr/bin/$tool"; done
+# Kafka's scripts have the ending .sh in some images, and none in others.
+tools=$(node -p 'Object.keys(require("/usr/lib/ottla/dist/command.js").KAFKA_TOOLS).join(" ")')
+for tool in $tools; do link "$image/scripts/tool" {/usr/bin,/opt/kafka/bin}/"$tool"{,.sh}; done
 link "$image/scripts/server-start" {/usr/bin,/opt/kafka/bin}/kafka-server-start{,.sh}
 
 # Apache

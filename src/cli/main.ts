@@ -5,6 +5,9 @@ import { containerCommand } from './container/command';
 import { KAFKA_TOOLS } from './kafka-tools';
 import { reportFailure } from './output';
 
+// image/build/layout.sh creates a link for each tool.
+export { KAFKA_TOOLS };
+
 export async function main(args: readonly string[]): Promise<void> {
   try {
     await run(args);
