@@ -207,6 +207,15 @@ test.each(['npm ci && npm start', 'npm ci && npm test'])(
   },
 );
 
+test('the README has at most 120 lines', () => {
+  expect(read('README.md').trimEnd().split('\n').length).toBeLessThanOrEqual(120);
+});
+
+test('the index of the documentation names every page', () => {
+  const pages = readdirSync(join(ROOT, 'docs')).filter((name) => /^(?!README).*\.md$/.test(name));
+  expect(pages.filter((name) => !read('docs/README.md').includes(`](${name})`))).toEqual([]);
+});
+
 test('links in documents lead to existing files', () => {
   const broken = filesBelow('.')
     .filter((path) => path.endsWith('.md'))

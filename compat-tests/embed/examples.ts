@@ -183,6 +183,14 @@ export const suites: readonly OwnBrokersSuite[] = [
   ),
   needing(
     missingConfluentKafka,
+    {
+      name: "the recipe 'first-exec' works",
+      run: () =>
+        inExamples(async (folder) => {
+          const script = { script: 'first-exec', program: confluentPython };
+          match(await runScript(folder, script), /1 passed/);
+        }),
+    },
     shop({
       script: 'pytest',
       args: ['--durations=0', '--durations-min=0'],
