@@ -18,6 +18,7 @@ import { suite as embed } from './embed/suite';
 import { suite as falsePasses } from './false-passes/suite';
 import { suites as fire } from './fire/suite';
 import { suites as groups } from './groups/suite';
+import { suites as install } from './install/suite';
 import { suite as java } from './java/suite';
 import { suites as kafkaFolders } from './kafka-folders/suite';
 import { suite as kafkajs } from './kafkajs/suite';
@@ -45,6 +46,7 @@ const SUITES: readonly AnySuite[] = [
   httpMocks,
   ...nodeVersions,
   ...windows,
+  ...install,
   ...commands,
   ...reset,
   ...randomResets,

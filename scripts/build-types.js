@@ -1,11 +1,18 @@
 /** Writes one file of type declarations for each export of the package. */
+const { copyFileSync, existsSync, readFileSync } = require('node:fs');
 const { posix, resolve } = require('node:path');
+
+const root = resolve(__dirname, '..');
+// build.js has noted the state of the sources. `npm pack` gets here twice.
+const state = resolve(root, 'dist/sources.cache');
+const stamp = resolve(root, 'dist/types.cache');
+if (existsSync(stamp) && readFileSync(stamp).equals(readFileSync(state))) process.exit();
+
 const { rollup } = require('rollup');
 const { dts } = require('rollup-plugin-dts');
 const ts = require('typescript');
 const manifest = require('../package.json');
 
-const root = resolve(__dirname, '..');
 const files = Object.values(manifest.exports).flatMap(
   ({ types }) => types?.replace('./dist/', '') ?? [],
 );
@@ -46,10 +53,11 @@ const declarations = {
 void rollup({
   input: Object.fromEntries(files.map((file) => [file, file])),
   plugins: [declarations, dts()],
-}).then((bundle) =>
-  bundle.write({
+}).then(async (bundle) => {
+  await bundle.write({
     dir: resolve(root, 'dist'),
     entryFileNames: '[name]',
     chunkFileNames: 'runners/[name].ts',
-  }),
-);
+  });
+  copyFileSync(state, stamp);
+});

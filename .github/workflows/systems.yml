@@ -6,6 +6,7 @@ on:
   push:
     branches: [main]
   pull_request:
+  workflow_call:
 
 permissions:
   contents: read
@@ -40,6 +41,30 @@ jobs:
       - name: Memory, disk, compaction, topic deletion, a cluster and exec
         run: npm test
         working-directory: ${{ runner.temp }}/project
+
+  action:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [ubuntu-latest, macos-latest, windows-latest]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 10
+    defaults:
+      run:
+        shell: bash
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: ./
+        id: ottla
+        with:
+          topics: orders:6
+      - run: npm ci && node scripts/build.js
+      - name: The broker has survived its step
+        run: node dist/ottla.js topics list -b "$SERVERS" | grep orders
+        env:
+          SERVERS: ${{ steps.ottla.outputs.bootstrap-servers }}
 
   tests:
     runs-on: ubuntu-latest

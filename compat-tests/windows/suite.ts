@@ -34,20 +34,6 @@ export const suites: readonly OwnBrokersSuite[] = [
     },
     cases: Object.entries(FILES).map(([file, name]) => ({ name, run: () => runTests(file) })),
   },
-  {
-    name: 'windows',
-    broker: 'own',
-    missing: () => installFromCondaForge('actionlint', cacheFolder('actionlint'), ['actionlint']),
-    cases: [
-      {
-        name: 'actionlint accepts the GitHub workflow',
-        run: async () => {
-          const actionlint = join(cacheFolder('actionlint'), 'bin', 'actionlint');
-          await runWell(actionlint, ['.github/workflows/systems.yml'], { cwd: ROOT });
-        },
-      },
-    ],
-  },
 ];
 
 let installed: Promise<string> | undefined;

@@ -1,4 +1,7 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { Kafka, logLevel } from 'kafkajs';
+import { temporaryFolder } from '../../compat-tests/support/ottla';
 import { run, Server } from '../../compat-tests/support/process';
 import { connectBroker, startBroker } from '../../src';
 import { COMMAND, ENV, Workplace } from './command';
@@ -91,4 +94,20 @@ test('a misspelled command gets a suggestion', async () => {
     exitCode: 2,
     stderr: expect.stringContaining('Did you mean topics?'),
   });
+});
+
+test('--log-file gets the log also if the command succeeds, and must be writable', async () => {
+  const { path, end } = temporaryFolder();
+  try {
+    const file = join(path, 'broker.log');
+    const finished = await run(process.execPath, exec('', '--log-file', file), { env: ENV });
+    expect(finished).toEqual({ exitCode: 0, stdout: '', stderr: '' });
+    expect(readFileSync(file, 'utf8')).toMatch(/^(\{.*"level":"info".*\}\n)+$/);
+    expect(await place.run('exec', '--log-file', path, 'unused')).toMatchObject({
+      exitCode: 2,
+      stderr: expect.stringContaining('cannot use --log-file'),
+    });
+  } finally {
+    end();
+  }
 });

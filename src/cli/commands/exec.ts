@@ -1,5 +1,6 @@
 /** `ottla exec`: runs a command, usually tests, with a broker that exists only for it. */
 import { spawn } from 'node:child_process';
+import { appendFileSync } from 'node:fs';
 import { constants } from 'node:os';
 import { isatty } from 'node:tty';
 import { parseArgs } from 'node:util';
@@ -37,6 +38,7 @@ export const EXEC_OPTIONS = {
     describe: 'one more variable: NAME for the brokers, or NAME={host}:{port}; can be repeated',
   },
   'log-level': { type: 'string', describe: 'of the log that is printed after a failure (info)' },
+  'log-file': { type: 'string', describe: 'also append the whole log to this file' },
 } as const;
 
 const MOST_NODES = 100;
@@ -55,10 +57,12 @@ export async function execCommand(args: readonly string[]): Promise<void> {
   const nodes = wholeNumber('--nodes', options.nodes ?? '1', MOST_NODES, 1);
   checkExports(options);
   let log: string[] = [];
+  const appendToFile = logFileWriter(options['log-file']);
   const platform = nodePlatform({
     level: logLevelOf(options['log-level'] ?? 'info'),
     onLog: (line) => {
       if (log.push(line) > MAX_LOG_LINES) log.shift();
+      appendToFile?.(line);
     },
     workerFile,
     keepsProcessAlive: false,
@@ -86,6 +90,26 @@ export async function execCommand(args: readonly string[]): Promise<void> {
   const ca = files?.caCertificate ?? '';
   const security = access && clientProperties(access, user, broker.bootstrapServers, ca);
   printError(await failureReport(broker, [...log], security));
+}
+
+/** Throws ExitError if the file cannot be written. A later failure does not stop the broker. */
+function logFileWriter(path: string | undefined): ((line: string) => void) | undefined {
+  if (path === undefined) return undefined;
+  const problem = (error: unknown) => `ottla: cannot use --log-file: ${errorMessage(error)}.`;
+  try {
+    appendFileSync(path, '');
+  } catch (error) {
+    throw new ExitError(USAGE, problem(error));
+  }
+  let hasFailed = false;
+  return (line) => {
+    try {
+      if (!hasFailed) appendFileSync(path, line);
+    } catch (error) {
+      hasFailed = true;
+      printError(problem(error));
+    }
+  };
 }
 
 /** The command starts after `--`, or else at the first word that is no option and no file. */

@@ -1,0 +1,76 @@
+/** The ways into a CI job besides the image: a git URL, and the GitHub action. */
+import { match } from 'node:assert';
+import { cpSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { ROOT } from '../embed/project';
+import { cacheFolder, installFromCondaForge } from '../support/cache';
+import { temporaryFolder } from '../support/ottla';
+import { isInstalled, runWell } from '../support/process';
+import type { OwnBrokersSuite } from '../support/suite';
+import { actionCases } from './action';
+
+const TIMEOUT_MS = 600_000;
+
+export const suites: readonly OwnBrokersSuite[] = [
+  {
+    name: 'install',
+    broker: 'own',
+    missing: async () => ((await isInstalled('git')) ? undefined : 'git is missing'),
+    cases: [
+      { name: 'a git URL gives the library, its types and the command', run: installFromGit },
+    ],
+  },
+  { name: 'install', broker: 'own', missing: async () => undefined, cases: actionCases },
+  {
+    name: 'install',
+    broker: 'own',
+    missing: () => installFromCondaForge('actionlint', cacheFolder('actionlint'), ['actionlint']),
+    cases: [
+      {
+        name: 'actionlint accepts all GitHub workflows, and the action that they use',
+        run: async () => {
+          await runWell(join(cacheFolder('actionlint'), 'bin', 'actionlint'), [], { cwd: ROOT });
+        },
+      },
+    ],
+  },
+];
+
+async function installFromGit(): Promise<void> {
+  const { path, end } = temporaryFolder();
+  try {
+    const [repository, cwd] = [join(path, 'repository'), join(path, 'project')];
+    await commitWorkingTree(repository);
+    mkdirSync(cwd);
+    writeFileSync(join(cwd, 'package.json'), '{}');
+    // npm 12 installs from git only if it is told to.
+    const env = { npm_config_allow_git: 'root', npm_config_prefer_offline: 'true' };
+    const options = { cwd, env, timeoutMs: TIMEOUT_MS };
+    await runWell('npm', ['install', '-D', '--no-audit', `git+file://${repository}`], options);
+
+    const uses = `require('ottla').connectBroker().then((broker) => broker.produce('orders', [{ value: 'tea' }]))
+      .then(() => console.log('produced'))`;
+    const exec = ['exec', '--topics', 'orders', '--', process.execPath, '-e', uses];
+    match((await runWell('node_modules/.bin/ottla', exec, options)).stdout, /produced/);
+    cpSync(join(ROOT, 'compat-tests/embed/projects/types/consumer.ts'), join(cwd, 'consumer.ts'));
+    const types = ['--types', 'node', '--typeRoots', join(ROOT, 'node_modules/@types')];
+    const check = ['--noEmit', '--strict', '--skipLibCheck', '--module', 'node16', ...types];
+    await runWell(join(ROOT, 'node_modules/.bin/tsc'), [...check, 'consumer.ts'], options);
+  } finally {
+    end();
+  }
+}
+
+/** Creates a repository with the files of this one, also with changes that are not committed. */
+async function commitWorkingTree(cwd: string): Promise<void> {
+  const list = ['ls-files', '-z', '--cached', '--others', '--exclude-standard'];
+  const { stdout } = await runWell('git', list, { cwd: ROOT });
+  for (const file of stdout.split('\0')) {
+    if (file === '' || !existsSync(join(ROOT, file))) continue;
+    cpSync(join(ROOT, file), join(cwd, file), { verbatimSymlinks: true });
+  }
+  const author = ['-c', 'user.name=test', '-c', 'user.email=test@example.com'];
+  await runWell('git', ['init'], { cwd });
+  await runWell('git', ['add', '.'], { cwd });
+  await runWell('git', [...author, 'commit', '--no-gpg-sign', '-qm', 'ottla'], { cwd });
+}
