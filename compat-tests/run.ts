@@ -18,6 +18,7 @@ import { suite as embed } from './embed/suite';
 import { suite as falsePasses } from './false-passes/suite';
 import { suites as fire } from './fire/suite';
 import { suites as groups } from './groups/suite';
+import { suites as image } from './image/suite';
 import { suites as install } from './install/suite';
 import { suite as java } from './java/suite';
 import { suites as kafkaFolders } from './kafka-folders/suite';
@@ -65,6 +66,7 @@ const SUITES: readonly AnySuite[] = [
   ...kafkaFolders,
   streams,
   ...fire,
+  ...image,
 ];
 const USAGE = `npm run compat -- [SUITE …] [--checkout DIR] [--only PATTERN] [--oauth] [--rounds N]
                   [--write-docs] [--all]

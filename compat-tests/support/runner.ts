@@ -22,6 +22,9 @@ export async function runSuites({ suites, areNamed, options }: Command, say: Say
     stopKafkaTools();
     if (run.count > before) withTests.add(suite.name);
   }
+  for (const suite of suites) {
+    if ('end' in suite) await run.guard(suite.name, async () => suite.end?.());
+  }
   const reason = `no test matches '${options.only ?? ''}'`;
   if (areNamed) {
     for (const name of new Set(suites.map((suite) => suite.name))) {

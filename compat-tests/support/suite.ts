@@ -8,6 +8,8 @@ interface Suite<Arguments extends readonly unknown[]> {
   /** Returns why the suite cannot run here, or undefined. */
   missing(): Promise<string | undefined>;
   readonly cases: readonly Case<Arguments>[];
+  /** Stops what several suites share. It is called after the last of all suites. */
+  end?(): Promise<void>;
 }
 
 interface Case<Arguments extends readonly unknown[]> {
