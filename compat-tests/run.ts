@@ -22,6 +22,7 @@ import { suites as image } from './image/suite';
 import { suites as install } from './install/suite';
 import { suite as java } from './java/suite';
 import { suites as kafkaFolders } from './kafka-folders/suite';
+import { suite as kafkaTools } from './kafka-tools/suite';
 import { suite as kafkajs } from './kafkajs/suite';
 import { suite as kcat } from './kcat/suite';
 import { suites as librdkafkaGroups } from './librdkafka/consumer-protocol';
@@ -49,6 +50,7 @@ const SUITES: readonly AnySuite[] = [
   ...windows,
   ...install,
   ...commands,
+  kafkaTools,
   ...reset,
   ...randomResets,
   ...examples,

@@ -78,6 +78,9 @@ export async function kafkaTool(
   return stdout;
 }
 
+/** Runs a class of Kafka, and resolves even if it fails. */
+export const finishedKafkaTool: JavaTools['run'] = (...args) => tools.run(...args);
+
 const newTools = (): JavaTools =>
   new JavaTools(java(['-Xmx256m'], resolve(__dirname, '../java/ToolRunner.java'), []));
 

@@ -1,4 +1,5 @@
 /** Lists, describes, creates, extends and deletes topics. */
+import type { NodeId } from '../base/ids';
 import { CreatePartitions } from '../protocol/apis/create-partitions';
 import { CreateTopics } from '../protocol/apis/create-topics';
 import { DeleteTopics } from '../protocol/apis/delete-topics';
@@ -12,6 +13,8 @@ export interface NewTopic {
   readonly partitions?: number | undefined;
   /** By default, the broker setting `default.replication.factor`. */
   readonly replicationFactor?: number | undefined;
+  /** The brokers of each partition, instead of `partitions` and `replicationFactor`. */
+  readonly replicas?: readonly (readonly NodeId[])[] | undefined;
   /** Kafka's topic settings, for example `retention.ms`. */
   readonly settings?: ReadonlyMap<string, string>;
   /** It is no error if the topic exists. */
@@ -49,13 +52,15 @@ export async function createTopics(
   topics: readonly NewTopic[],
 ): Promise<string[]> {
   const response = await client.toController(CreateTopics, {
-    topics: topics.map(({ topic, partitions = -1, replicationFactor = -1, settings = [] }) => ({
-      name: topic,
-      numPartitions: partitions,
-      replicationFactor,
-      assignments: [],
-      configs: [...settings].map(([name, value]) => ({ name, value })),
-    })),
+    topics: topics.map(
+      ({ topic, partitions, replicationFactor, replicas = [], settings = [] }) => ({
+        name: topic,
+        numPartitions: partitions ?? -1,
+        replicationFactor: replicationFactor ?? -1,
+        assignments: replicas.map((brokerIds, partitionIndex) => ({ partitionIndex, brokerIds })),
+        configs: [...settings].map(([name, value]) => ({ name, value })),
+      }),
+    ),
     timeoutMs: client.timeoutMs,
   });
   const mayExist = new Set(topics.filter((one) => one.ifNotExists).map(({ topic }) => topic));
@@ -64,12 +69,18 @@ export async function createTopics(
     .map((one) => checked(one, `The topic ${one.name} was not created`).name);
 }
 
-/** `count` is the new number of partitions. */
-export async function addPartitions(client: ClusterClient, topic: string, count: number) {
+/** `count` is the new number of partitions. `replicas` also lists those that exist already. */
+export async function addPartitions(
+  client: ClusterClient,
+  topic: string,
+  count: number,
+  replicas?: NewTopic['replicas'],
+) {
   // Fails at once if the topic does not exist.
-  await partitionsOf(client, topic);
+  const { length } = await partitionsOf(client, topic);
+  const assignments = replicas?.slice(length).map((brokerIds) => ({ brokerIds })) ?? null;
   const { results } = await client.toController(CreatePartitions, {
-    topics: [{ name: topic, count, assignments: null }],
+    topics: [{ name: topic, count, assignments }],
     timeoutMs: client.timeoutMs,
     validateOnly: false,
   });

@@ -1,5 +1,7 @@
 /** Connects a tool to its cluster. Like Kafka's clients, it waits for a broker that starts later. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { type ClusterClient, isTemporary } from '../../admin/cluster-client';
+import { errorMessage } from '../../base/system-error';
 import { ApiError, Errors } from '../../protocol/errors';
 import type { Properties } from '../../settings/settings';
 import { clientOf } from '../admin/run';
@@ -33,26 +35,32 @@ export function openClient(properties: Properties): ClusterClient {
   return clientOf({}, properties, timeoutMs);
 }
 
-/** Resolves when the cluster has this many brokers. After the timeout, rejects with the last error. */
-export async function waitForBrokers(
-  client: ClusterClient,
-  count: number,
+/** Resolves when the cluster has this many brokers. Rejects like `keepTrying`. */
+export const waitForBrokers = (client: ClusterClient, count: number, warn: Terminal['warn']) =>
+  keepTrying(client.timeoutMs, warn, async () => {
+    const { length } = (await client.metadata([])).brokers;
+    if (length >= count) return;
+    throw new ApiError(Errors.LEADER_NOT_AVAILABLE, `${length} of ${count} brokers are running`);
+  });
+
+/** Repeats `attempt` and says what it waits for. After the timeout, rejects with the last error. */
+export async function keepTrying<T>(
+  timeoutMs: number,
   warn: Terminal['warn'],
-): Promise<void> {
-  const { clock } = client.platform;
-  const deadlineMs = clock.monotonicMs() + client.timeoutMs;
+  attempt: () => Promise<T>,
+  isWorthIt: (error: unknown) => boolean = isTemporary,
+): Promise<T> {
+  const deadlineMs = performance.now() + timeoutMs;
   const told = new Set<string>();
   for (;;) {
     try {
-      const { length } = (await client.metadata([])).brokers;
-      if (length >= count) return;
-      throw new ApiError(Errors.LEADER_NOT_AVAILABLE, `${length} of ${count} brokers are running`);
+      return await attempt();
     } catch (error) {
-      if (!isTemporary(error) || clock.monotonicMs() >= deadlineMs) throw error;
-      const { message } = error as Error;
-      if (!told.has(message)) warn(`Waiting for the cluster: ${message}.`);
+      if (!isWorthIt(error) || performance.now() >= deadlineMs) throw error;
+      const message = errorMessage(error);
+      if (!told.has(message)) warn(`Trying again: ${message}`);
       told.add(message);
     }
-    await clock.sleep(PAUSE_MS);
+    await sleep(PAUSE_MS);
   }
 }

@@ -3,4 +3,7 @@ import type { Tool } from './tool';
 
 export const KAFKA_TOOLS: Readonly<Record<string, () => Tool>> = {
   'kafka-cluster': () => (require('./cluster') as typeof import('./cluster')).CLUSTER,
+  'kafka-topics': () => (require('./topics') as typeof import('./topics')).TOPICS,
+  'kafka-broker-api-versions': () =>
+    (require('./api-versions') as typeof import('./api-versions')).API_VERSIONS,
 };

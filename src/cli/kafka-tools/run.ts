@@ -58,13 +58,17 @@ export async function runTool(
       terminal.warn(`${name}: these words belong to no option: ${args.words.join(' ')}`);
     }
     [commandConfig] = args.all('command-config');
-    const connect: ToolContext['connect'] = async (properties = clientProperties(args)) => {
+    const open: ToolContext['open'] = (properties = clientProperties(args)) => {
       const client = openClient(properties);
       clients.push(client);
+      return client;
+    };
+    const connect: ToolContext['connect'] = async (properties) => {
+      const client = open(properties);
       await waitForBrokers(client, 1, terminal.warn);
       return client;
     };
-    return (await tool.run(args, { ...terminal, print, connect })) ?? 0;
+    return (await tool.run(args, { ...terminal, print, open, connect })) ?? 0;
   } catch (error) {
     if (error instanceof UsageError) {
       terminal.warn(`${name}: ${error.message}\nSee \`${name} --help\`.`);

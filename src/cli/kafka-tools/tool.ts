@@ -36,4 +36,6 @@ export interface ToolContext extends Terminal {
    * default is `clientProperties(args)`. The client is closed when the tool ends.
    */
   connect(properties?: Properties): Promise<ClusterClient>;
+  /** The same, but does not wait for a broker. */
+  open(properties?: Properties): ClusterClient;
 }
