@@ -1,0 +1,121 @@
+/** Uses a cluster with kafkajs. It runs on the host, and as a bundle in a container. */
+import { randomUUID } from 'node:crypto';
+import { connect } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { connect as connectTls } from 'node:tls';
+import { type ISocketFactory, Kafka, logLevel, Partitioners, type SASLOptions } from 'kafkajs';
+
+export interface Login {
+  readonly mechanism: 'plain' | 'scram-sha-256' | 'scram-sha-512';
+  readonly username: string;
+  readonly password: string;
+}
+
+export interface Attempt {
+  /** The address that the file advertises. */
+  readonly host: string;
+  readonly port: number;
+  readonly usesTls: boolean;
+  readonly identity: { readonly key: string; readonly cert: string } | undefined;
+  /** For a listener with SASL: the users that the file may have. One of them must work. */
+  readonly logins: readonly Login[] | undefined;
+  readonly hasAcls: boolean;
+}
+
+export interface Task extends Attempt {
+  /** The advertised name stands for this machine, as with a line in /etc/hosts. */
+  readonly isLocal: boolean;
+  readonly brokers: number;
+}
+
+export interface Outcome {
+  readonly topics: readonly string[];
+  /** Why the client could not produce and consume, although that is not the broker's fault. */
+  readonly limit?: string;
+}
+
+const TIMEOUT_MS = 60_000;
+
+/** Calls `action` until it succeeds. After the timeout, rejects with its last error. */
+export async function eventually<T>(action: () => Promise<T>, timeoutMs = TIMEOUT_MS): Promise<T> {
+  for (const end = Date.now() + timeoutMs; ; await sleep(1000)) {
+    try {
+      return await action();
+    } catch (error) {
+      if (Date.now() > end) throw error;
+    }
+  }
+}
+
+/** Checks the size of the cluster, and sends a record through each broker to a group. */
+async function useCluster(task: Task): Promise<Outcome> {
+  if (task.logins?.length === 0) return { topics: [], limit: 'no password is known' };
+  const failures: string[] = [];
+  for (const login of task.logins ?? [undefined]) {
+    try {
+      return await useAs(task, login);
+    } catch (error) {
+      failures.push(String(error));
+      if (!/SASL|authoriz/i.test(String(error))) break;
+    }
+  }
+  const all = [...new Set(failures)].join('; ');
+  if (task.hasAcls && /authoriz/i.test(all)) return { topics: [], limit: 'the ACLs deny access' };
+  if (/certificate required/.test(all)) return { topics: [], limit: 'it needs a certificate' };
+  throw new Error(all);
+}
+
+async function useAs(task: Task, login: Login | undefined): Promise<Outcome> {
+  const socketFactory: ISocketFactory = ({ host, port, onConnect }) => {
+    const address = { host: task.isLocal ? '127.0.0.1' : host, port };
+    return task.usesTls
+      ? connectTls({ ...address, ...task.identity, rejectUnauthorized: false }, onConnect)
+      : connect(address, onConnect);
+  };
+  const kafka = new Kafka({
+    brokers: [`${task.host}:${task.port}`],
+    socketFactory,
+    logLevel: logLevel.NOTHING,
+    connectionTimeout: 20_000,
+    ...(login && { sasl: login as SASLOptions }),
+  });
+  const topic = `check-${randomUUID()}`;
+  const admin = kafka.admin();
+  const producer = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner });
+  const consumer = kafka.consumer({ groupId: topic, maxWaitTimeInMs: 200 });
+  try {
+    await admin.connect();
+    await eventually(async () => {
+      const { brokers } = await admin.describeCluster();
+      if (brokers.length === task.brokers) return;
+      throw new Error(`the cluster has ${brokers.length} of ${task.brokers} brokers`);
+    });
+    const sizes = { numPartitions: task.brokers, replicationFactor: task.brokers };
+    await admin.createTopics({ topics: [{ topic, ...sizes }], timeout: TIMEOUT_MS });
+    const missing = new Set(Array(task.brokers).keys());
+    await producer.connect();
+    await producer.send({
+      topic,
+      messages: [...missing].map((partition) => ({ partition, value: 'x' })),
+    });
+    await consumer.subscribe({ topic, fromBeginning: true });
+    await consumer.run({ eachMessage: async ({ partition }) => void missing.delete(partition) });
+    await eventually(async () => {
+      if (missing.size > 0) throw new Error('the group did not get the records');
+    });
+    return { topics: await admin.listTopics() };
+  } finally {
+    await Promise.all([admin, producer, consumer].map((client) => client.disconnect()));
+  }
+}
+
+/** Rejects with the address of the first task that fails. */
+export function useClusters(tasks: readonly Task[]): Promise<Outcome[]> {
+  return Promise.all(
+    tasks.map((task) =>
+      useCluster(task).catch(({ message }: Error) => {
+        throw new Error(`${task.host}:${task.port}: ${message}`);
+      }),
+    ),
+  );
+}
