@@ -1,9 +1,15 @@
 /** Kafka's scripts, and those of its images, by name. A tool is loaded only when it runs. */
 import type { Tool } from './tool';
 
+const utilityBelt = () =>
+  (require('./utility-belt') as typeof import('./utility-belt')).UTILITY_BELT;
+
 export const KAFKA_TOOLS: Readonly<Record<string, () => Tool>> = {
   'kafka-cluster': () => (require('./cluster') as typeof import('./cluster')).CLUSTER,
   'kafka-topics': () => (require('./topics') as typeof import('./topics')).TOPICS,
   'kafka-broker-api-versions': () =>
     (require('./api-versions') as typeof import('./api-versions')).API_VERSIONS,
+  cub: utilityBelt,
+  dub: utilityBelt,
+  ub: utilityBelt,
 };
