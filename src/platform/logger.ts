@@ -15,6 +15,8 @@ export interface NodeLoggerOptions {
   readonly isPretty?: boolean;
   /** Standard error by default. */
   readonly destination?: LogDestination;
+  /** Formats and writes the lines instead. */
+  readonly write?: Write | undefined;
   /** See `createLogger`. */
   readonly timers?: Timers;
 }
@@ -26,8 +28,9 @@ export interface LogDestination {
 
 /** A logger that writes synchronously, so that no line is lost if the process crashes. */
 export function nodeLogger(options: NodeLoggerOptions): Logger {
-  const { level } = options;
+  const { level, write } = options;
   if (level === 'silent') return createLogger(() => undefined);
+  if (write !== undefined) return createLogger(write, options.timers, new LogLevels(level));
   let root: import('pino').Logger | undefined;
   return createLogger(
     (lineLevel, event, fields) => {
@@ -59,7 +62,7 @@ function loadPino(options: NodeLoggerOptions): import('pino').Logger {
 export const silentLogger: Logger = createLogger(() => undefined);
 
 type Timers = Pick<Clock, 'setTimer' | 'monotonicMs'>;
-type Write = (level: LogLevel, event: string, fields: LogFields) => void;
+export type Write = (level: LogLevel, event: string, fields: LogFields) => void;
 
 /**
  * A logger that passes each line to `write` and ignores its errors. It limits the length of lines

@@ -2,7 +2,7 @@
 import { readFileSync, realpathSync, statSync } from 'node:fs';
 import { FileDescriptors } from './file-descriptors';
 import { inlineOffload } from './inline-offload';
-import { nodeLogger } from './logger';
+import { nodeLogger, type Write } from './logger';
 import { nodeClock } from './node-clock';
 import { nodeDisk } from './node-disk';
 import { nodeNetwork } from './node-network';
@@ -15,6 +15,8 @@ export interface NodePlatformOptions {
   readonly level?: LogLevel | 'silent';
   /** Receives each log line as JSON, instead of standard error. */
   readonly onLog?: ((line: string) => void) | undefined;
+  /** Receives the parts of each log line instead. */
+  readonly write?: Write;
   /** Whether open sockets keep the process running; true by default. */
   readonly keepsProcessAlive?: boolean;
   /** The file that the worker thread runs; without it, offloaded work blocks the event loop. */
@@ -23,10 +25,10 @@ export interface NodePlatformOptions {
 
 /** To keep all files in memory, replace `disk` with a `memoryDisk()`. */
 export function nodePlatform(options: NodePlatformOptions = {}): Platform {
-  const { level = 'silent', keepsProcessAlive = true, workerFile, onLog } = options;
+  const { level = 'silent', keepsProcessAlive = true, workerFile, onLog, write } = options;
   const clock = nodeClock();
   const target = onLog && { destination: { write: onLog }, isPretty: false };
-  const log = nodeLogger({ level, timers: clock, ...target });
+  const log = nodeLogger({ level, timers: clock, write, ...target });
   const descriptors = new FileDescriptors();
   const disk = nodeDisk(descriptors);
   return {

@@ -132,7 +132,7 @@ test('two underscores mean one, three mean a dash, and KAFKA_CFG_ wins', async (
 
 test('one warning names the variables that are no settings', async () => {
   await read({ env: true }, { ...CONFLUENT_WITH_ZOOKEEPER, KAFKA_BROKERS: 'x' });
-  expect(warnings).toMatchObject([{ variables: ['KAFKA_ZOOKEEPER_CONNECT', 'KAFKA_BROKERS'] }]);
+  expect(warnings).toMatchObject([{ variables: ['KAFKA_BROKERS'] }]);
 });
 
 test('a listener uses the port that Docker published, and localhost for the container', async () => {

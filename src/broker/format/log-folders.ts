@@ -280,10 +280,14 @@ export function isSingleNodeCluster(settings: Settings): boolean {
   return others.length === 0 && servers.every((server) => own.includes(server.trim()));
 }
 
-/** What an interrupted format leaves, and what Linux, macOS and Windows put on a new disk. */
+/**
+ * What an interrupted format leaves, what Linux, macOS and Windows put on a new disk, and what
+ * keeps an empty folder in git.
+ */
 const NO_DATA: readonly string[] = [
   ...['.lock', `${META_PROPERTIES_FILE}.tmp`, 'lost+found'],
   ...['.DS_Store', '.fseventsd', '.Spotlight-V100', '.Trashes'],
+  ...['.gitkeep', '.gitignore', '.keep'],
   ...['desktop.ini', 'Thumbs.db', '$RECYCLE.BIN', 'System Volume Information'],
 ];
 

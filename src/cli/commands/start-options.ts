@@ -60,7 +60,7 @@ export const START_OPTIONS = {
 } as const;
 
 const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'silent'] as const;
-const MOST_PARTITIONS = 10_000;
+export const MOST_PARTITIONS = 10_000;
 
 /** Undefined if yargs must print the help or an error. */
 export function parseStart(args: readonly string[]): StartOptions | undefined {

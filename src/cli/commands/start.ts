@@ -49,7 +49,7 @@ export async function startCommand(options: StartOptions): Promise<void> {
 }
 
 /** The topics exist before the port opens, so that whoever waits for the port can use them. */
-export function startWithTopics(
+function startWithTopics(
   topics: readonly TopicOptions[],
   options: StartNodeOptions,
 ): Promise<KafkaNode> {

@@ -1,50 +1,123 @@
 /**
  * `ottla container [FILE.properties] [--override key=value …]`: runs the node of a container. The
- * start scripts of all images end in this command.
+ * start scripts of all images end in this command. `--write FILE` only writes the settings.
  */
 import { rmSync, writeFileSync } from 'node:fs';
+import { hostname } from 'node:os';
+import type { KafkaNode } from '../../broker/node';
 import { workerFile } from '../../broker/offload-tasks';
+import { startNode } from '../../broker/start-node';
 import { nodePlatform } from '../../platform/node';
+import type { Logger, Platform } from '../../platform/platform';
 import { preferFastestCrc32c } from '../../protocol/records/crc32c';
-import { holdingProcess, startWithTopics } from '../commands/start';
+import type { Properties } from '../../settings/settings';
+import { holdingProcess } from '../commands/start';
 import { settingsOf } from '../commands/start-options';
-import { printLine, reportCrash } from '../output';
-import { readProperties } from '../properties-file';
+import { ExitError, printLine, reportCrash, USAGE } from '../output';
+import { readProperties, writeProperties } from '../properties-file';
 import { stopOnSignals } from '../signals';
+import { hasOtherNodes, merge } from '../start/lists';
 import { localHost } from '../start/prepare-node';
 import { completeNode } from './complete-node';
-import { readyLines } from './log-lines';
+import { hasListenerWith } from './listeners';
+import { logLevelIn, logLine, readyLines, warnOfMissingParts } from './log-lines';
+import { runInitScripts, withResultsOfCommands } from './scripts';
+import { type ContainerTopic, createTopics, createTopicsLater, withoutReplicas } from './topics';
 import { type Container, translate } from './translate';
+import { variablesAsSettings } from './variables';
 
-export async function containerCommand(args: readonly string[]): Promise<void> {
-  const { OTTLA_READY_FILE: readyFile } = process.env;
-  // A container that is restarted still has the file of its last run.
-  if (readyFile) rmSync(readyFile, { force: true });
+const USAGE_LINE = 'ottla container [FILE.properties] [--override key=value …] [--write FILE]';
+
+export async function containerCommand(
+  args: readonly string[],
+  environment = process.env,
+): Promise<void> {
+  const { file, overrides, target } = parseArguments(args);
+  const platform = nodePlatform({
+    // The start that follows `--write` has the same warnings.
+    level: target === undefined ? logLevelIn(environment) : 'error',
+    write: (level, event, fields) => printLine(logLine(level, event, fields)),
+    workerFile,
+  });
+  const { log } = platform;
   const signals = stopOnSignals();
-  const platform = nodePlatform({ level: 'warn', workerFile });
-  const container = containerOf(args);
-  const { properties: given, topics } = translate(container, platform.log);
-  const properties = completeNode(given);
-  const node = await holdingProcess(() =>
-    startWithTopics(topics, { platform, properties, localHost }),
-  );
+  // If nobody reads the lines any more, they are lost, but the broker goes on.
+  process.stdout.on('error', () => undefined);
+  const variables = await withResultsOfCommands(environment, log);
+  const containerNow = (): Container => ({
+    variables,
+    locate: (path) => path,
+    // Kafka reads only a file that its command names, so the variables merely complete it.
+    file: file === undefined ? undefined : new Map(),
+    overrides: merge(file === undefined ? new Map() : readProperties(file), overrides),
+  });
+  if (target !== undefined) return writeSettings(target, containerNow(), log);
+
+  const { OTTLA_READY_FILE: readyFile } = environment;
+  // A container that is restarted can still have the file of its last run.
+  if (readyFile) rmSync(readyFile, { force: true });
+  await runInitScripts(variables);
+  warnOfMissingParts(variables, log);
+  const { properties: given, topics, zookeeper } = translate(containerNow(), log);
+  const properties = await completeNode(given, log, { hadZooKeeper: zookeeper !== undefined });
+
+  const node = await holdingProcess(() => start(platform, properties, topics));
   process.on('uncaughtException', (error) => process.exit(reportCrash(error)));
   node.failed.catch((error: unknown) => process.exit(reportCrash(error)));
-  printLine(readyLines(node).join('\n'));
-  if (readyFile) writeFileSync(readyFile, '');
+  printLine(readyLines(node, properties).join('\n'));
+  // With the id of the process, the health check notices when the node is gone.
+  if (readyFile) writeFileSync(readyFile, `${process.pid}\n`);
   signals.nodeRuns(node);
   preferFastestCrc32c();
 }
 
-/** The arguments are those of `kafka-server-start.sh`. */
-function containerOf(args: readonly string[]): Container {
-  const [file] = args;
-  const hasFile = file !== undefined && !file.startsWith('-');
-  const pairs = args.slice(hasFile ? 1 : 0).filter((arg) => arg !== '--override');
-  return {
-    variables: process.env,
-    locate: (path) => path,
-    file: hasFile ? readProperties(file) : undefined,
-    overrides: settingsOf(pairs, '--override'),
-  };
+/** The topics exist before the ports open, unless they need brokers that have not started yet. */
+async function start(
+  platform: Platform,
+  properties: Properties,
+  topics: readonly ContainerTopic[],
+): Promise<KafkaNode> {
+  const { log } = platform;
+  let waiting = hasOtherNodes(properties) ? topics : withoutReplicas(topics);
+  const node = await startNode({
+    platform,
+    properties,
+    // Certificates contain names, not the addresses that Docker chooses.
+    localHost: hasListenerWith('SSL', properties) ? hostname : localHost,
+    beforeClients: async (started) => {
+      waiting = await createTopics(started, waiting, log);
+    },
+  });
+  void createTopicsLater(node, waiting, platform);
+  const wanted = properties.get('ottla.format.cluster.id') ?? node.clusterId;
+  if (wanted !== node.clusterId) {
+    log.warn('the data folder keeps the cluster id that it has', { ignored: wanted });
+  }
+  return node;
+}
+
+/**
+ * For the script `configure` of cp-kafka. `kafka-storage format` reads the file, and so do clients
+ * in containers that run no broker. So it also has the variables that are settings of clients.
+ */
+async function writeSettings(target: string, container: Container, log: Logger): Promise<void> {
+  const { properties, zookeeper } = translate(container, log);
+  const isKraft = zookeeper === undefined && properties.has('process.roles');
+  const own = isKraft ? await completeNode(properties, log) : properties;
+  writeProperties(target, merge(variablesAsSettings(container.variables), own));
+}
+
+/** The arguments are those of `kafka-server-start.sh`, and `--write`. Throws ExitError. */
+function parseArguments(args: readonly string[]) {
+  const words = args.flatMap((arg) => /^(--\w+)=(.*)$/s.exec(arg)?.slice(1) ?? [arg]);
+  const file = words[0]?.startsWith('-') ? undefined : words.shift();
+  const pairs: string[] = [];
+  let target: string | undefined;
+  while (words.length > 0) {
+    const [option, value] = words.splice(0, 2);
+    if (option === '--override' && value !== undefined) pairs.push(value);
+    else if (option === '--write' && value !== undefined) target = value;
+    else throw new ExitError(USAGE, `ottla: cannot use '${option}'. Usage: ${USAGE_LINE}`);
+  }
+  return { file, overrides: settingsOf(pairs, '--override'), target };
 }

@@ -32,3 +32,21 @@ export const hasOtherNodes = (properties: Properties): boolean =>
   itemsOf(properties.get('process.roles')).length === 1 ||
   itemsOf(properties.get('controller.quorum.voters')).length > 1 ||
   itemsOf(properties.get('controller.quorum.bootstrap.servers')).length > 1;
+
+/** Settings that say the same thing in different ways. A source overrides both with either. */
+const ALTERNATIVES = [
+  ['node.id', 'broker.id'],
+  ['log.dirs', 'log.dir'],
+  ['inter.broker.listener.name', 'security.inter.broker.protocol'],
+];
+
+/** Later sources win. */
+export function merge(...sources: readonly Properties[]): Properties {
+  const merged = new Map<string, string>();
+  for (const source of sources) {
+    const overridden = ALTERNATIVES.filter((names) => names.some((name) => source.has(name)));
+    for (const name of overridden.flat()) merged.delete(name);
+    for (const [name, value] of source) merged.set(name, value);
+  }
+  return merged;
+}

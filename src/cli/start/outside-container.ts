@@ -53,7 +53,8 @@ async function adaptListeners(properties: Map<string, string>, log: Logger): Pro
 /** The host in `host:port` or `id@host:port`. */
 const hostOf = (address: string): string => address.replace(/^\d+@|[[\]]|:\d+$/g, '');
 
-async function isOwnAddress(address: string, properties: Properties): Promise<boolean> {
+/** Whether `host:port` is a listener of this node. */
+export async function isOwnAddress(address: string, properties: Properties): Promise<boolean> {
   const listeners = endpointsOf(properties, 'listeners');
   if (!listeners.some(({ port }) => address.endsWith(`:${port}`))) return false;
   const host = hostOf(address);

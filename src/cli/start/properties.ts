@@ -15,19 +15,12 @@ import type { TopicOptions } from '../../testing/types';
 import { type StartOptions, settingsOf, topicsOf, wholeNumber } from '../commands/start-options';
 import { ExitError, USAGE } from '../output';
 import { readProperties } from '../properties-file';
-import { hasOtherNodes } from './lists';
+import { hasOtherNodes, merge } from './lists';
 
 /** The path of the data on the disk in memory. */
 const MEMORY_FOLDER = '/ottla';
 const DEFAULT_FOLDER = 'ottla-data';
 const MOST_NODE_ID = 2 ** 31 - 1;
-
-/** Settings that say the same thing in different ways. A source overrides both with either. */
-const ALTERNATIVES = [
-  ['node.id', 'broker.id'],
-  ['log.dirs', 'log.dir'],
-  ['inter.broker.listener.name', 'security.inter.broker.protocol'],
-];
 
 interface NodeSetup {
   /** Without placeholders. */
@@ -127,8 +120,8 @@ function withoutComposeFile(options: StartOptions, shell: NodeJS.ProcessEnv) {
 function topicsToCreate(options: StartOptions, variables: NodeJS.ProcessEnv): TopicOptions[] {
   const topics = topicsOf(options.topics);
   if (options.env !== true) return topics;
-  const { environmentTopics }: typeof import('./environment') = require('./environment');
-  const all = [...environmentTopics(variables), ...topics];
+  const ofImage: typeof import('../container/topics') = require('../container/topics');
+  const all = [...ofImage.withoutReplicas(ofImage.topicsToCreate(variables)), ...topics];
   return [...new Map(all.map((one) => [one.topic, one])).values()];
 }
 
@@ -179,17 +172,6 @@ export async function propertiesOf(
   });
 }
 
-/** Later sources win. */
-function merge(...sources: readonly Properties[]): Properties {
-  const merged = new Map<string, string>();
-  for (const source of sources) {
-    const overridden = ALTERNATIVES.filter((names) => names.some((name) => source.has(name)));
-    for (const name of overridden.flat()) merged.delete(name);
-    for (const [name, value] of source) merged.set(name, value);
-  }
-  return merged;
-}
-
 function fileProperties(file: string): Properties {
   const properties = readProperties(file);
   const names = [...properties.keys()];
@@ -226,15 +208,18 @@ async function readSources(
   const providers = new ConfigProviders(all, { files: nodeFiles, variables });
   const [file, set] = [providers.resolveAll(inFile), providers.resolveAll(inSet)];
   if (options.env !== true) return { file, existing: file, set };
-  const { readEnvironment }: typeof import('./environment') = require('./environment');
+  const { translate }: typeof import('../container/translate') = require('../container/translate');
   const { outsideContainer }: typeof import('./outside-container') = require('./outside-container');
-  const inContainer = merge(file, readEnvironment(variables, file, providers, log));
+  // No port is published here, so the old settings for one listener mean the advertised port.
+  const own = { ...variables, KAFKA_PORT: variables.KAFKA_ADVERTISED_PORT };
+  const container = { variables: own, locate: (path: string) => path, file: inFile };
+  const inContainer = translate(container, log, providers).properties;
   return { file, existing: adapt(await outsideContainer(inContainer, log), inContainer), set };
 }
 
 function environmentSettings(variables: NodeJS.ProcessEnv): Properties {
-  const { variablesAsSettings }: typeof import('./environment') = require('./environment');
-  return variablesAsSettings(variables);
+  const ofImage: typeof import('../container/variables') = require('../container/variables');
+  return ofImage.variablesAsSettings(variables);
 }
 
 function flagProperties(options: StartOptions): Properties {

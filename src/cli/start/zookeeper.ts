@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 
 /** Settings that Kafka 4 no longer has. */
-const REMOVED = [
+export const REMOVED = [
   /^zookeeper\./,
   /^password\.encoder\./,
   /^(broker\.id\.generation\.enable|reserved\.broker\.max\.id|control\.plane\.listener\.name)$/,
