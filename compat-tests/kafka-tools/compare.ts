@@ -45,6 +45,8 @@ export interface Row {
   readonly exitCode?: number;
   /** Parts of the output that may differ, such as ids and times. Needs the flag `g`. */
   readonly varies?: RegExp;
+  /** The order of the lines may differ, and so may the spaces at their start. */
+  readonly isUnordered?: boolean;
   /** Only Kafka's tool runs, to prepare the following rows. */
   readonly isGiven?: boolean;
 }
@@ -85,7 +87,7 @@ export async function compare({ nodes = 1, settings = {}, files = {}, steps }: S
 }
 
 async function differencesIn(row: Row, wordsFor: (who: string) => string[]): Promise<string[]> {
-  const { line, input = '', exitCode = 0, varies, isGiven } = row;
+  const { line, input = '', exitCode = 0, varies, isUnordered, isGiven } = row;
   const [tool = '', ...args] = wordsFor(WHO.kafka);
   const kafka = await finishedKafkaTool(CLASSES[tool] ?? tool, args, { input });
   if (kafka.exitCode !== exitCode) {
@@ -95,8 +97,10 @@ async function differencesIn(row: Row, wordsFor: (who: string) => string[]): Pro
   const env = { NODE_EXTRA_CA_CERTS: '' };
   const ottla = await run(process.execPath, [COMMAND, ...wordsFor(WHO.ottla)], { input, env });
   const linesOf = ({ stdout }: Finished, who: string): string[] => {
-    const text = line.includes('$WHO') ? stdout.replaceAll(who, '$WHO') : stdout;
-    return (varies ? text.replace(varies, '…') : text).split(/(?<=\n)/);
+    const own = new RegExp(`(?<!org\\.)${who}`, 'g');
+    const text = line.includes('$WHO') ? stdout.replace(own, '$WHO') : stdout;
+    const lines = (varies ? text.replace(varies, '…') : text).split(/(?<=\n)/);
+    return isUnordered ? lines.map((one) => one.replace(/^ +/, '')).sort() : lines;
   };
   const [expected, found] = [linesOf(kafka, WHO.kafka), linesOf(ottla, WHO.ottla)];
   const at = [...expected, undefined].findIndex((one, index) => one !== found[index]);

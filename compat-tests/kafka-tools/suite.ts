@@ -1,12 +1,20 @@
 /** ottla's versions of Kafka's scripts print the same, and end with the same exit code. */
 import { missingKafka } from '../support/apache-kafka';
 import type { OwnBrokersSuite } from '../support/suite';
+import { ACLS } from './acls';
 import { compare } from './compare';
+import { CONFIGS } from './configs';
+import { GROUPS } from './groups';
+import { STORAGE } from './storage';
 import { TOPICS } from './topics';
 
 const SCENARIOS = [
   // One file for each tool.
   ...TOPICS,
+  ...GROUPS,
+  ...CONFIGS,
+  ...ACLS,
+  ...STORAGE,
 ];
 
 export const suite: OwnBrokersSuite = {

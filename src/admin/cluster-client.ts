@@ -137,9 +137,13 @@ export class ClusterClient {
     api: A,
     body: Body<A>,
   ): Promise<ResponseOf<A>> {
+    return this.#send(await this.coordinatorOf(type, key), api, body);
+  }
+
+  async coordinatorOf(type: keyof typeof KEY_TYPES, key: string): Promise<NodeAddress> {
     const found = await this.toAny(FindCoordinator, { key, keyType: KEY_TYPES[type] });
     const { nodeId, host, port } = checked(found, `${type} ${key}`);
-    return this.#send({ id: nodeId, host, port }, api, body);
+    return { id: nodeId, host, port };
   }
 
   close(): void {

@@ -2,8 +2,9 @@
 import type { AnyApi, RequestDraft, ResponseOf } from '../protocol/api';
 import { DescribeConfigs } from '../protocol/apis/describe-configs';
 import { IncrementalAlterConfigs } from '../protocol/apis/incremental-alter-configs';
+import { ListConfigResources } from '../protocol/apis/list-config-resources';
+import { Errors } from '../protocol/errors';
 import { type ClusterClient, checked, NotFoundError, sortedBy } from './cluster-client';
-import { partitionsOf } from './partitions';
 
 export interface Resource {
   readonly type: keyof typeof RESOURCE_TYPES;
@@ -20,25 +21,44 @@ export const RESOURCE_TYPES = {
 };
 /** Where a value comes from, by `configSource`. */
 const SOURCES = [
-  ...['unknown', 'topic', 'broker', 'all-brokers', 'startup', 'default'],
-  ...['broker-logger', 'client-metrics', 'group'],
+  ...(['unknown', 'topic', 'broker', 'all-brokers', 'startup', 'default'] as const),
+  ...(['broker-logger', 'client-metrics', 'group'] as const),
 ];
+export type ConfigSource = (typeof SOURCES)[number];
 const SET = 0;
 const DELETE = 1;
 
-/** All settings, sorted by name. The value of a sensitive one is null. */
+/**
+ * All settings, sorted by name. The value of a sensitive one is null. `synonyms` are all places
+ * that have a value for the setting, starting with the one that counts (KIP-226).
+ */
 export async function describeConfigs(client: ClusterClient, resource: Resource) {
   const resources = [{ ...identify(resource), configurationKeys: null }];
-  const { results } = await send(client, resource, DescribeConfigs, { resources });
-  const { configs } = checked(results[0], `${resource.type} ${resource.name}`);
+  const request = { resources, includeSynonyms: true };
+  const { results } = await send(client, resource, DescribeConfigs, request);
+  const { configs } = checkedFor(resource, results[0]);
   return sortedBy(configs, ({ name }) => name).map(
-    ({ name, value, configSource, isSensitive }) => ({
+    ({ name, value, configSource, isSensitive, synonyms }) => ({
       name,
       value,
-      source: SOURCES[configSource] ?? 'unknown',
+      source: sourceOf(configSource),
       isSensitive,
+      synonyms: synonyms.map((one) => ({ ...one, source: sourceOf(one.source) })),
     }),
   );
+}
+
+/** The names of the groups or subscriptions that have settings of their own (KIP-1142). */
+export async function listConfigured(
+  client: ClusterClient,
+  type: 'group' | 'client-metrics',
+): Promise<string[]> {
+  const response = await client.toAny(ListConfigResources, (version) => ({
+    resourceTypes: version === 0 ? [] : [RESOURCE_TYPES[type]],
+  }));
+  return checked(response, `settings of ${type}`)
+    .configResources.filter(({ resourceType }) => resourceType === RESOURCE_TYPES[type])
+    .map(({ resourceName }) => resourceName);
 }
 
 /** The value null gives a setting its default value again. */
@@ -54,7 +74,16 @@ export async function alterConfigs(
   }));
   const request = { resources: [{ ...identify(resource), configs }], validateOnly: false };
   const { responses } = await send(client, resource, IncrementalAlterConfigs, request);
-  checked(responses[0], `${resource.type} ${resource.name}`);
+  checkedFor(resource, responses[0]);
+}
+
+const sourceOf = (code: number): ConfigSource => SOURCES[code] ?? 'unknown';
+
+/** `client.retry` would wait for a topic that does not exist. */
+function checkedFor<T extends { errorCode: number }>({ type, name }: Resource, part?: T): T {
+  if (part?.errorCode !== Errors.UNKNOWN_TOPIC_OR_PARTITION)
+    return checked(part, `${type} ${name}`);
+  throw new NotFoundError(`the topic ${name} does not exist`);
 }
 
 const identify = ({ type, name }: Resource) => ({
@@ -69,8 +98,6 @@ async function send<A extends AnyApi>(
   api: A,
   request: RequestDraft<A>,
 ): Promise<ResponseOf<A>> {
-  // Fails at once if the topic does not exist.
-  if (type === 'topic') await partitionsOf(client, name);
   if (!type.startsWith('broker') || name === 'default') return client.toAny(api, request);
   const ids = (await client.metadata([])).brokers.map(({ nodeId }) => String(nodeId));
   if (ids.includes(name)) return client.toBroker(Number(name), api, request);

@@ -17,9 +17,14 @@ import { type ClusterClient, checked, sortedBy } from './cluster-client';
 export interface GroupDescription {
   readonly group: string;
   readonly type: 'classic' | 'consumer';
+  /** `consumer`, or for example `connect`. Empty if the group only stores offsets. */
+  readonly protocol: string;
   readonly state: string;
   readonly assignor: string;
   readonly members: readonly Member[];
+  /** Only groups of the type `consumer` report their epochs. */
+  readonly epoch?: number;
+  readonly assignmentEpoch?: number;
   /** Only ottla reports it, and only since the current coordinator took over. */
   readonly lastRebalance: ResponseOf<typeof DescribeGroups>['groups'][number]['lastRebalance'];
 }
@@ -34,14 +39,24 @@ export interface Member {
   readonly subscribedTopics: readonly string[];
   /** In RE2 syntax (KIP-848). Members of classic groups resolve their patterns themselves. */
   readonly subscribedPattern: string | null;
+  /** Only groups of the type `consumer` report this and the following fields. */
+  readonly epoch?: number;
+  /** The partitions that the member will have after the rebalance. */
+  readonly targetAssignment?: readonly TopicPartition[];
+  /** Whether the member still uses the classic protocol. Brokers before Kafka 4.0 do not say it. */
+  readonly isClassic?: boolean;
 }
 
 /** The groups of all kinds, sorted by id. */
-export async function listGroups(client: ClusterClient) {
+export const listGroups = async (client: ClusterClient) =>
+  sortedBy(await listGroupsUnsorted(client), ({ group }) => group);
+
+/** In the order of the brokers' responses. */
+export async function listGroupsUnsorted(client: ClusterClient) {
   const groups = (await client.toAll(ListGroups, {})).flatMap(
     (one) => checked(one, 'groups').groups,
   );
-  return sortedBy(groups, ({ groupId }) => groupId).map((one) => ({
+  return groups.map((one) => ({
     group: one.groupId,
     type: one.groupType.toLowerCase() || 'classic',
     protocol: one.protocolType,
@@ -92,26 +107,35 @@ async function describeConsumerGroup(
   const found = response?.groups[0];
   const code = found?.errorCode ?? Errors.UNSUPPORTED_VERSION;
   if (MAY_BE_CLASSIC.includes(code)) return undefined;
-  const { groupState, assignorName, members, lastRebalance } = checked(found, `group ${group}`);
+  const described = checked(found, `group ${group}`);
   return {
     group,
     type: 'consumer',
-    state: groupState,
-    assignor: assignorName,
-    members: members.map((member) => ({
+    protocol: CONSUMER_PROTOCOL_TYPE,
+    state: described.groupState,
+    assignor: described.assignorName,
+    epoch: described.groupEpoch,
+    assignmentEpoch: described.assignmentEpoch,
+    members: described.members.map((member) => ({
       memberId: member.memberId,
       instanceId: member.instanceId,
       clientId: member.clientId,
       host: addressOf(member.clientHost),
       subscribedTopics: member.subscribedTopicNames,
       subscribedPattern: member.subscribedTopicRegex || null,
-      assignment: member.assignment.topicPartitions.flatMap(({ topicName, partitions }) =>
-        partitions.map((partition) => ({ topic: topicName, partition })),
-      ),
+      assignment: partitionsIn(member.assignment.topicPartitions),
+      epoch: member.memberEpoch,
+      targetAssignment: partitionsIn(member.targetAssignment.topicPartitions),
+      ...(member.memberType >= 0 && { isClassic: member.memberType === 0 }),
     })),
-    lastRebalance,
+    lastRebalance: described.lastRebalance,
   };
 }
+
+const partitionsIn = (topics: readonly { topicName: string; partitions: readonly number[] }[]) =>
+  topics.flatMap(({ topicName, partitions }) =>
+    partitions.map((partition) => ({ topic: topicName, partition })),
+  );
 
 async function describeClassicGroup(
   client: ClusterClient,
@@ -129,6 +153,7 @@ async function describeClassicGroup(
   return {
     group,
     type: 'classic',
+    protocol: found.protocolType,
     state: found.groupState,
     assignor: found.protocolData,
     members: found.members.map((member) => ({

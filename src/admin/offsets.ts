@@ -1,16 +1,19 @@
 /** Reads and changes the committed offsets of a group. */
 import type { Offset, TopicPartition } from '../base/ids';
 import { OffsetCommit } from '../protocol/apis/offset-commit';
+import { OffsetDelete } from '../protocol/apis/offset-delete';
 import { OffsetFetch } from '../protocol/apis/offset-fetch';
 import { Errors } from '../protocol/errors';
 import { byTopic, type ClusterClient, checked, partitionName } from './cluster-client';
 import { offsetsAt, type PartitionState, type Position, partitionsOfAll } from './partitions';
 
-/** By `partitionName`. */
+/** By `partitionName`. The leader epoch is -1 if the consumer did not commit one. */
 export async function committedOffsets(
   client: ClusterClient,
   group: string,
-): Promise<Map<string, TopicPartition & { readonly offset: Offset }>> {
+): Promise<
+  Map<string, TopicPartition & { readonly offset: Offset; readonly leaderEpoch: number }>
+> {
   const request = { groupId: group, topics: null };
   const response = await client.toCoordinator('group', group, OffsetFetch, request);
   const offsets = checked(response, `group ${group}`).topics.flatMap(({ name, partitions }) =>
@@ -18,6 +21,7 @@ export async function committedOffsets(
       topic: name,
       partition: result.partitionIndex,
       offset: Number(checked(result, `topic ${name}`).committedOffset),
+      leaderEpoch: result.committedLeaderEpoch,
     })),
   );
   const committed = offsets.filter(({ offset }) => offset >= 0);
@@ -90,4 +94,26 @@ export async function commitOffsets(
   for (const { name, partitions } of topics) {
     for (const result of partitions) checked(result, `partition ${name}-${result.partitionIndex}`);
   }
+}
+
+/**
+ * Returns the error code of each partition, for example GROUP_SUBSCRIBED_TO_TOPIC. Rejects only if
+ * the error concerns the whole group.
+ */
+export async function deleteOffsets(
+  client: ClusterClient,
+  group: string,
+  partitions: readonly TopicPartition[],
+): Promise<(TopicPartition & { readonly errorCode: number })[]> {
+  const response = await client.toCoordinator('group', group, OffsetDelete, {
+    groupId: group,
+    topics: byTopic(partitions, ({ partition }) => ({ partitionIndex: partition })),
+  });
+  return checked(response, `group ${group}`).topics.flatMap(({ name, partitions }) =>
+    partitions.map(({ partitionIndex, errorCode }) => ({
+      topic: name,
+      partition: partitionIndex,
+      errorCode,
+    })),
+  );
 }

@@ -2,7 +2,7 @@
 
 import { ZERO_UUID } from '../../src/base/ids';
 import { createTopics } from '../../src/embed/topics';
-import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCES } from '../../src/metadata/acls/codes';
+import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCES } from '../../src/protocol/acl-codes';
 import { CreateAcls } from '../../src/protocol/apis/create-acls';
 import { Metadata } from '../../src/protocol/apis/metadata';
 import { errorName } from '../../src/protocol/errors';

@@ -3,9 +3,9 @@
 import { devNull } from 'node:os';
 import { singleNodeProperties, withInternalListeners } from '../../src/broker/sole-node';
 import { createTopics } from '../../src/embed/topics';
-import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCES } from '../../src/metadata/acls/codes';
 import { createLogger, silentLogger } from '../../src/platform/logger';
 import { nodePlatform } from '../../src/platform/node';
+import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCES } from '../../src/protocol/acl-codes';
 import { AlterUserScramCredentials } from '../../src/protocol/apis/alter-user-scram-credentials';
 import { ApiVersions } from '../../src/protocol/apis/api-versions';
 import { CreateAcls } from '../../src/protocol/apis/create-acls';

@@ -53,13 +53,17 @@ export function bootstrapFeatures(choice: FeatureChoice): BootstrapFeatures {
 }
 
 /** The first records of a new metadata log: metadata.version, then the other features by name. */
-export function bootstrapRecords({ metadataVersion, levels }: BootstrapFeatures): MetadataRecord[] {
+export const bootstrapRecords = (features: BootstrapFeatures): MetadataRecord[] =>
+  bootstrapLevels(features).map(([name, featureLevel]) =>
+    metadataRecord('FeatureLevelRecord', 0, { name, featureLevel }),
+  );
+
+/** The name and level of each feature that gets a record. */
+export function bootstrapLevels({ metadataVersion, levels }: BootstrapFeatures) {
   const others = [...levels]
     .filter(([name, level]) => name !== KRAFT_VERSION && level > 0)
     .sort(([one], [other]) => (one < other ? -1 : 1));
-  return [[METADATA_VERSION, metadataVersion.level] as const, ...others].map(
-    ([name, featureLevel]) => metadataRecord('FeatureLevelRecord', 0, { name, featureLevel }),
-  );
+  return [[METADATA_VERSION, metadataVersion.level] as const, ...others];
 }
 
 /** Parses the values of `--feature`. */

@@ -68,6 +68,8 @@ export interface FormatReport {
   readonly lines: readonly string[];
   /** The folders that this call has formatted. */
   readonly formatted: readonly string[];
+  /** The features with which a new cluster starts. */
+  readonly features: BootstrapFeatures;
 }
 
 /**
@@ -92,7 +94,11 @@ export async function formatFolders(
     );
   }
   if (empty.length === 0) {
-    return { lines: ['All of the log directories are already formatted.'], formatted: [] };
+    return {
+      lines: ['All of the log directories are already formatted.'],
+      formatted: [],
+      features,
+    };
   }
   const lines: string[] = [];
   for (const folder of metadataFirst(empty, options)) {
@@ -111,7 +117,7 @@ export async function formatFolders(
       `Formatting ${kind} ${folder} with metadata.version ${features.metadataVersion.name}.`,
     );
   }
-  return { lines, formatted: empty };
+  return { lines, formatted: empty, features };
 }
 
 /** If formatting is interrupted after the metadata folder, the next start formats the others. */

@@ -1,10 +1,5 @@
 /** `ottla groups`. */
-import {
-  byTopic,
-  type ClusterClient,
-  NotFoundError,
-  partitionName,
-} from '../../admin/cluster-client';
+import { type ClusterClient, NotFoundError, partitionName } from '../../admin/cluster-client';
 import {
   addressOf,
   deleteGroup,
@@ -15,19 +10,20 @@ import {
 } from '../../admin/groups';
 import { lagOf } from '../../admin/lag';
 import { commitOffsets, planOffsets } from '../../admin/offsets';
-import { byPartition, partitionsOf } from '../../admin/partitions';
+import { partitionsOf } from '../../admin/partitions';
 import { ExitError, FAILED, USAGE } from '../output';
 import {
   type AdminCommand,
   cell,
   flag,
-  optionalNumber,
   POSITIONS,
   positionOf,
   table,
   text,
   texts,
   timeOf,
+  topicSelections,
+  topicsWithPartitions,
 } from './command';
 
 /** How often `explain --follow` looks at the group. */
@@ -137,10 +133,7 @@ async function existingGroup(client: ClusterClient, group: string): Promise<Grou
 }
 
 /** For example `orders:0,1 events:2`. */
-const assignmentOf = ({ assignment }: Member): string =>
-  byTopic([...assignment].sort(byPartition), ({ partition }) => partition)
-    .map(({ name, partitions }) => `${name}:${partitions}`)
-    .join(' ');
+const assignmentOf = ({ assignment }: Member): string => topicsWithPartitions(assignment).join(' ');
 
 const nameOf = ({
   clientId,
@@ -190,13 +183,8 @@ async function planReset(client: ClusterClient, { group, to, topic = [] }: Reset
 }
 
 async function namedPartitions(client: ClusterClient, values: readonly string[]) {
-  const named = values.flatMap((value) => {
-    const [topic = '', numbers] = value.split(':');
-    const all = numbers?.split(',') ?? [undefined];
-    return all.map((one) => ({ topic, only: optionalNumber(`--topic ${topic}:`, one) }));
-  });
   const found = await Promise.all(
-    named.map(({ topic, only }) => partitionsOf(client, topic, only)),
+    topicSelections(values).map(({ topic, only }) => partitionsOf(client, topic, only)),
   );
   return [...new Map(found.flat().map((one) => [partitionName(one), one])).values()];
 }

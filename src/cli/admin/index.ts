@@ -1,6 +1,7 @@
 /** Adds the admin commands to yargs. They work with any Kafka cluster. */
 import type { Argv } from 'yargs';
 import { ExitError, exitWhenOutputCloses, printError, USAGE, write } from '../output';
+import { ACLS } from './acls';
 import type { AdminCommand } from './command';
 import { CONFIGS } from './configs';
 import { CONSUME } from './consume';
@@ -9,12 +10,15 @@ import { PRODUCE } from './produce';
 import { COMMON_OPTIONS, runAdmin } from './run';
 import { TOPICS } from './topics';
 import { TRANSACTIONS } from './transactions';
+import { USERS } from './users';
 
 const FAMILIES: readonly (readonly [string, string, Readonly<Record<string, AdminCommand>>])[] = [
   ['topics', 'list, describe, create and delete topics', TOPICS],
   ['groups', 'show groups, their lag and rebalances; reset offsets', GROUPS],
   ['configs', 'show and change settings of topics, brokers and groups', CONFIGS],
   ['txns', 'show and abort transactions', TRANSACTIONS],
+  ['acls', 'show and change what users may do', ACLS],
+  ['users', 'list, create and delete users with SCRAM passwords', USERS],
 ];
 
 const SINGLE_COMMANDS = [PRODUCE, CONSUME];

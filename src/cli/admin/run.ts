@@ -29,7 +29,7 @@ export const COMMON_OPTIONS = {
     ...text('host:port,… ($KAFKA_BOOTSTRAP_SERVERS, or else localhost:9092)'),
     alias: 'b',
   },
-  'command-config': text('properties file with the TLS and SASL settings of a client'),
+  'command-config': text('properties file with TLS and SASL settings ($KAFKA_COMMAND_CONFIG)'),
   timeout: text('seconds to wait for the cluster (15)'),
   json: flag('print JSON'),
 };
@@ -37,9 +37,10 @@ export const COMMON_OPTIONS = {
 /** Rejects with an ExitError or OperatorError if the user or the cluster is the cause. */
 export async function runAdmin<Args>(
   command: AdminCommand<Args>,
-  args: Args & CommonArgs,
+  given: Args & CommonArgs,
   { input, write }: Pick<AdminContext, 'input' | 'write'>,
 ): Promise<void> {
+  const args = { ...given, commandConfig: given.commandConfig ?? commandConfigOfExec(given) };
   const client = clientOf(args);
   const isJson = args.json === true;
   const print: AdminContext['print'] = (json, ...paragraphs) =>
@@ -52,6 +53,13 @@ export async function runAdmin<Args>(
   } finally {
     client.close();
   }
+}
+
+/** `ottla exec` sets both variables. Another cluster must not get the password in that file. */
+function commandConfigOfExec({ bootstrapServer }: CommonArgs): string | undefined {
+  const { KAFKA_BOOTSTRAP_SERVERS: servers, KAFKA_COMMAND_CONFIG: file } = process.env;
+  const isSameCluster = bootstrapServer === undefined || bootstrapServer === servers;
+  return isSameCluster && file ? file : undefined;
 }
 
 /** `given` are the settings of the client. Throws ExitError or OperatorError. */

@@ -3,14 +3,14 @@
  */
 import type { Argv } from 'yargs';
 import { ADMIN_USAGES, addAdminCommands } from '../admin';
-import { ExitError, USAGE } from '../output';
+import { ExitError, FAILED, printLine, USAGE } from '../output';
 import { CLUSTER_OPTIONS, type ClusterOptions, clusterCommand } from './cluster';
 import { EXEC_OPTIONS } from './exec';
 import { logCommands } from './log';
 import { READY_OPTIONS, type ReadyOptions, readyCommand } from './ready';
 import { startCommand } from './start';
 import { START_OPTIONS, type StartOptions } from './start-options';
-import { type FormatFlags, randomUuidCommand, storageFormat, storageInfoCommand } from './storage';
+import { type FormatFlags, newUuid, storageFormat, storageInfoOf } from './storage';
 
 type Command = readonly [
   usage: string,
@@ -103,14 +103,16 @@ function execFlags(yargs: Argv): Argv {
 
 function storage(yargs: Argv): Argv {
   return yargs
-    .command('format', 'format the log folders of a node', formatFlags, (argv) =>
-      storageFormat(argv as unknown as FormatFlags),
-    )
-    .command('info', 'show information about the log folders of a node', configFlag, (argv) =>
-      storageInfoCommand(String(argv.config)),
-    )
+    .command('format', 'format the log folders of a node', formatFlags, async (argv) => {
+      printLine((await storageFormat(argv as unknown as FormatFlags)).lines.join('\n'));
+    })
+    .command('info', 'show information about the log folders of a node', configFlag, (argv) => {
+      const { lines, hasProblems } = storageInfoOf(String(argv.config));
+      printLine(lines.join('\n'));
+      if (hasProblems) process.exitCode = FAILED;
+    })
     .command('random-uuid', 'print a new random id for a cluster or folder', {}, () =>
-      randomUuidCommand(),
+      printLine(newUuid()),
     )
     .demandCommand(1, 'ottla: the storage command is missing, for example `ottla storage info`.');
 }

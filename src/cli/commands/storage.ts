@@ -1,6 +1,7 @@
-/** `ottla storage`: the commands of Kafka's `kafka-storage` tool. */
+/** What `ottla storage` and `kafka-storage` do. They print the results. */
 import { readFileSync } from 'node:fs';
 import {
+  type FormatReport,
   formatFolders,
   parseFeatures,
   parseInitialControllers,
@@ -14,7 +15,7 @@ import { findBrokerSetting } from '../../settings/broker-synonyms';
 import { ConfigProviders } from '../../settings/config-providers';
 import { readListeners } from '../../settings/listeners';
 import { type Properties, Settings } from '../../settings/settings';
-import { ExitError, printLine, USAGE } from '../output';
+import { ExitError, USAGE } from '../output';
 import { readProperties } from '../properties-file';
 
 export interface FormatFlags {
@@ -29,14 +30,14 @@ export interface FormatFlags {
   readonly 'add-scram'?: readonly string[] | undefined;
 }
 
-export async function storageFormat(flags: FormatFlags): Promise<void> {
+export async function storageFormat(flags: FormatFlags): Promise<FormatReport> {
   const platform = nodePlatform();
   const properties = readProperties(flags.config);
   const providers = new ConfigProviders(properties, platform);
   const settings = folderSettings(properties, providers);
   const folders = logFolders(platform.disk, settings);
   const [controllerListenerName = ''] = settings.get('controller.listener.names');
-  const report = await formatFolders(platform, {
+  return formatFolders(platform, {
     folders: folders.all,
     metadataFolder: folders.metadata,
     nodeId: settings.nodeId,
@@ -52,23 +53,18 @@ export async function storageFormat(flags: FormatFlags): Promise<void> {
       parseScramUser(providers.resolve('--add-scram', text), platform.random, readPassword),
     ),
   });
-  for (const line of report.lines) printLine(line);
 }
 
-export function storageInfoCommand(config: string): void {
+export function storageInfoOf(config: string): ReturnType<typeof storageInfo> {
   const platform = nodePlatform();
   const { disk } = platform;
   const properties = readProperties(config);
   const providers = new ConfigProviders(properties, platform);
   const { all } = logFolders(disk, folderSettings(properties, providers));
-  const { lines, hasProblems } = storageInfo(disk, all);
-  for (const line of lines) printLine(line);
-  if (hasProblems) process.exitCode = 1;
+  return storageInfo(disk, all);
 }
 
-export function randomUuidCommand(): void {
-  printLine(randomUuid(nodePlatform().random));
-}
+export const newUuid = (): string => randomUuid(nodePlatform().random);
 
 /** These commands use no password, so they also work where the secrets of the node are missing. */
 function folderSettings(properties: Properties, providers: ConfigProviders): Settings {

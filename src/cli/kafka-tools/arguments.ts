@@ -36,6 +36,8 @@ export interface Syntax {
 export class Arguments {
   /** The words that belong to no option. */
   readonly words: string[] = [];
+  /** The names of the options in the order of the command line, with repetitions. */
+  readonly order: string[] = [];
   readonly #given = new Map<string, string[]>();
 
   constructor(
@@ -99,11 +101,18 @@ export class Arguments {
     throw new UsageError(`Option "[${name}]" can't be used with option "[${other}]"`);
   }
 
+  /** Throws if the option `name` is given without any of the `others`. */
+  needs(name: string, ...others: readonly string[]): void {
+    if (!this.has(name) || this.among(...others).length > 0) return;
+    throw new UsageError(`--${name} needs --${others.join(' or --')}`);
+  }
+
   #read(word: string, rest: string[]): void {
     const [, typed = '', attached] = /^--?([^=]*)(?:=(.*))?$/s.exec(word) ?? [];
     const [name, { takes }] = this.#find(typed);
     const values = this.#given.get(name) ?? [];
     this.#given.set(name, values);
+    this.order.push(name);
     if (takes === 'nothing') return;
     const takesNext = takes === 'value' || !isOption(rest[0] ?? '');
     const value = attached ?? (takesNext ? rest.shift() : undefined);

@@ -5,6 +5,10 @@ const utilityBelt = () =>
   (require('./utility-belt') as typeof import('./utility-belt')).UTILITY_BELT;
 
 export const KAFKA_TOOLS: Readonly<Record<string, () => Tool>> = {
+  'kafka-acls': () => (require('./acls') as typeof import('./acls')).ACLS,
+  'kafka-configs': () => (require('./configs') as typeof import('./configs')).CONFIGS,
+  'kafka-consumer-groups': () => (require('./groups') as typeof import('./groups')).GROUPS,
+  'kafka-storage': () => (require('./storage') as typeof import('./storage')).STORAGE,
   'kafka-cluster': () => (require('./cluster') as typeof import('./cluster')).CLUSTER,
   'kafka-topics': () => (require('./topics') as typeof import('./topics')).TOPICS,
   'kafka-broker-api-versions': () =>

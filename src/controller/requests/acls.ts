@@ -1,5 +1,11 @@
 /** CreateAcls and DeleteAcls: access control lists (KIP-140, KIP-290). */
 import { groupBy } from '../../base/group-by';
+import { matchesFilter } from '../../metadata/acls/filter';
+import { ANY_HOST, parseNetwork } from '../../metadata/acls/hosts';
+import { supports } from '../../metadata/features';
+import type { Acl } from '../../metadata/image/access';
+import { aclRecord } from '../../metadata/records/conversion';
+import { type MetadataRecord, metadataRecord } from '../../metadata/records/metadata-record';
 import {
   ANY,
   CLUSTER_NAME,
@@ -8,13 +14,7 @@ import {
   PATTERN_TYPES,
   PERMISSIONS,
   RESOURCES,
-} from '../../metadata/acls/codes';
-import { matchesFilter } from '../../metadata/acls/filter';
-import { ANY_HOST, parseNetwork } from '../../metadata/acls/hosts';
-import { supports } from '../../metadata/features';
-import type { Acl } from '../../metadata/image/access';
-import { aclRecord } from '../../metadata/records/conversion';
-import { type MetadataRecord, metadataRecord } from '../../metadata/records/metadata-record';
+} from '../../protocol/acl-codes';
 import type { RequestOf, ResponseDraft } from '../../protocol/api';
 import type { CreateAcls } from '../../protocol/apis/create-acls';
 import type { DeleteAcls } from '../../protocol/apis/delete-acls';

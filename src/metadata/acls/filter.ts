@@ -1,6 +1,7 @@
 /** Filters that find ACLs, as in DescribeAcls and DeleteAcls. */
+
+import { ANY, PATTERN_TYPES, WILDCARD } from '../../protocol/acl-codes';
 import type { Acl } from '../image/access';
-import { ANY, PATTERN_TYPES, WILDCARD } from './codes';
 
 /** Null matches all names, principals or hosts. */
 export interface AclFilter {

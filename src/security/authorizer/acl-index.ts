@@ -2,15 +2,16 @@
  * All ACLs, arranged so that a decision only looks at those for the resource and the user. Its cost
  * does not depend on the number of ACLs, but on the number of different lengths of prefixes.
  */
+
+import { matchesHost } from '../../metadata/acls/hosts';
+import type { Acl } from '../../metadata/image/access';
 import {
   OPERATIONS,
   PATTERN_TYPES,
   PERMISSIONS,
   RESOURCES,
   WILDCARD,
-} from '../../metadata/acls/codes';
-import { matchesHost } from '../../metadata/acls/hosts';
-import type { Acl } from '../../metadata/image/access';
+} from '../../protocol/acl-codes';
 import type { AclOperation, AclResourceType, Resource } from './operations';
 
 /** ACLs of this principal apply to everyone. */

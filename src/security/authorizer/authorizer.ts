@@ -3,11 +3,12 @@
  * everything; an ACL that denies wins over all that allow; what no ACL allows is denied, except for
  * resources without any ACL if `allow.everyone.if.no.acl.found` is set.
  */
-import { PATTERN_TYPES, PERMISSIONS, WILDCARD } from '../../metadata/acls/codes';
+
 import type { Acl } from '../../metadata/image/access';
 import type { MetadataDelta } from '../../metadata/image/delta';
 import type { MetadataImage } from '../../metadata/image/image';
 import type { Logger } from '../../platform/platform';
+import { PATTERN_TYPES, PERMISSIONS, WILDCARD } from '../../protocol/acl-codes';
 import { ANONYMOUS, type Principal, principalText } from '../principal';
 import { AclIndex } from './acl-index';
 import {

@@ -1,6 +1,6 @@
 /** What Kafka's ACLs can allow: operations on resources. */
 
-import { CLUSTER_NAME, OPERATIONS, type RESOURCES } from '../../metadata/acls/codes';
+import { CLUSTER_NAME, OPERATIONS, type RESOURCES } from '../../protocol/acl-codes';
 
 /** An operation that a request needs. ACLs can also contain `all`. */
 export type AclOperation = Exclude<keyof typeof OPERATIONS, 'all'>;

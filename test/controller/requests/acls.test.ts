@@ -1,9 +1,4 @@
-import {
-  OPERATIONS,
-  PATTERN_TYPES,
-  PERMISSIONS,
-  RESOURCES,
-} from '../../../src/metadata/acls/codes';
+import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCES } from '../../../src/protocol/acl-codes';
 import { CreateAcls } from '../../../src/protocol/apis/create-acls';
 import { DeleteAcls } from '../../../src/protocol/apis/delete-acls';
 import { errorName } from '../../../src/protocol/errors';

@@ -1,12 +1,7 @@
-import {
-  OPERATIONS,
-  PATTERN_TYPES,
-  PERMISSIONS,
-  RESOURCES,
-} from '../../../src/metadata/acls/codes';
 import type { Acl } from '../../../src/metadata/image/access';
 import { MetadataImage } from '../../../src/metadata/image/image';
 import { silentLogger } from '../../../src/platform/logger';
+import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCES } from '../../../src/protocol/acl-codes';
 import { StandardAuthorizer } from '../../../src/security/authorizer/authorizer';
 import type { AclOperation, Resource } from '../../../src/security/authorizer/operations';
 import { seededNumbers } from '../../support/seeded-numbers';

@@ -1,5 +1,5 @@
 /** Checks that the requests for ACLs have in common. */
-import { UNKNOWN } from '../../../metadata/acls/codes';
+import { UNKNOWN } from '../../../protocol/acl-codes';
 import { ApiError, Errors } from '../../../protocol/errors';
 import { CloseConnection } from '../../close-connection';
 import type { Services } from '../../services';
