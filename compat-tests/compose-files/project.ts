@@ -58,8 +58,11 @@ export class Project {
 
   /** Replaces the images and drops the other services. Rejects if Compose refuses the file. */
   async prepare(): Promise<void> {
-    const { stdout } = await this.#compose(['config', '--format', 'json']);
-    const model = JSON.parse(stdout);
+    const read = async (...options: string[]) =>
+      JSON.parse((await this.#compose([...options, 'config', '--format', 'json'])).stdout);
+    let model = await read();
+    if (!Object.values<Service>(model.services ?? {}).some(roleOf))
+      model = await read('--profile=*');
     const all = Object.entries<Service>(model.services);
     const dropped = all.filter(([, service]) => !roleOf(service)).map(([name]) => name);
     const callsDropped = (service: Service): boolean =>
@@ -72,7 +75,9 @@ export class Project {
         if (volume.type === 'bind') volume.source = this.#confine(volume.source ?? '');
       }
       const needed = Object.entries(service.depends_on ?? {});
-      const { build, links, platform, privileged, pull_policy, ...kept } = service;
+      // An engine without all privileges cannot raise limits.
+      const { build, links, platform, privileged, profiles, pull_policy, ulimits, ...kept } =
+        service;
       model.services[name] = {
         ...kept,
         image: this.#setup.image,

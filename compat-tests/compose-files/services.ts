@@ -137,7 +137,7 @@ function identityOf(service: Service): Attempt['identity'] {
   const variables = Object.entries(service.environment ?? {});
   const passwords = [
     ...variables.flatMap(([name, value]) => (name.endsWith('PASSWORD') && value ? [value] : [])),
-    ...readMounted(service, /cred/).map((text) => text.trim()),
+    ...readMounted(service, /(cred|password)[^/]*$/).map((text) => text.trim()),
   ];
   for (const path of mountedFiles(service).filter((each) => /keystore.*\.(jks|p12)$/.test(each))) {
     for (const password of passwords) {
