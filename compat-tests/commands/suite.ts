@@ -67,6 +67,7 @@ async function steps(address: string, explanation: RegExp): Promise<void> {
     const args = [COMMAND, command, '--timeout', '60', ...rest];
     assert.match((await runWell(process.execPath, args, { env, input })).stdout, expected);
   };
+  await prints('users set carol --password secret', /^Set the password of carol/);
   // The name looks like a number, which must not change it.
   await prints('topics create --set compression.type=zstd 1.0', /^Created topic 1\.0\./);
   await prints('topics alter 1.0 --partitions 2', /now has 2 partitions/);
@@ -78,6 +79,8 @@ async function steps(address: string, explanation: RegExp): Promise<void> {
   );
   await prints('topics describe 1.0', /^1 +1 +1 +1 +0 +2\n\n.*zstd\nretention\.ms=9000000$/m);
   await prints('configs describe broker 1', /^node\.id +startup +1$/m);
+  await prints('users', /^carol +SCRAM-SHA-512 +4096$/m);
+  await prints('users delete carol', /^Deleted .* SCRAM-SHA-256 and SCRAM-SHA-512/);
   await prints('groups reset billing --topic 1.0 --to 1h --execute', /Committed/);
   await prints('groups describe billing', /^billing +classic +Empty +- +0 +2$/m);
   await prints('groups', /^billing /m);

@@ -164,7 +164,7 @@ class ScramServer implements SaslServer {
   #claimOfUser(user: string): Claim {
     const { name, type } = this.mechanism;
     const credential = this.context.image().scramByKey.get(scramKey(type, user));
-    const create = `kafka-configs.sh --alter --entity-type users --add-config '${name}=[…]'`;
+    const create = `ottla users set NAME --mechanism ${name}`;
     if (credential === undefined) {
       const fix = `correct the user name in the client, or create the credential: ${create}`;
       throw new SaslError(`unknown user, or user without a credential for ${name}`, { user, fix });
