@@ -1,9 +1,164 @@
 /** What the image promises, whatever it replaces. */
-import { deepStrictEqual, strictEqual } from 'node:assert';
-import type { ImageCase } from './support/docker';
+import { deepStrictEqual, match, notStrictEqual, ok, strictEqual } from 'node:assert';
+import { chmodSync } from 'node:fs';
+import { type Container, type ImageCase, missingCompose } from './support/docker';
 import { exchange } from './support/kafkajs';
 
+const MAX_ADDED_BYTES = 25_000_000;
+/** Prints the size of ottla, and of the packages of Debian that it adds. */
+export const ADDED_BYTES = `{
+  du --summarize --block-size=1 /usr/lib/ottla
+  dpkg-query --show --showformat '\${Installed-Size}000\\n' $(cat /usr/lib/ottla-packages)
+} | awk '{ sum += $1 } END { print sum }'`;
+/** Prints for each cache whether V8 accepts it. It runs before the launcher. */
+const SPY = `const vm = require('node:vm');
+vm.Script = class extends vm.Script {
+  constructor(...args) {
+    super(...args);
+    console.error(args[1].filename, this.cachedDataRejected === false ? 'cached' : 'compiled');
+  }
+};`;
+const DATA_FOLDERS = [
+  '/var/lib/kafka/data',
+  '/var/lib/kafka',
+  '/bitnami',
+  '/bitnami/kafka',
+  '/kafka',
+  '/tmp/kraft-combined-logs',
+];
+const START_COMMANDS = [
+  '/etc/kafka/docker/run KAFKA_NODE_ID=7',
+  '/__cacert_entrypoint.sh /etc/kafka/docker/run',
+  'echo true >> /etc/confluent/docker/configure && /etc/confluent/docker/run',
+  '. /etc/confluent/docker/bash-config\n/etc/confluent/docker/configure\n/etc/confluent/docker/launch\n',
+  '/opt/bitnami/scripts/kafka/setup.sh; /entrypoint.sh /run.sh',
+  'start-kafka.sh',
+  'bin/kafka-server-start.sh config/kraft/server.properties --override num.partitions=2',
+];
+const HEALTH = '/usr/lib/ottla/image/scripts/health';
+
+const health = (container: Container): Promise<string> => container.sh(`${HEALTH}; echo $?`);
+
 export const cases: readonly ImageCase[] = [
+  {
+    name: 'the image has no development tools, adds at most 25 MB, and protects its code',
+    async run(docker) {
+      const shell = await docker.start([], ['sleep', 'infinity']);
+      strictEqual(await shell.sh('id -u'), '1000');
+      const root = await docker.start(['--user=root'], ['sleep', 'infinity']);
+      const names = 'npm npx corepack yarn gcc g++ cc make node.h esbuild typescript *-musl';
+      const tests = names.split(' ').map((name) => `-name '${name}' -print -o`);
+      strictEqual(await root.sh(`find / -xdev ${tests.join(' ')} -false`), '');
+      strictEqual(await shell.sh('find /usr/lib/ottla -writable'), '');
+      const added = Number(await shell.sh(ADDED_BYTES));
+      ok(added > 0 && added <= MAX_ADDED_BYTES, `ottla adds ${added} bytes`);
+      // Each native library must have survived the removal of unused files.
+      const { dependencies } = require('../../package.json');
+      const load = Object.keys(dependencies).map((name) => `require('${name}')`);
+      await shell.sh(`cd /usr/lib/ottla && node -e "${load.join(';')}"`);
+    },
+  },
+  {
+    name: 'the tools that health checks call are there',
+    async run(docker) {
+      const kafka = await docker.start();
+      await kafka.untilHealth();
+      await kafka.sh(`set -e
+        nc -vz -w 1 localhost 9092
+        timeout 60 sh -c '</dev/tcp/localhost/9092'
+        ps aux | grep -v 'sh -c' | grep '[K]afka'
+        netstat -ltn | awk '{ print $4 }' | grep :9092
+        hostname -i
+        busybox httpd -p 127.0.0.1:8080 -h /etc >/dev/null 2>&1
+        curl -fsS localhost:8080/hostname
+        wget -q --spider http://127.0.0.1:8080/hostname
+        ./opt/kafka/bin/kafka-topics.sh --bootstrap-server localhost:9092 --list
+        /opt/bitnami/kafka/bin/kafka-topics.sh --bootstrap-server localhost:9092 --list`);
+    },
+  },
+  {
+    name: 'a node and a script use the cached code, with any user and with limits',
+    async run(docker) {
+      const folder = docker.folder({ 'spy.js': SPY });
+      const spy = [`--volume=${folder}:/spy`, '--env=NODE_OPTIONS=--require=/spy/spy.js'];
+      const kafka = await docker.start([...spy, '--user=12345', '--memory=256m', '--cpus=1']);
+      await kafka.untilHealth();
+      match(await kafka.logs(), /command\.js cached/);
+      const printed = await kafka.sh('kafka-topics --bootstrap-server localhost:9092 --list 2>&1');
+      match(printed, /command\.js cached\n.*command\.lazy\.js cached/);
+    },
+  },
+  {
+    name: 'any user can keep data in a volume on the folder of any image, with a read-only root',
+    async run(docker) {
+      const users = ['12345', '12345:12345', '1001', 'root'];
+      for (const [index, folder] of DATA_FOLDERS.entries()) {
+        const kafka = await docker.start([
+          `--user=${users[index % users.length]}`,
+          `--volume=${await docker.create('volume')}:${folder}`,
+          '--read-only',
+        ]);
+        await kafka.untilLog(/Kafka Server started/);
+        await kafka.sh(HEALTH);
+        notStrictEqual(await kafka.sh(`find ${folder} -name meta.properties`), '');
+        await docker.run('kill', kafka.id);
+      }
+    },
+  },
+  {
+    name: 'a mounted folder of another user ends the container with a message',
+    async run(docker) {
+      const folder = docker.folder();
+      chmodSync(folder, 0o555);
+      const options = ['--user=12345', `--volume=${folder}:/var/lib/kafka/data`];
+      const { exitCode, stderr } = await docker.complete(options);
+      strictEqual(exitCode, 2);
+      match(stderr, /\/var\/lib\/kafka\/data/);
+    },
+  },
+  {
+    name: 'the start scripts of all images run a node that stops cleanly on SIGTERM',
+    async run(docker) {
+      for (const command of START_COMMANDS) {
+        const kafka = await docker.start(['--user=12345:12345'], ['bash', '-c', command]);
+        await kafka.untilLog(/Kafka Server started/);
+        await docker.run('stop', '--time=100', kafka.id);
+        strictEqual(await kafka.exitCode(), 0, command);
+      }
+    },
+  },
+  {
+    name: 'a container is healthy only while its node runs, also after a restart',
+    async run(docker) {
+      const script = `until rm /tmp/go 2>/dev/null; do sleep 0.1; done
+        /etc/kafka/docker/run & exec sleep infinity`;
+      const kafka = await docker.start([], ['bash', '-c', script]);
+      await kafka.sh('touch /tmp/go');
+      await kafka.untilHealth();
+      await kafka.sh('nc -z localhost 9092');
+      await docker.run('kill', kafka.id);
+      await docker.run('start', kafka.id);
+      match(await health(kafka), /does not accept clients yet\.\n1$/);
+      await kafka.sh('touch /tmp/go');
+      await kafka.untilHealth();
+      await kafka.sh('kill -9 $(cat $OTTLA_READY_FILE)');
+      await kafka.untilHealth('unhealthy');
+    },
+  },
+  {
+    name: '`docker compose up --wait` does not wait for containers that run no node',
+    missing: missingCompose,
+    async run(docker) {
+      const project = docker.compose(`services:
+        kafka: { image: $IMAGE }
+        idle: { image: $IMAGE, command: sleep infinity }
+        shell: { image: $IMAGE, entrypoint: /bin/bash, tty: true }
+        topics:
+          image: $IMAGE
+          command: sh -c 'kafka-topics --bootstrap-server kafka:9092 --list; tail -f /dev/null'`);
+      await project.run('up', '--wait');
+    },
+  },
   {
     name: 'records in a volume survive SIGTERM, a new container, SIGKILL and a restart',
     async run(docker) {

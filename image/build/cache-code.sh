@@ -13,7 +13,7 @@ until [ -e "$OTTLA_READY_FILE" ]; do
   kill -0 $!
   sleep 0.1
 done
-kafka-cluster cluster-id --bootstrap-server "127.0.0.1:$port"
+kafka-topics --bootstrap-server "127.0.0.1:$port" --list
 kill $!
 wait $!
 

@@ -17,11 +17,14 @@ writable_folders=(
   /bitnami/{,kafka,kafka/config,kafka/data,zookeeper,zookeeper/data}
   /var/lib/kafka/{,data}
   /var/lib/zookeeper/{,data,log}
-  /var/log/kafka
-  /tmp/{kafka-logs,kraft-combined-logs}
-  /kafka
-  /data
-  /datalog
+  /var/log/{kafka,zookeeper}
+  /tmp/{kafka-logs,kraft-{broker,combined,controller}-logs}
+  /{kafka,data,datalog,logs}
+  /opt/zookeeper-3.4.{6,13}/data
+  # No image has these, but people choose them for `log.dirs` with images that run as root.
+  /{,opt/kafka/,var/,var/lib/}kafka-logs
+  /var/kafka
+  /var/lib/kafka/{log,logs}
 )
 
 # link TARGET PATH…
@@ -32,7 +35,8 @@ link() {
   done
 }
 
-# copy FILE PATH…: for files that people edit. Each path gets a copy that everybody may change.
+# copy FILE PATH…: each path gets a copy that everybody may change. People edit these files, or
+# mount their own in their place. With a link, that would change all the other paths too.
 copy() {
   for path in "${@:2}"; do install --mode a+rwX --owner 1000 "$image/$1" "$path"; done
 }
@@ -51,12 +55,19 @@ link "$image/scripts/ottla" /usr/bin/ottla
 tools=$(node -p 'Object.keys(require("/usr/lib/ottla/dist/command.js").KAFKA_TOOLS).join(" ")')
 for tool in $tools; do link "$image/scripts/tool" {/usr/bin,/opt/kafka/bin}/"$tool"{,.sh}; done
 link "$image/scripts/server-start" {/usr/bin,/opt/kafka/bin}/kafka-server-start{,.sh}
+link "$image/scripts/server-stop" {/usr/bin,/opt/kafka/bin}/kafka-server-stop{,.sh}
+command -v curl >/dev/null || link "$image/scripts/curl.js" /usr/bin/curl
+
+copy config/server.properties {/etc/kafka,/opt/kafka/config}/{,kraft/}server.properties
+copy config/zookeeper.properties {/etc/kafka,/opt/kafka/config}/zookeeper.properties
+copy config/client.properties \
+  {/etc/kafka,/opt/kafka/config,/opt/bitnami/kafka/config}/{consumer,producer}.properties
 
 # Apache
 copy_script scripts/run /etc/kafka/docker/{run,launch}
 copy_script scripts/no-step /etc/kafka/docker/{configure,configureDefaults}
 copy confluent/bash-config /etc/kafka/docker/bash-config
-link "$image/scripts/entrypoint" /__cacert_entrypoint.sh
+copy_script scripts/entrypoint /__cacert_entrypoint.sh
 
 # Confluent
 for script in run configure bash-config; do
@@ -67,7 +78,7 @@ copy_script scripts/run /etc/confluent/docker/launch
 
 # Bitnami
 link /opt/kafka/bin /opt/bitnami/kafka/bin
-link "$image/scripts/entrypoint" /opt/bitnami/scripts/{kafka,zookeeper}/entrypoint.sh /entrypoint.sh
+copy_script scripts/entrypoint /opt/bitnami/scripts/{kafka,zookeeper}/entrypoint.sh /entrypoint.sh
 copy_script scripts/no-step /opt/bitnami/scripts/{kafka,zookeeper}/setup.sh
 copy_script scripts/run /opt/bitnami/scripts/{kafka,zookeeper}/run.sh /run.sh
 
@@ -76,6 +87,6 @@ copy_script scripts/run /usr/bin/start-kafka.sh
 
 # The images start in /, /home/appuser or /opt/kafka. With these links, relative paths such as
 # bin/kafka-topics.sh and opt/kafka/bin/kafka-topics.sh work in the one working directory.
-for path in /opt/kafka/{bin,config} /etc /opt /tmp /usr; do
+for path in /opt/kafka/{bin,config} /etc /opt /scripts /tmp /usr; do
   link "$path" "/home/appuser/${path##*/}"
 done

@@ -15,7 +15,7 @@ cd "$target/node_modules"
 rm -rf -- */*-musl
 find . -path '*/prebuilds/*' -prune ! -name "linux-$(node -p process.arch)" -exec rm -r {} +
 # Builds for browsers.
-rm -rf node-forge/{dist,flash} yaml/browser
+rm -rf @bokuweb/zstd-wasm/dist/{esm,web} node-forge/{dist,flash} re2js/build/*.umd.js yaml/browser
 # Tests, documents and types. The licenses stay.
 find . -type d \( -name test -o -name tests -o -name docs -o -name 'example*' \
   -o -name 'benchmark*' -o -name coverage -o -name '.?*' \) -prune -exec rm -r {} +

@@ -7,15 +7,19 @@ export DEBIAN_FRONTEND=noninteractive
 node=$(realpath "$(command -v node)")
 prefix=${node%/bin/*}
 
+packages() { dpkg-query --show --showformat '${Package}\n' | sort; }
+
+packages >/tmp/before
 apt-get update
 apt-get install --yes --no-install-recommends busybox netcat-openbsd procps
-for tool in ip less netstat nslookup ping vi wget; do
+# The tests count these as a part of ottla's size.
+packages | comm -13 /tmp/before - >/usr/lib/ottla-packages
+for tool in ip less netstat nslookup ping route vi wget; do
   command -v "$tool" >/dev/null || ln -s "$(command -v busybox)" "/usr/bin/$tool"
 done
 
 # The slim images of Node.js have none of these, but the full ones do.
-dpkg-query --show --showformat '${Package}\n' \
-  | sed -nE '/^(gcc|g\+\+|cpp|clang)(-[0-9]+)?$|^(make|binutils|npm)$|-dev$/p' \
+packages | sed -nE '/^(gcc|g\+\+|cpp|clang)(-[0-9]+)?$|^(make|binutils|npm)$|-dev$/p' \
   | xargs --no-run-if-empty apt-get purge --yes
 for folder in "$prefix" /usr/local /usr; do
   rm -rf "$folder"/{include,lib/node_modules,share/{doc/node,man,info},CHANGELOG.md,README.md}
@@ -30,7 +34,10 @@ rm -rf /opt/yarn* /root/.npm
 ln -sf bash /bin/sh
 
 # The user of Apache's and Confluent's images takes the place of `node` or `ubuntu`.
-if other=$(id --name --user 1000 2>/dev/null); then userdel --remove "$other"; fi
+if other=$(id --name --user 1000 2>/dev/null); then
+  userdel "$other"
+  rm -rf "/home/$other"
+fi
 getent group 1000 >/dev/null || groupadd --gid 1000 appuser
 useradd --uid 1000 --gid 1000 --home-dir /home/appuser --shell /bin/bash appuser
 

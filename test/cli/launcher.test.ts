@@ -24,8 +24,8 @@ function install(letter: string): void {
   const program = `module.exports = { main: () => process.stdout.write('${letter}') };`;
   writeFileSync(join(folder, 'command.js'), `${program}\n// ${letter.repeat(64)}`);
 }
-const start = (env = {}): string =>
-  execFileSync(process.execPath, [join(folder, 'ottla.js'), 'start'], { env, encoding: 'utf8' });
+const start = (env = {}, command = 'start'): string =>
+  execFileSync(process.execPath, [join(folder, 'ottla.js'), command], { env, encoding: 'utf8' });
 const caches = (): string[] =>
   readdirSync(folder)
     .filter((name) => name.endsWith('.cache'))
@@ -56,4 +56,29 @@ test('an incomplete cache is replaced', () => {
 test('NODE_DISABLE_COMPILE_CACHE turns the cache off', () => {
   expect(start({ NODE_DISABLE_COMPILE_CACHE: '1' })).toBe('a');
   expect(caches()).toEqual([]);
+});
+
+describe('the lazy half', () => {
+  function installLazy(letter: string): void {
+    const main = `module.exports = { main: () => require('./command.lazy.js')() };`;
+    const lazy = `module.exports = () => process.stdout.write('${letter}');`;
+    writeFileSync(join(folder, 'command.js'), `${main}\n// ${'m'.repeat(64)}`);
+    writeFileSync(join(folder, 'command.lazy.js'), `${lazy}\n// ${letter.repeat(64)}`);
+  }
+
+  test("has a cache of its own, which all of Kafka's scripts share", () => {
+    installLazy('a');
+    start({}, 'kafka-topics');
+    const written = caches().map((path) => statSync(path).ino);
+    expect(written).toHaveLength(2);
+    expect(start({}, 'cub')).toBe('a');
+    expect(caches().map((path) => statSync(path).ino)).toEqual(written);
+  });
+
+  test('does not run old code if only this half has changed', () => {
+    installLazy('a');
+    start();
+    installLazy('b');
+    expect(start()).toBe('b');
+  });
 });
