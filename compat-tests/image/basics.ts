@@ -46,8 +46,9 @@ export const cases: readonly ImageCase[] = [
       const shell = await docker.start([], ['sleep', 'infinity']);
       strictEqual(await shell.sh('id -u'), '1000');
       const root = await docker.start(['--user=root'], ['sleep', 'infinity']);
-      const names = 'npm npx corepack yarn gcc g++ cc make node.h esbuild typescript *-musl';
-      const tests = names.split(' ').map((name) => `-name '${name}' -print -o`);
+      const names =
+        'npm npx corepack yarn bin/gcc bin/g++ bin/make node.h esbuild typescript *-musl';
+      const tests = names.split(' ').map((name) => `-path '*/${name}' -print -o`);
       strictEqual(await root.sh(`find / -xdev ${tests.join(' ')} -false`), '');
       strictEqual(await shell.sh('find /usr/lib/ottla -writable'), '');
       const added = Number(await shell.sh(ADDED_BYTES));

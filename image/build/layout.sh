@@ -24,6 +24,7 @@ writable_folders=(
   # No image has these, but people choose them for `log.dirs` with images that run as root.
   /{,opt/kafka/,var/,var/lib/}kafka-logs
   /var/kafka
+  /mnt/data
   /var/lib/kafka/{log,logs}
 )
 
