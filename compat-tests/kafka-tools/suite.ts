@@ -4,6 +4,7 @@ import type { OwnBrokersSuite } from '../support/suite';
 import { ACLS } from './acls';
 import { compare } from './compare';
 import { CONFIGS } from './configs';
+import { CONSOLE } from './console';
 import { GROUPS } from './groups';
 import { STORAGE } from './storage';
 import { TOPICS } from './topics';
@@ -15,6 +16,7 @@ const SCENARIOS = [
   ...CONFIGS,
   ...ACLS,
   ...STORAGE,
+  ...CONSOLE,
 ];
 
 export const suite: OwnBrokersSuite = {

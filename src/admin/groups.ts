@@ -172,7 +172,7 @@ async function describeClassicGroup(
 /** Brokers put a slash before the IP address of a client, as Java prints it. */
 export const addressOf = (clientHost: string): string => clientHost.replace(/^\//, '');
 
-const assignmentIn = (bytes: Uint8Array): TopicPartition[] =>
+export const assignmentIn = (bytes: Uint8Array): TopicPartition[] =>
   decodeAssignment(bytes).assignedPartitions.flatMap(({ topic, partitions }) =>
     partitions.map((partition) => ({ topic, partition })),
   );

@@ -77,13 +77,15 @@ export async function planOffsets(
   }));
 }
 
-/** The group must have no members. */
+/** Without `member`, the group must have no members. */
 export async function commitOffsets(
   client: ClusterClient,
   group: string,
   offsets: readonly (TopicPartition & { readonly newOffset: number })[],
+  member?: { readonly memberId: string; readonly generationIdOrMemberEpoch: number },
 ): Promise<void> {
   const { topics } = await client.toCoordinator('group', group, OffsetCommit, {
+    ...member,
     groupId: group,
     topics: byTopic(offsets, ({ partition, newOffset }) => ({
       partitionIndex: partition,

@@ -147,7 +147,7 @@ export async function offsetsAt(
 }
 
 /** By `partitionName`. A partition is missing if it has no record at or after the timestamp. */
-async function listOffsets(
+export async function listOffsets(
   client: ClusterClient,
   partitions: readonly PartitionState[],
   timestamp: number,

@@ -8,7 +8,7 @@ import { ChannelError } from '../client/channel';
 import { InitProducerId } from '../protocol/apis/init-producer-id';
 import { Produce } from '../protocol/apis/produce';
 import { ApiError, Errors, errorName } from '../protocol/errors';
-import { incrementSequence } from '../protocol/records/batch';
+import { type CompressionType, incrementSequence } from '../protocol/records/batch';
 import { type BatchOptions, buildBatch } from '../protocol/records/builder';
 import { partitionOfKey } from '../protocol/records/partitioner';
 import { type ClusterClient, checked, NotFoundError } from './cluster-client';
@@ -21,6 +21,14 @@ export interface Written {
   readonly messages: number;
   readonly firstOffset: Offset;
   readonly lastOffset: Offset;
+}
+
+interface OpenOptions {
+  /** All messages go to this partition. */
+  readonly only?: number | undefined;
+  readonly compression?: CompressionType;
+  /** How long to wait for a topic that does not exist yet. */
+  readonly creationMs?: number;
 }
 
 /** How long to wait for the automatic creation of a topic. Brokers do not say whether it is on. */
@@ -39,11 +47,16 @@ export class Producer {
 
   /**
    * Opens a producer with an id. All messages without a key go to one partition, so that they keep
-   * their order. With `only`, all messages go to that partition. Can reject with a NotFoundError.
+   * their order. Can reject with a NotFoundError.
    */
-  static async open(client: ClusterClient, topic: string, only?: number): Promise<Producer> {
+  static async open(
+    client: ClusterClient,
+    topic: string,
+    options: OpenOptions = {},
+  ): Promise<Producer> {
+    const { only, compression, creationMs = AUTO_CREATION_MS } = options;
     const { clock } = client.platform;
-    const deadlineMs = clock.monotonicMs() + Math.min(AUTO_CREATION_MS, client.timeoutMs);
+    const deadlineMs = clock.monotonicMs() + Math.min(creationMs, client.timeoutMs);
     const leaders = await client.retry(async () => {
       const [found] = (await client.metadata([topic], true)).topics;
       const isUnknown = found?.errorCode === Errors.UNKNOWN_TOPIC_OR_PARTITION;
@@ -55,7 +68,7 @@ export class Producer {
     });
     const withoutKey = client.platform.random.below(leaders.length);
     const identity = await client.retry(() => identify(client));
-    return new Producer(client, topic, leaders, () => withoutKey, identity);
+    return new Producer(client, topic, leaders, () => withoutKey, identity, compression);
   }
 
   /** A message without a key goes to the partition `withoutKey()` modulo their number. */
@@ -65,6 +78,7 @@ export class Producer {
     private leaders: readonly PartitionState[],
     private readonly withoutKey: () => number,
     private readonly identity?: BatchOptions,
+    private readonly compression: CompressionType = 'none',
   ) {
     this.#partitions = leaders.map(({ partition }) => partition);
   }
@@ -118,7 +132,8 @@ export class Producer {
   async #write(partition: number, messages: readonly NewMessage[]): Promise<Offset | 'too large'> {
     const before = this.#written.get(partition);
     const baseSequence = incrementSequence(0, before?.messages ?? 0);
-    const batch = buildBatch(messages, this.identity && { ...this.identity, baseSequence });
+    const identity = this.identity && { ...this.identity, baseSequence };
+    const batch = buildBatch(messages, { ...identity, compression: this.compression });
     try {
       const offset = await this.#produce(partition, batch);
       this.#written.set(partition, {

@@ -38,7 +38,7 @@ export const PRODUCE: AdminCommand<ProduceArgs> = {
     const { topic, values = [] } = args;
     const parse = parser(args);
     const only = optionalNumber('--partition', args.partition);
-    const producer = await Producer.open(client, topic, only);
+    const producer = await Producer.open(client, topic, { only });
     const report = (): Promise<void> => {
       const rows = producer.written.map((row) => ({ topic, ...row }));
       return print(
@@ -59,7 +59,7 @@ export const PRODUCE: AdminCommand<ProduceArgs> = {
 };
 
 /** Yields the lines that have arrived, without their ends. They need not be text. */
-async function* linesOf(input: AsyncIterable<Buffer>): AsyncGenerator<Buffer[]> {
+export async function* linesOf(input: AsyncIterable<Buffer>): AsyncGenerator<Buffer[]> {
   let parts: Buffer[] = [];
   for await (const chunk of input) {
     const lines: Buffer[] = [];

@@ -13,6 +13,13 @@ export const KAFKA_TOOLS: Readonly<Record<string, () => Tool>> = {
   'kafka-topics': () => (require('./topics') as typeof import('./topics')).TOPICS,
   'kafka-broker-api-versions': () =>
     (require('./api-versions') as typeof import('./api-versions')).API_VERSIONS,
+  'kafka-console-producer': () =>
+    (require('./console-producer') as typeof import('./console-producer')).PRODUCER,
+  'kafka-console-consumer': () =>
+    (require('./console-consumer') as typeof import('./console-consumer')).CONSUMER,
+  'kafka-get-offsets': () =>
+    (require('./get-offsets') as typeof import('./get-offsets')).GET_OFFSETS,
+  'kafka-metadata-quorum': () => (require('./cluster') as typeof import('./cluster')).QUORUM,
   cub: utilityBelt,
   dub: utilityBelt,
   ub: utilityBelt,

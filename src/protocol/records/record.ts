@@ -23,6 +23,7 @@ export interface BatchRecord {
   readonly timestamp: number;
   /** The exact `timestamp`. */
   readonly exactTimestamp: bigint;
+  readonly timestampType: batch.TimestampType;
   /** -1 if the batch has none. */
   readonly sequence: number;
   /** The uncompressed size, including the length field. */
@@ -189,6 +190,10 @@ class RecordView implements BatchRecord {
   get exactTimestamp(): bigint {
     const { logAppendTime, baseTimestamp } = this.#context;
     return logAppendTime ?? BigInt.asIntN(64, baseTimestamp + this.#timestampDelta);
+  }
+
+  get timestampType(): batch.TimestampType {
+    return this.#context.logAppendTime === undefined ? 'CreateTime' : 'LogAppendTime';
   }
 
   get sequence(): number {
