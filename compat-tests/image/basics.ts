@@ -1,12 +1,15 @@
 /** What the image promises, whatever it replaces. */
 import { deepStrictEqual, match, notStrictEqual, ok, strictEqual } from 'node:assert';
 import { chmodSync } from 'node:fs';
-import { type Container, type ImageCase, missingCompose } from './support/docker';
+import { join } from 'node:path';
+import { freePort } from '../support/apache-kafka';
+import { wellFinished } from '../support/process';
+import { Container, type ImageCase, missingCompose } from './support/docker';
 import { exchange } from './support/kafkajs';
 
 const MAX_ADDED_BYTES = 25_000_000;
 /** Prints the size of ottla, and of the packages of Debian that it adds. */
-export const ADDED_BYTES = `{
+const ADDED_BYTES = `{
   du --summarize --block-size=1 /usr/lib/ottla
   dpkg-query --show --showformat '\${Installed-Size}000\\n' $(cat /usr/lib/ottla-packages)
 } | awk '{ sum += $1 } END { print sum }'`;
@@ -107,6 +110,14 @@ export const cases: readonly ImageCase[] = [
     },
   },
   {
+    name: 'the empty folders of the image do not keep a node from using the folder above them',
+    async run(docker) {
+      const folders = '--env=KAFKA_LOG_DIRS=/var/lib/kafka,/bitnami/kafka/';
+      const kafka = await docker.start(['--volume=/var/lib/kafka', folders]);
+      await kafka.untilLog(/Kafka Server started/);
+    },
+  },
+  {
     name: 'a mounted folder of another user ends the container with a message',
     async run(docker) {
       const folder = docker.folder();
@@ -158,6 +169,29 @@ export const cases: readonly ImageCase[] = [
           image: $IMAGE
           command: sh -c 'kafka-topics --bootstrap-server kafka:9092 --list; tail -f /dev/null'`);
       await project.run('up', '--wait');
+    },
+  },
+  {
+    name: 'a new container acknowledges a record (this case prints the figures)',
+    async run(docker) {
+      const port = await freePort();
+      const program = join(__dirname, 'support/first-record.js');
+      const start = [`--publish=${port}:9092`, `--label=${docker.label}`];
+      const args = [program, `${port}`, ...start, `--env=OTTLA_PUBLISHED_PORT=${port}`];
+      const finished = await docker.onHost(process.execPath, [...args, docker.image]);
+      const { container, ms } = JSON.parse(wellFinished(finished, 'first-record.js', []).stdout);
+      const kafka = new Container(docker, container);
+      await kafka.untilHealth();
+      const size = await docker.run('image', 'inspect', '--format={{.Size}}', docker.image);
+      const kibibytes = (field: string) => kafka.sh(`awk '/${field}/ { print $2 }' /proc/1/status`);
+      const mb = (bytes: string | number): string => `${(Number(bytes) / 1e6).toFixed(1)} MB`;
+      const figures = [
+        `size ${mb(size)}, of which ottla adds ${mb(await kafka.sh(ADDED_BYTES))}`,
+        `resident memory ${mb(1024 * Number(await kibibytes('VmRSS')))}`,
+        `without shared files ${mb(1024 * Number(await kibibytes('RssAnon')))}`,
+        `${ms} ms from \`docker run\` to the first acknowledged record`,
+      ];
+      process.stdout.write(`image: ${figures.join('; ')}\n`);
     },
   },
   {

@@ -38,7 +38,8 @@ export class Docker {
   /** Also the name of the compose project. Two labels mark all that the case has created. */
   readonly #id = `ottla-${randomUUID().slice(0, 8)}`;
   readonly #composeLabel = `com.docker.compose.project=${this.#id}`;
-  readonly #ownLabel = `ottla.case=${this.#id}`;
+  /** For containers that a case starts in another way, so that they are removed too. */
+  readonly label = `ottla.case=${this.#id}`;
   readonly #folder = temporaryFolder();
   #count = 0;
 
@@ -69,20 +70,20 @@ export class Docker {
     options: readonly string[] = [],
     command: readonly string[] = [],
   ): Promise<Container> {
-    const args = ['--detach', `--label=${this.#ownLabel}`, ...options, this.image, ...command];
+    const args = ['--detach', `--label=${this.label}`, ...options, this.image, ...command];
     return new Container(this, await this.run('run', ...args));
   }
 
   /** Like `start`, but waits for the end of the container. */
   complete(options: readonly string[], command: readonly string[] = []): Promise<Finished> {
-    const args = [`--label=${this.#ownLabel}`, ...options, this.image, ...command];
+    const args = [`--label=${this.label}`, ...options, this.image, ...command];
     return this.onHost('docker', ['run', ...args]);
   }
 
   /** Creates a network or a volume, and returns its name. */
   async create(kind: 'network' | 'volume'): Promise<string> {
     const name = `${this.#id}-${this.#count++}`;
-    await this.run(kind, 'create', `--label=${this.#ownLabel}`, name);
+    await this.run(kind, 'create', `--label=${this.label}`, name);
     return name;
   }
 
@@ -137,7 +138,7 @@ export class Docker {
   }
 
   async #created(kind: string, ...options: string[]): Promise<string[]> {
-    const lists = [this.#composeLabel, this.#ownLabel].map((label) =>
+    const lists = [this.#composeLabel, this.label].map((label) =>
       this.run(kind, 'ls', '--quiet', `--filter=label=${label}`, ...options),
     );
     return (await Promise.all(lists)).flatMap((list) => list.split('\n')).filter(Boolean);

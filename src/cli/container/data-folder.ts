@@ -1,6 +1,6 @@
 /** Chooses the data folder, so that a volume at the path of any image keeps the data. */
-import { accessSync, constants, existsSync, mkdirSync, readFileSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { accessSync, constants, existsSync, mkdirSync, readFileSync, rmdirSync } from 'node:fs';
+import { dirname, posix } from 'node:path';
 import { OperatorError } from '../../base/operator-error';
 import { systemErrorCode } from '../../base/system-error';
 import type { Logger } from '../../platform/platform';
@@ -9,6 +9,14 @@ import { itemsOf } from '../start/lists';
 
 const DEFAULT_FOLDER = '/var/lib/kafka/data';
 const APACHE_FOLDER = '/tmp/kraft-combined-logs';
+/** The image has these empty folders, so that volumes can be mounted on them. */
+const MOUNT_POINTS = [
+  '/var/lib/kafka/data',
+  '/var/lib/kafka/log',
+  '/var/lib/kafka/logs',
+  '/bitnami/kafka/config',
+  '/bitnami/kafka/data',
+];
 
 /** The paths at which something is mounted. Only Linux has containers, and this file. */
 export function mountPoints(): string[] {
@@ -59,6 +67,7 @@ export function checkDataFolders(properties: Properties): void {
         `Cannot write to the data folder ${folder} (${code}). ${fixOf(code)}`,
       );
     }
+    removeMountPointsIn(folder);
     const meta = `${folder}/meta.properties`;
     if (existsSync(meta) && /^version=0\s*$/m.test(readFileSync(meta, 'utf8'))) {
       throw new OperatorError(
@@ -66,6 +75,17 @@ export function checkDataFolders(properties: Properties): void {
           'its topics are described in ZooKeeper. Mount another volume, or delete this data, for ' +
           'example with `docker compose down --volumes`.',
       );
+    }
+  }
+}
+
+/** A new data folder must be empty. Whatever is in use stays, and the node then says so. */
+function removeMountPointsIn(folder: string): void {
+  for (const path of MOUNT_POINTS.filter((one) => posix.relative(one, folder) === '..')) {
+    try {
+      rmdirSync(path);
+    } catch (error) {
+      if (systemErrorCode(error) === undefined) throw error;
     }
   }
 }
