@@ -1,6 +1,7 @@
 /** Builds the Dockerfile and tests the image with a real engine. See README.md. */
 import type { OwnBrokersSuite } from '../support/suite';
 import { cases as basics } from './basics';
+import { cases as redpanda } from './redpanda';
 import { buildImage, provideBase } from './support/build';
 import { Docker, type ImageCase } from './support/docker';
 import { type Engine, findEngine } from './support/engine';
@@ -8,6 +9,7 @@ import { type Engine, findEngine } from './support/engine';
 const CASES: readonly ImageCase[] = [
   // One line for each file.
   ...basics,
+  ...redpanda,
 ];
 
 const { OTTLA_IMAGE: givenImage } = process.env;

@@ -17,6 +17,7 @@ writable_folders=(
   /bitnami/{,kafka,kafka/config,kafka/data,zookeeper,zookeeper/data}
   /var/lib/kafka/{,data}
   /var/lib/zookeeper/{,data,log}
+  /var/lib/redpanda/{,data}
   /var/log/{kafka,zookeeper}
   /tmp/{kafka-logs,kraft-{broker,combined,controller}-logs}
   /{kafka,data,datalog,logs}
@@ -85,6 +86,10 @@ copy_script scripts/run /opt/bitnami/scripts/{kafka,zookeeper}/run.sh /run.sh
 
 # wurstmeister
 copy_script scripts/run /usr/bin/start-kafka.sh
+
+# Redpanda. A command in a compose file often has several words in its first item.
+link "$image/scripts/rpk" /usr/bin/{redpanda,"redpanda start",start,topic,cluster}
+link "$image/scripts/tool" /opt/redpanda/bin/rpk
 
 # The images start in /, /home/appuser or /opt/kafka. With these links, relative paths such as
 # bin/kafka-topics.sh and opt/kafka/bin/kafka-topics.sh work in the one working directory.

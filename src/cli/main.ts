@@ -27,6 +27,11 @@ async function run(args: readonly string[]): Promise<void> {
     await containerCommand(args.slice(1));
     return;
   }
+  if (args[0] === 'rpk') {
+    const { containerArguments }: typeof import('./redpanda/start') = require('./redpanda/start');
+    const ofNode = containerArguments(args);
+    if (ofNode !== undefined) return containerCommand(ofNode);
+  }
   if (args[0] === 'exec' && args[1] !== '--help') {
     const { execCommand }: typeof import('./commands/exec') = require('./commands/exec');
     await execCommand(args.slice(1));

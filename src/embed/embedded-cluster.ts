@@ -129,6 +129,14 @@ export class EmbeddedCluster implements TestCluster {
   }
 
   get running(): KafkaNode[] {
+    return this.#running.filter(({ services }) => services.settings.hasRole('broker'));
+  }
+
+  get runningQuorums(): KafkaNode['quorum'][] {
+    return this.#running.map(({ quorum }) => quorum);
+  }
+
+  get #running(): KafkaNode[] {
     return this.nodes.flatMap(({ state, broker }) =>
       state === 'running' && broker ? [broker] : [],
     );
@@ -136,8 +144,8 @@ export class EmbeddedCluster implements TestCluster {
 
   /** The newest metadata, without the topics that were in the data folder before. */
   #metadataWith(topics: readonly (string | TopicOptions)[]): SavedMetadata {
-    const image = this.running
-      .map(({ quorum }) => quorum.controller?.machine?.state.image ?? quorum.metadata.image)
+    const image = this.runningQuorums
+      .map((quorum) => quorum.controller?.machine?.state.image ?? quorum.metadata.image)
       .reduce((newest, other) => (other.offset > newest.offset ? other : newest));
     const names = topicOptions(topics).map(({ topic }) => topic);
     return { image, topics: names.flatMap((name) => image.topicByName(name) ?? []) };

@@ -31,6 +31,8 @@ const SETTING = rule('a string, a number, true or false', (value) =>
 const OPTION_NAMES: OptionNames<TopicOptions> = {
   topic: NAME,
   partitions: (value) => integer(1)(value) ?? (Number(value) < 2 ** 31 ? undefined : 'below 2^31'),
+  replicationFactor: (value) =>
+    integer(1)(value) ?? (Number(value) < 2 ** 15 ? undefined : 'below 2^15'),
   settings: rule("an object like { 'retention.ms': 1000 }", isObject),
   ifNotExists: BOOLEAN,
 };

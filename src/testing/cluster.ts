@@ -18,8 +18,10 @@ export interface TestCluster {
   /** The metadata at the start, with the topics of the option `topics`. */
   readonly initialMetadata: SavedMetadata;
   readonly nodes: readonly TestNode[];
-  /** The nodes that are neither stopped nor paused. */
+  /** The brokers that are neither stopped nor paused. */
   readonly running: readonly TestableNode[];
+  /** The same for all nodes, including those that are only controllers. */
+  readonly runningQuorums: readonly TestableNode['quorum'][];
   readonly isStopped: boolean;
   /** Throws if the cluster has no such node. */
   node(nodeId: number): TestNode;

@@ -5,6 +5,8 @@ export interface TopicOptions {
   readonly topic: string;
   /** By default, the broker setting `num.partitions`. */
   readonly partitions?: number;
+  /** By default, the broker setting `default.replication.factor`. */
+  readonly replicationFactor?: number;
   /** Kafka's topic settings: `{ 'cleanup.policy': 'compact' }`. */
   readonly settings?: Readonly<Record<string, string | number | boolean>>;
   /** If the topic exists, it stays as it is. By default, that is an error. */

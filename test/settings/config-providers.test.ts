@@ -2,6 +2,7 @@
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { clientOf } from '../../src/cli/admin/run';
 import { clientAccess } from '../../src/cli/client-files';
+import { readCompose, singleNodeSetup } from '../../src/cli/compose';
 import { nodeSetup } from '../../src/cli/start/properties';
 import { startBroker, startCluster } from '../../src/index';
 import { nodeFiles, nodePlatform } from '../../src/platform/node';
@@ -157,7 +158,8 @@ describe('every source of settings', () => {
       KAFKA_DELEGATION_TOKEN_SECRET_KEY: '$${env:PASSWORD}',
     };
     const text = JSON.stringify({ services: { kafka: { image: 'apache/kafka', environment } } });
-    expect((await setup({ file: file('compose.yml', text) })).get(SECRET)).toBe('own');
+    const compose = await readCompose({ file: file('compose.yml', text) }, variables, platform.log);
+    expect((await singleNodeSetup(compose, {}, platform.log)).properties.get(SECRET)).toBe('own');
   });
 
   test('--users-file uses the providers of the node', async () => {

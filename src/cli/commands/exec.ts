@@ -54,7 +54,8 @@ const NOT_FOUND = 127;
 /** `args` follow the word `exec`. Sets the exit code of the process to that of the command. */
 export async function execCommand(args: readonly string[]): Promise<void> {
   const { options, command } = parseExec(args);
-  const nodes = wholeNumber('--nodes', options.nodes ?? '1', MOST_NODES, 1);
+  const nodes =
+    options.nodes === undefined ? undefined : wholeNumber('--nodes', options.nodes, MOST_NODES, 1);
   checkExports(options);
   let log: string[] = [];
   const appendToFile = logFileWriter(options['log-file']);

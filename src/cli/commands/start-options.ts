@@ -77,6 +77,8 @@ export function parseStart(args: readonly string[]): StartOptions | undefined {
   }
 }
 
+export const isComposeFile = (file = ''): boolean => /\.ya?ml$/i.test(file);
+
 /** Parses the values of `--set`. Throws ExitError. */
 export function settingsOf(pairs: readonly string[], flag = '--set'): Properties {
   return new Map(

@@ -5,15 +5,17 @@ import type { KafkaNode } from '../../broker/node';
 import { workerFile } from '../../broker/offload-tasks';
 import { type StartNodeOptions, startNode } from '../../broker/start-node';
 import { nodePlatform } from '../../platform/node';
+import type { Platform } from '../../platform/platform';
 import { preferFastestCrc32c } from '../../protocol/records/crc32c';
 import { advertisedAddresses, hostAndPort, type ListenerConfig } from '../../settings/listeners';
 import { Settings } from '../../settings/settings';
 import type { TopicOptions } from '../../testing/types';
 import { type ClientFiles, shortPath, writeClientFiles } from '../client-files';
 import { printLine, reportCrash } from '../output';
-import { stopAtEof, stopOnSignals } from '../signals';
+import { type Signals, stopAtEof, stopOnSignals } from '../signals';
 import { prepareNode } from '../start/prepare-node';
-import { logLevelOf, type StartOptions } from './start-options';
+import { type NodeSetup, nodeSetup } from '../start/properties';
+import { isComposeFile, logLevelOf, type StartOptions } from './start-options';
 
 type StartedNode = Pick<KafkaNode, 'nodeId' | 'clusterId' | 'listeners' | 'failed' | 'stop'> & {
   readonly controlUrl?: string | undefined;
@@ -22,10 +24,28 @@ type StartedNode = Pick<KafkaNode, 'nodeId' | 'clusterId' | 'listeners' | 'faile
 
 export async function startCommand(options: StartOptions): Promise<void> {
   const platform = nodePlatform({ level: logLevelOf(options['log-level'] ?? 'warn'), workerFile });
-  const { node, topics, access } = await prepareNode(options, platform);
+  if (!isComposeFile(options.file)) {
+    return runNode(options, await nodeSetup(options, process.env, platform.log), platform);
+  }
+  const compose: typeof import('../compose') = require('../compose');
+  const file = await compose.readCompose(options, process.env, platform.log);
+  if (file.isSingleNode)
+    return runNode(options, await compose.singleNodeSetup(file, options, platform.log), platform);
+  const signals = signalsOf(options);
+  const running = await holdingProcess(() =>
+    compose.startClusters(file, options, platform, options.control === true),
+  );
+  exitOnFailure(running);
+  printLine(compose.readyLines(running, options.json === true));
+  signals.nodeRuns(running);
+  preferFastestCrc32c();
+}
+
+async function runNode(options: StartOptions, setup: NodeSetup, platform: Platform): Promise<void> {
+  const { node, access } = prepareNode(options, setup, platform);
   const { properties } = node;
-  const signals = stopOnSignals();
-  if (options['stop-at-eof'] === true) stopAtEof(signals);
+  const { topics } = setup;
+  const signals = signalsOf(options);
   const broker = await holdingProcess<StartedNode>(() => {
     if (options.control !== true) return startWithTopics(topics, node);
     const { startWithControl }: typeof import('../start/control') = require('../start/control');
@@ -33,8 +53,7 @@ export async function startCommand(options: StartOptions): Promise<void> {
   });
   const bootstrapServers = advertisedAddresses(clientListeners(broker)).join(',');
   const files = access && writeClientFiles(options, access, bootstrapServers);
-  process.on('uncaughtException', (error) => process.exit(reportCrash(error)));
-  broker.failed.catch((error: unknown) => process.exit(reportCrash(error)));
+  exitOnFailure(broker);
   printLine(readyLine(broker, options.json === true, files));
   if (options.json !== true && process.stdout.isTTY) {
     const screen: typeof import('../start/first-screen') = require('../start/first-screen');
@@ -46,6 +65,17 @@ export async function startCommand(options: StartOptions): Promise<void> {
   signals.nodeRuns(broker);
   void warnOfUnknownHosts(broker.listeners, platform.log);
   preferFastestCrc32c();
+}
+
+function signalsOf(options: StartOptions): Signals {
+  const signals = stopOnSignals();
+  if (options['stop-at-eof'] === true) stopAtEof(signals);
+  return signals;
+}
+
+function exitOnFailure({ failed }: Pick<KafkaNode, 'failed'>): void {
+  process.on('uncaughtException', (error) => process.exit(reportCrash(error)));
+  failed.catch((error: unknown) => process.exit(reportCrash(error)));
 }
 
 /** The topics exist before the port opens, so that whoever waits for the port can use them. */

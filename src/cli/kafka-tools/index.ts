@@ -23,4 +23,5 @@ export const KAFKA_TOOLS: Readonly<Record<string, () => Tool>> = {
   cub: utilityBelt,
   dub: utilityBelt,
   ub: utilityBelt,
+  rpk: () => (require('./rpk') as typeof import('./rpk')).RPK,
 };

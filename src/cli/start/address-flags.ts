@@ -13,6 +13,8 @@ export interface AddressFlags {
   readonly port: number | undefined;
   readonly host: string | undefined;
   readonly advertisedHost: string | undefined;
+  /** The listener that the flags change, if the caller knows it. */
+  readonly mainListener: string | undefined;
   /** False if the user has chosen another port for clients, for example that of a proxy. */
   readonly advertisesPort: boolean;
 }
@@ -29,7 +31,9 @@ export function withAddressFlags(properties: Properties, flags: AddressFlags): P
   const before = endpointsOf(properties, 'listeners');
   const clients = before.filter(({ name }) => !controllerNames.includes(name));
   const given = endpointsOf(properties, 'advertised.listeners');
-  const main = mainListener(clients, given, interBrokerListenerName(settings));
+  const main =
+    clients.find(({ name }) => name === flags.mainListener) ??
+    mainListener(clients, given, interBrokerListenerName(settings));
   const isSingleNode = isSingleNodeCluster(settings);
   const moved = before
     .filter((other) => isSingleNode && other !== main && (port === 0 || port === other.port))

@@ -6,31 +6,23 @@ import type { StartNodeOptions } from '../../broker/start-node';
 import { memoryDisk } from '../../platform/memory-disk';
 import type { Platform } from '../../platform/platform';
 import { Settings } from '../../settings/settings';
-import type { TopicOptions } from '../../testing/types';
 import { clientAccess, type StoredAccess } from '../client-files';
 import type { StartOptions } from '../commands/start-options';
 import { ExitError, USAGE } from '../output';
-import { type Defaults, nodeSetup } from './properties';
+import type { NodeSetup } from './properties';
 
 export interface PreparedNode {
   readonly node: StartNodeOptions;
-  readonly topics: readonly TopicOptions[];
   /** Undefined if clients need neither a password nor TLS. */
   readonly access: StoredAccess | undefined;
 }
 
-/** Rejects with an ExitError or OperatorError that says which option or setting is wrong. */
-export async function prepareNode(
+/** Throws an ExitError or OperatorError that says which option or setting is wrong. */
+export function prepareNode(
   options: StartOptions,
+  { properties, variables }: NodeSetup,
   platform: Platform,
-  defaults?: Defaults,
-): Promise<PreparedNode> {
-  const { properties, topics, variables } = await nodeSetup(
-    options,
-    process.env,
-    platform.log,
-    defaults,
-  );
+): PreparedNode {
   const refusal = whyOnlySingleNodes(options);
   if (refusal !== undefined && !isSingleNodeCluster(new Settings(properties))) {
     throw new ExitError(USAGE, `ottla: ${refusal}`);
@@ -42,7 +34,7 @@ export async function prepareNode(
     properties: withClientAccess(properties, access),
     localHost,
   };
-  return { node, topics, access };
+  return { node, access };
 }
 
 /** Undefined if the options also work for a node of a cluster. */

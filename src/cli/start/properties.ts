@@ -19,15 +19,26 @@ import { hasOtherNodes, merge } from './lists';
 
 /** The path of the data on the disk in memory. */
 const MEMORY_FOLDER = '/ottla';
-const DEFAULT_FOLDER = 'ottla-data';
+export const DEFAULT_FOLDER = 'ottla-data';
 const MOST_NODE_ID = 2 ** 31 - 1;
 
-interface NodeSetup {
+export interface NodeSetup {
   /** Without placeholders. */
   readonly properties: Properties;
-  readonly topics: TopicOptions[];
+  readonly topics: readonly TopicOptions[];
   /** The environment of the node. With a docker-compose file, it is that of the service. */
   readonly variables: NodeJS.ProcessEnv;
+  /** The listener for applications, if the source says which one that is. */
+  readonly mainListener?: string | undefined;
+}
+
+/** Without placeholders. */
+export interface Sources {
+  readonly file: Properties;
+  /** The settings of the file, and with `--env` also those of the environment. */
+  readonly existing: Properties;
+  readonly set: Properties;
+  readonly mainListener?: string | undefined;
 }
 
 /** What a command chooses if no source says otherwise. */
@@ -38,36 +49,14 @@ export interface Defaults {
 
 const START_DEFAULTS: Defaults = { use: 'development', port: '9092' };
 
-/** The file can also be a docker-compose file. */
 export async function nodeSetup(
-  given: StartOptions,
-  shell: NodeJS.ProcessEnv,
+  options: StartOptions,
+  variables: NodeJS.ProcessEnv,
   log: Logger,
   defaults = START_DEFAULTS,
 ): Promise<NodeSetup> {
-  const { options, variables, service } = withoutComposeFile(given, shell);
   const topics = topicsToCreate(options, variables);
-  if (service === undefined) {
-    const properties = await propertiesOf(options, variables, log, defaults);
-    return { properties, topics, variables };
-  }
-  const { asPublished, onLocalhost }: typeof import('./compose-file') = require('./compose-file');
-  const properties = await propertiesOf(
-    options,
-    variables,
-    log,
-    START_DEFAULTS,
-    (outside, inContainer) => asPublished(outside, inContainer, service, log),
-  );
-  const keepsHosts =
-    (options.host ?? options['advertised-host']) !== undefined ||
-    options.set?.some((pair) => /^(advertised\.)?listeners=/.test(pair)) ||
-    hasOtherNodes(properties);
-  return {
-    properties: keepsHosts ? properties : onLocalhost(properties, service),
-    topics,
-    variables,
-  };
+  return { properties: await propertiesOf(options, variables, log, defaults), topics, variables };
 }
 
 /** The identity, addresses and folders of one node. */
@@ -82,12 +71,19 @@ const OF_ONE_NODE = [
  * sources as in `nodeSetup`, but without what describes one node.
  */
 export async function clusterSetup(
-  given: StartOptions,
-  shell: NodeJS.ProcessEnv,
+  options: StartOptions,
+  variables: NodeJS.ProcessEnv,
   log: Logger,
 ): Promise<NodeSetup> {
-  const { options, variables } = withoutComposeFile(given, shell);
-  const { file, existing, set } = await readSources(options, variables, log, (outside) => outside);
+  const properties = sharedProperties(options, await readSources(options, variables, log));
+  return { properties, topics: topicsToCreate(options, variables), variables };
+}
+
+/** The properties of `clusterSetup`. Throws ExitError. */
+export function sharedProperties(
+  options: StartOptions,
+  { file, existing, set }: Sources,
+): Properties {
   const { clients, protocolOfListener } = listenersIn(existing);
   const secured = clients.find((name) => /SASL|SSL/.test(protocolOfListener(name) ?? ''));
   if (secured !== undefined) {
@@ -99,23 +95,12 @@ export async function clusterSetup(
   }
   const shared = [...existing].filter(([name]) => !OF_ONE_NODE.some((one) => one.test(name)));
   const merged = merge(new Map(shared), set, flagProperties(options));
-  const properties = isForKafka(options, file) ? merged : withFastDefaults(merged, 'tests');
-  return { properties, topics: topicsToCreate(options, variables), variables };
+  return isForKafka(options, file) ? merged : withFastDefaults(merged, 'tests');
 }
 
 /** Whoever wrote a complete file or the variables of an image expects Kafka's defaults. */
 const isForKafka = ({ env }: StartOptions, file: Properties): boolean =>
   env === true || file.has('process.roles');
-
-/** A docker-compose file is the same as `--env` with the variables of its Kafka service. */
-function withoutComposeFile(options: StartOptions, shell: NodeJS.ProcessEnv) {
-  const { file = '', ...flags } = options;
-  if (!/\.ya?ml$/i.test(file)) return { options, variables: shell, service: undefined };
-  const { readComposeFile }: typeof import('./compose-file') = require('./compose-file');
-  const service = readComposeFile(file, shell);
-  const variables = { ...service.variables, ...(flags.env === true ? shell : {}) };
-  return { options: { ...flags, env: true } as StartOptions, variables, service };
-}
 
 function topicsToCreate(options: StartOptions, variables: NodeJS.ProcessEnv): TopicOptions[] {
   const topics = topicsOf(options.topics);
@@ -125,24 +110,22 @@ function topicsToCreate(options: StartOptions, variables: NodeJS.ProcessEnv): To
   return [...new Map(all.map((one) => [one.topic, one])).values()];
 }
 
-/** Changes the settings from the environment, before `--set` and the flags override them. */
-type Adapt = (outside: Properties, inContainer: Properties) => Properties;
-
 /** Rejects with an ExitError or OperatorError that says which option or setting is wrong. */
 export async function propertiesOf(
   options: StartOptions,
   variables: NodeJS.ProcessEnv,
   log: Logger,
   defaults = START_DEFAULTS,
-  adapt: Adapt = (outside) => outside,
 ): Promise<Properties> {
-  if (options.memory === true && options.data !== undefined) {
-    throw new ExitError(USAGE, 'ottla: --data and --memory cannot be used together.');
-  }
-  if (options.memory === true && options.durable === true) {
-    throw new ExitError(USAGE, 'ottla: --durable and --memory cannot be used together.');
-  }
-  const { file, existing, set } = await readSources(options, variables, log, adapt);
+  return nodeProperties(options, await readSources(options, variables, log), defaults);
+}
+
+/** Adds the flags and the defaults. Throws ExitError or OperatorError. */
+export function nodeProperties(
+  options: StartOptions,
+  { file, existing, set, mainListener }: Sources,
+  defaults = START_DEFAULTS,
+): Properties {
   const given = merge(existing, set, flagProperties(options));
   // A complete file means the same as it does for Kafka.
   const isComplete = file.has('process.roles') || hasOtherNodes(existing);
@@ -168,6 +151,7 @@ export async function propertiesOf(
     port: port === undefined ? undefined : clientPort(options),
     host,
     advertisedHost,
+    mainListener,
     advertisesPort: !set.has('advertised.listeners'),
   });
 }
@@ -187,16 +171,12 @@ function fileProperties(file: string): Properties {
   throw new ExitError(USAGE, linesToDelete(file));
 }
 
-/**
- * Reads the settings of the file and of `--set`, and replaces their placeholders. `existing` has
- * the settings of the file, and with `--env` also those of the environment.
- */
+/** Reads the settings of the file, the environment and `--set`, and replaces their placeholders. */
 async function readSources(
   options: StartOptions,
   variables: NodeJS.ProcessEnv,
   log: Logger,
-  adapt: Adapt,
-): Promise<Record<'file' | 'existing' | 'set', Properties>> {
+): Promise<Sources> {
   const inFile = options.file === undefined ? new Map() : fileProperties(options.file);
   const inSet = settingsOf(options.set ?? []);
   // One source can define a provider that another one uses.
@@ -214,7 +194,7 @@ async function readSources(
   const own = { ...variables, KAFKA_PORT: variables.KAFKA_ADVERTISED_PORT };
   const container = { variables: own, locate: (path: string) => path, file: inFile };
   const inContainer = translate(container, log, providers).properties;
-  return { file, existing: adapt(await outsideContainer(inContainer, log), inContainer), set };
+  return { file, existing: await outsideContainer(inContainer, log), set };
 }
 
 function environmentSettings(variables: NodeJS.ProcessEnv): Properties {
@@ -222,7 +202,13 @@ function environmentSettings(variables: NodeJS.ProcessEnv): Properties {
   return ofImage.variablesAsSettings(variables);
 }
 
-function flagProperties(options: StartOptions): Properties {
+export function flagProperties(options: StartOptions): Properties {
+  if (options.memory === true && options.data !== undefined) {
+    throw new ExitError(USAGE, 'ottla: --data and --memory cannot be used together.');
+  }
+  if (options.memory === true && options.durable === true) {
+    throw new ExitError(USAGE, 'ottla: --durable and --memory cannot be used together.');
+  }
   const { 'node-id': nodeId, memory, data, durable, strict } = options;
   const properties = new Map<string, string>();
   if (nodeId !== undefined) {

@@ -24,9 +24,9 @@ import type { RunningNodes } from '../running-nodes';
 
 export const metadataPart = (
   nodes: RunningNodes,
-  { time, clients, initialMetadata }: TestCluster,
+  cluster: TestCluster,
 ): StatePart<SavedMetadata> => ({
-  initial: initialMetadata,
+  initial: cluster.initialMetadata,
 
   obstacle() {
     const { all, image } = nodes;
@@ -41,7 +41,7 @@ export const metadataPart = (
 
   async prepare({ image, topics }) {
     // Keep the topics that members read. Clients take minutes to notice a re-created topic.
-    const idsInUse = clients.topicsInUse(nodes.image);
+    const idsInUse = cluster.clients.topicsInUse(nodes.image);
     const inUse = [...idsInUse].flatMap((id) => nodes.image.topicById(id) ?? []);
     const isNew = ({ name }: Topic) =>
       !isInternalTopic(name) && !topics.some((one) => one.name === name);
@@ -53,8 +53,8 @@ export const metadataPart = (
       log?.updateSettings({ ...log.settings, fileDeleteDelayMs: 0 });
     }
     // A re-created topic keeps its id. In a single write, the brokers would miss its deletion.
-    await write(nodes, (image) => deletionRecords(image, saved));
-    await write(nodes, (image) => restoringRecords(image, saved));
+    await write(nodes, cluster, (image) => deletionRecords(image, saved));
+    await write(nodes, cluster, (image) => restoringRecords(image, saved));
   },
 
   // The records need several turns to reach all nodes, so `prepare` has done the work.
@@ -62,20 +62,27 @@ export const metadataPart = (
 
   async runDueTasks() {
     if (nodes.image.tokensById.size === 0) return;
-    await write(nodes, (image) => removeExpiredTokens(image, time.clock.wallMs()).records);
+    await write(
+      nodes,
+      cluster,
+      (image) => removeExpiredTokens(image, cluster.time.clock.wallMs()).records,
+    );
   },
 });
 
 /** Lets the active controller write the records, and waits until all nodes have applied them. */
 function write(
   nodes: RunningNodes,
+  cluster: TestCluster,
   recordsFor: (newest: MetadataImage) => readonly MetadataRecord[],
 ): Promise<void> {
   let written: { readonly by: unknown; readonly offset: number } | undefined;
   return nodes.until(() => {
     const { all } = nodes;
-    const [active, former] = all.filter(({ quorum }) => quorum.controller?.isActive);
-    const controller = active?.quorum.controller;
+    const [active, former] = cluster.runningQuorums.filter(
+      ({ controller }) => controller?.isActive,
+    );
+    const controller = active?.controller;
     const machine = controller?.machine;
     if (machine === undefined || former !== undefined) return 'there is no active controller';
     // After an election the records may be lost, so the new controller writes what is missing.
