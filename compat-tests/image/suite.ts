@@ -1,6 +1,7 @@
 /** Builds the Dockerfile and tests the image with a real engine. See README.md. */
 import type { OwnBrokersSuite } from '../support/suite';
 import { cases as basics } from './basics';
+import { cases as clusters } from './clusters';
 import { cases as redpanda } from './redpanda';
 import { buildImage, provideBase } from './support/build';
 import { Docker, type ImageCase } from './support/docker';
@@ -10,6 +11,7 @@ const CASES: readonly ImageCase[] = [
   // One line for each file.
   ...basics,
   ...redpanda,
+  ...clusters,
 ];
 
 const { OTTLA_IMAGE: givenImage } = process.env;

@@ -34,7 +34,7 @@ function nameOfCache(): string | undefined {
   if (env.NODE_DISABLE_COMPILE_CACHE !== undefined || sourceMapsEnabled) return undefined;
   if (versions.bun !== undefined || versions.deno !== undefined) return undefined;
   if (/^(start|exec|container)$/.test(name)) return name;
-  return /^(kafka-.*|[cd]?ub|rpk)$/.test(name) ? 'tools' : undefined;
+  return /^(kafka-.*|z.*|[cd]?ub|rpk)$/.test(name) ? 'tools' : undefined;
 }
 
 /**

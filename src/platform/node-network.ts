@@ -3,6 +3,7 @@ import * as net from 'node:net';
 import timers from 'node:timers';
 import { AcceptBursts, TLS_CONNECTION_WEIGHT } from './accept-bursts';
 import { FileDescriptors } from './file-descriptors';
+import { sharedLookup } from './host-names';
 import { type LinkAddresses, NodeLink } from './node-link';
 import type {
   ConnectOptions,
@@ -102,7 +103,7 @@ class NodeNetwork implements Network {
     } else {
       const onread = isFed ? {} : { onread: link.onRead };
       socket = new net.Socket({ allowHalfOpen: true, ...onread } as net.SocketConstructorOpts);
-      socket.connect({ host, port, noDelay: true });
+      socket.connect({ host, port, noDelay: true, lookup: sharedLookup });
     }
     this.#release(socket);
     link.attach(socket, isFed);

@@ -9,6 +9,7 @@ import type { Socket } from 'node:net';
 import { isIP } from 'node:net';
 import * as tls from 'node:tls';
 import { distinguishedName } from './distinguished-name';
+import { sharedLookup } from './host-names';
 import type { NodeLink } from './node-link';
 import type { ConnectOptions, TlsSettings } from './platform';
 
@@ -152,6 +153,7 @@ export function connectWithTls({ host, port }: ConnectOptions, settings: TlsSett
     contexts.set(settings, secureContext);
   }
   return tls.connect({
+    lookup: sharedLookup,
     // The server name in a handshake must not be an IP address (RFC 6066 §3).
     servername: isIP(host) === 0 ? host : '',
     ...settings,

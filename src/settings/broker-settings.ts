@@ -1120,9 +1120,13 @@ const ROWS = [
   bool('ottla.format.enable', 'true', 'low',
     'Whether the start may format empty folders. With `false`, only `ottla storage format` does, ' +
     'as in Kafka. Then a single node also notices that its only disk is not mounted.'),
+  bool('ottla.internal.topics.fit.cluster', 'false', 'low',
+    'Whether a new internal topic gets fewer than three replicas if fewer brokers are registered. ' +
+    'This applies only if its replication factor is not set.'),
   list('ottla.lost.log.dirs', '', 'low',
     'What is lost for good and may start empty: the `directory.id` of log folders, partitions ' +
-    'such as `orders-0`, or `*` for everything. See [storage](storage.md#a-disk-is-missing).'),
+    'such as `orders-0`, `replicated` for folders whose records other brokers have, or `*` for ' +
+    'everything. See [storage](storage.md#a-disk-is-missing).'),
   int('ottla.max.open.files', '2048', 'low',
     'How many segment files stay open; at most half of `ulimit -n`. The others are opened when ' +
     'they are needed.', { valid: atLeast(1) }),

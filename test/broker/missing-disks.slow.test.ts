@@ -5,6 +5,7 @@ import { startNode } from '../../src/broker/start-node';
 import { createTopics } from '../../src/embed/topics';
 import { memoryDisk } from '../../src/platform/memory-disk';
 import type { Disk } from '../../src/platform/platform';
+import { CreateTopics } from '../../src/protocol/apis/create-topics';
 import { DescribeLogDirs } from '../../src/protocol/apis/describe-log-dirs';
 import { FindCoordinator } from '../../src/protocol/apis/find-coordinator';
 import { Produce } from '../../src/protocol/apis/produce';
@@ -426,6 +427,23 @@ describe('in a cluster', () => {
     settings[LOST] = /dirs=([\w-]{22})/.exec(String(error))?.[1] ?? '';
     await boot(() => undefined);
     await cluster.until(hasRecord);
+  });
+
+  test('`replicated` gives up a disk only if other brokers have all its records', async () => {
+    const { cluster, settings, boot, hasRecord } = await stopped();
+    settings[LOST] = 'replicated';
+    await boot((disk) => unmount(disk, '/other'));
+    await cluster.until(hasRecord);
+    const node = cluster.broker(1);
+    const alone = { name: 'alone', numPartitions: 2, replicationFactor: 1 };
+    const topics = [{ ...alone, assignments: [], configs: [] }];
+    const request = { topics, timeoutMs: 1000, validateOnly: false };
+    await cluster.outcome(node.askController(CreateTopics, request));
+    await cluster.advance(6000);
+    await cluster.stop(2);
+    await expect(boot((disk) => disk.removeFolder('/other'))).rejects.toThrow(
+      /missing: alone-\d is/,
+    );
   });
 
   test('formatting new disks does not give up the old ones', async () => {

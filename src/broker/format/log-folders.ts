@@ -107,7 +107,7 @@ async function formatMetadataFolder(
   folder: string,
   controller: Endpoint | undefined,
 ): Promise<void> {
-  const { random, files } = platform;
+  const { random } = platform;
   const clusterId = settings.get('ottla.format.cluster.id');
   const options = formatOptions(settings, folder, clusterId ?? randomUuid(random));
   const { hasStaticVoters } = options;
@@ -119,7 +119,6 @@ async function formatMetadataFolder(
         'run `ottla storage format` with the id of that cluster first.',
     );
   }
-  const users = settings.get('ottla.format.add.scram')?.split('\n') ?? [];
   await formatFolders(platform, {
     ...options,
     controllerListenerName: controller?.name ?? '',
@@ -127,11 +126,35 @@ async function formatMetadataFolder(
       hasStaticVoters || controller === undefined
         ? options.initial
         : { kind: 'standalone', host: controller.host, port: controller.port },
-    scramUsers: users.map((text) =>
-      parseScramUser(text, random, (path) => `${files.readFile(path)}`),
-    ),
+    scramUsers: scramUsersOf(platform, settings),
   });
 }
+
+/**
+ * Formats a new controller of a dynamic quorum, whose first voters its settings do not name. Does
+ * nothing unless all folders are empty; the start then says what is wrong.
+ */
+export async function formatController(
+  platform: FolderPlatform,
+  settings: Settings,
+  initial: FormatOptions['initial'],
+): Promise<void> {
+  const { all, metadata } = logFolders(platform.disk, settings);
+  const clusterId = settings.get('ottla.format.cluster.id');
+  const isNew = all.every((folder) => isEmpty(platform.disk, folder));
+  if (!isNew || clusterId === null || !settings.get('ottla.format.enable')) return;
+  await formatFolders(platform, {
+    ...formatOptions(settings, metadata, clusterId),
+    controllerListenerName: settings.get('controller.listener.names')[0] ?? '',
+    initial,
+    scramUsers: scramUsersOf(platform, settings),
+  });
+}
+
+const scramUsersOf = ({ random, files }: FolderPlatform, settings: Settings) =>
+  (settings.get('ottla.format.add.scram')?.split('\n') ?? []).map((text) =>
+    parseScramUser(text, random, (path) => `${files.readFile(path)}`),
+  );
 
 /** Formats an empty folder for the cluster of the metadata folder. A disk error is logged. */
 export async function formatAddedFolder(

@@ -17,10 +17,14 @@ import { UNKNOWN_DIRECTORY_ID } from '../../storage/folder/log-folder';
 import type { LogManager } from '../../storage/log-manager';
 
 const SETTING = 'ottla.lost.log.dirs';
+/** In that setting: a missing folder may start empty if other brokers have all its records. */
+const REPLICATED = 'replicated';
 
 interface Losses {
   /** The names of the partitions in each missing log folder. `*` is a folder with an unknown id. */
   readonly folders: Map<Uuid, string[]>;
+  /** Those of these partitions that no other broker is known to have completely. */
+  readonly lastCopies: Set<string>;
   /** The paths of partition folders that are gone, by partition name. */
   readonly partitions: Map<string, string>;
 }
@@ -38,8 +42,12 @@ export function checkReplicas(
 ): void {
   const declared = settings.get(SETTING);
   const isDeclared = (name: string): boolean => declared.includes(name) || declared.includes('*');
-  const { folders, partitions } = findLosses(image, settings.nodeId, logs, emptyFolders.length > 0);
-  const missing = [...folders].filter(([id]) => !isDeclared(id));
+  const losses = findLosses(image, settings.nodeId, logs, emptyFolders.length > 0);
+  const { folders, lastCopies, partitions } = losses;
+  const isNeeded = (name: string) => lastCopies.has(name) || !declared.includes(REPLICATED);
+  const missing = [...folders]
+    .map(([id, names]) => [id, names.filter(isNeeded)] as const)
+    .filter(([id, names]) => names.length > 0 && !isDeclared(id));
   // A folder that cannot be read may be the missing one. Its replicas stay offline.
   const unreadable = logs.folders.filter(({ directoryId }) => directoryId === UNKNOWN_DIRECTORY_ID);
   if (missing.length > unreadable.length) throw missingFolders(missing, emptyFolders);
@@ -61,7 +69,7 @@ function findLosses(
   logs: LogManager,
   hasEmptyFolder: boolean,
 ): Losses {
-  const losses: Losses = { folders: new Map(), partitions: new Map() };
+  const losses: Losses = { folders: new Map(), lastCopies: new Set(), partitions: new Map() };
   const isPresent = (id: Uuid): boolean => logs.folders.some((one) => one.directoryId === id);
   // The controller learns the folder of a new replica a moment later, and never with an old
   // metadata.version. Such a replica could be in any folder that this broker had.
@@ -79,6 +87,7 @@ function findLosses(
       const missing = isAssigned ? (isPresent(assigned) ? undefined : assigned) : suspect;
       if (missing !== undefined && (isAssigned || found.length === 0)) {
         addTo(losses.folders, missing, name);
+        if (!isCompleteElsewhere(registration, nodeId)) losses.lastCopies.add(name);
       }
       if (found.length > 1 && found.every(({ folder }) => folder.directoryId !== assigned)) {
         throw new OperatorError(

@@ -2,7 +2,7 @@
 
 import { ClusterClient, NotFoundError } from '../../admin/cluster-client';
 import { securityOf } from '../../admin/security';
-import { networkTransport } from '../../admin/transport';
+import { networkTransport, type Transport } from '../../admin/transport';
 import { errorMessage, systemErrorCode } from '../../base/system-error';
 import { ChannelError } from '../../client/channel';
 import { keepProcessAlive } from '../../platform/keep-alive';
@@ -67,6 +67,7 @@ export function clientOf(
   { bootstrapServer, commandConfig, timeout }: CommonArgs,
   given: Properties = commandConfig ? readProperties(commandConfig) : new Map(),
   timeoutMs = 1000 * wholeNumber('--timeout', timeout ?? '15', 86_400, 1),
+  adapt = (transport: Transport): Transport => transport,
 ): ClusterClient {
   const platform = nodePlatform({ keepsProcessAlive: false });
   const properties = new ConfigProviders(given, platform).resolveAll(given, () => true);
@@ -82,7 +83,7 @@ export function clientOf(
     timeoutMs,
     ...securityOf(properties, platform, timeoutMs),
   });
-  return new ClusterClient(platform, transport, timeoutMs);
+  return new ClusterClient(platform, adapt(transport), timeoutMs);
 }
 
 /** Throws ExitError. */

@@ -23,8 +23,11 @@ import { hasListenerWith } from './listeners';
 import { logLevelIn, logLine, readyLines, warnOfMissingParts } from './log-lines';
 import { runInitScripts, withResultsOfCommands } from './scripts';
 import { type ContainerTopic, createTopics, createTopicsLater, withoutReplicas } from './topics';
+import { startInTopology } from './topology';
 import { type Container, translate } from './translate';
 import { variablesAsSettings } from './variables';
+import { standInCommand } from './zookeeper/command';
+import { isZooKeeper } from './zookeeper/role';
 
 const USAGE_LINE = 'ottla container [FILE.properties] [--override key=value …] [--write FILE]';
 
@@ -33,6 +36,8 @@ export async function containerCommand(
   environment = process.env,
 ): Promise<void> {
   const { file, overrides, target } = parseArguments(args);
+  const isPlainStart = file === undefined && target === undefined;
+  if (isPlainStart && isZooKeeper(environment)) return standInCommand(environment);
   const platform = nodePlatform({
     // The start that follows `--write` has the same warnings.
     level: target === undefined ? logLevelIn(environment) : 'error',
@@ -59,15 +64,21 @@ export async function containerCommand(
   await runInitScripts(variables);
   warnOfMissingParts(variables, log);
   const { properties: given, topics, zookeeper } = translate(containerNow(), log);
-  const properties = await completeNode(given, log, { hadZooKeeper: zookeeper !== undefined });
 
-  const node = await holdingProcess(() => start(platform, properties, topics));
+  const running = await holdingProcess(() =>
+    startInTopology({
+      zookeeper,
+      given,
+      platform,
+      start: (properties) => start(platform, properties, topics),
+    }),
+  );
   process.on('uncaughtException', (error) => process.exit(reportCrash(error)));
-  node.failed.catch((error: unknown) => process.exit(reportCrash(error)));
-  printLine(readyLines(node, properties).join('\n'));
+  running.failed.catch((error: unknown) => process.exit(reportCrash(error)));
+  printLine(readyLines(running.node, running.properties).join('\n'));
   // With the id of the process, the health check notices when the node is gone.
   if (readyFile) writeFileSync(readyFile, `${process.pid}\n`);
-  signals.nodeRuns(node);
+  signals.nodeRuns(running);
   preferFastestCrc32c();
 }
 

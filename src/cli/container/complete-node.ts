@@ -18,8 +18,8 @@ export interface Surroundings {
 }
 
 /** The first id that ZooKeeper gave to a broker without one. */
-const FIRST_GENERATED_ID = 1001;
-const OF_INTERNAL_TOPICS = [
+export const FIRST_GENERATED_ID = 1001;
+export const OF_INTERNAL_TOPICS = [
   'offsets.topic.replication.factor',
   'transaction.state.log.replication.factor',
   'transaction.state.log.min.isr',

@@ -1,6 +1,7 @@
 /** Connects a tool to its cluster. Like Kafka's clients, it waits for a broker that starts later. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type ClusterClient, isTemporary } from '../../admin/cluster-client';
+import type { Transport } from '../../admin/transport';
 import { errorMessage } from '../../base/system-error';
 import { ApiError, Errors } from '../../protocol/errors';
 import type { Properties } from '../../settings/settings';
@@ -14,25 +15,36 @@ export const CONNECTION_OPTIONS = {
   'command-config': text('a properties file with the settings of the client, such as TLS and SASL'),
 };
 
+/** For the tools that had it before Kafka 3. `connect` of the context turns it into brokers. */
+export const ZOOKEEPER_OPTION = {
+  zookeeper: text('instead of --bootstrap-server: the zookeeper.connect of the brokers'),
+};
+
 const DEFAULT_TIMEOUT_MS = '60000';
 const PAUSE_MS = 100;
 
 /** The file of `--command-config`, then `--command-property`, then `--bootstrap-server`. */
-export function clientProperties(args: Arguments): Map<string, string> {
+export function clientProperties(
+  args: Arguments,
+  servers = args.required('bootstrap-server'),
+): Map<string, string> {
   const file = args.text('command-config');
   return new Map([
     ...(file === undefined ? [] : readProperties(file)),
     ...args.pairs('command-property'),
-    ['bootstrap.servers', args.required('bootstrap-server')],
+    ['bootstrap.servers', servers],
   ]);
 }
 
 /** A client that has not connected yet. Throws if a property is wrong. */
-export function openClient(properties: Properties): ClusterClient {
+export function openClient(
+  properties: Properties,
+  adapt?: (transport: Transport) => Transport,
+): ClusterClient {
   if (!properties.has('bootstrap.servers')) throw new UsageError('--bootstrap-server is missing');
   const name = 'default.api.timeout.ms';
   const timeoutMs = integerOf(name, properties.get(name)?.trim() ?? DEFAULT_TIMEOUT_MS);
-  return clientOf({}, properties, timeoutMs);
+  return clientOf({}, properties, timeoutMs, adapt);
 }
 
 /** Resolves when the cluster has this many brokers. Rejects like `keepTrying`. */

@@ -24,4 +24,10 @@ export const KAFKA_TOOLS: Readonly<Record<string, () => Tool>> = {
   dub: utilityBelt,
   ub: utilityBelt,
   rpk: () => (require('./rpk') as typeof import('./rpk')).RPK,
+  'zookeeper-server-start': () => zookeeper().SERVER_START,
+  'zookeeper-shell': () => zookeeper().shell(false),
+  zkCli: () => zookeeper().shell(true),
+  zkServer: () => zookeeper().ZK_SERVER,
 };
+
+const zookeeper = (): typeof import('./zookeeper') => require('./zookeeper');

@@ -4,6 +4,7 @@ import type { ClusterClient } from '../../admin/cluster-client';
 import { OperatorError } from '../../base/operator-error';
 import { keepProcessAlive } from '../../platform/keep-alive';
 import { explain } from '../admin/run';
+import { bootstrapServersBehind, ignoringLoopback } from '../container/zookeeper/find-brokers';
 import { ExitError, exitWhenOutputCloses, FAILED, printError, write } from '../output';
 import { STOP_SIGNALS } from '../signals';
 import { Arguments, optionsOf, UsageError } from './arguments';
@@ -58,13 +59,16 @@ export async function runTool(
       terminal.warn(`${name}: these words belong to no option: ${args.words.join(' ')}`);
     }
     [commandConfig] = args.all('command-config');
+    const zookeeper = args.has('bootstrap-server') ? undefined : args.text('zookeeper');
     const open: ToolContext['open'] = (properties = clientProperties(args)) => {
-      const client = openClient(properties);
+      const client = openClient(properties, zookeeper ? ignoringLoopback : undefined);
       clients.push(client);
       return client;
     };
     const connect: ToolContext['connect'] = async (properties) => {
-      const client = open(properties);
+      const servers =
+        zookeeper && (await bootstrapServersBehind(zookeeper, terminal.env, terminal.warn));
+      const client = open(properties ?? clientProperties(args, servers));
       await waitForBrokers(client, 1, terminal.warn);
       return client;
     };

@@ -4,7 +4,7 @@ import { addPartitions, createTopics, deleteTopic, type NewTopic } from '../../a
 import { ZERO_UUID } from '../../base/ids';
 import { ApiError, Errors } from '../../protocol/errors';
 import { type Arguments, flag, text, UsageError } from './arguments';
-import { CONNECTION_OPTIONS, keepTrying } from './connection';
+import { CONNECTION_OPTIONS, keepTrying, ZOOKEEPER_OPTION } from './connection';
 import { describeTopics, PARTITION_FILTERS } from './describe-topics';
 import { javaMessage, ToolError } from './java-errors';
 import type { Tool, ToolContext } from './tool';
@@ -41,6 +41,7 @@ export const TOPICS: Tool = {
   summary: 'lists, creates, describes, extends and deletes topics',
   options: {
     ...CONNECTION_OPTIONS,
+    ...ZOOKEEPER_OPTION,
     list: flag('print the names of the topics'),
     create: flag('create a topic'),
     describe: flag('print the settings and partitions of topics'),

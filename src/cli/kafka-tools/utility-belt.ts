@@ -3,6 +3,8 @@ import { once } from 'node:events';
 import { accessSync, constants } from 'node:fs';
 import { connect } from 'node:net';
 import { errorMessage, systemErrorCode } from '../../base/system-error';
+import { bootstrapServersBehind } from '../container/zookeeper/find-brokers';
+import { parseConnect, probe } from '../container/zookeeper/messages';
 import { readProperties } from '../properties-file';
 import { type Arguments, flag, integerOf, text, UsageError } from './arguments';
 import { keepTrying, waitForBrokers } from './connection';
@@ -34,6 +36,7 @@ const serviceAt = (path: string): Command => [
 
 const COMMANDS: Readonly<Record<string, Command>> = {
   'kafka-ready': ['BROKERS SECONDS', kafkaReady],
+  'zk-ready': ['ZOOKEEPER SECONDS', zooKeeperReady],
   'sr-ready': serviceAt('/config'),
   'kr-ready': serviceAt('/topics'),
   'connect-ready': serviceAt('/'),
@@ -72,6 +75,11 @@ export const UTILITY_BELT: Tool = {
   options: {
     'bootstrap-server': text('host:port,…', 'b', 'bootstrap_broker_list', 'bootstrap-servers'),
     'command-config': text('a properties file with the settings of the client', 'c', 'config'),
+    zookeeper: text(
+      'instead of -b: the zookeeper.connect of the brokers',
+      'z',
+      'zookeeper_connect',
+    ),
     secure: flag('use HTTPS'),
   },
   unsupported: ['s', 'security', 'security-protocol', 'ignore_cert', 'username', 'password'],
@@ -90,14 +98,30 @@ export const UTILITY_BELT: Tool = {
 async function kafkaReady(
   [brokers = '', seconds]: readonly string[],
   args: Arguments,
-  { open, warn }: ToolContext,
+  { env, open, warn }: ToolContext,
 ): Promise<void> {
-  const [file, servers] = [args.text('command-config'), args.text('bootstrap-server')];
+  const [file, zookeeper] = [args.text('command-config'), args.text('zookeeper')];
+  const servers =
+    args.text('bootstrap-server') ??
+    (zookeeper && (await bootstrapServersBehind(zookeeper, env, warn)));
   const properties = new Map(file === undefined ? [] : readProperties(file));
   if (servers !== undefined) properties.set('bootstrap.servers', servers);
   // Even with a timeout of 0, one attempt must be able to succeed.
   properties.set('default.api.timeout.ms', `${Math.max(1000, millisecondsOf(seconds))}`);
   await waitForBrokers(open(properties), integerOf('BROKERS', brokers), warn);
+}
+
+function zooKeeperReady(
+  [zookeeper = '', seconds]: readonly string[],
+  _args: Arguments,
+  context: ToolContext,
+): Promise<void> {
+  const { servers } = parseConnect(zookeeper);
+  return until(seconds, context, async () => {
+    const findings = await Promise.all(servers.map(probe));
+    if (findings.includes('stand-in') || findings.includes('zookeeper')) return;
+    throw new ToolError(`nothing answers at ${zookeeper}`);
+  });
 }
 
 function ensure(names: readonly string[], _args: Arguments, { env }: ToolContext): void {

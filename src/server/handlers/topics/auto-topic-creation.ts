@@ -64,12 +64,22 @@ async function createWith(
 
 function newTopic(
   name: string,
-  { groups, transactions, settings }: Services,
+  services: Services,
 ): (CoordinatorTopic & { readonly assignments: readonly never[] }) | ErrorCode {
+  const { groups, transactions, settings } = services;
   if (topicNameError(name) !== undefined) return Errors.INVALID_TOPIC_EXCEPTION;
   const assignments: readonly never[] = [];
-  if (name === OFFSETS_TOPIC) return { ...groups.topic, assignments };
-  if (name === TRANSACTIONS_TOPIC) return { ...transactions.coordinator.topic, assignments };
+  const internal = (topic: CoordinatorTopic, kind: 'offsets.topic' | 'transaction.state.log') => {
+    const mayShrink =
+      settings.get('ottla.internal.topics.fit.cluster') &&
+      !settings.isSet(`${kind}.replication.factor`);
+    const most = mayShrink ? services.image().brokers.size : topic.replicationFactor;
+    return { ...topic, replicationFactor: Math.min(topic.replicationFactor, most), assignments };
+  };
+  if (name === OFFSETS_TOPIC) return internal(groups.topic, 'offsets.topic');
+  if (name === TRANSACTIONS_TOPIC) {
+    return internal(transactions.coordinator.topic, 'transaction.state.log');
+  }
   // Other internal topics need settings that only their own coordinators know.
   if (isInternalTopic(name) || name === METADATA_TOPIC) return Errors.UNKNOWN_TOPIC_OR_PARTITION;
   const ifSet = (setting: 'num.partitions' | 'default.replication.factor'): number =>

@@ -1,0 +1,46 @@
+/** A container recognizes the variables of ZooKeeper's images, and brokers the forms of its address. */
+import { parseConnect } from '../../../src/cli/container/zookeeper/messages';
+import { isZooKeeper, readRole } from '../../../src/cli/container/zookeeper/role';
+
+test.each([
+  [{ ZOOKEEPER_CLIENT_PORT: '2181', KAFKA_OPTS: '-Dx=y' }, true],
+  [{ ALLOW_ANONYMOUS_LOGIN: 'yes' }, true],
+  [{ ZOO_MY_ID: '1' }, true],
+  [{}, false],
+  [{ ZOOKEEPER_PORT: 'tcp://10.0.0.1:2181', ZOOKEEPER_SERVICE_HOST: '10.0.0.1' }, false],
+  [{ ALLOW_ANONYMOUS_LOGIN: 'yes', KAFKA_CFG_ZOOKEEPER_CONNECT: 'zk:2181' }, false],
+])('with %j, that the container is ZooKeeper is %s', (variables, expected) => {
+  expect(isZooKeeper(variables)).toBe(expected);
+});
+
+test.each([
+  { ZOOKEEPER_SERVER_ID: '2', ZOOKEEPER_SERVERS: 'a:2888:3888;b:2889:3889;c:2890:3890' },
+  { ZOO_SERVER_ID: '2', ZOO_SERVERS: 'a:2888:3888,b:2889:3889,c:2890:3890' },
+  { ZOO_SERVER_ID: '2', ZOO_SERVERS: 'c:2890:3890::3,a:2888:3888::1,b:2889:3889::2' },
+  {
+    ZOO_MY_ID: '2',
+    ZOO_SERVERS:
+      'server.1=a:2888:3888;2181 server.2=b:2889:3889:participant;0.0.0.0:2181 ' +
+      'server.3=c:2890:3890;2181',
+  },
+])('%j is the second of three servers', (variables) => {
+  const { self, ensemble, clientPort } = readRole(variables);
+  expect(self).toMatchObject({ id: 2, host: 'b', quorumPort: 2889, electionPort: 3889 });
+  expect([clientPort, ...ensemble.map(({ host }) => host)]).toEqual([2181, 'a', 'b', 'c']);
+});
+
+test('a server that is missing in its ensemble does not start as one of its own', () => {
+  const variables = { ZOO_MY_ID: '3', ZOO_SERVERS: 'server.1=a:1:2 server.2=b:1:2' };
+  expect(() => readRole(variables)).toThrow('the ensemble has only 1, 2');
+});
+
+test.each([
+  ['zk', 'zk:2181', ''],
+  ['a:1, b:2/kafka/one/', 'a:1 b:2', '/kafka/one'],
+  ['a:1/kafka,b:2/kafka', 'a:1 b:2', '/kafka'],
+  ['PLAINTEXT://zk:22181/', 'zk:22181', ''],
+])('zookeeper.connect=%s', (text, servers, chroot) => {
+  const parsed = parseConnect(text);
+  expect(parsed.servers.map(({ host, port }) => `${host}:${port}`).join(' ')).toBe(servers);
+  expect(parsed.chroot).toBe(chroot);
+});
