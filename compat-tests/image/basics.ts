@@ -1,7 +1,7 @@
 /** What the image promises, whatever it replaces. */
 import { deepStrictEqual, match, notStrictEqual, ok, strictEqual } from 'node:assert';
 import { chmodSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { freePort } from '../support/apache-kafka';
 import { wellFinished } from '../support/process';
 import { Container, type ImageCase, missingCompose } from './support/docker';
@@ -136,6 +136,16 @@ export const cases: readonly ImageCase[] = [
         await kafka.untilLog(/Kafka Server started/);
         await docker.run('stop', '--time=100', kafka.id);
         strictEqual(await kafka.exitCode(), 0, command);
+      }
+    },
+  },
+  {
+    name: 'the start scripts run the commands that people add to their steps',
+    async run(docker) {
+      for (const step of ['kafka/docker/configure', 'confluent/docker/ensure']) {
+        const line = `sed -i '$a exit 42' /etc/${step} && /etc/${dirname(step)}/run`;
+        const { exitCode } = await docker.complete(['--user=12345'], ['sh', '-c', line]);
+        strictEqual(exitCode, 42, step);
       }
     },
   },

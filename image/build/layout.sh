@@ -66,7 +66,8 @@ copy config/client.properties \
   {/etc/kafka,/opt/kafka/config,/opt/bitnami/kafka/config}/{consumer,producer}.properties
 
 # Apache
-copy_script scripts/run /etc/kafka/docker/{run,launch}
+copy_script apache/run /etc/kafka/docker/run
+copy_script scripts/run /etc/kafka/docker/launch
 copy_script scripts/no-step /etc/kafka/docker/{configure,configureDefaults}
 copy confluent/bash-config /etc/kafka/docker/bash-config
 copy_script scripts/entrypoint /__cacert_entrypoint.sh
