@@ -1,5 +1,6 @@
 /** Builds the Dockerfile and tests the image with a real engine. See README.md. */
 import type { OwnBrokersSuite } from '../support/suite';
+import { cases as addresses } from './addresses';
 import { cases as basics } from './basics';
 import { cases as clusters } from './clusters';
 import { cases as redpanda } from './redpanda';
@@ -9,6 +10,7 @@ import { type Engine, findEngine } from './support/engine';
 
 const CASES: readonly ImageCase[] = [
   // One line for each file.
+  ...addresses,
   ...basics,
   ...redpanda,
   ...clusters,

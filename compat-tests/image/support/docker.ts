@@ -49,6 +49,11 @@ export class Docker {
     readonly image: string,
   ) {}
 
+  /** Whether ports are published in a network namespace that nothing else uses. */
+  get hasOwnPorts(): boolean {
+    return this.engine.network !== undefined;
+  }
+
   /**
    * Runs a program where the engine answers and published ports are on localhost. It may not
    * reach any registry there.
