@@ -140,6 +140,8 @@ export function checkTlsSettings(settings: TlsSettings): void {
   tls.createSecureContext(settings);
 }
 
+export const defaultCiphers = (): string => tls.DEFAULT_CIPHERS;
+
 const contexts = new WeakMap<TlsSettings, tls.SecureContext>();
 
 export function connectWithTls({ host, port }: ConnectOptions, settings: TlsSettings): Socket {

@@ -29,14 +29,15 @@ export function translateListeners(
     return endpointsOf(new Map([[name, text]]), name);
   }) as [Endpoint[], Endpoint[]];
 
-  // Until Kafka 3, these four settings could describe a single listener.
+  // Before Kafka 3 and KRaft, these four settings could describe a single listener.
+  const textIn = (name: string): string | undefined =>
+    properties.has('process.roles') ? undefined : take(properties, name)?.trim();
   const portIn = (name: string): number | undefined => {
-    const text = take(properties, name)?.trim();
+    const text = textIn(name);
     return text === undefined ? undefined : wholeNumber(name, text, 65_535);
   };
-  const [host, port] = [take(properties, 'host.name')?.trim(), portIn('port')];
-  const advertisedHost = take(properties, 'advertised.host.name')?.trim();
-  const advertisedPort = portIn('advertised.port');
+  const [host, advertisedHost] = [textIn('host.name'), textIn('advertised.host.name')];
+  const [port, advertisedPort] = [portIn('port'), portIn('advertised.port')];
   const single = { name: 'PLAINTEXT', host: host ?? '', port: port ?? 9092 };
 
   const hasHostListener = [...listeners, ...advertised].some(

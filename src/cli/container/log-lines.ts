@@ -72,8 +72,9 @@ export function readyLines(
         ? 'the address at which each client reaches it'
         : bound.isAdvertised && hostAndPort(bound.advertised);
     const note = advertised && !bound.isForControllers ? `, advertised as ${advertised}` : '';
+    const protocol = bound.protocol === name ? '' : ` with ${bound.protocol}`;
     const address = hostAndPort({ ...bound, host: host || '0.0.0.0' });
-    return [`Awaiting socket connections on ${address}. It is ${name} (${bound.protocol})${note}`];
+    return [`Awaiting socket connections on ${address}. Listener ${name}${protocol}${note}`];
   });
   const ofBroker = [
     `[BrokerLifecycleManager id=${nodeId}] The broker has been unfenced. Transitioning from ` +

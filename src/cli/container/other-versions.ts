@@ -36,6 +36,13 @@ export function translateOtherVersions(
     properties.set('log.segment.bytes', String(MIN_SEGMENT_BYTES));
   }
 
+  // Older versions checked these claims only on request. The node warns of each one.
+  const has = (ending: string): boolean => [...properties.keys()].some((one) => one.endsWith(ending));
+  for (const claim of has('oauthbearer.jwks.endpoint.url') ? ['audience', 'issuer'] : []) {
+    const optOut = `sasl.oauthbearer.allow.unverified.${claim}`;
+    if (!has(`oauthbearer.expected.${claim}`) && !has(optOut)) properties.set(optOut, 'true');
+  }
+
   // With only ACLs it has Kafka's rules. With roles it stays, and the node refuses to start.
   const rules =
     variables.KAFKA_CONFLUENT_AUTHORIZER_ACCESS_RULE_PROVIDERS ??

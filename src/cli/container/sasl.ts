@@ -121,8 +121,10 @@ function jaasFile(container: Container, isNeeded: boolean): Properties {
   const named = /-Djava\.security\.auth\.login\.config=+["']?(?:file:)?([^\s"']+)/.exec(
     javaOptions,
   )?.[1];
-  // Without a listener for SASL, the file was only for the login at ZooKeeper.
-  const path = findFile(container, named ?? BITNAMI_JAAS_FILE) ?? (isNeeded ? named : undefined);
+  // Without a listener for SASL, the file was only for the login at ZooKeeper. bitnami/kafka wrote
+  // its own file if none was mounted.
+  const mustExist = isNeeded && named !== BITNAMI_JAAS_FILE;
+  const path = findFile(container, named ?? BITNAMI_JAAS_FILE) ?? (mustExist ? named : undefined);
   if (path === undefined) return new Map();
   const quotedOrComment = /("(?:\\.|[^"\\])*")|\/\/.*|\/\*[\s\S]*?\*\//g;
   const text = readText('KAFKA_OPTS', path).replace(quotedOrComment, '$1');

@@ -31,6 +31,9 @@ const BITNAMI_ALIASES = new Map([
   ['KAFKA_BROKER_PASSWORD', 'client.passwords'],
 ]);
 
+/** These are left over from wurstmeister/kafka, and would now advertise a wrong address. */
+const NOT_IN_BITNAMI = /^KAFKA_(ADVERTISED_)?(HOST_NAME|PORT)$/;
+
 /** Other empty values come from compose files that pass on a variable that is not set. */
 const MAY_BE_EMPTY = /_(IDENTIFICATION_ALGORITHM|KEYSTORE_PASSWORD)$/;
 
@@ -48,15 +51,17 @@ export const isForBitnami = (variables: Variables): boolean =>
 
 /** The variables that are settings, and the name of each setting. Later entries win. */
 export function settingNames(variables: Variables): ReadonlyMap<string, string> {
+  const isBitnami = isForBitnami(variables);
   const isSetting = (name: string, value = ''): boolean =>
     name.startsWith('KAFKA_') &&
     (value.trim() !== '' || MAY_BE_EMPTY.test(name)) &&
     !NO_SETTINGS.some((other) => other.test(name)) &&
+    !(isBitnami && NOT_IN_BITNAMI.test(name)) &&
     !INJECTED.test(name) &&
     !(name.endsWith('_PORT') && value.includes('://'));
   const rankOf = (name: string): number =>
     PLAIN_WINS.test(name) ? 2 : Number(name.startsWith('KAFKA_CFG_'));
-  const aliases = isForBitnami(variables) ? BITNAMI_ALIASES : undefined;
+  const aliases = isBitnami ? BITNAMI_ALIASES : undefined;
   return new Map(
     Object.keys(variables)
       .filter((name) => isSetting(name, variables[name]))

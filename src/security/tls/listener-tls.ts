@@ -6,7 +6,7 @@
 import { createHash, type X509Certificate } from 'node:crypto';
 import { OperatorError } from '../../base/operator-error';
 import { errorMessage, systemErrorCode } from '../../base/system-error';
-import type { Platform, TlsSettings, TlsVersion } from '../../platform/platform';
+import type { Logger, Platform, TlsSettings, TlsVersion } from '../../platform/platform';
 import { BROKER_SETTINGS, type BrokerSettingName } from '../../settings/broker-settings';
 import type { ScopedSettings } from '../../settings/listener-settings';
 import type { SecurityProtocol } from '../../settings/listeners';
@@ -113,7 +113,7 @@ export class ListenerTls {
     const hash = this.#hash(settings);
     const entry = readKeyStore(context);
     const trusted = readTrustStore(context);
-    const common: TlsSettings = {
+    const given: TlsSettings = {
       ...versions(name, settings),
       ...(entry === undefined
         ? {}
@@ -123,7 +123,7 @@ export class ListenerTls {
           }),
       ...(trusted === undefined ? {} : { ca: trusted.join('') }),
     };
-    checkUsable(name, common);
+    const common = usable(name, given, this.platform.log);
     // As in Kafka, SASL users need a certificate only if the setting is that of the listener.
     const hasAuth = protocol === 'SSL' || settings.isOverridden('ssl.client.auth');
     const clientAuth = hasAuth ? settings.get('ssl.client.auth') : 'none';
@@ -171,11 +171,24 @@ export class ListenerTls {
   }
 }
 
-function checkUsable(listener: string, settings: TlsSettings): void {
+/** OpenSSL refuses an own certificate with SHA-1 or a short key, but Java accepts it. */
+const TOO_WEAK = /^ERR_SSL_(CA_MD_TOO_WEAK|(CA|EE)_KEY_TOO_SMALL)$/;
+const ANY_STRENGTH = ':@SECLEVEL=0';
+
+function usable(listener: string, settings: TlsSettings, log: Logger): TlsSettings {
   const tls: typeof import('../../platform/node-tls') = require('../../platform/node-tls');
   try {
     tls.checkTlsSettings(settings);
+    return settings;
   } catch (error) {
+    const { ciphers = tls.defaultCiphers() } = settings;
+    if (TOO_WEAK.test(systemErrorCode(error) ?? '') && !ciphers.endsWith(ANY_STRENGTH)) {
+      log.warn('certificate is weak, so the listener also accepts weak ones from others', {
+        listener,
+        fix: 'use a certificate with SHA-256 and a key of at least 2048 bits',
+      });
+      return usable(listener, { ...settings, ciphers: ciphers + ANY_STRENGTH }, log);
+    }
     throw new OperatorError(
       systemErrorCode(error) === 'ERR_SSL_NO_CIPHER_MATCH'
         ? `ssl.cipher.suites of the listener ${listener} contains no suite that Node.js supports.`

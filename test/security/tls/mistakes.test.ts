@@ -1,7 +1,7 @@
 /** What happens to clients that do not connect as the listener expects. */
 import { connect as connectPlain, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import { AUTHORITY, CLIENT, NAMELESS, STRANGER } from '../../support/certificates';
+import { AUTHORITY, CLIENT, NAMELESS, STRANGER, WEAK } from '../../support/certificates';
 import { eventually } from '../../support/eventually';
 import { TlsNode } from './tls-node';
 
@@ -78,3 +78,17 @@ async function useBroker(identity = CLIENT): Promise<void> {
   await new Promise((resolve, reject) => socket.once('data', resolve).once('close', reject));
   socket.destroy();
 }
+
+test('a listener works with a weak certificate that Java accepts, and warns of it', async () => {
+  const weak = new TlsNode();
+  weak.files.set('/server.pem', `${WEAK.key}\n${WEAK.cert}\n`);
+  await weak.start();
+  try {
+    (await weak.connect({ ca: WEAK.cert, ciphers: 'DEFAULT:@SECLEVEL=0' })).destroy();
+    expect(weak.lines).toContainEqual(
+      expect.objectContaining({ event: expect.stringContaining('is weak'), listener: 'SSL' }),
+    );
+  } finally {
+    await weak.stop();
+  }
+});
