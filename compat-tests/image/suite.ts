@@ -7,6 +7,7 @@ import { cases as redpanda } from './redpanda';
 import { buildImage, provideBase } from './support/build';
 import { Docker, type ImageCase } from './support/docker';
 import { type Engine, findEngine } from './support/engine';
+import { cases as vendors } from './vendors';
 
 const CASES: readonly ImageCase[] = [
   // One line for each file.
@@ -14,6 +15,7 @@ const CASES: readonly ImageCase[] = [
   ...basics,
   ...redpanda,
   ...clusters,
+  ...vendors,
 ];
 
 const { OTTLA_IMAGE: givenImage } = process.env;

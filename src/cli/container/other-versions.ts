@@ -37,7 +37,8 @@ export function translateOtherVersions(
   }
 
   // Older versions checked these claims only on request. The node warns of each one.
-  const has = (ending: string): boolean => [...properties.keys()].some((one) => one.endsWith(ending));
+  const has = (ending: string): boolean =>
+    [...properties.keys()].some((one) => one.endsWith(ending));
   for (const claim of has('oauthbearer.jwks.endpoint.url') ? ['audience', 'issuer'] : []) {
     const optOut = `sasl.oauthbearer.allow.unverified.${claim}`;
     if (!has(`oauthbearer.expected.${claim}`) && !has(optOut)) properties.set(optOut, 'true');
