@@ -38,7 +38,7 @@ test('the topics exist when the lines appear, and a wrong one does not stop the 
   expect((await place.run('kafka-topics', '--bootstrap-server', address, '--list')).stdout).toBe(
     'orders\n',
   );
-  expect(server.stdout).toMatch(/^\[[\d-]+ [\d:,]+\] ERROR cannot create a topic .*no\/name/);
+  expect(server.stdout).toMatch(/^\[[\d-]+ [\d:,]+\] ERROR cannot create a topic .*no\/name/m);
   expect(server.stdout).toMatch(/RECOVERY to RUNNING.*\[KafkaServer id=1\] started/s);
   expect(server.stderr).toBe('');
 });

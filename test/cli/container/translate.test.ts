@@ -223,10 +223,14 @@ describe('the users of bitnami/kafka', () => {
     expect(warnings).toMatchObject([{ fix: 'set KAFKA_CLIENT_PASSWORDS' }]);
   });
 
-  test.each<[string, Variables, Record<string, string>?]>([
-    ['another image', { KAFKA_LISTENERS: 'SASL_PLAINTEXT://:1', KAFKA_CFG_NUM_PARTITIONS: '1' }],
-    ['own users', { ...SASL, KAFKA_CLIENT_USERS: 'a', KAFKA_CLIENT_PASSWORDS: 'b' }],
-    ['a setting', { ...SASL, KAFKA_CFG_SASL_JAAS_CONFIG: 'ScramLoginModule required;' }],
+  test.each<[string, Variables, Record<string, string>]>([
+    [
+      'another image',
+      { KAFKA_LISTENERS: 'SASL_PLAINTEXT://:1', KAFKA_CFG_NUM_PARTITIONS: '1' },
+      {},
+    ],
+    ['own users', { ...SASL, KAFKA_CLIENT_USERS: 'a', KAFKA_CLIENT_PASSWORDS: 'b' }, {}],
+    ['a setting', { ...SASL, KAFKA_CFG_SASL_JAAS_CONFIG: 'ScramLoginModule required;' }, {}],
     [
       'a JAAS file',
       SASL,

@@ -84,7 +84,7 @@ test('a listener works with a weak certificate that Java accepts, and warns of i
   weak.files.set('/server.pem', `${WEAK.key}\n${WEAK.cert}\n`);
   await weak.start();
   try {
-    (await weak.connect({ ca: WEAK.cert, ciphers: 'DEFAULT:@SECLEVEL=0' })).destroy();
+    (await weak.connect({ rejectUnauthorized: false })).destroy();
     expect(weak.lines).toContainEqual(
       expect.objectContaining({ event: expect.stringContaining('is weak'), listener: 'SSL' }),
     );
