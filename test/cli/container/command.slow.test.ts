@@ -30,7 +30,7 @@ async function start(own: Record<string, string>, ...args: string[]): Promise<Se
   return server;
 }
 
-test('the topics exist when the lines appear, and a wrong one does not stop the broker', async () => {
+test('topics exist when the lines appear, and a wrong one stops nothing', async () => {
   mkdirSync(place.path('data/lost+found'), { recursive: true });
   place.write('data/.gitkeep', '');
   const server = await start({ KAFKA_CREATE_TOPICS: 'no/name:1:1,orders:2:3' });

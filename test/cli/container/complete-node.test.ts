@@ -30,7 +30,7 @@ const KRAFT = {
   listeners: 'PLAINTEXT://:9092,CONTROLLER://:9093',
 };
 
-test('without settings, clients use port 9092 on all interfaces and learn their address', async () => {
+test('without settings, it listens on 9092 and tells each client its address', async () => {
   const settings = await complete({});
   expect(settings.get('listeners')).toEqual(['PLAINTEXT://:9092', 'CONTROLLER://localhost:0']);
   expect(settings.get('ottla.advertised.listeners.auto')).toBe(true);
