@@ -36,6 +36,9 @@ const START_COMMANDS = [
   '. /etc/confluent/docker/bash-config\n/etc/confluent/docker/configure\n/etc/confluent/docker/launch\n',
   '/opt/bitnami/scripts/kafka/setup.sh; /entrypoint.sh /run.sh',
   'start-kafka.sh',
+  'kafka-storage.sh format -t "$(kafka-storage.sh random-uuid)" -c config/server.properties && ' +
+    'kafka-storage.sh info -c config/server.properties && ' +
+    'kafka-server-start.sh config/server.properties',
   'bin/kafka-server-start.sh config/kraft/server.properties --override num.partitions=2',
 ];
 const HEALTH = '/usr/lib/ottla/image/scripts/health';

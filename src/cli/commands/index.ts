@@ -4,6 +4,7 @@
 import type { Argv } from 'yargs';
 import { ADMIN_USAGES, addAdminCommands } from '../admin';
 import { ExitError, FAILED, printLine, USAGE } from '../output';
+import { readProperties } from '../properties-file';
 import { CLUSTER_OPTIONS, type ClusterOptions, clusterCommand } from './cluster';
 import { EXEC_OPTIONS } from './exec';
 import { logCommands } from './log';
@@ -107,7 +108,7 @@ function storage(yargs: Argv): Argv {
       printLine((await storageFormat(argv as unknown as FormatFlags)).lines.join('\n'));
     })
     .command('info', 'show information about the log folders of a node', configFlag, (argv) => {
-      const { lines, hasProblems } = storageInfoOf(String(argv.config));
+      const { lines, hasProblems } = storageInfoOf(readProperties(String(argv.config)));
       printLine(lines.join('\n'));
       if (hasProblems) process.exitCode = FAILED;
     })

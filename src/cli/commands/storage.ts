@@ -30,9 +30,11 @@ export interface FormatFlags {
   readonly 'add-scram'?: readonly string[] | undefined;
 }
 
-export async function storageFormat(flags: FormatFlags): Promise<FormatReport> {
+export async function storageFormat(
+  flags: FormatFlags,
+  properties = readProperties(flags.config),
+): Promise<FormatReport> {
   const platform = nodePlatform();
-  const properties = readProperties(flags.config);
   const providers = new ConfigProviders(properties, platform);
   const settings = folderSettings(properties, providers);
   const folders = logFolders(platform.disk, settings);
@@ -55,10 +57,9 @@ export async function storageFormat(flags: FormatFlags): Promise<FormatReport> {
   });
 }
 
-export function storageInfoOf(config: string): ReturnType<typeof storageInfo> {
+export function storageInfoOf(properties: Properties): ReturnType<typeof storageInfo> {
   const platform = nodePlatform();
   const { disk } = platform;
-  const properties = readProperties(config);
   const providers = new ConfigProviders(properties, platform);
   const { all } = logFolders(disk, folderSettings(properties, providers));
   return storageInfo(disk, all);

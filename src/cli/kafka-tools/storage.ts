@@ -1,9 +1,13 @@
 /** `kafka-storage`. It does the same as `ottla storage`. */
 import { type BootstrapFeatures, bootstrapLevels } from '../../broker/format/bootstrap-features';
+import { nodePlatform } from '../../platform/node';
 import { newUuid, storageFormat, storageInfoOf } from '../commands/storage';
+import { completeNode } from '../container/complete-node';
+import { translate } from '../container/translate';
 import { FAILED } from '../output';
+import { readProperties } from '../properties-file';
 import { type Arguments, flag, text, UsageError } from './arguments';
-import type { Tool } from './tool';
+import type { Terminal, Tool } from './tool';
 
 export const STORAGE: Tool = {
   summary: 'the commands are format, info and random-uuid',
@@ -22,34 +26,59 @@ export const STORAGE: Tool = {
     ),
     'no-initial-controllers': flag('this controller joins an existing quorum later', 'N'),
   },
-  async run(args, { print }) {
+  async run(args, { env, print }) {
     const [command = '', surplus] = args.words;
     // The word is not shown, because it can be a part of a password that lacks quotes.
     if (surplus !== undefined) throw new UsageError('a word belongs to no option');
     if (command === 'info') {
-      const { lines, hasProblems } = storageInfoOf(args.required('config'));
+      const { lines, hasProblems } = storageInfoOf((await settingsOf(args, env)).properties);
       await print(...lines);
       return hasProblems ? FAILED : 0;
     }
-    if (command === 'format') await print(...(await format(args)));
+    if (command === 'format') await print(...(await format(args, env)));
     else if (command === 'random-uuid') await print(newUuid());
     else throw new UsageError(`ottla supports format, info and random-uuid, not '${command}'`);
     return 0;
   },
 };
 
-async function format(args: Arguments): Promise<readonly string[]> {
-  const { lines, formatted, features } = await storageFormat({
-    config: args.required('config'),
-    'cluster-id': args.required('cluster-id'),
-    'add-scram': args.all('add-scram'),
-    'ignore-formatted': args.has('ignore-formatted'),
-    'release-version': args.text('release-version'),
-    feature: args.all('feature'),
-    standalone: args.has('standalone'),
-    'initial-controllers': args.text('initial-controllers'),
-    'no-initial-controllers': args.has('no-initial-controllers'),
-  });
+/**
+ * The `server.properties` of the image leaves all settings to the variables and to the defaults of
+ * `kafka-server-start`. For such a file, the tool must find the same node and folder as that.
+ */
+async function settingsOf(args: Arguments, variables: Terminal['env']) {
+  const given = readProperties(args.required('config'));
+  const isInImage = variables.OTTLA_READY_FILE !== undefined;
+  if (!isInImage || given.has('process.roles')) return { properties: given, isAlone: false };
+  const { log } = nodePlatform({ level: 'error' });
+  const container = {
+    variables,
+    locate: (path: string) => path,
+    file: new Map(),
+    overrides: given,
+  };
+  const properties = await completeNode(translate(container, log).properties, log);
+  const quorum = ['voters', 'bootstrap.servers'].map((name) => `controller.quorum.${name}`);
+  return { properties, isAlone: !quorum.some((name) => properties.has(name)) };
+}
+
+async function format(args: Arguments, env: Terminal['env']): Promise<readonly string[]> {
+  const { properties, isAlone } = await settingsOf(args, env);
+  const namesVoters = args.among('initial-controllers', 'no-initial-controllers').length > 0;
+  const { lines, formatted, features } = await storageFormat(
+    {
+      config: args.required('config'),
+      'cluster-id': args.required('cluster-id'),
+      'add-scram': args.all('add-scram'),
+      'ignore-formatted': args.has('ignore-formatted'),
+      'release-version': args.text('release-version'),
+      feature: args.all('feature'),
+      standalone: args.has('standalone') || (isAlone && !namesVoters),
+      'initial-controllers': args.text('initial-controllers'),
+      'no-initial-controllers': args.has('no-initial-controllers'),
+    },
+    properties,
+  );
   return formatted.length === 0 ? lines : [bootstrapLine(features), ...lines];
 }
 
