@@ -187,7 +187,7 @@ export class Project {
 
   /** Waits until all nodes are healthy and all tools have ended well. */
   async #settle(): Promise<Container[]> {
-    for (const end = Date.now() + TIMEOUT_MS; ; await sleep(1000)) {
+    for (const end = Date.now() + TIMEOUT_MS; ; await sleep(2000)) {
       const containers = await this.#containers();
       const waiting = await this.#waitingFor(containers);
       if (waiting === undefined) return containers;

@@ -30,6 +30,18 @@ export function readProperties(file: string): Properties {
   return properties;
 }
 
+/**
+ * The images of Kafka copy variables into a properties file, so people write `\n` in certificates,
+ * and end the lines of a JAAS text with a backslash. Paths stay as they are, for Windows.
+ */
+export function unescapeValue(setting: string, value: string): string {
+  if (!value.includes('\\') || PATH_SETTING.test(setting)) return value;
+  const { parse } = require('dot-properties') as typeof import('dot-properties');
+  // A line break without a backslash is part of the value.
+  const written = value.replace(/\\[\s\S]|\n/g, (found) => (found === '\n' ? '\\n' : found));
+  return String(parse(`value=${written}`).value);
+}
+
 /** Java reads `C:\kafka\data` as `C:kafkadata`, and the data would silently go to that folder. */
 const hasSingleBackslash = (written: string): boolean =>
   /\\[\p{L}\p{N}._]/u.test(written.replace(/\\(\\|u[0-9a-fA-F]{4})/g, '/'));

@@ -1,5 +1,6 @@
 /** Finds the variables that are settings, and the names of these settings. */
 import type { Properties } from '../../settings/settings';
+import { unescapeValue } from '../properties-file';
 import { type Container, findFile, readText } from './container';
 
 type Variables = NodeJS.ProcessEnv;
@@ -70,9 +71,14 @@ export function settingNames(variables: Variables): ReadonlyMap<string, string> 
   );
 }
 
-/** The variables as they are, under the names of settings. */
+/** The variables under the names of settings. */
 export const variablesAsSettings = (variables: Variables): Properties =>
-  new Map([...settingNames(variables)].map(([name, setting]) => [setting, variables[name] ?? '']));
+  new Map(
+    [...settingNames(variables)].map(([name, setting]) => [
+      setting,
+      unescapeValue(setting, variables[name] ?? ''),
+    ]),
+  );
 
 /** `_` means a dot, `__` an underscore, and `___` a dash. */
 const settingName = (variable: string): string =>
