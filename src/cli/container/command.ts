@@ -112,10 +112,13 @@ async function start(
  * in containers that run no broker. So it also has the variables that are settings of clients.
  */
 async function writeSettings(target: string, container: Container, log: Logger): Promise<void> {
-  const { properties, zookeeper } = translate(container, log);
+  // cp-kafka requires this variable, so a container without a broker sets it to any word.
+  const { KAFKA_ADVERTISED_LISTENERS: advertised, ...others } = container.variables;
+  const variables = advertised?.includes('://') ? container.variables : others;
+  const { properties, zookeeper } = translate({ ...container, variables }, log);
   const isKraft = zookeeper === undefined && properties.has('process.roles');
   const own = isKraft ? await completeNode(properties, log) : properties;
-  writeProperties(target, merge(variablesAsSettings(container.variables), own));
+  writeProperties(target, merge(variablesAsSettings(variables), own));
 }
 
 /** The arguments are those of `kafka-server-start.sh`, and `--write`. Throws ExitError. */

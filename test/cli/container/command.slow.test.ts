@@ -76,6 +76,19 @@ test('--write writes the settings of the node and of clients, and starts nothing
   expect(existsSync(place.path('ready'))).toBe(true);
 });
 
+test('--write accepts the placeholders of a container that only runs tools', async () => {
+  const env = variablesWith({
+    KAFKA_BROKER_ID: 'ignored',
+    KAFKA_ZOOKEEPER_CONNECT: 'ignored',
+    KAFKA_ADVERTISED_LISTENERS: 'ignored',
+    KAFKA_SECURITY_PROTOCOL: 'SSL',
+  });
+  const file = place.path('client.properties');
+  const finished = await run(process.execPath, [COMMAND, 'container', '--write', file], { env });
+  expect(finished.stdout + finished.stderr).toBe('');
+  expect(readProperties(file).get('security.protocol')).toBe('SSL');
+});
+
 // Only containers of Linux run these.
 (process.platform === 'win32' ? describe.skip : describe)('the scripts of users', () => {
   const resultsOf = (own: NodeJS.ProcessEnv) =>

@@ -283,3 +283,12 @@ test('one warning names the variables for JMX, Java agents and Confluent', () =>
   warnOfMissingParts({ ...variables, KAFKA_HEAP_OPTS: '-Xmx1g' }, log);
   expect(warnings).toMatchObject([{ variables: Object.keys(variables) }]);
 });
+
+test.each([
+  ['a folded line of YAML', 'KAFKA_SASL_JAAS_CONFIG', 'M required \\ a="b";', 'M required  a="b";'],
+  ['a continued line', 'KAFKA_SASL_JAAS_CONFIG', 'M required \\\n  a="b";', 'M required a="b";'],
+  ['line breaks', 'KAFKA_SSL_KEYSTORE_KEY', 'a\\nb\nc\\\\\nd', 'a\nb\nc\\\nd'],
+  ['a path of Windows', 'KAFKA_LOG_DIRS', 'C:\\new\\data', 'C:\\new\\data'],
+])('backslashes in a variable work as in a properties file: %s', (_, name, given, expected) => {
+  expect(Object.values(read({ [name]: given }))).toEqual([expected]);
+});
