@@ -72,6 +72,6 @@ export function reportCrash(error: unknown): number {
 }
 
 /** Whether a system call failed, for example because the disk is full. */
-function isSystemError(error: unknown): error is Error {
+export function isSystemError(error: unknown): error is Error {
   return types.isNativeError(error) && 'syscall' in error && 'code' in error;
 }

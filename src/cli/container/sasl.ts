@@ -4,6 +4,7 @@ import type { Logger } from '../../platform/platform';
 import type { ConfigProviders } from '../../settings/config-providers';
 import { listenerPrefix } from '../../settings/listener-settings';
 import type { Properties } from '../../settings/settings';
+import { jaasPathOf, jaasSections } from '../jaas-file';
 import { ExitError, USAGE } from '../output';
 import { itemsOf } from '../start/lists';
 import { type Container, findFile, readText, take } from './container';
@@ -116,38 +117,17 @@ function bitnamiUsers(
 
 /** The sections `KafkaServer` and `<listener>.KafkaServer` of the JAAS file. */
 function jaasFile(container: Container, isNeeded: boolean): Properties {
-  const { JAVA_TOOL_OPTIONS, EXTRA_ARGS, KAFKA_OPTS } = container.variables;
-  const javaOptions = [KAFKA_OPTS, EXTRA_ARGS, JAVA_TOOL_OPTIONS].join(' ');
-  const named = /-Djava\.security\.auth\.login\.config=+["']?(?:file:)?([^\s"']+)/.exec(
-    javaOptions,
-  )?.[1];
+  const named = jaasPathOf(container.variables);
   // Without a listener for SASL, the file was only for the login at ZooKeeper. bitnami/kafka wrote
   // its own file if none was mounted.
   const mustExist = isNeeded && named !== BITNAMI_JAAS_FILE;
   const path = findFile(container, named ?? BITNAMI_JAAS_FILE) ?? (mustExist ? named : undefined);
   if (path === undefined) return new Map();
-  const quotedOrComment = /("(?:\\.|[^"\\])*")|\/\/.*|\/\*[\s\S]*?\*\//g;
-  const text = readText('KAFKA_OPTS', path).replace(quotedOrComment, '$1');
-  const sections = text.matchAll(
-    /(?:([\w-]+)\.)?KafkaServer\s*\{((?:"(?:\\.|[^"\\])*"|[^"}])*)\}/g,
-  );
+  const sections = jaasSections(readText('KAFKA_OPTS', path), 'KafkaServer', container.variables);
   return new Map(
-    [...sections].map(([, listener, body = '']) => {
-      const modules: string[] = body.match(/(?:"(?:\\.|[^"\\])*"|[^";])+;/g) ?? [];
+    sections.map(({ listener, login }) => {
       const prefix = listener === undefined ? '' : listenerPrefix(listener);
-      const login = modules.map((module) => module.trim()).join(' ');
-      return [`${prefix}sasl.jaas.config`, withSystemProperties(login, javaOptions)];
+      return [`${prefix}sasl.jaas.config`, login];
     }),
   );
-}
-
-/** In a JAAS file, Java replaces `${name}` with the value of the option `-Dname=value`. */
-function withSystemProperties(login: string, javaOptions: string): string {
-  const options = javaOptions.matchAll(/(?:^|\s)-D([^\s=]+)=(\S*)/g);
-  const values = new Map([...options].map(([, name, value]) => [name, value]));
-  return login.replace(/\$\{([^{}:]+)\}/g, (all, name: string) => {
-    const value = values.get(name);
-    if (value !== undefined) return value.replace(/["\\]/g, '\\$&');
-    throw new ExitError(USAGE, `ottla: the JAAS file has ${all}: add -D${name}=… to KAFKA_OPTS.`);
-  });
 }

@@ -1,4 +1,5 @@
 /** Connects a tool to its cluster. Like Kafka's clients, it waits for a broker that starts later. */
+import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type ClusterClient, isTemporary } from '../../admin/cluster-client';
 import type { Transport } from '../../admin/transport';
@@ -6,6 +7,7 @@ import { errorMessage } from '../../base/system-error';
 import { ApiError, Errors } from '../../protocol/errors';
 import type { Properties } from '../../settings/settings';
 import { clientOf } from '../admin/run';
+import { jaasPathOf, jaasSections } from '../jaas-file';
 import { readProperties } from '../properties-file';
 import { type Arguments, integerOf, text, UsageError } from './arguments';
 import type { Terminal } from './tool';
@@ -37,14 +39,20 @@ export function clientProperties(
 }
 
 /** A client that has not connected yet. Throws if a property is wrong. */
-export function openClient(
-  properties: Properties,
-  adapt?: (transport: Transport) => Transport,
-): ClusterClient {
+export function openClient(properties: Properties, env: Terminal['env'], adapt?: (transport: Transport) => Transport): ClusterClient {
   if (!properties.has('bootstrap.servers')) throw new UsageError('--bootstrap-server is missing');
   const name = 'default.api.timeout.ms';
   const timeoutMs = integerOf(name, properties.get(name)?.trim() ?? DEFAULT_TIMEOUT_MS);
-  return clientOf({}, properties, timeoutMs, adapt);
+  return clientOf({}, withLogin(properties, env), timeoutMs, adapt);
+}
+
+/** Without `sasl.jaas.config`, Java uses the section KafkaClient of the file in KAFKA_OPTS. */
+function withLogin(properties: Properties, env: Terminal['env']): Properties {
+  const path = jaasPathOf(env);
+  const usesSasl = /sasl/i.test(properties.get('security.protocol') ?? '');
+  if (path === undefined || !usesSasl || properties.has('sasl.jaas.config')) return properties;
+  const [section] = jaasSections(readFileSync(path, 'utf8'), 'KafkaClient', env);
+  return section ? new Map([...properties, ['sasl.jaas.config', section.login]]) : properties;
 }
 
 /** Resolves when the cluster has this many brokers. Rejects like `keepTrying`. */

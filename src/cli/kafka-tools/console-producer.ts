@@ -59,8 +59,7 @@ export const PRODUCER: Tool = {
     const maxBytes = args.has('sync') ? 0 : (args.integer('batch-size') ?? DEFAULT_BATCH_BYTES);
     const input = context.input();
     const prompt = (count: number) => input.isTTY && context.write('>'.repeat(count));
-    await prompt(1);
-    for await (const lines of linesOf(input)) {
+    const write = async (lines: readonly Buffer[]): Promise<void> => {
       const messages: NewMessage[] = [];
       try {
         for (const line of lines) messages.push(reader.read(line.toString()));
@@ -69,9 +68,34 @@ export const PRODUCER: Tool = {
         for (const batch of batchesOf(messages, maxBytes)) await send(batch);
       }
       await prompt(lines.length);
-    }
+    };
+    await prompt(1);
+    return untilStopped(linesOf(input), write, context);
   },
 };
+
+/** Resolves with the exit code. After a signal, it finishes the lines that it has read. */
+async function untilStopped<T>(
+  chunks: AsyncIterator<T>,
+  write: (lines: T) => Promise<void>,
+  { onStop }: ToolContext,
+): Promise<number> {
+  let exitCode = 0;
+  let interrupt = (): void => undefined;
+  onStop((code) => {
+    exitCode = code;
+    interrupt();
+  });
+  while (exitCode === 0) {
+    const next = await new Promise<IteratorResult<T>>((resolve, reject) => {
+      interrupt = () => resolve({ done: true, value: undefined });
+      chunks.next().then(resolve, reject);
+    });
+    if (next.done) break;
+    await write(next.value);
+  }
+  return exitCode;
+}
 
 /** Like the original, it connects with the first message, and only `--sync` makes it fail. */
 async function sender(topic: string, args: Arguments, { open, warn }: ToolContext) {

@@ -20,6 +20,8 @@ export const KAFKA_TOOLS: Readonly<Record<string, () => Tool>> = {
   'kafka-get-offsets': () =>
     (require('./get-offsets') as typeof import('./get-offsets')).GET_OFFSETS,
   'kafka-metadata-quorum': () => (require('./cluster') as typeof import('./cluster')).QUORUM,
+  'kafka-run-class': () =>
+    (require('./run-class') as typeof import('./run-class')).runClass(KAFKA_TOOLS),
   cub: utilityBelt,
   dub: utilityBelt,
   ub: utilityBelt,

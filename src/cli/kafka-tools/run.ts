@@ -5,7 +5,14 @@ import { OperatorError } from '../../base/operator-error';
 import { keepProcessAlive } from '../../platform/keep-alive';
 import { explain } from '../admin/run';
 import { bootstrapServersBehind, ignoringLoopback } from '../container/zookeeper/find-brokers';
-import { ExitError, exitWhenOutputCloses, FAILED, printError, write } from '../output';
+import {
+  ExitError,
+  exitWhenOutputCloses,
+  FAILED,
+  isSystemError,
+  printError,
+  write,
+} from '../output';
 import { STOP_SIGNALS } from '../signals';
 import { Arguments, optionsOf, UsageError } from './arguments';
 import { clientProperties, openClient, waitForBrokers } from './connection';
@@ -35,7 +42,7 @@ export async function toolCommand(name: string, tool: Tool, words: readonly stri
   process.stdout.write('', () => process.stderr.write('', () => process.exit(exitCode)));
 }
 
-/** Resolves with the exit code. Rejects only because of a bug or a failed system call. */
+/** Resolves with the exit code. Rejects only because of a bug. */
 export async function runTool(
   name: string,
   tool: Tool,
@@ -61,7 +68,7 @@ export async function runTool(
     [commandConfig] = args.all('command-config');
     const zookeeper = args.has('bootstrap-server') ? undefined : args.text('zookeeper');
     const open: ToolContext['open'] = (properties = clientProperties(args)) => {
-      const client = openClient(properties, zookeeper ? ignoringLoopback : undefined);
+      const client = openClient(properties, terminal.env, zookeeper ? ignoringLoopback : undefined);
       clients.push(client);
       return client;
     };
@@ -79,7 +86,8 @@ export async function runTool(
       return FAILED;
     }
     const hasConnected = clients.some((client) => client.hasConnected);
-    const isOfSettings = error instanceof ExitError || error instanceof OperatorError;
+    const isOfSettings =
+      error instanceof ExitError || error instanceof OperatorError || isSystemError(error);
     const sentence =
       isOfSettings || error instanceof ToolError
         ? error.message

@@ -1,0 +1,27 @@
+/** `kafka-run-class`, for the classes of those tools that ottla has. Older scripts call it. */
+import { UsageError } from './arguments';
+import { runTool } from './run';
+import type { Tool } from './tool';
+
+/** Without the package, because Kafka has moved most of these classes. */
+const TOOLS_BY_CLASS = new Map([
+  ['AclCommand', 'kafka-acls'],
+  ['BrokerApiVersionsCommand', 'kafka-broker-api-versions'],
+  ['ConfigCommand', 'kafka-configs'],
+  ['ConsoleConsumer', 'kafka-console-consumer'],
+  ['ConsoleProducer', 'kafka-console-producer'],
+  ['ConsumerGroupCommand', 'kafka-consumer-groups'],
+  ['GetOffsetShell', 'kafka-get-offsets'],
+  ['TopicCommand', 'kafka-topics'],
+]);
+
+export const runClass = (tools: Readonly<Record<string, () => Tool>>): Tool => ({
+  summary: 'runs the tool of a Java class',
+  async run({ words: [className = '', ...rest] }, context) {
+    const name = TOOLS_BY_CLASS.get(className.replace(/.*\./, '')) ?? '';
+    const load = tools[name];
+    if (load !== undefined) return runTool(name, load(), rest, context);
+    const known = [...TOOLS_BY_CLASS.keys()].join(', ');
+    throw new UsageError(`ottla has no Java, and no tool for '${className}'. It has ${known}`);
+  },
+});
