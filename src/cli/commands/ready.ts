@@ -1,10 +1,13 @@
 /** `ottla ready`: waits for a broker that was started in the background. It need not be ottla. */
 import { connect, type Socket } from 'node:net';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { connect as connectTls } from 'node:tls';
 import { errorMessage, systemErrorCode } from '../../base/system-error';
+import { ApiVersions } from '../../protocol/apis/api-versions';
+import { encodeBytes } from '../../protocol/codec/codec';
+import { writeRequestFrame } from '../../protocol/header';
 import { text } from '../admin/command';
 import { COMMON_OPTIONS, parseAddress } from '../admin/run';
+import { keepTrying } from '../kafka-tools/connection';
 import { ExitError, FAILED, printLine, USAGE } from '../output';
 import { itemsOf } from '../start/lists';
 import { wholeNumber } from './start-options';
@@ -19,13 +22,16 @@ export const READY_OPTIONS = {
   timeout: text('seconds to wait (60)'),
 };
 
-const PAUSE_MS = 50;
+const MIN_ATTEMPT_MS = 50;
 /** A connection that gets no answer in this time is replaced. A proxy may have swallowed it. */
 const ATTEMPT_MS = 5000;
 
-/** ApiVersions 0 with correlation id 7 and no client id. Brokers answer it before any login. */
-const REQUEST = Buffer.from('0000000a0012000000000007ffff', 'hex');
 const CORRELATION_ID = 7;
+/** Brokers answer it before any login. */
+const request = () =>
+  encodeBytes((writer) =>
+    writeRequestFrame(writer, ApiVersions, 0, CORRELATION_ID, 'ottla-cli', {}),
+  );
 
 /** Resolves when all addresses answer. Rejects with an ExitError after the timeout. */
 export async function readyCommand({ bootstrapServer, timeout }: ReadyOptions): Promise<void> {
@@ -35,39 +41,37 @@ export async function readyCommand({ bootstrapServer, timeout }: ReadyOptions): 
   const addresses = itemsOf(String(servers)).map((name) => ({ name, ...parseAddress(name) }));
   if (addresses.length === 0) throw new ExitError(USAGE, 'ottla: the bootstrap server is empty.');
   for (const address of addresses) {
-    const problem = await waitFor(address, deadlineMs);
-    if (problem === undefined) continue;
-    throw new ExitError(
-      FAILED,
-      `ottla: ${address.name} is not ready after ${seconds} s (${problem}): check the output of ` +
-        'the broker, or give its address with --bootstrap-server.',
-    );
+    const attempt = async (): Promise<void> => {
+      const problem = await problemOf(address, deadlineMs);
+      if (problem === undefined) return;
+      throw new ExitError(
+        FAILED,
+        `ottla: ${address.name} is not ready after ${seconds} s (${problem}): check the ` +
+          'output of the broker, or give its address with --bootstrap-server.',
+      );
+    };
+    const isNotReady = (error: unknown) => error instanceof ExitError;
+    await keepTrying(deadlineMs - performance.now(), () => undefined, attempt, isNotReady);
   }
   printLine(`ready on ${addresses.map(({ name }) => name).join(',')}`);
 }
 
 type Address = ReturnType<typeof parseAddress>;
 
-/** Resolves with undefined as soon as the broker answers, or with the last problem. */
-async function waitFor({ host, port }: Address, deadlineMs: number): Promise<string | undefined> {
-  for (;;) {
-    const problem = await ask(connect({ host, port }), deadlineMs);
-    if (problem === undefined) return undefined;
-    // The listener may need TLS. Its certificate does not matter, because no secret is sent.
-    if (problem === NO_ANSWER) {
-      const socket = connectTls({ host, port, rejectUnauthorized: false });
-      if ((await ask(socket, deadlineMs)) === undefined) return undefined;
-    }
-    if (performance.now() + PAUSE_MS >= deadlineMs) return problem;
-    await sleep(PAUSE_MS);
-  }
+/** Resolves with undefined if the broker answers. */
+async function problemOf({ host, port }: Address, deadlineMs: number): Promise<string | undefined> {
+  const problem = await ask(connect({ host, port }), deadlineMs);
+  if (problem !== NO_ANSWER) return problem;
+  // The listener may need TLS. Its certificate does not matter, because no secret is sent.
+  const socket = connectTls({ host, port, rejectUnauthorized: false });
+  return (await ask(socket, deadlineMs)) && problem;
 }
 
 const NO_ANSWER = 'the port is open, but no broker answers';
 
 /** An open port proves nothing: Docker and other proxies accept connections before the broker. */
 function ask(socket: Socket, deadlineMs: number): Promise<string | undefined> {
-  const timeoutMs = Math.min(ATTEMPT_MS, Math.max(PAUSE_MS, deadlineMs - performance.now()));
+  const timeoutMs = Math.min(ATTEMPT_MS, Math.max(MIN_ATTEMPT_MS, deadlineMs - performance.now()));
   let problem = 'the connection timed out';
   let received = Buffer.alloc(0);
   let isReady = false;
@@ -87,7 +91,7 @@ function ask(socket: Socket, deadlineMs: number): Promise<string | undefined> {
     isReady ||= /CERTIFICATE_REQUIRED/.test(code);
     if (problem !== NO_ANSWER) problem = code;
   });
-  socket.write(REQUEST);
+  socket.write(request());
   return new Promise((resolve) =>
     socket.once('close', () => resolve(isReady ? undefined : problem)),
   );

@@ -1,4 +1,4 @@
-/** Connects a tool to its cluster. Like Kafka's clients, it waits for a broker that starts later. */
+/** Connects a tool to its cluster. Like Kafka's clients, it waits for a late broker. */
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type ClusterClient, isTemporary } from '../../admin/cluster-client';

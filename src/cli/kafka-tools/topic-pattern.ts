@@ -10,7 +10,7 @@ export function wholePattern(source: string): RegExp {
   }
 }
 
-/** The same for `--topic`, where commas separate alternatives, and spaces and quotes are dropped. */
+/** For `--topic`: commas separate alternatives, and spaces and quotes are dropped. */
 export const topicPattern = (written: string): RegExp =>
   wholePattern(
     written
