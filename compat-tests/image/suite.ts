@@ -4,6 +4,7 @@ import { cases as addresses } from './addresses';
 import { cases as basics } from './basics';
 import { cases as clusters } from './clusters';
 import { cases as redpanda } from './redpanda';
+import { cases as scripts } from './scripts';
 import { buildImage, provideBase } from './support/build';
 import { Docker, type ImageCase } from './support/docker';
 import { type Engine, findEngine } from './support/engine';
@@ -13,6 +14,7 @@ const CASES: readonly ImageCase[] = [
   // One line for each file.
   ...addresses,
   ...basics,
+  ...scripts,
   ...redpanda,
   ...clusters,
   ...vendors,

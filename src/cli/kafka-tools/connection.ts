@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type ClusterClient, isTemporary } from '../../admin/cluster-client';
 import type { Transport } from '../../admin/transport';
-import { errorMessage } from '../../base/system-error';
+import { errorMessage, systemErrorCode } from '../../base/system-error';
 import { ApiError, Errors } from '../../protocol/errors';
 import type { Properties } from '../../settings/settings';
 import { clientOf } from '../admin/run';
@@ -39,7 +39,11 @@ export function clientProperties(
 }
 
 /** A client that has not connected yet. Throws if a property is wrong. */
-export function openClient(properties: Properties, env: Terminal['env'], adapt?: (transport: Transport) => Transport): ClusterClient {
+export function openClient(
+  properties: Properties,
+  env: Terminal['env'],
+  adapt?: (transport: Transport) => Transport,
+): ClusterClient {
   if (!properties.has('bootstrap.servers')) throw new UsageError('--bootstrap-server is missing');
   const name = 'default.api.timeout.ms';
   const timeoutMs = integerOf(name, properties.get(name)?.trim() ?? DEFAULT_TIMEOUT_MS);
@@ -63,12 +67,16 @@ export const waitForBrokers = (client: ClusterClient, count: number, warn: Termi
     throw new ApiError(Errors.LEADER_NOT_AVAILABLE, `${length} of ${count} brokers are running`);
   });
 
+/** A broker can still start, but a certificate that is not trusted stays so. */
+const canPass = (error: unknown): boolean =>
+  isTemporary(error) && !/CERT|SIGNATURE/.test(systemErrorCode((error as Error).cause) ?? '');
+
 /** Repeats `attempt` and says what it waits for. After the timeout, rejects with the last error. */
 export async function keepTrying<T>(
   timeoutMs: number,
   warn: Terminal['warn'],
   attempt: () => Promise<T>,
-  isWorthIt: (error: unknown) => boolean = isTemporary,
+  isWorthIt: (error: unknown) => boolean = canPass,
 ): Promise<T> {
   const deadlineMs = performance.now() + timeoutMs;
   const told = new Set<string>();

@@ -210,3 +210,15 @@ test('a tool logs in with the JAAS file of KAFKA_OPTS, and gives up if that fail
     stderr: expect.not.stringContaining('Trying again'),
   });
 });
+
+test('a tool does not wait for a broker whose certificate it does not trust', async () => {
+  const { bootstrapServers } = await kept(startBroker({ tls: true }));
+  const place = new Workplace();
+  cleanUps.push(() => place.end());
+  place.write('client', 'security.protocol=SSL\n');
+  const B = `--bootstrap-server ${bootstrapServers} --command-config ${place.path('client')}`;
+  expect(await run(`kafka-topics ${B} --list`)).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringMatching(/^kafka-topics: .*check the ssl/),
+  });
+});
