@@ -127,7 +127,7 @@ test('cub sr-ready waits until the server answers with success', async () => {
   expect(paths).toEqual(['/config', '/config']);
 });
 
-test('console consumers share a group, and hand their partitions over without a repeat', async () => {
+test('console consumers share a group, and hand over partitions without a repeat', async () => {
   const { bootstrapServers } = await kept(startCluster());
   const B = `--bootstrap-server ${bootstrapServers}`;
   await run(`kafka-topics ${B} --create --topic t --partitions 3`);
