@@ -43,7 +43,8 @@ export const missingExtraJars = (): Promise<string | undefined> =>
 /** Group, name and version of each. */
 type Artifacts = readonly (readonly string[])[];
 
-async function missingJars(folder: string, artifacts: Artifacts): Promise<string | undefined> {
+/** Downloads the artifacts and what they need into `libs` in the folder, unless they are there. */
+export async function missingJars(folder: string, artifacts: Artifacts): Promise<string | undefined> {
   if (existsSync(join(folder, 'complete'))) return undefined;
   if (!(await isInstalled('mvn'))) return 'Maven is not installed';
   mkdirSync(folder, { recursive: true });
@@ -53,7 +54,7 @@ async function missingJars(folder: string, artifacts: Artifacts): Promise<string
     await runWell('mvn', args, { cwd: folder, timeoutMs: 600_000 });
   } catch (error) {
     const reason = error instanceof Error ? error.message.split('\n')[0] : String(error);
-    return `Apache Kafka could not be fetched: ${reason}`;
+    return `${artifacts[0]?.[1]} could not be fetched: ${reason}`;
   }
   writeFileSync(join(folder, 'complete'), '');
   return undefined;

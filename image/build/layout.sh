@@ -65,6 +65,9 @@ copy config/zookeeper.properties {/etc/kafka,/opt/kafka/config}/zookeeper.proper
 copy config/client.properties \
   {/etc/kafka,/opt/kafka/config,/opt/bitnami/kafka/config}/{consumer,producer}.properties
 
+# Testcontainers
+link "$image/scripts/sh" /usr/local/bin/sh
+
 # Apache
 copy_script apache/run /etc/kafka/docker/run
 copy_script scripts/run /etc/kafka/docker/launch

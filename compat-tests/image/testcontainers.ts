@@ -1,0 +1,153 @@
+/** The Kafka modules of Testcontainers, with only the name of the image changed. */
+import { match, strictEqual } from 'node:assert';
+import { createHash } from 'node:crypto';
+import { mkdirSync, readFileSync } from 'node:fs';
+import { delimiter, join } from 'node:path';
+import { NEW_NODE } from '../embed/examples';
+import { missingNode, nodeProgram } from '../embed/node-versions';
+import { QUIET_ENV, ROOT } from '../embed/project';
+import { kafkaJars, missingJars, missingKafka } from '../support/apache-kafka';
+import { cacheFolder, installOnce } from '../support/cache';
+import { createCa, createCertificate, openssl } from '../support/certificates';
+import { confluentPython, missingConfluentKafka } from '../support/confluent-kafka';
+import { isInstalled, runWell, wellFinished } from '../support/process';
+import type { Docker, ImageCase } from './support/docker';
+
+const PROGRAMS = join(__dirname, 'testcontainers');
+/** The version for Go is in go.mod. */
+const VERSIONS = { node: '12.2.0', java: '2.0.5', python: '4.15.0' };
+const timeoutMs = 600_000;
+
+const cacheOf = (language: keyof typeof VERSIONS): string =>
+  cacheFolder(`testcontainers-${language}-${VERSIONS[language]}`);
+
+export const cases: readonly ImageCase[] = [
+  {
+    name: 'Testcontainers for Node.js: default, withKraft, withSaslSslListener and a network',
+    missing: async () => (await missingNode(NEW_NODE)) ?? missingNodeModule(),
+    async run(docker) {
+      const args = [join(PROGRAMS, 'node.cjs'), docker.image, await keyStores(docker)];
+      const NODE_PATH = [cacheOf('node'), ROOT].map((path) => join(path, 'node_modules'));
+      const env = { ...QUIET_ENV, NODE_PATH: NODE_PATH.join(delimiter) };
+      await runProgram(docker, nodeProgram(NEW_NODE), args, env);
+    },
+  },
+  {
+    name: 'Testcontainers for Java: all three containers, withListener, PLAIN, SCRAM and ACLs',
+    missing: async () =>
+      (await missingKafka()) ??
+      missingJars(cacheOf('java'), [['org.testcontainers', 'testcontainers-kafka', VERSIONS.java]]),
+    async run(docker) {
+      const jars = [join(cacheOf('java'), 'libs/*'), join(kafkaJars, '*')].join(delimiter);
+      const options = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-cp', jars];
+      await runProgram(docker, 'java', [...options, join(PROGRAMS, 'Modules.java'), docker.image]);
+    },
+  },
+  {
+    name: 'Testcontainers for Python: ZooKeeper and with_kraft, each also with SASL',
+    missing: async () => (await missingConfluentKafka()) ?? missingPythonModule(),
+    async run(docker) {
+      const args = [join(PROGRAMS, 'python.py'), docker.image];
+      await runProgram(docker, confluentPython, args, { PYTHONPATH: cacheOf('python') });
+    },
+  },
+  {
+    name: 'Testcontainers for Go: default and WithClusterID',
+    missing: missingGoProgram,
+    run: (docker) => runProgram(docker, join(goFolder(), 'program'), [docker.image]),
+  },
+  ...[
+    { who: 'Node.js and Java', path: '/tmp/testcontainers_start.sh', shell: '' },
+    { who: 'Go', path: '/usr/sbin/testcontainers_start.sh', shell: 'bash ' },
+    { who: 'Python', path: '/tc-start.sh', shell: 'sh ' },
+  ].map(({ who, path, shell }) => ({
+    name: `the start script of Testcontainers for ${who} runs only when Docker has copied all of it`,
+    async run(docker: Docker) {
+      const container = await docker.start([], loop(path, shell));
+      const cwd = docker.folder({ [path]: `#!/bin/bash\n${'#'.repeat(20_000)}\nexit 7\n` });
+      // Docker gets the second half a second late, as on a busy machine.
+      const copy = `tar -cf script.tar ${path.slice(1)}
+        { head -c 10000 script.tar; sleep 1; tail -c +10001 script.tar; } | docker cp - "$0":/`;
+      await runProgram(docker, 'sh', ['-c', copy, container.id], {}, cwd);
+      strictEqual(await container.exitCode(), 7);
+    },
+  })),
+  {
+    name: 'the shells of Testcontainers do not keep SIGTERM from the broker',
+    async run(docker) {
+      const path = '/tmp/testcontainers_start.sh';
+      const container = await docker.start([], loop(path, ''));
+      const folder = docker.folder({ 'start.sh': '#!/bin/bash\n/etc/kafka/docker/run\n' });
+      await docker.run('cp', join(folder, 'start.sh'), `${container.id}:${path}`);
+      await container.untilHealth();
+      await docker.run('stop', '--time=60', container.id);
+      strictEqual(await container.exitCode(), 143);
+      match(await container.logs(), /shut down completed/);
+    },
+  },
+];
+
+const loop = (path: string, shell: string): string[] => [
+  ...['sh', '-c'],
+  `while [ ! -f ${path} ]; do sleep 0.1; done; ${shell}${path}`,
+];
+
+async function runProgram(
+  docker: Docker,
+  program: string,
+  args: readonly string[],
+  variables: Readonly<Record<string, string>> = {},
+  cwd = ROOT,
+): Promise<void> {
+  // Both would pull an image.
+  const offline = { TESTCONTAINERS_RYUK_DISABLED: 'true', TESTCONTAINERS_CHECKS_DISABLE: 'true' };
+  const options = { env: { ...offline, ...variables }, cwd, timeoutMs };
+  wellFinished(await docker.onHost(program, args, options), program, args);
+}
+
+/** Returns a folder with ca.pem, keystore.pfx and truststore.pfx. */
+async function keyStores(docker: Docker): Promise<string> {
+  const folder = docker.folder();
+  const ca = await createCa(folder);
+  const { key, certificate } = await createCertificate(folder, 'broker');
+  const stores = { keystore: ['-inkey', key, '-in', certificate], truststore: ['-nokeys', '-in', ca] };
+  for (const [name, content] of Object.entries(stores)) {
+    const output = ['-out', join(folder, `${name}.pfx`), '-passout', `pass:${name}Password`];
+    await openssl('pkcs12', '-export', ...content, ...output);
+  }
+  return folder;
+}
+
+function missingNodeModule(): Promise<string | undefined> {
+  const cwd = cacheOf('node');
+  return installOnce('Testcontainers for Node.js', cwd, async () => {
+    mkdirSync(cwd, { recursive: true });
+    const names = ['testcontainers', '@testcontainers/kafka'];
+    const packages = names.map((name) => `${name}@${VERSIONS.node}`);
+    const options = ['--prefix', cwd, '--ignore-scripts', '--omit=optional', '--no-audit'];
+    await runWell('npm', ['install', ...options, ...packages], { cwd, timeoutMs });
+  });
+}
+
+function missingPythonModule(): Promise<string | undefined> {
+  return installOnce('Testcontainers for Python', cacheOf('python'), async () => {
+    const install = ['-m', 'pip', 'install', '--no-compile', '--target', cacheOf('python')];
+    await runWell(confluentPython, [...install, `testcontainers==${VERSIONS.python}`], { timeoutMs });
+  });
+}
+
+function goFolder(): string {
+  const hash = createHash('sha256');
+  for (const name of ['main.go', 'go.sum']) hash.update(readFileSync(join(PROGRAMS, 'go', name)));
+  return cacheFolder(`testcontainers-go-${hash.digest('hex').slice(0, 8)}`);
+}
+
+function missingGoProgram(): Promise<string | undefined> {
+  return installOnce('Testcontainers for Go', goFolder(), async () => {
+    if (!(await isInstalled('go'))) throw new Error('Go is missing');
+    // Without optimizations and debug information, the compiler needs less time.
+    const quickly = ['-gcflags=all=-N -l -dwarf=false', '-ldflags=-s -w', '-buildvcs=false'];
+    const args = ['build', ...quickly, '-o', join(goFolder(), 'program')];
+    await runWell('go', args, { cwd: join(PROGRAMS, 'go'), env: { CGO_ENABLED: '0' }, timeoutMs });
+  });
+}

@@ -1,0 +1,101 @@
+/** `node node.cjs IMAGE FOLDER` uses @testcontainers/kafka. FOLDER has the certificates. */
+const { deepEqual, equal, match, rejects } = require('node:assert');
+const { readFileSync } = require('node:fs');
+const { join } = require('node:path');
+const { KafkaContainer } = require('@testcontainers/kafka');
+const { Kafka, logLevel } = require('kafkajs');
+const { GenericContainer, Network, Wait } = require('testcontainers');
+
+const [image, folder] = process.argv.slice(2);
+const file = (name) => readFileSync(join(folder, name));
+const user = { name: 'app-user', password: 'userPassword' };
+const secureListener = {
+  port: 9096,
+  sasl: { mechanism: 'SCRAM-SHA-512', user },
+  keystore: { content: file('keystore.pfx'), passphrase: 'keystorePassword' },
+  truststore: { content: file('truststore.pfx'), passphrase: 'truststorePassword' },
+};
+
+const clientOf = (kafka, port = 9093, security = {}) =>
+  new Kafka({
+    brokers: [`${kafka.getHost()}:${kafka.getMappedPort(port)}`],
+    logLevel: logLevel.NOTHING,
+    ...security,
+  });
+
+async function producesAndConsumes(client) {
+  // No retries: the broker must be ready when the module says so.
+  const admin = client.admin({ retry: { retries: 0 } });
+  await admin.describeCluster();
+  await admin.disconnect();
+  const producer = client.producer();
+  await producer.connect();
+  await producer.send({ topic: 'orders', messages: [{ value: 'tea' }] });
+  await producer.disconnect();
+  const consumer = client.consumer({ groupId: 'billing', maxWaitTimeInMs: 50 });
+  await consumer.subscribe({ topic: 'orders', fromBeginning: true });
+  const value = await new Promise((resolve, reject) => {
+    consumer.run({ eachMessage: async ({ message }) => resolve(`${message.value}`) }).catch(reject);
+  });
+  await consumer.disconnect();
+  equal(value, 'tea');
+}
+
+/** Prints the name, and the log of the container. */
+async function check(name, container, use = (kafka) => producesAndConsumes(clientOf(kafka))) {
+  console.log(name);
+  const kafka = await container.withLogConsumer((log) => log.pipe(process.stderr)).start();
+  try {
+    await use(kafka);
+  } finally {
+    await kafka.stop();
+  }
+}
+
+async function logsIn(kafka) {
+  const withPassword = (password) =>
+    clientOf(kafka, secureListener.port, {
+      ssl: { ca: [file('ca.pem')] },
+      sasl: { mechanism: 'scram-sha-512', username: user.name, password },
+    });
+  await producesAndConsumes(withPassword(user.password));
+  await rejects(withPassword('wrong').admin({ retry: { retries: 0 } }).connect(), /SASL/);
+}
+
+async function servesNetwork(kafka, network) {
+  await producesAndConsumes(clientOf(kafka));
+  const neighbour = await new GenericContainer(image)
+    .withNetwork(network)
+    .withCommand(['bash', '-c', 'echo waiting; exec sleep infinity'])
+    .withWaitStrategy(Wait.forLogMessage('waiting'))
+    .start();
+  try {
+    const consume = 'kafka-console-consumer --bootstrap-server kafka:9092 --topic orders';
+    const { stdout, exitCode } = await neighbour.exec(`${consume} --from-beginning --max-messages 1`);
+    deepEqual({ stdout, exitCode }, { stdout: 'tea\n', exitCode: 0 });
+  } finally {
+    await neighbour.stop();
+  }
+}
+
+async function main() {
+  await check('default', new KafkaContainer(image));
+  await check('withKraft', new KafkaContainer(image).withKraft(), async (kafka) => {
+    await producesAndConsumes(clientOf(kafka));
+    const list = 'kafka-topics --bootstrap-server localhost:9092 --list';
+    match((await kafka.exec(list)).stdout, /^orders$/m);
+  });
+  const secure = new KafkaContainer(image).withSaslSslListener(secureListener);
+  await check('withSaslSslListener', secure, logsIn);
+  const network = await new Network().start();
+  try {
+    const inNetwork = new KafkaContainer(image).withNetwork(network).withNetworkAliases('kafka');
+    await check('withNetwork', inNetwork, (kafka) => servesNetwork(kafka, network));
+  } finally {
+    await network.stop();
+  }
+}
+
+// Node.js also exits if it waits for something that can no longer happen.
+process.exitCode = 1;
+main().then(() => process.exit(0));
