@@ -8,6 +8,7 @@ import { cases as scripts } from './scripts';
 import { buildImage, provideBase } from './support/build';
 import { Docker, type ImageCase } from './support/docker';
 import { type Engine, findEngine } from './support/engine';
+import { cases as testcontainers } from './testcontainers';
 import { cases as vendors } from './vendors';
 
 const CASES: readonly ImageCase[] = [
@@ -18,6 +19,7 @@ const CASES: readonly ImageCase[] = [
   ...redpanda,
   ...clusters,
   ...vendors,
+  ...testcontainers,
 ];
 
 const { OTTLA_IMAGE: givenImage } = process.env;

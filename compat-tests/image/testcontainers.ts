@@ -101,7 +101,9 @@ async function runProgram(
 ): Promise<void> {
   // Both would pull an image.
   const offline = { TESTCONTAINERS_RYUK_DISABLED: 'true', TESTCONTAINERS_CHECKS_DISABLE: 'true' };
-  const options = { env: { ...offline, ...variables }, cwd, timeoutMs };
+  // In a container, the modules would look for published ports at its gateway.
+  const host = { TESTCONTAINERS_HOST_OVERRIDE: 'localhost', TESTCONTAINERS_CONNECTION_MODE: 'docker_host' };
+  const options = { env: { ...offline, ...host, ...variables }, cwd, timeoutMs };
   wellFinished(await docker.onHost(program, args, options), program, args);
 }
 
@@ -110,7 +112,10 @@ async function keyStores(docker: Docker): Promise<string> {
   const folder = docker.folder();
   const ca = await createCa(folder);
   const { key, certificate } = await createCertificate(folder, 'broker');
-  const stores = { keystore: ['-inkey', key, '-in', certificate], truststore: ['-nokeys', '-in', ca] };
+  const stores = {
+    keystore: ['-inkey', key, '-in', certificate],
+    truststore: ['-nokeys', '-in', ca],
+  };
   for (const [name, content] of Object.entries(stores)) {
     const output = ['-out', join(folder, `${name}.pfx`), '-passout', `pass:${name}Password`];
     await openssl('pkcs12', '-export', ...content, ...output);
@@ -132,7 +137,9 @@ function missingNodeModule(): Promise<string | undefined> {
 function missingPythonModule(): Promise<string | undefined> {
   return installOnce('Testcontainers for Python', cacheOf('python'), async () => {
     const install = ['-m', 'pip', 'install', '--no-compile', '--target', cacheOf('python')];
-    await runWell(confluentPython, [...install, `testcontainers==${VERSIONS.python}`], { timeoutMs });
+    await runWell(confluentPython, [...install, `testcontainers==${VERSIONS.python}`], {
+      timeoutMs,
+    });
   });
 }
 

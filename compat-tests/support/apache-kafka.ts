@@ -44,7 +44,10 @@ export const missingExtraJars = (): Promise<string | undefined> =>
 type Artifacts = readonly (readonly string[])[];
 
 /** Downloads the artifacts and what they need into `libs` in the folder, unless they are there. */
-export async function missingJars(folder: string, artifacts: Artifacts): Promise<string | undefined> {
+export async function missingJars(
+  folder: string,
+  artifacts: Artifacts,
+): Promise<string | undefined> {
   if (existsSync(join(folder, 'complete'))) return undefined;
   if (!(await isInstalled('mvn'))) return 'Maven is not installed';
   mkdirSync(folder, { recursive: true });

@@ -59,7 +59,12 @@ async function logsIn(kafka) {
       sasl: { mechanism: 'scram-sha-512', username: user.name, password },
     });
   await producesAndConsumes(withPassword(user.password));
-  await rejects(withPassword('wrong').admin({ retry: { retries: 0 } }).connect(), /SASL/);
+  await rejects(
+    withPassword('wrong')
+      .admin({ retry: { retries: 0 } })
+      .connect(),
+    /SASL/,
+  );
 }
 
 async function servesNetwork(kafka, network) {
@@ -71,7 +76,9 @@ async function servesNetwork(kafka, network) {
     .start();
   try {
     const consume = 'kafka-console-consumer --bootstrap-server kafka:9092 --topic orders';
-    const { stdout, exitCode } = await neighbour.exec(`${consume} --from-beginning --max-messages 1`);
+    const { stdout, exitCode } = await neighbour.exec(
+      `${consume} --from-beginning --max-messages 1`,
+    );
     deepEqual({ stdout, exitCode }, { stdout: 'tea\n', exitCode: 0 });
   } finally {
     await neighbour.stop();
