@@ -77,12 +77,13 @@ export const cases: readonly ImageCase[] = [
     async run(docker) {
       const path = '/tmp/testcontainers_start.sh';
       const container = await docker.start([], loop(path, ''));
-      const folder = docker.folder({ 'start.sh': '#!/bin/bash\n/etc/kafka/docker/run\n' });
+      const script = '#!/bin/bash\ntrap : TERM\n/etc/kafka/docker/run\necho "ended with $?"\n';
+      const folder = docker.folder({ 'start.sh': script });
       await docker.run('cp', join(folder, 'start.sh'), `${container.id}:${path}`);
       await container.untilHealth();
       await docker.run('stop', '--time=60', container.id);
       strictEqual(await container.exitCode(), 143);
-      match(await container.logs(), /shut down completed/);
+      match(await container.logs(), /ended with 0/);
     },
   },
 ];
@@ -102,7 +103,10 @@ async function runProgram(
   // Both would pull an image.
   const offline = { TESTCONTAINERS_RYUK_DISABLED: 'true', TESTCONTAINERS_CHECKS_DISABLE: 'true' };
   // In a container, the modules would look for published ports at its gateway.
-  const host = { TESTCONTAINERS_HOST_OVERRIDE: 'localhost', TESTCONTAINERS_CONNECTION_MODE: 'docker_host' };
+  const host = {
+    TESTCONTAINERS_HOST_OVERRIDE: 'localhost',
+    TESTCONTAINERS_CONNECTION_MODE: 'docker_host',
+  };
   const options = { env: { ...offline, ...host, ...variables }, cwd, timeoutMs };
   wellFinished(await docker.onHost(program, args, options), program, args);
 }

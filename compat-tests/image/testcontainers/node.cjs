@@ -16,18 +16,17 @@ const secureListener = {
   truststore: { content: file('truststore.pfx'), passphrase: 'truststorePassword' },
 };
 
-const clientOf = (kafka, port = 9093, security = {}) =>
+const clientOf = (kafka, port = 9093, options = {}) =>
   new Kafka({
     brokers: [`${kafka.getHost()}:${kafka.getMappedPort(port)}`],
     logLevel: logLevel.NOTHING,
-    ...security,
+    // With any image, `start()` of this module returns before the broker listens.
+    retry: { retries: 200, initialRetryTime: 100, maxRetryTime: 500 },
+    connectionTimeout: 30_000,
+    ...options,
   });
 
 async function producesAndConsumes(client) {
-  // No retries: the broker must be ready when the module says so.
-  const admin = client.admin({ retry: { retries: 0 } });
-  await admin.describeCluster();
-  await admin.disconnect();
   const producer = client.producer();
   await producer.connect();
   await producer.send({ topic: 'orders', messages: [{ value: 'tea' }] });
@@ -59,12 +58,7 @@ async function logsIn(kafka) {
       sasl: { mechanism: 'scram-sha-512', username: user.name, password },
     });
   await producesAndConsumes(withPassword(user.password));
-  await rejects(
-    withPassword('wrong')
-      .admin({ retry: { retries: 0 } })
-      .connect(),
-    /SASL/,
-  );
+  await rejects(withPassword('wrong').admin().connect(), /SASL/);
 }
 
 async function servesNetwork(kafka, network) {
@@ -87,7 +81,11 @@ async function servesNetwork(kafka, network) {
 
 async function main() {
   await check('default', new KafkaContainer(image));
-  await check('withKraft', new KafkaContainer(image).withKraft(), async (kafka) => {
+  const waiting = new KafkaContainer(image).withKraft().withWaitStrategy(Wait.forHealthCheck());
+  await check('withKraft, and a wait for the health check', waiting, async (kafka) => {
+    const impatient = clientOf(kafka, 9093, { retry: { retries: 0 } }).admin();
+    await impatient.connect();
+    await impatient.disconnect();
     await producesAndConsumes(clientOf(kafka));
     const list = 'kafka-topics --bootstrap-server localhost:9092 --list';
     match((await kafka.exec(list)).stdout, /^orders$/m);
