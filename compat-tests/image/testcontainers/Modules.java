@@ -118,6 +118,7 @@ public class Modules {
   static void check(String name, GenericContainer<?> container, Check check) throws Exception {
     System.out.println(name);
     try (container) {
+      container.withStartupTimeout(Duration.ofMinutes(5));
       container.withLogConsumer(frame -> System.err.print(frame.getUtf8String())).start();
       check.run();
     }

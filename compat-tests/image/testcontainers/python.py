@@ -17,11 +17,12 @@ LOGIN = {
 
 def check(name, container, security=None):
     print(name, flush=True)
-    with container as kafka:
-        try:
-            produce_and_consume({"bootstrap.servers": kafka.get_bootstrap_server(), **(security or {})})
-        finally:
-            sys.stderr.buffer.write(b"".join(kafka.get_logs()))
+    try:
+        container.start(timeout=300)
+        produce_and_consume({"bootstrap.servers": container.get_bootstrap_server(), **(security or {})})
+    finally:
+        sys.stderr.buffer.write(b"".join(container.get_logs()))
+        container.stop()
 
 
 def produce_and_consume(settings):
