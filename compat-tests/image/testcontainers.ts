@@ -64,10 +64,11 @@ export const cases: readonly ImageCase[] = [
     name: `the start script of Testcontainers for ${who} runs only when Docker has copied all of it`,
     async run(docker: Docker) {
       const container = await docker.start([], loop(path, shell));
-      const cwd = docker.folder({ [path]: `#!/bin/bash\n${'#'.repeat(20_000)}\nexit 7\n` });
-      // Docker gets the second half a second late, as on a busy machine.
+      const cwd = docker.folder({ [path]: `#!/bin/bash\n${'#'.repeat(2_100_000)}\nexit 7\n` });
+      // Docker gets the end a second late, as on a busy machine. The part before it is larger than
+      // all buffers, so Docker has created the file by then.
       const copy = `tar -cf script.tar ${path.slice(1)}
-        { head -c 10000 script.tar; sleep 1; tail -c +10001 script.tar; } | docker cp - "$0":/`;
+        { head -c 2000000 script.tar; sleep 1; tail -c +2000001 script.tar; } | docker cp - "$0":/`;
       await runProgram(docker, 'sh', ['-c', copy, container.id], {}, cwd);
       strictEqual(await container.exitCode(), 7);
     },
