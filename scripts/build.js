@@ -49,6 +49,9 @@ function write({ path, text }) {
   if (isCached && /\P{ASCII}/u.test(text)) {
     throw new Error(`${name} must be ASCII: use \\u escapes in regular expressions`);
   }
+  if (isCached && /\bimport\(/.test(text)) {
+    throw new Error(`${name} runs as cached code, which cannot call import(): see launcher.ts`);
+  }
   mkdirSync(dirname(path), { recursive: true });
   // Write to a temporary name first, so that a starting broker never reads an incomplete file.
   const temporary = join(folder, `.${name}.${process.pid}`);

@@ -76,6 +76,7 @@ export const cases: readonly ImageCase[] = [
         ps aux | grep -v 'sh -c' | grep '[K]afka'
         netstat -ltn | awk '{ print $4 }' | grep :9092
         hostname -i
+        ls /opt/bitnami/zookeeper/bin/zkServer.sh /opt/bitnami/scripts/zookeeper/healthcheck.sh
         busybox httpd -p 127.0.0.1:8080 -h /etc >/dev/null 2>&1
         curl -fsS localhost:8080/hostname
         wget -q --spider http://127.0.0.1:8080/hostname

@@ -95,6 +95,13 @@ copy_script scripts/run /usr/bin/start-kafka.sh
 link "$image/scripts/rpk" /usr/bin/{redpanda,"redpanda start",start,topic,cluster}
 link "$image/scripts/tool" /opt/redpanda/bin/rpk
 
+# ZooKeeper. Its scripts are among the tools.
+link /opt/kafka/bin /opt/{bitnami/zookeeper,zookeeper,zookeeper-3.4.{6,13}}/bin \
+  /apache-zookeeper-bin/bin
+link "$image/scripts/zookeeper-health" /opt/bitnami/scripts/zookeeper/healthcheck.sh
+copy_script scripts/entrypoint /docker-entrypoint.sh
+copy_script scripts/run /usr/bin/start-zk.sh
+
 # The images start in /, /home/appuser or /opt/kafka. With these links, relative paths such as
 # bin/kafka-topics.sh and opt/kafka/bin/kafka-topics.sh work in the one working directory.
 for path in /opt/kafka/{bin,config} /etc /opt /scripts /tmp /usr; do

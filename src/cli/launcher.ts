@@ -24,7 +24,8 @@ const args = process.argv.slice(2);
 require('node:module').enableCompileCache?.();
 const cacheName = nameOfCache();
 const command = load(MAIN) as Command;
-void command.main(args);
+// Cached code cannot call import(), so this file does it.
+void command.main(args, () => import('yargs'));
 
 /** Commands that run the same code share a cache. Undefined if this run uses none. */
 function nameOfCache(): string | undefined {

@@ -1,4 +1,5 @@
 /** The command `ottla`. `launcher.ts` loads and calls it. */
+import type { ImportYargs } from './commands';
 import { startCommand } from './commands/start';
 import { parseStart } from './commands/start-options';
 import { containerCommand } from './container/command';
@@ -8,16 +9,16 @@ import { reportFailure } from './output';
 // image/build/layout.sh creates a link for each tool.
 export { KAFKA_TOOLS };
 
-export async function main(args: readonly string[]): Promise<void> {
+export async function main(args: readonly string[], importYargs: ImportYargs): Promise<void> {
   try {
-    await run(args);
+    await run(args, importYargs);
   } catch (error) {
     process.exitCode = reportFailure(error);
   }
 }
 
 /** Loading yargs takes longer than the start of a broker, so `start` and `exec` do not use it. */
-async function run(args: readonly string[]): Promise<void> {
+async function run(args: readonly string[], importYargs: ImportYargs): Promise<void> {
   const options = args[0] === 'start' ? parseStart(args.slice(1)) : undefined;
   if (options !== undefined) {
     await startCommand(options);
@@ -45,5 +46,5 @@ async function run(args: readonly string[]): Promise<void> {
     return;
   }
   const commands: typeof import('./commands') = require('./commands');
-  await commands.runWithYargs(args);
+  await commands.runWithYargs(args, importYargs);
 }

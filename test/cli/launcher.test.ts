@@ -1,5 +1,5 @@
 /** Runs the launcher with a small program in place of the bundle, so that tests can change it. */
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import {
   copyFileSync,
   mkdtempSync,
@@ -82,3 +82,12 @@ describe('the lazy half', () => {
     expect(start()).toBe('b');
   });
 });
+
+test.each([['kafka-unknown'], ['start', '--unknown']])(
+  'with cached code, a wrong command still gets its message: %s',
+  (...args) => {
+    const ottla = join(__dirname, '../../dist/ottla.js');
+    const { status, stderr } = spawnSync(process.execPath, [ottla, ...args], { encoding: 'utf8' });
+    expect({ status, stderr }).toEqual({ status: 2, stderr: expect.stringContaining('unknown') });
+  },
+);

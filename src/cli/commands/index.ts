@@ -39,8 +39,13 @@ const COMMANDS: readonly Command[] = [
   ['storage', 'format and inspect log folders', storage],
 ];
 
-export async function runWithYargs(args: readonly string[]): Promise<void> {
-  const { default: yargs } = await import('yargs');
+export type ImportYargs = () => Promise<{ readonly default: (args: readonly string[]) => Argv }>;
+
+export async function runWithYargs(
+  args: readonly string[],
+  importYargs: ImportYargs,
+): Promise<void> {
+  const { default: yargs } = await importYargs();
   const { version } = require('../../../package.json') as { readonly version: string };
   const parser = yargs(args)
     .scriptName('ottla')
