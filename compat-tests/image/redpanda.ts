@@ -23,7 +23,9 @@ services:
   second:
     image: $IMAGE
     entrypoint: /usr/bin/rpk
-    command: redpanda start --seeds first:33145 --advertise-kafka-addr inside://second:9092
+    command: >
+      redpanda start --seeds first:33145
+      --kafka-addr inside://0.0.0.0:9092 --advertise-kafka-addr inside://second:9092
     healthcheck: *health
   init:
     image: $IMAGE

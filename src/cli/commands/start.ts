@@ -50,7 +50,7 @@ async function runNode(options: StartOptions, setup: NodeSetup, platform: Platfo
     if (options.control !== true) return startWithTopics(topics, node);
     const { startWithControl }: typeof import('../start/control') = require('../start/control');
     return startWithControl(topics, node, access);
-  });
+  }).catch((error: unknown) => Promise.reject(setup.explain?.(error) ?? error));
   const bootstrapServers = advertisedAddresses(clientListeners(broker)).join(',');
   const files = access && writeClientFiles(options, access, bootstrapServers);
   exitOnFailure(broker);

@@ -17,13 +17,14 @@ import { ExitError, USAGE } from '../output';
 import { endpointsOf, merge, setEndpoints } from '../start/lists';
 import { DEFAULT_FOLDER, flagProperties } from '../start/properties';
 import { closedToOthers, type PlacedNode } from './addresses';
-import { checkNode } from './mistakes';
+import type { Service } from './file';
+import { checkNode, explainStart } from './mistakes';
 import { formCluster, isController } from './quorum';
 import { about, type Compose, inFile } from './read';
 import { fitting, sourcesOf, tell } from './setup';
 
 interface PlannedNode extends Omit<NodePlan, 'disk'> {
-  readonly service: string;
+  readonly service: Service;
   /** For applications. Undefined for a controller. */
   readonly address: string | undefined;
 }
@@ -75,7 +76,7 @@ export async function startClusters(
   });
   const stop = async () => void (await Promise.all(all.map(({ cluster }) => cluster.stop())));
   try {
-    await Promise.all(all.map(({ plan, cluster }) => cluster.start(plan.topics)));
+    await Promise.all(all.map(({ plan, cluster }) => startCluster(plan, cluster)));
     const [first] = all;
     const address = { bootstrapServers: first?.plan.bootstrapServers ?? '' };
     const brokers = address.bootstrapServers.split(',');
@@ -96,6 +97,17 @@ export async function startClusters(
     await stop();
     throw error;
   }
+}
+
+async function startCluster(plan: PlannedCluster, cluster: EmbeddedCluster): Promise<void> {
+  // `start` joins these starts. They reject first, and know the service.
+  const nodes = plan.nodes.map(({ nodeId, service }) =>
+    cluster
+      .node(nodeId)
+      .restart()
+      .catch((error: unknown) => Promise.reject(explainStart(service, error))),
+  );
+  await Promise.all([...nodes, cluster.start(plan.topics)]);
 }
 
 /** Each node gets `defaults`. Rejects with an ExitError or OperatorError. */
@@ -191,7 +203,7 @@ function plannedNode({ service, properties, mainListener }: PlacedNode): Planned
     ({ name }) => name === mainListener,
   );
   return {
-    service: service.name,
+    service,
     address: main && hostAndPort(main),
     nodeId: Number(properties.get('node.id')),
     isController: isController(properties),
@@ -208,7 +220,7 @@ export function readyLines({ clusters, helpers }: RunningClusters, isJson: boole
     const nodes = clusters
       .flatMap((cluster) => cluster.nodes)
       .map(({ service, nodeId, address, isController }) => ({
-        service,
+        service: service.name,
         nodeId,
         address,
         isController,
@@ -229,7 +241,7 @@ export function readyLines({ clusters, helpers }: RunningClusters, isJson: boole
       `ottla ready on ${bootstrapServers}`,
       ...nodes.map(
         ({ service, nodeId, address }) =>
-          `  ${service}: node ${nodeId}, ${address ?? 'controller'}`,
+          `  ${service.name}: node ${nodeId}, ${address ?? 'controller'}`,
       ),
     ]),
     ...(controlUrl ? [`OTTLA_URL=${controlUrl}`, `OTTLA_TOKEN=${controlToken}`] : []),

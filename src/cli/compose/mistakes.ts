@@ -35,10 +35,18 @@ export function blaming<T>(service: Service, work: () => T): T {
     return work();
   } catch (error) {
     if (error instanceof InvariantError) throw error;
-    const message = errorMessage(error).replace(/^ottla: /, '');
-    throw new OperatorError(`service ${service.name}: ${message}${variablesIn(message, service)}`);
+    throw blamed(service, error);
   }
 }
+
+function blamed(service: Service, error: unknown): OperatorError {
+  const message = errorMessage(error).replace(/^ottla: /, '');
+  return new OperatorError(`service ${service.name}: ${message}${variablesIn(message, service)}`);
+}
+
+/** The same for an error during the start of a node, such as a wrong password of a key store. */
+export const explainStart = (service: Service, error: unknown): unknown =>
+  error instanceof OperatorError ? blamed(service, error) : error;
 
 /** Throws if a setting is invalid without its `${NAME}`. Returns a note for each other one. */
 export function checkUnset({ variables, unset }: Service): string[] {

@@ -14,7 +14,7 @@ import {
   sharedProperties,
 } from '../start/properties';
 import { closedToOthers, type PlacedNode } from './addresses';
-import { checkNode } from './mistakes';
+import { checkNode, explainStart } from './mistakes';
 import { about, type Compose, inFile } from './read';
 
 /** For a file with one node. Rejects with an ExitError or OperatorError. */
@@ -43,7 +43,13 @@ export async function singleNodeSetup(
   const brokers = isAlone ? 1 : Number.POSITIVE_INFINITY;
   const notes = await inFile(compose.file, () => checkNode(service, properties, brokers));
   tell(options, [...about(service, notes), ...compose.notes]);
-  return { properties, topics: fitting(topics, brokers), variables, mainListener };
+  return {
+    properties,
+    topics: fitting(topics, brokers),
+    variables,
+    mainListener,
+    explain: (error) => explainStart(service, error),
+  };
 }
 
 /** For `--nodes`: all brokers get the settings of the first one in the file. */

@@ -73,7 +73,7 @@ async function startOne(
     { ...node, properties },
     access,
     (started) => addressOf(started, setup),
-  );
+  ).catch((error: unknown) => Promise.reject(setup.explain?.(error) ?? error));
   return { broker, access };
 }
 

@@ -30,6 +30,8 @@ export interface NodeSetup {
   readonly variables: NodeJS.ProcessEnv;
   /** The listener for applications, if the source says which one that is. */
   readonly mainListener?: string | undefined;
+  /** Adds to an error of the start where the settings are from. */
+  readonly explain?: (error: unknown) => unknown;
 }
 
 /** Without placeholders. */

@@ -56,7 +56,8 @@ test('brokers with a separate controller keep their data, and the test helpers w
   });
   const start = async () => {
     const server = await place.start(file, '--json', '--control');
-    const { controlUrl, controlToken } = JSON.parse(server.stdout);
+    const { controlUrl, controlToken, nodes } = JSON.parse(server.stdout);
+    expect(nodes[2]).toEqual({ service: 'controller', nodeId: 9, isController: true });
     return { server, helpers: await connectBroker(controlUrl, { token: controlToken }) };
   };
 
@@ -149,3 +150,33 @@ test('exec gives its command all brokers, and says who cannot reach them', async
     stderr: expect.stringMatching(/^ottla: ui cannot reach .*\n$/),
   });
 });
+
+test.each([1, 2])(
+  'a mistake that only the start finds names its service, among %i',
+  async (count) => {
+    const [first, second] = await freePorts(network, random, 2);
+    place.file('no key store', 'broken.jks');
+    const broker = (port: number | undefined, protocol: string) => ({
+      image: 'apache/kafka',
+      ports: [`${port}:9092`],
+      volumes: ['./broken.jks:/a.jks'],
+      environment: {
+        KAFKA_ZOOKEEPER_CONNECT: 'zk:2181',
+        KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://localhost:9092',
+        KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: `PLAINTEXT:${protocol}`,
+        KAFKA_SSL_KEYSTORE_LOCATION: '/a.jks',
+      },
+    });
+    const good = count === 2 ? { good: broker(first, 'PLAINTEXT') } : {};
+    const file = place.file({ services: { ...good, bad: broker(second, 'SSL') } });
+    for (const args of [
+      ['start', file, '--memory'],
+      ['exec', file, '--', process.execPath, '-p', '1'],
+    ]) {
+      expect(await place.run(...args)).toMatchObject({
+        exitCode: 2,
+        stderr: expect.stringMatching(/^ottla: service bad: The TLS settings/m),
+      });
+    }
+  },
+);
