@@ -2,7 +2,6 @@
 import { plainLoginModule } from '../../broker/client-access';
 import { defaultControllerCount } from '../../broker/local-cluster';
 import { listenersIn } from '../../broker/sole-node';
-import { jaasSetting } from '../../security/sasl/jaas';
 import { listenerPrefix } from '../../settings/listener-settings';
 import { hostAndPort } from '../../settings/listeners';
 import type { Properties } from '../../settings/settings';
@@ -140,7 +139,7 @@ function addController(properties: Map<string, string>, isVoter: boolean, secret
   properties.set('sasl.mechanism.controller.protocol', 'PLAIN');
   properties.set(`${listenerPrefix(ADDED_LISTENER)}sasl.enabled.mechanisms`, 'PLAIN');
   properties.set(
-    jaasSetting(ADDED_LISTENER, 'PLAIN'),
+    `${listenerPrefix(ADDED_LISTENER)}plain.sasl.jaas.config`,
     plainLoginModule([
       ['username', user],
       ['password', password],
