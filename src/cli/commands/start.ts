@@ -27,16 +27,21 @@ export async function startCommand(options: StartOptions): Promise<void> {
   if (!isComposeFile(options.file)) {
     return runNode(options, await nodeSetup(options, process.env, platform.log), platform);
   }
-  const compose: typeof import('../compose') = require('../compose');
-  const file = await compose.readCompose(options, process.env, platform.log);
+  const {
+    readCompose,
+    singleNodeSetup,
+    startClusters,
+    readyLines,
+  }: typeof import('../compose') = require('../compose');
+  const file = await readCompose(options, process.env, platform.log);
   if (file.isSingleNode)
-    return runNode(options, await compose.singleNodeSetup(file, options, platform.log), platform);
+    return runNode(options, await singleNodeSetup(file, options, platform.log), platform);
   const signals = signalsOf(options);
   const running = await holdingProcess(() =>
-    compose.startClusters(file, options, platform, options.control === true),
+    startClusters(file, options, platform, options.control === true),
   );
   exitOnFailure(running);
-  printLine(compose.readyLines(running, options.json === true));
+  printLine(readyLines(running, options.json === true));
   signals.nodeRuns(running);
   preferFastestCrc32c();
 }

@@ -49,14 +49,19 @@ export async function startForCommand(
       ? startOne(options, await nodeSetup(options, process.env, log, DEFAULTS), platform)
       : startSeveral(options, nodes, await clusterSetup(given, process.env, log), platform);
   }
-  const compose: typeof import('../compose') = require('../compose');
-  const file = await compose.readCompose(options, process.env, log);
+  const {
+    readCompose,
+    singleNodeSetup,
+    sharedSetup,
+    startClusters,
+  }: typeof import('../compose') = require('../compose');
+  const file = await readCompose(options, process.env, log);
   if (file.isSingleNode && (nodes ?? 1) === 1) {
-    return startOne(options, await compose.singleNodeSetup(file, options, log), platform);
+    return startOne(options, await singleNodeSetup(file, options, log), platform);
   }
   if (nodes !== undefined)
-    return startSeveral(options, nodes, compose.sharedSetup(file, given, nodes), platform);
-  const { helpers, failed } = await compose.startClusters(file, options, platform, true);
+    return startSeveral(options, nodes, sharedSetup(file, given, nodes), platform);
+  const { helpers, failed } = await startClusters(file, options, platform, true);
   invariant(helpers !== undefined, 'the cluster has helpers');
   return { broker: Object.assign(helpers, { failed }), access: undefined };
 }
