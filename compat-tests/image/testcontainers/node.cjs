@@ -103,4 +103,4 @@ async function main() {
 
 // Node.js also exits if it waits for something that can no longer happen.
 process.exitCode = 1;
-main().then(() => process.exit(0));
+void main().then(() => process.exit(0));
