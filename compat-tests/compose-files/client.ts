@@ -6,7 +6,7 @@ import { connect as connectTls } from 'node:tls';
 import { type ISocketFactory, Kafka, logLevel, Partitioners, type SASLOptions } from 'kafkajs';
 
 export interface Login {
-  readonly mechanism: 'plain' | 'scram-sha-256' | 'scram-sha-512';
+  readonly mechanism: 'plain' | 'scram-sha-256' | 'scram-sha-512' | 'oauthbearer';
   readonly username: string;
   readonly password: string;
 }
@@ -55,14 +55,24 @@ async function useCluster(task: Task): Promise<Outcome> {
     try {
       return await useAs(task, login);
     } catch (error) {
-      failures.push(String(error));
-      if (!/SASL|authoriz/i.test(String(error))) break;
+      const reason = [error, ...((error as AggregateError).errors ?? [])].join(': ');
+      failures.push(reason);
+      if (!/SASL|authoriz/i.test(reason)) break;
     }
   }
   const all = [...new Set(failures)].join('; ');
   if (task.hasAcls && /authoriz/i.test(all)) return { topics: [], limit: 'the ACLs deny access' };
   if (/certificate required/.test(all)) return { topics: [], limit: 'it needs a certificate' };
   throw new Error(all);
+}
+
+/** For OAUTHBEARER, the token has no signature, as in Kafka's default. */
+function saslOf(login: Login): SASLOptions {
+  if (login.mechanism !== 'oauthbearer') return login as SASLOptions;
+  const now = Math.floor(Date.now() / 1000);
+  const parts = [{ alg: 'none' }, { sub: login.username, iat: now, exp: now + 3600 }];
+  const value = parts.map((part) => `${Buffer.from(JSON.stringify(part)).toString('base64url')}.`);
+  return { mechanism: 'oauthbearer', oauthBearerProvider: async () => ({ value: value.join('') }) };
 }
 
 async function useAs(task: Task, login: Login | undefined): Promise<Outcome> {
@@ -79,7 +89,7 @@ async function useAs(task: Task, login: Login | undefined): Promise<Outcome> {
     connectionTimeout: 20_000,
     // With its default, kafkajs logs in for ever if sessions last only ten seconds.
     reauthenticationThreshold: 1000,
-    ...(login && { sasl: login as SASLOptions }),
+    ...(login && { sasl: saslOf(login) }),
   });
   const topic = `check-${randomUUID()}`;
   const admin = kafka.admin();

@@ -175,6 +175,7 @@ function loginsOf(broker: Service, services: readonly Service[]): Login[] {
   const all: Login['mechanism'][] = ['plain', 'scram-sha-256', 'scram-sha-512'];
   const logins = [
     ...find(/user_(?<username>\w+)="(?<password>[^"]+)"/g, ['plain']),
+    ...find(/unsecuredLoginStringClaim_sub="(?<username>\w+)/g, ['oauthbearer']),
     ...find(scram, all.slice(1)),
     ...(broker.image?.includes('bitnami')
       ? all.map((mechanism) => ({ mechanism, username, password }))
