@@ -35,6 +35,8 @@ export interface Outcome {
 }
 
 const TIMEOUT_MS = 60_000;
+/** The certificates of examples are often weak, expired or for another name. */
+const ACCEPT_ALL = { rejectUnauthorized: false, ciphers: 'DEFAULT:@SECLEVEL=0' };
 
 /** Calls `action` until it succeeds. After the timeout, rejects with its last error. */
 export async function eventually<T>(action: () => Promise<T>, timeoutMs = TIMEOUT_MS): Promise<T> {
@@ -79,7 +81,7 @@ async function useAs(task: Task, login: Login | undefined): Promise<Outcome> {
   const socketFactory: ISocketFactory = ({ host, port, onConnect }) => {
     const address = { host: task.isLocal ? '127.0.0.1' : host, port };
     return task.usesTls
-      ? connectTls({ ...address, ...task.identity, rejectUnauthorized: false }, onConnect)
+      ? connectTls({ ...address, ...task.identity, ...ACCEPT_ALL }, onConnect)
       : connect(address, onConnect);
   };
   const kafka = new Kafka({
