@@ -15,6 +15,7 @@ import {
 } from './services';
 
 const TIMEOUT_MS = 180_000;
+const RUNS_AS_ROOT = /wurstmeister|^zookeeper|\/cp-[\w-]+:[345]\./;
 const NEVER_ENDS =
   /sleep (infinity|\d{3,})|tail -f|while true|^(\/bin\/)?(ba)?sh$|console-consumer/;
 const TOOL_FAILED = /^.*(command not found|No such file|not support|Error while executing).*$/m;
@@ -72,7 +73,7 @@ export class Project {
     model.services = {};
     for (const [name, service] of this.#services) {
       for (const volume of service.volumes ?? []) {
-        if (volume.type === 'bind') volume.source = this.#confine(volume.source ?? '');
+        if (volume.type === 'bind') volume.source = this.#confine(volume.source ?? '', service);
       }
       const needed = Object.entries(service.depends_on ?? {});
       // An engine without all privileges cannot raise limits.
@@ -96,14 +97,14 @@ export class Project {
   }
 
   /** A stranger's file must not mount this machine's folders, or its Docker socket. */
-  #confine(source: string): string {
+  #confine(source: string, { image = '' }: Service): string {
     const path = source.startsWith(`${this.#folder}/`)
       ? source
       : join(this.#folder, 'root', source);
     if (existsSync(path)) return path;
-    // Any user may write to a new folder, as in Docker Desktop.
+    // Docker gives a new folder to root. If the original image needs more, its users have done that.
     mkdirSync(path, { recursive: true });
-    chmodSync(path, 0o777);
+    if (!RUNS_AS_ROOT.test(image)) chmodSync(path, 0o777);
     return path;
   }
 

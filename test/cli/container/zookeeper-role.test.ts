@@ -1,6 +1,9 @@
 /** A container recognizes the variables of ZooKeeper's images, and brokers the forms of its address. */
+import { tmpdir } from 'node:os';
+import { dirname } from 'node:path';
 import { parseConnect } from '../../../src/cli/container/zookeeper/messages';
-import { isZooKeeper, readRole } from '../../../src/cli/container/zookeeper/role';
+import { dataFolderOf, isZooKeeper, readRole } from '../../../src/cli/container/zookeeper/role';
+import { silentLogger } from '../../../src/platform/logger';
 
 test.each([
   [{ ZOOKEEPER_CLIENT_PORT: '2181', KAFKA_OPTS: '-Dx=y' }, true],
@@ -43,4 +46,9 @@ test.each([
   const parsed = parseConnect(text);
   expect(parsed.servers.map(({ host, port }) => `${host}:${port}`).join(' ')).toBe(servers);
   expect(parsed.chroot).toBe(chroot);
+});
+
+test('if its folder is unusable, the metadata goes where people mount no volume for ZooKeeper', () => {
+  const role = { ...readRole({}, undefined), dataDir: `${__filename}/data` };
+  expect(dirname(dataFolderOf(role, silentLogger))).toBe(tmpdir());
 });

@@ -1,5 +1,7 @@
 /** Tells whether a container takes the place of ZooKeeper, and reads its settings. */
 import { accessSync, constants, existsSync, mkdirSync, readFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { OperatorError } from '../../../base/operator-error';
 import type { Logger } from '../../../platform/platform';
 import type { Properties } from '../../../settings/settings';
@@ -134,6 +136,7 @@ export function dataFolderOf({ dataDir }: Role, log: Logger): string {
     // Most images of ZooKeeper run as root. Brokers notice if the controller loses its data.
     const fix = 'let the user of this container write to it';
     log.warn('the metadata stays in this container, not in its volume', { folder, error, fix });
-    return `${DEFAULT_FOLDER}/ottla`;
+    // The volume can be at the default folder itself.
+    return join(tmpdir(), 'ottla-zookeeper');
   }
 }
