@@ -1,5 +1,5 @@
 /** Lists and changes the users that log in with SCRAM (KIP-554). */
-import type { RequestDraft } from '../protocol/api';
+import type { AnyApi, RequestDraft, ResponseOf } from '../protocol/api';
 import { AlterUserScramCredentials } from '../protocol/apis/alter-user-scram-credentials';
 import { DescribeUserScramCredentials } from '../protocol/apis/describe-user-scram-credentials';
 import { ApiError, Errors } from '../protocol/errors';
@@ -17,6 +17,11 @@ export type Mechanism = ScramMechanism['name'];
 export const MECHANISMS: readonly Mechanism[] = SCRAM_MECHANISMS.map(({ name }) => name);
 export const isMechanism = (name: string): name is Mechanism =>
   MECHANISMS.includes(name as Mechanism);
+
+/** A client, or a node that asks its own controller. */
+interface Sender {
+  toAny<A extends AnyApi>(api: A, request: RequestDraft<A>): Promise<ResponseOf<A>>;
+}
 
 export interface User {
   readonly user: string;
@@ -48,7 +53,7 @@ export async function listUsers(client: ClusterClient, only?: string): Promise<U
 
 /** Creates the user if necessary. Only a salted hash of the password is sent. */
 export async function setPassword(
-  client: ClusterClient,
+  client: Sender & Pick<ClusterClient, 'platform'>,
   user: string,
   { mechanism, password, iterations = MIN_ITERATIONS }: NewPassword,
 ): Promise<void> {
@@ -79,7 +84,7 @@ const scramOf = (mechanism: Mechanism) =>
 
 /** Kafka allows only one change for each user in a request. */
 async function alter(
-  client: ClusterClient,
+  client: Sender,
   user: string,
   request: RequestDraft<typeof AlterUserScramCredentials>,
 ): Promise<void> {

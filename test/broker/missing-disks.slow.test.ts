@@ -435,14 +435,14 @@ describe('in a cluster', () => {
     await boot((disk) => unmount(disk, '/other'));
     await cluster.until(hasRecord);
     const node = cluster.broker(1);
-    const alone = { name: 'alone', numPartitions: 2, replicationFactor: 1 };
+    const alone = { name: 'alone', numPartitions: 8, replicationFactor: 1 };
     const topics = [{ ...alone, assignments: [], configs: [] }];
     const request = { topics, timeoutMs: 1000, validateOnly: false };
     await cluster.outcome(node.askController(CreateTopics, request));
     await cluster.advance(6000);
     await cluster.stop(2);
     await expect(boot((disk) => disk.removeFolder('/other'))).rejects.toThrow(
-      /missing: alone-\d is/,
+      /missing: alone-\d/,
     );
   });
 

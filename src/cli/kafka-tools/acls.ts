@@ -40,6 +40,7 @@ export const ACLS: Tool = {
   summary: 'lists, adds and removes ACLs. Resources, operations, principals and hosts can repeat',
   options: {
     ...CONNECTION_OPTIONS,
+    'authorizer-properties': text('instead of --bootstrap-server: zookeeper.connect=host:port'),
     list: flag('list the ACLs of the resources, or all'),
     add: flag('add ACLs'),
     remove: flag('remove ACLs; without a principal, all of the resources'),
@@ -61,12 +62,7 @@ export const ACLS: Tool = {
     'deny-host': text('an IP address of the denied principals (all)'),
     principal: optionalText('with --list: only the ACLs of this principal'),
   },
-  unsupported: [
-    'bootstrap-controller',
-    'authorizer',
-    'authorizer-properties',
-    'zk-tls-config-file',
-  ],
+  unsupported: ['bootstrap-controller', 'authorizer', 'zk-tls-config-file'],
   async run(args, context) {
     checkOptions(args);
     if (args.has('list')) return list(args, context);

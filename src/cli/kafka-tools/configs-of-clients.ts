@@ -10,6 +10,7 @@ import {
 } from '../../admin/users';
 import { inHashMapOrder, javaHash } from '../../base/java-hash-map';
 import { quotaEntityHash } from '../../metadata/image/access';
+import { leavePasswords } from '../container/zookeeper/early-passwords';
 import { UsageError } from './arguments';
 import { ToolError } from './java-errors';
 import { inHashOrder } from './java-order';
@@ -78,7 +79,7 @@ function javaDouble(value: number): string {
 export async function alterClients(
   entities: readonly Entity[],
   changes: ReadonlyMap<string, string | null>,
-  { connect }: ToolContext,
+  { connect, env, zookeeper }: ToolContext,
 ): Promise<void> {
   const mechanisms = [...changes.keys()].filter(isMechanism);
   if (mechanisms.length === 0) return changeQuotas(quotaEntityOf(entities), changes, connect);
@@ -88,6 +89,9 @@ export async function alterClients(
   }
   const user = entities[0]?.name ?? '';
   const steps = mechanisms.map((one) => [one, passwordOf(one, changes.get(one) ?? null)] as const);
+  const added = steps.flatMap(([, password]) => (password ? [{ ...password, user }] : []));
+  const onlyAdds = added.length === steps.length;
+  if (zookeeper && onlyAdds && (await leavePasswords(zookeeper, added, env))) return;
   const client = await connect();
   for (const [mechanism, password] of steps) {
     await client.retry(() =>

@@ -13,7 +13,7 @@ import { Errors } from '../../protocol/errors';
 import { readProperties } from '../properties-file';
 import { type Arguments, flag, integerOf, text, UsageError } from './arguments';
 import { alterClients, CLIENT_TYPES, describeClients, type Entity } from './configs-of-clients';
-import { CONNECTION_OPTIONS } from './connection';
+import { CONNECTION_OPTIONS, ZOOKEEPER_OPTION } from './connection';
 import { byCodeUnits, inHashOrder } from './java-order';
 import type { Tool, ToolContext } from './tool';
 
@@ -49,6 +49,7 @@ export const CONFIGS: Tool = {
   summary: 'describes and changes settings, quotas and SCRAM passwords',
   options: {
     ...CONNECTION_OPTIONS,
+    ...ZOOKEEPER_OPTION,
     describe: flag('show the settings that were changed while the cluster ran'),
     all: flag('with --describe: show all settings'),
     alter: flag('change settings'),
@@ -69,7 +70,7 @@ export const CONFIGS: Tool = {
       ]),
     ]),
   },
-  unsupported: ['bootstrap-controller', 'zookeeper', 'zk-tls-config-file'],
+  unsupported: ['bootstrap-controller', 'zk-tls-config-file'],
   async run(args, context) {
     if (args.among('describe', 'alter').length !== 1) {
       throw new UsageError('use exactly one of --describe and --alter');

@@ -22,6 +22,12 @@ export const ZOOKEEPER_OPTION = {
   zookeeper: text('instead of --bootstrap-server: the zookeeper.connect of the brokers'),
 };
 
+/** `kafka-acls` has the address among the properties of its authorizer. */
+export const zookeeperOf = (args: Arguments): string | undefined =>
+  args.has('bootstrap-server')
+    ? undefined
+    : (args.text('zookeeper') ?? args.pairs('authorizer-properties').get('zookeeper.connect'));
+
 const DEFAULT_TIMEOUT_MS = '60000';
 const PAUSE_MS = 100;
 

@@ -15,7 +15,7 @@ import {
 } from '../output';
 import { STOP_SIGNALS } from '../signals';
 import { Arguments, optionsOf, UsageError } from './arguments';
-import { clientProperties, openClient, waitForBrokers } from './connection';
+import { clientProperties, openClient, waitForBrokers, zookeeperOf } from './connection';
 import { ToolError } from './java-errors';
 import type { Terminal, Tool, ToolContext } from './tool';
 
@@ -66,7 +66,7 @@ export async function runTool(
       terminal.warn(`${name}: these words belong to no option: ${args.words.join(' ')}`);
     }
     [commandConfig] = args.all('command-config');
-    const zookeeper = args.has('bootstrap-server') ? undefined : args.text('zookeeper');
+    const zookeeper = zookeeperOf(args);
     const open: ToolContext['open'] = (properties = clientProperties(args)) => {
       const client = openClient(properties, terminal.env, zookeeper ? ignoringLoopback : undefined);
       clients.push(client);
@@ -79,7 +79,7 @@ export async function runTool(
       await waitForBrokers(client, 1, terminal.warn);
       return client;
     };
-    return (await tool.run(args, { ...terminal, print, open, connect })) ?? 0;
+    return (await tool.run(args, { ...terminal, print, open, connect, zookeeper })) ?? 0;
   } catch (error) {
     if (error instanceof UsageError) {
       terminal.warn(`${name}: ${error.message}\nSee \`${name} --help\`.`);

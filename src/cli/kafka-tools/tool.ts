@@ -29,6 +29,8 @@ export interface Terminal {
 }
 
 export interface ToolContext extends Terminal {
+  /** The address of ZooKeeper, if the options name that instead of brokers. */
+  readonly zookeeper?: string | undefined;
   /** Writes each line to standard output. */
   print(...lines: readonly string[]): Promise<void>;
   /**

@@ -1,4 +1,4 @@
-/** ZooKeeper's own scripts, as far as compose files use them to start it and to check its health. */
+/** ZooKeeper's own scripts, as far as compose files use them to start it and check its health. */
 import { spawn } from 'node:child_process';
 import { standInCommand } from '../container/zookeeper/command';
 import { bootstrapServersBehind, listBrokers } from '../container/zookeeper/find-brokers';

@@ -1,4 +1,4 @@
-/** A container recognizes the variables of ZooKeeper's images, and brokers the forms of its address. */
+/** The variables of ZooKeeper's images, and the forms of its address. */
 import { tmpdir } from 'node:os';
 import { dirname } from 'node:path';
 import { parseConnect } from '../../../src/cli/container/zookeeper/messages';

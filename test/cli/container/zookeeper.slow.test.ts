@@ -4,10 +4,13 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { ClusterClient } from '../../../src/admin/cluster-client';
 import { createTopics } from '../../../src/admin/topics';
+import { listUsers } from '../../../src/admin/users';
 import { startNode } from '../../../src/broker/start-node';
 import { clientOf } from '../../../src/cli/admin/run';
 import { ZooKeeperBroker } from '../../../src/cli/container/zookeeper/broker';
+import { leavePasswords } from '../../../src/cli/container/zookeeper/early-passwords';
 import { bootstrapServersBehind } from '../../../src/cli/container/zookeeper/find-brokers';
 import { exchange, type PATIENCE } from '../../../src/cli/container/zookeeper/messages';
 import type { Role } from '../../../src/cli/container/zookeeper/role';
@@ -28,14 +31,15 @@ let running: { stop(): unknown }[];
 let events: string[];
 let ports: number[];
 let connect: string;
+let variables: Texts;
 
 const platform = () => nodePlatform({ level: 'warn', write: (_, event) => events.push(event) });
 
 beforeEach(async () => {
   folder = mkdtempSync(join(tmpdir(), 'ottla-zookeeper-'));
-  [running, events] = [[], []];
+  [running, events, variables] = [[], [], {}];
   const { network, random } = nodePlatform();
-  ports = await freePorts(network, random, 9);
+  ports = await freePorts(network, random, 11);
   connect = `127.0.0.1:${ports[0]}`;
 });
 
@@ -63,12 +67,13 @@ async function standIn(index = 0, count = 1, data = `zk${index}`): Promise<Stand
   return started;
 }
 
+/** Folders whose names start with `a` belong to one address, all others to a second one. */
 async function broker(data: string, settings: Texts = {}, patience = PATIENT, address = connect) {
-  const own = platform();
+  const own = { ...platform(), variables };
+  const listeners = `PLAINTEXT://127.0.0.1:${ports[data.startsWith('a') ? 9 : 10]}`;
   const given = Object.entries({
-    listeners: 'PLAINTEXT://127.0.0.1:0',
-    // The addresses of brokers must differ, although their ports are not known yet.
-    'advertised.listeners': `PLAINTEXT://127.0.0.1:${'0'.repeat(data.charCodeAt(0) - 96)}`,
+    listeners,
+    'advertised.listeners': listeners,
     'controlled.shutdown.enable': 'false',
     'log.dirs': join(folder, data),
     ...settings,
@@ -90,16 +95,16 @@ const brokersOf = (one: ZooKeeperBroker): string => [...imageOf(one).brokers.key
 const word = (text: string, index = 0) =>
   exchange({ host: '127.0.0.1', port: ports[index] as number }, text, 120_000);
 
-/** As a client. Resolves when the broker knows the topic. */
-async function createTopic(one: ZooKeeperBroker, topic: string, replicationFactor = 1) {
+async function asClient<T>(one: ZooKeeperBroker, use: (client: ClusterClient) => Promise<T>) {
   const servers = new Map([['bootstrap.servers', `127.0.0.1:${one.node.listeners.at(-1)?.port}`]]);
   const client = clientOf({}, servers, 120_000);
-  try {
-    await client.retry(() => createTopics(client, [{ topic, replicationFactor }]));
-    return await eventually(() => imageOf(one).topicByName(topic));
-  } finally {
-    client.close();
-  }
+  return client.retry(() => use(client)).finally(() => client.close());
+}
+
+/** Resolves when the broker knows the topic. */
+async function createTopic(one: ZooKeeperBroker, topic: string, replicationFactor = 1) {
+  await asClient(one, (client) => createTopics(client, [{ topic, replicationFactor }]));
+  return eventually(() => imageOf(one).topicByName(topic));
 }
 
 test('brokers that start first wait, get ids, and pass their settings to the controller', async () => {
@@ -197,6 +202,19 @@ test('an anonymous client does not get the rights that brokers have at the contr
   });
   await expect(createTopic(one, 'orders')).rejects.toThrow('TOPIC_AUTHORIZATION_FAILED');
 });
+
+test.each(['the stand-in', 'the container of the broker'])(
+  'SCRAM users can be left in %s before the broker starts',
+  async (place) => {
+    const isLocal = place !== 'the stand-in';
+    if (isLocal) variables = { OTTLA_READY_FILE: join(folder, 'ready'), KAFKA_LISTENERS: 'A://:1' };
+    else await standIn();
+    const password = { user: 'alice', mechanism: 'SCRAM-SHA-256', password: 'secret' } as const;
+    expect(await leavePasswords(connect, [password], variables)).toBe(true);
+    const one = await broker('a', {}, isLocal ? IMPATIENT : PATIENT);
+    await eventually(async () => (await asClient(one, (client) => listUsers(client)))[0]?.user);
+  },
+);
 
 test('an ensemble of three works without any one of its servers', async () => {
   const first = await standIn(0, 3);

@@ -1,6 +1,6 @@
 /**
- * Runs a broker that has `zookeeper.connect`. If a stand-in is at that address, the broker joins its
- * cluster. Otherwise it is its own controller. docs/decisions/zookeeper.md explains the rules.
+ * Runs a broker that has `zookeeper.connect`. If a stand-in is at that address, the broker joins
+ * its cluster. Otherwise it is its own controller. docs/decisions/zookeeper.md has the rules.
  */
 import { hostname } from 'node:os';
 import { isLoopback } from '../../../base/addresses';
@@ -14,6 +14,7 @@ import { interBrokerListenerName } from '../../../settings/listeners';
 import { type Properties, Settings } from '../../../settings/settings';
 import { CLUSTER_DEFAULTS } from '../cluster-node';
 import { completeNode } from '../complete-node';
+import { storeLeftPasswords } from './early-passwords';
 import {
   type Address,
   type Admission,
@@ -130,6 +131,7 @@ export class ZooKeeperBroker {
     this.#node.failed.catch(this.#fail);
     this.#isAlone = admission === undefined;
     const isUnused = this.#isAlone && stored === undefined;
+    await storeLeftPasswords(this.#node, platform);
     this.#unusedOffset = isUnused ? this.#node.quorum.raftClient.endOffset : undefined;
   }
 
@@ -138,7 +140,7 @@ export class ZooKeeperBroker {
     return names.some((name) => Number(this.#options.given.get(name)) > 1);
   }
 
-  /** Undefined if the broker shall run alone. Rejects if it has data that needs a lost controller. */
+  /** Undefined if the broker shall run alone. Rejects if its data needs a lost controller. */
   async #join(brokerId?: number, stored?: StoredData): Promise<Admission | undefined> {
     const { platform, patience, connect } = this.#options;
     const { clock, log } = platform;

@@ -17,12 +17,21 @@ import { startNode } from '../../../broker/start-node';
 import type { Platform } from '../../../platform/platform';
 import { isWildcardAddress } from '../../../settings/listeners';
 import { FIRST_GENERATED_ID } from '../complete-node';
-import { ask, type Cluster, CONTROLLER_IDS, type Join, type JoinAnswer } from './messages';
+import { storePasswords } from './early-passwords';
+import {
+  ask,
+  type Cluster,
+  CONTROLLER_IDS,
+  type EarlyPassword,
+  type Join,
+  type JoinAnswer,
+} from './messages';
 import { controllerProperties } from './node-properties';
 import type { Role, Server } from './role';
 
 const MAX_CLUSTERS = 16;
 const MAX_BROKERS = 1000;
+const MAX_EARLY_PASSWORDS = 1000;
 /** Servers on one host often have adjacent ports. */
 const PORT_STEP = 10;
 
@@ -31,6 +40,8 @@ export class Clusters {
   readonly #controllers = new Map<string, KafkaNode>();
   /** The servers whose clusters this one knows. */
   readonly #heard: Set<Server>;
+  /** For chroot paths that have no cluster yet. */
+  #passwords: { readonly chroot: string; readonly password: EarlyPassword }[] = [];
   #lastChange: Promise<unknown> = Promise.resolve();
   #isStopped = false;
 
@@ -106,6 +117,16 @@ export class Clusters {
       })),
     };
     return { kind: 'admitted', admission };
+  }
+
+  /** Sets SCRAM passwords now, or when the first broker has joined. */
+  async addPasswords(chroot: string, passwords: readonly EarlyPassword[]): Promise<void> {
+    const controller = await this.#inTurn(async () => this.#controllers.get(chroot));
+    if (controller !== undefined) return storePasswords(controller, this.platform, passwords);
+    if (this.#passwords.length + passwords.length > MAX_EARLY_PASSWORDS) {
+      throw new OperatorError('Too many passwords wait for a broker: start one first.');
+    }
+    this.#passwords.push(...passwords.map((password) => ({ chroot, password })));
   }
 
   /** Exchanges the clusters with those other servers that are running. */
@@ -210,6 +231,14 @@ export class Clusters {
     const node = await startNode({ platform: this.platform, properties, localHost: hostname });
     node.failed.catch(this.failed);
     this.#controllers.set(cluster.chroot, node);
+    const waiting = this.#passwords.filter(({ chroot }) => chroot === cluster.chroot);
+    if (waiting.length === 0) return;
+    this.#passwords = this.#passwords.filter((one) => !waiting.includes(one));
+    // In an ensemble this needs the other controllers, which start only after this change.
+    const passwords = waiting.map(({ password }) => password);
+    storePasswords(node, this.platform, passwords).catch((error: unknown) =>
+      this.platform.log.error('cannot store the passwords of kafka-configs', { error }),
+    );
   }
 }
 

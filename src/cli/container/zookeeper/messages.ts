@@ -1,8 +1,9 @@
 /**
- * What brokers, tools and the stand-ins for ZooKeeper tell each other. A connection carries one line
- * of JSON in each direction. Only ottla understands it, so `probe` comes first.
+ * What brokers, tools and the stand-ins for ZooKeeper tell each other. A connection carries one
+ * line of JSON in each direction. Only ottla understands it, so `probe` comes first.
  */
 import { connect } from 'node:net';
+import type { NewPassword } from '../../../admin/users';
 import { OperatorError } from '../../../base/operator-error';
 import { sharedLookup } from '../../../platform/host-names';
 import type { SecurityProtocol } from '../../../settings/listeners';
@@ -92,10 +93,13 @@ export interface Listing {
   readonly brokers: readonly RunningBroker[];
 }
 
+export type EarlyPassword = NewPassword & { readonly user: string };
+
 interface Exchanges {
   join: [Join, JoinAnswer];
   /** A broker announces itself with the same request, again and again. */
   list: [{ readonly chroot: string; readonly self?: RunningBroker }, Listing];
+  passwords: [{ readonly chroot: string; readonly passwords: readonly EarlyPassword[] }, object];
   /** Only between the servers of an ensemble. */
   sync: [{ readonly clusters: readonly Cluster[] }, { readonly clusters: readonly Cluster[] }];
 }
@@ -152,7 +156,7 @@ export async function ask<Kind extends keyof Exchanges>(
   kind: Kind,
   body: Exchanges[Kind][0],
 ): Promise<Exchanges[Kind][1] | undefined> {
-  const timeoutMs = kind === 'join' ? ANSWER_TIMEOUT_MS : PROBE_TIMEOUT_MS;
+  const timeoutMs = kind === 'join' || kind === 'passwords' ? ANSWER_TIMEOUT_MS : PROBE_TIMEOUT_MS;
   const answer = await exchange(address, `${JSON.stringify({ ...body, kind })}\n`, timeoutMs)
     .then((text) => JSON.parse(text))
     .catch(() => undefined);

@@ -68,7 +68,7 @@ export function controllerProperties(
   ]);
 }
 
-/** Turns the complete settings of a single node into those of a broker of the stand-in's cluster. */
+/** Turns the complete settings of a single node into those of a broker in the cluster. */
 export function brokerProperties(single: Properties, given: Properties, admission: Admission) {
   const properties = new Map(single);
   for (const name of [...OF_INTERNAL_TOPICS, 'broker.id']) properties.delete(name);

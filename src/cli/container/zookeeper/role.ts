@@ -74,8 +74,8 @@ export function readRole(variables: Variables, path?: string): Role {
   const own = listed.length === 1 ? listed[0] : listed.find((server) => server.id === id);
   if (listed.length > 1 && own === undefined) {
     throw new OperatorError(
-      `This is server ${id}, but the ensemble has only ${listed.map((one) => one.id).join(', ')}: ` +
-        'set ZOOKEEPER_SERVER_ID, ZOO_MY_ID or ZOO_SERVER_ID to one of them.',
+      `This is server ${id}, but the ensemble has only ${listed.map((one) => one.id).join(', ')}` +
+        ': set ZOOKEEPER_SERVER_ID, ZOO_MY_ID or ZOO_SERVER_ID to one of them.',
     );
   }
   const clientPort =
@@ -111,8 +111,9 @@ function serversOf(variables: Variables, file: Properties) {
   const text =
     lines.map((line) => line.join('=')).join(' ') ||
     (variables.ZOOKEEPER_SERVERS ?? variables.ZOO_SERVERS ?? '');
-  const server =
-    /(?:server\.(\d+)=)?([\w.-]+):(\d+):(\d+)(?::[a-z]*)?(?::(\d+))?(?:;(?:[\d.]+:)?(\d+)(?=[\s,]|$))?/g;
+  const address = /(?:server\.(\d+)=)?([\w.-]+):(\d+):(\d+)/;
+  const details = /(?::[a-z]*)?(?::(\d+))?(?:;(?:[\d.]+:)?(\d+)(?=[\s,]|$))?/;
+  const server = new RegExp(address.source + details.source, 'g');
   return [...text.matchAll(server)]
     .map(([, before, host = '', quorumPort, electionPort, after, clientPort], index) => ({
       id: Number(before ?? after ?? index + 1),

@@ -130,6 +130,10 @@ export class StandIn {
     if (request.kind === 'join' && isJoin(request)) {
       return this.#clusters.join(request, plainIp(socket.localAddress));
     }
+    if (request.kind === 'passwords') {
+      await this.#clusters.addPasswords(request.chroot, request.passwords);
+      return {};
+    }
     if (request.kind !== 'list') throw new OperatorError('The request is not valid.');
     const { chroot, self } = request;
     const atMs = this.platform.clock.monotonicMs();
