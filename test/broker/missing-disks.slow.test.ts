@@ -441,9 +441,7 @@ describe('in a cluster', () => {
     await cluster.outcome(node.askController(CreateTopics, request));
     await cluster.advance(6000);
     await cluster.stop(2);
-    await expect(boot((disk) => disk.removeFolder('/other'))).rejects.toThrow(
-      /missing: alone-\d/,
-    );
+    await expect(boot((disk) => disk.removeFolder('/other'))).rejects.toThrow(/missing: alone-\d/);
   });
 
   test('formatting new disks does not give up the old ones', async () => {

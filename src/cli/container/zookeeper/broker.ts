@@ -6,6 +6,7 @@ import { hostname } from 'node:os';
 import { isLoopback } from '../../../base/addresses';
 import { OperatorError } from '../../../base/operator-error';
 import { type LogFolders, logFolders } from '../../../broker/format/log-folders';
+import { takeOverMetadata } from '../../../broker/format/metadata-copy';
 import type { KafkaNode, StopProgress } from '../../../broker/node';
 import { addressesOf } from '../../../platform/host-names';
 import { nodePlatform } from '../../../platform/node';
@@ -27,13 +28,7 @@ import {
   type RunningBroker,
 } from './messages';
 import { brokerProperties, settingsForController } from './node-properties';
-import {
-  discardData,
-  hasRecords,
-  readStoredData,
-  type StoredData,
-  takeOverMetadata,
-} from './stored-data';
+import { discardData, hasRecords, readStoredData, type StoredData } from './stored-data';
 
 const RETRY_MS = 100;
 const FIX = "for a cluster of several brokers, give the ZooKeeper service ottla's image too";
@@ -122,7 +117,8 @@ export class ZooKeeperBroker {
         ...brokerProperties(this.#settings.properties, given, admission),
       ]);
     } else {
-      if (stored?.was === 'only') await takeOverMetadata(disk, this.#folders, stored.nodeId);
+      if (stored?.was === 'only')
+        await takeOverMetadata(disk, this.#folders.metadata, stored.nodeId);
       const event = 'this broker runs without ZooKeeper, as a cluster of its own';
       log.log(this.#needsOthers ? 'error' : 'warn', event, { zookeeper: connect, fix: FIX });
       this.#properties = await completeNode(given, log, { hadZooKeeper: true });

@@ -1,6 +1,6 @@
 /** The settings that make a controller of a stand-in, and a KRaft broker of a ZooKeeper broker. */
 import { plainLoginModule } from '../../../broker/client-access';
-import { jaasSetting } from '../../../security/sasl/jaas';
+import { listenerPrefix } from '../../../settings/listener-settings';
 import { bracketIpv6, SECURITY_PROTOCOLS } from '../../../settings/listeners';
 import type { Properties } from '../../../settings/settings';
 import { endpointsOf, itemsOf, setEndpoints } from '../../start/lists';
@@ -37,7 +37,7 @@ const quorumProperties = (clusterId: string, password: string, voters: readonly 
       .map(({ id, host, port }) => `${id}@${bracketIpv6(host)}:${port}`)
       .join(','),
     'sasl.mechanism.controller.protocol': 'PLAIN',
-    [jaasSetting(LISTENER, 'PLAIN')]: plainLoginModule([
+    [`${listenerPrefix(LISTENER)}plain.sasl.jaas.config`]: plainLoginModule([
       ['username', USER],
       ['password', password],
       [`user_${USER}`, password],
