@@ -53,6 +53,12 @@ export function stopOnSignals(): Signals {
   };
 }
 
+/** From now on, a bug or a failed disk ends the process with a report. */
+export function exitOnFailure({ failed }: Pick<KafkaNode, 'failed'>): void {
+  process.on('uncaughtException', (error) => process.exit(reportCrash(error)));
+  failed.catch((error: unknown) => process.exit(reportCrash(error)));
+}
+
 /** For `--stop-at-eof`. On Windows, a program has no signal that stops another one cleanly. */
 export function stopAtEof(running: Pick<Signals, 'stop'>): void {
   const { stdin } = process;

@@ -56,8 +56,8 @@ function withoutKerberos(properties: Map<string, string>, log: Logger): void {
 }
 
 /**
- * The users of bitnami/kafka can log in with PLAIN and SCRAM. `withoutUsers` are the listeners with
- * SASL that would have no users otherwise: only these get the well-known ones of that image.
+ * The users of bitnami/kafka can log in with PLAIN and SCRAM. `withoutUsers` are the listeners
+ * that have SASL but no users. Only these listeners get the default users of that image.
  */
 function bitnamiUsers(
   properties: Map<string, string>,
@@ -65,7 +65,10 @@ function bitnamiUsers(
   log: Logger,
 ): Map<string, string> {
   const usersIn = (kind: string, plural: string, defaultName: string, isNeeded = false): User[] => {
-    const list = (what: string) => take(properties, `${kind}.${what}${plural}`)?.split(/[,;\s]+/);
+    const list = (what: string): string[] | undefined => {
+      const text = take(properties, `${kind}.${what}${plural}`);
+      return plural === '' && text !== undefined ? [text.trim()] : text?.split(/[,;\s]+/);
+    };
     const [givenNames, givenPasswords] = [list('user'), list('password')];
     if (!isNeeded && (givenNames ?? givenPasswords) === undefined) return [];
     const variable = `KAFKA_${kind.replace('.', '_')}_PASSWORD${plural}`.toUpperCase();

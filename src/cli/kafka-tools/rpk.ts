@@ -64,6 +64,10 @@ function connection(options: Options, env: Terminal['env'], isForAdminApi: boole
     (name) => !/^(brokers|admin\.hosts|user|pass|sasl\.mechanism)$/.test(name),
   );
   if (unknown !== undefined) throw new UsageError(`ottla does not support -X ${unknown}`);
+  const ofTls = Object.keys(env).find(
+    (name) => name.startsWith('RPK_TLS_') && env[name] && env[name] !== 'false',
+  );
+  if (ofTls !== undefined) throw new UsageError(`ottla does not support ${ofTls}`);
   const get = (name: string) => x.get(name) ?? env[`RPK_${name.toUpperCase().replace('.', '_')}`];
   // The admin API is not served, so its hosts are asked on Kafka's usual port.
   const adminHosts = itemsOf(options['api-urls'] ?? get('admin.hosts')).map((host) =>

@@ -63,7 +63,8 @@ export async function runTool(
     }
     if (isJopt && args.has('version')) return await print(KAFKA_VERSION).then(() => 0);
     if (isJopt && args.words.length > 0) {
-      terminal.warn(`${name}: these words belong to no option: ${args.words.join(' ')}`);
+      // The words are not shown, because they can be parts of a password that lacks quotes.
+      terminal.warn(`${name}: words that belong to no option are ignored. Are quotes missing?`);
     }
     [commandConfig] = args.all('command-config');
     const zookeeper = zookeeperOf(args);

@@ -1,5 +1,6 @@
 /** ZooKeeper's own scripts, as far as compose files use them to start it and check its health. */
 import { spawn } from 'node:child_process';
+import { text } from 'node:stream/consumers';
 import { standInCommand } from '../container/zookeeper/command';
 import { bootstrapServersBehind, listBrokers } from '../container/zookeeper/find-brokers';
 import { exchange, parseConnect, probe } from '../container/zookeeper/messages';
@@ -14,12 +15,15 @@ export const SERVER_START: Tool = {
   summary: 'runs the controller that takes the place of ZooKeeper: [-daemon] FILE',
   async run({ words }, { env }) {
     const file = words.find((word) => !word.startsWith('-'));
-    if (words.includes('-daemon')) return startDaemon(file);
-    await standInCommand(env, file);
-    // A signal ends the process.
-    await new Promise(() => undefined);
+    return words.includes('-daemon') ? startDaemon(file) : startInForeground(env, file);
   },
 };
+
+/** Never resolves. A signal ends the process. */
+async function startInForeground(env: ToolContext['env'], file: string | undefined): Promise<void> {
+  await standInCommand(env, file);
+  await new Promise(() => undefined);
+}
 
 function startDaemon(file: string | undefined): void {
   const args = [process.argv[1] ?? '', 'zookeeper-server-start', ...(file ? [file] : [])];
@@ -33,10 +37,7 @@ export const ZK_SERVER: Tool = {
   async run(args, context) {
     const [command, file] = args.words;
     if (command === 'start') return startDaemon(file);
-    if (command === 'start-foreground') {
-      await standInCommand(context.env, file);
-      await new Promise(() => undefined);
-    }
+    if (command === 'start-foreground') return startInForeground(context.env, file);
     if (command !== 'status') throw new UsageError('use start, start-foreground or status');
     const { clientPort: port } = readRole(context.env, file);
     const answer = await exchange({ host: 'localhost', port }, 'srvr', STATUS_TIMEOUT_MS).catch(
@@ -57,18 +58,12 @@ export const shell = (hasServerOption: boolean): Tool => ({
     const connect = namesServer ? words.shift() : `localhost:${readRole(context.env).clientPort}`;
     if (connect === undefined) throw new UsageError('the address of ZooKeeper is missing');
     await context.print(`Connecting to ${connect}`);
-    const lines = words.length > 0 ? [words.join(' ')] : await linesOf(context.input());
+    const lines = (words.join(' ') || (await text(context.input()))).split('\n');
     for (const line of lines.map((one) => one.trim()).filter((one) => !/^(quit)?$/.test(one))) {
       await context.print(`[${(await list(connect, line, context)).join(', ')}]`);
     }
   },
 });
-
-async function linesOf(input: AsyncIterable<Buffer>): Promise<string[]> {
-  let text = '';
-  for await (const part of input) text += part;
-  return text.split('\n');
-}
 
 async function list(connect: string, line: string, context: ToolContext) {
   const path = /^ls\s+(\S*?)\/?$/.exec(line)?.[1];
@@ -79,12 +74,13 @@ async function list(connect: string, line: string, context: ToolContext) {
     throw new ToolError(`nothing answers at ${connect}`);
   }
   const listing = standIn && (await listBrokers(standIn, connect));
-  const hasBrokers = listing === undefined || listing.clusterId || listing.brokers.length > 0;
+  const hasBrokers = listing !== undefined && (listing.clusterId || listing.brokers.length > 0);
+  // Of a real ZooKeeper, ottla knows only the node that each one has.
   if (path === '') return hasBrokers ? ['brokers', 'zookeeper'] : ['zookeeper'];
   if (path === undefined || !/^\/brokers(\/ids|\/topics)?$/.test(path)) {
     throw new ToolError(`ottla has no ZooKeeper data, so it cannot answer '${line}'`);
   }
-  if (!hasBrokers) throw new ToolError(`Node does not exist: ${path}`);
+  if (listing && !hasBrokers) throw new ToolError(`Node does not exist: ${path}`);
   if (path === '/brokers') return ['ids', 'topics'];
   if (path === '/brokers/ids' && listing) return listing.brokers.map(({ id }) => id);
   const bootstrap = await bootstrapServersBehind(connect, context.env, context.warn);

@@ -180,7 +180,8 @@ function parseAddress(flag: string, text: string, defaultPort: number): Listener
 
 /** A listener must never be more open than in Redpanda, so what ottla cannot do is an error. */
 function securityOf(config: Config, listeners: readonly Listener[], variables: NodeJS.ProcessEnv) {
-  const isOn = (value: unknown): boolean => String(value) === 'true';
+  // Redpanda's YAML parser reads all these words as true.
+  const isOn = (value: unknown): boolean => /^(true|yes|y|on)$/i.test(String(value));
   if ([config.kafka_api_tls ?? []].flat().some((one) => isOn(Object(one).enabled))) {
     throw new OperatorError(
       "kafka_api_tls is not supported: use Kafka's settings for TLS instead.",

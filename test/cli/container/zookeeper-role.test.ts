@@ -2,7 +2,12 @@
 import { tmpdir } from 'node:os';
 import { dirname } from 'node:path';
 import { parseConnect } from '../../../src/cli/container/zookeeper/messages';
-import { dataFolderOf, isZooKeeper, readRole } from '../../../src/cli/container/zookeeper/role';
+import {
+  dataFolderOf,
+  ignoredSecurity,
+  isZooKeeper,
+  readRole,
+} from '../../../src/cli/container/zookeeper/role';
 import { silentLogger } from '../../../src/platform/logger';
 
 test.each([
@@ -30,6 +35,18 @@ test.each([
   const { self, ensemble, clientPort } = readRole(variables);
   expect(self).toMatchObject({ id: 2, host: 'b', quorumPort: 2889, electionPort: 3889 });
   expect([clientPort, ...ensemble.map(({ host }) => host)]).toEqual([2181, 'a', 'b', 'c']);
+});
+
+test.each([
+  [{ ZOO_ENABLE_AUTH: 'yes', ZOO_SERVER_PASSWORDS: 'secret' }, ['ZOO_ENABLE_AUTH']],
+  [{ ZOO_ENABLE_AUTH: 'no', ZOO_TLS_CLIENT_ENABLE: 'false', ALLOW_ANONYMOUS_LOGIN: 'yes' }, []],
+  [{ ZOO_TLS_CLIENT_ENABLE: 'true' }, ['ZOO_TLS_CLIENT_ENABLE']],
+  [{ ZOOKEEPER_SECURE_CLIENT_PORT: '2182' }, ['ZOOKEEPER_SECURE_CLIENT_PORT']],
+  [{ ZOOKEEPER_AUTH_PROVIDER_SASL: 'a.B' }, ['ZOOKEEPER_AUTH_PROVIDER_SASL']],
+  [{ KAFKA_OPTS: '-Djava.security.auth.login.config=/jaas.conf' }, ['KAFKA_OPTS']],
+  [{ KAFKA_OPTS: '-Dzookeeper.4lw.commands.whitelist=*' }, []],
+])('of %j, the stand-in ignores the security in %j', (variables, names) => {
+  expect(ignoredSecurity(variables)).toEqual(names);
 });
 
 test('a server that is missing in its ensemble does not start as one of its own', () => {

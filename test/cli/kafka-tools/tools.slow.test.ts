@@ -1,7 +1,7 @@
 /** What the comparison with Kafka's tools (compat-tests/kafka-tools) cannot show. */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import { type AddressInfo, createServer as createTcpServer } from 'node:net';
 import { PassThrough } from 'node:stream';
 import { Kafka, logLevel } from 'kafkajs';
 import { freePort } from '../../../compat-tests/support/apache-kafka';
@@ -221,4 +221,21 @@ test('a tool does not wait for a broker whose certificate it does not trust', as
     exitCode: 1,
     stderr: expect.stringMatching(/^kafka-topics: .*check the ssl/),
   });
+});
+
+test('a word that belongs to no option is not shown, because it can be a secret', async () => {
+  const { stdout, stderr } = await run(
+    'kafka-configs --add-config SCRAM-SHA-256=[password=a s3cret]',
+  );
+  expect(stderr).toContain('no option');
+  expect(stdout + stderr).not.toContain('s3cret');
+});
+
+test('zookeeper-shell does not make up the nodes of a real ZooKeeper', async () => {
+  const server = createTcpServer((socket) => socket.resume().end('Zookeeper version: 3.8.4\n'));
+  cleanUps.push(() => server.close());
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const { stdout } = await run(`zookeeper-shell ${address}`, 'ls /\n');
+  expect(stdout).toBe(`Connecting to ${address}\n[zookeeper]\n`);
 });

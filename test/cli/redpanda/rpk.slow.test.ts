@@ -9,13 +9,13 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.stop());
 
-async function rpk(line: string) {
+async function rpk(line: string, env = {}) {
   let output = '';
   const add = (text: string | Buffer): void => {
     output += text;
   };
   const exitCode = await runTool('rpk', RPK, [line], {
-    env: { RPK_BROKERS: cluster.brokers[0] },
+    env: { RPK_BROKERS: cluster.brokers[0], ...env },
     input: () => process.stdin,
     write: async (text) => add(text),
     warn: add,
@@ -49,6 +49,15 @@ test.each([
 ])('%s says what is missing', async (line, message) => {
   expect(await rpk(line)).toEqual({ exitCode: 1, output: expect.stringContaining(message) });
 });
+
+test.each(['RPK_TLS_ENABLED', 'RPK_TLS_CA'])(
+  'with %s it does not connect without TLS',
+  async (name) => {
+    const output = expect.stringContaining(`does not support ${name}`);
+    expect(await rpk('topic list', { [name]: 'true' })).toEqual({ exitCode: 1, output });
+    expect((await rpk('topic list', { RPK_TLS_ENABLED: 'false' })).exitCode).toBe(0);
+  },
+);
 
 test('the cluster is not healthy while a broker is down', async () => {
   await cluster.createTopics([{ topic: 'replicated', replicationFactor: 2 }]);

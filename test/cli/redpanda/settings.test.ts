@@ -52,6 +52,9 @@ test('a flag overrides a variable, which overrides redpanda.yaml', () => {
 
 test.each([
   ['--set redpanda.enable_sasl=true', '', 'RP_BOOTSTRAP_USER'],
+  ['', 'redpanda: { enable_sasl: yes }', 'RP_BOOTSTRAP_USER'],
+  ['--set redpanda.enable_sasl=True', '', 'RP_BOOTSTRAP_USER'],
+  ['', 'redpanda: { kafka_api_tls: [{ enabled: on }] }', 'kafka_api_tls'],
   ['--kafka-addr a://:1|mtls_identity', '', 'mtls_identity'],
   ['--set redpanda.kafka_api[0].authentication_method=sasl', '', 'not supported'],
   ['', 'redpanda: { kafka_api_tls: [{ enabled: true }] }', 'kafka_api_tls'],

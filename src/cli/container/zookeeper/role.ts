@@ -12,6 +12,8 @@ import { mountPoints } from '../data-folder';
 const OF_ZOOKEEPER =
   /^(ZOO_|ALLOW_ANONYMOUS_LOGIN$|ZOOKEEPER_((SECURE_)?CLIENT_PORT|SERVERS?(_ID)?|TICK_TIME)$)/;
 const OF_BROKER = /^KAFKA_(CFG_)?(ZOOKEEPER_CONNECT|PROCESS_ROLES|(ADVERTISED_)?LISTENERS)$/;
+const OF_SECURITY =
+  /^ZOO_(ENABLE_\w*AUTH|TLS_\w+_ENABLE)$|^ZOOKEEPER_\w*(AUTH_PROVIDER|AUTH_SCHEME|SASL|SECURE)/;
 const MOUNTED_FILES = ['/conf/zoo.cfg', '/opt/bitnami/zookeeper/conf/zoo.cfg'];
 /** Where the images of ZooKeeper have their data. */
 const DATA_MOUNT =
@@ -50,7 +52,17 @@ export const isZooKeeper = (variables: Variables): boolean =>
   !hasBrokerVariables(variables) &&
   (hasAny(variables, OF_ZOOKEEPER) || MOUNTED_FILES.some((path) => existsSync(path)));
 
-/** A container without these may be meant as either: some images of ZooKeeper need no variable. */
+/** The names of the variables that turn on SASL or TLS in ZooKeeper. The stand-in has neither. */
+export const ignoredSecurity = (variables: Variables): string[] =>
+  Object.entries(variables)
+    .filter(([, value = '']) => !/^(false|no|)$/i.test(value))
+    .filter(([name, value]) => OF_SECURITY.test(name) || value?.includes('auth.login.config'))
+    .map(([name]) => name);
+
+/**
+ * Without these settings, a container can be meant as a broker or as ZooKeeper, because some images
+ * of ZooKeeper need no variable.
+ */
 export const namesBroker = (given: Properties): boolean =>
   ['listeners', 'advertised.listeners', 'process.roles', 'node.id', 'broker.id'].some((name) =>
     given.has(name),
