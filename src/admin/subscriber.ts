@@ -1,4 +1,4 @@
-/** Reads as Kafka's consumers do: as a member of a group that commits, or one chosen partition. */
+/** Reads like a consumer of Kafka. It either joins a group, or reads one chosen partition. */
 import { deferred } from '../base/deferred';
 import type { Offset, TopicPartition } from '../base/ids';
 import { ApiError, Errors } from '../protocol/errors';
@@ -24,7 +24,7 @@ export interface SubscriberOptions {
   /** Where to start without a valid offset. With `none`, that is a NotFoundError. */
   readonly reset: 'earliest' | 'latest' | 'none';
   readonly isCommitted: boolean;
-  /** Gets the failures that the subscriber outlasts. */
+  /** Called for each failure after which the subscriber goes on. */
   warn(message: string): void;
 }
 

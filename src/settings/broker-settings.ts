@@ -1121,8 +1121,8 @@ const ROWS = [
     'Whether the start may format empty folders. With `false`, only `ottla storage format` does, ' +
     'as in Kafka. Then a single node also notices that its only disk is not mounted.'),
   bool('ottla.internal.topics.fit.cluster', 'false', 'low',
-    'Whether a new internal topic gets fewer than three replicas if fewer brokers are registered. ' +
-    'This applies only if its replication factor is not set.'),
+    'Whether a new internal topic gets fewer than three replicas if fewer brokers are ' +
+    'registered. This applies only if its replication factor is not set.'),
   list('ottla.lost.log.dirs', '', 'low',
     'What is lost for good and may start empty: the `directory.id` of log folders, partitions ' +
     'such as `orders-0`, `replicated` for folders whose records other brokers have, or `*` for ' +

@@ -120,7 +120,10 @@ describe('ottla acls', () => {
 
   test.each([
     [{ operations: ['read'] }, 'name a resource'],
-    [{ operations: ['write'], topic: ['a'], group: ['a'] }, "'write' is no operation on a group"],
+    [
+      { operations: ['write'], topic: ['a'], group: ['a'] },
+      "'write' is not an operation on a group",
+    ],
     [{ operations: ['consumer'], cluster: true }, 'only with --topic and --group'],
   ])('adds nothing for %j', async (args, message) => {
     await expect(run(ACLS.allow, { user: 'nobody', ...args })).rejects.toThrow(message);

@@ -130,7 +130,7 @@ function operationsOn(type: ResourceType | undefined, words: readonly string[]):
       const operation = supported.find((one) => one.toLowerCase() === plain);
       if (operation !== undefined) return [operation];
       const where = type ? ` on a ${dashed(type)}` : '';
-      throw usage(`'${word}' is no operation${where}: use ${supported.map(dashed).join(', ')}`);
+      throw usage(`'${word}' is not an operation${where}: use ${supported.map(dashed).join(', ')}`);
     }
     const ofRole = type && ROLES[word][type];
     if (ofRole !== undefined) return ofRole;

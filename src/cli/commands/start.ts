@@ -11,8 +11,8 @@ import { advertisedAddresses, hostAndPort, type ListenerConfig } from '../../set
 import { Settings } from '../../settings/settings';
 import type { TopicOptions } from '../../testing/types';
 import { type ClientFiles, shortPath, writeClientFiles } from '../client-files';
-import { printLine, reportCrash } from '../output';
-import { type Signals, stopAtEof, stopOnSignals } from '../signals';
+import { printLine } from '../output';
+import { exitOnFailure, type Signals, stopAtEof, stopOnSignals } from '../signals';
 import { prepareNode } from '../start/prepare-node';
 import { type NodeSetup, nodeSetup } from '../start/properties';
 import { isComposeFile, logLevelOf, type StartOptions } from './start-options';
@@ -76,11 +76,6 @@ function signalsOf(options: StartOptions): Signals {
   const signals = stopOnSignals();
   if (options['stop-at-eof'] === true) stopAtEof(signals);
   return signals;
-}
-
-function exitOnFailure({ failed }: Pick<KafkaNode, 'failed'>): void {
-  process.on('uncaughtException', (error) => process.exit(reportCrash(error)));
-  failed.catch((error: unknown) => process.exit(reportCrash(error)));
 }
 
 /** The topics exist before the port opens, so that whoever waits for the port can use them. */

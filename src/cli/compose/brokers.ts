@@ -58,7 +58,7 @@ export function findBrokers(services: readonly Service[]): Service[] {
       starts: starts && !isZookeeper(service),
     };
   });
-  // An application can share its `env_file` with the broker, so the surest kind wins.
+  // An application can share its `env_file` with the broker. So only the best matches count.
   const kinds = [
     all.filter(({ hasImage, isConfigured }) => hasImage && isConfigured),
     all.filter(({ isConfigured }) => isConfigured),
@@ -132,7 +132,7 @@ function kafkaNode(service: Service, overriding: Variables, log: Logger): Compos
   ];
   const {
     properties: all,
-    topics: inVariables,
+    topics,
     zookeeper = '',
   } = translate(
     {
@@ -153,10 +153,6 @@ function kafkaNode(service: Service, overriding: Variables, log: Logger): Compos
     if (!isLoopback(host)) return host + root;
     return service.isOnHostNetwork ? `localhost:${port}${root}` : [];
   });
-  const topics = inVariables.map(({ replicas, ...topic }) => ({
-    ...topic,
-    ...(replicas !== undefined && { replicationFactor: replicas }),
-  }));
   return { service, variables, properties, topics, peers, notes };
 }
 

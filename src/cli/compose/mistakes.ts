@@ -4,21 +4,21 @@ import { InvariantError } from '../../base/invariant';
 import { OperatorError } from '../../base/operator-error';
 import { errorMessage } from '../../base/system-error';
 import { checkSettings } from '../../broker/settings-check';
-import { listenersIn } from '../../broker/sole-node';
 import { findBrokerSetting } from '../../settings/broker-synonyms';
 import { isSettingProblem, parseSetting } from '../../settings/definition';
 import { readListeners } from '../../settings/listeners';
 import { type Properties, Settings } from '../../settings/settings';
+import { hasTlsListener } from '../container/listeners';
 import { variablesAsSettings } from '../container/variables';
 import type { Service } from './file';
 
-/** With too few brokers for these, only transactions or new topics fail. */
+/** If these are too high, the node still works. Only transactions or new topics fail. */
 const OTHER_FACTORS = ['transaction.state.log.replication.factor', 'default.replication.factor'];
 
 const settingOf = (variable: string): string | undefined =>
   [...variablesAsSettings({ [variable]: '1' }).keys()][0];
 
-/** The variables of the service whose settings the message names, as an addition to it. */
+/** A sentence with the variables for the settings that the message names. It can be empty. */
 function variablesIn(message: string, { variables, unset }: Service): string {
   const words: string[] = message.match(/\w+(?:[.-]\w+)*/g) ?? [];
   const named = Object.keys(variables)
@@ -76,11 +76,7 @@ export function checkNode(service: Service, properties: Properties, brokers: num
     const settings = new Settings(properties);
     readListeners(settings, () => 'localhost');
     checkSettings(settings);
-    const { clients, controller, protocolOfListener } = listenersIn(properties);
-    const hasTls = [...clients, controller].some((name) =>
-      protocolOfListener(name)?.endsWith('SSL'),
-    );
-    for (const [name, path] of hasTls ? properties : []) {
+    for (const [name, path] of hasTlsListener(properties) ? properties : []) {
       if (!/\bssl\.(key|trust)store\.location$/.test(name) || existsSync(path)) continue;
       throw new Error(`${name} is ${path}, but no volume has that file.`);
     }

@@ -1,10 +1,13 @@
-/** Makes a cluster on this machine of a compose file's nodes: ids, controllers and defaults. */
+/** Gives the nodes of a compose file the ids, controllers and defaults that a cluster needs. */
 import { plainLoginModule } from '../../broker/client-access';
 import { defaultControllerCount } from '../../broker/local-cluster';
 import { listenersIn } from '../../broker/sole-node';
 import { listenerPrefix } from '../../settings/listener-settings';
 import { hostAndPort } from '../../settings/listeners';
 import type { Properties } from '../../settings/settings';
+import { FIRST_GENERATED_ID } from '../container/complete-node';
+import { hasTlsListener } from '../container/listeners';
+import { DEFAULT_CLUSTER_ID } from '../container/translate';
 import { endpointsOf, itemsOf, setEndpoints } from '../start/lists';
 import type { PlacedNode } from './addresses';
 import { blaming } from './mistakes';
@@ -17,9 +20,6 @@ export interface Resources {
   readonly secret: string;
 }
 
-const DEFAULT_CLUSTER_ID = '5L6g3nShT-eMCtK--X86sw';
-/** ZooKeeper gave this id to the first broker without one. */
-const FIRST_GENERATED_ID = 1001;
 const ADDED_LISTENER = 'OTTLA_CONTROLLER';
 
 export const isController = (properties: Properties): boolean =>
@@ -70,8 +70,7 @@ export function formCluster(given: readonly PlacedNode[], resources: Resources):
     properties.delete('controller.quorum.bootstrap.servers');
     properties.delete('controller.quorum.auto.join.enable');
     // The certificates are for the names of the containers. The nodes still check who signed them.
-    const { clients, controller, protocolOfListener } = listenersIn(properties);
-    if ([...clients, controller].some((name) => protocolOfListener(name)?.endsWith('SSL'))) {
+    if (hasTlsListener(properties)) {
       for (const name of properties.keys())
         if (name.endsWith('.ssl.endpoint.identification.algorithm')) properties.delete(name);
       properties.set('ssl.endpoint.identification.algorithm', '');

@@ -13,13 +13,13 @@ import { preferFastestCrc32c } from '../../protocol/records/crc32c';
 import type { Properties } from '../../settings/settings';
 import { holdingProcess } from '../commands/start';
 import { settingsOf } from '../commands/start-options';
-import { ExitError, printLine, reportCrash, USAGE } from '../output';
+import { ExitError, printLine, USAGE } from '../output';
 import { readProperties, writeProperties } from '../properties-file';
-import { stopOnSignals } from '../signals';
+import { exitOnFailure, stopOnSignals } from '../signals';
 import { hasOtherNodes, merge } from '../start/lists';
 import { localHost } from '../start/prepare-node';
 import { completeNode } from './complete-node';
-import { hasListenerWith } from './listeners';
+import { hasTlsListener } from './listeners';
 import { logLevelIn, logLine, readyLines, warnOfMissingParts } from './log-lines';
 import { runInitScripts, withResultsOfCommands } from './scripts';
 import { type ContainerTopic, createTopics, createTopicsLater, withoutReplicas } from './topics';
@@ -73,8 +73,7 @@ export async function containerCommand(
       start: (properties) => start(platform, properties, topics),
     }),
   );
-  process.on('uncaughtException', (error) => process.exit(reportCrash(error)));
-  running.failed.catch((error: unknown) => process.exit(reportCrash(error)));
+  exitOnFailure(running);
   printLine(readyLines(running.node, running.properties).join('\n'));
   // With the id of the process, the health check notices when the node is gone.
   if (readyFile) writeFileSync(readyFile, `${process.pid}\n`);
@@ -94,7 +93,7 @@ async function start(
     platform,
     properties,
     // Certificates contain names, not the addresses that Docker chooses.
-    localHost: hasListenerWith('SSL', properties) ? hostname : localHost,
+    localHost: hasTlsListener(properties) ? hostname : localHost,
     beforeClients: async (started) => {
       waiting = await createTopics(started, waiting, log);
     },

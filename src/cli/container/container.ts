@@ -44,7 +44,7 @@ export function readText(variable: string, path: string): string {
   }
 }
 
-/** Removes what is no setting of Kafka 4, and returns its value unless that is empty. */
+/** Removes a name that Kafka 4 does not know. Returns its value, or undefined if it is empty. */
 export function take(properties: Map<string, string>, name: string): string | undefined {
   const value = properties.get(name);
   properties.delete(name);

@@ -79,7 +79,7 @@ export function checkDataFolders(properties: Properties): void {
   }
 }
 
-/** A new data folder must be empty. Whatever is in use stays, and the node then says so. */
+/** A new data folder must be empty. If a mount point cannot be removed, the node reports that. */
 function removeMountPointsIn(folder: string): void {
   for (const path of MOUNT_POINTS.filter((one) => posix.relative(one, folder) === '..')) {
     try {
@@ -101,7 +101,7 @@ function fixOf(code: string): string {
   );
 }
 
-/** The code of the error. The files of another image can belong to another user than the folder. */
+/** Returns the code of the error. It also checks files, which another image may have left there. */
 function whyNotWritable(folder: string): string | undefined {
   try {
     // For a missing folder that it may not create, `mkdirSync` can report ENOENT.

@@ -97,8 +97,8 @@ export const listenerNames = (properties: Properties): string[] => [
   ...itemsOf(properties.get('controller.listener.names')),
 ];
 
-export const hasListenerWith = (part: 'SSL' | 'SASL', properties: Properties): boolean =>
-  listenerNames(properties).some((name) => protocolOf(properties, name).includes(part));
+export const hasTlsListener = (properties: Properties): boolean =>
+  listenerNames(properties).some((name) => protocolOf(properties, name).includes('SSL'));
 
 /**
  * In a variable, people write `SASL_SSL` or `SCRAM_SHA_256` with single underscores, which become

@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import type { Properties } from '../../settings/settings';
 import { itemsOf } from '../start/lists';
 import { type Container, findFile, readText, take } from './container';
-import { hasListenerWith, listenerNames } from './listeners';
+import { hasTlsListener, listenerNames } from './listeners';
 import { isForBitnami } from './variables';
 
 const SECRETS = '/etc/kafka/secrets';
@@ -12,7 +12,7 @@ const STORE = /(^|\.)ssl\.(key|trust)store\.location$/;
 
 /** Throws ExitError. */
 export function translateTls(properties: Map<string, string>, container: Container): void {
-  const hasTls = hasListenerWith('SSL', properties);
+  const hasTls = hasTlsListener(properties);
   for (const [name, path] of properties) {
     if (STORE.test(name)) properties.set(name, findFile(container, path.trim()) ?? path);
   }

@@ -7,7 +7,6 @@ import { MOST_PARTITIONS, wholeNumber } from '../commands/start-options';
 
 export interface ContainerTopic extends TopicOptions {
   readonly settings: Readonly<Record<string, string>>;
-  readonly replicas?: number;
 }
 
 const MOST_REPLICAS = 2 ** 15 - 1;
@@ -38,14 +37,14 @@ export function topicsToCreate(variables: NodeJS.ProcessEnv): ContainerTopic[] {
       partitions: wholeNumber(flag, partitions || '1', MOST_PARTITIONS, 1),
       ifNotExists: true,
       settings,
-      ...(replicas ? { replicas: wholeNumber(flag, replicas, MOST_REPLICAS, 1) } : {}),
+      ...(replicas ? { replicationFactor: wholeNumber(flag, replicas, MOST_REPLICAS, 1) } : {}),
     };
   });
 }
 
 /** For a single node, whose topics can have only one replica. */
 export const withoutReplicas = (topics: readonly ContainerTopic[]): ContainerTopic[] =>
-  topics.map(({ replicas: _replicas, ...topic }) => topic);
+  topics.map(({ replicationFactor: _replicas, ...topic }) => topic);
 
 /**
  * Resolves with the topics that need more brokers than there are. As in the image, a topic that
@@ -61,10 +60,9 @@ export async function createTopics(
   const client = { toController: node.askController.bind(node), timeoutMs: CREATE_TIMEOUT_MS };
   const waiting: ContainerTopic[] = [];
   for (const topic of topics) {
-    const { replicas: replicationFactor, ...rest } = topic;
     const settings = new Map(Object.entries(topic.settings));
     try {
-      await admin.createTopics(client, [{ ...rest, settings, replicationFactor }]);
+      await admin.createTopics(client, [{ ...topic, settings }]);
     } catch (error) {
       if (error instanceof ApiError && error.code === Errors.INVALID_REPLICATION_FACTOR) {
         waiting.push(topic);

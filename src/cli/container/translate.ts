@@ -29,7 +29,7 @@ export interface Translation {
 }
 
 /** The default of apache/kafka. With it, all nodes of a compose file form one cluster. */
-const DEFAULT_CLUSTER_ID = '5L6g3nShT-eMCtK--X86sw';
+export const DEFAULT_CLUSTER_ID = '5L6g3nShT-eMCtK--X86sw';
 
 /**
  * `givenProviders` replace the placeholders. By default, they are those that the container defines.

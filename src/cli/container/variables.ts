@@ -18,7 +18,7 @@ const INJECTED = /_SERVICE_(HOST|PORT)(_|$)|_PORT_\d+_(TCP|UDP)(_|$)/;
 /** In bitnami/kafka, `NAME_FILE` names a file with the value of `NAME`. */
 const IN_FILE = /^(KAFKA_(CFG_)?\w*(PASSWORDS?|USERS?|CLUSTER_ID|OPTS|TLS_TYPE|_AUTH))_FILE$/;
 
-/** Of two variables for these settings, all images use the one without `CFG_`. */
+/** If one of these is set both with and without `CFG_`, all images use the one without. */
 const PLAIN_WINS =
   /^KAFKA_((ADVERTISED_)?LISTENERS|LISTENER_SECURITY_\w+|INTER_BROKER_LISTENER_NAME)$/;
 
@@ -40,8 +40,8 @@ const MAY_BE_EMPTY = /_(IDENTIFICATION_ALGORITHM|KEYSTORE_PASSWORD)$/;
 
 /**
  * Whether the variables were written for bitnami/kafka, which has defaults of its own. People copy
- * single lines between files, so one variable with `CFG_` is not enough. A broker of the other
- * images needs the replication factor.
+ * single lines between files, so only the main variables with `CFG_` count. A file that sets the
+ * replication factor without `CFG_` is for another image, even with `ALLOW_PLAINTEXT_LISTENER`.
  */
 export const isForBitnami = (variables: Variables): boolean =>
   Object.keys(variables).some((name) =>

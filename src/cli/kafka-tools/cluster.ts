@@ -2,6 +2,7 @@
 import { describeControllers, describeQuorum, type Quorum } from '../../admin/quorum';
 import { ZERO_UUID } from '../../base/ids';
 import { ApiError, Errors } from '../../protocol/errors';
+import { hostAndPort } from '../../settings/listeners';
 import { readProperties } from '../properties-file';
 import { type Arguments, flag, text, UsageError } from './arguments';
 import { CONNECTION_OPTIONS, keepTrying } from './connection';
@@ -67,13 +68,10 @@ async function reach(args: Arguments, { connect, open, warn }: ToolContext) {
   return keepTrying(first.timeoutMs, warn, async () => {
     const { clusterId, controllerId, brokers } = await describeControllers(first);
     const active = brokers.find(({ brokerId }) => brokerId === controllerId);
-    if (active !== undefined) return { client: clientAt(addressOf(active)), clusterId };
+    if (active !== undefined) return { client: clientAt(hostAndPort(active)), clusterId };
     throw new ApiError(Errors.NOT_CONTROLLER, 'the controllers have no leader');
   });
 }
-
-const addressOf = ({ host, port }: { readonly host: string; readonly port: number }): string =>
-  `${host.includes(':') ? `[${host}]` : host}:${port}`;
 
 type Replica = Quorum['currentVoters'][number];
 
@@ -103,7 +101,7 @@ function statusOf(clusterId: string, quorum: Quorum): string[] {
 
 function replicaText({ replicaId, replicaDirectoryId }: Replica, { nodes }: Quorum): string {
   const { listeners = [] } = nodes.find(({ nodeId }) => nodeId === replicaId) ?? {};
-  const endpoints = listeners.map((one) => `"${one.name}://${addressOf(one)}"`).join(', ');
+  const endpoints = listeners.map((one) => `"${one.name}://${hostAndPort(one)}"`).join(', ');
   const directory =
     replicaDirectoryId === ZERO_UUID ? '' : `, "directoryId": "${replicaDirectoryId}"`;
   return `{"id": ${replicaId}${directory}${endpoints && `, "endpoints": [${endpoints}]`}}`;

@@ -118,7 +118,7 @@ async function changeQuotas(
     inHashOrder([...changes], ([key]) => javaHash(key)).map(([key, value]) => {
       if (value === null) return [key, null];
       if (value !== '' && Number.isFinite(Number(value))) return [key, Number(value)];
-      throw new UsageError(`${key} is no quota, or its value is no number`);
+      throw new UsageError(`${key} is not a quota, or its value is not a number`);
     }),
   );
   const client = await connect();

@@ -192,7 +192,10 @@ function sourceOf(
     if (group !== undefined) throw new UsageError('--partition cannot be used with a group');
     const offset = args.text('offset')?.toLowerCase() ?? start;
     if (/^\d{1,15}$/.test(offset)) return { partition, offset: Number(offset) };
-    return { partition, offset: oneOf('--offset, if no number,', offset, 'earliest', 'latest') };
+    return {
+      partition,
+      offset: oneOf('an --offset that is not a number', offset, 'earliest', 'latest'),
+    };
   }
   const number = (name: string, otherwise: string): number =>
     integerOf(name, properties.get(name)?.trim() ?? otherwise);

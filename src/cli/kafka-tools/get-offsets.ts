@@ -5,6 +5,7 @@ import type { TopicPartition } from '../../base/ids';
 import { type Arguments, flag, integerOf, text, UsageError } from './arguments';
 import { CONNECTION_OPTIONS } from './connection';
 import { ToolError } from './java-errors';
+import { byCodeUnits } from './java-order';
 import type { Tool } from './tool';
 import { topicPattern } from './topic-pattern';
 
@@ -47,10 +48,10 @@ export const GET_OFFSETS: Tool = {
       // The original sorts the names as text, so partition 10 comes before partition 2.
       return led
         .filter((one) => offsets.has(partitionName(one)))
-        .sort((one, other) => (partitionName(one) < partitionName(other) ? -1 : 1))
-        .map((one) => `${one.topic}:${one.partition}:${offsets.get(partitionName(one))}\n`);
+        .sort((one, other) => byCodeUnits(partitionName(one), partitionName(other)))
+        .map((one) => `${one.topic}:${one.partition}:${offsets.get(partitionName(one))}`);
     });
-    if (lines.length > 0) await print(lines.join('').trimEnd());
+    if (lines.length > 0) await print(lines.join('\n'));
   },
 };
 

@@ -7,6 +7,7 @@ import { type Arguments, flag, text, UsageError } from './arguments';
 import { CONNECTION_OPTIONS, keepTrying, ZOOKEEPER_OPTION } from './connection';
 import { describeTopics, PARTITION_FILTERS } from './describe-topics';
 import { javaMessage, ToolError } from './java-errors';
+import { byCodeUnits } from './java-order';
 import type { Tool, ToolContext } from './tool';
 import { topicPattern } from './topic-pattern';
 
@@ -169,7 +170,7 @@ async function matchingTopics(client: ClusterClient, args: Arguments, written = 
     .filter(({ isInternal }) => !(isInternal && args.has('exclude-internal')))
     .map(({ name, topicId }): Topic => ({ name: name ?? '', topicId }))
     .filter(({ name }) => pattern.test(name))
-    .sort((one, other) => (one.name < other.name ? -1 : 1));
+    .sort((one, other) => byCodeUnits(one.name, other.name));
 }
 
 /** Throws a ToolError if the options name topics, and there are none. */

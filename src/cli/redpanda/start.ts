@@ -5,17 +5,16 @@ import { join } from 'node:path';
 import { invariant } from '../../base/invariant';
 import { OperatorError } from '../../base/operator-error';
 import { errorMessage } from '../../base/system-error';
-import { listenersIn } from '../../broker/sole-node';
 import { hostAndPort, isWildcardAddress } from '../../settings/listeners';
 import type { Properties } from '../../settings/settings';
+import { protocolOf } from '../container/listeners';
+import { DEFAULT_CLUSTER_ID } from '../container/translate';
 import { printError } from '../output';
 import { endpointsOf } from '../start/lists';
 import { type RedpandaNode, redpandaNode, startFlags } from './settings';
 
 /** Tells `rpk` in the same container the `address` and `protocol` of the node. */
 export const addressFile = (): string => join(tmpdir(), 'ottla-rpk.properties');
-
-const CLUSTER_ID = '5L6g3nShT-eMCtK--X86sw';
 
 /** The arguments for `ottla container`; undefined for other commands. Throws OperatorError. */
 export function containerArguments(command: readonly string[]): string[] | undefined {
@@ -30,7 +29,7 @@ export function containerArguments(command: readonly string[]): string[] | undef
   try {
     writeFileSync(
       addressFile(),
-      `address=${address}\nprotocol=${listenersIn(properties).protocolOfListener(own.name)}\n`,
+      `address=${address}\nprotocol=${protocolOf(properties, own.name)}\n`,
     );
   } catch (error) {
     printError(`ottla: rpk in this container needs --brokers: ${errorMessage(error)}`);
@@ -80,7 +79,7 @@ export function inCluster(
     ...(isController
       ? []
       : [['controller.quorum.bootstrap.servers', seeds.map(hostAndPort).join(',')] as const]),
-    ['ottla.format.cluster.id', CLUSTER_ID],
+    ['ottla.format.cluster.id', DEFAULT_CLUSTER_ID],
     // No node knows how many others there are.
     ['offsets.topic.replication.factor', '1'],
     ['transaction.state.log.replication.factor', '1'],

@@ -1,4 +1,6 @@
 /** Applies `--port`, `--host` and `--advertised-host` to listeners from any source. */
+
+import { isLoopback } from '../../base/addresses';
 import { isSingleNodeCluster } from '../../broker/format/log-folders';
 import {
   type Endpoint,
@@ -7,7 +9,7 @@ import {
 } from '../../settings/listeners';
 import { type Properties, Settings } from '../../settings/settings';
 import { ExitError, USAGE } from '../output';
-import { endpointsOf, isLoopback, setEndpoints } from './lists';
+import { endpointsOf, setEndpoints } from './lists';
 
 export interface AddressFlags {
   readonly port: number | undefined;

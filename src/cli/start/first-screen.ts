@@ -1,7 +1,8 @@
 /** What `ottla start` shows below the ready line if standard output is a terminal. */
+
+import { isLoopback } from '../../base/addresses';
 import { hostAndPort, type ListenerConfig } from '../../settings/listeners';
 import { type ClientFiles, shortPath } from '../client-files';
-import { isLoopback } from './lists';
 
 export interface FirstScreen {
   /** The listeners for clients. */

@@ -25,8 +25,6 @@ export function setEndpoints(
   else properties.set(setting, texts.join(','));
 }
 
-export { isLoopback } from '../../base/addresses';
-
 /** Whether the node has only one of the two roles, or there are several controllers. */
 export const hasOtherNodes = (properties: Properties): boolean =>
   itemsOf(properties.get('process.roles')).length === 1 ||

@@ -65,7 +65,8 @@ test('brokers with a separate controller keep their data, and the test helpers w
   expect(await describeCluster(first)).toEqual({ brokers: { 4: first, 5: second }, replicas: 2 });
   await before.helpers.produce('orders', [{ value: 'kept' }]);
   await before.server.stop();
-  expect(before.server.exitCode).toBe(0);
+  // On Windows, a signal kills the process.
+  if (process.platform !== 'win32') expect(before.server.exitCode).toBe(0);
 
   const { server, helpers } = await start();
   expect(await helpers.waitForMessages('orders', 1, { timeout: 60_000 })).toHaveLength(1);

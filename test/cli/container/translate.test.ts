@@ -240,6 +240,11 @@ describe('the users of bitnami/kafka', () => {
     expect(JSON.stringify(read(variables, files))).not.toContain('bitnami');
   });
 
+  test('can have a space in a password that is not a list', () => {
+    const settings = read({ ...SASL, KAFKA_CONTROLLER_PASSWORD: 'a b;c' });
+    expect(optionsOf(settings['listener.name.controller.sasl.jaas.config']).password).toBe('a b;c');
+  });
+
   test('cannot log in to the controller, which has its own', () => {
     const settings = read({
       ...SASL,
@@ -261,7 +266,7 @@ test('KAFKA_CREATE_TOPICS has replicas, a policy, more settings and a separator'
   });
   const settings = { 'cleanup.policy': 'compact,delete', 'retention.ms': '5' };
   expect(topics).toEqual([
-    { topic: 'a', partitions: 2, replicas: 3, settings, ifNotExists: true },
+    { topic: 'a', partitions: 2, replicationFactor: 3, settings, ifNotExists: true },
     { topic: 'b', partitions: 1, settings: {}, ifNotExists: true },
   ]);
   expect(() => topicsToCreate({ KAFKA_CREATE_TOPICS: 'a:b' })).toThrow('KAFKA_CREATE_TOPICS a:');

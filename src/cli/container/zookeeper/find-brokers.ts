@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Transport } from '../../../admin/transport';
 import { isLoopback } from '../../../base/addresses';
 import { OperatorError } from '../../../base/operator-error';
-import { bracketIpv6 } from '../../../settings/listeners';
+import { hostAndPort } from '../../../settings/listeners';
 import { type Address, ask, type Listing, PATIENCE, parseConnect, probe } from './messages';
 
 const RETRY_MS = 100;
@@ -49,9 +49,7 @@ export async function bootstrapServersBehind(
       ({ listeners }) =>
         listeners.find((one) => one.protocol === 'PLAINTEXT') ?? listeners[0] ?? [],
     );
-    if (addresses.length > 0) {
-      return addresses.map(({ host, port }) => `${bracketIpv6(host)}:${port}`).join(',');
-    }
+    if (addresses.length > 0) return addresses.map(hostAndPort).join(',');
     await sleep(RETRY_MS);
   }
   throw new OperatorError(`No broker is running that has ${connect} as its ZooKeeper.`);
