@@ -9,7 +9,7 @@ import { sharedLookup } from '../../../platform/host-names';
 import type { SecurityProtocol } from '../../../settings/listeners';
 import { itemsOf } from '../../start/lists';
 
-export const CLIENT_PORT = 2181;
+const CLIENT_PORT = 2181;
 /** The node id of a controller is this plus the id of its server. No broker has such an id. */
 export const CONTROLLER_IDS = 1_000_000_000;
 export const ANNOUNCE_INTERVAL_MS = 2_000;
