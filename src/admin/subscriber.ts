@@ -98,10 +98,10 @@ export class Subscriber {
     this.#interrupt();
   }
 
-  /** Commits, and leaves the group. */
-  async close(): Promise<void> {
+  /** Leaves the group. Without `commits`, the records since the last commit are read again. */
+  async close({ commits }: { readonly commits: boolean }): Promise<void> {
     this.stop();
-    await this.client.retry(() => this.#commit());
+    if (commits) await this.client.retry(() => this.#commit());
     await this.#member?.leave();
   }
 

@@ -26,7 +26,8 @@ export async function authenticate(
   if (handshake.errorCode !== Errors.NONE) {
     const reason = errorName(handshake.errorCode);
     const enabled = handshake.mechanisms.join(', ');
-    throw new Error(`${reason}: it does not accept ${mechanism}, but ${enabled || 'nothing'}`);
+    const problem = enabled ? `does not accept ${mechanism}, but ${enabled}` : 'expects no login';
+    throw new Error(`${reason}: it ${problem}`);
   }
   let sessionLifetimeMs = 0;
   let message = await client.respond(NO_BYTES);

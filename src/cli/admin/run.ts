@@ -86,11 +86,11 @@ export function clientOf(
   return new ClusterClient(platform, adapt(transport), timeoutMs);
 }
 
-/** Throws ExitError. */
+/** As in Kafka, `:9092` means this machine. Throws ExitError. */
 export function parseAddress(address: string): { host: string; port: number } {
-  const match = /^(?:[\w-]+:\/\/)?(?:\[(.+)\]|([^:]+))(?::(\d+))?$/.exec(address);
-  const [, ipv6, host = ipv6, port = '9092'] = match ?? [];
-  if (host !== undefined && Number(port) <= 65_535) return { host, port: Number(port) };
+  const match = /^(?:[\w-]+:\/\/)?(?:\[(.+)\]|([^:]+)|(?=:))(?::(\d+))?$/.exec(address);
+  const [, ipv6, host = ipv6 ?? 'localhost', port = '9092'] = match ?? [];
+  if (match !== null && Number(port) <= 65_535) return { host, port: Number(port) };
   throw new ExitError(USAGE, `ottla: a bootstrap server must be host:port, not '${address}'.`);
 }
 

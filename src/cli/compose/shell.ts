@@ -134,7 +134,8 @@ class ScriptReader {
   #loop([name = '', ...rest]: readonly string[], scope: Scope): void {
     const start = rest.indexOf('do');
     const list = rest.slice(1, start).filter((word) => !SEPARATORS.has(word));
-    const values = rest[0] === 'in' ? list.flatMap((word) => expand(word, scope)) : [UNKNOWN];
+    const itemsOf = (word: string) => numbersOf(word, scope) ?? expand(word, scope);
+    const values = rest[0] === 'in' ? list.flatMap(itemsOf) : [UNKNOWN];
     for (const value of values) {
       scope.values.set(name, [value]);
       this.#read(rest.slice(start + 1), scope);
@@ -215,6 +216,17 @@ function expand(word: string, { values, args }: Scope, isSplit = true): string[]
   };
   const words = expandWord(word, lookup, isSplit);
   return words.join('').length > MOST_BYTES ? [UNKNOWN] : words;
+}
+
+/** The numbers of `{1..3}`, `$(seq 3)` or `$(seq 1 $N)`. Undefined for any other word. */
+function numbersOf(word: string, scope: Scope): string[] | undefined {
+  const limits =
+    /^\{(\d+)\.\.(\d+)\}$/.exec(word)?.slice(1) ??
+    /^(?:\$\(|`)seq (?:(\S+) )?(\S+)[)`]$/.exec(word)?.slice(1);
+  const [first = '', last = ''] = limits?.map((one = '1') => expand(one, scope).join(' ')) ?? [];
+  const length = Number(last) - Number(first) + 1;
+  if (length < 1 || ![first, last].every((one) => /^(0|[1-9]\d{0,2})$/.test(one))) return undefined;
+  return Array.from({ length }, (_none, at) => `${Number(first) + at}`);
 }
 
 function assign(word: string, scope: Scope, isExported: boolean): void {

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { type ClusterClient, isTemporary } from '../../admin/cluster-client';
 import type { Transport } from '../../admin/transport';
 import { errorMessage, systemErrorCode } from '../../base/system-error';
+import { ChannelError } from '../../client/channel';
 import { ApiError, Errors } from '../../protocol/errors';
 import type { Properties } from '../../settings/settings';
 import { clientOf } from '../admin/run';
@@ -77,6 +78,12 @@ export const waitForBrokers = (client: ClusterClient, count: number, warn: Termi
 const canPass = (error: unknown): boolean =>
   isTemporary(error) && !/CERT|SIGNATURE/.test(systemErrorCode((error as Error).cause) ?? '');
 
+/** The code tells an unknown host from a closed port, and both from a wrong protocol. */
+function withReason(error: unknown): string {
+  const code = error instanceof ChannelError ? systemErrorCode(error.cause) : undefined;
+  return code === undefined ? errorMessage(error) : `${errorMessage(error)} (${code})`;
+}
+
 /** Repeats `attempt` and says what it waits for. After the timeout, rejects with the last error. */
 export async function keepTrying<T>(
   timeoutMs: number,
@@ -91,7 +98,7 @@ export async function keepTrying<T>(
       return await attempt();
     } catch (error) {
       if (!isWorthIt(error) || performance.now() >= deadlineMs) throw error;
-      const message = errorMessage(error);
+      const message = withReason(error);
       if (!told.has(message)) warn(`Trying again: ${message}`);
       told.add(message);
     }

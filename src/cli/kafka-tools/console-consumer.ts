@@ -95,7 +95,7 @@ export const CONSUMER: Tool = {
 async function printMessages(
   subscriber: Subscriber,
   args: Arguments,
-  { write, warn, onStop }: ToolContext,
+  { write, isOutputClosed, warn, onStop }: ToolContext,
   report: (error: unknown) => Received[],
 ): Promise<number> {
   const format = formatOf(args, warn);
@@ -110,24 +110,30 @@ async function printMessages(
     warn(`ERROR no message has arrived for ${timeoutMs} ms (TimeoutException)`);
     subscriber.stop();
   };
-  while (count < limit) {
-    const timer =
-      timeoutMs < 0 ? undefined : setTimeout(timeOut, Math.min(timeoutMs, MAX_TIMER_MS));
-    const messages = await subscriber.poll(limit - count).catch(report);
-    clearTimeout(timer);
-    if (messages.length === 0) break;
-    const lines: Buffer[] = [];
-    try {
-      for (const message of messages) lines.push(format(message));
-    } catch (error) {
-      // Nothing is committed, because the rest of these messages is not printed.
-      await write(Buffer.concat(lines));
-      throw error;
+  // Messages that were fetched but not printed must not be committed.
+  let isAllPrinted = true;
+  try {
+    while (count < limit && isAllPrinted) {
+      const timer =
+        timeoutMs < 0 ? undefined : setTimeout(timeOut, Math.min(timeoutMs, MAX_TIMER_MS));
+      const messages = await subscriber.poll(limit - count).catch(report);
+      clearTimeout(timer);
+      if (messages.length === 0) break;
+      isAllPrinted = false;
+      const lines: Buffer[] = [];
+      try {
+        for (const message of messages) lines.push(format(message));
+      } finally {
+        await write(Buffer.concat(lines));
+      }
+      count += lines.length;
+      isAllPrinted = isOutputClosed?.() !== true;
     }
-    await write(Buffer.concat(lines));
-    count += lines.length;
+  } finally {
+    // A member that does not leave blocks its group until its session ends.
+    const closed = subscriber.close({ commits: isAllPrinted });
+    await Promise.race([closed, sleep(CLOSE_MS, null, { ref: false })]).catch(report);
   }
-  await Promise.race([subscriber.close().catch(report), sleep(CLOSE_MS, null, { ref: false })]);
   warn(`Processed a total of ${count} messages`);
   return exitCode;
 }

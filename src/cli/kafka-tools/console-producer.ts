@@ -1,7 +1,9 @@
 /** `kafka-console-producer`: writes each line of standard input as a message. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { NotFoundError } from '../../admin/cluster-client';
 import type { NewMessage } from '../../admin/messages';
 import { Producer } from '../../admin/producer';
+import { deferred } from '../../base/deferred';
 import { ChannelError } from '../../client/channel';
 import { ApiError } from '../../protocol/errors';
 import { COMPRESSION_TYPES, type CompressionType } from '../../protocol/records/batch';
@@ -24,6 +26,8 @@ const TUNING = [
 ];
 const UNUSED_PROPERTIES = /^(transactional\.id|partitioner\..*|interceptor\.classes)$/;
 const DEFAULT_BATCH_BYTES = 16 * 1024;
+/** How long a cluster can delay the end after a signal. */
+const FINISH_MS = 2_000;
 
 export const PRODUCER: Tool = {
   summary: 'writes each line of standard input to a topic',
@@ -74,26 +78,28 @@ export const PRODUCER: Tool = {
   },
 };
 
-/** Resolves with the exit code. After a signal, it finishes the lines that it has read. */
+/** Resolves with the exit code. After a signal, it tries to finish the lines that it has read. */
 async function untilStopped<T>(
-  chunks: AsyncIterator<T>,
+  chunks: AsyncIterable<T>,
   write: (lines: T) => Promise<void>,
-  { onStop }: ToolContext,
+  { onStop, warn }: ToolContext,
 ): Promise<number> {
-  let exitCode = 0;
-  let interrupt = (): void => undefined;
-  onStop((code) => {
-    exitCode = code;
-    interrupt();
-  });
-  while (exitCode === 0) {
-    const next = await new Promise<IteratorResult<T>>((resolve, reject) => {
-      interrupt = () => resolve({ done: true, value: undefined });
-      chunks.next().then(resolve, reject);
-    });
-    if (next.done) break;
-    await write(next.value);
-  }
+  const stopped = deferred<number>();
+  onStop(stopped.resolve);
+  let isStopped = false;
+  let writing = Promise.resolve();
+  const writeAll = async (): Promise<number> => {
+    for await (const lines of chunks) {
+      if (isStopped) break;
+      writing = write(lines);
+      await writing;
+    }
+    return 0;
+  };
+  const exitCode = await Promise.race([writeAll(), stopped.promise]);
+  isStopped = true;
+  const isTooSlow = await Promise.race([writing, sleep(FINISH_MS, true, { ref: false })]);
+  if (isTooSlow) warn('ERROR stopped before the cluster has confirmed the last messages');
   return exitCode;
 }
 

@@ -1,22 +1,14 @@
 /** Runs a tool: reads its options, prints its help, and turns its errors into exit codes. */
-import { constants } from 'node:os';
 import type { ClusterClient } from '../../admin/cluster-client';
 import { OperatorError } from '../../base/operator-error';
 import { keepProcessAlive } from '../../platform/keep-alive';
 import { explain } from '../admin/run';
 import { bootstrapServersBehind, ignoringLoopback } from '../container/zookeeper/find-brokers';
-import {
-  ExitError,
-  exitWhenOutputCloses,
-  FAILED,
-  isSystemError,
-  printError,
-  write,
-} from '../output';
-import { STOP_SIGNALS } from '../signals';
+import { ExitError, FAILED, isSystemError } from '../output';
 import { Arguments, optionsOf, UsageError } from './arguments';
 import { clientProperties, openClient, waitForBrokers, zookeeperOf } from './connection';
 import { ToolError } from './java-errors';
+import { processTerminal } from './terminal';
 import type { Terminal, Tool, ToolContext } from './tool';
 
 /** The release whose tools these behave like. */
@@ -24,20 +16,8 @@ const KAFKA_VERSION = '4.4.0';
 
 /** Runs a tool as this process, and ends the process. */
 export async function toolCommand(name: string, tool: Tool, words: readonly string[]) {
-  exitWhenOutputCloses();
-  const exitCode = await keepProcessAlive(() =>
-    runTool(name, tool, words, {
-      env: process.env,
-      input: () => process.stdin,
-      write,
-      warn: printError,
-      onStop(stop) {
-        for (const signal of STOP_SIGNALS) {
-          process.once(signal, () => stop(128 + constants.signals[signal]));
-        }
-      },
-    }),
-  );
+  const terminal = processTerminal();
+  const exitCode = await keepProcessAlive(() => runTool(name, tool, words, terminal));
   // Standard input can still be open, and the lookup of a host name can still be under way.
   process.stdout.write('', () => process.stderr.write('', () => process.exit(exitCode)));
 }

@@ -22,6 +22,8 @@ export interface Terminal {
   input(): AsyncIterable<Buffer> & { readonly isTTY?: boolean };
   /** Writes to standard output. Resolves when the reader is ready for more. */
   write(data: string | Buffer): Promise<void>;
+  /** Whether a `write` has found that nobody reads any more. */
+  isOutputClosed?(): boolean;
   /** Writes a line to standard error. */
   warn(line: string): void;
   /** From now on, the first SIGINT or SIGTERM calls `stop` instead of ending the process. */

@@ -76,6 +76,9 @@ function actionOf(args: Arguments): Action {
   if (action === undefined || other !== undefined) {
     throw new UsageError('give exactly one of --list, --describe, --create, --alter and --delete');
   }
+  if (action === 'alter' && args.has('config')) {
+    throw new UsageError('to change settings, use kafka-configs --alter --topic NAME --add-config');
+  }
   for (const [name, actions] of Object.entries(ONLY_WITH)) {
     if (!actions.includes(action)) args.forbid(name, action);
   }
