@@ -3,17 +3,12 @@ import { deferred } from '../base/deferred';
 import type { Offset, TopicPartition } from '../base/ids';
 import { ApiError, Errors } from '../protocol/errors';
 import type { BatchRecord } from '../protocol/records/record';
-import {
-  type ClusterClient,
-  checked,
-  isTemporary,
-  NotFoundError,
-  partitionName,
-} from './cluster-client';
+import { type ClusterClient, checked, NotFoundError, partitionName } from './cluster-client';
 import { type Fetched, Fetcher } from './fetcher';
 import { GroupMember } from './group-member';
 import { committedOffsets } from './offsets';
 import { offsetRanges, type PartitionState, partitionsOfAll } from './partitions';
+import { isWorthWaiting, reasonToWait } from './waiting';
 
 export interface SubscriberOptions {
   /** A pattern never matches the topics of Kafka itself. */
@@ -76,8 +71,8 @@ export class Subscriber {
       this.#interrupt = () => turn.resolve([]);
       this.#fetch()
         .catch((error: Error) => {
-          if (!isTemporary(error)) throw error;
-          if (!this.#isStopped) this.options.warn(error.message);
+          if (!isWorthWaiting(error)) throw error;
+          if (!this.#isStopped) this.options.warn(reasonToWait(error));
           return this.#pause();
         })
         .then(turn.resolve, turn.reject);

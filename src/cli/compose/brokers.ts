@@ -11,7 +11,7 @@ import { readProperties } from '../properties-file';
 import { redpandaNode, rpkWords, startFlags } from '../redpanda/settings';
 import { itemsOf } from '../start/lists';
 import type { Service } from './file';
-import { blaming, checkUnset } from './mistakes';
+import { blaming, checkIdentity, checkUnset } from './mistakes';
 import { mountedPath } from './mounts';
 import { type Call, callsOf } from './shell';
 import { UNKNOWN } from './shell-words';
@@ -143,6 +143,7 @@ function kafkaNode(service: Service, overriding: Variables, log: Logger): Compos
     },
     log,
   );
+  checkIdentity(all);
   const properties = new Map([...all].filter(([name]) => !FOLDER_SETTINGS.includes(name)));
   const controllers = ['controller.quorum.voters', 'controller.quorum.bootstrap.servers'].flatMap(
     (name) => itemsOf(all.get(name)),

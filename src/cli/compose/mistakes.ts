@@ -60,6 +60,16 @@ export function checkUnset({ variables, unset }: Service): string[] {
   });
 }
 
+/** Throws if the id or the roles are invalid. Later steps would fail with a less clear message. */
+export function checkIdentity(properties: Properties): void {
+  for (const name of ['broker.id', 'node.id', 'process.roles']) {
+    const [definition, text] = [findBrokerSetting(name), properties.get(name)];
+    if (definition === undefined || text === undefined || text.includes('${')) continue;
+    const value = parseSetting(definition, text);
+    if (isSettingProblem(value)) throw new Error(`${value.message}.`);
+  }
+}
+
 /**
  * Throws an OperatorError if the node cannot work in a cluster with this many brokers. Returns
  * notes about what will not work.

@@ -1,10 +1,9 @@
 /** Connects a tool to its cluster. Like Kafka's clients, it waits for a late broker. */
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type ClusterClient, isTemporary } from '../../admin/cluster-client';
+import type { ClusterClient } from '../../admin/cluster-client';
 import type { Transport } from '../../admin/transport';
-import { errorMessage, systemErrorCode } from '../../base/system-error';
-import { ChannelError } from '../../client/channel';
+import { isWorthWaiting, reasonToWait } from '../../admin/waiting';
 import { ApiError, Errors } from '../../protocol/errors';
 import type { Properties } from '../../settings/settings';
 import { clientOf } from '../admin/run';
@@ -74,22 +73,12 @@ export const waitForBrokers = (client: ClusterClient, count: number, warn: Termi
     throw new ApiError(Errors.LEADER_NOT_AVAILABLE, `${length} of ${count} brokers are running`);
   });
 
-/** A broker can still start, but a certificate that is not trusted stays so. */
-const canPass = (error: unknown): boolean =>
-  isTemporary(error) && !/CERT|SIGNATURE/.test(systemErrorCode((error as Error).cause) ?? '');
-
-/** The code tells an unknown host from a closed port, and both from a wrong protocol. */
-function withReason(error: unknown): string {
-  const code = error instanceof ChannelError ? systemErrorCode(error.cause) : undefined;
-  return code === undefined ? errorMessage(error) : `${errorMessage(error)} (${code})`;
-}
-
 /** Repeats `attempt` and says what it waits for. After the timeout, rejects with the last error. */
 export async function keepTrying<T>(
   timeoutMs: number,
   warn: Terminal['warn'],
   attempt: () => Promise<T>,
-  isWorthIt: (error: unknown) => boolean = canPass,
+  isWorthIt: (error: unknown) => boolean = isWorthWaiting,
 ): Promise<T> {
   const deadlineMs = performance.now() + timeoutMs;
   const told = new Set<string>();
@@ -98,7 +87,7 @@ export async function keepTrying<T>(
       return await attempt();
     } catch (error) {
       if (!isWorthIt(error) || performance.now() >= deadlineMs) throw error;
-      const message = withReason(error);
+      const message = reasonToWait(error);
       if (!told.has(message)) warn(`Trying again: ${message}`);
       told.add(message);
     }

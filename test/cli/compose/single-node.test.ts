@@ -373,6 +373,14 @@ test.each<[string | object, RegExp]>([
     /service kafka: KAFKA_NODE_ID needs the variable NODE/,
   ],
   [
+    withKafka({ environment: { KAFKA_PROCESS_ROLES: 'brokr' } }),
+    /service kafka: Invalid value brokr .*KAFKA_PROCESS_ROLES/,
+  ],
+  [
+    withKafka({}, { b: { image: 'apache/kafka', environment: { KAFKA_BROKER_ID: 'two' } } }),
+    /service b: Invalid value two .*KAFKA_BROKER_ID/,
+  ],
+  [
     withKafka({ environment: { KAFKA_CFG_NUM_PARTITIONS: 'x' } }),
     /service kafka: .*KAFKA_CFG_NUM_PARTITIONS/,
   ],

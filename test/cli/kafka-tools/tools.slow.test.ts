@@ -221,6 +221,13 @@ test('a tool does not wait for a broker whose certificate it does not trust', as
     exitCode: 1,
     stderr: expect.stringMatching(/^kafka-topics: .*check the ssl/),
   });
+  const consumer = await run(`kafka-console-consumer ${B} --topic t`);
+  expect(consumer.stderr).toMatch(/^ERROR .*check the ssl/);
+  const withoutTls = new Running(
+    `kafka-console-consumer --bootstrap-server ${bootstrapServers} --topic t`,
+  );
+  await withoutTls.until(/WARN/);
+  expect(withoutTls.stderr).toContain('check that security.protocol');
 });
 
 test('a word that belongs to no option is not shown, because it can be a secret', async () => {
