@@ -11,13 +11,14 @@ import {
   type Place,
   roleOf,
   type Service,
+  textOf,
   topicsOf,
 } from './services';
 
 const TIMEOUT_MS = 180_000;
 const RUNS_AS_ROOT = /wurstmeister|^zookeeper|\/cp-[\w-]+:[345]\./;
 const NEVER_ENDS =
-  /sleep (infinity|\d{3,})|tail -f|while true|^(\/bin\/)?(ba)?sh$|console-consumer/;
+  /sleep (infinity|\d{3,})|tail -f|while true|^(\/bin\/)?(ba)?sh$|console-consumer/m;
 const TOOL_FAILED = /^.*(command not found|No such file|not support|Error while executing).*$/m;
 
 interface Container {
@@ -216,7 +217,7 @@ export class Project {
         );
       }
       if (isTool) {
-        const goesOn = NEVER_ENDS.test(commandOf(service)) || container.RestartCount > 0;
+        const goesOn = NEVER_ENDS.test(textOf(service)) || container.RestartCount > 0;
         if (!goesOn || ExitCode !== 0) waiting = `${name} does not end`;
       } else if (Health?.Status === 'unhealthy') {
         throw new Error(`${name} is unhealthy: ${lastCheck}`);

@@ -37,7 +37,8 @@ export function roleOf(
   if (/zookeeper([:@]|$)/.test(service.image ?? '')) return 'zookeeper';
   if (!KAFKA_IMAGE.test(service.image ?? '')) return undefined;
   const command = commandOf(service);
-  if (command !== '' && !STARTS_NODE.test(command) && !setting(service, 'ADVERTISED_LISTENERS')) {
+  const advertises = setting(service, 'ADVERTISED_LISTENERS')?.includes('://');
+  if (command !== '' && !STARTS_NODE.test(command) && !advertises) {
     return 'tool';
   }
   return setting(service, 'PROCESS_ROLES') === 'controller' ? 'controller' : 'broker';
@@ -152,7 +153,7 @@ function identityOf(service: Service): Attempt['identity'] {
   return undefined;
 }
 
-const textOf = (service: Service): string =>
+export const textOf = (service: Service): string =>
   [
     ...Object.values(service.environment ?? {}),
     commandOf(service),
@@ -177,6 +178,7 @@ function loginsOf(broker: Service, services: readonly Service[]): Login[] {
     ...find(/user_(?<username>\w+)="(?<password>[^"]+)"/g, ['plain']),
     ...find(/unsecuredLoginStringClaim_sub="(?<username>\w+)/g, ['oauthbearer']),
     ...find(scram, all.slice(1)),
+    ...find(/-name (?<username>\w+)[^;\n]*?\[password=(?<password>[^,\]]+)/g, all.slice(1)),
     ...(broker.image?.includes('bitnami')
       ? all.map((mechanism) => ({ mechanism, username, password }))
       : []),

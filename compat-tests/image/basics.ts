@@ -154,6 +154,15 @@ export const cases: readonly ImageCase[] = [
     },
   },
   {
+    name: 'a command that people add to the step ensure finds the file with the settings',
+    async run(docker) {
+      const added = 'grep -q "^node.id *= *7" /etc/kafka/kafka.properties && exit 42; exit 1';
+      const line = `echo '${added}' >> /etc/confluent/docker/ensure && /etc/confluent/docker/run`;
+      const { exitCode } = await docker.complete(['--env=KAFKA_NODE_ID=7'], ['sh', '-c', line]);
+      strictEqual(exitCode, 42);
+    },
+  },
+  {
     name: 'a container is healthy only while its node runs, also after a restart',
     async run(docker) {
       const script = `until rm /tmp/go 2>/dev/null; do sleep 0.1; done
