@@ -23,8 +23,14 @@ const variablesWith = (own: Record<string, string>) => ({
   ...own,
 });
 
-async function start(own: Record<string, string>, ...args: string[]): Promise<Server> {
-  const server = new Server(process.execPath, [COMMAND, 'container', ...args], variablesWith(own));
+/** Without a file, the command would read the settings of a Kafka that this machine has in /opt. */
+function commandWith(args: readonly string[], settings = ''): string[] {
+  place.write('server.properties', settings);
+  return [COMMAND, 'container', place.path('server.properties'), ...args];
+}
+
+async function start(own: Record<string, string>, command = commandWith([])): Promise<Server> {
+  const server = new Server(process.execPath, command, variablesWith(own));
   servers.push(server);
   await server.until(/Kafka Server started/);
   return server;
@@ -50,12 +56,11 @@ test('a data folder keeps its cluster id, with a warning', async () => {
 });
 
 test('--override wins over the named file, which wins over the variables', async () => {
-  place.write('server.properties', 'broker.id=2\nzookeeper.connect=localhost:1');
-  const file = place.path('server.properties');
-  const first = await start({ KAFKA_NODE_ID: '1' }, file);
+  const file = 'broker.id=2\nzookeeper.connect=localhost:1';
+  const first = await start({ KAFKA_NODE_ID: '1' }, commandWith([], file));
   expect(first.stdout).toContain('nodeId=2]');
   const args = ['--override', 'node.id=3', `--override=log.dirs=${place.path('other')}`];
-  expect((await start({}, file, ...args)).stdout).toContain('nodeId=3]');
+  expect((await start({}, commandWith(args, file))).stdout).toContain('nodeId=3]');
 });
 
 test('--write writes the settings of the node and of clients, and starts nothing', async () => {
@@ -66,7 +71,7 @@ test('--write writes the settings of the node and of clients, and starts nothing
     OTTLA_READY_FILE: place.path('ready'),
   });
   const file = place.path('kafka.properties');
-  const finished = await run(process.execPath, [COMMAND, 'container', '--write', file], { env });
+  const finished = await run(process.execPath, commandWith(['--write', file]), { env });
   expect(finished.stdout + finished.stderr).toBe('');
   expect(Object.fromEntries(readProperties(file))).toMatchObject({
     'node.id': '1',
@@ -84,7 +89,7 @@ test('--write accepts the placeholders of a container that only runs tools', asy
     KAFKA_SECURITY_PROTOCOL: 'SSL',
   });
   const file = place.path('client.properties');
-  const finished = await run(process.execPath, [COMMAND, 'container', '--write', file], { env });
+  const finished = await run(process.execPath, commandWith(['--write', file]), { env });
   expect(finished.stdout + finished.stderr).toBe('');
   expect(readProperties(file).get('security.protocol')).toBe('SSL');
 });
