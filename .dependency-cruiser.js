@@ -27,6 +27,7 @@ allowed.embed = ['base', 'settings', 'platform', 'admin', 'broker', 'testing'];
 allowed.runners = [];
 allowed.console = ['base', 'admin', 'broker', 'client', 'protocol', 'platform', 'settings'];
 allowed.cli = [...allowed.console, 'embed', 'testing', 'console', 'storage', 'metadata', 'machine'];
+allowed.cli.push('http');
 
 const rules = Object.entries(allowed).map(([module, others]) => ({
   name: `${module}-imports-only-what-it-may`,

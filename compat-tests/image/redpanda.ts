@@ -26,7 +26,9 @@ services:
     command: >
       redpanda start --seeds first:33145
       --kafka-addr inside://0.0.0.0:9092 --advertise-kafka-addr inside://second:9092
-    healthcheck: *health
+    healthcheck:
+      <<: *health
+      test: curl -f localhost:9644/v1/status/ready
   init:
     image: $IMAGE
     command: topic create orders -p 2 -r 2 -X brokers=first:29092

@@ -29,9 +29,8 @@ async function run(args: readonly string[], importYargs: ImportYargs): Promise<v
     return;
   }
   if (args[0] === 'rpk') {
-    const { containerArguments }: typeof import('./redpanda/start') = require('./redpanda/start');
-    const ofNode = containerArguments(args);
-    if (ofNode !== undefined) return containerCommand(ofNode);
+    const { startAsRedpanda }: typeof import('./redpanda/start') = require('./redpanda/start');
+    if (await startAsRedpanda(args)) return;
   }
   if (args[0] === 'exec' && args[1] !== '--help') {
     const { execCommand }: typeof import('./commands/exec') = require('./commands/exec');

@@ -18,6 +18,8 @@ export interface RedpandaNode {
   readonly rpcPort: number;
   /** Where other nodes reach this one, if the user has said so. */
   readonly advertisedRpc: Endpoint | undefined;
+  /** The addresses of the admin API. */
+  readonly admin: readonly Endpoint[];
   /** What the user must know, in complete sentences. */
   readonly notes: readonly string[];
 }
@@ -26,6 +28,7 @@ type Config = Readonly<Record<string, unknown>>;
 type Listener = Endpoint & { readonly authentication: string };
 
 const KAFKA_PORT = 9092;
+const ADMIN_PORT = 9644;
 const RPC_PORT = 33_145;
 const CONFIG_FOLDER = '/etc/redpanda';
 
@@ -105,6 +108,7 @@ export function redpandaNode(
     seeds: addresses('seeds', RPC_PORT),
     rpcPort: addresses('rpc-addr', RPC_PORT)[0]?.port ?? RPC_PORT,
     advertisedRpc: addresses('advertise-rpc-addr', RPC_PORT)[0],
+    admin: addressesIn(config.admin ?? {}).map((text) => parseAddress('admin', text, ADMIN_PORT)),
     notes: [
       "Only Kafka's protocol is served, not Redpanda's schema registry, HTTP proxy and admin API.",
       ...(ignored.length > 0

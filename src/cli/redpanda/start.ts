@@ -5,23 +5,36 @@ import { join } from 'node:path';
 import { invariant } from '../../base/invariant';
 import { OperatorError } from '../../base/operator-error';
 import { errorMessage } from '../../base/system-error';
+import { nodePlatform } from '../../platform/node';
 import { hostAndPort, isWildcardAddress } from '../../settings/listeners';
 import type { Properties } from '../../settings/settings';
+import { containerCommand } from '../container/command';
 import { protocolOf } from '../container/listeners';
+import { logLine } from '../container/log-lines';
 import { DEFAULT_CLUSTER_ID } from '../container/translate';
-import { printError } from '../output';
+import { printError, printLine } from '../output';
 import { endpointsOf } from '../start/lists';
 import { type RedpandaNode, redpandaNode, startFlags } from './settings';
 
 /** Tells `rpk` in the same container the `address` and `protocol` of the node. */
 export const addressFile = (): string => join(tmpdir(), 'ottla-rpk.properties');
 
-/** The arguments for `ottla container`; undefined for other commands. Throws OperatorError. */
-export function containerArguments(command: readonly string[]): string[] | undefined {
+/** Resolves with false if the words are another command of rpk. Rejects like `containerCommand`. */
+export async function startAsRedpanda(command: readonly string[]): Promise<boolean> {
   const flags = startFlags(command);
-  if (flags === undefined) return undefined;
+  if (flags === undefined) return false;
   const node = redpandaNode(flags, { variables: process.env, locate: (path) => path });
   for (const note of node.notes) printError(`ottla: ${note}`);
+  await containerCommand(containerArguments(node));
+  const { serveReadiness }: typeof import('./readiness') = require('./readiness');
+  const { log } = nodePlatform({ level: 'warn', write: (...line) => printLine(logLine(...line)) });
+  for (const { host, port } of node.admin) {
+    await serveReadiness({ host: host || '0.0.0.0', port }, log);
+  }
+  return true;
+}
+
+function containerArguments(node: RedpandaNode): string[] {
   const properties = inCluster(node, hostname());
   const [own] = endpointsOf(properties, 'listeners');
   invariant(own !== undefined, 'the node has a listener');
