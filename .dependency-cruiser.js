@@ -26,8 +26,16 @@ allowed.testing = [...allowed.broker, 'broker', 'admin', 'http'].filter(
 allowed.embed = ['base', 'settings', 'platform', 'admin', 'broker', 'testing'];
 allowed.runners = [];
 allowed.console = ['base', 'admin', 'broker', 'client', 'protocol', 'platform', 'settings'];
-allowed.cli = [...allowed.console, 'embed', 'testing', 'console', 'storage', 'metadata', 'machine'];
-allowed.cli.push('http');
+allowed.cli = [
+  ...allowed.console,
+  'http',
+  'embed',
+  'testing',
+  'console',
+  'storage',
+  'metadata',
+  'machine',
+];
 
 const rules = Object.entries(allowed).map(([module, others]) => ({
   name: `${module}-imports-only-what-it-may`,

@@ -51,7 +51,7 @@ function tlsOf(properties: Properties, files: Platform['files']): TlsSettings {
   const entry = readKeyStore(context);
   const trusted = readTrustStore(context);
   const algorithm = ssl.get('ssl.endpoint.identification.algorithm')?.trim();
-  return {
+  const settings = {
     ...(entry && {
       key: String(entry.key.export({ type: 'pkcs8', format: 'pem' })),
       cert: entry.certificates.join(''),
@@ -59,6 +59,9 @@ function tlsOf(properties: Properties, files: Platform['files']): TlsSettings {
     ...(trusted && { ca: trusted.join('') }),
     checksHostName: algorithm !== '' && algorithm !== 'none',
   };
+  if (entry === undefined) return settings;
+  const weak: typeof import('../platform/weak-certificates') = require('../platform/weak-certificates');
+  return weak.usableSettings(settings);
 }
 
 function saslOf(

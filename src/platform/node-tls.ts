@@ -12,6 +12,7 @@ import { distinguishedName } from './distinguished-name';
 import { sharedLookup } from './host-names';
 import type { NodeLink } from './node-link';
 import type { ConnectOptions, TlsSettings } from './platform';
+import { hasNoLimits, weaknessOf } from './weak-certificates';
 
 /** The owners of links close handshakes that take too long, so Node's own limit is long. */
 const HANDSHAKE_TIMEOUT_MS = 600_000;
@@ -64,6 +65,12 @@ export class TlsAcceptor {
       const link = this.#linkOf(socket);
       if (link === undefined) return;
       const { authorized, authorizationError } = socket;
+      const weakness =
+        authorized && hasNoLimits(settings) && weaknessOf(socket.getPeerCertificate(true));
+      if (weakness) {
+        link.handshakeFailed(weakness);
+        return;
+      }
       const certificate = socket.getPeerX509Certificate();
       if (certificate !== undefined && !authorized) {
         link.handshakeFailed(withCode(authorizationError));
@@ -135,13 +142,6 @@ function withCode(code: unknown): Error {
   return Object.assign(new Error('the certificate of the client is invalid'), { code });
 }
 
-/** Throws if OpenSSL rejects the settings, for example because the key is too short. */
-export function checkTlsSettings(settings: TlsSettings): void {
-  tls.createSecureContext(settings);
-}
-
-export const defaultCiphers = (): string => tls.DEFAULT_CIPHERS;
-
 const contexts = new WeakMap<TlsSettings, tls.SecureContext>();
 
 export function connectWithTls({ host, port }: ConnectOptions, settings: TlsSettings): Socket {
@@ -159,7 +159,9 @@ export function connectWithTls({ host, port }: ConnectOptions, settings: TlsSett
     // The server name in a handshake must not be an IP address (RFC 6066 §3).
     servername: isIP(host) === 0 ? host : '',
     ...settings,
-    ...(settings.checksHostName === false ? { checkServerIdentity: () => undefined } : {}),
+    checkServerIdentity: (name, peer) =>
+      (hasNoLimits(settings) ? weaknessOf(peer) : undefined) ??
+      (settings.checksHostName === false ? undefined : tls.checkServerIdentity(name, peer)),
     secureContext,
     host,
     port,

@@ -171,24 +171,18 @@ export class ListenerTls {
   }
 }
 
-/** OpenSSL refuses an own certificate with SHA-1 or a short key, but Java accepts it. */
-const TOO_WEAK = /^ERR_SSL_(CA_MD_TOO_WEAK|(CA|EE)_KEY_TOO_SMALL)$/;
-const ANY_STRENGTH = ':@SECLEVEL=0';
-
 function usable(listener: string, settings: TlsSettings, log: Logger): TlsSettings {
-  const tls: typeof import('../../platform/node-tls') = require('../../platform/node-tls');
+  const weak: typeof import('../../platform/weak-certificates') = require('../../platform/weak-certificates');
   try {
-    tls.checkTlsSettings(settings);
-    return settings;
-  } catch (error) {
-    const { ciphers = tls.defaultCiphers() } = settings;
-    if (TOO_WEAK.test(systemErrorCode(error) ?? '') && !ciphers.endsWith(ANY_STRENGTH)) {
-      log.warn('certificate is weak, so the listener also accepts weak ones from others', {
+    const result = weak.usableSettings(settings);
+    if (result !== settings) {
+      log.warn('certificate is weak, so the listener accepts SHA-1 and 1024 bits, as Java does', {
         listener,
         fix: 'use a certificate with SHA-256 and a key of at least 2048 bits',
       });
-      return usable(listener, { ...settings, ciphers: ciphers + ANY_STRENGTH }, log);
     }
+    return result;
+  } catch (error) {
     throw new OperatorError(
       systemErrorCode(error) === 'ERR_SSL_NO_CIPHER_MATCH'
         ? `ssl.cipher.suites of the listener ${listener} contains no suite that Node.js supports.`
