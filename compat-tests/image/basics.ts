@@ -144,6 +144,19 @@ export const cases: readonly ImageCase[] = [
     },
   },
   {
+    name: 'SIGTERM ends a node that is still loading, and a script that waits for a broker',
+    async run(docker) {
+      const folder = docker.folder({ 'slow.js': "console.log('loading'); for (;;);" });
+      const slow = [`--volume=${folder}:/slow`, '--env=NODE_OPTIONS=--require=/slow/slow.js'];
+      const list = ['kafka-topics', '--bootstrap-server=localhost:1', '--list'];
+      for (const container of [await docker.start(slow), await docker.start([], list)]) {
+        await container.untilLog(/loading|Trying again/);
+        await docker.run('stop', '--time=100', container.id);
+        strictEqual(await container.exitCode(), 143);
+      }
+    },
+  },
+  {
     name: 'the start scripts run the commands that people add to their steps',
     async run(docker) {
       for (const step of ['kafka/docker/configure', 'confluent/docker/ensure']) {
@@ -206,7 +219,8 @@ export const cases: readonly ImageCase[] = [
       const kafka = new Container(docker, container);
       await kafka.untilHealth();
       const size = await docker.run('image', 'inspect', '--format={{.Size}}', docker.image);
-      const kibibytes = (field: string) => kafka.sh(`awk '/${field}/ { print $2 }' /proc/1/status`);
+      const kibibytes = (field: string) =>
+        kafka.sh(`awk '/${field}/ { print $2 }' /proc/$(cat $OTTLA_READY_FILE)/status`);
       const mb = (bytes: string | number): string => `${(Number(bytes) / 1e6).toFixed(1)} MB`;
       const figures = [
         `size ${mb(size)}, of which ottla adds ${mb(await kafka.sh(ADDED_BYTES))}`,
