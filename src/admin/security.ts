@@ -60,7 +60,7 @@ function tlsOf(properties: Properties, files: Platform['files']): TlsSettings {
     checksHostName: algorithm !== '' && algorithm !== 'none',
   };
   if (entry === undefined) return settings;
-  const weak: typeof import('../platform/weak-certificates') = require('../platform/weak-certificates');
+  const weak: typeof import('../platform/weak-tls') = require('../platform/weak-tls');
   return weak.usableSettings(settings);
 }
 

@@ -12,7 +12,7 @@ import { distinguishedName } from './distinguished-name';
 import { sharedLookup } from './host-names';
 import type { NodeLink } from './node-link';
 import type { ConnectOptions, TlsSettings } from './platform';
-import { hasNoLimits, weaknessOf } from './weak-certificates';
+import { hasNoLimits, weaknessOf } from './weak-tls';
 
 /** The owners of links close handshakes that take too long, so Node's own limit is long. */
 const HANDSHAKE_TIMEOUT_MS = 600_000;

@@ -172,7 +172,7 @@ export class ListenerTls {
 }
 
 function usable(listener: string, settings: TlsSettings, log: Logger): TlsSettings {
-  const weak: typeof import('../../platform/weak-certificates') = require('../../platform/weak-certificates');
+  const weak: typeof import('../../platform/weak-tls') = require('../../platform/weak-tls');
   try {
     const result = weak.usableSettings(settings);
     if (result !== settings) {
