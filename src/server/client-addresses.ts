@@ -145,7 +145,11 @@ export class ClientAddresses {
     // Health checks list all topics again and again, and other clients wait for a missing topic.
     // Neither has a reason to connect.
     const first = topics?.[0]?.name;
-    const hasReason = topics !== null && (!first || image.topicByName(first) !== undefined);
+    // Health checks in containers also ask only for the brokers, as admin clients do.
+    const mayBeAdmin = place === 'host' || (place === 'network' && advertised.port !== local.port);
+    const hasReason = first
+      ? image.topicByName(first) !== undefined
+      : topics !== null && mayBeAdmin;
     if (!hasReason || clock.monotonicMs() - client.sinceMs > QUESTIONS_WINDOW_MS) {
       client.questions = 0;
       client.sinceMs = clock.monotonicMs();

@@ -145,6 +145,18 @@ describe('the hint about a wrong address', () => {
     expect(hints()).toEqual([]);
   });
 
+  test.each([
+    ['a health check in the container', OWN, 'localhost:19092', 0],
+    ['a health check in another container', NEIGHBOUR, 'kafka:9092', 0],
+    ['an admin client in another container', NEIGHBOUR, 'kafka:19092', 1],
+    ['an admin client on the host', GATEWAY, 'localhost:9092', 1],
+  ])('if %s (%s) asks only for %s, it is logged %d times', async (_, host, advertised, times) => {
+    const { clientAt, hints } = await start(advertising(advertised));
+    const { ask } = clientAt(host);
+    for (let count = 0; count < 10; count++) await ask(Metadata, 9, { topics: [] });
+    expect(hints()).toHaveLength(times);
+  });
+
   test('is not logged for an idle client that refreshes its metadata', async () => {
     const { world, clientAt, hints } = await start(advertising('kafka:9092'));
     const client = clientAt(NEIGHBOUR);
