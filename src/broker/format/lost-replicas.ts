@@ -121,7 +121,8 @@ function missingFolders(
   return new OperatorError(
     `A log folder is missing: ${places.join('; ')}. ${advice} If the disk is lost for good, ` +
       `start with ${SETTING}=${missing.map(([id]) => id).join(',')}. Its replicas then start ` +
-      'empty, and get their records from other brokers if there are any.',
+      'empty, and get their records from other brokers if there are any. In a container, the ' +
+      'variable KAFKA_OTTLA_LOST_LOG_DIRS has that setting.',
   );
 }
 
