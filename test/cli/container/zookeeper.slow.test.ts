@@ -242,3 +242,14 @@ test('the stand-in answers health checks, and survives what it does not understa
   expect(await word('mntr')).toContain('zk_server_state\tstandalone');
   await createTopic(await broker('a'), 'orders');
 });
+
+test('a wrong announcement is refused, and does not reach the brokers', async () => {
+  await standIn();
+  const list = async (self?: object) =>
+    JSON.parse(await word(`${JSON.stringify({ kind: 'list', chroot: '', self })}\n`));
+  const right = { id: 1, address: 'a', isAlone: false, listeners: [] };
+  const wrong = [{ id: { toString: 1 } }, { address: 'a'.repeat(600_000) }, { listeners: [{}] }];
+  for (const part of wrong) expect(await list({ ...right, ...part })).toHaveProperty('error');
+  expect((await list()).brokers).toEqual([]);
+  expect((await list(right)).brokers).toEqual([right]);
+});

@@ -20,6 +20,7 @@ import { dataFolderOf, type Role } from './role';
 
 const MAX_CONNECTIONS = 256;
 const MAX_ANNOUNCEMENTS = 1000;
+const MAX_ANNOUNCEMENT_BYTES = 8192;
 const IDLE_MS = 30_000;
 const SYNC_INTERVAL_MS = 250;
 /** A broker counts as running for this long after it has announced itself. */
@@ -134,7 +135,9 @@ export class StandIn {
       await this.#clusters.addPasswords(request.chroot, request.passwords);
       return {};
     }
-    if (request.kind !== 'list') throw new OperatorError('The request is not valid.');
+    if (request.kind !== 'list' || !isList(request, text)) {
+      throw new OperatorError('The request is not valid.');
+    }
     const { chroot, self } = request;
     const atMs = this.platform.clock.monotonicMs();
     for (const [key, { atMs: thenMs }] of this.#announcements) {
@@ -207,4 +210,16 @@ function isJoin({ chroot, address, brokerId = 0, settings }: Request & { kind: '
   const texts = [chroot, address, ...Object.values(settings)];
   const isId = Number.isInteger(brokerId) && brokerId >= 0 && brokerId < CONTROLLER_IDS;
   return isId && texts.every((text) => typeof text === 'string');
+}
+
+/** All brokers get each announcement, so a wrong one must not get in either. */
+function isList({ chroot, self }: Request & { kind: 'list' }, text: string): boolean {
+  if (self === undefined) return true;
+  const texts = [chroot, self.address, ...self.listeners.map(({ host }) => host)];
+  const numbers = [self.id, ...self.listeners.map(({ port }) => port)];
+  return (
+    text.length <= MAX_ANNOUNCEMENT_BYTES &&
+    texts.every((one) => typeof one === 'string') &&
+    numbers.every(Number.isInteger)
+  );
 }
