@@ -1,4 +1,5 @@
 /** `ottla start`: runs one node until a signal stops it. */
+import { existsSync, writeFileSync } from 'node:fs';
 import { warnOfUnknownHosts } from '../../broker/advertised-hosts';
 import { logFolders } from '../../broker/format/log-folders';
 import type { KafkaNode } from '../../broker/node';
@@ -23,6 +24,13 @@ type StartedNode = Pick<KafkaNode, 'nodeId' | 'clusterId' | 'listeners' | 'faile
 };
 
 export async function startCommand(options: StartOptions): Promise<void> {
+  await runNodes(options);
+  // For the health check of the image. If the container has a node already, that one counts.
+  const { OTTLA_READY_FILE: readyFile } = process.env;
+  if (readyFile && !existsSync(readyFile)) writeFileSync(readyFile, `${process.pid}\n`);
+}
+
+async function runNodes(options: StartOptions): Promise<void> {
   const platform = nodePlatform({ level: logLevelOf(options['log-level'] ?? 'warn'), workerFile });
   if (!isComposeFile(options.file)) {
     return runNode(options, await nodeSetup(options, process.env, platform.log), platform);

@@ -3,6 +3,7 @@ import { run, Server } from '../../../compat-tests/support/process';
 import { runInitScripts, withResultsOfCommands } from '../../../src/cli/container/scripts';
 import { readProperties } from '../../../src/cli/properties-file';
 import { silentLogger } from '../../../src/platform/logger';
+import { eventually } from '../../support/eventually';
 import { COMMAND, ENV, Workplace } from '../command';
 
 let place: Workplace;
@@ -47,6 +48,12 @@ test('topics exist when the lines appear, and a wrong one stops nothing', async 
   expect(server.stdout).toMatch(/^\[[\d-]+ [\d:,]+\] ERROR cannot create a topic .*no\/name/m);
   expect(server.stdout).toMatch(/RECOVERY to RUNNING.*\[KafkaServer id=1\] started/s);
   expect(server.stderr).toBe('');
+});
+
+test('`ottla start` also tells the health check that it is ready', async () => {
+  const env = { ...ENV, OTTLA_READY_FILE: place.path('ready') };
+  servers.push(new Server(process.execPath, [COMMAND, 'start', '--memory', '--port=0'], env));
+  await eventually(() => existsSync(place.path('ready')));
 });
 
 test('a data folder keeps its cluster id, with a warning', async () => {
