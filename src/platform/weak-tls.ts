@@ -4,40 +4,59 @@
  */
 import { X509Certificate } from 'node:crypto';
 import * as tls from 'node:tls';
-import { systemErrorCode } from '../base/system-error';
 import type { TlsSettings } from './platform';
 
-const TOO_WEAK = /^ERR_SSL_(CA_MD_TOO_WEAK|(CA|EE)_KEY_TOO_SMALL)$/;
 const NO_LIMITS = ':@SECLEVEL=0';
 /** The default of Java's `jdk.certpath.disabledAlgorithms`. */
 const MIN_KEY_BITS = 1024;
-/** The object identifiers of RSA with MD2, MD4 and MD5, in DER (RFC 8017 §A.2.4). */
-const BROKEN_SIGNATURES = [2, 3, 4].map((last) =>
-  Buffer.from(`06092a864886f70d01010${last}`, 'hex'),
-);
+/** What OpenSSL demands in Node.js 24 and later. */
+const STRONG_KEY_BITS = 2048;
+/** Object identifiers in DER (RFC 3279 §2.2): RSA with MD2, MD4 and MD5. */
+const BROKEN_SIGNATURES = [2, 3, 4].map((last) => `06092a864886f70d01010${last}`);
+/** RSA, ECDSA and DSA with SHA-1. */
+const SHA1_SIGNATURES = ['06092a864886f70d010105', '06072a8648ce3d0401', '06072a8648ce380403'];
+
+const isSignedWith = ({ raw }: X509Certificate, algorithms: readonly string[]): boolean =>
+  algorithms.some((id) => raw.includes(id, 0, 'hex'));
+/** Elliptic curves have no modulus, and TLS has no short ones. */
+const bitsOf = ({ publicKey }: X509Certificate): number =>
+  publicKey.asymmetricKeyDetails?.modulusLength ?? Number.POSITIVE_INFINITY;
+const certificatesIn = (pem = ''): X509Certificate[] =>
+  (pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []).map(
+    (one) => new X509Certificate(one),
+  );
+
+/** Some versions of OpenSSL find this only in a handshake, so it is not left to them. */
+function hasWeakChain({ cert, ca }: TlsSettings): boolean {
+  const chain = certificatesIn(cert);
+  // OpenSSL completes the chain from the trust store.
+  const issuers = certificatesIn(ca).filter((one) => chain.at(-1)?.checkIssued(one));
+  return [...chain, ...issuers].some(
+    (one) =>
+      bitsOf(one) < STRONG_KEY_BITS ||
+      (one.subject !== one.issuer && isSignedWith(one, [...SHA1_SIGNATURES, ...BROKEN_SIGNATURES])),
+  );
+}
 
 /**
- * Returns `settings`, or other ones if only those let OpenSSL use the own certificate. Throws if
- * OpenSSL rejects the settings for another reason.
+ * Returns `settings`, or other ones if the own certificate is weak. Throws if OpenSSL rejects them.
  */
 export function usableSettings(settings: TlsSettings): TlsSettings {
-  try {
-    tls.createSecureContext(settings);
-    return settings;
-  } catch (error) {
-    if (!TOO_WEAK.test(systemErrorCode(error) ?? '')) throw error;
-  }
+  const usable = hasWeakChain(settings) ? withoutLimits(settings) : settings;
+  tls.createSecureContext(usable);
+  return usable;
+}
+
+function withoutLimits(settings: TlsSettings): TlsSettings {
   const { ciphers = tls.DEFAULT_CIPHERS, minVersion } = settings;
   // OpenSSL reads the level from the list for TLS 1.2, which must then have a suite.
   const hasOnlyTls13 = ciphers.split(':').every((name) => name.startsWith('TLS_'));
-  const lowered: TlsSettings = {
+  return {
     ...settings,
     ciphers: ciphers + (hasOnlyTls13 ? ':HIGH' : '') + NO_LIMITS,
     // Old settings often list TLS 1.0 and 1.1. Only the limits kept OpenSSL from using them.
     minVersion: hasOnlyTls13 || minVersion === 'TLSv1.3' ? 'TLSv1.3' : 'TLSv1.2',
   };
-  tls.createSecureContext(lowered);
-  return lowered;
 }
 
 /** Whether `weaknessOf` must check the peers of connections with these settings. */
@@ -47,11 +66,11 @@ export const hasNoLimits = ({ ciphers = '' }: TlsSettings): boolean => ciphers.e
 export function weaknessOf(peer: Partial<tls.DetailedPeerCertificate>): Error | undefined {
   const { raw, issuerCertificate } = peer;
   if (raw === undefined) return undefined;
-  const bits = new X509Certificate(raw).publicKey.asymmetricKeyDetails?.modulusLength;
-  if (bits !== undefined && bits < MIN_KEY_BITS) return tooWeak(`a key of ${bits} bits`);
+  const certificate = new X509Certificate(raw);
+  if (bitsOf(certificate) < MIN_KEY_BITS) return tooWeak('a key of less than 1024 bits');
   // A root is trusted because it is in the trust store, so its signature does not matter.
   if (issuerCertificate === peer) return undefined;
-  if (BROKEN_SIGNATURES.some((id) => raw.includes(id))) return tooWeak('a signature with MD5');
+  if (isSignedWith(certificate, BROKEN_SIGNATURES)) return tooWeak('a signature with MD5');
   return issuerCertificate && weaknessOf(issuerCertificate);
 }
 
