@@ -60,8 +60,8 @@ function tlsOf(properties: Properties, files: Platform['files']): TlsSettings {
     checksHostName: algorithm !== '' && algorithm !== 'none',
   };
   if (entry === undefined) return settings;
-  const weak: typeof import('../platform/weak-tls') = require('../platform/weak-tls');
-  return weak.usableSettings(settings);
+  const { usableSettings }: typeof import('../platform/weak-tls') = require('../platform/weak-tls');
+  return usableSettings(settings);
 }
 
 function saslOf(
