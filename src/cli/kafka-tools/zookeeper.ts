@@ -13,14 +13,16 @@ const STATUS_TIMEOUT_MS = 5_000;
 
 export const SERVER_START: Tool = {
   summary: 'runs the controller that takes the place of ZooKeeper: [-daemon] FILE',
-  async run({ words }, { env }) {
+  async run({ words }, context) {
     const file = words.find((word) => !word.startsWith('-'));
-    return words.includes('-daemon') ? startDaemon(file) : startInForeground(env, file);
+    return words.includes('-daemon') ? startDaemon(file) : startInForeground(context, file);
   },
 };
 
 /** Never resolves. A signal ends the process. */
-async function startInForeground(env: ToolContext['env'], file: string | undefined): Promise<void> {
+async function startInForeground({ env, onStop }: ToolContext, file?: string): Promise<void> {
+  // The stand-in handles signals itself, so that its controllers stop cleanly.
+  onStop(() => undefined);
   await standInCommand(env, file);
   await new Promise(() => undefined);
 }
@@ -37,7 +39,7 @@ export const ZK_SERVER: Tool = {
   async run(args, context) {
     const [command, file] = args.words;
     if (command === 'start') return startDaemon(file);
-    if (command === 'start-foreground') return startInForeground(context.env, file);
+    if (command === 'start-foreground') return startInForeground(context, file);
     if (command !== 'status') throw new UsageError('use start, start-foreground or status');
     const { clientPort: port } = readRole(context.env, file);
     const answer = await exchange({ host: 'localhost', port }, 'srvr', STATUS_TIMEOUT_MS).catch(

@@ -89,3 +89,17 @@ test('an address without a host means this machine', async () => {
   const address = broker.bootstrapServers.replace(/.*:/, ':');
   expect((await place.run('cub', 'kafka-ready', '-b', address, '1', '100')).exitCode).toBe(0);
 });
+
+(process.platform === 'win32' ? test.skip : test)('zkServer stops cleanly on SIGTERM', async () => {
+  const file = `clientPort=0\nadmin.enableServer=false\ndataDir=${place.path('zookeeper')}\n`;
+  place.write('zoo.cfg', file);
+  const command = [COMMAND, 'zkServer', 'start-foreground', 'zoo.cfg'];
+  const server = new Server(process.execPath, command, ENV, place.folder);
+  try {
+    await server.until(/binding to port/);
+    await server.stop();
+    expect(server.exitCode).toBe(0);
+  } finally {
+    await server.stop('SIGKILL');
+  }
+});
