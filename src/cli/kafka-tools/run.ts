@@ -54,8 +54,9 @@ export async function runTool(
       return client;
     };
     const connect: ToolContext['connect'] = async (properties) => {
-      const servers =
-        zookeeper && (await bootstrapServersBehind(zookeeper, terminal.env, terminal.warn));
+      const { env, warn } = terminal;
+      const deletes = args.has('delete') || args.has('remove');
+      const servers = zookeeper && (await bootstrapServersBehind(zookeeper, env, warn, deletes));
       const client = open(properties ?? clientProperties(args, servers));
       await waitForBrokers(client, 1, terminal.warn);
       return client;

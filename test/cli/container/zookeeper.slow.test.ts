@@ -22,6 +22,7 @@ import { eventually } from '../../support/eventually';
 jest.setTimeout(300_000);
 
 type Texts = Record<string, string>;
+const SRVR = 'Zookeeper version: 3.8.4\nMode: standalone\n';
 const NEVER = Number.POSITIVE_INFINITY;
 const PATIENT = { missing: NEVER, silent: NEVER, needsOthers: NEVER, lost: NEVER };
 const IMPATIENT: typeof PATIENCE = { missing: 0, silent: 0, needsOthers: 0, lost: NEVER };
@@ -252,4 +253,22 @@ test('a wrong announcement is refused, and does not reach the brokers', async ()
   for (const part of wrong) expect(await list({ ...right, ...part })).toHaveProperty('error');
   expect((await list()).brokers).toEqual([]);
   expect((await list(right)).brokers).toEqual([right]);
+});
+
+test('a tool guesses the brokers only in the image, and not if it deletes something', async () => {
+  const real = createServer((socket) =>
+    socket
+      .on('error', () => undefined)
+      .resume()
+      .end(SRVR),
+  );
+  running.push({ stop: () => real.close() });
+  await once(real.listen(ports[0], '127.0.0.1'), 'listening');
+  const find = (env: Texts, deletes: boolean) =>
+    bootstrapServersBehind(connect, env, () => undefined, deletes);
+  const inImage = { OTTLA_READY_FILE: '/ready' };
+  expect(await find(inImage, false)).toContain('kafka:9092');
+  expect(await find({ ...inImage, KAFKA_LISTENERS: 'A://:1234' }, true)).toBe('localhost:1234');
+  await expect(find(inImage, true)).rejects.toThrow('use --bootstrap-server');
+  await expect(find({}, false)).rejects.toThrow('use --bootstrap-server');
 });

@@ -28,16 +28,22 @@ export const listBrokers = (standIn: Address, connect: string): Promise<Listing 
 
 /**
  * The bootstrap servers for the value of `--zookeeper`. Only a stand-in knows them. Without one,
- * they are the broker of this container or a guess, and `warn` says so.
+ * they are the broker of this container or a guess, and `warn` says so. A guess can be another
+ * cluster. So outside the image, and for a command that `deletes`, it throws an OperatorError.
  */
 export async function bootstrapServersBehind(
   connect: string,
   variables: Readonly<Record<string, string | undefined>>,
   warn: (line: string) => void,
+  deletes = false,
 ): Promise<string> {
   const standIn = await findStandIn(connect);
   if (standIn === undefined) {
     const own = ownListeners(variables).map((port) => `localhost:${port}`);
+    const isInImage = variables.OTTLA_READY_FILE !== undefined;
+    if (!isInImage || (deletes && own.length === 0)) {
+      throw new OperatorError(`${connect} does not know the brokers: use --bootstrap-server.`);
+    }
     const servers = (own.length > 0 ? own : ['localhost:9092', ...USUAL_BROKERS]).join(',');
     warn(`${connect} does not know the brokers. Trying ${servers}; use --bootstrap-server.`);
     return servers;
