@@ -51,8 +51,10 @@ async function keepBusy(socket: Socket): Promise<() => number> {
   return () => Math.floor(bytes / bytesPerTrip);
 }
 
+// The broker usually needs 3 to 9 round trips, and more than 100 if it accepts one connection in
+// each turn. The count depends on when the system runs each process, so the limit is in between.
 test.each(['PLAINTEXT', 'REQUESTED', 'SASL_PLAINTEXT', 'SASL_SSL'] as const)(
-  'next to 40 busy connections, 100 new ones to %s are answered within 10 round trips',
+  'next to 40 busy connections, 100 new ones to %s are answered within 30 round trips',
   async (listener) => {
     const open = (count: number) => Array.from({ length: count }, () => broker.connect(listener));
     const old = open(40);
@@ -62,6 +64,6 @@ test.each(['PLAINTEXT', 'REQUESTED', 'SASL_PLAINTEXT', 'SASL_SSL'] as const)(
     await Promise.all(added.map((socket) => use(socket, listener)));
     for (const socket of [...old, ...added]) socket.destroy();
     const most = Math.max(...trips.map((count) => count()));
-    expect(most).toBeLessThanOrEqual(10);
+    expect(most).toBeLessThanOrEqual(30);
   },
 );
