@@ -92,12 +92,18 @@ const tools = newTools();
 const lasting = newTools();
 let compiled: Promise<unknown> | undefined;
 
-/** Some tools leave a client open. Once its broker is gone, its warnings would fail other tools. */
-export const stopKafkaTools = (): void => tools.stop();
+/**
+ * Some tools leave a client open. Once its broker is gone, its warnings would fail other tools,
+ * and its attempts to connect would take CPU time from them.
+ */
+export function stopKafkaTools(): void {
+  tools.stop();
+  lasting.stop();
+}
 
 /**
  * Runs a class of Kafka or of `compat-tests/java` in a separate process. Its clients stay open
- * between calls, and warnings are allowed. Returns the output.
+ * until the suite ends, and warnings are allowed. Returns the output.
  */
 export async function lastingTool(className: string, args: readonly string[]): Promise<string> {
   const source = resolve(__dirname, '../java/TransactionSteps.java');
