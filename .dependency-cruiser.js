@@ -23,12 +23,15 @@ allowed.http = ['base', 'platform'];
 allowed.testing = [...allowed.broker, 'broker', 'admin', 'http'].filter(
   (module) => module !== 'raft' && module !== 'security',
 );
-allowed.embed = ['base', 'settings', 'platform', 'admin', 'broker', 'testing'];
+allowed.console = [...allowed.admin, 'admin', 'http'];
+allowed.metrics = [...allowed.broker, 'broker', 'admin', 'http'];
+allowed['http-port'] = [...allowed.console, 'broker', 'console', 'metrics'];
+allowed.embed = ['base', 'settings', 'platform', 'admin', 'broker', 'testing', 'http-port'];
 allowed.runners = [];
-allowed.console = ['base', 'admin', 'broker', 'client', 'protocol', 'platform', 'settings'];
 allowed.cli = [
-  ...allowed.console,
+  ...['base', 'admin', 'broker', 'client', 'protocol', 'platform', 'settings'],
   'http',
+  'http-port',
   'embed',
   'testing',
   'console',
@@ -98,7 +101,7 @@ module.exports = {
     {
       name: 'only-the-platform-touches-the-system',
       severity: 'error',
-      from: { path: '^src/', pathNot: '^src/(platform|http|cli|console)/' },
+      from: { path: '^src/', pathNot: '^src/(platform|http|cli)/' },
       to: {
         dependencyTypes: ['core'],
         path: '^(node:)?(fs|net|tls|dns|worker_threads|timers|perf_hooks|child_process|http|https|os)(/|$)',

@@ -1,5 +1,6 @@
 /** Rules for who may use the routes of a mount. */
 import { timingSafeEqual } from 'node:crypto';
+import { isIP } from 'node:net';
 import { type Guard, HttpError } from './types';
 
 const LOOPBACK_HOST = /^(127\.0\.0\.1|localhost|\[::1\])(:\d+)?$/i;
@@ -13,6 +14,47 @@ export const refuseWebPages: Guard = ({ origin, host }) => {
     throw new HttpError(403, 'The Host header must name 127.0.0.1 or localhost.');
   }
 };
+
+/** Under which names a server may be reached, besides `localhost` and the loopback addresses. */
+export interface HostRules {
+  /** For a server that listens on other interfaces. DNS rebinding needs a name, so this is safe. */
+  readonly allowsAnyIp?: boolean;
+  /** Host names like `kafka`, `*` for all, and origins of proxies like `https://example.com`. */
+  readonly allowed?: readonly string[];
+  /** Tells a person how to allow another name. */
+  readonly remedy?: string;
+}
+
+const nameOf = (host: string): string => host.replace(/^https?:\/\/|:\d+$/g, '').toLowerCase();
+
+/** Stops DNS rebinding. Any port is fine, because Docker and tunnels publish other ones. */
+export function requireKnownHost({ allowsAnyIp, allowed = [], remedy }: HostRules): Guard {
+  const names = new Set(allowed.map(nameOf));
+  return ({ host = '' }) => {
+    const name = nameOf(String(host));
+    if (LOOPBACK_HOST.test(String(host)) || names.has(name) || names.has('*')) return;
+    if (allowsAnyIp === true && isIP(name.replace(/^\[(.*)\]$/, '$1')) !== 0) return;
+    const message = `This port does not answer under the name '${name}'.`;
+    throw new HttpError(403, `${message} ${remedy ?? 'Use 127.0.0.1 or localhost.'}`);
+  };
+}
+
+/** Refuses what other web pages send, also those on other ports. They may only link to this one. */
+export function requireOwnOrigin({ allowed = [], remedy = '' }: HostRules): Guard {
+  const proxies = allowed.filter((name) => name.includes('://')).map((name) => name.toLowerCase());
+  return ({ origin, host, 'sec-fetch-site': site, 'sec-fetch-dest': destination }) => {
+    const own = [`http://${host}`, `https://${host}`].map((url) => url.toLowerCase());
+    // Browsers send no Origin for an image or a script.
+    const isOwn =
+      origin === undefined
+        ? site === undefined ||
+          site === 'same-origin' ||
+          site === 'none' ||
+          destination === 'document'
+        : [...own, ...proxies].includes(String(origin));
+    if (!isOwn) throw new HttpError(403, `Other web pages may not use this port. ${remedy}`.trim());
+  };
+}
 
 /** Demands a bearer token (RFC 6750). `source` tells a person where to find it. */
 export function requireToken(token: string, source: string): Guard {

@@ -1,6 +1,8 @@
 /** An HTTP server for a list of mounts. It finds the route, and turns errors into responses. */
 import http from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { URLSearchParams } from 'node:url';
+import { types } from 'node:util';
 import createRouter from 'find-my-way';
 import { closest } from '../base/closest';
 import { errorMessage } from '../base/system-error';
@@ -10,6 +12,8 @@ import { HttpError, type HttpResponse, jsonResponse, type Mount, type Route } fr
 const MAX_CONNECTIONS = 1000;
 /** These limit how long a client may take to send its request. A route may take longer. */
 const TIMEOUTS = { headersTimeout: 60_000, requestTimeout: 300_000 };
+/** A client that takes nothing of a response for this long loses its connection. */
+const STALLED_MS = 60_000;
 
 export interface HttpServerOptions {
   readonly host: string;
@@ -21,17 +25,25 @@ export interface HttpServerOptions {
 }
 
 type Router = ReturnType<typeof createRouter>;
+type RoutedMount = Mount & { readonly router: Router };
 
 /** The server does not keep the process alive. Rejects with Node's error if it cannot listen. */
 export async function startHttpServer(options: HttpServerOptions): Promise<ListeningSocket> {
   const { host, port, log } = options;
   const mounts = options.mounts.map((mount) => ({ ...mount, router: routerOf(mount) }));
   const server = http.createServer(TIMEOUTS, async (request, response) => {
-    const { status, headers, body } = await respond(mounts, request).catch((error: unknown) =>
+    const left = new AbortController();
+    response.once('close', () => left.abort());
+    const [path = ''] = String(request.url).split('?', 1);
+    const mount = mounts.find(({ prefix }) => `${path}/`.startsWith(`${prefix}/`));
+    const result = await respond(mount, path, request, left.signal).catch((error: unknown) =>
       failure(error, log),
     );
-    response.writeHead(status, { ...headers, 'content-length': Buffer.byteLength(body) });
-    response.end(body);
+    const headers = { ...mount?.headers, ...result.headers };
+    await send(response, { ...result, headers }).catch((error: unknown) => {
+      failure(error, log);
+      response.destroy();
+    });
   });
   server.maxConnections = MAX_CONNECTIONS;
   // Clients do not repeat a POST if the server closes an idle connection at the same moment.
@@ -66,18 +78,49 @@ function routerOf({ prefix, routes }: Mount): Router {
 }
 
 async function respond(
-  mounts: readonly (Mount & { readonly router: Router })[],
+  mount: RoutedMount | undefined,
+  path: string,
   request: http.IncomingMessage,
+  signal: AbortSignal,
 ): Promise<HttpResponse> {
-  const [path = ''] = String(request.url).split('?');
-  const mount = mounts.find(({ prefix }) => `${path}/`.startsWith(`${prefix}/`));
   if (mount === undefined) throw new HttpError(404, `There is no ${path}.`);
   for (const guard of mount.guards) guard(request.headers);
-  const found = mount.router.find(request.method as Route['method'], path);
+  const method = request.method === 'HEAD' ? 'GET' : (request.method as Route['method']);
+  const found = mount.router.find(method, path);
   if (found === null) throw missingRoute(mount, mount.router, path);
   const route: Route = found.store;
   const body = await readBody(request, route.maxBodyBytes ?? 0);
-  return await route.handle({ params: found.params, body });
+  const query = new URLSearchParams(String(request.url).slice(path.length));
+  const { headers } = request;
+  return await route.handle({ params: found.params, query, headers, body, signal });
+}
+
+async function send(response: http.ServerResponse, result: HttpResponse): Promise<void> {
+  const { status, headers, body } = result;
+  if (typeof body === 'string' || types.isUint8Array(body)) {
+    response.writeHead(status, { ...headers, 'content-length': Buffer.byteLength(body) });
+    await write(response, body);
+  } else {
+    response.writeHead(status, headers);
+    for await (const piece of body) {
+      await write(response, piece);
+      if (response.destroyed || response.req.method === 'HEAD') break;
+    }
+  }
+  response.end();
+}
+
+/** Resolves when the client is ready for more, or has left. */
+async function write(response: http.ServerResponse, piece: string | Uint8Array): Promise<void> {
+  if (response.destroyed || response.write(piece)) return;
+  response.setTimeout(STALLED_MS);
+  await new Promise<void>((resolve) => {
+    const goOn = () => {
+      response.off('drain', goOn).off('close', goOn).setTimeout(0);
+      resolve();
+    };
+    response.on('drain', goOn).on('close', goOn);
+  });
 }
 
 function missingRoute({ prefix, routes }: Mount, router: Router, path: string): HttpError {
@@ -110,7 +153,8 @@ async function readBody(request: http.IncomingMessage, maxBytes: number): Promis
 
 function failure(error: unknown, log: Logger): HttpResponse {
   if (error instanceof HttpError) {
-    return jsonResponse(JSON.stringify({ error: error.message }), error.status, error.headers);
+    const json = JSON.stringify({ error: error.message, ...error.fields });
+    return jsonResponse(json, error.status, error.headers);
   }
   log.recurring('error', 'cannot handle HTTP request', { error }, errorMessage(error));
   return failure(new HttpError(500, `ottla has a bug: ${errorMessage(error)}`), log);

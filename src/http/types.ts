@@ -7,6 +7,8 @@ export interface Mount {
   /** They run in this order, before the route is looked up and before the body is read. */
   readonly guards: readonly Guard[];
   readonly routes: readonly Route[];
+  /** Every response has them, also an error. */
+  readonly headers?: HttpResponse['headers'];
 }
 
 /** Throws an HttpError if the request is not allowed. */
@@ -16,6 +18,7 @@ export type Guard = (headers: RequestHeaders) => void;
 export type RequestHeaders = Readonly<Record<string, string | string[] | undefined>>;
 
 export interface Route {
+  /** A route for GET also answers HEAD. */
   readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE';
   /** The part after the prefix, in the syntax of find-my-way: `/topics/:name`. */
   readonly path: string;
@@ -28,13 +31,21 @@ export interface Route {
 export interface HttpRequest {
   /** The parts of the path that the route has named. */
   readonly params: Readonly<Record<string, string | undefined>>;
+  readonly query: URLSearchParams;
+  readonly headers: RequestHeaders;
   readonly body: Buffer;
+  /** Aborted when the client leaves, the server closes, or the response is complete. */
+  readonly signal: AbortSignal;
 }
 
 export interface HttpResponse {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
-  readonly body: string;
+  /**
+   * The server asks for the next piece when the client has taken the last one, and stops asking
+   * when the client leaves. If a piece fails, the client sees an incomplete response.
+   */
+  readonly body: string | Uint8Array | AsyncIterable<string | Uint8Array>;
 }
 
 /** The client gets the status, the headers and the body `{"error": message}`. */
@@ -43,6 +54,8 @@ export class HttpError extends Error {
     readonly status: number,
     message: string,
     readonly headers: HttpResponse['headers'] = {},
+    /** More fields for the body. */
+    readonly fields: object = {},
   ) {
     super(message);
   }

@@ -1,0 +1,23 @@
+/** What the endpoints of the console work with. */
+import type { ClusterClient } from '../admin/cluster-client';
+import type { Platform } from '../platform/platform';
+
+export interface ConsoleContext {
+  /** For short requests. All endpoints share it. */
+  readonly client: ClusterClient;
+  /** For requests that wait, because they would delay all others. The caller closes it. */
+  newClient(): ClusterClient;
+  readonly platform: Platform;
+  /** The broker's time in milliseconds since 1970, which `advanceTime` moves. */
+  now(): number;
+  /** False for `ottla console -b`, which is a client like any other. */
+  readonly isInside: boolean;
+  readonly isReadOnly: boolean;
+  /** The addresses for clients, with commas between them. */
+  bootstrapServers(): string;
+  /**
+   * Calls a method of docs/control-api.md, except `info`, which has passwords. Rejects with an
+   * HttpError. Undefined unless the test controls are on.
+   */
+  readonly controls: ((method: string, args: object) => Promise<unknown>) | undefined;
+}

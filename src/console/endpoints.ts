@@ -1,0 +1,8 @@
+/** All endpoints of the console. */
+import type { Endpoint } from './endpoint';
+import { info } from './info';
+
+export const ENDPOINTS: readonly Endpoint[] = [
+  // The test of all routes walks through this list.
+  info,
+];

@@ -1,0 +1,22 @@
+/** The endpoint that tells the page which views and actions it can offer. */
+import { read } from './endpoint';
+
+export interface Info {
+  readonly isInside: boolean;
+  readonly isReadOnly: boolean;
+  readonly hasControls: boolean;
+  readonly bootstrapServers: string;
+  /** The broker's time, in milliseconds since 1970. */
+  readonly nowMs: number;
+}
+
+export const info = read(
+  '/info',
+  (context): Info => ({
+    isInside: context.isInside,
+    isReadOnly: context.isReadOnly,
+    hasControls: context.controls !== undefined,
+    bootstrapServers: context.bootstrapServers(),
+    nowMs: context.now(),
+  }),
+);
