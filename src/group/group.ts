@@ -2,8 +2,8 @@
 import type { WallMs } from '../base/times';
 import type { Decision, Now } from '../machine/machine';
 import type { MetadataImage } from '../metadata/image/image';
-import type { LastRebalance } from '../protocol/last-rebalance';
 import type { EpochSoftState } from './epochs/soft-state';
+import type { RebalanceProgress } from './rebalance-history';
 import type { GroupRecord } from './records';
 
 /** The part of a group that offsets, ListGroups and DeleteGroups need, whatever its kind. */
@@ -50,7 +50,12 @@ export type GroupChange =
   /** A classic group has changed. Without `group`, a group of any kind was removed. */
   | { readonly kind: 'group'; readonly groupId: string; readonly group: Group | undefined }
   | { readonly kind: 'epochs'; readonly groupId: string; readonly soft: EpochSoftState }
-  | { readonly kind: 'rebalance'; readonly groupId: string; readonly rebalance: LastRebalance }
+  | {
+      readonly kind: 'rebalance';
+      readonly groupId: string;
+      readonly atMs: WallMs;
+      readonly progress: RebalanceProgress;
+    }
   /** The progress of the search for expired offsets; undefined when it is complete. */
   | { readonly kind: 'expiration'; readonly progress: ExpirationProgress | undefined };
 

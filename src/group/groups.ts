@@ -19,6 +19,7 @@ import {
 import type { ResponseDraft } from '../protocol/api';
 import type { ListGroups } from '../protocol/apis/list-groups';
 import { type ErrorCode, Errors } from '../protocol/errors';
+import type { RebalanceTimeline } from '../protocol/rebalances';
 import type { Element } from '../protocol/schema';
 import type { Settings } from '../settings/settings';
 import { ClassicGroups } from './classic/groups';
@@ -140,6 +141,11 @@ export class Groups implements Decider<GroupRecord, GroupChange, GroupNow> {
       });
     }
     return respond(ticket, listed, this.state.lastOffset);
+  }
+
+  /** Empty for a group that does not exist. */
+  timelineOf(groupId: string): RebalanceTimeline {
+    return this.live.rebalances.timelineOf(groupId, this.kindOf(groupId).awaited(groupId));
   }
 
   /** One group of a DeleteGroups request. Responds with an error code. */

@@ -4,6 +4,7 @@ import type { ErrorCode } from '../protocol/errors';
 import type { HeartbeatRequest, JoinRequest, LeaveRequest, SyncRequest } from './classic/messages';
 import type { Caller, GroupDecision, GroupNow } from './group';
 import type { CommitRequest, FetchRequest } from './offsets';
+import type { Awaited } from './rebalance-history';
 import type { GroupTimer } from './timers';
 
 /** To add a kind, implement this in a folder of its own and add it to the table in `Groups`. */
@@ -15,6 +16,8 @@ export interface GroupKind {
   /** A member has committed offsets outside of a transaction. */
   onCommit(request: CommitRequest, now: GroupNow): readonly Effect[];
 
+  /** The members that hold up the running rebalance. */
+  awaited(groupId: string): Awaited | undefined;
   /** Whether the group has no members and no client is about to join. */
   isUnused(groupId: string): boolean;
   /** Removes a group without members, with its timers. Logs `event` and `fields`. */

@@ -6,7 +6,6 @@
 
 import type { Offset, ProducerEpoch, ProducerId } from '../base/ids';
 import type { Outcome, ReplayedAt, SoftState, State } from '../machine/machine';
-import type { LastRebalance } from '../protocol/last-rebalance';
 import { type ClassicGroup, newClassicGroup } from './classic/group';
 import { type GroupMetadataValue, groupFromRecord } from './classic/record';
 import { CommittedOffsets } from './committed-offsets';
@@ -15,6 +14,7 @@ import { EpochGroup, type EpochRecord } from './epochs/group';
 import type { EpochSoftState } from './epochs/soft-state';
 import type { ExpirationProgress, Group, GroupChange } from './group';
 import { currentFormat, type OffsetCommitRecord, offsetFromRecord } from './offset-record';
+import { RebalanceHistory } from './rebalance-history';
 import type { GroupRecord } from './records';
 
 /** The kinds of groups that write each step, and how the names of their records start. */
@@ -157,7 +157,7 @@ export class GroupState implements State<GroupRecord> {
 export class LiveGroups implements SoftState<GroupChange> {
   readonly #groups = new Map<string, Group>();
   readonly #epochs = new Map<string, EpochSoftState>();
-  readonly #rebalances = new Map<string, LastRebalance>();
+  readonly rebalances = new RebalanceHistory();
   #expiration: ExpirationProgress | undefined;
 
   constructor(private readonly state: GroupState) {}
@@ -165,10 +165,12 @@ export class LiveGroups implements SoftState<GroupChange> {
   apply(change: GroupChange): void {
     if (change.kind === 'expiration') this.#expiration = change.progress;
     else if (change.kind === 'epochs') this.#epochs.set(change.groupId, change.soft);
-    else if (change.kind === 'rebalance') this.#rebalances.set(change.groupId, change.rebalance);
-    else if (change.group !== undefined) this.#groups.set(change.groupId, change.group);
+    else if (change.kind === 'rebalance') {
+      this.rebalances.apply(change.groupId, change.atMs, change.progress);
+    } else if (change.group !== undefined) this.#groups.set(change.groupId, change.group);
     else {
-      for (const map of [this.#groups, this.#epochs, this.#rebalances]) map.delete(change.groupId);
+      for (const map of [this.#groups, this.#epochs]) map.delete(change.groupId);
+      this.rebalances.forget(change.groupId);
     }
   }
 
@@ -184,11 +186,6 @@ export class LiveGroups implements SoftState<GroupChange> {
   /** It is of the group's kind, because a group is removed before it changes its kind. */
   softStateOf<Soft extends EpochSoftState>(groupId: string): Soft | undefined {
     return this.#epochs.get(groupId) as Soft | undefined;
-  }
-
-  /** Undefined if this coordinator has seen none. */
-  lastRebalanceOf(groupId: string): LastRebalance | undefined {
-    return this.#rebalances.get(groupId);
   }
 
   /** Where the search for expired offsets continues; undefined if none is in progress. */

@@ -3,14 +3,8 @@ import { after } from '../base/times';
 import type { Effect, Ticket, TimerName } from '../machine/machine';
 import type { Settings } from '../settings/settings';
 import type { GroupChange, GroupDecision, GroupNow } from './group';
+import type { RebalanceCause, RebalanceProgress } from './rebalance-history';
 import type { GroupRecord } from './records';
-
-/** Why a group rebalances. */
-export interface RebalanceCause {
-  readonly reason: string;
-  /** Absent if no member caused it. */
-  readonly member?: Readonly<Record<'memberId' | 'clientId' | 'clientHost', string>> | undefined;
-}
 
 export class GroupUpdate {
   protected readonly records: GroupRecord[] = [];
@@ -51,13 +45,18 @@ export class GroupUpdate {
     this.effects.push({ kind: 'log', level, event, fields: { group: this.groupId, ...fields } });
   }
 
-  /** Logs the cause in one line with `fields`, and keeps it for the group's description. */
-  reportRebalance({ member, reason }: RebalanceCause, fields: Record<string, number>): void {
-    const { memberId = '', clientId = '', clientHost = '' } = member ?? {};
-    const client = { memberId, clientId, clientHost };
-    this.log('info', 'rebalance started', { ...fields, ...(member && client), reason });
-    const rebalance = { timestampMs: this.now.wallMs, ...client, reason };
-    this.changes.push({ kind: 'rebalance', groupId: this.groupId, rebalance });
+  /** Logs the cause in one line with `fields`, and starts an entry in the group's timeline. */
+  reportRebalance(cause: RebalanceCause, fields: Record<string, number>): void {
+    const { member, reason } = cause;
+    const { memberId, clientId, clientHost } = member ?? {};
+    const client = member && { memberId, clientId, clientHost };
+    this.log('info', 'rebalance started', { ...fields, ...client, reason });
+    this.addToTimeline({ cause });
+  }
+
+  addToTimeline(progress: RebalanceProgress): void {
+    const { groupId, now } = this;
+    this.changes.push({ kind: 'rebalance', groupId, atMs: now.wallMs, progress });
   }
 
   /** Also does all that `decision` does. */

@@ -9,6 +9,7 @@ import type { Settings } from '../../settings/settings';
 import type { Caller, GroupDecision, GroupNow } from '../group';
 import type { ClassicProtocol, GroupKind } from '../kind';
 import type { CommitRequest } from '../offsets';
+import type { Awaited } from '../rebalance-history';
 import type { GroupState, LiveGroups } from '../state';
 import { type GroupTimer, joinTimer, sessionTimer, syncTimer } from '../timers';
 import { combine } from '../update';
@@ -28,6 +29,7 @@ import { joinTimedOut, prepareRebalance, syncTimedOut } from './rebalance';
 import { groupRecord, groupTombstone } from './record';
 import { extendSession, heartbeat, identityError, leave, sessionTimedOut } from './session';
 import { sync } from './sync';
+import { awaitedBy } from './timeline';
 import { ClassicGroupUpdate } from './update';
 
 export class ClassicGroups implements GroupKind, ClassicProtocol {
@@ -107,8 +109,12 @@ export class ClassicGroups implements GroupKind, ClassicProtocol {
     const response =
       group === undefined
         ? describeMissing(groupId, caller.apiVersion, this.state.has(groupId))
-        : { ...describe(group), lastRebalance: this.live.lastRebalanceOf(groupId) };
+        : { ...describe(group), lastRebalance: this.live.rebalances.lastOf(groupId) };
     return respond(ticket, response, this.state.metadataOffsetOf(groupId));
+  }
+
+  awaited(groupId: string): Awaited | undefined {
+    return awaitedBy(this.live.classicGroup(groupId));
   }
 
   commitError(request: CommitRequest, caller: Caller, isTransactional: boolean): ErrorCode {
@@ -174,9 +180,15 @@ export class ClassicGroups implements GroupKind, ClassicProtocol {
       const update = new ClassicGroupUpdate(undefined, group, now, this.settings);
       for (const memberId of group.members.keys()) extendSession(update, memberId);
       if (group.members.size > this.settings.get('group.max.size')) {
-        prepareRebalance(update, { reason: 'the group has more members than group.max.size' });
+        prepareRebalance(update, {
+          kind: 'other',
+          reason: 'the group has more members than group.max.size',
+        });
       } else if (group.leaderId === null) {
-        prepareRebalance(update, { reason: 'the coordinator moved during a rebalance' });
+        prepareRebalance(update, {
+          kind: 'other',
+          reason: 'the coordinator moved during a rebalance',
+        });
       }
       decisions.push(update.decision(-1));
     }

@@ -4,8 +4,8 @@ import { type ErrorCode, Errors } from '../../protocol/errors';
 import { joinWithSuffix } from '../../protocol/truncate';
 import type { Settings } from '../../settings/settings';
 import type { Caller } from '../group';
+import type { RebalanceCause } from '../rebalance-history';
 import { sessionTimer } from '../timers';
-import type { RebalanceCause } from '../update';
 import {
   awaitingJoinCount,
   type ClassicMember,
@@ -197,7 +197,7 @@ function rebalanceFor(
   reason: string,
 ): void {
   updateMember(update, attempt, member);
-  prepareRebalance(update, causeOf(attempt, member.memberId, reason));
+  prepareRebalance(update, causeOf(attempt, member.memberId, reason, 'member_changed'));
 }
 
 function addMember(update: ClassicGroupUpdate, attempt: JoinAttempt, memberId: string): void {
@@ -349,7 +349,9 @@ const causeOf = (
   { request, caller }: JoinAttempt,
   memberId: string,
   reason: string,
+  kind: RebalanceCause['kind'] = 'member_joined',
 ): RebalanceCause => ({
+  kind,
   member: { memberId, clientId: caller.clientId, clientHost: caller.clientHost },
   reason: withClientReason(reason, request.reason),
 });

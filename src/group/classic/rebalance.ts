@@ -3,8 +3,8 @@
  * the assignment (`CompletingRebalance`), and each member gets its part (`Stable`).
  */
 import { Errors } from '../../protocol/errors';
+import type { RebalanceCause } from '../rebalance-history';
 import { joinTimer, sessionTimer, syncTimer } from '../timers';
-import type { RebalanceCause } from '../update';
 import {
   type ClassicGroup,
   type ClassicMember,
@@ -151,7 +151,11 @@ export function syncTimedOut(update: ClassicGroupUpdate): void {
   }
   const memberIds = missing.map((member) => member.memberId);
   update.log('info', 'members removed that did not send SyncGroup in time', { memberIds });
-  prepareRebalance(update, { member: missing[0], reason: 'member did not send SyncGroup in time' });
+  prepareRebalance(update, {
+    kind: 'member_timed_out',
+    member: missing[0],
+    reason: 'member did not send SyncGroup in time',
+  });
 }
 
 function completeOrWait(update: ClassicGroupUpdate): void {

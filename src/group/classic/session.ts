@@ -4,8 +4,8 @@
  */
 import type { TimerName } from '../../machine/machine';
 import { type ErrorCode, Errors } from '../../protocol/errors';
+import type { RebalanceCause } from '../rebalance-history';
 import { sessionTimer } from '../timers';
-import type { RebalanceCause } from '../update';
 import { type ClassicGroup, type ClassicMember, haveAllJoined, staticMember } from './group';
 import {
   type HeartbeatRequest,
@@ -49,7 +49,7 @@ export function leave(update: ClassicGroupUpdate, members: LeaveRequest['members
     const errorCode = leaveOne(update, memberId, groupInstanceId, reason || 'not provided');
     if (errorCode === Errors.NONE) {
       const member = before.members.get(memberId) ?? staticMember(before, groupInstanceId ?? '');
-      cause ??= { member, reason: withClientReason('member left', reason) };
+      cause ??= { kind: 'member_left', member, reason: withClientReason('member left', reason) };
     }
     return { memberId, groupInstanceId, errorCode };
   });
@@ -82,7 +82,11 @@ export function sessionTimedOut(update: ClassicGroupUpdate, memberId: string): v
   if (group.state === 'PreparingRebalance') {
     if (haveAllJoined(update.group)) completeJoin(update);
   } else {
-    prepareRebalance(update, { member, reason: 'session of member timed out' });
+    prepareRebalance(update, {
+      kind: 'member_timed_out',
+      member,
+      reason: 'session of member timed out',
+    });
   }
 }
 

@@ -8,10 +8,12 @@ import type { GroupDecision, GroupNow } from '../group';
 import { GroupUpdate } from '../update';
 import type { ClassicGroup, ClassicMember, ClassicState } from './group';
 import type { JoinResponse, SyncResponse } from './messages';
+import { progressBetween } from './timeline';
 
 /** Copies the map of members at most once, so that a change to all members stays linear. */
 export class ClassicGroupUpdate extends GroupUpdate {
   readonly #before: ClassicGroup | undefined;
+  readonly #initial: ClassicGroup;
   #group: ClassicGroup;
   /** This update's own copy of the members, once it has changed one. */
   #members: Map<string, ClassicMember> | undefined;
@@ -25,6 +27,7 @@ export class ClassicGroupUpdate extends GroupUpdate {
   ) {
     super(group.groupId, now, settings);
     this.#before = before;
+    this.#initial = group;
     this.#group = group;
   }
 
@@ -88,8 +91,9 @@ export class ClassicGroupUpdate extends GroupUpdate {
 
   override decision(readsAt: number): GroupDecision {
     const { groupId, group } = this;
+    if (group === this.#before) return super.decision(readsAt);
+    this.addToTimeline(progressBetween(this.#initial, group));
     const decision = super.decision(readsAt);
-    if (group === this.#before) return decision;
     return { ...decision, soft: [...decision.soft, { kind: 'group', groupId, group }] };
   }
 

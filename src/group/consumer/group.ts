@@ -23,6 +23,8 @@ export class ConsumerGroup extends EpochGroup<Member, PartitionList> {
   readonly assignors: Counts;
   readonly racks: Counts;
   readonly protocols: Counts;
+  /** How many members have all partitions of their epoch, by that epoch. */
+  readonly #settled: Counts;
 
   constructor(groupId: string, base?: ConsumerGroup) {
     super(groupId, base);
@@ -33,23 +35,29 @@ export class ConsumerGroup extends EpochGroup<Member, PartitionList> {
     this.assignors = new Counts(base?.assignors);
     this.racks = new Counts(base?.racks);
     this.protocols = new Counts(base?.protocols);
+    this.#settled = new Counts(base === undefined ? base : base.#settled);
   }
 
   draft(): ConsumerGroup {
     return new ConsumerGroup(this.groupId, this);
   }
 
-  /** Looks at all members, so heartbeats do not use it. */
   get state(): 'Empty' | 'Assigning' | 'Reconciling' | 'Stable' {
     if (this.members.size === 0) return 'Empty';
     if (this.epoch > this.assignmentEpoch) return 'Assigning';
-    return this.members.keys().every((id) => this.isReconciled(id)) ? 'Stable' : 'Reconciling';
+    return this.#settled.get(String(this.assignmentEpoch)) === this.members.size
+      ? 'Stable'
+      : 'Reconciling';
   }
 
   /** Whether the member has reached its target. */
   isReconciled(memberId: string): boolean {
     const { state, memberEpoch } = this.assignmentOf(memberId);
     return state === MemberState.stable && memberEpoch === this.assignmentEpoch;
+  }
+
+  isRevoking(memberId: string): boolean {
+    return this.assignmentOf(memberId).revoking.size > 0;
   }
 
   assignmentOf(memberId: string): Assignment {
@@ -87,9 +95,9 @@ export class ConsumerGroup extends EpochGroup<Member, PartitionList> {
         this.targets.set(key.memberId, value?.topicPartitions);
         break;
       case 'ConsumerGroupCurrentMemberAssignment':
-        this.owned.add(ownedKeys(this.assignmentOf(key.memberId)), -1);
+        this.#countAssignment(key.memberId, -1);
         this.#assignments.set(key.memberId, value ? assignmentFromRecord(value) : undefined);
-        this.owned.add(ownedKeys(this.assignmentOf(key.memberId)), 1);
+        this.#countAssignment(key.memberId, 1);
         break;
       case 'ConsumerGroupRegularExpression':
         this.subscribedTopics.add(this.regexTopics.get(key.regularExpression) ?? [], -1);
@@ -100,6 +108,14 @@ export class ConsumerGroup extends EpochGroup<Member, PartitionList> {
         // Kafka 4.1 replaced it with `metadataHash`.
         break;
     }
+  }
+
+  #countAssignment(memberId: string, change: 1 | -1): void {
+    const assignment = this.#assignments.get(memberId);
+    if (assignment === undefined) return;
+    this.owned.add(ownedKeys(assignment), change);
+    if (assignment.state === MemberState.stable)
+      this.#settled.add([String(assignment.memberEpoch)], change);
   }
 
   #count(member: Member | undefined, change: 1 | -1): void {

@@ -19,6 +19,7 @@ import * as classicMembers from '../migration/classic-members';
 import { downgrade, shouldDowngrade } from '../migration/downgrade';
 import { upgrade } from '../migration/upgrade';
 import type { CommitRequest, FetchRequest } from '../offsets';
+import type { Awaited } from '../rebalance-history';
 import type { GroupTimer } from '../timers';
 import { assignorOf } from './assignment-input';
 import { describeError, describeGroup } from './description';
@@ -71,7 +72,7 @@ export class ConsumerGroups extends EpochGroups<ConsumerGroupUpdate> implements 
       group === undefined
         ? describeError(groupId, Errors.GROUP_ID_NOT_FOUND, this.notFoundMessage(groupId))
         : describeGroup(group, assignorOf(this.update(groupId, now)), now.image);
-    const lastRebalance = group && this.live.lastRebalanceOf(groupId);
+    const lastRebalance = group && this.live.rebalances.lastOf(groupId);
     return respond(ticket, { ...response, lastRebalance }, this.state.metadataOffsetOf(groupId));
   }
 
@@ -102,6 +103,14 @@ export class ConsumerGroups extends EpochGroups<ConsumerGroupUpdate> implements 
     return this.finish(update);
   }
 
+  awaited(groupId: string): Awaited {
+    const group = this.#group(groupId);
+    return {
+      step: 'revoke',
+      members: group.members.values().filter(({ memberId }) => group.isRevoking(memberId)),
+    };
+  }
+
   commitError(request: CommitRequest, caller: Caller, isTransactional: boolean): ErrorCode {
     return commitError(this.#group(request.groupId), request, caller.apiVersion, isTransactional);
   }
@@ -115,7 +124,8 @@ export class ConsumerGroups extends EpochGroups<ConsumerGroupUpdate> implements 
     if (timer.kind === 'regex') continueSearch(update, timer.regex);
     else if (timer.kind === 'session' || timer.kind === 'rebalance') {
       const member = update.group.members.get(timer.memberId);
-      if (member !== undefined) removeMember(update, member, TIMEOUT_REASONS[timer.kind]);
+      const reason = TIMEOUT_REASONS[timer.kind];
+      if (member !== undefined) removeMember(update, member, { kind: 'member_timed_out', reason });
     }
     return this.finish(update);
   }

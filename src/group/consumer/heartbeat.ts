@@ -133,6 +133,6 @@ function leave(
 ): ConsumerHeartbeatResponse {
   const member = identify(update.group, memberId, instanceId);
   if (memberEpoch === AWAY_EPOCH) leaveTemporarily(update, member);
-  else removeMember(update, member, 'member left');
+  else removeMember(update, member, { kind: 'member_left', reason: 'member left' });
   return { errorCode: Errors.NONE, memberId, memberEpoch, heartbeatIntervalMs: 0 };
 }

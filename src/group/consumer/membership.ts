@@ -2,6 +2,7 @@
 
 import { ApiError, Errors } from '../../protocol/errors';
 import { AWAY_EPOCH, endSession, JOIN_EPOCH, restartSession } from '../epochs/sessions';
+import type { RebalanceCause } from '../rebalance-history';
 import { rebalanceTimer } from '../timers';
 import { type Member, NO_PARTITIONS, newMember } from './member';
 import { assignmentRecord, memberRecord, memberTombstones, targetRecord } from './record';
@@ -80,11 +81,15 @@ export function leaveTemporarily(
   update.log('info', 'static member left and may return', { memberId, instanceId });
 }
 
-/** Its partitions are free at once. `reason` is the cause of the rebalance. */
-export function removeMember(update: ConsumerGroupUpdate, member: Member, reason: string): void {
+/** Its partitions are free at once. */
+export function removeMember(
+  update: ConsumerGroupUpdate,
+  member: Member,
+  cause: RebalanceCause,
+): void {
   erase(update, member.memberId);
   forgetRegexIfUnused(update, member.subscribedTopicRegex);
-  update.cause ??= { member, reason };
+  update.cause ??= { ...cause, member };
 }
 
 export function extendSession(update: ConsumerGroupUpdate, member: Member): void {

@@ -97,5 +97,6 @@ function store(
   update.write(
     regexRecord(update.groupId, regex, { topics, version, timestamp: update.now.wallMs }),
   );
-  if (!isSame) update.cause ??= { reason: `the topics that match ${regex} changed` };
+  if (!isSame)
+    update.cause ??= { kind: 'topics_changed', reason: `the topics that match ${regex} changed` };
 }

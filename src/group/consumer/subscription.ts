@@ -49,7 +49,9 @@ export function updateMember(update: ConsumerGroupUpdate, before: Member, member
     !areSame(before.subscribedTopicNames, member.subscribedTopicNames) ||
     (before.subscribedTopicRegex ?? '') !== (member.subscribedTopicRegex ?? '');
   const rebalanceFor = (change: string): void => {
-    update.cause ??= { member, reason: isNew ? 'member joined' : `member changed its ${change}` };
+    update.cause ??= isNew
+      ? { kind: 'member_joined', member, reason: 'member joined' }
+      : { kind: 'member_changed', member, reason: `member changed its ${change}` };
   };
   if (hasNewSubscription) rebalanceFor('subscription');
   else if (assignor !== assignorOf(update)) rebalanceFor('assignor');

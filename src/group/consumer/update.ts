@@ -1,6 +1,7 @@
 /** Collects what one input changes in a consumer group. */
 import type { PartitionList } from '../epochs/partitions';
 import { type AssignorRun, EpochGroupUpdate } from '../epochs/update';
+import type { RebalanceCause } from '../rebalance-history';
 import { assignorInput, metadataHashOf, sizeOf } from './assignment-input';
 import { computeTargets } from './assignors/compute';
 import { groupConfig } from './config';
@@ -19,6 +20,36 @@ export class ConsumerGroupUpdate extends EpochGroupUpdate<ConsumerGroup, Consume
   prepareAssignor(): AssignorRun {
     const input = assignorInput(this);
     return { input, size: sizeOf(input), compute: () => computeTargets(input) };
+  }
+
+  /** Each member that joins or leaves starts a rebalance of its own. */
+  override reportRebalance(cause: RebalanceCause, fields: Record<string, number>): void {
+    // If a member that held up the previous rebalance is removed, the wait belongs to that one.
+    this.#reportRevoked();
+    super.reportRebalance(cause, fields);
+    const { kind, member } = cause;
+    if (member === undefined) return;
+    if (kind === 'member_joined') this.addToTimeline({ joined: [member] });
+    else if (!this.group.members.has(member.memberId)) this.addToTimeline({ left: [member] });
+  }
+
+  reportProgress(): void {
+    this.#reportRevoked();
+    const { state, epoch, members } = this.group;
+    if (state !== 'Stable' && state !== 'Empty') return;
+    this.addToTimeline({ result: { epoch, members: members.size } });
+  }
+
+  /** Members wait only for those that must give up partitions. */
+  #reportRevoked(): void {
+    const { before, group } = this;
+    for (const { type, key } of this.records) {
+      if (type !== 'ConsumerGroupCurrentMemberAssignment') continue;
+      const member = before.members.get(key.memberId);
+      if (member && before.isRevoking(key.memberId) && !group.isRevoking(key.memberId)) {
+        this.addToTimeline({ waited: { step: 'revoke', members: [member] } });
+      }
+    }
   }
 
   writeEpoch(epoch: number, metadataHash: bigint): void {

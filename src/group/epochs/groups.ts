@@ -92,6 +92,7 @@ export abstract class EpochGroups<Update extends EpochGroupUpdate> {
   /** Ends each request or event. Raises the group epoch if the update has a cause for that. */
   protected finish(update: Update): GroupDecision {
     if (update.cause !== undefined) updateEpoch(update);
+    if (update.hasRecords) update.reportProgress();
     return update.decision(this.state.metadataOffsetOf(update.groupId));
   }
 

@@ -20,7 +20,7 @@ export function updateEpoch(update: EpochGroupUpdate): void {
   const epoch = update.group.epoch + 1;
   update.writeEpoch(epoch, metadataHash);
   const reason = "the subscribed topics or the group's assignor changed";
-  update.reportRebalance(cause ?? { reason }, { epoch });
+  update.reportRebalance(cause ?? { kind: 'topics_changed', reason }, { epoch });
   update.cause = undefined;
   if (update.group.members.size > 0) return;
   // There is nothing to compute, and the next member need not wait for its partitions.

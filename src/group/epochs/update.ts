@@ -1,7 +1,8 @@
 /** Collects what one input changes in a group with epochs. */
 import type { Settings } from '../../settings/settings';
 import type { GroupNow } from '../group';
-import { GroupUpdate, type RebalanceCause } from '../update';
+import type { RebalanceCause } from '../rebalance-history';
+import { GroupUpdate } from '../update';
 import type { EpochGroup, EpochRecord } from './group';
 import type { AssignmentJob, EpochSoftState, NewTargets } from './soft-state';
 
@@ -54,6 +55,8 @@ export abstract class EpochGroupUpdate<
   /** Changes when anything but the members requires a new assignment. */
   abstract metadataHash(): bigint;
   abstract prepareAssignor(): AssignorRun;
+  /** Adds to the timeline what the records of this update mean for the running rebalance. */
+  abstract reportProgress(): void;
   abstract writeEpoch(epoch: number, metadataHash: bigint): void;
   abstract writeTarget(memberId: string, target: unknown): void;
   abstract writeAssignmentEpoch(assignmentEpoch: number, assignmentTimestamp: number): void;

@@ -122,7 +122,10 @@ export function leave(
     const member = findMember(update.group, memberId, groupInstanceId);
     if (member === undefined) return result(Errors.UNKNOWN_MEMBER_ID);
     if (memberId !== '' && memberId !== member.memberId) return result(Errors.FENCED_INSTANCE_ID);
-    removeMember(update, member, withClientReason('member left', reason));
+    removeMember(update, member, {
+      kind: 'member_left',
+      reason: withClientReason('member left', reason),
+    });
     return result(Errors.NONE);
   });
   return { errorCode: Errors.NONE, members: responses };

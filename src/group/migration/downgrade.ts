@@ -18,7 +18,10 @@ import { NO_SOFT_STATE } from '../consumer/soft-state';
 import type { ConsumerGroupUpdate } from '../consumer/update';
 import { classicAssignment, policyAllows, protocolsOf } from './conversion';
 
-const REASON = 'the group changed its protocol during a rebalance';
+const CAUSE = {
+  kind: 'other',
+  reason: 'the group changed its protocol during a rebalance',
+} as const;
 
 export function shouldDowngrade({ group, settings }: ConsumerGroupUpdate): boolean {
   return (
@@ -31,10 +34,11 @@ export function shouldDowngrade({ group, settings }: ConsumerGroupUpdate): boole
 
 /** The members keep their partitions. The group rebalances unless all have reached their target. */
 export function downgrade(update: ConsumerGroupUpdate): void {
-  const cause = update.cause ?? (update.group.state === 'Stable' ? undefined : { reason: REASON });
+  const cause = update.cause ?? (update.group.state === 'Stable' ? undefined : CAUSE);
+  if (cause === undefined) update.reportProgress();
   const group = classicGroupOf(update);
   update.changeSoft(NO_SOFT_STATE);
-  for (const member of update.group.members.values()) removeMember(update, member, REASON);
+  for (const member of update.group.members.values()) removeMember(update, member, CAUSE);
   for (const record of groupTombstones(update.groupId)) update.write(record);
 
   const classic = new ClassicGroupUpdate(undefined, group, update.now, update.settings);

@@ -36,7 +36,7 @@ export function upgrade(update: ConsumerGroupUpdate, classic: ClassicGroup): voi
   const assigned = keysOf(update.group.targets.values().flat()).length;
   const total = topicsToAssign(update).reduce((sum, topic) => sum + topic.partitionCount, 0);
   if (classic.state !== 'Stable' || assigned !== total) {
-    update.cause = { reason: 'the group changed its protocol during a rebalance' };
+    update.cause = { kind: 'other', reason: 'the group changed its protocol during a rebalance' };
   }
 }
 

@@ -1,0 +1,51 @@
+/** The timeline of a group's rebalances, as its coordinator reports it. */
+
+/** Few and fixed, so that a metric can have them as a label. */
+export const CAUSE_KINDS = [
+  'member_joined',
+  'member_left',
+  'member_timed_out',
+  'member_changed',
+  'topics_changed',
+  'other',
+] as const;
+export type CauseKind = (typeof CAUSE_KINDS)[number];
+
+export type MemberName = Readonly<Record<'memberId' | 'clientId' | 'clientHost', string>>;
+
+/** The first few members, and how many there are in all. */
+export interface SomeMembers {
+  readonly count: number;
+  readonly first: readonly MemberName[];
+}
+
+/** What a member must do before the others can go on. Only the leader of a classic group assigns. */
+export type AwaitedStep = 'rejoin' | 'assign' | 'revoke';
+
+/** Times are milliseconds since 1970. Long texts are shortened. */
+export interface Rebalance {
+  readonly startMs: number;
+  /** Null while it runs. */
+  readonly endMs: number | null;
+  /** The next rebalance started before this one was complete. */
+  readonly isInterrupted: boolean;
+  readonly kind: CauseKind;
+  readonly reason: string;
+  /** Null if no member caused it. */
+  readonly causedBy: MemberName | null;
+  /** The generation or group epoch that it led to, and its members. Null unless it is complete. */
+  readonly result: { readonly epoch: number; readonly members: number } | null;
+  readonly joined: SomeMembers;
+  readonly left: SomeMembers;
+  /** The member for which the others waited longest. Null if nobody had to wait for another. */
+  readonly waitedFor: (MemberName & { readonly step: AwaitedStep; readonly ms: number }) | null;
+}
+
+export interface RebalanceTimeline {
+  /** The oldest comes first. */
+  readonly rebalances: readonly Rebalance[];
+  /** How many the coordinator has seen, including those that it has forgotten. */
+  readonly total: number;
+  /** The members that hold up the running rebalance. Null if there are none. */
+  readonly waitingFor: (SomeMembers & { readonly step: AwaitedStep }) | null;
+}
