@@ -17,10 +17,10 @@ const allowed = {
 };
 const lower = Object.keys(allowed);
 allowed.server = lower;
-allowed.broker = [...lower, 'server'];
+allowed.broker = [...lower, 'server', 'admin'];
 allowed.admin = ['base', 'settings', 'platform', 'protocol', 'security', 'client'];
 allowed.http = ['base', 'platform'];
-allowed.testing = [...allowed.broker, 'broker', 'admin', 'http'].filter(
+allowed.testing = [...allowed.broker, 'broker', 'http'].filter(
   (module) => module !== 'raft' && module !== 'security',
 );
 allowed.console = [...allowed.admin, 'admin', 'http'];

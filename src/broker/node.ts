@@ -86,6 +86,7 @@ export class KafkaNode implements TestableNode {
   readonly #listeners: NodeListeners;
   #clusterId = '';
   #quorum: MetadataQuorum | undefined;
+  #clients: ClientFactory | undefined;
   #controller: ControllerClient | undefined;
   #services: Services | undefined;
   #brokerRole: BrokerRole | undefined;
@@ -189,6 +190,11 @@ export class KafkaNode implements TestableNode {
     return this.#services;
   }
 
+  get clients(): ClientFactory {
+    invariant(this.#clients !== undefined, 'the node has started');
+    return this.#clients;
+  }
+
   get brokerRole(): BrokerRole {
     invariant(this.#brokerRole !== undefined, 'the node is a broker');
     return this.#brokerRole;
@@ -265,6 +271,7 @@ export class KafkaNode implements TestableNode {
     const folder = this.#metadataFolder;
     invariant(folder !== undefined, 'the metadata folder is one of the log folders');
     const clients = new ClientFactory(platform, settings, this.#tls, () => this.#metadata.image);
+    this.#clients = clients;
     const quorum = await MetadataQuorum.open({
       platform,
       settings,

@@ -24,6 +24,7 @@ import type { ClientAddresses } from './client-addresses';
 import { CloseConnection } from './close-connection';
 import { InFlightRequest, type RequestConnection } from './connection/in-flight-request';
 import type { SaslAuthenticator } from './connection/sasl-authenticator';
+import { isConsoleClientId, withoutQuotas } from './console-requests';
 import type { RequestContext } from './context';
 import { EncodedResponse } from './forwarding/encoded-response';
 import type { AnyHandler } from './handler';
@@ -81,6 +82,7 @@ export class Dispatcher {
     const decode = isLoggingIn ? decodeRequest : decodeWithinBudget;
     const reader = this.#reader.reset(buffer, start, end).limit(maxItems);
     const { api, requestApiVersion, correlationId, clientId } = readRequestHeader(reader);
+    connection.session.isConsole ||= isConsoleClientId(clientId, this.#services());
     // An Envelope must hold any request within the budget, or a client could get it refused.
     if (api === Envelope && !isLoggingIn) reader.limit(2 * Math.max(maxItems, DEFAULT_MAX_ITEMS));
     const isAllowed = authenticator?.allows(api) ?? true;
@@ -125,14 +127,18 @@ export class Dispatcher {
     if (!isSupported) request.result = unsupportedVersion(handler);
     else if (isAllowed) {
       if (connection.session.isBootstrapping) this.addresses?.observe(request, this.#services());
-      const result =
-        this.interceptor === undefined
-          ? handleRequest(handler, request.body, request, this.#services())
-          : this.interceptor.handle(request, this.#services());
-      request.result = encodeIfLarge(api, result, request, this.#services());
+      request.result = encodeIfLarge(api, this.#handle(request), request, this.#services());
     } else request.result = authenticator?.refuse(api, request.body, request);
     request.stopwatch?.stop();
     return request;
+  }
+
+  #handle(request: InFlightRequest): unknown {
+    const { handler, body, session } = request;
+    const services = this.#services();
+    if (session.isConsole) return handleRequest(handler, body, request, withoutQuotas(services));
+    if (this.interceptor === undefined) return handleRequest(handler, body, request, services);
+    return this.interceptor.handle(request, services);
   }
 
   /** After SaslHandshake version 0, a frame contains only a message of the SASL mechanism. */
@@ -165,7 +171,8 @@ export class Dispatcher {
   encode(request: InFlightRequest, result: unknown): void {
     const { handler, apiVersion, correlationId } = request;
     const { quotas } = this.#services();
-    const response = quotas === undefined ? result : quotas.throttle(request, result);
+    const isExempt = quotas === undefined || request.session.isConsole;
+    const response = isExempt ? result : quotas.throttle(request, result);
     if (response === undefined) return;
     if (response instanceof EncodedResponse) response.writeFrame(this.#writer);
     else writeResponseFrame(this.#writer, handler.api, apiVersion, correlationId, response);

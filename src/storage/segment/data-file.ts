@@ -185,3 +185,13 @@ class DataFileSlice implements FileSlice {
     this.#data.sliceReleased();
   }
 }
+
+/** Reads a slice and releases it. */
+export function takeBytes(slice: FileSlice): Buffer {
+  try {
+    const bytes = Buffer.allocUnsafe(slice.length);
+    return bytes.subarray(0, slice.file.read(bytes, 0, slice.length, slice.position));
+  } finally {
+    slice.release();
+  }
+}

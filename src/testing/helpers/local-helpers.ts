@@ -5,6 +5,7 @@ import { OperatorError } from '../../base/operator-error';
 import type { Clock } from '../../platform/platform';
 import { APIS } from '../../protocol/apis';
 import { coordinatorTopic } from '../../server/handlers/topics/auto-topic-creation';
+import { inTime } from '../../server/local-connection';
 import type { TestCluster } from '../cluster';
 import { EFFECTS, Faults } from '../traffic/faults';
 import { NAME_FIELDS } from '../traffic/journal';
@@ -22,9 +23,8 @@ import {
   waitForMessages,
 } from './messages';
 import { GROUP_APIS, LEADER_APIS, moveLeader, TRANSACTION_APIS } from './move-leader';
-import { MissingTopic, Nodes } from './nodes';
+import { MissingTopic, Nodes, RESPONSE_TIMEOUT_MS } from './nodes';
 import { readMessages, writeMessages } from './records';
-import { inTime } from './transport';
 import type {
   Fault,
   Group,
@@ -237,7 +237,7 @@ export class LocalHelpers implements MessageSource {
       const coordinators = group === undefined ? node.transactions.coordinator : node.groups;
       const topic = coordinators.topic.name;
       await this.#nodes.attempt(() =>
-        inTime(this.clock, 'the controller', coordinatorTopic(topic, node)),
+        inTime(this.clock, 'the controller', coordinatorTopic(topic, node), RESPONSE_TIMEOUT_MS),
       );
       const partition = coordinators.partitionFor(key);
       if (partition === undefined) throw new NotYet(`topic ${topic} could not be created`);

@@ -1,6 +1,7 @@
 /** How helpers reach the running nodes. */
 
 import { ClusterClient, isTemporary, NotFoundError } from '../../admin/cluster-client';
+import type { Transport } from '../../admin/transport';
 import { OperatorError } from '../../base/operator-error';
 import { errorMessage } from '../../base/system-error';
 import { ChannelError } from '../../client/channel';
@@ -8,10 +9,13 @@ import type { MetadataImage } from '../../metadata/image/image';
 import type { Topic } from '../../metadata/image/topics';
 import type { Clock } from '../../platform/platform';
 import type { Partition } from '../../replication/partition/partition';
+import { type LocalOptions, localConnection } from '../../server/local-connection';
 import type { Services } from '../../server/services';
 import type { TestCluster } from '../cluster';
-import { localTransport } from './transport';
 import { listed, NotYet } from './wait';
+
+/** A node that is killed or paused never responds. Then the next attempt asks another one. */
+export const RESPONSE_TIMEOUT_MS = 400;
 
 export class MissingTopic extends NotYet {}
 
@@ -83,7 +87,19 @@ export class Nodes {
         throw error instanceof NotYet ? new ChannelError('unreachable', error.message) : error;
       }
     };
-    const transport = localTransport(this.clock, find, timeoutMs);
+    const options: LocalOptions = {
+      clock: this.clock,
+      clientId: 'ottla',
+      isConsole: false,
+      // A Produce request cannot be repeated.
+      timeoutMs: ({ name }) => (name === 'Produce' ? timeoutMs : RESPONSE_TIMEOUT_MS),
+      pending: new Set(),
+    };
+    const transport: Transport = {
+      bootstrap: [{ id: -1, host: '', port: 0 }],
+      connect: async ({ id }) => localConnection(find(id), options),
+      close: () => undefined,
+    };
     return new ClusterClient(this.cluster.platform, transport, timeoutMs);
   }
 

@@ -9,7 +9,7 @@ import { Errors } from '../../protocol/errors';
 import { writeResponseFrame } from '../../protocol/header';
 import { NO_BYTES, type Part } from '../../protocol/schema';
 import { EncodedResponse } from '../../server/forwarding/encoded-response';
-import type { FileSlice } from '../../storage/log/log';
+import { type FileSlice, takeBytes } from '../../storage/segment/data-file';
 import { type NamedTopic, topicName } from './journal';
 import type { ClientRequest } from './traffic';
 
@@ -131,14 +131,4 @@ function encoded({ request }: ClientRequest, response: unknown): readonly Part[]
   const writer = new Writer();
   writeResponseFrame(writer, handler.api, apiVersion, correlationId, response);
   return writer.take();
-}
-
-/** Reads a slice and releases it. */
-export function takeBytes(slice: FileSlice): Buffer {
-  try {
-    const bytes = Buffer.allocUnsafe(slice.length);
-    return bytes.subarray(0, slice.file.read(bytes, 0, slice.length, slice.position));
-  } finally {
-    slice.release();
-  }
 }

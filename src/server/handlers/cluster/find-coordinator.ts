@@ -33,9 +33,13 @@ export const findCoordinator = serve({
     const type = request.keyType === GROUP ? 'group' : 'transactionalId';
     const isAllowed = (name: string) => context.session.isAllowed('describe', { type, name });
     const keys = apiVersion < 4 ? [request.key] : request.coordinatorKeys;
-    const isTooEarly =
-      !services.settings.forgives('coordinator-at-once') &&
-      services.image().topicByName(coordinator.topic.name) === undefined;
+    const isMissing = services.image().topicByName(coordinator.topic.name) === undefined;
+    // Looking must not create the topic. Without it, there is no group or transaction to look at.
+    if (isMissing && context.session.isConsole) {
+      const code = type === 'group' ? Errors.GROUP_ID_NOT_FOUND : Errors.TRANSACTIONAL_ID_NOT_FOUND;
+      return FindCoordinator.errorResponse(request, code, apiVersion, 'It does not exist.');
+    }
+    const isTooEarly = isMissing && !services.settings.forgives('coordinator-at-once');
     const topic = keys.some(isAllowed)
       ? await coordinatorTopic(coordinator.topic.name, services)
       : undefined;

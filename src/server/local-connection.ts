@@ -1,0 +1,150 @@
+/**
+ * A connection without a network: it calls the handlers of a node in this process. So passwords,
+ * ACLs, quotas, injected faults and the journal do not apply to its requests.
+ */
+import { types } from 'node:util';
+import { nextTurn } from '../base/next-turn';
+import { type Channel, ChannelError } from '../client/channel';
+import type { Clock, Timer } from '../platform/platform';
+import type { AnyApi, RequestDraft, ResponseOf } from '../protocol/api';
+import { DescribeQuorum } from '../protocol/apis/describe-quorum';
+import { Fetch } from '../protocol/apis/fetch';
+import { Produce } from '../protocol/apis/produce';
+import { withDefaults } from '../protocol/codec/codec';
+import { interBrokerListenerName } from '../settings/listeners';
+import { type FileSlice, takeBytes } from '../storage/segment/data-file';
+import { CloseConnection } from './close-connection';
+import { withoutQuotas } from './console-requests';
+import type { RequestContext } from './context';
+import { errorResponse, handleRequest } from './dispatch';
+import { REGISTRY } from './handlers';
+import type { Services } from './services';
+import { Session } from './session';
+
+export interface LocalOptions {
+  /** A clock that goes on while the node is paused or killed. */
+  readonly clock: Clock;
+  readonly clientId: string;
+  /** See `Session.isConsole`. */
+  readonly isConsole: boolean;
+  /** How long a request may take, unless it has its own `timeoutMs`. */
+  timeoutMs(api: AnyApi): number;
+  /** To close the connection, call these functions. Each one cancels a request that is under way. */
+  readonly pending: Set<() => void>;
+}
+
+/** `node` must be a broker. Requests reject with a ChannelError, as those of a `Channel` do. */
+export function localConnection(
+  node: Services,
+  options: LocalOptions,
+): Pick<Channel, 'latestUsableVersion' | 'request'> {
+  const { clock, pending } = options;
+  const who = `node ${node.nodeId}`;
+  return {
+    latestUsableVersion: (api) => REGISTRY.find(api.key, 'broker') && api.servedVersions[1],
+    async request(api, version, draft, { timeoutMs = options.timeoutMs(api) } = {}) {
+      const onClosed = new Set<() => void>();
+      const context = contextOf(node, Number(version), options, onClosed);
+      let cancel = (): void => undefined;
+      const handled = new Promise<ResponseOf<typeof api>>((resolve, reject) => {
+        cancel = () => reject(new ChannelError('closed', `the connection to ${who} was closed`));
+        handle(node, api, draft, context).then(resolve, reject);
+      });
+      pending.add(cancel);
+      try {
+        const response = await inTime(clock, who, handled, timeoutMs);
+        // The nodes and the clients can work between the parts of a long read or write.
+        if (api.key === Produce.key || api.key === Fetch.key) await nextTurn(clock);
+        return response;
+      } catch (error) {
+        // A long poll ends now, as it does when a client leaves.
+        for (const callback of [...onClosed]) callback();
+        if (!(error instanceof CloseConnection)) throw error;
+        throw new ChannelError('closed', `${who} refused the request: ${error.message}`, error);
+      } finally {
+        pending.delete(cancel);
+      }
+    },
+  };
+}
+
+/** Rejects with a ChannelError if the response is late. */
+export function inTime<T>(
+  clock: Clock,
+  who: string,
+  response: Promise<T>,
+  timeoutMs: number,
+): Promise<T> {
+  let timer: Timer;
+  return new Promise<T>((resolve, reject) => {
+    const late = () => reject(new ChannelError('timed-out', `${who} does not respond`));
+    timer = clock.setTimer(timeoutMs, late);
+    response.then(resolve, reject);
+  }).finally(() => timer.cancel());
+}
+
+async function handle<A extends AnyApi>(
+  node: Services,
+  api: A,
+  draft: RequestDraft<A>,
+  context: RequestContext,
+): Promise<ResponseOf<A>> {
+  const handler = REGISTRY.find(api.key, 'broker');
+  if (handler === undefined) throw new ChannelError('unsupported', `${api.name} is not served`);
+  // The controller would check the ACLs of a forwarded request.
+  const asNode = <B extends AnyApi>(other: B, request: RequestDraft<B>) =>
+    node.controller.sendAsNode(other, request, 'client');
+  const isAnsweredHere = api.key === DescribeQuorum.key && node.quorum.status() !== undefined;
+  if (handler.needsRequestBytes && !isAnsweredHere) return asNode(api, draft);
+  const controller = { send: asNode, sendAsNode: asNode, leaderId: node.controller.leaderId };
+  const services = Object.create(withoutQuotas(node), { controller: { value: controller } });
+  const body = withDefaults(api.request, draft);
+  const result = await Promise.resolve(handleRequest(handler, body, context, services)).catch(
+    (error) => errorResponse(handler, body, context, error, node),
+  );
+  const response = withDefaults(api.response, result);
+  if (api.key === Fetch.key) readRecords(response as ResponseOf<typeof Fetch>);
+  return response as ResponseOf<A>;
+}
+
+/** The handler returns parts of files, which a connection reads when it sends them. */
+function readRecords({ responses }: ResponseOf<typeof Fetch>): void {
+  for (const partition of responses.flatMap(({ partitions }) => partitions)) {
+    const records: unknown = partition.records;
+    if (records === null || types.isUint8Array(records)) continue;
+    Object.assign(partition, { records: takeBytes(records as FileSlice) });
+  }
+}
+
+function contextOf(
+  { clock, settings }: Services,
+  apiVersion: number,
+  { clientId, isConsole }: LocalOptions,
+  onClosed: Set<() => void>,
+): RequestContext {
+  // A session without an authorizer may do everything. All brokers have this listener.
+  const session = new Session({
+    connectionId: 0,
+    listener: interBrokerListenerName(settings),
+    listenerType: 'broker',
+    securityProtocol: 'PLAINTEXT',
+    clientHost: '127.0.0.1',
+    clientPort: 0,
+  });
+  session.isConsole = isConsole;
+  return {
+    apiVersion,
+    correlationId: 0,
+    clientId,
+    receivedAtMs: clock.monotonicMs(),
+    session,
+    requestBytes: undefined,
+    stopwatch: undefined,
+    allowNextRequest: () => undefined,
+    closeAfterResponse: () => undefined,
+    onClosed(callback) {
+      onClosed.add(callback);
+      return () => onClosed.delete(callback);
+    },
+  };
+}
