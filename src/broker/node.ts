@@ -13,6 +13,7 @@ import type { ReplicaManager } from '../replication/replica-manager';
 import type { StandardAuthorizer } from '../security/authorizer/authorizer';
 import { createAuthorizer } from '../security/authorizer/create-authorizer';
 import { NodeTls } from '../security/tls/node-tls';
+import { Activity } from '../server/activity/activity';
 import { ClientAddresses } from '../server/client-addresses';
 import type { RequestInterceptor } from '../server/dispatch';
 import { REGISTRY } from '../server/handlers';
@@ -73,6 +74,7 @@ export class KafkaNode implements TestableNode {
   readonly listeners: readonly BoundListener[];
   /** Rejects if a bug or a disk that it cannot do without has stopped this node. Never resolves. */
   readonly failed: Promise<never>;
+  readonly activity: Activity;
   readonly #options: NodeOptions;
   readonly #metadata: MetadataCache;
   readonly #folders: LogFolders;
@@ -141,6 +143,9 @@ export class KafkaNode implements TestableNode {
       clock,
       ...connectionQuotaOptions(settings, options.listeners),
     });
+    const image = () => this.#metadata.image;
+    this.activity = new Activity(image);
+    this.#metadata.subscribe((_image, delta) => this.activity.counters.onMetadataUpdate(delta));
     this.#server = new Server({
       clock,
       network: platform.network,
@@ -149,11 +154,11 @@ export class KafkaNode implements TestableNode {
       limits: serverLimits(settings),
       connectionQuotas: this.#connectionQuotas,
       authorizer: this.#authorizer,
+      activity: this.activity,
       addresses: new ClientAddresses(platform, settings),
       interceptor: options.interceptor,
       overwritesLentBytes: overwritesLentBytes === true,
     });
-    const image = () => this.#metadata.image;
     this.#listeners = new NodeListeners(platform, settings, this.#server, this.#tls, image);
     this.listeners = this.#listeners.open;
   }
@@ -335,6 +340,7 @@ export class KafkaNode implements TestableNode {
       ...context,
       registry: REGISTRY,
       authorizer: this.#authorizer,
+      activity: this.activity,
       listeners: this.#listeners,
       broker: this.#brokerRole,
       heartbeats: this.#controllerRole?.heartbeats,

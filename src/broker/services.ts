@@ -19,6 +19,7 @@ export interface ServicesContext {
   readonly settings: Settings;
   readonly registry: Registry;
   readonly authorizer: Authorizer | undefined;
+  readonly activity: Services['activity'];
   readonly listeners: Services['listeners'];
   readonly clusterId: string;
   readonly quorum: MetadataQuorum;
@@ -51,6 +52,7 @@ export function createServices(context: ServicesContext): Services {
       return quotas.isActive ? quotas : undefined;
     },
     authorizer,
+    activity: context.activity,
     listeners: context.listeners,
     image: () => quorum.metadata.image,
     controller,

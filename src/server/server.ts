@@ -11,6 +11,7 @@ import type { Authorizer } from '../security/authorizer/authorizer';
 import type { SaslListener } from '../security/sasl/sasl-listener';
 import type { ListenerTls } from '../security/tls/listener-tls';
 import type { SecurityProtocol } from '../settings/listeners';
+import type { Activity } from './activity/activity';
 import type { ClientAddresses } from './client-addresses';
 import { Connection, type ConnectionDependencies } from './connection/connection';
 import { RequestMemoryPool } from './connection/memory-pool';
@@ -58,6 +59,8 @@ export interface ServerOptions {
   readonly connectionQuotas?: ConnectionQuotas;
   /** Undefined if everyone may do everything. */
   readonly authorizer?: Authorizer | undefined;
+  /** Undefined if nobody keeps track of what clients do. */
+  readonly activity?: Activity;
   /** Undefined if all clients get the registered address, and nobody checks that it works. */
   readonly addresses?: ClientAddresses;
   /** Only brokers with test helpers have one. */
@@ -207,6 +210,7 @@ export class Server {
     }
     const connection = new Connection(this.#dependencies, link, session, tls);
     this.#connections.add(connection);
+    this.options.activity?.onOpened(session);
     this.#updateMaxResponseBytes();
     this.#admit(connection, link);
     this.#idleCheck ??= this.#scheduleIdleCheck();
@@ -236,6 +240,7 @@ export class Server {
 
   #remove(connection: Connection): void {
     if (!this.#connections.delete(connection)) return;
+    this.options.activity?.onClosed(connection.session);
     this.#updateMaxResponseBytes();
     if (this.#connections.size === 0) this.#onAllClosed?.();
   }

@@ -18,6 +18,7 @@ import type { Purgatory } from '../replication/purgatory';
 import type { ReplicaManager } from '../replication/replica-manager';
 import type { Authorizer } from '../security/authorizer/authorizer';
 import type { Settings } from '../settings/settings';
+import type { Activity } from './activity/activity';
 import type { RequestContext } from './context';
 import type { GroupCoordinator, TransactionCoordinator } from './coordinators';
 import type { EncodedResponse } from './forwarding/encoded-response';
@@ -39,6 +40,8 @@ export interface Services {
   readonly quotas: ClientQuotas | undefined;
   /** Undefined if everyone may do everything. Handlers ask `context.session.isAllowed`. */
   readonly authorizer: Authorizer | undefined;
+  /** What clients do on this node, for metrics and the console. */
+  readonly activity: Activity;
   /** The current metadata image. */
   image(): MetadataImage;
   readonly controller: ControllerAccess;

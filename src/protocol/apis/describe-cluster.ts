@@ -1,4 +1,5 @@
 import { api } from '../api';
+import { inspection } from '../inspection';
 import { array, bool, int8, int16, int32, string, truncatedString } from '../schema';
 
 /** Describes brokers or controllers of the cluster (KIP-700, KIP-919). */
@@ -14,6 +15,7 @@ export const DescribeCluster = api({
     /** 1: brokers; 2: controllers. */
     endpointType: int8.since(1).default(1),
     includeFencedBrokers: bool.since(2),
+    inspection,
   },
   response: {
     throttleTimeMs: int32.default(0),
@@ -30,6 +32,7 @@ export const DescribeCluster = api({
       isFenced: bool.since(2),
     }),
     clusterAuthorizedOperations: int32.default(-0x80000000),
+    inspection,
   },
   errorResponse: ({ endpointType }, errorCode, _version, message) => ({
     errorCode,

@@ -10,6 +10,7 @@ import { ApiError, type ErrorName, Errors } from '../../../protocol/errors';
 import { CLUSTER } from '../../../security/authorizer/operations';
 import type { RequestContext } from '../../context';
 import { serve } from '../../handler';
+import type * as Queries from '../../inspection/queries';
 import type { Services } from '../../services';
 import { clusterOperations } from './cluster-operations';
 import { controllerFor } from './partition-metadata';
@@ -29,6 +30,9 @@ export const describeCluster = serve({
   handle(request, context, services) {
     const { session } = context;
     const { listenerType } = session;
+    if (request.inspection && listenerType === 'broker') {
+      return inspected(request.inspection, context, services);
+    }
     const { metadataVersion } = services.image();
     if (listenerType === 'controller' && !supports.controllerRegistration(metadataVersion)) {
       const message = 'Controllers serve admin clients only from metadata.version 3.7 on.';
@@ -67,6 +71,17 @@ export const describeCluster = serve({
     };
   },
 });
+
+/** The response to a query of ottla's own tools. They do not need the list of brokers. */
+async function inspected(
+  query: Uint8Array,
+  context: RequestContext,
+  services: Services,
+): Promise<Response> {
+  const { answer }: typeof Queries = require('../../inspection/queries');
+  const inspection = await answer(query, context, services);
+  return { errorCode: Errors.NONE, clusterId: services.clusterId, brokers: [], inspection };
+}
 
 /** Clients of version 0 do not know the error codes for endpoint types. */
 function rejected({ apiVersion }: RequestContext, name: ErrorName, errorMessage: string): Response {

@@ -34,6 +34,13 @@ const PARTS = {
       for (const node of nodes.all) node.forgetQuotaUsage();
     },
   }),
+  activity: (nodes): StatePart<undefined> => ({
+    initial: undefined,
+    save: () => undefined,
+    restore() {
+      for (const node of nodes.all) node.services.activity.reset();
+    },
+  }),
 } satisfies Record<string, (nodes: RunningNodes, cluster: TestCluster) => StatePart>;
 
 export function createParts(nodes: RunningNodes, cluster: TestCluster): StatePart[] {
@@ -47,7 +54,7 @@ export function createParts(nodes: RunningNodes, cluster: TestCluster): StatePar
 // biome-ignore format: a table
 ({
   clock: 'clock', groups: 'groups', transactions: 'transactions', quotas: 'quotas',
-  replicas: 'logs', purgatory: 'logs',
+  replicas: 'logs', purgatory: 'logs', activity: 'activity',
   image: 'metadata', settings: 'metadata', authorizer: 'metadata', listeners: 'metadata',
   clientMetrics: 'metadata', features: 'metadata', topicsById: 'metadata',
   topicIdsByName: 'metadata', overridesByResource: 'metadata', quotasByEntity: 'metadata',

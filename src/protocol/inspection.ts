@@ -1,0 +1,34 @@
+/**
+ * Questions about the inside of an ottla broker, and their answers. Both travel as JSON in a tagged
+ * field of DescribeCluster, so they can contain no bigint and no Map.
+ * See docs/decisions/last-rebalance-field.md.
+ */
+import { OTTLA_TAG } from './last-rebalance';
+import { bytes } from './schema';
+
+/** The field of the request and of the response. */
+export const inspection = bytes.nullable().tag(OTTLA_TAG).default(null).ignorable();
+
+/** Each kind of query: its arguments, and the answer of one broker. */
+export interface Inspections {
+  rates: { query: object; answer: TopicTotals };
+}
+
+export type InspectionKind = keyof Inspections;
+export type Query<Kind extends InspectionKind> = { kind: Kind } & Inspections[Kind]['query'];
+export type Answer<Kind extends InspectionKind> = Inspections[Kind]['answer'];
+
+/** Two of these give rates. The totals start at 0 again when the broker restarts or is reset. */
+export interface TopicTotals {
+  /** A clock of this broker that never jumps, in milliseconds. Only differences have a meaning. */
+  readonly monotonicMs: number;
+  /** Topics that nobody has used on this broker are missing. */
+  readonly topics: readonly {
+    readonly topic: string;
+    readonly messagesIn: number;
+    readonly bytesIn: number;
+    readonly bytesOut: number;
+  }[];
+  /** The broker has more topics than an answer may list. */
+  readonly isTruncated: boolean;
+}

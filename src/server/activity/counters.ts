@@ -1,0 +1,112 @@
+/** What a node counts for its metrics, in plain numbers. It counts from its start, or from `reset`. */
+import type { MetadataDelta } from '../../metadata/image/delta';
+import type { MetadataImage } from '../../metadata/image/image';
+import type { AnyApi } from '../../protocol/api';
+
+/** Kafka's BrokerTopicMetrics. Requests count once for each of their partitions. */
+export class TopicCounters {
+  /** Record batches that producers have appended. */
+  bytesIn = 0;
+  messagesIn = 0;
+  /** Record batches for consumers. */
+  bytesOut = 0;
+  /** Record batches for followers. */
+  replicationBytesOut = 0;
+  produceRequests = 0;
+  /** As in Kafka, this leaves out routine errors, such as NOT_LEADER_OR_FOLLOWER. */
+  failedProduceRequests = 0;
+  fetchRequests = 0;
+  /** As in Kafka, only unexpected errors count: a damaged log, or a bug. */
+  failedFetchRequests = 0;
+
+  add(other: TopicCounters): void {
+    this.bytesIn += other.bytesIn;
+    this.messagesIn += other.messagesIn;
+    this.bytesOut += other.bytesOut;
+    this.replicationBytesOut += other.replicationBytesOut;
+    this.produceRequests += other.produceRequests;
+    this.failedProduceRequests += other.failedProduceRequests;
+    this.fetchRequests += other.fetchRequests;
+    this.failedFetchRequests += other.failedFetchRequests;
+  }
+}
+
+/** The upper bounds of the buckets for durations, inclusive: 1, 2, 4, … 32,768. */
+export const DURATION_BOUNDS_MS: readonly number[] = Array.from({ length: 16 }, (_, at) => 2 ** at);
+
+/** The requests of one API that have their response. */
+export class ApiCounters {
+  count = 0;
+  /** From the arrival of each request until its response was encoded. This includes waits. */
+  totalMs = 0;
+  /** The requests for each of `DURATION_BOUNDS_MS`, then the slower ones. Each is in one bucket. */
+  readonly buckets: number[] = new Array(DURATION_BOUNDS_MS.length + 1).fill(0);
+  /** How often each error code other than 0 was in a response, also in one of its partitions. */
+  readonly errors = new Map<number, number>();
+
+  constructor(readonly name: string) {}
+
+  /** `durationMs` is a whole number. */
+  add(durationMs: number): void {
+    const power = durationMs <= 1 ? 0 : 32 - Math.clz32(durationMs - 1);
+    (this.buckets[Math.min(power, DURATION_BOUNDS_MS.length)] as number) += 1;
+    this.count += 1;
+    this.totalMs += durationMs;
+  }
+}
+
+export class Counters {
+  readonly #topics = new Map<string, TopicCounters>();
+  #ofDeletedTopics = new TopicCounters();
+  /** By API key. */
+  #apis: (ApiCounters | undefined)[] = [];
+
+  constructor(private readonly image: () => MetadataImage) {}
+
+  /** By name. Only topics that exist, and that someone has used on this node. */
+  get topics(): ReadonlyMap<string, Readonly<TopicCounters>> {
+    return this.#topics;
+  }
+
+  /** The APIs that someone has used. */
+  get apis(): readonly Readonly<ApiCounters>[] {
+    return this.#apis.filter((api) => api !== undefined);
+  }
+
+  /** The sum of all topics. It includes the deleted ones, because a counter must not decrease. */
+  allTopics(): TopicCounters {
+    const sum = new TopicCounters();
+    sum.add(this.#ofDeletedTopics);
+    for (const counters of this.#topics.values()) sum.add(counters);
+    return sum;
+  }
+
+  /** Undefined if the topic does not exist, so that clients cannot fill the memory with names. */
+  ofTopic(name: string): TopicCounters | undefined {
+    let counters = this.#topics.get(name);
+    if (counters === undefined && this.image().topicByName(name) !== undefined) {
+      counters = new TopicCounters();
+      this.#topics.set(name, counters);
+    }
+    return counters;
+  }
+
+  ofApi({ key, name }: AnyApi): ApiCounters {
+    this.#apis[key] ??= new ApiCounters(name);
+    return this.#apis[key];
+  }
+
+  onMetadataUpdate({ deletedTopics }: MetadataDelta): void {
+    for (const { name } of deletedTopics.values()) {
+      const counters = this.#topics.get(name);
+      if (counters !== undefined) this.#ofDeletedTopics.add(counters);
+      this.#topics.delete(name);
+    }
+  }
+
+  reset(): void {
+    this.#topics.clear();
+    this.#ofDeletedTopics = new TopicCounters();
+    this.#apis = [];
+  }
+}

@@ -1,0 +1,38 @@
+/** Answers the queries of `protocol/inspection.ts`. A broker loads this when it gets the first one. */
+import { ApiError, Errors } from '../../protocol/errors';
+import type { InspectionKind } from '../../protocol/inspection';
+import type { RequestContext } from '../context';
+import type { Services } from '../services';
+import type { Arguments, Inspector } from './query';
+import { rates } from './rates';
+
+const INSPECTORS: { readonly [Kind in InspectionKind]: Inspector<Kind> } = {
+  rates,
+};
+
+/** Enough for the longest group id, even if JSON has to escape each of its characters. */
+const MAX_QUERY_BYTES = 256 * 1024;
+
+/** Resolves with null for an unknown kind of query, so that a newer client can do without it. */
+export async function answer(
+  bytes: Uint8Array,
+  context: RequestContext,
+  services: Services,
+): Promise<Buffer | null> {
+  const query = parse(bytes);
+  const { kind } = query;
+  if (typeof kind !== 'string' || !Object.hasOwn(INSPECTORS, kind)) return null;
+  const result = await INSPECTORS[kind as InspectionKind](query, context, services);
+  return Buffer.from(JSON.stringify(result));
+}
+
+function parse(bytes: Uint8Array): Arguments {
+  const message = `A query must be a JSON object of at most ${MAX_QUERY_BYTES} bytes.`;
+  try {
+    const query = bytes.length <= MAX_QUERY_BYTES && JSON.parse(Buffer.from(bytes).toString());
+    if (typeof query === 'object' && query !== null) return query;
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error;
+  }
+  throw new ApiError(Errors.INVALID_REQUEST, message);
+}

@@ -1,0 +1,25 @@
+/** What the function for a kind of query gets. Anyone who can connect can send any JSON. */
+import { ApiError, Errors } from '../../protocol/errors';
+import type { Answer, InspectionKind } from '../../protocol/inspection';
+import type { RequestContext } from '../context';
+import type { Services } from '../services';
+
+/** The fields of a query. Nothing has checked them. */
+export type Arguments = Readonly<Record<string, unknown>>;
+
+/**
+ * Answers one kind of query, on a broker. It must check the ACLs with `context.session`, and limit
+ * the size of its answer. It throws an ApiError to refuse.
+ */
+export type Inspector<Kind extends InspectionKind> = (
+  query: Arguments,
+  context: RequestContext,
+  services: Services,
+) => Answer<Kind> | Promise<Answer<Kind>>;
+
+/** Throws INVALID_REQUEST if the field is not a string. */
+export function textOf(query: Arguments, field: string): string {
+  const value = query[field];
+  if (typeof value === 'string') return value;
+  throw new ApiError(Errors.INVALID_REQUEST, `The query needs the string "${field}".`);
+}

@@ -1,0 +1,17 @@
+/** The query `rates`: how much went into and out of each topic that the client may describe. */
+import type { TopicTotals } from '../../protocol/inspection';
+import type { Inspector } from './query';
+
+const MAX_TOPICS = 10_000;
+
+export const rates: Inspector<'rates'> = (_query, { session }, { activity, clock }) => {
+  const topics: TopicTotals['topics'][number][] = [];
+  let isTruncated = false;
+  for (const [topic, { messagesIn, bytesIn, bytesOut }] of activity.counters.topics) {
+    if (!session.isAllowedSilently('describe', { type: 'topic', name: topic })) continue;
+    isTruncated = topics.length === MAX_TOPICS;
+    if (isTruncated) break;
+    topics.push({ topic, messagesIn, bytesIn, bytesOut });
+  }
+  return { monotonicMs: clock.monotonicMs(), topics, isTruncated };
+};
