@@ -13,7 +13,7 @@ import type { Transport } from './transport';
 export type ClusterMetadata = ResponseOf<typeof Metadata>;
 
 /** A request, or a function that creates it for the version that the broker supports. */
-type Body<A extends AnyApi> = RequestDraft<A> | CreateBody<A>;
+export type Body<A extends AnyApi> = RequestDraft<A> | CreateBody<A>;
 type CreateBody<A extends AnyApi> = (version: number) => RequestDraft<A>;
 
 /** Something that the user named does not exist. Trying again would not help. */
@@ -110,10 +110,15 @@ export class ClusterClient {
     throw firstError;
   }
 
-  /** Sends to a broker of the last `metadata`. */
-  async toBroker<A extends AnyApi>(id: NodeId, api: A, body: Body<A>): Promise<ResponseOf<A>> {
+  /** Sends to a broker of the last `metadata`. `maxVersion` replaces the one of `MAX_VERSIONS`. */
+  async toBroker<A extends AnyApi>(
+    id: NodeId,
+    api: A,
+    body: Body<A>,
+    maxVersion?: number,
+  ): Promise<ResponseOf<A>> {
     const node = this.#brokers.find((broker) => broker.id === id);
-    if (node !== undefined) return this.#send(node, api, body);
+    if (node !== undefined) return this.#send(node, api, body, maxVersion);
     const what = id < 0 ? 'a partition has no leader' : `broker ${id} is not running`;
     throw new ApiError(Errors.LEADER_NOT_AVAILABLE, what);
   }
@@ -150,14 +155,19 @@ export class ClusterClient {
     this.transport.close();
   }
 
-  async #send<A extends AnyApi>(node: NodeAddress, api: A, body: Body<A>): Promise<ResponseOf<A>> {
+  async #send<A extends AnyApi>(
+    node: NodeAddress,
+    api: A,
+    body: Body<A>,
+    maxVersion = MAX_VERSIONS[api.name],
+  ): Promise<ResponseOf<A>> {
     const channel = await this.transport.connect(node);
     const newest = channel.latestUsableVersion(api);
     if (newest === undefined) {
       const message = `${node.host}:${node.port} does not support the request ${api.name}`;
       throw new ChannelError('unsupported', message);
     }
-    const version = Math.min(newest, MAX_VERSIONS[api.name] ?? newest);
+    const version = Math.min(newest, maxVersion ?? newest);
     const request = typeof body === 'function' ? (body as CreateBody<A>)(version) : body;
     return channel.request(api, version, request);
   }

@@ -1,28 +1,33 @@
-/** Lists and deletes groups, and describes those of both consumer protocols in the same way. */
+/** Lists and deletes groups, and describes those of all types in the same way. */
 import type { TopicPartition } from '../base/ids';
 import { ChannelError } from '../client/channel';
-import type { ResponseOf } from '../protocol/api';
+import type { AnyApi, ResponseOf } from '../protocol/api';
 import { ConsumerGroupDescribe } from '../protocol/apis/consumer-group-describe';
 import { DeleteGroups } from '../protocol/apis/delete-groups';
 import { DescribeGroups } from '../protocol/apis/describe-groups';
 import { ListGroups } from '../protocol/apis/list-groups';
+import { ShareGroupDescribe } from '../protocol/apis/share-group-describe';
+import { StreamsGroupDescribe } from '../protocol/apis/streams-group-describe';
 import {
   CONSUMER_PROTOCOL_TYPE,
   decodeAssignment,
   decodeSubscribedTopics,
 } from '../protocol/consumer-protocol';
 import { Errors, MalformedFrameError } from '../protocol/errors';
-import { type ClusterClient, checked, sortedBy } from './cluster-client';
+import type { MemberName } from '../protocol/rebalances';
+import { type Body, type ClusterClient, checked, sortedBy } from './cluster-client';
+
+export type GroupType = 'classic' | 'consumer' | 'share' | 'streams';
 
 export interface GroupDescription {
   readonly group: string;
-  readonly type: 'classic' | 'consumer';
+  readonly type: GroupType;
   /** `consumer`, or for example `connect`. Empty if the group only stores offsets. */
   readonly protocol: string;
   readonly state: string;
   readonly assignor: string;
   readonly members: readonly Member[];
-  /** Only groups of the type `consumer` report their epochs. */
+  /** Classic groups do not report their generation. */
   readonly epoch?: number;
   readonly assignmentEpoch?: number;
   /** Only ottla reports it, and only since the current coordinator took over. */
@@ -39,7 +44,7 @@ export interface Member {
   readonly subscribedTopics: readonly string[];
   /** In RE2 syntax (KIP-848). Members of classic groups resolve their patterns themselves. */
   readonly subscribedPattern: string | null;
-  /** Only groups of the type `consumer` report this and the following fields. */
+  /** Classic groups do not report this and the following fields. */
   readonly epoch?: number;
   /** The partitions that the member will have after the rebalance. */
   readonly targetAssignment?: readonly TopicPartition[];
@@ -53,10 +58,11 @@ export const listGroups = async (client: ClusterClient) =>
 
 /** In the order of the brokers' responses. */
 export async function listGroupsUnsorted(client: ClusterClient) {
-  const groups = (await client.toAll(ListGroups, {})).flatMap(
-    (one) => checked(one, 'groups').groups,
-  );
-  return groups.map((one) => ({
+  return (await client.toAll(ListGroups, {})).flatMap(groupsIn);
+}
+
+export function groupsIn(response: ResponseOf<typeof ListGroups>) {
+  return checked(response, 'groups').groups.map((one) => ({
     group: one.groupId,
     type: one.groupType.toLowerCase() || 'classic',
     protocol: one.protocolType,
@@ -74,100 +80,180 @@ export async function deleteGroup(client: ClusterClient, group: string): Promise
 }
 
 /** Undefined if there is no such consumer group or classic group. */
-export async function describeGroup(
-  client: ClusterClient,
-  group: string,
-): Promise<GroupDescription | undefined> {
-  return (await describeConsumerGroup(client, group)) ?? describeClassicGroup(client, group);
-}
+export const describeGroup = (client: ClusterClient, group: string) =>
+  describeFirst(client, group, ['consumer', 'classic']);
 
-/** After these errors, the group may be a classic one. Only such a group can have the empty id. */
-const MAY_BE_CLASSIC: readonly number[] = [
+/** As `describeGroup`, but also finds share groups and streams groups. */
+export const describeAnyGroup = (client: ClusterClient, group: string) =>
+  describeFirst(client, group, ['consumer', 'classic', 'share', 'streams']);
+
+/** After these errors, the group may be of another type. Only a classic one can have the empty id. */
+const MAY_BE_OTHER: readonly number[] = [
   Errors.GROUP_ID_NOT_FOUND,
   Errors.UNSUPPORTED_VERSION,
   Errors.INVALID_GROUP_ID,
 ];
 
-/** KIP-848. */
-async function describeConsumerGroup(
-  client: ClusterClient,
-  group: string,
-): Promise<GroupDescription | undefined> {
-  const request = {
-    groupIds: [group],
-    includeAuthorizedOperations: false,
-    includeLastRebalance: true,
-  };
-  const response = await client
-    .toCoordinator('group', group, ConsumerGroupDescribe, request)
-    .catch((error: unknown) => {
+async function describeFirst(client: ClusterClient, group: string, types: readonly GroupType[]) {
+  const send: Send = (api, body) => client.toCoordinator('group', group, api, body);
+  for (const type of types) {
+    const results = await DESCRIBE[type](send, [group]).catch((error: unknown) => {
       if (error instanceof ChannelError && error.failure === 'unsupported') return undefined;
       throw error;
     });
-  const found = response?.groups[0];
-  const code = found?.errorCode ?? Errors.UNSUPPORTED_VERSION;
-  if (MAY_BE_CLASSIC.includes(code)) return undefined;
-  const described = checked(found, `group ${group}`);
-  return {
-    group,
-    type: 'consumer',
-    protocol: CONSUMER_PROTOCOL_TYPE,
-    state: described.groupState,
-    assignor: described.assignorName,
-    epoch: described.groupEpoch,
-    assignmentEpoch: described.assignmentEpoch,
-    members: described.members.map((member) => ({
-      memberId: member.memberId,
-      instanceId: member.instanceId,
-      clientId: member.clientId,
-      host: addressOf(member.clientHost),
-      subscribedTopics: member.subscribedTopicNames,
-      subscribedPattern: member.subscribedTopicRegex || null,
-      assignment: partitionsIn(member.assignment.topicPartitions),
-      epoch: member.memberEpoch,
-      targetAssignment: partitionsIn(member.targetAssignment.topicPartitions),
-      ...(member.memberType >= 0 && { isClassic: member.memberType === 0 }),
-    })),
-    lastRebalance: described.lastRebalance,
-  };
+    if (results === undefined || MAY_BE_OTHER.includes(results[0]?.errorCode ?? 0)) continue;
+    return checked(results[0], `group ${group}`).description;
+  }
+  return undefined;
 }
+
+/** Sends a request to the coordinator of the groups. */
+type Send = <A extends AnyApi>(api: A, body: Body<A>) => Promise<ResponseOf<A>>;
+
+/** The description is empty if there is an error code. */
+interface Described {
+  readonly errorCode: number;
+  readonly errorMessage: string | null;
+  readonly description: GroupDescription;
+}
+
+/** Each function describes groups of one type and one coordinator, with one request. */
+export const DESCRIBE: Readonly<
+  Record<GroupType, (send: Send, groupIds: string[]) => Promise<Described[]>>
+> = {
+  async classic(send, groupIds) {
+    const { groups } = await send(DescribeGroups, (version) => ({
+      groups: groupIds,
+      includeLastRebalance: version >= DescribeGroups.flexibleSince,
+    }));
+    return groups.map((found) => {
+      const isDead = found.errorCode === Errors.NONE && found.groupState === 'Dead';
+      const decoded = <T>(decode: () => readonly T[]) =>
+        found.protocolType === CONSUMER_PROTOCOL_TYPE ? noneIfMalformed(decode) : [];
+      return described(isDead ? { ...found, errorCode: Errors.GROUP_ID_NOT_FOUND } : found, {
+        type: 'classic',
+        protocol: found.protocolType,
+        assignor: found.protocolData,
+        members: found.members.map((member) => ({
+          ...clientOf(member),
+          instanceId: member.groupInstanceId,
+          subscribedTopics: decoded(() => decodeSubscribedTopics(member.memberMetadata)),
+          subscribedPattern: null,
+          assignment: decoded(() => assignmentIn(member.memberAssignment)),
+        })),
+        lastRebalance: found.lastRebalance,
+      });
+    });
+  },
+
+  /** KIP-848. */
+  async consumer(send, groupIds) {
+    const request = { groupIds, includeAuthorizedOperations: false, includeLastRebalance: true };
+    return (await send(ConsumerGroupDescribe, request)).groups.map((found) =>
+      described(found, {
+        type: 'consumer',
+        protocol: CONSUMER_PROTOCOL_TYPE,
+        ...epochsOf(found),
+        members: found.members.map((member) => ({
+          ...clientOf(member),
+          instanceId: member.instanceId,
+          subscribedTopics: member.subscribedTopicNames,
+          subscribedPattern: member.subscribedTopicRegex || null,
+          assignment: partitionsIn(member.assignment.topicPartitions),
+          epoch: member.memberEpoch,
+          targetAssignment: partitionsIn(member.targetAssignment.topicPartitions),
+          ...(member.memberType >= 0 && { isClassic: member.memberType === 0 }),
+        })),
+        lastRebalance: found.lastRebalance,
+      }),
+    );
+  },
+
+  /** KIP-932. Several members can have the same partition. */
+  async share(send, groupIds) {
+    const request = { groupIds, includeAuthorizedOperations: false };
+    return (await send(ShareGroupDescribe, request)).groups.map((found) =>
+      described(found, {
+        type: 'share',
+        protocol: 'share',
+        ...epochsOf(found),
+        members: found.members.map((member) => ({
+          ...clientOf(member),
+          instanceId: null,
+          subscribedTopics: member.subscribedTopicNames,
+          subscribedPattern: null,
+          assignment: partitionsIn(member.assignment.topicPartitions),
+          epoch: member.memberEpoch,
+        })),
+        lastRebalance: null,
+      }),
+    );
+  },
+
+  /** KIP-1071. The assignment of a member is the partitions that its active tasks read. */
+  async streams(send, groupIds) {
+    const request = { groupIds, includeAuthorizedOperations: false };
+    return (await send(StreamsGroupDescribe, request)).groups.map((found) => {
+      const inputs = new Map(
+        found.topology?.subtopologies?.map((one) => [
+          one.subtopologyId,
+          [...one.sourceTopics, ...one.repartitionSourceTopics.map(({ name }) => name)],
+        ]),
+      );
+      const readBy = ({ activeTasks }: (typeof found.members)[number]['assignment']) =>
+        activeTasks.flatMap(({ subtopologyId, partitions }) =>
+          partitionsIn(
+            (inputs.get(subtopologyId) ?? []).map((topicName) => ({ topicName, partitions })),
+          ),
+        );
+      return described(found, {
+        type: 'streams',
+        protocol: 'streams',
+        ...epochsOf(found),
+        members: found.members.map((member) => ({
+          ...clientOf(member),
+          instanceId: member.instanceId,
+          subscribedTopics: [...inputs.values()].flat(),
+          subscribedPattern: null,
+          assignment: readBy(member.assignment),
+          epoch: member.memberEpoch,
+          targetAssignment: readBy(member.targetAssignment),
+        })),
+        lastRebalance: null,
+      });
+    });
+  },
+};
+
+const described = (
+  found: Omit<Described, 'description'> & Record<'groupId' | 'groupState', string>,
+  { type, protocol, ...rest }: Omit<GroupDescription, 'group' | 'state'>,
+): Described => ({
+  errorCode: found.errorCode,
+  errorMessage: found.errorMessage,
+  description: { group: found.groupId, type, protocol, state: found.groupState, ...rest },
+});
+
+const epochsOf = (found: {
+  assignorName: string | null;
+  groupEpoch: number;
+  assignmentEpoch: number;
+}) => ({
+  assignor: found.assignorName ?? '',
+  epoch: found.groupEpoch,
+  assignmentEpoch: found.assignmentEpoch,
+});
+
+const clientOf = ({ memberId, clientId, clientHost }: MemberName) => ({
+  memberId,
+  clientId,
+  host: addressOf(clientHost),
+});
 
 const partitionsIn = (topics: readonly { topicName: string; partitions: readonly number[] }[]) =>
   topics.flatMap(({ topicName, partitions }) =>
     partitions.map((partition) => ({ topic: topicName, partition })),
   );
-
-async function describeClassicGroup(
-  client: ClusterClient,
-  group: string,
-): Promise<GroupDescription | undefined> {
-  const { groups } = await client.toCoordinator('group', group, DescribeGroups, (version) => ({
-    groups: [group],
-    includeLastRebalance: version >= DescribeGroups.flexibleSince,
-  }));
-  if (groups[0]?.errorCode === Errors.GROUP_ID_NOT_FOUND) return undefined;
-  const found = checked(groups[0], `group ${group}`);
-  if (found.groupState === 'Dead') return undefined;
-  const decoded = <T>(decode: () => readonly T[]) =>
-    found.protocolType === CONSUMER_PROTOCOL_TYPE ? noneIfMalformed(decode) : [];
-  return {
-    group,
-    type: 'classic',
-    protocol: found.protocolType,
-    state: found.groupState,
-    assignor: found.protocolData,
-    members: found.members.map((member) => ({
-      memberId: member.memberId,
-      instanceId: member.groupInstanceId,
-      clientId: member.clientId,
-      host: addressOf(member.clientHost),
-      subscribedTopics: decoded(() => decodeSubscribedTopics(member.memberMetadata)),
-      subscribedPattern: null,
-      assignment: decoded(() => assignmentIn(member.memberAssignment)),
-    })),
-    lastRebalance: found.lastRebalance,
-  };
-}
 
 /** Brokers put a slash before the IP address of a client, as Java prints it. */
 export const addressOf = (clientHost: string): string => clientHost.replace(/^\//, '');
