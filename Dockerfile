@@ -15,6 +15,7 @@ RUN bash image/build/install.sh
 COPY LICENSE tsconfig.json ./
 COPY scripts scripts
 COPY src src
+COPY web web
 COPY image/build/package.sh image/build/
 RUN bash image/build/package.sh /package
 

@@ -1,8 +1,9 @@
 const { availableParallelism } = require('node:os');
 
-/** `npm test` leaves out the slow files, `npm run test:slow` runs only them, `npx jest` runs all. */
+/** `npm test` leaves out the files that have a script of their own. `npx jest` runs all. */
 const FILES_OF_SCRIPT = {
-  test: ['**/*.test.ts', '!**/*.slow.test.ts'],
+  test: ['**/*.test.ts', '!**/*.{slow,browser}.test.ts'],
+  'test:browser': ['**/*.browser.test.ts'],
   'test:slow': ['**/*.slow.test.ts'],
 };
 

@@ -1,4 +1,4 @@
-/** Bundles the command, the library and the worker into dist/. Other packages are not included. */
+/** Bundles the command, the library, the worker and the console's page into dist/. */
 const { build } = require('esbuild');
 const { createHash } = require('node:crypto');
 const {
@@ -7,14 +7,17 @@ const {
   readdirSync,
   readFileSync,
   renameSync,
+  rmSync,
   statSync,
   writeFileSync,
 } = require('node:fs');
 const { basename, dirname, join, resolve } = require('node:path');
+const { consoleFiles } = require('./build-console');
 const { splitBundles } = require('./split-bundle');
 
 const root = resolve(__dirname, '..');
 const folder = join(root, 'dist');
+const consoleFolder = join(folder, 'console');
 const common = {
   absWorkingDir: root,
   outdir: folder,
@@ -63,7 +66,7 @@ function write({ path, text }) {
 function stateOfSources() {
   const below = (name) =>
     readdirSync(join(root, name), { recursive: true }).map((path) => join(name, path));
-  const paths = ['package.json', 'tsconfig.json', ...below('src'), ...below('scripts')];
+  const paths = ['package.json', 'tsconfig.json', ...['src', 'scripts', 'web'].flatMap(below)];
   return hashOf(paths.map((path) => `${path} ${statSync(join(root, path)).ctimeMs}`).join());
 }
 
@@ -79,6 +82,7 @@ async function main() {
         'offload-worker': 'src/broker/offload-worker.ts',
       },
     }),
+    consoleFiles(root, consoleFolder),
     // The integrations of test runners are not bundled, so they all load the same dist/index.js.
     filesOf({ ...common, entryPoints: ['src/runners/**/*.ts'], outbase: 'src', format: 'cjs' }),
     filesOf({
@@ -95,6 +99,11 @@ async function main() {
     text: readFileSync(join(root, 'node_modules/jose/LICENSE.md'), 'utf8'),
   };
   for (const file of [...files.flat(), license, stamp]) write(file);
+  // The names of the page's files contain hashes, so those of earlier builds would pile up.
+  const written = new Set(files.flat().map(({ path }) => path));
+  for (const path of readdirSync(consoleFolder).map((name) => join(consoleFolder, name))) {
+    if (!written.has(path)) rmSync(path, { force: true });
+  }
 }
 
 void main();

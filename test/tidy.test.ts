@@ -17,7 +17,7 @@ import {
 } from './support/source-words';
 
 const ROOT = join(__dirname, '..');
-const PROJECT = ['src', 'test', 'compat-tests', 'bench', 'scripts', 'docs', '.ci'];
+const PROJECT = ['src', 'web', 'test', 'compat-tests', 'bench', 'scripts', 'docs', '.ci'];
 
 const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
 

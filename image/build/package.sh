@@ -8,6 +8,7 @@ npm prune --omit=dev --ignore-scripts --no-audit --no-fund --offline
 
 mkdir -p "$target/dist"
 cp dist/{ottla.js,command.js,command.lazy.js,offload-worker.js,jose-license.txt} "$target/dist"
+cp -r dist/console "$target/dist"
 cp -r LICENSE package.json node_modules "$target"
 
 cd "$target/node_modules"

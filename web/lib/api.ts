@@ -1,0 +1,107 @@
+/** Calls the endpoints of src/console. Views mostly use the hooks in `hooks.ts` instead. */
+import { signal } from '@preact/signals';
+import type { Action, Read, Stream } from '../../src/console/endpoint';
+import type { Failure } from '../../src/console/failures';
+import { type Params, queryOf } from './route';
+import { isRefused, token } from './token';
+
+/** What a value of the server looks like after its trip as JSON. */
+export type Json<T> = T extends bigint
+  ? string
+  : T extends object
+    ? { readonly [Key in keyof T]: Json<T[Key]> }
+    : T;
+
+/** What an endpoint answers: `Answer<typeof listTopics>`. For a stream, this is one line. */
+export type Answer<Endpoint> =
+  Endpoint extends Stream<infer Line>
+    ? Json<Line>
+    : Endpoint extends Read<infer Data> | Action<infer Data>
+      ? Json<Data>
+      : never;
+
+export class RequestError extends Error {
+  constructor(
+    message: string,
+    /** The HTTP status, or 0 if the server did not answer. */
+    readonly status: number,
+    /** Kafka's name for the error, if it has one. */
+    readonly kafkaError?: string,
+  ) {
+    super(message);
+  }
+}
+
+/** Whether the last request got no answer. */
+export const isOffline = signal(false);
+
+/** Runs a step that uses the network, and gives its failure a plain sentence. */
+async function overNetwork<T>(step: Promise<T>, abort?: AbortSignal | null): Promise<T> {
+  try {
+    return await step;
+  } catch (error) {
+    if (abort?.aborted && abort.reason?.name !== 'TimeoutError') throw error;
+    isOffline.value = true;
+    throw new RequestError('The server does not answer. Check that it is running.', 0);
+  }
+}
+
+/** Sends a request with the token. Rejects with a RequestError unless it succeeds. */
+export async function request(path: string, query: Params, init: RequestInit): Promise<Response> {
+  const sent = token.value;
+  const headers = { authorization: `Bearer ${sent}`, ...init.headers };
+  // The URL is relative, so that the console works behind a proxy with a prefix.
+  const url = `api${path}${queryOf(query)}`;
+  const response = await overNetwork(fetch(url, { ...init, headers }), init.signal);
+  isOffline.value = false;
+  if (response.ok) return response;
+  if (response.status === 401 && sent === token.value) isRefused.value = true;
+  // A proxy may answer in another format.
+  const { error, kafkaError }: Failure = response.headers.get('content-type')?.includes('json')
+    ? await overNetwork(response.json(), init.signal)
+    : { error: `The server answered with the status ${response.status}.` };
+  throw new RequestError(error, response.status, kafkaError);
+}
+
+/** `path` is the part after `/api`, for example `/topics`. */
+export async function get<T>(path: string, query: Params = {}, abort?: AbortSignal): Promise<T> {
+  const response = await request(path, query, { signal: abort ?? null });
+  return overNetwork(response.json(), abort);
+}
+
+/** Counts the actions of this tab. After each, all reads ask again. */
+export const actionCount = signal(0);
+
+export async function post<T = unknown>(path: string, body: object): Promise<T> {
+  const headers = { 'content-type': 'application/json' };
+  const response = await request(path, {}, { method: 'POST', headers, body: JSON.stringify(body) });
+  actionCount.value++;
+  return overNetwork(response.json());
+}
+
+/** Yields the lines of a stream in the portions in which they arrive. */
+export async function* lines<T>(
+  path: string,
+  query: Params,
+  abort: AbortSignal,
+): AsyncGenerator<T[]> {
+  const { body } = await request(path, query, { signal: abort });
+  if (body === null) return;
+  const reader = body.pipeThrough(new TextDecoderStream()).getReader();
+  let rest = '';
+  for (;;) {
+    const { done, value } = await overNetwork(reader.read(), abort);
+    if (done) return;
+    const texts = value.split('\n');
+    texts[0] = rest + texts[0];
+    rest = texts.pop() ?? '';
+    const parsed = texts.filter((text) => text !== '').map((text) => JSON.parse(text));
+    // The status is sent before the first line, so a later failure arrives as the last line.
+    const failure = isFailure(parsed.at(-1)) ? (parsed.pop() as Failure) : undefined;
+    if (parsed.length > 0) yield parsed;
+    if (failure) throw new RequestError(failure.error, 200, failure.kafkaError);
+  }
+}
+
+const isFailure = (line: object | undefined): boolean =>
+  /^error(,kafkaError)?$/.test(Object.keys(line ?? {}).join());

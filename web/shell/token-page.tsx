@@ -1,0 +1,30 @@
+/** Asks for the token if the tab has none, or if the server has refused it. */
+import { useState } from 'preact/hooks';
+import { setToken, token, tokenIn } from '../lib/token';
+import { Form, Notice, TextField } from '../ui';
+
+export function TokenPage() {
+  const [text, setText] = useState('');
+  return (
+    <main class="token-page">
+      <img src="icon.svg" alt="" width={32} height={32} />
+      <h1>This console needs a token</h1>
+      {token.value !== undefined && (
+        <Notice tone="warning">
+          <strong>The token was refused.</strong> Each start of ottla makes a new one, unless you
+          have set your own.
+        </Notice>
+      )}
+      <p>
+        ottla prints a link with the token when it starts. In a test, the link is{' '}
+        <code>broker.consoleUrl</code>. Open that link, or paste it here.
+      </p>
+      <Form
+        submit="Open the console"
+        onSubmit={() => setToken(tokenIn(text.trim()) ?? text.trim())}
+      >
+        <TextField label="Link or token" value={text} onInput={setText} isRequired />
+      </Form>
+    </main>
+  );
+}
