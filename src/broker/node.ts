@@ -62,6 +62,8 @@ export interface NodeOptions {
   readonly listeners: readonly ListenerConfig[];
   /** Only brokers with test helpers have one. */
   readonly interceptor?: RequestInterceptor | undefined;
+  /** Gets the node before its start, to watch `whyNotReady`. */
+  readonly onCreated?: ((node: KafkaNode) => void) | undefined;
   /** Runs when the node works, before it opens its fixed ports for clients. */
   readonly beforeClients?: ((node: KafkaNode) => Promise<void>) | undefined;
   /** Overwrites buffers when they are released, so that tests find code that still reads them. */
@@ -169,6 +171,7 @@ export class KafkaNode implements TestableNode {
    */
   static async start(options: NodeOptions): Promise<KafkaNode> {
     const node = new KafkaNode(options);
+    options.onCreated?.(node);
     try {
       // After such a failure, `#start` may wait for a response that never arrives.
       await Promise.race([node.#start(), node.failed, node.#refused]);
@@ -183,6 +186,29 @@ export class KafkaNode implements TestableNode {
 
   get clusterId(): string {
     return this.#clusterId;
+  }
+
+  get settings(): Settings {
+    return this.#options.settings;
+  }
+
+  get hasStarted(): boolean {
+    return this.#hasStarted;
+  }
+
+  /**
+   * A sentence for `/readyz`, or undefined if the node is ready. A broker stays ready without a
+   * controller, because it still serves its partitions.
+   */
+  get whyNotReady(): string | undefined {
+    if (this.#hasFailed) return 'This node has stopped after a failure.';
+    if (this.#isClosing || this.#controlledShutdown) return 'This node is shutting down.';
+    if (this.#services === undefined) return 'This node is recovering its logs.';
+    const isServing = this.#hasStarted && this.#brokerRole !== undefined;
+    if (!isServing && this.quorum.leaderId === undefined) return 'No active controller is known.';
+    if (!this.#hasStarted) return 'This node is catching up with the active controller.';
+    const isFenced = isServing && this.#metadata.image.broker(this.nodeId)?.isFenced !== false;
+    return isFenced ? 'This broker is fenced.' : undefined;
   }
 
   get quorum(): MetadataQuorum {

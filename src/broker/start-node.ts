@@ -16,6 +16,8 @@ export interface StartNodeOptions {
   readonly localHost: () => string;
   /** Only brokers with test helpers have one. */
   readonly interceptor?: RequestInterceptor | undefined;
+  /** Gets the node before its start, to watch `whyNotReady`. */
+  readonly onCreated?: ((node: KafkaNode) => void) | undefined;
   /** Runs when the node works, before it opens its fixed ports for clients. */
   readonly beforeClients?: ((node: KafkaNode) => Promise<void>) | undefined;
   /** Overwrites buffers when they are released, so that tests find code that still reads them. */
@@ -38,6 +40,7 @@ export async function startNode(options: StartNodeOptions): Promise<KafkaNode> {
     settings,
     listeners,
     interceptor: options.interceptor,
+    onCreated: options.onCreated,
     beforeClients: options.beforeClients,
     overwritesLentBytes: overwritesLentBytes === true,
   });

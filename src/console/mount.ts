@@ -72,9 +72,6 @@ export function consoleMounts(
   ];
 }
 
-/** Browsers do not send the fragment, so the token appears in no log of a proxy. */
-export const consoleLink = (url: string, token: string): string => `${url}/#token=${token}`;
-
 /** Unless it rejects, it calls `done` when the endpoint has finished its work. */
 async function respond(
   context: ConsoleContext,

@@ -7,6 +7,8 @@ import { OperatorError } from '../base/operator-error';
 import type { KafkaNode } from '../broker/node';
 import { keepProcessAlive } from '../platform/keep-alive';
 import type { Platform } from '../platform/platform';
+import { asksForHttpPort } from '../settings/http-port';
+import { advertisedAddresses } from '../settings/listeners';
 import type { Properties } from '../settings/settings';
 import { LiveClients } from '../testing/clients/live-clients';
 import type { SavedMetadata, TestCluster } from '../testing/cluster';
@@ -38,6 +40,7 @@ export class EmbeddedCluster implements TestCluster {
   readonly traffic = new Traffic();
   readonly time: BrokerTime;
   readonly clients: LiveClients;
+  controls: TestCluster['controls'];
   #initial: SavedMetadata | undefined;
   #clusterId = '';
   #stopping: Promise<void> | undefined;
@@ -70,6 +73,7 @@ export class EmbeddedCluster implements TestCluster {
   /** Starts all nodes and creates the topics. If it rejects, nothing stays open. */
   async start(topics: readonly (string | TopicOptions)[]): Promise<void> {
     try {
+      await this.openHttpPorts(asksForHttpPort);
       await Promise.all(this.nodes.map((node) => node.restart()));
       this.#clusterId = this.runningNode.broker?.clusterId ?? '';
       await this.createTopics(topics);
@@ -78,6 +82,36 @@ export class EmbeddedCluster implements TestCluster {
       await this.stop();
       throw error;
     }
+  }
+
+  /** Opens the port of each node that has none, if `isWanted`. Rejects with an OperatorError. */
+  async openHttpPorts(isWanted: (properties: Properties) => boolean): Promise<void> {
+    let token: string | undefined;
+    for (const node of this.nodes) {
+      if (node.httpPort !== undefined || !isWanted(node.properties)) continue;
+      const { openHttpPort }: typeof import('../http-port/port') = require('../http-port/port');
+      token ??= this.platform.random.bytes(24).toString('hex');
+      node.httpPort = await openHttpPort({
+        platform: this.platform,
+        properties: node.properties,
+        node: () => node.lastCreated,
+        embedded: {
+          token,
+          running: () => this.running,
+          outage: () => node.outage,
+          bootstrapServers: () =>
+            this.nodes
+              .flatMap(({ listeners }) => advertisedAddresses(listeners)[0] ?? [])
+              .join(','),
+          now: () => this.time.clock.wallMs(),
+          controls: () => this.controls,
+        },
+      });
+    }
+  }
+
+  get consoleUrl(): string | undefined {
+    return this.nodes.map(({ httpPort }) => httpPort?.consoleUrl).find(Boolean);
   }
 
   get clusterId(): string {
@@ -159,7 +193,7 @@ export class EmbeddedCluster implements TestCluster {
   async #stop(): Promise<void> {
     this.heal();
     for (const node of this.nodes) node.resume();
-    await Promise.all(this.nodes.map((node) => node.stop()));
+    await Promise.all(this.nodes.flatMap((node) => [node.httpPort?.close(), node.stop()]));
     await this.platform.offload.close();
   }
 }

@@ -6,6 +6,7 @@ import { OperatorError } from '../base/operator-error';
 import type { BoundListener } from '../broker/bind-listener';
 import type { KafkaNode } from '../broker/node';
 import { startNode } from '../broker/start-node';
+import type { HttpPort } from '../http-port/port';
 import { keepProcessAlive } from '../platform/keep-alive';
 import type { Disk, Platform } from '../platform/platform';
 import type { Properties } from '../settings/settings';
@@ -48,6 +49,10 @@ interface NodeOptions {
 
 export class EmbeddedNode implements ClusterNode {
   readonly nodeId: number;
+  /** It stays open while the node is stopped, so that the link to the console keeps working. */
+  httpPort: HttpPort | undefined;
+  /** Unlike `broker`, it is there during a start and after a stop. */
+  lastCreated: KafkaNode | undefined;
   readonly #plan: NodePlan;
   readonly #options: NodeOptions;
   #listeners: readonly BoundListener[] = [];
@@ -82,6 +87,20 @@ export class EmbeddedNode implements ClusterNode {
 
   get port(): number {
     return this.#listeners[0]?.port ?? 0;
+  }
+
+  get httpUrl(): string | undefined {
+    return this.httpPort?.url;
+  }
+
+  get properties(): Properties {
+    return this.#plan.properties;
+  }
+
+  /** A node cannot tell by itself that a test has killed or paused it. */
+  get outage(): string | undefined {
+    if (this.#process === undefined) return 'This node is stopped.';
+    return this.#process.isPaused ? 'This node is paused.' : undefined;
   }
 
   /** Undefined while the node is stopped. Each start creates a new one. */
@@ -217,6 +236,9 @@ export class EmbeddedNode implements ClusterNode {
     return startNode({
       platform,
       interceptor: traffic,
+      onCreated: (node) => {
+        this.lastCreated = node;
+      },
       properties: withPorts(properties, this.#listeners),
       localHost,
     });

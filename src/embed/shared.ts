@@ -13,6 +13,8 @@ export interface SharedOptions extends SecurityOptions, HelperOptions {
   readonly dataFolder?: string;
   /** Kafka's broker settings, for all brokers: `{ 'num.partitions': 3 }`. */
   readonly settings?: Readonly<Record<string, string | number | boolean>>;
+  /** Opens the web console on a free port of 127.0.0.1. The link is `consoleUrl`. */
+  readonly console?: boolean;
   /** The lowest level that is logged to standard error; `silent` by default. */
   readonly logLevel?: 'debug' | 'info' | 'warn' | 'error' | 'silent';
   /** Receives each log line as JSON, instead of standard error. It needs a `logLevel`. */
@@ -31,6 +33,7 @@ export const SHARED_OPTIONS = {
   ),
   tls: BOOLEAN,
   control: BOOLEAN,
+  console: BOOLEAN,
   strict: BOOLEAN,
   seed: integer(0),
   logLevel: oneOf(['debug', 'info', 'warn', 'error', 'silent']),

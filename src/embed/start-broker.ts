@@ -63,6 +63,8 @@ export interface RunnerOptions extends Omit<StartBrokerOptions, 'control' | 'onL
 export interface RunningBroker extends Running {
   readonly host: string;
   readonly port: number;
+  /** Has `/metrics`, `/livez` and `/readyz`. Undefined without `console` or `ottla.http.port`. */
+  readonly httpUrl: string | undefined;
   /** The addresses that clients receive; see `advertised.listeners`. */
   readonly advertised: string[];
   /** Ends the broker immediately, like SIGKILL. Its data stays, also in memory. */
@@ -139,6 +141,7 @@ export function runningBroker(
     bootstrapServers: brokers.join(','),
     host,
     port,
+    httpUrl: node.httpUrl,
     advertised: advertisedAddresses(listeners),
     security,
     clusterId: cluster.clusterId,

@@ -19,6 +19,7 @@ import { keepProcessAlive } from '../platform/keep-alive';
 import { memoryDisk } from '../platform/memory-disk';
 import type { Platform } from '../platform/platform';
 import { withFastDefaults } from '../settings/differences';
+import { withOwnHttpPort } from '../settings/http-port';
 import type { Properties } from '../settings/settings';
 import { checkFields, integer, type OptionNames } from '../testing/helpers/arguments';
 import type { ClientSecurity, ClusterNode } from '../testing/types';
@@ -96,14 +97,16 @@ export async function startNodes(
     ports,
     dataFolder: (nodeId) => (dataFolder === undefined ? folder : `${folder}/node-${nodeId}`),
   });
+  const httpPorts = new Set<number>();
   const cluster = new EmbeddedCluster(
     base,
     plan.nodes.map((node) => {
       const basic = withClientAccess(clusterNodeProperties(plan, node), access);
+      const own = withOwnHttpPort(settings, httpPorts);
       return {
         nodeId: node.nodeId,
         isController: node.isController,
-        properties: withNodesAsSuperUsers(new Map([JOURNAL_SIZE, ...basic, ...settings]), access),
+        properties: withNodesAsSuperUsers(new Map([JOURNAL_SIZE, ...basic, ...own]), access),
         localHost: () => node.host,
         disk: dataFolder === undefined ? memoryDisk() : base.disk,
         format: (platform) => formatClusterNode(platform, plan, node),

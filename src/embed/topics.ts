@@ -84,10 +84,17 @@ export async function createTopics(node: KafkaNode, topics: Topics): Promise<voi
  */
 export function brokerSettings(
   sources: SecretSources,
-  options: Pick<TopicOptions, 'settings'> & { readonly strict?: boolean },
+  options: Pick<TopicOptions, 'settings'> & {
+    readonly strict?: boolean;
+    readonly console?: boolean;
+  },
 ): Properties {
   const { strict } = options;
-  const settings = { ...options.settings, ...(strict !== undefined && { 'ottla.strict': strict }) };
+  const settings = {
+    ...options.settings,
+    ...(strict !== undefined && { 'ottla.strict': strict }),
+    ...(options.console !== undefined && { 'ottla.console.enable': options.console }),
+  };
   checkSettings('settings', settings);
   checkSettingNames(Object.keys(settings));
   return resolvePlaceholders(new Map(textEntries(settings)), sources);

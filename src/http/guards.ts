@@ -1,5 +1,5 @@
 /** Rules for who may use the routes of a mount. */
-import { timingSafeEqual } from 'node:crypto';
+import { createHash, timingSafeEqual } from 'node:crypto';
 import { isIP } from 'node:net';
 import { type Guard, HttpError } from './types';
 
@@ -56,13 +56,15 @@ export function requireOwnOrigin({ allowed = [], remedy = '' }: HostRules): Guar
   };
 }
 
+/** Hashes have equal lengths, so the time of a comparison says nothing about a token. */
+const hashOf = (token: string): Buffer => createHash('sha256').update(token).digest();
+
 /** Demands a bearer token (RFC 6750). `source` tells a person where to find it. */
-export function requireToken(token: string, source: string): Guard {
-  const expected = Buffer.from(token);
+export function requireToken(tokens: string | readonly string[], source: string): Guard {
+  const expected = [tokens].flat().map(hashOf);
   return ({ authorization }) => {
     const text = /^Bearer +(\S+)$/i.exec(String(authorization))?.[1];
-    const given = text === undefined ? undefined : Buffer.from(text);
-    if (given?.length === expected.length && timingSafeEqual(given, expected)) return;
+    if (text !== undefined && expected.some((hash) => timingSafeEqual(hashOf(text), hash))) return;
     const message = `Send 'Authorization: Bearer <token>' with ${source}.`;
     throw new HttpError(401, message, { 'www-authenticate': 'Bearer' });
   };

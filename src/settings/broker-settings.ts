@@ -1105,6 +1105,13 @@ const ROWS = [
     'The Kafka version whose defaults and topic settings apply, for the test suites of old ' +
     'clients. `2.4` is the only one; see [compatibility](compatibility.md).',
     { valid: oneOf('2.4') }),
+  bool('ottla.console.enable', null, 'medium',
+    'Whether the HTTP port has the [console](console.md). By default it has, unless the broker ' +
+    'has logins or ACLs, or runs in the image. `true` also opens the port.'),
+  bool('ottla.console.read.only', 'false', 'medium',
+    'Whether the console refuses everything that changes the cluster.'),
+  password('ottla.console.token', null, 'medium',
+    'The token for the console. By default `OTTLA_CONSOLE_TOKEN`, or a new one for each start.'),
   list('ottla.dynamic.allowed.paths', '', 'low',
     'More folders in which dynamic settings may name key stores and trust stores. The folders of ' +
     'the stores in the properties are always allowed.'),
@@ -1120,6 +1127,15 @@ const ROWS = [
   bool('ottla.format.enable', 'true', 'low',
     'Whether the start may format empty folders. With `false`, only `ottla storage format` does, ' +
     'as in Kafka. Then a single node also notices that its only disk is not mounted.'),
+  list('ottla.http.allowed.hosts', '', 'low',
+    'More names under which the console answers: host names like `kafka`, addresses of proxies ' +
+    'like `https://kafka.example.com`, or `*`.'),
+  string('ottla.http.host', '127.0.0.1', 'medium',
+    'The address on which the HTTP port listens. It is empty in the image, for all interfaces.'),
+  int('ottla.http.port', null, 'medium',
+    'The port for the [console](console.md), metrics and health. 0 chooses a free port, and -1 ' +
+    'keeps it closed. By default it is a free port on a terminal, 8080 in the image, and ' +
+    'otherwise closed.', { valid: between(-1, 65_535) }),
   bool('ottla.internal.topics.fit.cluster', 'false', 'low',
     'Whether a new internal topic gets fewer than three replicas if fewer brokers are ' +
     'registered. This applies only if its replication factor is not set.'),
@@ -1144,6 +1160,9 @@ const ROWS = [
   long('ottla.metadata.visible.timeout.ms', '1000', 'medium',
     'How long the response to an admin request is delayed until all brokers have applied the ' +
     'change.', { valid: atLeast(0) }),
+  password('ottla.metrics.token', null, 'medium',
+    'A token that can only read `/metrics`; by default `OTTLA_METRICS_TOKEN`. Metrics need it if ' +
+    'it is set, or if the node has logins or ACLs.'),
   bool('ottla.strict', 'false', 'medium',
     'Turns off the [differences](differences.md) that could let a test pass with ottla and fail ' +
     'with Kafka.'),

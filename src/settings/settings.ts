@@ -194,6 +194,14 @@ export class Settings {
   }
 }
 
+/** One setting, for code that runs before a node has all its properties. Throws OperatorError. */
+export function staticSetting<N extends BrokerSettingName>(properties: Properties, name: N) {
+  const definition = BROKER_SETTINGS.get(name) as SettingDefinition;
+  const text = properties.get(name);
+  if (text !== undefined) checkText(definition, text);
+  return readSetting(definition, text ?? definition.default) as BrokerSettingValue<N>;
+}
+
 function checkText(definition: SettingDefinition, text: string): void {
   const value = parseSetting(definition, text);
   if (!isSettingProblem(value)) return;

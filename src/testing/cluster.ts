@@ -23,6 +23,10 @@ export interface TestCluster {
   /** The same for all nodes, including those that are only controllers. */
   readonly runningQuorums: readonly TestableNode['quorum'][];
   readonly isStopped: boolean;
+  /** The link with the token. Undefined if the console is off. */
+  readonly consoleUrl: string | undefined;
+  /** The methods of the control port, for the console. Undefined without that port. */
+  controls: ((method: string, args: object) => Promise<unknown>) | undefined;
   /** Throws if the cluster has no such node. */
   node(nodeId: number): TestNode;
   /** Restarts, resumes and reconnects all nodes that need it. */

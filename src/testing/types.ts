@@ -35,6 +35,8 @@ export interface ClusterNode {
   readonly nodeId: number;
   readonly host: string;
   readonly port: number;
+  /** Has `/metrics`, `/livez` and `/readyz`. Undefined without `console` or `ottla.http.port`. */
+  readonly httpUrl: string | undefined;
   /** `frozen` after `pause()`. `stopped` after `stop()`, `kill()` or a failure. */
   readonly state: 'running' | 'frozen' | 'stopped';
   /** Ends the node immediately, like SIGKILL. */

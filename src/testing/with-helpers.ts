@@ -27,6 +27,11 @@ export interface HelperOptions {
 }
 
 export interface WithHelpers extends TestHelpers, StateHelpers, AsyncDisposable {
+  /**
+   * The link to the web console, with its token; undefined without the option `console`. It stays
+   * valid when nodes are killed or restarted.
+   */
+  readonly consoleUrl: string | undefined;
   /** For `connectBroker()`; undefined without the option `control`. */
   readonly controlUrl: string | undefined;
   readonly controlToken: string | undefined;
@@ -107,6 +112,7 @@ export async function withHelpers<Broker extends { readonly bootstrapServers: st
     snapshot: () => loadState().snapshot(),
     restore: (snapshot) => loadState().restore(snapshot),
     advanceTime: (duration, options) => loadState().advanceTime(duration, options),
+    consoleUrl: cluster.consoleUrl,
     controlUrl: port?.url,
     controlToken: port?.token,
     env: {

@@ -31,6 +31,8 @@ export interface RemoteBroker extends TestHelpers, StateHelpers {
   readonly clusterId: string;
   /** `KAFKA_BOOTSTRAP_SERVERS`, `KAFKA_BROKERS`, `OTTLA_URL` and `OTTLA_TOKEN`. */
   readonly env: Readonly<Record<string, string>>;
+  /** The link to the web console, if the broker has one. */
+  readonly consoleUrl?: string | undefined;
   /** What clients need to connect. */
   readonly security: ClientSecurity;
   createTopics(topics: readonly (string | TopicOptions)[]): Promise<void>;

@@ -24,19 +24,26 @@ export async function openControlPort(cluster: TestCluster, broker: object): Pro
   const { random, log } = cluster.platform;
   const token = random.bytes(24).toString('hex');
   const guards = [refuseWebPages, requireToken(token, 'OTTLA_TOKEN or broker.controlToken')];
+  const answer = async (name: MethodName, body: Buffer): Promise<string> => {
+    try {
+      return jsonOf(name, await call(cluster, broker as Fields, name, fieldsOf(name, body)));
+    } catch (error) {
+      throw withStatus(error);
+    }
+  };
+  cluster.controls = async (name, args) => {
+    // The answer to `info` has passwords.
+    if (name === 'info' || !Object.hasOwn(METHODS, name)) {
+      throw new HttpError(STATUS.wrongArgument, 'The console has no such control.');
+    }
+    return JSON.parse(await answer(name as MethodName, Buffer.from(JSON.stringify(args))));
+  };
   const routes = (Object.keys(METHODS) as MethodName[]).map(
     (name): Route => ({
       method: 'POST',
       path: `/${name}`,
       maxBodyBytes: MAX_BODY_BYTES,
-      async handle({ body }) {
-        try {
-          const result = await call(cluster, broker as Fields, name, fieldsOf(name, body));
-          return jsonResponse(jsonOf(name, result));
-        } catch (error) {
-          throw withStatus(error);
-        }
-      },
+      handle: async ({ body }) => jsonResponse(await answer(name, body)),
     }),
   );
   const mounts = [{ prefix: '', guards, routes }];
@@ -57,7 +64,14 @@ function call(cluster: TestCluster, broker: Fields, name: MethodName, fields: Fi
   switch (name) {
     case 'info': {
       const { brokers, bootstrapServers, clusterId, security, env } = broker;
-      return { brokers, bootstrapServers, clusterId, security, env };
+      return {
+        brokers,
+        bootstrapServers,
+        clusterId,
+        security,
+        env,
+        consoleUrl: cluster.consoleUrl,
+      };
     }
     case 'kill':
     case 'restart':

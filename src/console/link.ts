@@ -1,0 +1,3 @@
+/** Browsers do not send the fragment, so the token appears in no log of a proxy. */
+export const consoleLink = (url: string, token: string): string =>
+  `${url}/#token=${encodeURIComponent(token)}`;

@@ -1,0 +1,102 @@
+/** What the HTTP port is opened with, and its settings. */
+import { isLoopback } from '../base/addresses';
+import { OperatorError } from '../base/operator-error';
+import type { KafkaNode } from '../broker/node';
+import type { ConsoleContext } from '../console/context';
+import type { HostRules } from '../http/guards';
+import { HttpError } from '../http/types';
+import type { Platform } from '../platform/platform';
+import { parseEndpoint, securityProtocolOf, usesSasl, usesTls } from '../settings/listeners';
+import { type Properties, type Settings, staticSetting } from '../settings/settings';
+
+export interface HttpPortOptions {
+  /** It must not stop with the node, because the port is open before and after the node. */
+  readonly platform: Platform;
+  /** Only those of the port are read. Without `ottla.http.port`, it chooses a free port. */
+  readonly properties: Properties;
+  /** The node that was created last, whether it starts, runs or has stopped. */
+  node(): KafkaNode | undefined;
+  /** For a node that shares its process with a test or with other nodes. */
+  readonly embedded?: Embedded;
+}
+
+export interface Embedded {
+  /** All nodes of a cluster use it, unless the user has chosen a token. */
+  readonly token: string;
+  /** The brokers that are neither stopped nor paused. */
+  running(): readonly KafkaNode[];
+  /** Says that the test has killed or paused this node, if it has. */
+  outage(): string | undefined;
+  bootstrapServers(): string;
+  now(): number;
+  controls(): ConsoleContext['controls'];
+}
+
+export type PortSettings = ReturnType<typeof portSettings>;
+
+/** A longer token cannot be found by trying. */
+const SAFE_TOKEN_LENGTH = 16;
+
+/** Throws an OperatorError if a setting is wrong. */
+export function portSettings({ platform, properties, embedded }: HttpPortOptions) {
+  const host = staticSetting(properties, 'ottla.http.host');
+  const isLocal = isLoopback(host);
+
+  const tokenOf = (name: 'ottla.console.token' | 'ottla.metrics.token', variable: string) => {
+    const token =
+      staticSetting(properties, name) || platform.variables[variable]?.trim() || undefined;
+    if (token === undefined) return undefined;
+    if (/[^!-~]/.test(token)) {
+      throw new OperatorError(`${name} (${variable}) must be ASCII without spaces.`);
+    }
+    if (!isLocal && token.length < SAFE_TOKEN_LENGTH) {
+      const fix = `use at least ${SAFE_TOKEN_LENGTH} random characters`;
+      platform.log.warn('other machines can guess this token', { setting: name, fix });
+    }
+    return token;
+  };
+  const consoleToken = tokenOf('ottla.console.token', 'OTTLA_CONSOLE_TOKEN');
+  const metricsToken = tokenOf('ottla.metrics.token', 'OTTLA_METRICS_TOKEN');
+  if (consoleToken !== undefined && consoleToken === metricsToken) {
+    throw new OperatorError(
+      'ottla.metrics.token would also open the console: make it differ from ottla.console.token.',
+    );
+  }
+  const hosts: HostRules = {
+    allowsAnyIp: !isLocal,
+    allowed: [host, ...staticSetting(properties, 'ottla.http.allowed.hosts')].filter(Boolean),
+    remedy: 'For another name or a proxy, set ottla.http.allowed.hosts.',
+  };
+  return {
+    host,
+    port: staticSetting(properties, 'ottla.http.port') ?? 0,
+    isLocal,
+    hosts,
+    /** Null leaves it to `isProtected`. */
+    hasConsole: staticSetting(properties, 'ottla.console.enable'),
+    isReadOnly: staticSetting(properties, 'ottla.console.read.only'),
+    consoleToken: consoleToken ?? embedded?.token ?? platform.random.bytes(24).toString('hex'),
+    isTokenGiven: consoleToken !== undefined,
+    metricsToken,
+  };
+}
+
+/** Whether the node has logins or ACLs. Dynamic settings can change that while it runs. */
+export function isProtected(settings: Settings): boolean {
+  if (settings.get('authorizer.class.name').trim() !== '') return true;
+  const ofNodes = settings.hasRole('broker') ? settings.get('controller.listener.names') : [];
+  return settings.get('listeners').some((text) => {
+    const { name } = parseEndpoint('listeners', text);
+    if (ofNodes.includes(name)) return false;
+    const protocol = securityProtocolOf(settings, name);
+    const asksForCertificate = settings.ofListener(name).get('ssl.client.auth') !== 'none';
+    return usesSasl(protocol) || (usesTls(protocol) && asksForCertificate);
+  });
+}
+
+/** Throws an HttpError until the node has started. */
+export function startedNode(options: HttpPortOptions): KafkaNode {
+  const node = options.node();
+  if (node?.hasStarted === true) return node;
+  throw new HttpError(503, node?.whyNotReady ?? 'This node is starting.');
+}

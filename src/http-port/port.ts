@@ -1,0 +1,115 @@
+/** The HTTP port of a node: health, metrics and the console. */
+
+import { OperatorError } from '../base/operator-error';
+import { errorMessage, systemErrorCode } from '../base/system-error';
+import { consoleLink } from '../console/link';
+import { requireKnownHost, requireOwnOrigin } from '../http/guards';
+import { startHttpServer } from '../http/server';
+import { HttpError, jsonResponse, type Mount, type Route } from '../http/types';
+import { hostAndPort, isWildcardAddress } from '../settings/listeners';
+import { metricsRoute } from './metrics';
+import { type HttpPortOptions, isProtected, type PortSettings, portSettings } from './options';
+
+export interface HttpPort {
+  /** For example `http://127.0.0.1:8080`. */
+  readonly url: string;
+  /** The link with the token. Undefined if the console is off. Read it after the node's start. */
+  readonly consoleUrl: string | undefined;
+  /** Whether the user has chosen the console's token, and so needs no link to learn it. */
+  readonly isTokenGiven: boolean;
+  readonly mounts: readonly Mount[];
+  close(): Promise<void>;
+}
+
+/** The port is in use, or this machine does not have the address. */
+export class ListenError extends OperatorError {}
+
+const HEADERS = { 'cache-control': 'no-store', 'x-content-type-options': 'nosniff' };
+const HOW_TO_ENABLE = 'To turn it on, set ottla.console.enable=true (OTTLA_CONSOLE in the image).';
+
+/** The port does not keep the process alive. Rejects with an OperatorError. */
+export async function openHttpPort(options: HttpPortOptions): Promise<HttpPort> {
+  const settings = portSettings(options);
+  const { host, port, hosts, isLocal } = settings;
+  const closed = new AbortController();
+  // Prometheus and Kubernetes use names that the node cannot know.
+  const guards = [...(isLocal ? [requireKnownHost(hosts)] : []), requireOwnOrigin(hosts)];
+  const mount = (prefix: string, handle: Route['handle']): Mount => ({
+    prefix,
+    guards,
+    headers: HEADERS,
+    routes: [{ method: 'GET', path: '', handle }],
+  });
+  const isAlive = () => jsonResponse('{"status":"alive"}');
+  const mounts = [
+    mount('/livez', isAlive),
+    mount('/healthz', isAlive),
+    mount('/readyz', () => {
+      const reason = options.embedded?.outage() ?? whyNotReady(options);
+      if (reason !== undefined) throw new HttpError(503, reason);
+      return jsonResponse('{"status":"ready"}');
+    }),
+    mount('/metrics', metricsRoute(options, settings, closed.signal)),
+    ...mountsOfConsole(options, settings, closed.signal),
+  ];
+  const log = options.platform.log.with({ module: 'http' });
+  const server = await startHttpServer({ host, port, mounts, log }).catch((error: unknown) => {
+    closed.abort();
+    throw listenError(host, port, error);
+  });
+  const address = { host: isWildcardAddress(host) ? 'localhost' : host, port: server.port };
+  const url = `http://${hostAndPort(address)}`;
+  return {
+    url,
+    get consoleUrl() {
+      const isOn = whyNoConsole(options, settings) === undefined;
+      return isOn ? consoleLink(url, settings.consoleToken) : undefined;
+    },
+    isTokenGiven: settings.isTokenGiven,
+    mounts,
+    close() {
+      closed.abort();
+      return server.close();
+    },
+  };
+}
+
+export function listenError(host: string, port: number, cause: unknown): ListenError {
+  const problem =
+    systemErrorCode(cause) === 'EADDRINUSE'
+      ? 'it is in use. Choose another one with --http-port or ottla.http.port'
+      : `${errorMessage(cause)}. Check ottla.http.host and ottla.http.port`;
+  const address = hostAndPort({ host: host || '0.0.0.0', port });
+  return new ListenError(`Cannot open the HTTP port ${address}: ${problem}.`, { cause });
+}
+
+function whyNotReady(options: HttpPortOptions): string | undefined {
+  const node = options.node();
+  return node === undefined ? 'This node is starting.' : node.whyNotReady;
+}
+
+function whyNoConsole(options: HttpPortOptions, { hasConsole }: PortSettings) {
+  if (hasConsole === false) return new HttpError(404, `The console is off. ${HOW_TO_ENABLE}`);
+  const settings = options.node()?.settings;
+  if (settings === undefined) return new HttpError(503, 'This node is starting.');
+  if (!settings.hasRole('broker')) {
+    return new HttpError(404, 'This node is only a controller. Open the console of a broker.');
+  }
+  if (hasConsole === true || !isProtected(settings)) return undefined;
+  const message = 'The console is off, because it would bypass the logins and ACLs of this broker.';
+  return new HttpError(404, `${message} ${HOW_TO_ENABLE}`);
+}
+
+function mountsOfConsole(options: HttpPortOptions, settings: PortSettings, closed: AbortSignal) {
+  const requireConsole = () => {
+    const error = whyNoConsole(options, settings);
+    if (error !== undefined) throw error;
+  };
+  if (settings.hasConsole === false) {
+    return [{ prefix: '', guards: [requireConsole], routes: [], headers: HEADERS }];
+  }
+  const { insideMounts }: typeof import('./console') = require('./console');
+  return insideMounts(options, settings, closed).map(
+    (mount): Mount => ({ ...mount, guards: [requireConsole, ...mount.guards] }),
+  );
+}
