@@ -14,7 +14,7 @@ function longFiles(testResults) {
     .map(({ testFilePath, perfStats }) => ({
       path: relative(process.cwd(), testFilePath),
       ms: perfStats.runtime,
-      isSlow: testFilePath.endsWith('.slow.test.ts'),
+      isSlow: /\.(slow|browser)\.test\.ts$/.test(testFilePath),
     }))
     .filter(({ ms, isSlow }) => ms > (isSlow ? SLOW_SHARE_MS : SHARE_MS))
     .sort((one, other) => other.ms - one.ms)
