@@ -43,7 +43,7 @@ LABEL org.opencontainers.image.title="ottla" \
 # A number, so that Kubernetes can see that it is not root.
 USER 1000
 WORKDIR /home/appuser
-EXPOSE 9092
+EXPOSE 9092 8080
 # A health check in a compose file inherits every option that it does not set. So the timeout
 # stays at Docker's default, and the start period makes up for the short interval.
 HEALTHCHECK --interval=1s --start-period=120s CMD ["/usr/lib/ottla/image/scripts/health"]

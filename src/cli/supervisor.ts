@@ -8,6 +8,7 @@ import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { ExitError, printError, USAGE } from './output';
 import { STOP_SIGNALS } from './signals';
+import type { HttpUrls } from './start/http-port';
 
 /** The pause before a crashed node is restarted. */
 const RESTART_MS = 1_000;
@@ -19,13 +20,20 @@ interface Running {
   hasServed: boolean;
 }
 
+/** What a node says in its ready line. */
+export interface ReadyNode extends HttpUrls {
+  readonly pid: number;
+}
+
 export class Supervisor {
   readonly #logLevel: string;
+  readonly #variables: NodeJS.ProcessEnv;
   readonly #nodes = new Map<number, Running>();
   #isStopping = false;
 
-  /** Listens to signals from now on. */
-  constructor(logLevel: string) {
+  /** Listens to signals from now on. `variables` are the environment of the nodes. */
+  constructor(logLevel: string, variables = process.env) {
+    this.#variables = variables;
     this.#logLevel = logLevel;
     for (const signal of STOP_SIGNALS) {
       process.on(signal, () => this.#signalled(128 + constants.signals[signal]));
@@ -33,10 +41,10 @@ export class Supervisor {
   }
 
   /**
-   * Starts a node and resolves with its process id when it accepts clients. If the node cannot
+   * Starts a node and resolves when it accepts clients. If the node cannot
    * start, ends all nodes and rejects with ExitError.
    */
-  start(nodeId: number, file: string): Promise<number> {
+  start(nodeId: number, file: string): Promise<ReadyNode> {
     return new Promise((resolve, reject) => {
       const running: Running = { nodeId, file, child: this.#spawn(file), hasServed: false };
       this.#nodes.set(nodeId, running);
@@ -51,21 +59,28 @@ export class Supervisor {
       // In its own process group, the node does not receive Ctrl-C twice.
       detached: true,
       windowsHide: true,
+      env: this.#variables,
       // The node stops when its standard input ends, also if the supervisor crashes.
       stdio: ['pipe', 'pipe', 'pipe'],
     });
   }
 
-  #watch(running: Running, serves: (pid: number) => void, failed: (error: Error) => void): void {
+  #watch(
+    running: Running,
+    serves: (node: ReadyNode) => void,
+    failed: (error: Error) => void,
+  ): void {
     const { nodeId, child } = running;
     let lastWords = '';
     eachLine(child.stderr, (line) => {
       lastWords = line;
       printError(`[node ${nodeId}] ${line}`);
     });
-    eachLine(child.stdout, () => {
+    eachLine(child.stdout, (line) => {
+      // Node.js prints lines of its own with options such as --trace-gc.
+      if (!line.startsWith('{"ready"')) return;
       running.hasServed = true;
-      serves(child.pid ?? -1);
+      serves(JSON.parse(line));
     });
     child.stdin?.on('error', () => undefined);
     child.on('error', (error) => failed(error));
@@ -92,7 +107,8 @@ export class Supervisor {
         return;
       }
       running.child = this.#spawn(file);
-      const served = (pid: number) => printError(`ottla: node ${nodeId} is ready, process ${pid}`);
+      const served = ({ pid }: ReadyNode) =>
+        printError(`ottla: node ${nodeId} is ready, process ${pid}`);
       // The node was able to start before, so the reason may be temporary. Keep trying.
       this.#watch(running, served, (error) => printError(error.message));
     }, RESTART_MS);

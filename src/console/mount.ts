@@ -41,29 +41,39 @@ export interface ConsoleAccess {
 /** The second mount takes all paths, so put these after all others. */
 export function consoleMounts(
   context: ConsoleContext,
-  { token, hosts = {} }: ConsoleAccess,
-  endpoints: readonly Endpoint[] = ENDPOINTS,
+  access: ConsoleAccess,
+  endpoints?: readonly Endpoint[],
 ): Mount[] {
-  const guards = [requireKnownHost(hosts), requireOwnOrigin(hosts)];
   const running = { read: 0, stream: 0, action: 0 };
+  const handlerOf = (endpoint: Endpoint) => async (request: HttpRequest) => {
+    const { kind } = endpoint;
+    if (running[kind] >= MAX_RUNNING[kind]) {
+      throw new HttpError(429, 'The console has too many requests at once. Close some tabs.');
+    }
+    running[kind]++;
+    try {
+      return await respond(context, endpoint, request, () => running[kind]--);
+    } catch (error) {
+      running[kind]--;
+      throw httpErrorOf(error) ?? error;
+    }
+  };
+  return guardedMounts(access, handlerOf, endpoints);
+}
+
+/** Like `consoleMounts`, for a caller that answers the requests in its own way. */
+export function guardedMounts(
+  { token, hosts = {} }: ConsoleAccess,
+  handlerOf: (endpoint: Endpoint) => Route['handle'],
+  endpoints = ENDPOINTS,
+): Mount[] {
   const routes = endpoints.map((endpoint): Route => {
-    const { kind, path } = endpoint;
-    const handle = async (request: HttpRequest) => {
-      if (running[kind] >= MAX_RUNNING[kind]) {
-        throw new HttpError(429, 'The console has too many requests at once. Close some tabs.');
-      }
-      running[kind]++;
-      try {
-        return await respond(context, endpoint, request, () => running[kind]--);
-      } catch (error) {
-        running[kind]--;
-        throw httpErrorOf(error) ?? error;
-      }
-    };
-    return kind === 'action'
-      ? { method: 'POST', path, maxBodyBytes: endpoint.maxBodyBytes, handle }
-      : { method: 'GET', path, handle };
+    const route = { path: endpoint.path, handle: handlerOf(endpoint) };
+    return endpoint.kind === 'action'
+      ? { ...route, method: 'POST', maxBodyBytes: endpoint.maxBodyBytes }
+      : { ...route, method: 'GET' };
   });
+  const guards = [requireKnownHost(hosts), requireOwnOrigin(hosts)];
   const hasToken = requireToken(token, "the token from the console's link");
   return [
     { prefix: '/api', guards: [...guards, hasToken], routes, headers: HEADERS },

@@ -193,7 +193,9 @@ export class EmbeddedCluster implements TestCluster {
   async #stop(): Promise<void> {
     this.heal();
     for (const node of this.nodes) node.resume();
-    await Promise.all(this.nodes.flatMap((node) => [node.httpPort?.close(), node.stop()]));
+    await Promise.all(this.nodes.map((node) => node.stop())).finally(() =>
+      Promise.all(this.nodes.map(({ httpPort }) => httpPort?.close())),
+    );
     await this.platform.offload.close();
   }
 }

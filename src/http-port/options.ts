@@ -37,11 +37,21 @@ export type PortSettings = ReturnType<typeof portSettings>;
 /** A longer token cannot be found by trying. */
 const SAFE_TOKEN_LENGTH = 16;
 
-/** Throws an OperatorError if a setting is wrong. */
-export function portSettings({ platform, properties, embedded }: HttpPortOptions) {
+/** Where the port listens, and under which names. Throws an OperatorError if a setting is wrong. */
+export function addressSettings(properties: Properties) {
   const host = staticSetting(properties, 'ottla.http.host');
   const isLocal = isLoopback(host);
+  const hosts: HostRules = {
+    allowsAnyIp: !isLocal,
+    allowed: [host, ...staticSetting(properties, 'ottla.http.allowed.hosts')].filter(Boolean),
+    remedy: 'For another name or a proxy, set ottla.http.allowed.hosts.',
+  };
+  return { host, port: staticSetting(properties, 'ottla.http.port') ?? 0, isLocal, hosts };
+}
 
+/** Throws an OperatorError if a setting is wrong. */
+export function portSettings({ platform, properties, embedded }: HttpPortOptions) {
+  const address = addressSettings(properties);
   const tokenOf = (name: 'ottla.console.token' | 'ottla.metrics.token', variable: string) => {
     const token =
       staticSetting(properties, name) || platform.variables[variable]?.trim() || undefined;
@@ -49,7 +59,7 @@ export function portSettings({ platform, properties, embedded }: HttpPortOptions
     if (/[^!-~]/.test(token)) {
       throw new OperatorError(`${name} (${variable}) must be ASCII without spaces.`);
     }
-    if (!isLocal && token.length < SAFE_TOKEN_LENGTH) {
+    if (!address.isLocal && token.length < SAFE_TOKEN_LENGTH) {
       const fix = `use at least ${SAFE_TOKEN_LENGTH} random characters`;
       platform.log.warn('other machines can guess this token', { setting: name, fix });
     }
@@ -62,16 +72,8 @@ export function portSettings({ platform, properties, embedded }: HttpPortOptions
       'ottla.metrics.token would also open the console: make it differ from ottla.console.token.',
     );
   }
-  const hosts: HostRules = {
-    allowsAnyIp: !isLocal,
-    allowed: [host, ...staticSetting(properties, 'ottla.http.allowed.hosts')].filter(Boolean),
-    remedy: 'For another name or a proxy, set ottla.http.allowed.hosts.',
-  };
   return {
-    host,
-    port: staticSetting(properties, 'ottla.http.port') ?? 0,
-    isLocal,
-    hosts,
+    ...address,
     /** Null leaves it to `isProtected`. */
     hasConsole: staticSetting(properties, 'ottla.console.enable'),
     isReadOnly: staticSetting(properties, 'ottla.console.read.only'),

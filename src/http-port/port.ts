@@ -10,6 +10,8 @@ import { hostAndPort, isWildcardAddress } from '../settings/listeners';
 import { metricsRoute } from './metrics';
 import { type HttpPortOptions, isProtected, type PortSettings, portSettings } from './options';
 
+export type { HttpPortOptions };
+
 export interface HttpPort {
   /** For example `http://127.0.0.1:8080`. */
   readonly url: string;
@@ -20,9 +22,6 @@ export interface HttpPort {
   readonly mounts: readonly Mount[];
   close(): Promise<void>;
 }
-
-/** The port is in use, or this machine does not have the address. */
-export class ListenError extends OperatorError {}
 
 const HEADERS = { 'cache-control': 'no-store', 'x-content-type-options': 'nosniff' };
 const HOW_TO_ENABLE = 'To turn it on, set ottla.console.enable=true (OTTLA_CONSOLE in the image).';
@@ -57,8 +56,7 @@ export async function openHttpPort(options: HttpPortOptions): Promise<HttpPort> 
     closed.abort();
     throw listenError(host, port, error);
   });
-  const address = { host: isWildcardAddress(host) ? 'localhost' : host, port: server.port };
-  const url = `http://${hostAndPort(address)}`;
+  const url = urlOf(host, server.port);
   return {
     url,
     get consoleUrl() {
@@ -74,13 +72,16 @@ export async function openHttpPort(options: HttpPortOptions): Promise<HttpPort> 
   };
 }
 
-export function listenError(host: string, port: number, cause: unknown): ListenError {
+export const urlOf = (host: string, port: number): string =>
+  `http://${hostAndPort({ host: isWildcardAddress(host) ? 'localhost' : host, port })}`;
+
+export function listenError(host: string, port: number, cause: unknown): OperatorError {
   const problem =
     systemErrorCode(cause) === 'EADDRINUSE'
       ? 'it is in use. Choose another one with --http-port or ottla.http.port'
       : `${errorMessage(cause)}. Check ottla.http.host and ottla.http.port`;
   const address = hostAndPort({ host: host || '0.0.0.0', port });
-  return new ListenError(`Cannot open the HTTP port ${address}: ${problem}.`, { cause });
+  return new OperatorError(`Cannot open the HTTP port ${address}: ${problem}.`, { cause });
 }
 
 function whyNotReady(options: HttpPortOptions): string | undefined {

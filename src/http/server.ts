@@ -3,7 +3,7 @@ import http from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { URLSearchParams } from 'node:url';
 import { types } from 'node:util';
-import createRouter from 'find-my-way';
+import type createRouter from 'find-my-way';
 import { closest } from '../base/closest';
 import { errorMessage } from '../base/system-error';
 import type { ListeningSocket, Logger } from '../platform/platform';
@@ -25,12 +25,13 @@ export interface HttpServerOptions {
 }
 
 type Router = ReturnType<typeof createRouter>;
-type RoutedMount = Mount & { readonly router: Router };
+/** The router is loaded and built at the first request. */
+type RoutedMount = Mount & { router?: Router };
 
 /** The server does not keep the process alive. Rejects with Node's error if it cannot listen. */
 export async function startHttpServer(options: HttpServerOptions): Promise<ListeningSocket> {
   const { host, port, log } = options;
-  const mounts = options.mounts.map((mount) => ({ ...mount, router: routerOf(mount) }));
+  const mounts = options.mounts.map((mount): RoutedMount => ({ ...mount }));
   const server = http.createServer(TIMEOUTS, async (request, response) => {
     const left = new AbortController();
     response.once('close', () => left.abort());
@@ -70,8 +71,9 @@ export async function startHttpServer(options: HttpServerOptions): Promise<Liste
 }
 
 function routerOf({ prefix, routes }: Mount): Router {
+  const create: typeof createRouter = require('find-my-way');
   // The name of a topic can be longer than the router allows by default.
-  const router = createRouter({ maxParamLength: http.maxHeaderSize });
+  const router = create({ maxParamLength: http.maxHeaderSize });
   // The router only finds the route. `respond` calls it.
   for (const route of routes) router.on(route.method, prefix + route.path, () => undefined, route);
   return router;
@@ -85,6 +87,7 @@ async function respond(
 ): Promise<HttpResponse> {
   if (mount === undefined) throw new HttpError(404, `There is no ${path}.`);
   for (const guard of mount.guards) guard(request.headers);
+  mount.router ??= routerOf(mount);
   const method = request.method === 'HEAD' ? 'GET' : (request.method as Route['method']);
   const found = mount.router.find(method, path);
   if (found === null) throw missingRoute(mount, mount.router, path);
@@ -132,7 +135,7 @@ function missingRoute({ prefix, routes }: Mount, router: Router, path: string): 
   }
   const paths = routes.map((route) => prefix + route.path);
   const meant = closest(path.slice(0, 100), paths);
-  return new HttpError(404, `There is no ${path}. Did you mean ${meant}?`);
+  return new HttpError(404, `There is no ${path}.${meant && ` Did you mean ${meant}?`}`);
 }
 
 /** Also reads a body that is too large. Many clients see no response while they still send. */

@@ -11,13 +11,16 @@ import {
 } from '../../broker/local-cluster';
 import { freePorts } from '../../embed/free-ports';
 import { nodePlatform } from '../../platform/node';
+import type { Platform } from '../../platform/platform';
 import { withFastDefaults } from '../../settings/differences';
+import { asksForHttpPort, HTTP_PORT, refusesHttpPort } from '../../settings/http-port';
 import type { Properties } from '../../settings/settings';
 import { ExitError, printLine, USAGE } from '../output';
 import { readProperties, writeProperties } from '../properties-file';
 import { stopAtEof } from '../signals';
-import { Supervisor } from '../supervisor';
-import { START_OPTIONS, settingsOf, wholeNumber } from './start-options';
+import { consoleLine, isForPerson, metricsNote, warnIfClosed } from '../start/http-port';
+import { type ReadyNode, Supervisor } from '../supervisor';
+import { httpFlags, START_OPTIONS, settingsOf, wholeNumber } from './start-options';
 
 /** The options as strings, as the user typed them. */
 export interface ClusterOptions {
@@ -28,6 +31,9 @@ export interface ClusterOptions {
   readonly profile?: string;
   readonly set?: readonly string[];
   readonly strict?: boolean;
+  readonly 'http-port'?: string;
+  readonly 'no-http'?: boolean;
+  readonly console?: boolean;
   readonly 'log-level'?: string;
   readonly json?: boolean;
   readonly 'stop-at-eof'?: boolean;
@@ -47,6 +53,12 @@ export const CLUSTER_OPTIONS = {
   profile: { type: 'string', describe: 'properties file with settings for all nodes' },
   set: { type: 'string', array: true, describe: 'a setting, key=value; can be repeated' },
   strict: START_OPTIONS.strict,
+  'http-port': {
+    type: 'string',
+    describe: 'first port for the console, metrics and health (on a terminal, free ones)',
+  },
+  'no-http': START_OPTIONS['no-http'],
+  console: START_OPTIONS.console,
   'log-level': { type: 'string', describe: 'debug, info, warn, error or silent (warn)' },
   json: { type: 'boolean', describe: 'print the ready message as JSON' },
   'stop-at-eof': { type: 'boolean', describe: 'stop cleanly when standard input ends' },
@@ -64,17 +76,48 @@ export async function clusterCommand(options: ClusterOptions): Promise<void> {
     ...(options.profile === undefined ? [] : readProperties(options.profile)),
     ...settingsOf(options.set ?? []),
     ...(options.strict === true ? [['ottla.strict', 'true'] as const] : []),
+    ...httpFlags(options),
   ]);
   const plan = await planIn(folder, options);
-  const files = plan.nodes.map((node) => propertiesFile(folder, plan, node, settings));
+  const platform = nodePlatform({ level: 'warn' });
+  const httpPorts = await httpPortsOf(plan, settings, options, platform);
+  const withHttpPort = (index: number): Properties =>
+    httpPorts.length === 0 ? settings : new Map([...settings, [HTTP_PORT, `${httpPorts[index]}`]]);
+  const files = plan.nodes.map((node, at) => propertiesFile(folder, plan, node, withHttpPort(at)));
   for (const node of plan.nodes) await formatClusterNode(nodePlatform(), plan, node);
-  const supervisor = new Supervisor(options['log-level'] ?? 'warn');
+  // All nodes have the same token, also after a restart, and it is in no file.
+  const token = process.env.OTTLA_CONSOLE_TOKEN || platform.random.bytes(24).toString('hex');
+  const variables = { ...process.env, OTTLA_CONSOLE_TOKEN: token };
+  const supervisor = new Supervisor(options['log-level'] ?? 'warn', variables);
   const started = plan.nodes.map((node, index) =>
     supervisor.start(node.nodeId, files[index] as string),
   );
-  const pids = await Promise.all(started);
-  for (const line of readyLines(plan, pids, options.json === true)) printLine(line);
+  const nodes = await Promise.all(started);
+  let consoleUrl = nodes[0]?.consoleUrl;
+  if (consoleUrl !== undefined) {
+    const { openRelay }: typeof import('../../http-port/relay') = require('../../http-port/relay');
+    const links = nodes.flatMap((node) => node.consoleUrl ?? []);
+    const relay = openRelay(platform, withHttpPort(nodes.length), links);
+    consoleUrl = (await warnIfClosed(relay, platform.log))?.consoleUrl ?? consoleUrl;
+  }
+  for (const line of readyLines(plan, nodes, consoleUrl, options.json === true)) printLine(line);
   if (options['stop-at-eof'] === true) stopAtEof(supervisor);
+}
+
+/** One for each node, which keeps it when it restarts, and one for the console. Or none. */
+async function httpPortsOf(
+  { nodes }: ClusterPlan,
+  settings: Properties,
+  options: ClusterOptions,
+  { network, random }: Platform,
+): Promise<number[]> {
+  if (refusesHttpPort(settings) || !(asksForHttpPort(settings) || isForPerson(options))) return [];
+  const count = nodes.length + 1;
+  const first = wholeNumber('--http-port', settings.get(HTTP_PORT) ?? '0', 65_536 - count);
+  if (first > 0) return Array.from({ length: count }, (_, index) => first + index);
+  const used = nodes.flatMap(({ port, controllerPort }) => [port, controllerPort]);
+  const free = await freePorts(network, random, count + used.length);
+  return free.filter((port) => !used.includes(port));
 }
 
 /** The existing cluster in the folder, or a new one. */
@@ -139,28 +182,45 @@ function propertiesFile(
   return file;
 }
 
-function readyLines(plan: ClusterPlan, pids: readonly number[], isJson: boolean): string[] {
+function readyLines(
+  plan: ClusterPlan,
+  ready: readonly ReadyNode[],
+  consoleUrl: string | undefined,
+  isJson: boolean,
+): string[] {
   const bootstrapServers = plan.nodes.map(({ host, port }) => `${host}:${port}`).join(',');
-  const nodes = plan.nodes.map((node, index) => ({ ...node, pid: pids[index] as number }));
+  const nodes = plan.nodes.map((node, index) => {
+    const { pid, httpUrl } = ready[index] as ReadyNode;
+    return { ...node, pid, httpUrl };
+  });
   if (isJson) {
     const told = nodes.map(({ nodeId, host, port, controllerPort, dataFolder, pid, ...node }) => ({
       nodeId,
       host,
       port,
       ...(node.isController ? { controllerPort } : {}),
+      httpUrl: node.httpUrl,
       dataFolder,
       pid,
     }));
     const { clusterId } = plan;
     return [
-      JSON.stringify({ ready: true, clusterId, bootstrapServers, nodes: told, pid: process.pid }),
+      JSON.stringify({
+        ready: true,
+        clusterId,
+        bootstrapServers,
+        nodes: told,
+        consoleUrl,
+        pid: process.pid,
+      }),
     ];
   }
   return [
     `ottla cluster ready on ${bootstrapServers}`,
-    ...nodes.map(({ nodeId, host, port, isController, controllerPort, pid }) => {
+    ...nodes.map(({ nodeId, host, port, isController, controllerPort, pid, httpUrl }) => {
       const controller = isController ? `, controller on ${controllerPort}` : '';
-      return `  node ${nodeId}: ${host}:${port}${controller}, process ${pid}`;
+      return `  node ${nodeId}: ${host}:${port}${controller}, process ${pid}${metricsNote(httpUrl)}`;
     }),
+    ...(ready[0]?.httpUrl === undefined ? [] : [consoleLine(consoleUrl)]),
   ];
 }

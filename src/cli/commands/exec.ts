@@ -32,6 +32,8 @@ export const EXEC_OPTIONS = {
   'users-file': START_OPTIONS['users-file'],
   tls: START_OPTIONS.tls,
   'client-files': START_OPTIONS['client-files'],
+  'http-port': { type: 'string', describe: 'port for the console, metrics and health' },
+  console: { type: 'boolean', describe: 'offer the web console, and print its link' },
   export: {
     type: 'string',
     multiple: true,
@@ -71,6 +73,7 @@ export async function execCommand(args: readonly string[]): Promise<void> {
   const { broker, access } = await keepProcessAlive(() =>
     startForCommand(options, nodes, platform),
   );
+  if (broker.consoleUrl !== undefined) printError(`ottla: the console is at ${broker.consoleUrl}`);
   const files = access && writeClientFiles(options, access, broker.bootstrapServers);
   const variables = commandVariables(options, broker, access, files);
   // How the quorum elected its leader does not explain why a test failed.

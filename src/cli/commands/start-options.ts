@@ -1,5 +1,6 @@
 /** The options of `ottla start`, and parsers for values that other commands have too. */
 import { parseArgs } from 'node:util';
+import { CONSOLE_ENABLE, HTTP_PORT, NO_HTTP_PORT } from '../../settings/http-port';
 import type { Properties } from '../../settings/settings';
 import type { TopicOptions } from '../../testing/types';
 import { ExitError, USAGE } from '../output';
@@ -17,6 +18,9 @@ export interface StartOptions {
   readonly topics?: readonly string[];
   readonly env?: boolean;
   readonly control?: boolean;
+  readonly 'http-port'?: string;
+  readonly 'no-http'?: boolean;
+  readonly console?: boolean;
   readonly user?: readonly string[];
   readonly 'users-file'?: string;
   readonly tls?: boolean;
@@ -39,6 +43,12 @@ export const START_OPTIONS = {
   topics: { type: 'string', multiple: true, describe: 'topics to create: orders:6,events' },
   env: { type: 'boolean', describe: 'read KAFKA_* variables as the Docker images of Kafka do' },
   control: { type: 'boolean', describe: 'offer the test helpers over HTTP, on loopback only' },
+  'http-port': {
+    type: 'string',
+    describe: 'port for the console, metrics and health (on a terminal, a free one)',
+  },
+  'no-http': { type: 'boolean', describe: 'open no port for the console, metrics and health' },
+  console: { type: 'boolean', describe: 'offer the web console, also with logins or ACLs' },
   durable: { type: 'boolean', describe: 'call fsync before each acknowledgement' },
   user: {
     type: 'string',
@@ -88,6 +98,17 @@ export function settingsOf(pairs: readonly string[], flag = '--set'): Properties
       return [pair.slice(0, equals), pair.slice(equals + 1)] as const;
     }),
   );
+}
+
+/** The settings that `--http-port`, `--no-http` and `--console` stand for. Throws ExitError. */
+export function httpFlags(options: StartOptions): Map<string, string> {
+  const { 'http-port': port, 'no-http': isRefused, console: hasConsole } = options;
+  const properties = new Map<string, string>();
+  if (port !== undefined) properties.set(HTTP_PORT, `${wholeNumber('--http-port', port, 65_535)}`);
+  if (hasConsole === true) properties.set(CONSOLE_ENABLE, 'true');
+  if (isRefused !== true) return properties;
+  if (properties.size === 0) return new Map([[HTTP_PORT, NO_HTTP_PORT]]);
+  throw new ExitError(USAGE, 'ottla: --no-http cannot be used with --http-port or --console.');
 }
 
 /** Parses the value of an option that needs a number. Throws ExitError. */

@@ -5,15 +5,24 @@ import { logFolders } from '../../broker/format/log-folders';
 import type { KafkaNode } from '../../broker/node';
 import { workerFile } from '../../broker/offload-tasks';
 import { type StartNodeOptions, startNode } from '../../broker/start-node';
+import type { HttpPort } from '../../http-port/port';
 import { nodePlatform } from '../../platform/node';
 import type { Platform } from '../../platform/platform';
 import { preferFastestCrc32c } from '../../protocol/records/crc32c';
+import { asksForHttpPort, refusesHttpPort } from '../../settings/http-port';
 import { advertisedAddresses, hostAndPort, type ListenerConfig } from '../../settings/listeners';
-import { Settings } from '../../settings/settings';
+import { type Properties, Settings } from '../../settings/settings';
 import type { TopicOptions } from '../../testing/types';
 import { type ClientFiles, shortPath, writeClientFiles } from '../client-files';
 import { printLine } from '../output';
 import { exitOnFailure, type Signals, stopAtEof, stopOnSignals } from '../signals';
+import {
+  type HttpUrls,
+  httpLines,
+  isForPerson,
+  openHttpPort,
+  warnIfClosed,
+} from '../start/http-port';
 import { prepareNode } from '../start/prepare-node';
 import { type NodeSetup, nodeSetup } from '../start/properties';
 import { isComposeFile, logLevelOf, type StartOptions } from './start-options';
@@ -21,6 +30,8 @@ import { isComposeFile, logLevelOf, type StartOptions } from './start-options';
 type StartedNode = Pick<KafkaNode, 'nodeId' | 'clusterId' | 'listeners' | 'failed' | 'stop'> & {
   readonly controlUrl?: string | undefined;
   readonly controlToken?: string | undefined;
+  /** Opens the port first if it is closed and `isWanted`. */
+  httpPort(isWanted: (properties: Properties) => boolean): Promise<HttpPort | undefined>;
 };
 
 export async function startCommand(options: StartOptions): Promise<void> {
@@ -49,6 +60,7 @@ async function runNodes(options: StartOptions): Promise<void> {
     startClusters(file, options, platform, options.control === true),
   );
   exitOnFailure(running);
+  if (isForPerson(options)) await warnIfClosed(running.openHttpPorts(mayOpen), platform.log);
   printLine(readyLines(running, options.json === true));
   signals.nodeRuns(running);
   preferFastestCrc32c();
@@ -60,20 +72,25 @@ async function runNode(options: StartOptions, setup: NodeSetup, platform: Platfo
   const { topics } = setup;
   const signals = signalsOf(options);
   const broker = await holdingProcess<StartedNode>(() => {
-    if (options.control !== true) return startWithTopics(topics, node);
+    if (options.control !== true) return startWithHttpPort(topics, node);
     const { startWithControl }: typeof import('../start/control') = require('../start/control');
     return startWithControl(topics, node, access);
   }).catch((error: unknown) => Promise.reject(setup.explain?.(error) ?? error));
   const bootstrapServers = advertisedAddresses(clientListeners(broker)).join(',');
   const files = access && writeClientFiles(options, access, bootstrapServers);
   exitOnFailure(broker);
-  printLine(readyLine(broker, options.json === true, files));
-  if (options.json !== true && process.stdout.isTTY) {
+  const urls = urlsOf(await broker.httpPort(asksForHttpPort));
+  printLine(readyLine(broker, options.json === true, files, urls));
+  if (isForPerson(options)) {
+    const http = httpLines(urlsOf(await warnIfClosed(broker.httpPort(mayOpen), platform.log)));
     const screen: typeof import('../start/first-screen') = require('../start/first-screen');
     const folders =
       options.memory === true ? [] : logFolders(platform.disk, new Settings(properties)).all;
     const command = process.env.npm_command === undefined ? 'ottla' : 'npx ottla';
-    printLine(screen.firstScreen({ listeners: clientListeners(broker), folders, files, command }));
+    const listeners = clientListeners(broker);
+    printLine(screen.firstScreen({ listeners, folders, files, command, http }));
+  } else if (options.json !== true) {
+    for (const line of httpLines(urls)) printLine(line);
   }
   signals.nodeRuns(broker);
   void warnOfUnknownHosts(broker.listeners, platform.log);
@@ -84,6 +101,42 @@ function signalsOf(options: StartOptions): Signals {
   const signals = stopOnSignals();
   if (options['stop-at-eof'] === true) stopAtEof(signals);
   return signals;
+}
+
+const mayOpen = (properties: Properties): boolean => !refusesHttpPort(properties);
+
+const urlsOf = (port: HttpPort | undefined): HttpUrls => ({
+  httpUrl: port?.url,
+  consoleUrl: port?.consoleUrl,
+});
+
+/** A port that was asked for opens first, so that a long recovery of the logs looks alive. */
+async function startWithHttpPort(
+  topics: readonly TopicOptions[],
+  options: StartNodeOptions,
+): Promise<StartedNode> {
+  const { platform, properties } = options;
+  let created: KafkaNode | undefined;
+  let port: HttpPort | undefined;
+  const httpPort: StartedNode['httpPort'] = async (isWanted) => {
+    if (isWanted(properties))
+      port ??= await openHttpPort({ platform, properties, node: () => created });
+    return port;
+  };
+  await httpPort(asksForHttpPort);
+  const onCreated = (node: KafkaNode) => {
+    created = node;
+  };
+  const node = await startWithTopics(topics, { ...options, onCreated });
+  const { nodeId, clusterId, listeners, failed } = node;
+  return {
+    nodeId,
+    clusterId,
+    listeners,
+    failed,
+    stop: (progress) => node.stop(progress),
+    httpPort,
+  };
 }
 
 /** The topics exist before the port opens, so that whoever waits for the port can use them. */
@@ -113,7 +166,12 @@ export async function holdingProcess<Node>(start: () => Promise<Node>): Promise<
 const clientListeners = ({ listeners }: StartedNode): readonly ListenerConfig[] =>
   listeners.filter((listener) => !listener.isForControllers);
 
-function readyLine(broker: StartedNode, isJson: boolean, files?: ClientFiles): string {
+function readyLine(
+  broker: StartedNode,
+  isJson: boolean,
+  files: ClientFiles | undefined,
+  urls: HttpUrls,
+): string {
   const clients = clientListeners(broker);
   const bootstrapServers = clients.map(hostAndPort).join(',');
   const advertised = advertisedAddresses(clients);
@@ -137,6 +195,7 @@ function readyLine(broker: StartedNode, isJson: boolean, files?: ClientFiles): s
     advertised,
     listeners: broker.listeners.map(({ name, host, port }) => ({ name, host, port })),
     ...files,
+    ...urls,
     controlUrl,
     controlToken,
     pid: process.pid,

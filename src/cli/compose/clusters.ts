@@ -7,6 +7,7 @@ import type { NodePlan } from '../../embed/embedded-node';
 import { freePorts } from '../../embed/free-ports';
 import { memoryDisk } from '../../platform/memory-disk';
 import type { Platform } from '../../platform/platform';
+import { asksForHttpPort, withOwnHttpPort } from '../../settings/http-port';
 import { hostAndPort } from '../../settings/listeners';
 import type { Properties } from '../../settings/settings';
 import { META_PROPERTIES_FILE } from '../../storage/folder/meta-properties';
@@ -14,6 +15,7 @@ import type { TopicOptions } from '../../testing/types';
 import { JOURNAL_SIZE, type WithHelpers, withHelpers } from '../../testing/with-helpers';
 import { type StartOptions, wholeNumber } from '../commands/start-options';
 import { ExitError, USAGE } from '../output';
+import { consoleLine, metricsNote } from '../start/http-port';
 import { endpointsOf, merge, setEndpoints } from '../start/lists';
 import { DEFAULT_FOLDER, flagProperties } from '../start/properties';
 import { closedToOthers, type PlacedNode } from './addresses';
@@ -36,10 +38,11 @@ interface PlannedCluster {
 }
 
 export interface RunningClusters {
-  readonly clusters: readonly (PlannedCluster & { readonly clusterId: string })[];
+  readonly clusters: readonly (PlannedCluster & { readonly cluster: EmbeddedCluster })[];
   /** Those of the first cluster. */
   readonly helpers: (WithHelpers & { readonly bootstrapServers: string }) | undefined;
   readonly failed: Promise<never>;
+  openHttpPorts: EmbeddedCluster['openHttpPorts'];
   stop(): Promise<void>;
 }
 
@@ -81,7 +84,7 @@ export async function startClusters(
     const address = { bootstrapServers: first?.plan.bootstrapServers ?? '' };
     const brokers = address.bootstrapServers.split(',');
     return {
-      clusters: all.map(({ plan, cluster }) => ({ ...plan, clusterId: cluster.clusterId })),
+      clusters: all.map(({ plan, cluster }) => ({ ...plan, cluster })),
       helpers:
         first && hasHelpers
           ? await withHelpers(
@@ -91,6 +94,9 @@ export async function startClusters(
             )
           : undefined,
       failed: Promise.race(all.map(({ cluster }) => cluster.failed)),
+      async openHttpPorts(isWanted) {
+        for (const { cluster } of all) await cluster.openHttpPorts(isWanted);
+      },
       stop,
     };
   } catch (error) {
@@ -100,6 +106,7 @@ export async function startClusters(
 }
 
 async function startCluster(plan: PlannedCluster, cluster: EmbeddedCluster): Promise<void> {
+  await cluster.openHttpPorts(asksForHttpPort);
   // `start` joins these starts. They reject first, and know the service.
   const nodes = plan.nodes.map(({ nodeId, service }) =>
     cluster
@@ -134,22 +141,21 @@ export async function planClusters(
     );
   }
   let moved = 0;
+  const httpPorts = new Set<number>();
   const clusters = compose.clusters.map((cluster) => ({
     ...cluster,
     nodes: cluster.nodes.map((node) => {
       const own = new Map([['log.dirs', join(folder, node.service.name)]]);
       const given =
         options.port === undefined ? node.properties : withPort(node, options.port, moved++);
-      return {
-        ...node,
-        properties: merge(
-          defaults,
-          given,
-          sourcesOf(node, options).set,
-          flagProperties(options),
-          own,
-        ),
-      };
+      const all = merge(
+        defaults,
+        given,
+        sourcesOf(node, options).set,
+        flagProperties(options),
+        own,
+      );
+      return { ...node, properties: withOwnHttpPort(all, httpPorts) };
     }),
   }));
   const used = clusters
@@ -217,32 +223,35 @@ function plannedNode({ service, properties, mainListener }: PlacedNode): Planned
 export function readyLines({ clusters, helpers }: RunningClusters, isJson: boolean): string {
   const { controlUrl, controlToken } = helpers ?? {};
   if (isJson) {
-    const nodes = clusters
-      .flatMap((cluster) => cluster.nodes)
-      .map(({ service, nodeId, address, isController }) => ({
+    const nodes = clusters.flatMap(({ nodes, cluster }) =>
+      nodes.map(({ service, nodeId, address, isController }) => ({
         service: service.name,
         nodeId,
         address,
         isController,
-      }));
-    const { clusterId, bootstrapServers } = clusters[0] ?? {};
+        httpUrl: cluster.node(nodeId).httpUrl,
+      })),
+    );
+    const { cluster, bootstrapServers } = clusters[0] ?? {};
     return JSON.stringify({
       ready: true,
-      clusterId,
+      clusterId: cluster?.clusterId,
       bootstrapServers,
       nodes,
+      consoleUrl: cluster?.consoleUrl,
       controlUrl,
       controlToken,
       pid: process.pid,
     });
   }
   return [
-    ...clusters.flatMap(({ bootstrapServers, nodes }) => [
+    ...clusters.flatMap(({ bootstrapServers, nodes, cluster }) => [
       `ottla ready on ${bootstrapServers}`,
-      ...nodes.map(
-        ({ service, nodeId, address }) =>
-          `  ${service.name}: node ${nodeId}, ${address ?? 'controller'}`,
-      ),
+      ...nodes.map(({ service, nodeId, address }) => {
+        const metrics = metricsNote(cluster.node(nodeId).httpUrl);
+        return `  ${service.name}: node ${nodeId}, ${address ?? 'controller'}${metrics}`;
+      }),
+      ...(cluster.nodes.some(({ httpUrl }) => httpUrl) ? [consoleLine(cluster.consoleUrl)] : []),
     ]),
     ...(controlUrl ? [`OTTLA_URL=${controlUrl}`, `OTTLA_TOKEN=${controlToken}`] : []),
   ].join('\n');

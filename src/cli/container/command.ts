@@ -6,11 +6,10 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import type { KafkaNode } from '../../broker/node';
 import { workerFile } from '../../broker/offload-tasks';
-import { startNode } from '../../broker/start-node';
+import { type StartNodeOptions, startNode } from '../../broker/start-node';
 import { nodePlatform } from '../../platform/node';
-import type { Logger, Platform } from '../../platform/platform';
+import type { Logger } from '../../platform/platform';
 import { preferFastestCrc32c } from '../../protocol/records/crc32c';
-import type { Properties } from '../../settings/settings';
 import { holdingProcess } from '../commands/start';
 import { settingsOf } from '../commands/start-options';
 import { ExitError, printLine, USAGE } from '../output';
@@ -19,6 +18,7 @@ import { exitOnFailure, stopOnSignals } from '../signals';
 import { hasOtherNodes, merge } from '../start/lists';
 import { localHost } from '../start/prepare-node';
 import { completeNode } from './complete-node';
+import { httpLogLines, openContainerPort } from './http-port';
 import { hasTlsListener } from './listeners';
 import { logLevelIn, logLine, readyLines, warnOfMissingParts } from './log-lines';
 import { runInitScripts, withResultsOfCommands } from './scripts';
@@ -65,16 +65,21 @@ export async function containerCommand(
   warnOfMissingParts(variables, log);
   const { properties: given, topics, zookeeper } = translate(containerNow(), log);
 
+  let created: KafkaNode | undefined;
+  const onCreated = (node: KafkaNode) => {
+    created = node;
+  };
+  const port = await openContainerPort(given, platform, () => created);
   const running = await holdingProcess(() =>
     startInTopology({
       zookeeper,
       given,
       platform,
-      start: (properties) => start(platform, properties, topics),
+      start: (properties) => start({ platform, properties, onCreated }, topics),
     }),
   );
   exitOnFailure(running);
-  printLine(readyLines(running.node, running.properties).join('\n'));
+  printLine([...httpLogLines(port), ...readyLines(running.node, running.properties)].join('\n'));
   // With the id of the process, the health check notices when the node is gone.
   if (readyFile) writeFileSync(readyFile, `${process.pid}\n`);
   signals.nodeRuns(running);
@@ -83,15 +88,14 @@ export async function containerCommand(
 
 /** The topics exist before the ports open, unless they need brokers that have not started yet. */
 async function start(
-  platform: Platform,
-  properties: Properties,
+  options: Pick<StartNodeOptions, 'platform' | 'properties' | 'onCreated'>,
   topics: readonly ContainerTopic[],
 ): Promise<KafkaNode> {
+  const { platform, properties } = options;
   const { log } = platform;
   let waiting = hasOtherNodes(properties) ? topics : withoutReplicas(topics);
   const node = await startNode({
-    platform,
-    properties,
+    ...options,
     // Certificates contain names, not the addresses that Docker chooses.
     localHost: hasTlsListener(properties) ? hostname : localHost,
     beforeClients: async (started) => {

@@ -11,6 +11,7 @@ import { ExitError, USAGE } from '../output';
 import { readProperties } from '../properties-file';
 import { hasOtherNodes, merge } from '../start/lists';
 import { type Container, findFile, take } from './container';
+import { httpVariables } from './http-port';
 import { listenerNames, meantSetting, translateListeners } from './listeners';
 import { translateOtherVersions } from './other-versions';
 import { translateSasl } from './sasl';
@@ -44,7 +45,13 @@ export function translate(
   const container = { ...original, variables };
   const ofVariables = variablesAsSettings(variables);
   const { below, above } = filesOf(container);
-  const all = merge(below, ofVariables, above, container.overrides ?? new Map());
+  const all = merge(
+    below,
+    httpVariables(variables),
+    ofVariables,
+    above,
+    container.overrides ?? new Map(),
+  );
   const providers = givenProviders ?? new ConfigProviders(all, { files: nodeFiles, variables });
   const properties = new Map(providers.resolveAll(all));
 

@@ -6,6 +6,7 @@ import type { StartNodeOptions } from '../../broker/start-node';
 import { clientSecurity } from '../../embed/client-security';
 import { singleNodeCluster } from '../../embed/embedded-cluster';
 import { type RunningBroker, runningBroker } from '../../embed/start-broker';
+import type { Properties } from '../../settings/settings';
 import type { TopicOptions } from '../../testing/types';
 import { withHelpers } from '../../testing/with-helpers';
 
@@ -32,5 +33,10 @@ export async function startWithControl(
   );
   const { controlUrl, controlToken, failed } = broker;
   const stop = () => cluster.stop();
-  return { broker, nodeId, clusterId, listeners, controlUrl, controlToken, failed, stop };
+  const httpPort = async (isWanted: (properties: Properties) => boolean) => {
+    await cluster.openHttpPorts(isWanted);
+    return cluster.node(nodeId).httpPort;
+  };
+  const started = { nodeId, clusterId, listeners, failed, stop };
+  return { ...started, broker, controlUrl, controlToken, httpPort };
 }

@@ -12,11 +12,14 @@ export interface FirstScreen {
   readonly files: ClientFiles | undefined;
   /** How the user runs ottla, for example `npx ottla`. */
   readonly command: string;
+  /** The lines about the HTTP port. */
+  readonly http?: readonly string[];
 }
 
-export function firstScreen({ listeners, folders, files, command }: FirstScreen): string {
+export function firstScreen(screen: FirstScreen): string {
+  const { listeners, folders, files, command, http = [] } = screen;
   const data = folders.join(', ') || 'in memory, lost when the broker stops';
-  const lines = ['', `  Data     ${data}`, '  Stop     Ctrl-C', ''];
+  const lines = ['', ...http, `  Data     ${data}`, '  Stop     Ctrl-C', ''];
   const listener = listeners.find(({ advertised }) => isLoopback(advertised.host)) ?? listeners[0];
   if (listener === undefined) return lines.join('\n');
   const address = hostAndPort(listener);

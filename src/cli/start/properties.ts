@@ -12,7 +12,13 @@ import { ConfigProviders } from '../../settings/config-providers';
 import { type Use, withFastDefaults } from '../../settings/differences';
 import { isKnownSetting, type Properties } from '../../settings/settings';
 import type { TopicOptions } from '../../testing/types';
-import { type StartOptions, settingsOf, topicsOf, wholeNumber } from '../commands/start-options';
+import {
+  httpFlags,
+  type StartOptions,
+  settingsOf,
+  topicsOf,
+  wholeNumber,
+} from '../commands/start-options';
 import { ExitError, USAGE } from '../output';
 import { readProperties } from '../properties-file';
 import { hasOtherNodes, merge } from './lists';
@@ -212,7 +218,7 @@ export function flagProperties(options: StartOptions): Properties {
     throw new ExitError(USAGE, 'ottla: --durable and --memory cannot be used together.');
   }
   const { 'node-id': nodeId, memory, data, durable, strict } = options;
-  const properties = new Map<string, string>();
+  const properties = httpFlags(options);
   if (nodeId !== undefined) {
     properties.set('node.id', String(wholeNumber('--node-id', nodeId, MOST_NODE_ID)));
   }

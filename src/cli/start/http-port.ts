@@ -1,0 +1,37 @@
+/** The HTTP port of `ottla start` and `ottla cluster`: when it opens, and what they print of it. */
+import { OperatorError } from '../../base/operator-error';
+import type { HttpPort, HttpPortOptions } from '../../http-port/port';
+import type { Logger } from '../../platform/platform';
+
+export interface HttpUrls {
+  readonly httpUrl?: string | undefined;
+  readonly consoleUrl?: string | undefined;
+}
+
+/** A person reads the output, so the port opens without being asked for. */
+export const isForPerson = ({ json }: { readonly json?: boolean }): boolean =>
+  json !== true && process.stdout.isTTY === true;
+
+export function openHttpPort(options: HttpPortOptions): Promise<HttpPort> {
+  const loaded: typeof import('../../http-port/port') = require('../../http-port/port');
+  return loaded.openHttpPort(options);
+}
+
+/** A port that nobody has asked for must not stop the broker if it is in use. */
+export const warnIfClosed = <Port>(opening: Promise<Port>, log: Logger) =>
+  opening.catch((error: unknown) => {
+    if (!(error instanceof OperatorError) || error.cause === undefined) throw error;
+    log.warn('there is no HTTP port', { reason: error.message });
+    return undefined;
+  });
+
+export const consoleLine = (url: string | undefined): string =>
+  `  Console  ${url ?? 'off; --console turns it on for a broker'}`;
+
+/** For the line of one node. */
+export const metricsNote = (httpUrl: string | undefined): string =>
+  httpUrl === undefined ? '' : `, ${httpUrl}/metrics`;
+
+/** For a single node. None without a port. */
+export const httpLines = ({ httpUrl, consoleUrl }: HttpUrls): string[] =>
+  httpUrl === undefined ? [] : [consoleLine(consoleUrl), `  Metrics  ${httpUrl}/metrics`];

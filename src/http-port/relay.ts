@@ -1,0 +1,50 @@
+/**
+ * The console of `ottla cluster`, whose nodes are processes. It passes each request on to a node
+ * that is ready, so its link keeps working when nodes are killed or paused.
+ */
+import { consoleLink, tokenIn } from '../console/link';
+import { guardedMounts } from '../console/mount';
+import { answersOk, forward } from '../http/forward';
+import { startHttpServer } from '../http/server';
+import { HttpError } from '../http/types';
+import type { Platform } from '../platform/platform';
+import type { Properties } from '../settings/settings';
+import { addressSettings } from './options';
+import { listenError, urlOf } from './port';
+
+/** A node that needs longer to say that it is ready may be paused. */
+const PROBE_MS = 1_000;
+
+/**
+ * `links` are those to the consoles of the nodes, all with the same token. `properties` have the
+ * port of the relay. Rejects with an OperatorError.
+ */
+export async function openRelay(
+  platform: Platform,
+  properties: Properties,
+  links: readonly string[],
+) {
+  const { host, port, hosts } = addressSettings(properties);
+  const nodeUrls = links.map((link) => new URL(link).origin);
+  const token = tokenIn(links[0] ?? '');
+  // The same node answers as long as it can, because nodes learn of changes at different times.
+  let current = 0;
+  const readyNode = async (): Promise<string> => {
+    const first = current;
+    for (let tried = 0; tried < nodeUrls.length; tried++) {
+      const index = (first + tried) % nodeUrls.length;
+      const url = nodeUrls[index] as string;
+      if (!(await answersOk(`${url}/readyz`, PROBE_MS))) continue;
+      current = index;
+      return url;
+    }
+    throw new HttpError(503, 'No node of the cluster is ready.');
+  };
+  const mounts = guardedMounts({ token, hosts }, ({ kind, path }) => async (request) => {
+    return forward(kind === 'action' ? 'POST' : 'GET', `${await readyNode()}/api${path}`, request);
+  });
+  const server = await startHttpServer({ host, port, mounts, log: platform.log }).catch(
+    (error: unknown) => Promise.reject(listenError(host, port, error)),
+  );
+  return { consoleUrl: consoleLink(urlOf(host, server.port), token), close: server.close };
+}

@@ -1,0 +1,45 @@
+/** Passes a request on to another HTTP server of ottla. */
+import http from 'node:http';
+import { HttpError, type HttpRequest, type HttpResponse } from './types';
+
+/**
+ * `url` has no query. Only the token and the body are passed on, so the caller must have checked
+ * the host and the origin. Rejects with status 503 if the server does not answer.
+ */
+export function forward(
+  method: string,
+  url: string,
+  { query, headers, body, signal }: Pick<HttpRequest, 'query' | 'headers' | 'body' | 'signal'>,
+): Promise<HttpResponse> {
+  const authorization = String(headers.authorization);
+  return new Promise((resolve, reject) => {
+    http
+      .request(`${url}?${query}`, { method, signal, agent: false, headers: { authorization } })
+      .on('error', ({ message }) => reject(new HttpError(503, `A node has failed: ${message}.`)))
+      .on('response', (response) => {
+        const {
+          statusCode: status = 503,
+          headers: { 'content-type': type = '' },
+        } = response;
+        resolve({ status, headers: { 'content-type': type }, body: piecesOf(response) });
+      })
+      .end(body);
+  });
+}
+
+async function* piecesOf(response: http.IncomingMessage): AsyncGenerator<Uint8Array> {
+  try {
+    yield* response;
+  } catch {
+    throw new HttpError(503, 'A node has failed during its response.');
+  }
+}
+
+/** Whether a GET gets status 200 in time. */
+export const answersOk = (url: string, timeoutMs: number): Promise<boolean> =>
+  new Promise((resolve) => {
+    http
+      .get(url, { agent: false, signal: AbortSignal.timeout(timeoutMs) })
+      .on('error', () => resolve(false))
+      .on('response', (response) => resolve(response.resume().statusCode === 200));
+  });
