@@ -44,7 +44,7 @@ const READERS = {
 };
 
 /** Sorted by topic and partition. Topics with errors have no partitions. */
-const partitionsIn = ({ topics }: ClusterMetadata): PartitionState[] =>
+export const partitionsIn = ({ topics }: ClusterMetadata): PartitionState[] =>
   topics
     .flatMap(({ name, partitions }) =>
       partitions.map(({ partitionIndex, leaderId, replicaNodes, isrNodes }) => ({

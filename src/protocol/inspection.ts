@@ -4,6 +4,7 @@
  * See docs/decisions/last-rebalance-field.md.
  */
 import { OTTLA_TAG } from './last-rebalance';
+import type { RebalanceTimeline } from './rebalances';
 import { bytes } from './schema';
 
 /** The field of the request and of the response. */
@@ -11,6 +12,8 @@ export const inspection = bytes.nullable().tag(OTTLA_TAG).default(null).ignorabl
 
 /** Each kind of query: its arguments, and the answer of one broker. */
 export interface Inspections {
+  /** Ask the coordinator of the group. */
+  rebalances: { query: { groupId: string }; answer: RebalanceTimeline };
   rates: { query: object; answer: TopicTotals };
 }
 

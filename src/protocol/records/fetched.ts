@@ -5,6 +5,8 @@ import { batchPositions } from './batches';
 import { transactionMarkerOf } from './control';
 import { type BatchRecord, readRecords } from './record';
 
+type Aborted = readonly { readonly producerId: ProducerId; readonly firstOffset: Offset }[];
+
 /**
  * Leaves out records before `fetchOffset`, markers, and the records of the `aborted` transactions
  * (KIP-98). `nextOffset` is where to fetch next. Throws like `readRecords`.
@@ -12,11 +14,27 @@ import { type BatchRecord, readRecords } from './record';
 export function fetchedRecords(
   bytes: Uint8Array,
   fetchOffset: Offset,
-  aborted: readonly { readonly producerId: ProducerId; readonly firstOffset: Offset }[],
+  aborted: Aborted,
 ): { records: BatchRecord[]; nextOffset: Offset } {
+  const { positions, nextOffset } = deliveredBatches(bytes, fetchOffset, aborted);
+  const records: BatchRecord[] = [];
+  for (const at of positions) {
+    for (const record of readRecords(bytes, at)) {
+      if (record.offset >= fetchOffset) records.push(record);
+    }
+  }
+  return { records, nextOffset };
+}
+
+/** The positions of the batches from which `fetchedRecords` takes its records. */
+export function deliveredBatches(
+  bytes: Uint8Array,
+  fetchOffset: Offset,
+  aborted: Aborted,
+): { positions: number[]; nextOffset: Offset } {
   const ahead = [...aborted].sort((one, other) => other.firstOffset - one.firstOffset);
   const abortingProducers = new Set<ProducerId>();
-  const records: BatchRecord[] = [];
+  const positions: number[] = [];
   let nextOffset = fetchOffset;
   for (const at of batchPositions(bytes)) {
     nextOffset = batch.lastOffset(bytes, at) + 1;
@@ -28,9 +46,7 @@ export function fetchedRecords(
     if (transactionMarkerOf(bytes, at)?.type === 'abort') abortingProducers.delete(producerId);
     if (batch.isControl(bytes, at)) continue;
     if (batch.isTransactional(bytes, at) && abortingProducers.has(producerId)) continue;
-    for (const record of readRecords(bytes, at)) {
-      if (record.offset >= fetchOffset) records.push(record);
-    }
+    positions.push(at);
   }
-  return { records, nextOffset };
+  return { positions, nextOffset };
 }

@@ -5,9 +5,11 @@ import type { RequestContext } from '../context';
 import type { Services } from '../services';
 import type { Arguments, Inspector } from './query';
 import { rates } from './rates';
+import { rebalances } from './rebalances';
 
 const INSPECTORS: { readonly [Kind in InspectionKind]: Inspector<Kind> } = {
   rates,
+  rebalances,
 };
 
 /** Enough for the longest group id, even if JSON has to escape each of its characters. */

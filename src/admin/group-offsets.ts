@@ -1,0 +1,113 @@
+/** The offsets of groups of all types, with all 64 bits: a client can commit any number. */
+import type { NodeId, Offset, TopicPartition } from '../base/ids';
+import { AlterShareGroupOffsets } from '../protocol/apis/alter-share-group-offsets';
+import { DescribeShareGroupOffsets } from '../protocol/apis/describe-share-group-offsets';
+import { OffsetFetch } from '../protocol/apis/offset-fetch';
+import { Errors } from '../protocol/errors';
+import { byTopic, type ClusterClient, checked, partitionName } from './cluster-client';
+import type { GroupDescription, GroupType } from './groups';
+import { commitOffsets } from './offsets';
+
+export interface GroupOffset extends TopicPartition {
+  /** For a share group, the first offset that is not finished. */
+  readonly committed: bigint;
+  /** Only share groups have it, because they finish records in any order. Null if it is unknown. */
+  readonly lag?: number | null;
+}
+
+/** The offsets of one group. There are none if it has an error code. */
+export interface GroupOffsets {
+  readonly groupId: string;
+  readonly errorCode: number;
+  readonly offsets: readonly GroupOffset[];
+}
+
+/** From this version on, OffsetFetch takes several groups. The one after the next needs topic ids. */
+const BATCH_VERSION = 8;
+
+/** The offsets of groups that have the same type and coordinator, with one request if possible. */
+export async function offsetsOfGroups(
+  client: ClusterClient,
+  coordinator: NodeId,
+  type: GroupType,
+  groupIds: readonly string[],
+): Promise<GroupOffsets[]> {
+  const groups = groupIds.map((groupId) => ({ groupId, topics: null }));
+  if (type === 'share') {
+    const response = await client.toBroker(coordinator, DescribeShareGroupOffsets, { groups });
+    return response.groups.map(({ groupId, errorCode, topics }) =>
+      offsetsIn(
+        groupId,
+        errorCode,
+        topics.flatMap(({ topicName, partitions }) =>
+          partitions.map(({ partitionIndex, startOffset, lag, errorCode }) => ({
+            topic: topicName,
+            partition: partitionIndex,
+            committed: BigInt(startOffset),
+            lag: lag < 0 ? null : lag,
+            errorCode,
+          })),
+        ),
+      ),
+    );
+  }
+  const all: GroupOffsets[] = [];
+  for (let first = groups[0]; first !== undefined; first = groups[all.length]) {
+    const single = first;
+    const body = (version: number) => (version >= BATCH_VERSION ? { groups } : single);
+    const response = await client.toBroker(coordinator, OffsetFetch, body, BATCH_VERSION);
+    const found = response.groups.length > 0 ? response.groups : [{ ...single, ...response }];
+    for (const { groupId, errorCode, topics } of found) {
+      const offsets = topics.flatMap(({ name, partitions }) =>
+        partitions.map(({ partitionIndex, committedOffset, errorCode }) => ({
+          topic: name,
+          partition: partitionIndex,
+          committed: committedOffset,
+          errorCode,
+        })),
+      );
+      all.push(offsetsIn(groupId, errorCode, offsets));
+    }
+  }
+  return all;
+}
+
+/** An error of a partition counts for the group, because its lag would be too low without it. */
+function offsetsIn(
+  groupId: string,
+  groupError: number,
+  partitions: readonly (GroupOffset & { readonly errorCode: number })[],
+): GroupOffsets {
+  const errorCode =
+    groupError || (partitions.find((one) => one.errorCode)?.errorCode ?? Errors.NONE);
+  const offsets = errorCode === Errors.NONE ? partitions.filter((one) => one.committed >= 0n) : [];
+  return { groupId, errorCode, offsets };
+}
+
+/** By `partitionName`. */
+export async function offsetsOfGroup(
+  client: ClusterClient,
+  { group, type }: GroupDescription,
+): Promise<Map<string, GroupOffset>> {
+  const { id } = await client.coordinatorOf('group', group);
+  const [found] = await offsetsOfGroups(client, id, type, [group]);
+  return new Map(checked(found, `group ${group}`).offsets.map((one) => [partitionName(one), one]));
+}
+
+/** The group must have no members. */
+export async function setOffsets(
+  client: ClusterClient,
+  { group, type }: GroupDescription,
+  offsets: readonly (TopicPartition & { readonly newOffset: Offset })[],
+): Promise<void> {
+  if (type !== 'share') return commitOffsets(client, group, offsets);
+  const topics = byTopic(offsets, ({ partition, newOffset }) => ({
+    partitionIndex: partition,
+    startOffset: BigInt(newOffset),
+  })).map(({ name, partitions }) => ({ topicName: name, partitions }));
+  const request = { groupId: group, topics };
+  const response = await client.toCoordinator('group', group, AlterShareGroupOffsets, request);
+  for (const { topicName, partitions } of checked(response, `group ${group}`).responses) {
+    for (const one of partitions) checked(one, `partition ${topicName}-${one.partitionIndex}`);
+  }
+}

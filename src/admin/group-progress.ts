@@ -1,0 +1,244 @@
+/**
+ * How far groups have come. It works with thousands of groups, a few at a time. What fails stays
+ * unknown, and does not hide the rest.
+ */
+import { groupBy } from '../base/group-by';
+import type { NodeId, Offset, TopicPartition } from '../base/ids';
+import { nextTurn } from '../base/next-turn';
+import { ChannelError } from '../client/channel';
+import { ListOffsets } from '../protocol/apis/list-offsets';
+import { ApiError, Errors } from '../protocol/errors';
+import { type Backlog, BacklogReader, type Probe } from './backlog';
+import { byTopic, type ClusterClient, checked, partitionName } from './cluster-client';
+import { type GroupOffset, offsetsOfGroups } from './group-offsets';
+import { DESCRIBE, type GroupDescription, type GroupType } from './groups';
+import { type PartitionState, partitionsIn } from './partitions';
+
+export interface PartitionFigures extends TopicPartition {
+  /** Null if the group has not committed. */
+  readonly committed: bigint | null;
+  /** The high watermark. Null if no leader has told it. */
+  readonly end: Offset | null;
+  /** Kafka's figure, as in `lag.ts`. */
+  readonly lag: number | null;
+  /** Null if there is no lag, or if it was not looked at. */
+  readonly backlog: Backlog | null;
+}
+
+export interface GroupProgress {
+  readonly description: GroupDescription;
+  /** Each partition that is assigned to a member or has a committed offset. */
+  readonly partitions: readonly PartitionFigures[];
+  /** Members subscribe to them, but they do not exist. */
+  readonly missingTopics: readonly string[];
+}
+
+export type RequestError = ApiError | ChannelError;
+export const isRequestError = (value: unknown): value is RequestError =>
+  value instanceof ApiError || value instanceof ChannelError;
+
+/** Resolves with the error of a request instead of rejecting. */
+export async function orError<T>(attempt: () => T | Promise<T>): Promise<T | RequestError> {
+  try {
+    return await attempt();
+  } catch (error) {
+    if (isRequestError(error)) return error;
+    throw error;
+  }
+}
+
+/** So many topics or partitions fit into one turn of the event loop, here and on the broker. */
+const ITEMS_PER_TURN = 500;
+const LATEST = -1n;
+
+/** For one look at the cluster: it asks only once for each topic and each end of a partition. */
+export class ProgressReader {
+  /** Null if the topic does not exist. */
+  readonly #topics = new Map<string, ReadonlyMap<number, PartitionState> | null>();
+  readonly #ends = new Map<string, Offset | null>();
+  /** Each further request to these brokers would wait for its timeout again. */
+  readonly #silent = new Map<NodeId, ChannelError>();
+  readonly #backlogs: BacklogReader;
+
+  /** The backlog of a group is read only if none of its partitions lags by more than `maxLag`. */
+  constructor(
+    private readonly client: ClusterClient,
+    private readonly maxLag: number,
+  ) {
+    this.#backlogs = new BacklogReader(client);
+  }
+
+  /** A few groups of one type and one coordinator, in the same order. */
+  async ofGroups(
+    coordinator: NodeId,
+    type: GroupType,
+    groupIds: string[],
+  ): Promise<(GroupProgress | RequestError)[]> {
+    const { client } = this;
+    const found = await this.#ask(coordinator, async () => ({
+      described: await DESCRIBE[type](
+        (api, body) => client.toBroker(coordinator, api, body),
+        groupIds,
+      ),
+      offsets: await offsetsOfGroups(client, coordinator, type, groupIds),
+    }));
+    if (isRequestError(found)) return groupIds.map(() => found);
+    const described = new Map(found.described.map((one) => [one.description.group, one]));
+    const offsets = new Map(found.offsets.map((one) => [one.groupId, one]));
+    const groups = await Promise.all(
+      groupIds.map((group) =>
+        orError(() => ({
+          description: checked(described.get(group), `group ${group}`).description,
+          offsets: checked(offsets.get(group), `group ${group}`).offsets,
+        })),
+      ),
+    );
+    const readable = groups.flatMap((one) => (isRequestError(one) ? [] : one));
+    const progress = (await this.of(readable)).values();
+    return groups.map((one) =>
+      isRequestError(one) ? one : (progress.next().value as GroupProgress),
+    );
+  }
+
+  /** Rejects only if no broker describes the topics. */
+  async of(
+    groups: readonly { description: GroupDescription; offsets: Iterable<GroupOffset> }[],
+  ): Promise<GroupProgress[]> {
+    const all = await this.#inTurns(groups, ({ description, offsets }) => {
+      const read = new Map<string, TopicPartition & Partial<GroupOffset>>();
+      const subscribed = new Set<string>();
+      for (const { assignment, subscribedTopics } of description.members) {
+        for (const one of assignment) read.set(partitionName(one), one);
+        for (const topic of subscribedTopics) subscribed.add(topic);
+      }
+      for (const one of offsets) read.set(partitionName(one), one);
+      return { description, partitions: [...read.values()], subscribed: [...subscribed] };
+    });
+    const partitions = all.flatMap((one) => one.partitions);
+    const topics = [
+      ...partitions.map(({ topic }) => topic),
+      ...all.flatMap((one) => one.subscribed),
+    ];
+    await this.#readTopics([...new Set(topics)].filter((topic) => !this.#topics.has(topic)));
+    await this.#readEnds(partitions);
+    const progress = await this.#inTurns(all, ({ description, partitions, subscribed }) => ({
+      description,
+      partitions: partitions.map((one) => this.#figuresOf(one, description.type)),
+      missingTopics: subscribed.filter((topic) => this.#topics.get(topic) === null),
+    }));
+    await this.#addBacklogs(
+      progress.flatMap(({ partitions }) =>
+        partitions.every(({ lag }) => (lag ?? 0) <= this.maxLag) ? partitions : [],
+      ),
+    );
+    return progress;
+  }
+
+  #figuresOf(one: TopicPartition & Partial<GroupOffset>, type: GroupType) {
+    const { topic, partition, committed = null } = one;
+    const end = this.#ends.get(partitionName(one)) ?? null;
+    const distance =
+      committed === null || end === null ? null : Math.max(0, end - Number(committed));
+    const lag = type === 'share' ? (one.lag ?? null) : distance;
+    return { topic, partition, committed, end, lag, backlog: null as Backlog | null };
+  }
+
+  async #readTopics(names: readonly string[]): Promise<void> {
+    for (const some of chunksOf(names, ITEMS_PER_TURN / 5)) {
+      const metadata = await this.client.metadata(some);
+      const found = groupBy(partitionsIn(metadata), ({ topic }) => topic);
+      for (const { name, errorCode } of metadata.topics) {
+        const partitions = new Map(found.get(name ?? '')?.map((one) => [one.partition, one]));
+        const isMissing =
+          errorCode === Errors.UNKNOWN_TOPIC_OR_PARTITION ||
+          errorCode === Errors.INVALID_TOPIC_EXCEPTION;
+        this.#topics.set(name ?? '', isMissing ? null : partitions);
+      }
+      await nextTurn(this.client.platform.clock);
+    }
+  }
+
+  /** Undefined unless the partition has a leader. */
+  #stateOf({ topic, partition }: TopicPartition): PartitionState | undefined {
+    const state = this.#topics.get(topic)?.get(partition);
+    return state !== undefined && state.leader >= 0 ? state : undefined;
+  }
+
+  async #readEnds(partitions: readonly TopicPartition[]): Promise<void> {
+    const states = new Set(partitions.flatMap((one) => this.#stateOf(one) ?? []));
+    const unknown = [...states].filter((one) => !this.#ends.has(partitionName(one)));
+    await this.#askLeaders(unknown, async (leader, led) => {
+      for (const one of led) this.#ends.set(partitionName(one), null);
+      const { topics } = await this.client.toBroker(leader, ListOffsets, {
+        replicaId: -1,
+        isolationLevel: 0,
+        timeoutMs: this.client.timeoutMs,
+        topics: byTopic(led, ({ partition }) => ({ partitionIndex: partition, timestamp: LATEST })),
+      });
+      for (const { name: topic, partitions } of topics) {
+        for (const { partitionIndex: partition, errorCode, offset } of partitions) {
+          if (errorCode === Errors.NONE)
+            this.#ends.set(partitionName({ topic, partition }), offset);
+        }
+      }
+    });
+  }
+
+  async #addBacklogs(
+    partitions: (PartitionFigures & { backlog: Backlog | null })[],
+  ): Promise<void> {
+    const probes = new Map<Probe, { backlog: Backlog | null }>();
+    for (const one of partitions) {
+      const state = one.lag ? this.#stateOf(one) : undefined;
+      if (state === undefined || one.end === null) continue;
+      probes.set({ ...state, offset: Number(one.committed), end: one.end }, one);
+      if (probes.size === 4 * ITEMS_PER_TURN) break;
+    }
+    await this.#askLeaders([...probes.keys()], (_leader, led) => this.#backlogs.read(led));
+    for (const [probe, one] of probes) one.backlog = this.#backlogs.get(probe) ?? null;
+  }
+
+  /** If a leader fails, what it should have told stays unknown. */
+  async #askLeaders<Item extends PartitionState>(
+    items: readonly Item[],
+    ask: (leader: NodeId, led: Item[]) => Promise<void>,
+  ): Promise<void> {
+    const byLeader = groupBy(items, ({ leader }) => leader);
+    await Promise.all(
+      Array.from(byLeader, async ([leader, led]) => {
+        for (const some of chunksOf(led, ITEMS_PER_TURN))
+          await this.#ask(leader, () => ask(leader, some));
+      }),
+    );
+  }
+
+  async #ask<T>(nodeId: NodeId, attempt: () => Promise<T>): Promise<T | RequestError> {
+    const result = this.#silent.get(nodeId) ?? (await orError(attempt));
+    if (result instanceof ChannelError && result.failure !== 'unsupported')
+      this.#silent.set(nodeId, result);
+    await nextTurn(this.client.platform.clock);
+    return result;
+  }
+
+  async #inTurns<Item, Result extends { partitions: readonly unknown[] }>(
+    items: readonly Item[],
+    each: (item: Item) => Result,
+  ): Promise<Result[]> {
+    const results: Result[] = [];
+    let count = 0;
+    for (const item of items) {
+      const result = each(item);
+      results.push(result);
+      count += result.partitions.length;
+      if (count < 4 * ITEMS_PER_TURN) continue;
+      count = 0;
+      await nextTurn(this.client.platform.clock);
+    }
+    return results;
+  }
+}
+
+export const chunksOf = <T>(items: readonly T[], size: number): T[][] =>
+  Array.from({ length: Math.ceil(items.length / size) }, (_, index) =>
+    items.slice(index * size, (index + 1) * size),
+  );

@@ -1,0 +1,124 @@
+/** One group: its members, the lag of its partitions, and its rebalances. */
+import { type ClusterClient, NotFoundError } from '../../admin/cluster-client';
+import { offsetsOfGroup } from '../../admin/group-offsets';
+import { isRequestError, orError, ProgressReader } from '../../admin/group-progress';
+import { describeAnyGroup, type GroupDescription, type Member } from '../../admin/groups';
+import { inspect } from '../../admin/inspect';
+import { groupBy } from '../../base/group-by';
+import { OFFSETS_TOPIC, type TopicPartition } from '../../base/ids';
+import { Errors } from '../../protocol/errors';
+import { text } from '../arguments';
+import { read } from '../endpoint';
+import { failureOf } from '../failures';
+import { summaryOf } from './summary';
+
+const MAX_PARTITIONS = 1_000;
+const MAX_MEMBERS = 500;
+/** For each list of a member. */
+const MAX_TOPICS = 20;
+const MAX_MEMBER_CHARACTERS = 1_000_000;
+
+/** Undefined if there is none. To ask for a coordinator would make Kafka create the offsets topic. */
+async function findGroup(client: ClusterClient, group: string) {
+  const { topics } = await client.metadata([OFFSETS_TOPIC]);
+  const hasGroups = topics[0]?.errorCode !== Errors.UNKNOWN_TOPIC_OR_PARTITION;
+  return hasGroups ? describeAnyGroup(client, group) : undefined;
+}
+
+export async function existingGroup(
+  client: ClusterClient,
+  group: string,
+): Promise<GroupDescription> {
+  const found = await findGroup(client, group);
+  if (found === undefined) throw new NotFoundError(`there is no group ${group}`);
+  return found;
+}
+
+export type GroupDetail = NonNullable<Awaited<ReturnType<typeof groupDetail.handle>>>;
+
+/** Null if there is no such `group`. `timeline` is null if the coordinator is not ottla. */
+export const groupDetail = read('/groups/detail', async ({ client, now }, { query }) => {
+  const description = await findGroup(client, text(query, 'group'));
+  if (description === undefined) return null;
+  const { members, lastRebalance: _, ...rest } = description;
+  const { id: coordinator } = await client.coordinatorOf('group', description.group);
+  const timeline = await orError(() =>
+    inspect(client, coordinator, { kind: 'rebalances', groupId: description.group }),
+  );
+  const offsets = (await offsetsOfGroup(client, description)).values();
+  const reader = new ProgressReader(client, Number.POSITIVE_INFINITY);
+  const [progress = { description, partitions: [], missingTopics: [] }] = await reader.of([
+    { description, offsets },
+  ]);
+  const { partitions, missingTopics } = progress;
+  const shownMembers = membersOf(members);
+  const owners = groupBy(
+    members
+      .slice(0, shownMembers.length)
+      .flatMap(({ assignment }, member) => assignment.map((one) => ({ ...one, member }))),
+    ({ topic, partition }) => `${partition} ${topic}`,
+  );
+  const times = partitions.flatMap(({ backlog }) =>
+    backlog?.kind === 'records' ? (backlog.oldestMs ?? []) : [],
+  );
+  return {
+    ...rest,
+    coordinator,
+    nowMs: now(),
+    summary: summaryOf(progress),
+    /** The time of the oldest unread record that was found. */
+    oldestMs: times.length === 0 ? null : Math.min(...times),
+    missingTopics: missingTopics.slice(0, MAX_TOPICS),
+    members: shownMembers,
+    partitionCount: partitions.length,
+    /** If there are too many, those with the most lag. `owners` are indexes into `members`. */
+    partitions: [...partitions]
+      .sort((one, other) => (other.lag ?? 0) - (one.lag ?? 0))
+      .slice(0, MAX_PARTITIONS)
+      .map((one) => ({
+        ...one,
+        owners: owners.get(`${one.partition} ${one.topic}`)?.map(({ member }) => member) ?? [],
+      })),
+    timeline: isRequestError(timeline) ? failureOf(timeline) : (timeline ?? null),
+  };
+});
+
+/** Clients choose how long their names are, so there is also a limit for all texts together. */
+function membersOf(members: readonly Member[]) {
+  const shown = [];
+  let characters = 0;
+  for (const { assignment, targetAssignment, subscribedTopics, ...rest } of members.slice(
+    0,
+    MAX_MEMBERS,
+  )) {
+    const member = {
+      ...rest,
+      subscribedTopics: subscribedTopics.slice(0, MAX_TOPICS),
+      subscribedCount: subscribedTopics.length,
+      assignment: compact(assignment),
+      targetAssignment: targetAssignment && compact(targetAssignment),
+    };
+    characters += JSON.stringify(member).length;
+    if (characters > MAX_MEMBER_CHARACTERS) break;
+    shown.push(member);
+  }
+  return shown;
+}
+
+/** The partitions of each topic are a text such as `0–3, 7`. */
+function compact(assignment: readonly TopicPartition[]) {
+  const byTopic = [...groupBy(assignment, ({ topic }) => topic)];
+  const topics = byTopic.slice(0, MAX_TOPICS).map(([topic, all]) => {
+    const numbers = new Set(
+      all.map(({ partition }) => partition).sort((one, other) => one - other),
+    );
+    const ranges = [...numbers].flatMap((first) => {
+      if (numbers.has(first - 1)) return [];
+      let last = first;
+      while (numbers.has(last + 1)) last++;
+      return last === first ? `${first}` : `${first}–${last}`;
+    });
+    return { topic, partitions: ranges.join(', ') };
+  });
+  return { topics, topicCount: byTopic.length, partitionCount: assignment.length };
+}

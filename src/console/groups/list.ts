@@ -1,0 +1,108 @@
+/** The list of all groups, with their lag. */
+import type { ClusterClient } from '../../admin/cluster-client';
+import { chunksOf, isRequestError, orError, ProgressReader } from '../../admin/group-progress';
+import { DESCRIBE, type GroupType, groupsIn } from '../../admin/groups';
+import { groupBy } from '../../base/group-by';
+import { ListGroups } from '../../protocol/apis/list-groups';
+import { flag, oneOf, optional, text } from '../arguments';
+import { read } from '../endpoint';
+import { type Failure, failureOf } from '../failures';
+import { type Summary, summaryOf } from './summary';
+
+export interface GroupRow {
+  readonly group: string;
+  /** A `GroupType`, unless the broker is newer than this console. */
+  readonly type: string;
+  readonly protocol: string;
+  readonly state: string;
+  /** Missing if there is a failure, or if the type is unknown. */
+  readonly summary?: Summary;
+  readonly failure?: Failure;
+}
+
+export interface GroupList {
+  readonly groups: readonly GroupRow[];
+  /** How many groups match the search, how many of them were looked at, and how many have trouble. */
+  readonly total: number;
+  readonly examined: number;
+  readonly troubled: number;
+  /** The groups of these brokers are missing. */
+  readonly failures: readonly (Failure & { readonly nodeId: number })[];
+}
+
+const MAX_EXAMINED = 10_000;
+const MAX_ROWS = 1_000;
+const MAX_NAME_CHARACTERS = 500_000;
+const GROUPS_PER_REQUEST = 50;
+/** A greater lag is hardly ever only markers, so the list does not read the log for it. */
+const MAX_MARKERS = 20;
+
+const ORDERS = {
+  name: () => 0,
+  lag: (one: GroupRow, other: GroupRow) => (other.summary?.lag ?? -1) - (one.summary?.lag ?? -1),
+};
+
+const isTroubled = ({ failure, summary }: GroupRow) => !!(failure || summary?.troubles.length);
+
+/** Arguments: `search` (part of the name), `troubled` (only those), `sort` (`name` or `lag`). */
+export const groupList = read(
+  '/groups',
+  async ({ client }, { query, signal }): Promise<GroupList> => {
+    const search = optional(query, 'search', text)?.toLowerCase() ?? '';
+    const order = ORDERS[query.has('sort') ? oneOf(query, 'sort', ['name', 'lag']) : 'name'];
+    const isOnlyTroubled = flag(query, 'troubled');
+    const { listed, failures } = await listAll(client);
+    const matching = listed.filter(({ group }) => group.toLowerCase().includes(search));
+    const reader = new ProgressReader(client, MAX_MARKERS);
+    const rows: GroupRow[] = [];
+    const batches = groupBy(matching.slice(0, MAX_EXAMINED), (one) => `${one.nodeId} ${one.type}`);
+    for (const some of [...batches.values()].flatMap((all) => chunksOf(all, GROUPS_PER_REQUEST))) {
+      if (signal.aborted) break;
+      const { nodeId, type } = some[0] as (typeof some)[number];
+      const ids = some.map(({ group }) => group);
+      const found = Object.hasOwn(DESCRIBE, type)
+        ? await reader.ofGroups(nodeId, type as GroupType, ids)
+        : [];
+      for (const [index, { group, protocol, state }] of some.entries()) {
+        const one = found[index];
+        const row = { group, type, protocol, state };
+        if (one === undefined) rows.push(row);
+        else if (isRequestError(one)) rows.push({ ...row, failure: failureOf(one) });
+        else rows.push({ ...row, state: one.description.state, summary: summaryOf(one) });
+      }
+    }
+    const troubled = rows.filter(isTroubled);
+    let characters = 0;
+    const groups = (isOnlyTroubled ? troubled : rows)
+      .sort((one, other) => order(one, other) || (one.group < other.group ? -1 : 1))
+      .slice(0, MAX_ROWS)
+      .filter(({ group }) => {
+        characters += group.length;
+        return characters <= MAX_NAME_CHARACTERS;
+      });
+    return {
+      groups,
+      total: matching.length,
+      examined: rows.length,
+      troubled: troubled.length,
+      failures,
+    };
+  },
+);
+
+/** Each broker lists the groups that it coordinates. While one moves, two can list it. */
+async function listAll(client: ClusterClient) {
+  const { brokers } = await client.metadata([]);
+  const listed = new Map<string, GroupRow & { nodeId: number }>();
+  const failures: GroupList['failures'][number][] = [];
+  await Promise.all(
+    brokers.map(async ({ nodeId }) => {
+      const found = await orError(async () =>
+        groupsIn(await client.toBroker(nodeId, ListGroups, {})),
+      );
+      if (isRequestError(found)) failures.push({ nodeId, ...failureOf(found) });
+      else for (const one of found) listed.set(one.group, { ...one, nodeId });
+    }),
+  );
+  return { listed: [...listed.values()], failures };
+}

@@ -1,0 +1,12 @@
+/** The timeline of a group's rebalances. Only its coordinator answers. */
+import { respond } from '../../machine/machine';
+import { ApiError, Errors } from '../../protocol/errors';
+import { type Inspector, textOf } from './query';
+
+export const rebalances: Inspector<'rebalances'> = (query, { session }, { groups }) => {
+  const groupId = textOf(query, 'groupId');
+  if (!session.isAllowed('describe', { type: 'group', name: groupId })) {
+    throw new ApiError(Errors.GROUP_AUTHORIZATION_FAILED);
+  }
+  return groups.request(groupId, (all, ticket) => respond(ticket, all.timelineOf(groupId)));
+};
