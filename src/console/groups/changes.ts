@@ -17,12 +17,13 @@ export type ResetPreview = Awaited<ReturnType<typeof resetPreview.handle>>;
 
 /**
  * The `moves` that would bring `group` to the position `to`, with its `value`. They are for `topic`,
- * or only for each `partition` of it, or else for all partitions in which the group has committed.
+ * or only for its `partitions` (`0,2`), or else for all partitions in which the group has committed.
  */
 export const resetPreview = read('/groups/reset-preview', async ({ client }, { query }) => {
   const position = positionOf(query);
   const topic = optional(query, 'topic', text, 249);
-  const only = new Set(list(query, 'partition', integer));
+  const numbers = optional(query, 'partitions', text)?.split(',') ?? [];
+  const only = new Set(numbers.map((partitions) => integer({ partitions }, 'partitions')));
   const description = await existingGroup(client, text(query, 'group'));
   const all = topic === undefined ? undefined : await partitionsOf(client, topic);
   if (all !== undefined && [...only].some((partition) => partition >= all.length)) {

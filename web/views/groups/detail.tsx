@@ -1,0 +1,143 @@
+/** One group: why it may get nothing, its lag, members and rebalances, and what can be done with it. */
+import { useMemo } from 'preact/hooks';
+import { post } from '../../lib/api';
+import { formatDuration, formatNumber, plural } from '../../lib/format';
+import { useRead } from '../../lib/hooks';
+import { param, setParams } from '../../lib/route';
+import {
+  announce,
+  Badge,
+  Button,
+  CopyCommand,
+  Detail,
+  Empty,
+  Facts,
+  Form,
+  IfWritable,
+  Loaded,
+  Name,
+  Tabs,
+} from '../../ui';
+import { type Group, groupCommand, kindOf, Lag } from './labels';
+import { forgetLag, recordLag } from './lag-history';
+import { Members } from './members';
+import { Partitions } from './partitions';
+import { ResetForm } from './reset';
+import { Timeline } from './timeline';
+
+const start = (action: string | undefined) => setParams({ action }, { replace: true });
+
+export function GroupPane({ name, onClose }: { name: string; onClose: () => void }) {
+  const read = useRead<Group | null>('/groups/detail', { group: name });
+  useMemo(() => read.data && recordLag(name, read.data.summary.lag), [read.data]);
+  const actions = read.data && (
+    <IfWritable>
+      <Button onClick={() => start('reset')}>Reset offsets</Button>
+      <Button onClick={() => start('delete')}>Delete</Button>
+    </IfWritable>
+  );
+  return (
+    <Detail label="Group" title={<Name text={name} />} actions={actions} onClose={onClose}>
+      <Loaded read={read}>
+        {(group) =>
+          group === null ? (
+            <Empty title="There is no such group">
+              <p>It appears here when a consumer joins it or commits an offset.</p>
+            </Empty>
+          ) : (
+            <Content key={name} group={group} onDeleted={onClose} />
+          )
+        }
+      </Loaded>
+    </Detail>
+  );
+}
+
+function Content({ group, onDeleted }: { group: Group; onDeleted: () => void }) {
+  const { summary, timeline, oldestMs, nowMs, type } = group;
+  const action = param('action');
+  const counted = (title: string, count: number | undefined) => (
+    <>
+      {title} {count !== undefined && <Badge>{formatNumber(count)}</Badge>}
+    </>
+  );
+  const tabs = {
+    lag: counted('Partitions', group.partitionCount),
+    members: counted('Members', summary.members),
+    ...(timeline && {
+      rebalances: counted('Rebalances', 'total' in timeline ? timeline.total : undefined),
+    }),
+  };
+  const tab = Object.keys(tabs).find((one) => one === param('tab')) ?? 'lag';
+  const command = ['classic', 'consumer'].includes(type) && groupCommand('describe', group.group);
+  return (
+    <>
+      <IfWritable>
+        {action === 'reset' && <ResetForm group={group} onClose={() => start(undefined)} />}
+        {action === 'delete' && <DeleteForm group={group} onDeleted={onDeleted} />}
+      </IfWritable>
+      <Facts
+        facts={{
+          State: group.state,
+          Kind: kindOf(group),
+          Lag: <Lag summary={summary} />,
+          'Oldest unread': oldestMs !== null && formatDuration(Math.max(0, nowMs - oldestMs)),
+          Assignor: group.assignor !== '' && <Name text={group.assignor} />,
+          Epoch: group.epoch,
+          Coordinator: `node ${group.coordinator}`,
+          Trouble: summary.troubles.length > 0 && (
+            <span class="row">
+              {summary.troubles.map((trouble) => (
+                <Badge key={trouble} tone="warning">
+                  {trouble}
+                </Badge>
+              ))}
+            </span>
+          ),
+        }}
+      />
+      <Tabs
+        label="Parts of the group"
+        tabs={tabs}
+        value={tab as keyof typeof tabs}
+        onChange={(next) => setParams({ tab: next }, { replace: true })}
+      />
+      {tab === 'lag' && <Partitions group={group} />}
+      {tab === 'members' && <Members group={group} />}
+      {tab === 'rebalances' && <Timeline group={group} />}
+      {command && tab !== 'rebalances' && (
+        <div>
+          <CopyCommand command={command} />
+        </div>
+      )}
+    </>
+  );
+}
+
+function DeleteForm({ group, onDeleted }: { group: Group; onDeleted: () => void }) {
+  const { members, topicCount } = group.summary;
+  const remove = async () => {
+    await post('/groups/delete', { group: group.group });
+    forgetLag(group.group);
+    announce(`Deleted the group ${group.group}.`);
+    onDeleted();
+  };
+  const offsets = `its offsets in ${plural(group.partitionCount, 'partition')} of ${plural(topicCount, 'topic')}`;
+  const effect =
+    members > 0
+      ? `The group has ${plural(members, 'member')}. Kafka deletes only a group without members, so stop the consumers first.`
+      : group.partitionCount === 0
+        ? 'Deletes the group. It has no offsets.'
+        : `Deletes the group and ${offsets}. Its next consumer will not know what was read before.`;
+  return (
+    <Form
+      submit="Delete group"
+      isDestructive
+      isDisabled={members > 0}
+      effect={effect}
+      command={groupCommand('delete', group.group)}
+      onSubmit={remove}
+      onCancel={() => start(undefined)}
+    />
+  );
+}

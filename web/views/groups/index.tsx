@@ -1,0 +1,206 @@
+/** The view Groups: all groups with their lag, and one of them in detail. */
+import { useMemo, useRef, useState } from 'preact/hooks';
+import type { GroupList, GroupRow } from '../../../src/console/groups/list';
+import { formatNumber, plural, visible } from '../../lib/format';
+import { useRead } from '../../lib/hooks';
+import { param, setParams } from '../../lib/route';
+import {
+  Badge,
+  Checkbox,
+  Code,
+  type Column,
+  Empty,
+  Loaded,
+  Name,
+  None,
+  Notice,
+  Num,
+  ottlaCommand,
+  Page,
+  Search,
+  Sparkline,
+  Table,
+  TopicLink,
+} from '../../ui';
+import { GroupPane } from './detail';
+import './groups.css';
+import { kindOf, Lag } from './labels';
+import { lagHistoryOf, recordLag } from './lag-history';
+
+/** `place` is the row as it was when the user began to point at the list. It decides the order. */
+type Row = GroupRow & { readonly place: GroupRow };
+
+const SPARKLINE_POINTS = 40;
+
+const COLUMNS: Column<Row>[] = [
+  { title: 'Group', cell: ({ group }) => <Name text={group} />, sortBy: ({ group }) => group },
+  {
+    title: 'State',
+    width: 150,
+    cell: (row) => <State row={row} />,
+    sortBy: ({ place }) => place.summary?.troubles[0] ?? place.state,
+  },
+  {
+    title: 'Lag',
+    width: 110,
+    isNumber: true,
+    hint: 'The ends of the partitions minus the committed offsets',
+    cell: ({ summary }) => <Lag summary={summary} />,
+    sortBy: ({ place }) => place.summary?.lag ?? null,
+  },
+  {
+    title: 'Trend',
+    width: 80,
+    isOptional: true,
+    hint: 'The lag since you opened this page',
+    cell: ({ group }) => <Sparkline points={lagHistoryOf(group).slice(-SPARKLINE_POINTS)} />,
+  },
+  {
+    title: 'Members',
+    width: 90,
+    isNumber: true,
+    isOptional: true,
+    cell: ({ summary }) => <Num value={summary?.members} />,
+    sortBy: ({ place }) => place.summary?.members ?? null,
+  },
+  { title: 'Kind', width: 110, isOptional: true, cell: kindOf, sortBy: kindOf },
+  { title: 'Topics', isOptional: true, cell: (row) => <Topics row={row} /> },
+];
+
+export default function Groups() {
+  const [group, search = ''] = [param('group'), param('search')];
+  const troubled = param('troubled') !== undefined;
+  const query = { search, troubled, sort: param('sort') === '-Lag' ? 'lag' : 'name' };
+  const last = useRef<GroupList>(undefined);
+  // Thousands of groups cost the broker more, so the page asks less often.
+  const everyMs = 2000 * Math.ceil(((last.current?.examined ?? 0) + 1) / 1000);
+  const read = useRead<GroupList>('/groups', query, everyMs);
+  useMemo(() => {
+    for (const one of read.data?.groups ?? []) recordLag(one.group, one.summary?.lag ?? null);
+  }, [read.data]);
+  // The list stays while the answer to a new search is on its way.
+  last.current = read.data ?? last.current;
+  const list = last.current;
+  const [isHeld, setHeld] = useState(false);
+  const rows = useRows(list, isHeld && read.data !== undefined);
+  const isFiltered = search !== '' || troubled;
+  const close = () => setParams({ group: undefined, tab: undefined, action: undefined });
+  return (
+    <Page
+      title="Groups"
+      toolbar={
+        <>
+          <Search
+            label="Search groups"
+            value={search}
+            onInput={(text) => setParams({ search: text || undefined }, { replace: true })}
+          />
+          <Checkbox
+            label={`Only with trouble${list ? ` (${formatNumber(list.troubled)})` : ''}`}
+            value={troubled}
+            onChange={(isOn) => setParams({ troubled: isOn })}
+          />
+        </>
+      }
+      detail={group !== undefined && <GroupPane name={group} onClose={close} />}
+      footer={list && (list.total > 0 || isFiltered) && footerOf(list, troubled, rows.length)}
+    >
+      <Loaded read={{ data: list, error: read.error }}>
+        {({ failures, total }) => (
+          <>
+            {failures.map(({ nodeId, error }) => (
+              <Notice key={nodeId} tone="warning">
+                <strong>The groups of node {nodeId} are missing.</strong> {visible(error)}
+              </Notice>
+            ))}
+            {total === 0 && !isFiltered && read.data !== undefined ? (
+              failures.length === 0 && <NoGroups />
+            ) : (
+              <Table
+                label="Groups"
+                rows={rows}
+                columns={COLUMNS}
+                keyOf={(row) => row.group}
+                selected={group}
+                sortParam="sort"
+                onOpen={(row) => setParams({ group: row.group, action: undefined })}
+                onHold={setHeld}
+                empty={troubled ? 'No group that matches has trouble.' : 'No group matches.'}
+              />
+            )}
+          </>
+        )}
+      </Loaded>
+    </Page>
+  );
+}
+
+/** While the list is held, its figures change, but no row is added or moves. */
+function useRows(list: GroupList | undefined, isHeld: boolean): Row[] {
+  const places = useRef<readonly GroupRow[]>([]);
+  const wasHeld = useRef(false);
+  const isFrozen = isHeld && wasHeld.current && places.current.length > 0;
+  wasHeld.current = isHeld;
+  if (!isFrozen) places.current = list?.groups ?? [];
+  return useMemo(() => {
+    const current = new Map(list?.groups.map((row) => [row.group, row]));
+    return places.current.flatMap((place) => {
+      const row = current.get(place.group);
+      return row === undefined ? [] : { ...row, place };
+    });
+  }, [list, places.current]);
+}
+
+function footerOf(list: GroupList, isOnlyTroubled: boolean, shown: number): string {
+  const { groups, total, examined, troubled } = list;
+  const matching = isOnlyTroubled ? troubled : total;
+  const isCut = groups.length < matching || examined < total;
+  return [
+    isCut
+      ? `${formatNumber(groups.length)} of ${plural(matching, 'group')}. Search to find the others.`
+      : plural(matching, 'group'),
+    examined < total && `Only ${formatNumber(examined)} were checked for trouble.`,
+    shown < groups.length && `(${formatNumber(groups.length - shown)} new)`,
+  ]
+    .filter(Boolean)
+    .join(' ');
+}
+
+function State({ row: { state, summary, failure } }: { row: GroupRow }) {
+  if (failure)
+    return (
+      <Badge tone="danger" title={visible(failure.error)}>
+        cannot be read
+      </Badge>
+    );
+  const [worst, ...others] = summary?.troubles ?? [];
+  if (worst === undefined)
+    return <span class={state === 'Stable' ? undefined : 'muted'}>{state}</span>;
+  return (
+    <Badge tone="warning" title={[state, worst, ...others].join(', ')}>
+      {worst}
+      {others.length > 0 && ` +${others.length}`}
+    </Badge>
+  );
+}
+
+function Topics({ row: { summary } }: { row: GroupRow }) {
+  const first = summary?.topics[0];
+  if (summary === undefined || first === undefined) return summary ? <None /> : null;
+  return (
+    <span class="cell">
+      <TopicLink topic={first.topic} />
+      {summary.topicCount > 1 && <span class="muted">+{formatNumber(summary.topicCount - 1)}</span>}
+    </span>
+  );
+}
+
+const NoGroups = () => (
+  <Empty title="No groups yet">
+    <p>A group appears here when a consumer joins it or commits an offset. To start one, run:</p>
+    <Code
+      text={ottlaCommand(['consume', 'my-topic', '--group', 'my-group'])}
+      label="Copy the command"
+    />
+  </Empty>
+);

@@ -1,0 +1,141 @@
+/** The lag of a group over time, and in each of its partitions. */
+import { formatDuration, formatNumber, plural } from '../../lib/format';
+import {
+  Badge,
+  Chart,
+  ClientLink,
+  type Column,
+  None,
+  Num,
+  Table,
+  TopicLink,
+  Unknown,
+} from '../../ui';
+import { type Group, ONLY_MARKERS } from './labels';
+import { lagHistoryOf } from './lag-history';
+
+type Partition = Group['partitions'][number];
+
+export function Partitions({ group }: { group: Group }) {
+  const { partitionCount, members, nowMs } = group;
+  const partitions = group.partitions.toSorted(
+    (one, other) => one.topic.localeCompare(other.topic) || one.partition - other.partition,
+  );
+  const columns: Column<Partition>[] = [
+    {
+      title: 'Partition',
+      cell: ({ topic, partition }) => (
+        <span class="cell">
+          <TopicLink topic={topic} />
+          <span class="number">{partition}</span>
+        </span>
+      ),
+    },
+    {
+      title: 'Lag',
+      width: 76,
+      isNumber: true,
+      hint:
+        group.type === 'share'
+          ? 'The records that are not finished'
+          : 'The end minus the committed offset',
+      cell: ({ lag, committed }) => (committed === null ? <None /> : <Num value={lag} />),
+      sortBy: ({ lag }) => lag,
+    },
+    {
+      title: 'Behind by',
+      width: 124,
+      hint: 'The age of the oldest record that the group has not committed',
+      cell: (one) => <Behind partition={one} nowMs={nowMs} />,
+    },
+    {
+      title: group.type === 'share' ? 'Start offset' : 'Committed',
+      width: 90,
+      isNumber: true,
+      isOptional: true,
+      cell: ({ committed }) =>
+        committed === null ? (
+          <None />
+        ) : (
+          <span title={committed}>
+            <Num value={committed} />
+          </span>
+        ),
+    },
+    {
+      title: 'End',
+      width: 84,
+      isNumber: true,
+      isOptional: true,
+      cell: ({ end }) => <Num value={end} />,
+    },
+    {
+      title: 'Client',
+      width: 130,
+      isOptional: true,
+      cell: ({ owners }) => {
+        const first = members[owners[0] ?? -1];
+        if (first === undefined)
+          return members.length < group.summary.members ? <Unknown /> : <None />;
+        return (
+          <span class="cell">
+            <ClientLink clientId={first.clientId} />
+            {owners.length > 1 && <span class="muted">+{owners.length - 1}</span>}
+          </span>
+        );
+      },
+    },
+  ];
+  const history = lagHistoryOf(group.group);
+  return (
+    <>
+      {history.some(([, lag]) => lag !== null) && (
+        <Chart label="Lag since you opened this page" points={history} />
+      )}
+      <Table
+        label="Partitions"
+        rows={partitions}
+        columns={columns}
+        keyOf={({ topic, partition }) => `${partition} ${topic}`}
+        sortParam="partitions"
+        maxRows={12}
+        empty="The group has no assigned partition and no committed offset."
+      />
+      {partitions.length < partitionCount && (
+        <small>
+          These are the {formatNumber(partitions.length)} with the most lag, of{' '}
+          {plural(partitionCount, 'partition')}.
+        </small>
+      )}
+    </>
+  );
+}
+
+function Behind({ partition, nowMs }: { partition: Partition; nowMs: number }) {
+  const { committed, end, lag, backlog } = partition;
+  const warning = (word: string, title: string) => (
+    <Badge tone="warning" title={title}>
+      {word}
+    </Badge>
+  );
+  if (end === null) return warning('unavailable', 'No leader of the partition answers.');
+  if (committed === null) return <span class="muted">no commit yet</span>;
+  if (Number(committed) > end)
+    return warning('beyond the end', 'The partition does not have the committed offset.');
+  if (lag === 0) return <span class="muted">caught up</span>;
+  switch (backlog?.kind) {
+    case 'markers':
+      return (
+        <span class="muted" title={ONLY_MARKERS}>
+          caught up
+        </span>
+      );
+    case 'open-transaction':
+      return warning('open transaction', 'With read_committed, consumers wait until it ends.');
+    case 'deleted':
+      return warning('records deleted', 'The partition now starts after the committed offset.');
+    default:
+      if (backlog?.oldestMs == null) return <Unknown why="The time of the record was not read." />;
+      return <span class="number">{formatDuration(Math.max(0, nowMs - backlog.oldestMs))}</span>;
+  }
+}
