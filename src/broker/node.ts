@@ -146,7 +146,7 @@ export class KafkaNode implements TestableNode {
       ...connectionQuotaOptions(settings, options.listeners),
     });
     const image = () => this.#metadata.image;
-    this.activity = new Activity(image);
+    this.activity = new Activity(clock, image);
     this.#metadata.subscribe((_image, delta) => this.activity.counters.onMetadataUpdate(delta));
     this.#server = new Server({
       clock,

@@ -3,6 +3,7 @@
  * field of DescribeCluster, so they can contain no bigint and no Map.
  * See docs/decisions/last-rebalance-field.md.
  */
+import type { ClientsAnswer, Denial, LoggedRequest } from './client-activity';
 import { OTTLA_TAG } from './last-rebalance';
 import type { RebalanceTimeline } from './rebalances';
 import { bytes } from './schema';
@@ -15,6 +16,14 @@ export interface Inspections {
   /** Ask the coordinator of the group. */
   rebalances: { query: { groupId: string }; answer: RebalanceTimeline };
   rates: { query: object; answer: TopicTotals };
+  /** The first of these two makes the broker keep requests. Both need ALTER on the cluster. */
+  clients: { query: object; answer: ClientsAnswer };
+  requests: {
+    query: { clientId: string; connectionId?: number | undefined };
+    answer: { readonly requests: readonly LoggedRequest[] };
+  };
+  /** The latest first. It leaves out those that the caller may not know of. */
+  denials: { query: object; answer: { readonly denials: readonly Denial[] } };
 }
 
 export type InspectionKind = keyof Inspections;

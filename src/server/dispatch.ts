@@ -20,6 +20,7 @@ import type { Part } from '../protocol/schema';
 import { CLUSTER, operationName } from '../security/authorizer/operations';
 import { principalText } from '../security/principal';
 import { ACL_ERRORS } from './acl-errors';
+import type { Activity } from './activity/activity';
 import type { ClientAddresses } from './client-addresses';
 import { CloseConnection } from './close-connection';
 import { InFlightRequest, type RequestConnection } from './connection/in-flight-request';
@@ -59,6 +60,7 @@ export class Dispatcher {
     private readonly registry: Registry,
     private readonly interceptor?: RequestInterceptor,
     private readonly addresses?: ClientAddresses,
+    private readonly activity?: Activity,
   ) {}
 
   /**
@@ -82,6 +84,7 @@ export class Dispatcher {
     const decode = isLoggingIn ? decodeRequest : decodeWithinBudget;
     const reader = this.#reader.reset(buffer, start, end).limit(maxItems);
     const { api, requestApiVersion, correlationId, clientId } = readRequestHeader(reader);
+    connection.session.clientId = clientId ?? '';
     connection.session.isConsole ||= isConsoleClientId(clientId, this.#services());
     // An Envelope must hold any request within the budget, or a client could get it refused.
     if (api === Envelope && !isLoggingIn) reader.limit(2 * Math.max(maxItems, DEFAULT_MAX_ITEMS));
@@ -119,11 +122,8 @@ export class Dispatcher {
       // Bytes after the end of the request have no meaning and no limit.
       request.requestBytes = Buffer.from(buffer.subarray(start, reader.position));
     }
-    const { quotas } = this.#services();
-    if (quotas !== undefined) {
-      request.sizeInBytes = end - start;
-      request.stopwatch = quotas.startStopwatch();
-    }
+    request.sizeInBytes = end - start;
+    request.stopwatch = this.#services().quotas?.startStopwatch();
     if (!isSupported) request.result = unsupportedVersion(handler);
     else if (isAllowed) {
       if (connection.session.isBootstrapping) this.addresses?.observe(request, this.#services());
@@ -173,9 +173,12 @@ export class Dispatcher {
     const { quotas } = this.#services();
     const isExempt = quotas === undefined || request.session.isConsole;
     const response = isExempt ? result : quotas.throttle(request, result);
-    if (response === undefined) return;
+    const bytesBefore = this.#writer.length;
     if (response instanceof EncodedResponse) response.writeFrame(this.#writer);
-    else writeResponseFrame(this.#writer, handler.api, apiVersion, correlationId, response);
+    else if (response !== undefined)
+      writeResponseFrame(this.#writer, handler.api, apiVersion, correlationId, response);
+    const responseBytes = this.#writer.length - bytesBefore;
+    this.activity?.onResponse(request, request.largeResponse ?? result, responseBytes);
   }
 
   /** The number of encoded bytes that `take` would return. */

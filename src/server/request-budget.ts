@@ -98,11 +98,12 @@ function overBudget({ name }: AnyApi, what: string, clientId: string | null): Cl
 /**
  * Takes what a handler has returned. A large response becomes the promise of a response that is
  * mostly encoded. That is rejected with CloseConnection if the response is too large.
+ * `context.largeResponse` keeps the original, so that its errors can be counted.
  */
 export function encodeIfLarge(
   api: AnyApi,
   result: unknown,
-  context: Pick<RequestContext, 'apiVersion' | 'clientId'>,
+  context: Pick<RequestContext, 'apiVersion' | 'clientId'> & { largeResponse?: unknown },
   services: Services,
 ): unknown {
   // Their records are not copied and have limits of their own, and the rest has a fixed size.
@@ -113,6 +114,7 @@ export function encodeIfLarge(
   if (result === undefined || result instanceof EncodedResponse) return result;
   const encoder = encoderOf(api, context.apiVersion);
   if (!encoder.isLarge(result)) return result;
+  context.largeResponse = result;
   return encodeInTurns(api, encoder.steps(result), context.clientId, services);
 }
 

@@ -104,7 +104,12 @@ export class Server {
     const overwrites = overwritesLentBytes === true;
     const requestBuffers = new BufferPool({ overwrites });
     this.#requestMemory = new RequestMemoryPool(clock, limits.maxQueuedBytes, limits.maxFrameBytes);
-    this.#dispatcher = new Dispatcher(registry, options.interceptor, options.addresses);
+    this.#dispatcher = new Dispatcher(
+      registry,
+      options.interceptor,
+      options.addresses,
+      options.activity,
+    );
     this.#dependencies = {
       clock,
       logger,
@@ -202,6 +207,8 @@ export class Server {
       local,
       ownAddress: addresses?.ownAddress(listener, clientHost, local),
       authorizer: this.options.authorizer,
+      observer: this.options.activity,
+      openedMs: this.options.clock.wallMs(),
     });
     this.#nextConnectionId += 1;
     if (sasl !== undefined) {

@@ -19,6 +19,20 @@ export interface OwnAddress extends Address {
   readonly nodeId: NodeId;
 }
 
+/** Why a client cannot go on. Nothing in it may be a password. */
+export interface Refused {
+  readonly kind: 'login' | 'handshake' | 'closed';
+  readonly reason: string;
+  readonly user?: string | undefined;
+  readonly fix?: string | undefined;
+}
+
+/** Learns of a client that is turned away. */
+export interface SessionObserver {
+  onDenied(session: Session, operation: AclOperation, resource: Resource): void;
+  onRefused(session: Session, refused: Refused): void;
+}
+
 interface Client {
   /** Unique while the node runs. */
   readonly connectionId: number;
@@ -38,6 +52,11 @@ interface Client {
   readonly isForwarded?: boolean;
   /** Undefined if everyone may do everything. */
   readonly authorizer?: Authorizer | undefined;
+  /** Undefined for requests from inside this process. */
+  readonly observer?: SessionObserver | undefined;
+  /** In milliseconds since 1970. */
+  readonly openedMs?: number;
+  readonly clientId?: string;
 }
 
 export class Session implements AclClient {
@@ -53,6 +72,10 @@ export class Session implements AclClient {
   principal: Principal;
   readonly isForwarded: boolean;
   readonly authorizer: Authorizer | undefined;
+  readonly observer: SessionObserver | undefined;
+  readonly openedMs: number;
+  /** That of the latest request; empty if there is none. */
+  clientId: string;
   /** Clients report their software with ApiVersions, from version 3 on. */
   clientSoftwareName = 'unknown';
   clientSoftwareVersion = 'unknown';
@@ -78,6 +101,9 @@ export class Session implements AclClient {
     this.principal = client.principal ?? ANONYMOUS;
     this.isForwarded = client.isForwarded ?? false;
     this.authorizer = client.authorizer;
+    this.observer = client.observer;
+    this.openedMs = client.openedMs ?? 0;
+    this.clientId = client.clientId ?? '';
   }
 
   /** The session for a request that was forwarded on this connection. */
@@ -95,7 +121,13 @@ export class Session implements AclClient {
   isAllowed(operation: AclOperation, resource: Resource): boolean {
     if (this.isAllowedSilently(operation, resource)) return true;
     this.authorizer?.reportDenied(this, operation, resource);
+    this.observer?.onDenied(this, operation, resource);
     return false;
+  }
+
+  /** Records why the node turns this client away. */
+  reportRefused(refused: Refused): void {
+    this.observer?.onRefused(this, refused);
   }
 
   /**

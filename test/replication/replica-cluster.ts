@@ -24,6 +24,7 @@ import { partitionSettings } from '../../src/replication/partition/settings';
 import { Purgatory } from '../../src/replication/purgatory';
 import { ReplicationQuotaManager } from '../../src/replication/quota-manager';
 import { ReplicaManager } from '../../src/replication/replica-manager';
+import { Activity } from '../../src/server/activity/activity';
 import { handlers } from '../../src/server/handlers';
 import { Registry } from '../../src/server/registry';
 import { Server } from '../../src/server/server';
@@ -235,6 +236,7 @@ export class ReplicaNode {
       settings: testSettings(settings.properties),
       image: () => this.#metadataCache.image,
       replicas: this.replicas,
+      activity: new Activity(clock, () => this.#metadataCache.image),
       purgatory,
       fetchSessions: new FetchSessionCache(
         { maxSessions: settings.maxFetchSessions, maxPartitions: 100_000, evictionMs: 120_000 },

@@ -72,6 +72,15 @@ export class AclIndex {
     return verdict;
   }
 
+  /** An ACL because of which `find` says `denied`. */
+  denying(user: string, host: string, operation: AclOperation, { type, name }: Resource) {
+    const patterns = [...(this.#types.get(RESOURCES[type])?.matching(name) ?? [])];
+    return patterns
+      .flatMap((pattern) => [...(pattern.get(user) ?? []), ...(pattern.get(EVERYONE) ?? [])])
+      .filter((acl) => acl.permissionType !== PERMISSIONS.allow)
+      .find((acl) => matchesOperation(acl, operation) && matchesHost(host, acl.host));
+  }
+
   /** The ACLs for resources of this type that apply to the client, in no particular order. */
   *ofClient(user: string, host: string, operation: AclOperation, type: AclResourceType) {
     for (const principal of [user, EVERYONE]) {

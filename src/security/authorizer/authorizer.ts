@@ -29,6 +29,8 @@ export interface Authorizer {
   isAllowed(client: AclClient, operation: AclOperation, resource: Resource): boolean;
   /** Logs that a client was denied something. */
   reportDenied(client: AclClient, operation: AclOperation, resource: Resource): void;
+  /** An ACL that forbids this, if there is one. */
+  denyingAcl(client: AclClient, operation: AclOperation, resource: Resource): Acl | undefined;
   /** Whether there is any resource of this type with which the client may do this. */
   isAllowedOnAny(client: AclClient, operation: AclOperation, type: AclResourceType): boolean;
 }
@@ -74,6 +76,10 @@ export class StandardAuthorizer implements Authorizer {
     }
     const event = 'denied: if this user is another node, add it to super.users';
     logger.recurring('warn', event, fields, subject);
+  }
+
+  denyingAcl({ principal, clientHost }: AclClient, operation: AclOperation, resource: Resource) {
+    return this.#index.denying(principalText(principal), clientHost, operation, resource);
   }
 
   isAllowedOnAny(client: AclClient, operation: AclOperation, type: AclResourceType): boolean {

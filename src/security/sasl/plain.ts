@@ -53,25 +53,30 @@ class PlainServer implements SaslServer {
         clientMessage: text,
       });
     }
+    const expected = this.passwords.get(USER_PREFIX + user);
+    const isUserKnown = expected !== undefined;
     const refuse = (reason: string, text: string, fix: string): SaslError =>
-      new SaslError(reason, { user, fix, clientMessage: `Authentication failed: ${text}` });
+      new SaslError(reason, {
+        user,
+        isUserKnown,
+        fix,
+        clientMessage: `Authentication failed: ${text}`,
+      });
     if (user === '') {
       throw refuse('no user name', 'username not specified', 'set the user name in the client');
     }
     if (password === '') {
       throw refuse('no password', 'password not specified', 'set the password in the client');
     }
-    const expected = this.passwords.get(USER_PREFIX + user);
     // Takes the same time for unknown users.
     const isEqual = timingSafeEqual(hash(password), hash(expected ?? ''));
-    if (expected === undefined || !isEqual) {
-      const isUnknown = expected === undefined;
+    if (!isUserKnown || !isEqual) {
       throw refuse(
-        isUnknown ? 'unknown user' : 'wrong password',
+        isUserKnown ? 'wrong password' : 'unknown user',
         'Invalid username or password',
-        isUnknown
-          ? `correct the user name in the client, or add the user to ${this.setting}`
-          : `the client must use the password in ${this.setting}`,
+        isUserKnown
+          ? `the client must use the password in ${this.setting}`
+          : `correct the user name in the client, or add the user to ${this.setting}`,
       );
     }
     if (authorizationId !== '' && authorizationId !== user) {

@@ -47,6 +47,8 @@ export class SaslError extends Error {
   override readonly name = 'SaslError';
   /** The user that the client claims to be. */
   readonly user: string | undefined;
+  /** The broker has a user with this name. */
+  readonly isUserKnown: boolean;
   /** What the administrator or the user can do about it. */
   readonly fix: string | undefined;
   /**
@@ -59,12 +61,14 @@ export class SaslError extends Error {
     message: string,
     details: {
       readonly user?: string;
+      readonly isUserKnown?: boolean;
       readonly fix?: string;
       readonly clientMessage?: string;
     } = {},
   ) {
     super(message);
     this.user = details.user;
+    this.isUserKnown = details.isUserKnown ?? false;
     this.fix = details.fix;
     this.clientMessage = details.clientMessage;
   }

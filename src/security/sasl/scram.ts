@@ -131,7 +131,7 @@ class ScramServer implements SaslServer {
         claim.principal.isTokenAuthenticated === true
           ? 'use the secret (hmac) of the delegation token as the password, in base64'
           : `correct the password in the client, or set a new one for ${name}`;
-      throw new SaslError('wrong password', { user, fix });
+      throw new SaslError('wrong password', { user, isUserKnown: true, fix });
     }
     this.#proven = claim;
     return `v=${serverSignature(hash, serverKey, authMessage).toString('base64')}`;
@@ -171,7 +171,11 @@ class ScramServer implements SaslServer {
     }
     if (credential.iterations < MIN_ITERATIONS) {
       const reason = `the credential has fewer than ${MIN_ITERATIONS} iterations`;
-      throw new SaslError(reason, { user, fix: `replace the credential: ${create}` });
+      throw new SaslError(reason, {
+        user,
+        isUserKnown: true,
+        fix: `replace the credential: ${create}`,
+      });
     }
     return { principal: { type: 'User', name: user }, credential };
   }

@@ -1,9 +1,17 @@
 /** What clients do on this node. The server reports to it; metrics and the console read it. */
 
 import type { MetadataImage } from '../../metadata/image/image';
+import type { Clock } from '../../platform/platform';
+import { Errors } from '../../protocol/errors';
+import { hasProducerId, recordCount } from '../../protocol/records/batch';
 import { truncate } from '../../protocol/truncate';
-import type { Session } from '../session';
+import type { AclOperation, Resource } from '../../security/authorizer/operations';
+import { principalText } from '../../security/principal';
+import type { Refused, Session, SessionObserver } from '../session';
 import { Counters } from './counters';
+import { type DeniedOperation, Incidents, type RefusedClient, shortened } from './incidents';
+import type { FinishedRequest, RequestLog } from './request-log';
+import { findErrors } from './response-errors';
 
 /** Clients choose the name of their software, and each name becomes a series of a metric. */
 const MAX_SOFTWARE_KINDS = 100;
@@ -16,15 +24,22 @@ export interface ConnectionCounts {
   readonly bySoftware: readonly { name: string; version: string; count: number }[];
 }
 
-export class Activity {
+export class Activity implements SessionObserver {
   readonly counters: Counters;
+  readonly denials = new Incidents<DeniedOperation>();
+  readonly refusals = new Incidents<RefusedClient>();
   readonly #sessions = new Set<Session>();
+  /** Undefined until `watch`. */
+  #log: RequestLog | undefined;
 
-  constructor(image: () => MetadataImage) {
+  constructor(
+    private readonly clock: Pick<Clock, 'monotonicMs' | 'wallMs'>,
+    private readonly image: () => MetadataImage,
+  ) {
     this.counters = new Counters(image);
   }
 
-  /** The open connections. */
+  /** The open connections, also those of consoles. */
   get sessions(): ReadonlySet<Session> {
     return this.#sessions;
   }
@@ -33,7 +48,9 @@ export class Activity {
   connectionCounts(): ConnectionCounts {
     const byListener = new Map<string, number>();
     const bySoftware = new Map<string, ConnectionCounts['bySoftware'][number]>();
-    for (const { listener, clientSoftwareName, clientSoftwareVersion } of this.#sessions) {
+    for (const { listener, clientSoftwareName, clientSoftwareVersion, isConsole } of this
+      .#sessions) {
+      if (isConsole) continue;
       byListener.set(listener, (byListener.get(listener) ?? 0) + 1);
       let name = truncate(clientSoftwareName, MAX_SOFTWARE_BYTES);
       let version = truncate(clientSoftwareVersion, MAX_SOFTWARE_BYTES);
@@ -47,15 +64,96 @@ export class Activity {
     return { byListener, bySoftware: [...bySoftware.values()] };
   }
 
+  /** From now on, keeps the latest requests of each connection. */
+  watch(): RequestLog {
+    if (this.#log !== undefined) return this.#log;
+    const loaded: typeof import('./request-log') = require('./request-log');
+    this.#log = new loaded.RequestLog(this.clock, this.image);
+    for (const session of this.#sessions) this.#log.onOpened(session);
+    return this.#log;
+  }
+
   onOpened(session: Session): void {
     this.#sessions.add(session);
+    this.#log?.onOpened(session);
   }
 
   onClosed(session: Session): void {
     this.#sessions.delete(session);
+    this.#log?.onClosed(session);
   }
 
+  /** `response` is undefined for a request that gets none. */
+  onResponse(request: FinishedRequest, response: unknown, responseBytes: number): void {
+    if (request.session.isConsole) return;
+    const { api } = request.handler;
+    const durationMs = this.clock.monotonicMs() - request.receivedAtMs;
+    const counters = this.counters.ofApi(api);
+    counters.add(durationMs);
+    const error = findErrors(api, request.apiVersion, response, counters.errors);
+    this.#log?.onResponse(request, response, responseBytes, durationMs, error);
+  }
+
+  /** A partition has not accepted records. `isFailure`: see `failedProduceRequests`. */
+  onProduceRejected(topic: string, isFailure: boolean): void {
+    const counters = this.counters.ofTopic(topic);
+    if (counters === undefined) return;
+    counters.produceRequests += 1;
+    if (isFailure) counters.failedProduceRequests += 1;
+  }
+
+  /** Also for the console and the test helpers: their records are in the topic like any others. */
+  onAppended(session: Session, topic: string, batch: Buffer): void {
+    const count = recordCount(batch, 0);
+    this.#log?.onAppended(session, count, hasProducerId(batch, 0));
+    const counters = this.counters.ofTopic(topic);
+    if (counters === undefined) return;
+    counters.produceRequests += 1;
+    counters.bytesIn += batch.length;
+    counters.messagesIn += count;
+  }
+
+  /** A client, or a follower, gets `bytes` from one partition. */
+  onFetched(topic: string, errorCode: number, bytes: number, isForFollower: boolean): void {
+    if (errorCode === Errors.TOPIC_AUTHORIZATION_FAILED) return;
+    const counters = this.counters.ofTopic(topic);
+    if (counters === undefined) return;
+    counters.fetchRequests += 1;
+    if (isForFollower) counters.replicationBytesOut += bytes;
+    else counters.bytesOut += bytes;
+    if (errorCode === Errors.CORRUPT_MESSAGE || errorCode === Errors.UNKNOWN_SERVER_ERROR) {
+      counters.failedFetchRequests += 1;
+    }
+  }
+
+  onDenied(session: Session, operation: AclOperation, { type, name }: Resource): void {
+    const principal = shortened(principalText(session.principal));
+    const client = { principal, host: session.clientHost, clientId: shortened(session.clientId) };
+    const denied = { ...client, operation, resourceType: type, name: shortened(name) };
+    this.denials.add(`${client.host} ${principal}`, denied, this.clock.wallMs());
+  }
+
+  onRefused(session: Session, { kind, reason, user, fix }: Refused): void {
+    const refused: RefusedClient = {
+      kind,
+      listener: session.listener,
+      host: session.clientHost,
+      clientId: shortened(session.clientId),
+      user: user === undefined ? null : shortened(user),
+      reason: shortened(reason),
+      fix: fix === undefined ? null : shortened(fix),
+    };
+    this.refusals.add(`${refused.host} ${kind}`, refused, this.clock.wallMs());
+    this.#log?.onRefused(session, refused.reason);
+  }
+
+  /** Forgets everything but the open connections. */
   reset(): void {
     this.counters.reset();
+    this.denials.clear();
+    this.refusals.clear();
+    if (this.#log === undefined) return;
+    this.#log = undefined;
+    this.watch();
   }
 }

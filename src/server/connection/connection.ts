@@ -255,6 +255,8 @@ export class Connection implements LinkOwner, RequestConnection {
     // Another length or version is the same kind of mistake.
     const kind = `${listener} ${reason.replace(/-?\d+/g, '')}`;
     this.dependencies.logger.warnOncePerMinute('connection closed', allFields, kind);
+    const fix = typeof fields.fix === 'string' ? fields.fix : undefined;
+    this.session.reportRefused({ kind: this.#isHandshaking ? 'handshake' : 'closed', reason, fix });
     this.destroy();
   }
 
@@ -465,6 +467,8 @@ export class Connection implements LinkOwner, RequestConnection {
     const fields = { ...this.session.logFields, reason, error: cause };
     const event = 'connection closed because of a bug in ottla';
     this.dependencies.logger.recurring('error', event, fields, String(cause));
+    const fix = 'report this bug in ottla, with the error in the log';
+    this.session.reportRefused({ kind: 'closed', reason, fix });
     this.destroy();
   }
 }

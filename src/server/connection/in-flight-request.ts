@@ -22,6 +22,8 @@ export class InFlightRequest implements RequestContext {
   sizeInBytes = 0;
   /** What the handler returned: a response, a promise, or undefined. */
   result: unknown;
+  /** See `encodeIfLarge`. */
+  largeResponse: unknown;
   /** The encoded response, while it waits for the responses to earlier requests. */
   responseParts: readonly Part[] | undefined;
   /** The connection's next request waits for this one. */

@@ -40,6 +40,12 @@ interface Context {
     principal: Principal;
     readonly clientHost: string;
     readonly logFields: LogFields;
+    reportRefused(refused: {
+      kind: 'login';
+      reason: string;
+      user: string | undefined;
+      fix: string | undefined;
+    }): void;
   };
   closeAfterResponse(): void;
 }
@@ -201,6 +207,7 @@ export class SaslAuthenticator {
     if (previous !== undefined && principalText(previous) !== principalText(principal)) {
       throw new SaslError(`the client was ${principalText(previous)} before`, {
         user: principal.name,
+        isUserKnown: true,
         fix: 'open a new connection for another user',
         clientMessage:
           'Cannot change principals during re-authentication from ' +
@@ -242,6 +249,9 @@ export class SaslAuthenticator {
     const fields = { ...context.session.logFields, mechanism, ...user, reason, fix };
     const kind = `${context.session.clientHost} ${user.user} ${reason}`;
     this.#logger.warnOncePerMinute('authentication failed', fields, kind);
+    // An unknown name could be a password in the wrong field.
+    const knownUser = error.isUserKnown ? error.user : undefined;
+    context.session.reportRefused({ kind: 'login', reason, user: knownUser, fix });
   }
 }
 

@@ -51,7 +51,12 @@ export class ForwardedRequestHandler implements ForwardedRequests {
     }
     if (request === 'unsupported') return { errorCode: Errors.UNSUPPORTED_VERSION };
     const { handler, body, apiVersion, correlationId, clientId } = request;
-    const session = context.session.with({ principal, clientHost, isForwarded: true });
+    const session = context.session.with({
+      principal,
+      clientHost,
+      clientId: clientId ?? '',
+      isForwarded: true,
+    });
     const innerContext = inner(context, { apiVersion, correlationId, clientId, session });
     const response = await this.#run(handler, body, innerContext, services);
     if (isNotController(handler.api, response)) return { errorCode: Errors.NOT_CONTROLLER };

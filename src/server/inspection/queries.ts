@@ -3,6 +3,7 @@ import { ApiError, Errors } from '../../protocol/errors';
 import type { InspectionKind } from '../../protocol/inspection';
 import type { RequestContext } from '../context';
 import type { Services } from '../services';
+import { clients, denials, requests } from './clients';
 import type { Arguments, Inspector } from './query';
 import { rates } from './rates';
 import { rebalances } from './rebalances';
@@ -10,6 +11,9 @@ import { rebalances } from './rebalances';
 const INSPECTORS: { readonly [Kind in InspectionKind]: Inspector<Kind> } = {
   rates,
   rebalances,
+  clients,
+  requests,
+  denials,
 };
 
 /** Enough for the longest group id, even if JSON has to escape each of its characters. */

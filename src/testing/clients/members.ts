@@ -1,9 +1,9 @@
 /** The table of the members of all groups. Their requests keep it up to date. */
 import type { Offset, Uuid } from '../../base/ids';
 import type { MetadataImage } from '../../metadata/image/image';
+import { type NamedTopic, topicName } from '../../server/activity/request-names';
 import { partitionKey } from '../state/broker-time';
 import type { ClientConnection } from '../traffic/client-connection';
-import { type NamedTopic, topicName } from '../traffic/journal';
 
 /** Beyond this number, the member that joined first is forgotten. */
 const MAX_MEMBERS = 10_000;

@@ -4,8 +4,8 @@ import type { MetadataImage } from '../../metadata/image/image';
 import type { RequestOf } from '../../protocol/api';
 import type { Fetch } from '../../protocol/apis/fetch';
 import type { Metadata } from '../../protocol/apis/metadata';
+import { topicName } from '../../server/activity/request-names';
 import type { Session } from '../../server/session';
-import { topicName } from './journal';
 
 export class ClientConnection {
   isClosed = false;

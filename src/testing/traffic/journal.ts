@@ -2,7 +2,13 @@
  * The latest requests of clients. An entry has only names and numbers, never the body of the
  * request, so it cannot contain credentials.
  */
-import type { MetadataImage } from '../../metadata/image/image';
+import {
+  groupsOf,
+  type Names,
+  topicName,
+  topicsOf,
+  transactionalIdOf,
+} from '../../server/activity/request-names';
 import type { InFlightRequest } from '../../server/connection/in-flight-request';
 import type { Services } from '../../server/services';
 import type { JournalEntry, RequestFilter } from '../helpers/types';
@@ -95,48 +101,6 @@ export function matches(entry: JournalEntry, filter: RequestFilter): boolean {
   );
 }
 
-/** The ways in which requests and responses name a topic. */
-export type NamedTopic =
-  | string
-  | {
-      readonly name?: string | null | undefined;
-      readonly topic?: string | undefined;
-      readonly topicId?: string | undefined;
-    };
-
-/** Empty if no topic has the id. */
-export const topicName = (named: NamedTopic, image: MetadataImage): string =>
-  typeof named === 'string'
-    ? named
-    : named.name || named.topic || (image.topicById(named.topicId ?? '')?.name ?? '');
-
-/** The fields in which the requests of all APIs have their names. Those not sent are empty. */
-interface Names {
-  readonly topicData?: readonly NamedTopic[];
-  readonly topics?: readonly NamedTopic[] | null;
-  readonly topicNames?: readonly NamedTopic[];
-  readonly v3AndBelowTopics?: readonly NamedTopic[];
-  readonly groupId?: string;
-  readonly groups?: readonly (string | Names)[];
-  readonly groupIds?: readonly string[];
-  readonly groupsNames?: readonly string[];
-  readonly transactionalId?: string | null;
-  readonly v3AndBelowTransactionalId?: string;
-  /** FindCoordinator: 0 for groups, 1 for transactional ids. */
-  readonly keyType?: number;
-  readonly key?: string;
-  readonly coordinatorKeys?: readonly string[];
-}
-
-/** A filter can only match requests that have one of these fields. */
-export const NAME_FIELDS = {
-  topic: ['topicData', 'topics', 'topicNames', 'v3AndBelowTopics'],
-  group: ['groupId', 'groups', 'groupIds', 'groupsNames', 'keyType'],
-  transactionalId: ['transactionalId', 'v3AndBelowTransactionalId', 'keyType'],
-} satisfies Record<string, (keyof Names)[]>;
-
-const NONE: readonly never[] = [];
-
 export function newEntry(request: InFlightRequest, services: Services): OpenEntry {
   const names = request.body as Names;
   const image = services.image();
@@ -148,41 +112,8 @@ export function newEntry(request: InFlightRequest, services: Services): OpenEntr
     clientId: request.clientId ?? '',
     topics: topicsOf(names).map((topic) => topicName(topic, image)),
     groups: groupsOf(names),
-    transactionalId:
-      names.transactionalId || names.v3AndBelowTransactionalId || keysOf(names, 1)[0] || null,
+    transactionalId: transactionalIdOf(names),
     error: null,
     fault: null,
   };
-}
-
-function topicsOf(names: Names): readonly NamedTopic[] {
-  if (names.topics?.length) return names.topics;
-  const topics = names.topicData ?? names.topicNames ?? names.v3AndBelowTopics;
-  return topics ?? names.groups?.flatMap((group) => (group as Names).topics ?? NONE) ?? NONE;
-}
-
-function groupsOf(names: Names): readonly string[] {
-  if (names.groupId) return [names.groupId];
-  const ids = names.groups?.map((one) => (typeof one === 'string' ? one : (one.groupId ?? '')));
-  return ids ?? names.groupIds ?? names.groupsNames ?? keysOf(names, 0);
-}
-
-function keysOf({ keyType, key, coordinatorKeys = NONE }: Names, type: number): readonly string[] {
-  if (keyType !== type) return NONE;
-  return key ? [key] : coordinatorKeys;
-}
-
-/** The first error code anywhere in a response; 0 if there is none. */
-export function firstErrorCode(response: unknown): number {
-  const fields = response as Readonly<Record<string, unknown>> | undefined;
-  for (const name in fields) {
-    const value = fields[name];
-    if (value && (name === 'errorCode' || name === 'partitionErrorCode')) return value as number;
-    if (!Array.isArray(value) || typeof value[0] !== 'object' || name === 'records') continue;
-    for (const item of value) {
-      const code = firstErrorCode(item);
-      if (code !== 0) return code;
-    }
-  }
-  return 0;
 }

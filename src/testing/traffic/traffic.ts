@@ -6,18 +6,15 @@ import { types } from 'node:util';
 import type { RequestOf } from '../../protocol/api';
 import type { Fetch } from '../../protocol/apis/fetch';
 import type { Metadata } from '../../protocol/apis/metadata';
-import { decodeResponse } from '../../protocol/codec/codec';
-import { Reader } from '../../protocol/codec/reader';
 import { decodeAssignment } from '../../protocol/consumer-protocol';
-import { ApiError, Errors, errorName, MalformedFrameError } from '../../protocol/errors';
-import { readResponseHeader } from '../../protocol/header';
+import { ApiError, errorName, MalformedFrameError } from '../../protocol/errors';
+import { findErrors } from '../../server/activity/response-errors';
 import type { InFlightRequest } from '../../server/connection/in-flight-request';
 import { handleRequest, type RequestInterceptor } from '../../server/dispatch';
-import { EncodedResponse } from '../../server/forwarding/encoded-response';
 import type { Services } from '../../server/services';
 import type { Session } from '../../server/session';
 import { ClientConnection } from './client-connection';
-import { firstErrorCode, Journal, newEntry, type OpenEntry } from './journal';
+import { Journal, newEntry, type OpenEntry } from './journal';
 
 /** The client ids with which brokers connect to each other, on the listener of clients. */
 const BROKER_CLIENT_ID = /^broker-\d+-(fetcher|transaction)-/;
@@ -124,17 +121,10 @@ export class Traffic implements RequestInterceptor {
 
   /** Returns `result`. */
   #onResponse({ request, entry }: ClientRequest, result: unknown): unknown {
-    const response = result instanceof EncodedResponse ? decoded(request, result) : result;
-    const errorCode = firstErrorCode(response);
-    if (errorCode !== Errors.NONE) entry.error = errorName(errorCode);
+    const error = findErrors(request.handler.api, request.apiVersion, result);
+    if (error !== undefined) entry.error = errorName(error.code);
     return result;
   }
-}
-
-function decoded({ handler, apiVersion }: InFlightRequest, { bytes }: EncodedResponse): unknown {
-  const reader = new Reader(bytes);
-  readResponseHeader(reader, handler.api, apiVersion);
-  return decodeResponse(handler.api, apiVersion, reader);
 }
 
 /** The assignment of a classic member. Empty if the group has its own format, like Connect. */

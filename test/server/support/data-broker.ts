@@ -15,6 +15,7 @@ import { FetchSessionCache } from '../../../src/replication/fetch-session-cache'
 import { partitionSettings } from '../../../src/replication/partition/settings';
 import { Purgatory } from '../../../src/replication/purgatory';
 import { ReplicaManager } from '../../../src/replication/replica-manager';
+import { Activity } from '../../../src/server/activity/activity';
 import { handlers } from '../../../src/server/handlers';
 import { ClientQuotas } from '../../../src/server/quotas/client-quotas';
 import { Registry } from '../../../src/server/registry';
@@ -120,6 +121,7 @@ export class DataBroker {
       image: () => this.publisher.image,
       quorum: { kraftVersion: 1 },
       replicas: this.replicas,
+      activity: new Activity(clock, () => this.publisher.image),
       purgatory,
       fetchSessions: new FetchSessionCache(
         { maxSessions: 1000, maxPartitions: 100_000, evictionMs: 120_000 },

@@ -1,9 +1,10 @@
 import fc from 'fast-check';
 import { MetadataImage } from '../../../src/metadata/image/image';
 import { APIS } from '../../../src/protocol/apis';
+import { findErrors } from '../../../src/server/activity/response-errors';
 import type { InFlightRequest } from '../../../src/server/connection/in-flight-request';
 import type { Services } from '../../../src/server/services';
-import { firstErrorCode, Journal, newEntry } from '../../../src/testing/traffic/journal';
+import { Journal, newEntry } from '../../../src/testing/traffic/journal';
 import { valuesOf } from '../../support/message-values';
 
 const services = { nodeId: 1, clock: { wallMs: () => 0 }, image: () => MetadataImage.empty };
@@ -17,7 +18,9 @@ test.each(APIS.filter(({ listeners }) => listeners.includes('broker')))(
         const { topics, groups, transactionalId } = newEntry(request, services as Services);
         const names = [...topics, ...groups, transactionalId ?? ''];
         expect(names.filter((name) => typeof name !== 'string')).toEqual([]);
-        expect(firstErrorCode(api.errorResponse(body, 7, apiVersion))).toBe(7);
+        // The first versions of this response have no field for an error.
+        if (api.name === 'DescribeLogDirs' && apiVersion < 3) continue;
+        expect(findErrors(api, apiVersion, api.errorResponse(body, 7, apiVersion))?.code).toBe(7);
       }
     }
   },

@@ -215,8 +215,17 @@ class PartitionsFetch {
     const nowMs = this.services.clock.monotonicMs();
     const result = this.session.finish(this.#sessionResults(), nowMs);
     const responses: GrowingTopic[] = [];
+    const { observer, isConsole } = this.context.session;
+    // The console and the test helpers only look.
+    const activity = observer === undefined || isConsole ? undefined : this.services.activity;
     this.#reader.partitions.forEach((wanted, index) => {
       const read = this.#reader.reads[index] ?? EMPTY_READ;
+      activity?.onFetched(
+        wanted.topic,
+        read.errorCode,
+        read.sizeInBytes,
+        this.#reader.isForFollower,
+      );
       if (result.included(index))
         addPartition(responses, wanted, this.#partitionResponse(wanted, read));
       else read.slice?.release();

@@ -219,12 +219,16 @@ function append(
     return failed(topic, index, errorCode, errorCode === Errors.CORRUPT_MESSAGE ? message : null);
   }
   if (isInternalTopic(topic)) return failed(topic, index, Errors.INVALID_TOPIC_EXCEPTION);
-  if (partition === undefined) return failedWithLeader(topic, index, missing, context, services);
+  if (partition === undefined) {
+    countRejection(topic, missing, services);
+    return failedWithLeader(topic, index, missing, context, services);
+  }
   if (topicId !== undefined && partition.topicId !== topicId) {
     return failed(topic, index, Errors.UNKNOWN_TOPIC_ID);
   }
   const errorCode = partition.checkAppend(rules.isAllAcks);
   if (errorCode !== Errors.NONE) {
+    countRejection(topic, errorCode, services);
     return failedWithLeader(topic, index, errorCode, context, services);
   }
   if (verification?.kind === 'rejected') {
@@ -262,17 +266,22 @@ function appendValidated(
   services: Services,
 ): AppendResult {
   const { topic, index } = partition;
-  if (validated.outcome === 'rejected') return invalid(partition, validated, rules);
+  if (validated.outcome === 'rejected') {
+    countRejection(topic, validated.errorCode, services);
+    return invalid(partition, validated, rules);
+  }
   const outcome = partition.appendAsLeader(validated.batch, rules.isAllAcks, options);
   const logStartOffset = partition.startOffset;
   if (outcome.kind === 'rejected') {
     const { errorCode } = outcome;
+    countRejection(topic, errorCode, services);
     if (WITHOUT_LOG_START.has(errorCode)) {
       return failedWithLeader(topic, index, errorCode, context, services);
     }
     const response = { index, errorCode, baseOffset: -1, logStartOffset, recordErrors: [] };
     return new AppendResult(topic, response);
   }
+  services.activity.onAppended(context.session, topic, validated.batch);
   const { baseOffset, lastOffset, logAppendTimeMs } = outcome;
   const response = {
     index,
@@ -301,6 +310,11 @@ const WITHOUT_LOG_START: ReadonlySet<number> = new Set([
   Errors.KAFKA_STORAGE_ERROR,
   Errors.UNKNOWN_TOPIC_ID,
 ]);
+
+/** The same errors are routine for Kafka: its metrics do not count them as failures. */
+function countRejection(topic: string, errorCode: number, { activity }: Services): void {
+  activity.onProduceRejected(topic, !WITHOUT_LOG_START.has(errorCode));
+}
 
 function invalid(partition: Partition, rejected: RejectedBatch, rules: AppendRules): AppendResult {
   const { errorCode, recordErrors, message } = rejected;

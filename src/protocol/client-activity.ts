@@ -1,0 +1,109 @@
+/**
+ * What a broker tells about its clients (`inspection.ts`). All times are milliseconds since 1970, by
+ * the broker's clock. Clients choose most of these texts; one that was too long ends with `…`.
+ */
+import type { OPERATIONS, RESOURCES } from './acl-codes';
+
+/** How often the same thing has happened, and when. */
+export interface Repeated {
+  count: number;
+  readonly firstMs: number;
+  lastMs: number;
+}
+
+/** An operation that the ACLs did not allow. */
+export interface Denial extends Readonly<Repeated> {
+  /** For example `User:alice`. */
+  readonly principal: string;
+  readonly host: string;
+  readonly clientId: string;
+  readonly operation: keyof typeof OPERATIONS;
+  readonly resourceType: keyof typeof RESOURCES;
+  readonly name: string;
+  /** The ACLs have changed since then. */
+  readonly isAllowedNow: boolean;
+  /** The ACL that forbids it. Null if there is none, or if the caller may not read ACLs. */
+  readonly deniedBy: {
+    readonly name: string;
+    readonly patternType: 'literal' | 'prefixed';
+    readonly principal: string;
+    readonly host: string;
+    readonly operation: keyof typeof OPERATIONS;
+  } | null;
+}
+
+/** A failed login, a failed TLS handshake, or a connection that the broker closed. */
+export interface Refusal extends Readonly<Repeated> {
+  readonly kind: 'login' | 'handshake' | 'closed';
+  readonly listener: string;
+  readonly host: string;
+  readonly clientId: string;
+  /** Null unless the broker knows the user: any other name could be a misplaced password. */
+  readonly user: string | null;
+  readonly reason: string;
+  readonly fix: string | null;
+}
+
+export interface ConnectionSummary {
+  /** Unique while the node runs. */
+  readonly connectionId: number;
+  /** That of its latest request. Empty if there is none. */
+  readonly clientId: string;
+  /** Name and version. Null if the client has not reported them. */
+  readonly software: string | null;
+  /** Null while the client has not logged in. */
+  readonly principal: string | null;
+  readonly host: string;
+  readonly port: number;
+  readonly listener: string;
+  readonly openedMs: number;
+  readonly closedMs: number | null;
+  /** Null unless the broker closed it because of a problem. */
+  readonly closeReason: string | null;
+  /** This and the following fields cover the time since `ClientsAnswer.sinceMs`. */
+  readonly lastRequestMs: number | null;
+  readonly requests: number;
+  /** Requests whose response had at least one error code. */
+  readonly errors: number;
+  readonly requestBytes: number;
+  readonly responseBytes: number;
+  /** What the client has appended. */
+  readonly batches: number;
+  readonly records: number;
+  readonly batchesWithoutProducerId: number;
+  /** That of its latest Produce request. */
+  readonly acks: number | null;
+}
+
+/** A request, or several of the same kind: heartbeats, empty fetches, or equal failures. */
+export interface LoggedRequest extends Repeated {
+  /** Orders the requests of one node, also those of the same millisecond. */
+  sequence: number;
+  readonly connectionId: number;
+  readonly api: string;
+  readonly version: number;
+  /** The duration, in whole milliseconds, and the sizes are those of the latest request. */
+  durationMs: number;
+  requestBytes: number;
+  responseBytes: number;
+  /** Kafka's name for the first error code in the response. */
+  readonly error: string | null;
+  /** A heartbeat, or a Fetch request that got no records. */
+  readonly isIdle: boolean;
+  /** The first few topics. If the error belongs to a topic, only that one. */
+  readonly topics: readonly string[];
+  readonly moreTopics: number;
+  readonly group: string | null;
+}
+
+export interface ClientsAnswer {
+  /** Since when the broker has kept requests. */
+  readonly sinceMs: number;
+  /** The open connections, and some that were closed last. */
+  readonly connections: readonly ConnectionSummary[];
+  /** Connections for which the answer had no room. */
+  readonly omittedConnections: number;
+  /** Both lists are kept from the start of the broker. Old entries make room for new ones. */
+  readonly denials: readonly Denial[];
+  readonly refusals: readonly Refusal[];
+}

@@ -1,0 +1,69 @@
+/** Remembers whom the node has turned away. The same incident counts again instead of taking room. */
+import type { Denial, Refusal, Repeated } from '../../protocol/client-activity';
+import { truncate } from '../../protocol/truncate';
+
+export type DeniedOperation = Omit<Denial, keyof Repeated | 'isAllowedNow' | 'deniedBy'>;
+export type RefusedClient = Omit<Refusal, keyof Repeated>;
+
+const MAX_INCIDENTS = 500;
+/** One source cannot push out the incidents of all others. */
+const MAX_OF_ONE_SOURCE = 100;
+/** Enough for every valid name of a topic. */
+const MAX_TEXT_BYTES = 300;
+
+/** Limits a text that a client has chosen. */
+export function shortened(text: string): string {
+  const start = truncate(text, MAX_TEXT_BYTES);
+  return start.length < text.length ? `${start}…` : start;
+}
+
+interface Entry<Incident> {
+  readonly source: string;
+  readonly incident: Incident & Repeated;
+}
+
+export class Incidents<Incident extends object> {
+  /** By the JSON of the incident. Both maps start with the one that happened longest ago. */
+  readonly #entries = new Map<string, Entry<Incident>>();
+  readonly #keysBySource = new Map<string, Set<string>>();
+
+  /** The latest first. */
+  list(): (Incident & Repeated)[] {
+    return Array.from(this.#entries.values(), ({ incident }) => incident).reverse();
+  }
+
+  /** The texts of `incident` must be `shortened`, and `source` must follow from them. */
+  add(source: string, incident: Incident, nowMs: number): void {
+    const key = JSON.stringify(incident);
+    const entry = this.#entries.get(key) ?? {
+      source,
+      incident: { count: 0, firstMs: nowMs, lastMs: nowMs, ...incident },
+    };
+    entry.incident.count += 1;
+    entry.incident.lastMs = nowMs;
+    this.#remove(key);
+    const keys = this.#keysBySource.get(source) ?? new Set();
+    this.#keysBySource.set(source, keys.add(key));
+    this.#entries.set(key, entry);
+    if (keys.size > MAX_OF_ONE_SOURCE) this.#removeFirst(keys);
+    else if (this.#entries.size > MAX_INCIDENTS) this.#removeFirst(this.#entries);
+  }
+
+  clear(): void {
+    this.#entries.clear();
+    this.#keysBySource.clear();
+  }
+
+  #removeFirst(from: { keys(): Iterator<string> }): void {
+    this.#remove(from.keys().next().value);
+  }
+
+  #remove(key: string): void {
+    const source = this.#entries.get(key)?.source;
+    if (source === undefined) return;
+    this.#entries.delete(key);
+    const keys = this.#keysBySource.get(source);
+    keys?.delete(key);
+    if (keys?.size === 0) this.#keysBySource.delete(source);
+  }
+}

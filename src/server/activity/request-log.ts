@@ -1,0 +1,263 @@
+/**
+ * The latest requests of each connection, for the console. It keeps names and numbers, never the
+ * content of a request. A node loads this file only when it has a console, or someone asks for it.
+ */
+import type { MetadataImage } from '../../metadata/image/image';
+import type { Clock } from '../../platform/platform';
+import type { AnyApi, RequestOf, ResponseDraft } from '../../protocol/api';
+import { ConsumerGroupHeartbeat } from '../../protocol/apis/consumer-group-heartbeat';
+import { Fetch } from '../../protocol/apis/fetch';
+import { Heartbeat } from '../../protocol/apis/heartbeat';
+import { Produce } from '../../protocol/apis/produce';
+import type { ConnectionSummary, LoggedRequest } from '../../protocol/client-activity';
+import { errorName } from '../../protocol/errors';
+import { principalText } from '../../security/principal';
+import type { Session } from '../session';
+import { shortened } from './incidents';
+import { groupsOf, type NamedTopic, type Names, topicName, topicsOf } from './request-names';
+import type { FirstError } from './response-errors';
+
+/** Failed requests have their own list, so that good ones cannot push them out. */
+const MAX_REQUESTS = 40;
+const MAX_FAILURES = 10;
+/** Of further open connections there are only totals. */
+const MAX_DETAILED_CONNECTIONS = 1_000;
+/** This many closed connections without a problem stay, and as many with one. */
+const MAX_CLOSED = 100;
+const MAX_TOPICS = 3;
+
+/** A request that has its response. */
+export interface FinishedRequest {
+  readonly session: Session;
+  readonly handler: { readonly api: AnyApi };
+  readonly apiVersion: number;
+  readonly body: unknown;
+  readonly sizeInBytes: number;
+  readonly receivedAtMs: number;
+}
+
+class ConnectionLog {
+  requests = 0;
+  errors = 0;
+  requestBytes = 0;
+  responseBytes = 0;
+  batches = 0;
+  records = 0;
+  batchesWithoutProducerId = 0;
+  acks: number | null = null;
+  lastRequestMs: number | null = null;
+  closeReason: string | null = null;
+  /** A ring: the next request replaces the one at `#next`. */
+  readonly recent: LoggedRequest[] = [];
+  #next = 0;
+  /** The oldest first. */
+  readonly failures: LoggedRequest[] = [];
+  /** The entries for idle requests since the last other one. */
+  idleFetch: LoggedRequest | undefined;
+  heartbeat: LoggedRequest | undefined;
+
+  constructor(readonly isDetailed: boolean) {}
+
+  add(entry: LoggedRequest, api: AnyApi): void {
+    this.recent[this.#next] = entry;
+    this.#next = (this.#next + 1) % MAX_REQUESTS;
+    if (!entry.isIdle) this.idleFetch = this.heartbeat = undefined;
+    else if (api === Fetch) this.idleFetch = entry;
+    else this.heartbeat = entry;
+  }
+
+  /** Returns the entry that counts for `entry`: an equal one if there is one. */
+  addFailure(entry: LoggedRequest): LoggedRequest {
+    const { api, version, error, group, topics } = entry;
+    const index = this.failures.findIndex(
+      (other) =>
+        other.api === api &&
+        other.version === version &&
+        other.error === error &&
+        other.group === group &&
+        other.topics[0] === topics[0],
+    );
+    const [kept = entry] = index < 0 ? [] : this.failures.splice(index, 1);
+    if (this.failures.push(kept) > MAX_FAILURES) this.failures.shift();
+    return kept;
+  }
+}
+
+export interface LoggedConnection {
+  readonly summary: ConnectionSummary;
+  readonly log: {
+    readonly recent: readonly LoggedRequest[];
+    readonly failures: readonly LoggedRequest[];
+  };
+}
+
+export class RequestLog {
+  readonly sinceMs: number;
+  readonly #open = new Map<Session, ConnectionLog>();
+  readonly #closed: LoggedConnection[] = [];
+  readonly #closedWithProblem: LoggedConnection[] = [];
+  #detailedCount = 0;
+  #requestCount = 0;
+
+  constructor(
+    private readonly clock: Pick<Clock, 'wallMs'>,
+    private readonly image: () => MetadataImage,
+  ) {
+    this.sinceMs = clock.wallMs();
+  }
+
+  /** The closed connections, then the open ones from the oldest on. */
+  *connections(): Generator<LoggedConnection> {
+    yield* this.#closedWithProblem;
+    yield* this.#closed;
+    for (const [session, log] of this.#open) {
+      if (!session.isConsole) yield { summary: summaryOf(session, log, null), log };
+    }
+  }
+
+  onOpened(session: Session): void {
+    const isDetailed = this.#detailedCount < MAX_DETAILED_CONNECTIONS;
+    if (isDetailed) this.#detailedCount += 1;
+    this.#open.set(session, new ConnectionLog(isDetailed));
+  }
+
+  onRefused(session: Session, reason: string): void {
+    const log = this.#open.get(session);
+    if (log !== undefined) log.closeReason ??= reason;
+  }
+
+  onClosed(session: Session): void {
+    const log = this.#open.get(session);
+    if (log === undefined) return;
+    this.#open.delete(session);
+    if (log.isDetailed) this.#detailedCount -= 1;
+    // Health checks connect and leave. A stranger who was turned away is listed as a refusal.
+    if (session.isConsole || (log.requests === 0 && session.clientId === '')) return;
+    const hasProblem = log.errors > 0 || log.closeReason !== null;
+    const closed = hasProblem ? this.#closedWithProblem : this.#closed;
+    const summary = summaryOf(session, log, this.clock.wallMs());
+    if (closed.push({ summary, log }) > MAX_CLOSED) closed.shift();
+  }
+
+  onAppended(session: Session, recordCount: number, hasProducerId: boolean): void {
+    const log = this.#open.get(session);
+    if (log === undefined) return;
+    log.batches += 1;
+    log.records += recordCount;
+    if (!hasProducerId) log.batchesWithoutProducerId += 1;
+  }
+
+  onResponse(
+    request: FinishedRequest,
+    response: unknown,
+    responseBytes: number,
+    durationMs: number,
+    error: FirstError | undefined,
+  ): void {
+    const log = this.#open.get(request.session);
+    if (log === undefined) return;
+    const nowMs = this.clock.wallMs();
+    log.lastRequestMs = nowMs;
+    log.requests += 1;
+    log.requestBytes += request.sizeInBytes;
+    log.responseBytes += responseBytes;
+    if (error !== undefined) log.errors += 1;
+    if (request.handler.api === Produce) {
+      log.acks = (request.body as RequestOf<typeof Produce>).acks;
+    }
+    if (!log.isDetailed) return;
+    const entry = this.#entryFor(log, request, response, error, nowMs);
+    entry.sequence = this.#requestCount++;
+    entry.count += 1;
+    entry.lastMs = nowMs;
+    entry.durationMs = durationMs;
+    entry.requestBytes = request.sizeInBytes;
+    entry.responseBytes = responseBytes;
+  }
+
+  /** The entry of earlier requests of the same kind, or a new one. */
+  #entryFor(
+    log: ConnectionLog,
+    { session, handler: { api }, apiVersion, body }: FinishedRequest,
+    response: unknown,
+    error: FirstError | undefined,
+    nowMs: number,
+  ): LoggedRequest {
+    const fetched = api === Fetch && error === undefined ? topicsWithRecords(response) : undefined;
+    const isHeartbeat = api === Heartbeat || api === ConsumerGroupHeartbeat;
+    const isIdle = error === undefined && (isHeartbeat || fetched?.length === 0);
+    const earlier = isHeartbeat ? log.heartbeat : log.idleFetch;
+    if (isIdle && earlier !== undefined) return earlier;
+    const failed = error?.topic === undefined ? undefined : [error.topic as NamedTopic];
+    const topics = failed ?? (fetched?.length ? fetched : topicsOf(body as Names));
+    const group = groupsOf(body as Names)[0];
+    const entry: LoggedRequest = {
+      connectionId: session.connectionId,
+      api: api.name,
+      version: apiVersion,
+      sequence: 0,
+      count: 0,
+      firstMs: nowMs,
+      lastMs: nowMs,
+      durationMs: 0,
+      requestBytes: 0,
+      responseBytes: 0,
+      error: error === undefined ? null : errorName(error.code),
+      isIdle,
+      topics: this.#namesOf(topics),
+      moreTopics: Math.max(0, topics.length - MAX_TOPICS),
+      group: group === undefined ? null : shortened(group),
+    };
+    if (error !== undefined) return log.addFailure(entry);
+    log.add(entry, api);
+    return entry;
+  }
+
+  /** Leaves out the ids that belong to no topic. */
+  #namesOf(topics: readonly NamedTopic[]): readonly string[] {
+    const names: string[] = [];
+    for (let index = 0; index < topics.length && index < MAX_TOPICS; index++) {
+      const name = topicName(topics[index] as NamedTopic, this.image());
+      if (name !== '') names.push(shortened(name));
+    }
+    return names;
+  }
+}
+
+type FetchedTopic = NonNullable<ResponseDraft<typeof Fetch>['responses']>[number];
+
+const hasRecords = ({ partitions }: FetchedTopic): boolean =>
+  partitions.some(({ records }) => (records?.length ?? 0) > 0);
+
+const topicsWithRecords = (response: unknown): readonly FetchedTopic[] =>
+  (response as ResponseDraft<typeof Fetch> | undefined)?.responses?.filter(hasRecords) ?? [];
+
+function summaryOf(
+  session: Session,
+  log: ConnectionLog,
+  closedMs: number | null,
+): ConnectionSummary {
+  const { clientSoftwareName: name, clientSoftwareVersion: version, authenticator } = session;
+  const isLoggedIn = authenticator?.hasAuthenticated ?? true;
+  return {
+    connectionId: session.connectionId,
+    clientId: shortened(session.clientId),
+    software: name === 'unknown' ? null : `${shortened(name)} ${shortened(version)}`,
+    principal: isLoggedIn ? shortened(principalText(session.principal)) : null,
+    host: session.clientHost,
+    port: session.clientPort,
+    listener: session.listener,
+    openedMs: session.openedMs,
+    closedMs,
+    closeReason: log.closeReason,
+    lastRequestMs: log.lastRequestMs,
+    requests: log.requests,
+    errors: log.errors,
+    requestBytes: log.requestBytes,
+    responseBytes: log.responseBytes,
+    batches: log.batches,
+    records: log.records,
+    batchesWithoutProducerId: log.batchesWithoutProducerId,
+    acks: log.acks,
+  };
+}

@@ -1,0 +1,93 @@
+/** Finds the error codes of a response, wherever its API has them. */
+import type { AnyApi } from '../../protocol/api';
+import { decodeResponse } from '../../protocol/codec/codec';
+import { Reader } from '../../protocol/codec/reader';
+import { Errors } from '../../protocol/errors';
+import { readResponseHeader } from '../../protocol/header';
+import { isPresent, type Shape } from '../../protocol/schema';
+import { EncodedResponse } from '../forwarding/encoded-response';
+
+type Struct = Readonly<Record<string, unknown>>;
+
+export interface FirstError {
+  readonly code: number;
+  /** The part of the response that names the topic, if the error belongs to one. */
+  readonly topic: Struct | undefined;
+}
+
+/** Where a struct has error codes. Every response is searched, so the search skips everything else. */
+interface Places {
+  readonly codeField: string | undefined;
+  readonly isTopic: boolean;
+  readonly arrays: readonly { readonly field: string; readonly places: Places }[];
+}
+
+/** To decode a larger response would delay other clients. */
+const MAX_DECODED_BYTES = 1024 * 1024;
+
+/** By the key of the API and the version. */
+const placesOfApis: (Places | undefined)[][] = [];
+
+/**
+ * Returns the first error, and adds all of them to `counts`. `result` is what a handler has
+ * returned. A response of the controller to a forwarded request is only searched up to 1 MiB.
+ */
+export function findErrors(
+  api: AnyApi,
+  version: number,
+  result: unknown,
+  counts?: Map<number, number>,
+): FirstError | undefined {
+  const response = result instanceof EncodedResponse ? decoded(api, version, result) : result;
+  if (response === undefined) return undefined;
+  placesOfApis[api.key] ??= [];
+  const ofApi = placesOfApis[api.key] as Places[];
+  ofApi[version] ??= placesOf(api.response.shape, version);
+  return search(response as Struct, ofApi[version], undefined, counts);
+}
+
+function search(
+  struct: Struct,
+  { codeField, isTopic, arrays }: Places,
+  outerTopic: Struct | undefined,
+  counts: Map<number, number> | undefined,
+): FirstError | undefined {
+  const topic = isTopic ? struct : outerTopic;
+  const code = codeField === undefined ? undefined : (struct[codeField] as number | undefined);
+  let first: FirstError | undefined;
+  if (code !== undefined && code !== Errors.NONE) {
+    counts?.set(code, (counts.get(code) ?? 0) + 1);
+    first = { code, topic };
+  }
+  for (const { field, places } of arrays) {
+    const items = struct[field];
+    if (!Array.isArray(items)) continue;
+    for (const item of items) {
+      const error = search(item, places, topic, counts);
+      first ??= error;
+    }
+  }
+  return first;
+}
+
+function placesOf(shape: Shape, version: number, arrayName = ''): Places {
+  const fields = Object.entries(shape).filter(([, { spec }]) => isPresent(spec, version));
+  return {
+    codeField: fields.find(([name]) => name === 'errorCode' || name === 'partitionErrorCode')?.[0],
+    isTopic: ['topics', 'responses', 'resultsByTopicV3AndBelow'].includes(arrayName),
+    arrays: fields.flatMap(([field, { spec }]) => {
+      const { type } = spec;
+      if (type.kind !== 'array' || type.element.kind !== 'struct') return [];
+      const places = placesOf(type.element.shape, version, field);
+      return places.codeField === undefined && places.arrays.length === 0 ? [] : { field, places };
+    }),
+  };
+}
+
+function decoded(api: AnyApi, version: number, { bytes }: EncodedResponse): unknown {
+  // The other encoded responses are bare messages of SASL.
+  if (!api.isForwardable || bytes.length > MAX_DECODED_BYTES) return undefined;
+  const reader = new Reader(bytes);
+  readResponseHeader(reader, api, version);
+  return decodeResponse(api, version, reader);
+}

@@ -1,0 +1,93 @@
+/** The queries `clients`, `requests` and `denials`: what clients do, and who was turned away. */
+import { OPERATIONS, PATTERN_TYPES } from '../../protocol/acl-codes';
+import type { ConnectionSummary, Denial, LoggedRequest } from '../../protocol/client-activity';
+import { ApiError, Errors } from '../../protocol/errors';
+import { type AclOperation, CLUSTER } from '../../security/authorizer/operations';
+import { principalText } from '../../security/principal';
+import type { LoggedConnection } from '../activity/request-log';
+import type { Services } from '../services';
+import type { Session } from '../session';
+import { type Inspector, textOf } from './query';
+
+const MAX_CONNECTIONS = 1_200;
+/** An answer has this many good requests, and as many failed ones. */
+const MAX_REQUESTS = 200;
+
+/**
+ * Requests name any topic and group. So only those may see them who could learn all names anyway:
+ * who may change ACLs, and other nodes.
+ */
+const maySeeAll = (session: Session): boolean =>
+  session.isAllowedSilently('alter', CLUSTER) ||
+  session.isAllowedSilently('clusterAction', CLUSTER);
+
+function watched(session: Session, { activity }: Services) {
+  if (maySeeAll(session)) return activity.watch();
+  const message = `${principalText(session.principal)} needs the operation ALTER on the cluster.`;
+  throw new ApiError(Errors.CLUSTER_AUTHORIZATION_FAILED, message);
+}
+
+export const clients: Inspector<'clients'> = (_query, { session }, services) => {
+  const log = watched(session, services);
+  const all = Array.from(log.connections(), ({ summary }) => summary);
+  // Those with errors come first, and then the active ones.
+  const rank = ({ errors }: ConnectionSummary) => (errors > 0 ? 1 : 0);
+  all.sort((one, other) => rank(other) - rank(one) || latestFirst(one, other));
+  return {
+    sinceMs: log.sinceMs,
+    connections: all.slice(0, MAX_CONNECTIONS),
+    omittedConnections: Math.max(0, all.length - MAX_CONNECTIONS),
+    denials: denialsFor(session, services),
+    refusals: services.activity.refusals.list(),
+  };
+};
+
+export const requests: Inspector<'requests'> = (query, { session }, services) => {
+  const clientId = textOf(query, 'clientId');
+  const connections = [...watched(session, services).connections()]
+    .filter(({ summary }) => summary.clientId === clientId)
+    .filter(({ summary }) => summary.connectionId === (query.connectionId ?? summary.connectionId))
+    .sort((one, other) => latestFirst(one.summary, other.summary));
+  const latest = (list: keyof LoggedConnection['log']): LoggedRequest[] =>
+    connections
+      .filter(({ log }) => log[list].length > 0)
+      .slice(0, MAX_REQUESTS)
+      .flatMap(({ log }) => log[list])
+      .sort((one, other) => other.sequence - one.sequence)
+      .slice(0, MAX_REQUESTS);
+  return { requests: [...latest('failures'), ...latest('recent')] };
+};
+
+const latestFirst = (one: ConnectionSummary, other: ConnectionSummary): number =>
+  (other.lastRequestMs ?? other.openedMs) - (one.lastRequestMs ?? one.openedMs);
+
+export const denials: Inspector<'denials'> = (_query, { session }, services) => ({
+  denials: denialsFor(session, services),
+});
+
+/** Everyone sees their own. Who may read ACLs also sees those on resources that they may describe. */
+function denialsFor(session: Session, { activity, authorizer }: Services): Denial[] {
+  const seesAll = maySeeAll(session);
+  const readsAcls = seesAll || session.isAllowedSilently('describe', CLUSTER);
+  const caller = principalText(session.principal);
+  return activity.denials.list().flatMap((denied) => {
+    const resource = { type: denied.resourceType, name: denied.name };
+    const isOwn = denied.principal === caller;
+    if (!(seesAll || isOwn || (readsAcls && session.isAllowedSilently('describe', resource)))) {
+      return [];
+    }
+    const [type = '', ...name] = denied.principal.split(':');
+    const client = { principal: { type, name: name.join(':') }, clientHost: denied.host };
+    const operation = denied.operation as AclOperation;
+    const acl = readsAcls ? authorizer?.denyingAcl(client, operation, resource) : undefined;
+    const deniedBy: Denial['deniedBy'] | undefined = acl && {
+      name: acl.resourceName,
+      patternType: acl.patternType === PATTERN_TYPES.prefixed ? 'prefixed' : 'literal',
+      principal: acl.principal,
+      host: acl.host,
+      operation: acl.operation === OPERATIONS.all ? 'all' : operation,
+    };
+    const isAllowedNow = authorizer?.isAllowed(client, operation, resource) ?? true;
+    return { ...denied, isAllowedNow, deniedBy: deniedBy ?? null };
+  });
+}
