@@ -1,7 +1,10 @@
 /** Lists, describes and aborts transactions (KIP-664). */
+import type { NodeId } from '../base/ids';
+import type { ResponseOf } from '../protocol/api';
 import { DescribeTransactions } from '../protocol/apis/describe-transactions';
 import { InitProducerId } from '../protocol/apis/init-producer-id';
 import { ListTransactions } from '../protocol/apis/list-transactions';
+import { Errors } from '../protocol/errors';
 import { type ClusterClient, checked, sortedBy } from './cluster-client';
 
 export type Transaction = Awaited<ReturnType<typeof describeTransaction>>;
@@ -26,9 +29,39 @@ export async function listTransactions(client: ClusterClient, states: readonly s
 export async function describeTransaction(client: ClusterClient, id: string) {
   const request = { transactionalIds: [id] };
   const response = await client.toCoordinator('transaction', id, DescribeTransactions, request);
-  const found = checked(response.transactionStates[0], `transaction ${id}`);
+  return transactionOf(checked(response.transactionStates[0], `transaction ${id}`));
+}
+
+/**
+ * Counts the transactional ids that one broker coordinates and that contain `filter`, and describes
+ * `limit` of them, the open ones first.
+ */
+export async function transactionsOn(
+  client: ClusterClient,
+  broker: NodeId,
+  filter: string,
+  limit: number,
+) {
+  const request = { stateFilters: [], producerIdFilters: [] };
+  const listed = checked(await client.toBroker(broker, ListTransactions, request), 'transactions');
+  const all = listed.transactionStates.filter((one) => one.transactionalId.includes(filter));
+  const first = (isOpen: boolean) =>
+    all.filter((one) => OPEN_STATES.includes(one.transactionState) === isOpen).slice(0, limit);
+  const chosen = [...first(true), ...first(false)].slice(0, limit);
+  const transactionalIds = chosen.map(({ transactionalId }) => transactionalId);
+  const response = await client.toBroker(broker, DescribeTransactions, { transactionalIds });
+  const described = response.transactionStates
+    // It has expired since the first request.
+    .filter(({ errorCode }) => errorCode !== Errors.TRANSACTIONAL_ID_NOT_FOUND)
+    .map((one) => transactionOf(checked(one, `transaction ${one.transactionalId}`)));
+  return { total: all.length, described };
+}
+
+function transactionOf(
+  found: ResponseOf<typeof DescribeTransactions>['transactionStates'][number],
+) {
   return {
-    transactionalId: id,
+    transactionalId: found.transactionalId,
     state: found.transactionState,
     producerId: found.producerId,
     epoch: found.producerEpoch,

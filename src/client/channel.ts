@@ -89,6 +89,21 @@ export class ChannelError extends Error {
   }
 }
 
+/** Rejects with a ChannelError if the response is late. */
+export function inTime<T>(
+  clock: Pick<Clock, 'setTimer'>,
+  who: string,
+  response: Promise<T>,
+  timeoutMs: number,
+): Promise<T> {
+  let timer: Timer;
+  return new Promise<T>((resolve, reject) => {
+    const late = () => reject(new ChannelError('timed-out', `${who} does not respond`));
+    timer = clock.setTimer(timeoutMs, late);
+    response.then(resolve, reject);
+  }).finally(() => timer.cancel());
+}
+
 export interface RequestOptions {
   /** Replaces the `requestTimeoutMs` of the channel. */
   readonly timeoutMs?: number;

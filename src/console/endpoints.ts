@@ -1,4 +1,6 @@
 /** All endpoints of the console. */
+import { CLUSTER } from './cluster';
+import { CONTROLS } from './controls';
 import type { Endpoint } from './endpoint';
 import { GROUPS } from './groups';
 import { info } from './info';
@@ -7,4 +9,6 @@ export const ENDPOINTS: readonly Endpoint[] = [
   // The test of all routes walks through this list.
   info,
   ...GROUPS,
+  ...CLUSTER,
+  ...CONTROLS,
 ];

@@ -4,13 +4,14 @@
  */
 import { types } from 'node:util';
 import { nextTurn } from '../base/next-turn';
-import { type Channel, ChannelError } from '../client/channel';
-import type { Clock, Timer } from '../platform/platform';
+import { type Channel, ChannelError, inTime } from '../client/channel';
+import type { Clock } from '../platform/platform';
 import type { AnyApi, RequestDraft, ResponseOf } from '../protocol/api';
 import { DescribeQuorum } from '../protocol/apis/describe-quorum';
 import { Fetch } from '../protocol/apis/fetch';
 import { Produce } from '../protocol/apis/produce';
 import { withDefaults } from '../protocol/codec/codec';
+import { structWithDefaults } from '../protocol/schema';
 import { interBrokerListenerName } from '../settings/listeners';
 import { type FileSlice, takeBytes } from '../storage/segment/data-file';
 import { CloseConnection } from './close-connection';
@@ -20,6 +21,9 @@ import { errorResponse, handleRequest } from './dispatch';
 import { REGISTRY } from './handlers';
 import type { Services } from './services';
 import { Session } from './session';
+import { mapInTurns } from './turns';
+
+const LONG_LIST = 50;
 
 export interface LocalOptions {
   /** A clock that goes on while the node is paused or killed. */
@@ -27,7 +31,7 @@ export interface LocalOptions {
   readonly clientId: string;
   /** See `Session.isConsole`. */
   readonly isConsole: boolean;
-  /** How long a request may take, unless it has its own `timeoutMs`. */
+  /** How long a request may take, unless the caller gives a `timeoutMs`. */
   timeoutMs(api: AnyApi): number;
   /** To close the connection, call these functions. Each one cancels a request that is under way. */
   readonly pending: Set<() => void>;
@@ -68,21 +72,6 @@ export function localConnection(
   };
 }
 
-/** Rejects with a ChannelError if the response is late. */
-export function inTime<T>(
-  clock: Clock,
-  who: string,
-  response: Promise<T>,
-  timeoutMs: number,
-): Promise<T> {
-  let timer: Timer;
-  return new Promise<T>((resolve, reject) => {
-    const late = () => reject(new ChannelError('timed-out', `${who} does not respond`));
-    timer = clock.setTimer(timeoutMs, late);
-    response.then(resolve, reject);
-  }).finally(() => timer.cancel());
-}
-
 async function handle<A extends AnyApi>(
   node: Services,
   api: A,
@@ -93,7 +82,12 @@ async function handle<A extends AnyApi>(
   if (handler === undefined) throw new ChannelError('unsupported', `${api.name} is not served`);
   // The controller would check the ACLs of a forwarded request.
   const asNode = <B extends AnyApi>(other: B, request: RequestDraft<B>) =>
-    node.controller.sendAsNode(other, request, 'client');
+    node.controller.sendAsNode(
+      other,
+      request,
+      'client',
+      other.key === api.key ? context.apiVersion : undefined,
+    );
   const isAnsweredHere = api.key === DescribeQuorum.key && node.quorum.status() !== undefined;
   if (handler.needsRequestBytes && !isAnsweredHere) return asNode(api, draft);
   const controller = { send: asNode, sendAsNode: asNode, leaderId: node.controller.leaderId };
@@ -102,9 +96,27 @@ async function handle<A extends AnyApi>(
   const result = await Promise.resolve(handleRequest(handler, body, context, services)).catch(
     (error) => errorResponse(handler, body, context, error, node),
   );
-  const response = withDefaults(api.response, result);
+  const response = await completed(api, result as Struct, node.clock);
   if (api.key === Fetch.key) readRecords(response as ResponseOf<typeof Fetch>);
   return response as ResponseOf<A>;
+}
+
+type Struct = Readonly<Record<string, unknown>>;
+
+/** Like `withDefaults`, but a long list, such as that of all topics, takes several turns. */
+async function completed({ response }: AnyApi, draft: Struct, clock: Clock): Promise<unknown> {
+  const lists: Record<string, unknown> = {};
+  const rest = { ...draft };
+  for (const [name, { spec }] of Object.entries(response.shape)) {
+    const items = draft[name];
+    if (spec.type.kind !== 'array' || spec.type.element.kind !== 'struct') continue;
+    if (!Array.isArray(items) || items.length < LONG_LIST) continue;
+    const { shape } = spec.type.element;
+    await nextTurn(clock);
+    lists[name] = await mapInTurns(items, clock, (item) => structWithDefaults(shape, item));
+    rest[name] = [];
+  }
+  return Object.assign(structWithDefaults(response.shape, rest) as object, lists);
 }
 
 /** The handler returns parts of files, which a connection reads when it sends them. */

@@ -100,6 +100,7 @@ export interface ControllerAccess {
     api: A,
     request: RequestDraft<A>,
     purpose?: 'node' | 'client',
+    apiVersion?: number,
   ): Promise<ResponseOf<A>>;
   /** The active controller, if this node knows it. */
   readonly leaderId: NodeId | undefined;

@@ -16,6 +16,7 @@ import type {
   ResponseOf,
   Versions,
 } from '../../protocol/api';
+import { DescribeQuorum } from '../../protocol/apis/describe-quorum';
 import { Envelope } from '../../protocol/apis/envelope';
 import { decodeResponse, encodeBytes, withDefaults } from '../../protocol/codec/codec';
 import { Reader } from '../../protocol/codec/reader';
@@ -205,26 +206,30 @@ export class ControllerClient implements ControllerAccess {
   }
 
   /**
-   * Sends a request of this node itself, not of a client, in the newest version that both nodes
-   * support. NOT_CONTROLLER if there is no active controller within `request.timeout.ms`.
+   * Sends a request of this node itself, not of a client, in the newest version up to `apiVersion`
+   * that both nodes support. NOT_CONTROLLER if there is no active controller within
+   * `request.timeout.ms`.
    */
   async sendAsNode<A extends AnyApi>(
     api: A,
     draft: RequestDraft<A>,
     purpose: ConnectionPurpose = 'node',
+    apiVersion = api.servedVersions[1],
   ): Promise<ResponseOf<A>> {
-    const apiVersion = api.servedVersions[1];
     const request = withDefaults(api.request, draft) as RequestOf<A>;
     const response = await this.#untilHandled<ResponseDraft<A>>({
-      handleLocally: async () =>
-        unlessNotController(
-          api,
-          await this.#handleAsController(api, request, { apiVersion, principal: 'User:ottla' }),
-        ),
+      handleLocally: async () => {
+        // This node was elected while the request waited. Its handler answers the next one.
+        if (api.key === DescribeQuorum.key) {
+          return api.errorResponse(request, Errors.NOT_CONTROLLER, apiVersion) as ResponseDraft<A>;
+        }
+        const client = { apiVersion, principal: 'User:ottla' };
+        return unlessNotController(api, await this.#handleAsController(api, request, client));
+      },
       sendTo: async (controller) =>
         unlessNotController(
           api,
-          await this.#connections.request(controller, purpose, api, draft),
+          await this.#connections.request(controller, purpose, api, draft, apiVersion),
         ) as ResponseDraft<A> | undefined,
     });
     const errorCode = this.#errorWithoutController(Errors.NOT_CONTROLLER);

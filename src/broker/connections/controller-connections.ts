@@ -55,6 +55,7 @@ export class ControllerConnections {
     purpose: ConnectionPurpose,
     api: A,
     body: RequestDraft<A>,
+    maxVersion = Number.POSITIVE_INFINITY,
   ): Promise<ResponseOf<A>> {
     if (this.#isClosed) throw new ChannelError('closed', 'this node is stopping');
     const connection = this.#connectionFor(purpose);
@@ -65,7 +66,8 @@ export class ControllerConnections {
       this.#apiVersions = channel.apiVersions;
       const { requestTimeoutMs, heartbeatTimeoutMs } = this.options;
       const timeoutMs = purpose === 'heartbeat' ? heartbeatTimeoutMs : requestTimeoutMs;
-      return await channel.request(api, 'newest', body, { timeoutMs });
+      const isTooNew = (channel.latestUsableVersion(api) ?? 0) > maxVersion;
+      return await channel.request(api, isTooNew ? maxVersion : 'newest', body, { timeoutMs });
     } finally {
       connection.pending -= 1;
     }

@@ -32,6 +32,10 @@ export async function openControlPort(cluster: TestCluster, broker: object): Pro
     }
   };
   cluster.controls = async (name, args) => {
+    if (name === 'status') {
+      const nodes = cluster.nodes.map(({ nodeId, state }) => ({ nodeId, state }));
+      return { nodes, faults: cluster.traffic.currentFaults() };
+    }
     // The answer to `info` has passwords.
     if (name === 'info' || !Object.hasOwn(METHODS, name)) {
       throw new HttpError(STATUS.wrongArgument, 'The console has no such control.');

@@ -2,11 +2,11 @@
 
 import { ArgumentError } from '../../base/argument-error';
 import { OperatorError } from '../../base/operator-error';
+import { inTime } from '../../client/channel';
 import type { Clock } from '../../platform/platform';
 import { APIS } from '../../protocol/apis';
 import { NAME_FIELDS } from '../../server/activity/request-names';
 import { coordinatorTopic } from '../../server/handlers/topics/auto-topic-creation';
-import { inTime } from '../../server/local-connection';
 import type { TestCluster } from '../cluster';
 import { EFFECTS, Faults } from '../traffic/faults';
 import { check, checkFields, integer, NAME, rule, WAIT_OPTIONS } from './arguments';

@@ -54,7 +54,9 @@ export class Faults {
   constructor(
     private readonly traffic: Traffic,
     private readonly seed: number,
-  ) {}
+  ) {
+    traffic.currentFaults = () => this.#current();
+  }
 
   /** Returns the id. */
   add(fault: Fault, context: FaultContext = {}): number {
@@ -95,6 +97,14 @@ export class Faults {
   /** How many requests the fault has hit. Undefined if there is no such fault. */
   hits(id: number): number | undefined {
     return this.#byId.get(id)?.hitCount;
+  }
+
+  /** The faults of the tests. One that is over stays until another is added or removed. */
+  #current() {
+    return this.#faults
+      .filter(({ id }) => this.#byId.has(id))
+      .map(({ id, fault, hitCount, isOver }) => ({ id, fault, hits: hitCount, isOver }))
+      .sort((one, other) => one.id - other.id);
   }
 
   /** The faults since the last report that have hit no request. A test with one proves nothing. */

@@ -38,6 +38,8 @@ export class Traffic implements RequestInterceptor {
   readonly connections = new Map<Session, ClientConnection>();
   /** Handles each request that no fault has stopped. `embed` sets it to `LiveClients.handle`. */
   inner: (call: ClientRequest) => unknown = runHandler;
+  /** For the console. */
+  currentFaults: () => readonly object[] = () => [];
   /** Set while there are faults. `run` handles the request as usual. */
   disturb: ((call: ClientRequest, run: (services: Services) => unknown) => unknown) | undefined;
   onReset: (() => void) | undefined;

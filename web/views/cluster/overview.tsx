@@ -1,0 +1,221 @@
+/** The first tab: how the cluster is, its picture, its nodes and its partitions. */
+import { useRef } from 'preact/hooks';
+import type { Picture } from '../../../src/console/cluster/picture';
+import { formatNumber, plural, visible } from '../../lib/format';
+import { type Read, useRead } from '../../lib/hooks';
+import { info } from '../../lib/info';
+import { href, param, setParams } from '../../lib/route';
+import {
+  Badge,
+  Checkbox,
+  type Column,
+  Facts,
+  Loaded,
+  Name,
+  Notice,
+  Num,
+  Page,
+  Search,
+  Section,
+  Table,
+  type Tone,
+  TopicLink,
+  Unknown,
+} from '../../ui';
+import { Diagram } from './diagram';
+import { NodeDetail } from './node-detail';
+import { activeControllerOf, NodeTable, STATES } from './nodes';
+
+type Partitions = NonNullable<Picture['partitions']>;
+type Partition = Partitions['listed'][number];
+
+export function Overview() {
+  const selected = param('node');
+  const query = { topic: param('topic')?.slice(0, 249), internal: param('internal') === 'true' };
+  const read = useKept(useRead<Picture>('/cluster', query, info().isInside ? 1000 : 2000));
+  const node = read.data?.nodes.find(({ id }) => String(id) === selected);
+  const detail = read.data && node && <NodeDetail key={node.id} node={node} picture={read.data} />;
+  return (
+    <Page title="Cluster" toolbar={read.data && <Verdict picture={read.data} />} detail={detail}>
+      <Loaded read={read}>
+        {(picture) => (
+          <>
+            <div class="cluster-top">
+              <Diagram picture={picture} selected={selected} />
+              <div class="stack">
+                <Summary picture={picture} />
+                <NodeTable
+                  picture={picture}
+                  selected={selected}
+                  onOpen={({ id }) => setParams({ node: id })}
+                />
+              </div>
+            </div>
+            {picture.partitions && <PartitionList {...picture.partitions} />}
+          </>
+        )}
+      </Loaded>
+    </Page>
+  );
+}
+
+/** The picture and the search box must stay while a new filter is read. */
+function useKept<T>({ data, error }: Read<T>): Read<T> {
+  const kept = useRef(data);
+  kept.current = data ?? kept.current;
+  return { data: kept.current, error };
+}
+
+/** Screen readers hear when it changes. */
+function Verdict({ picture: { nodes, quorum, partitions } }: { picture: Picture }) {
+  const troubles: [Tone, string][] = [];
+  for (const [state, { word, tone }] of Object.entries(STATES)) {
+    const { length } = nodes.filter((node) => node.state === state && state !== 'running');
+    if (length > 0) troubles.push([tone, `${plural(length, 'node')} ${word.toLowerCase()}`]);
+  }
+  if (quorum.state === 'silent') troubles.push(['danger', 'No active controller']);
+  for (const [condition, { word, tone }] of Object.entries(CONDITIONS)) {
+    const count = partitions?.counts[condition as Partition['condition']] ?? 0;
+    if (count === 0 || condition === 'healthy') continue;
+    troubles.push([tone, `${word}: ${plural(count, 'partition')}`]);
+  }
+  return (
+    <div class="row" role="status" aria-label="Health">
+      {troubles.length === 0 && <Badge tone="accent">Healthy</Badge>}
+      {troubles.map(([tone, text]) => (
+        <Badge key={text} tone={tone}>
+          {text}
+        </Badge>
+      ))}
+    </div>
+  );
+}
+
+function Summary({ picture }: { picture: Picture }) {
+  const { nodes, quorum, partitions, clusterId } = picture;
+  const voters = nodes.filter(({ isVoter }) => isVoter);
+  const running = (some: typeof nodes) =>
+    `${some.filter(({ state }) => state === 'running').length} of ${some.length} running`;
+  const isKnown = voters.length > 0 && voters.every(({ state }) => state !== 'unknown');
+  const active = activeControllerOf(picture);
+  const total = partitions && Object.values(partitions.counts).reduce((sum, one) => sum + one);
+  const noController = quorum.state === 'silent' ? 'None answers' : <Unknown />;
+  return (
+    <>
+      <Facts
+        facts={{
+          Brokers: running(nodes.filter(({ isBroker }) => isBroker)),
+          ...(quorum.state !== 'absent' && {
+            Controllers: isKnown ? running(voters) : <Unknown />,
+            'Active controller': active === undefined ? noController : `Node ${active}`,
+          }),
+          Epoch: quorum.state === 'active' && <Num value={quorum.epoch} />,
+          Partitions: <Num value={total} />,
+          'Cluster id': clusterId !== null && <Name text={clusterId} />,
+        }}
+      />
+      {partitions === null && (
+        <Notice tone="danger">No broker is running. Open a node to restart or resume it.</Notice>
+      )}
+      {partitions !== null && quorum.state === 'silent' && (
+        <Notice tone="danger">
+          No active controller answers. Until more than half of the controllers run and have elected
+          one, leaders and in-sync replicas cannot change.
+        </Notice>
+      )}
+      {quorum.state === 'refused' && (
+        <Notice tone="warning">The controllers are not shown. {visible(quorum.error)}</Notice>
+      )}
+    </>
+  );
+}
+
+const CONDITIONS: Record<Partition['condition'], { word: string; tone: Tone }> = {
+  offline: { word: 'No leader', tone: 'danger' },
+  'leader-unreachable': { word: 'Leader is down', tone: 'danger' },
+  'under-replicated': { word: 'Under-replicated', tone: 'warning' },
+  healthy: { word: 'In sync', tone: 'neutral' },
+};
+
+function Replicas({ leader, replicas, isr }: Partition) {
+  return (
+    <span class="cell">
+      {replicas.map((id) => {
+        const isInSync = leader >= 0 && isr.includes(id);
+        const kind = id === leader ? 'leading' : isInSync ? 'following' : 'outOfSync';
+        const word = { leading: 'leader', following: 'in sync', outOfSync: 'out of sync' }[kind];
+        return (
+          <span key={id} class={`replica ${kind}`} title={`Node ${id}: ${word}`}>
+            {id}
+            <span class="unseen"> {word},</span>
+          </span>
+        );
+      })}
+    </span>
+  );
+}
+
+function PartitionList({ listed, wanted }: Partitions) {
+  const columns: (Column<Partition> | false)[] = [
+    {
+      title: 'Partition',
+      cell: ({ topic, partition }) => (
+        <span class="cell">
+          <TopicLink topic={topic} />
+          <span class="mono muted">{partition}</span>
+        </span>
+      ),
+    },
+    { title: 'Replicas', cell: (row) => <Replicas {...row} /> },
+    {
+      title: 'State',
+      width: 130,
+      isOptional: true,
+      cell: ({ condition }) => (
+        <Badge tone={CONDITIONS[condition].tone}>{CONDITIONS[condition].word}</Badge>
+      ),
+    },
+    info().hasControls &&
+      !info().isReadOnly && {
+        title: 'Control',
+        width: 110,
+        isOptional: true,
+        cell: ({ topic, partition }) => (
+          <a href={href('controls', { topic, partition })}>Move leader</a>
+        ),
+      },
+  ];
+  const filter = param('topic') ?? '';
+  const actions = (
+    <>
+      <Checkbox
+        label="Internal topics"
+        value={param('internal') === 'true'}
+        onChange={(internal) => setParams({ internal })}
+      />
+      <Search
+        label="Filter by topic"
+        value={filter}
+        onInput={(topic) => setParams({ topic: topic || undefined }, { replace: true })}
+      />
+    </>
+  );
+  return (
+    <Section title="Partitions" actions={actions}>
+      <Table
+        label="Partitions"
+        columns={columns}
+        rows={listed}
+        keyOf={({ topic, partition }) => `${topic} ${partition}`}
+        maxRows={12}
+        empty={filter ? 'No topic has that in its name.' : 'There are no topics yet.'}
+      />
+      {wanted > listed.length && (
+        <small>
+          These are {listed.length} of {formatNumber(wanted)} partitions, those in trouble first.
+          Filter to see others.
+        </small>
+      )}
+    </Section>
+  );
+}
