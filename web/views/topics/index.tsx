@@ -1,10 +1,183 @@
-/** The topics of the cluster. */
-import { Loading, Page } from '../../ui';
+/** The view Topics: the list, and beside it one topic or the form for a new one. */
+import './topics.css';
+import { useMemo } from 'preact/hooks';
+import { formatBytes, formatNumber, plural } from '../../lib/format';
+import { info } from '../../lib/info';
+import { hrefWith, param, setParams } from '../../lib/route';
+import { Badge, Button, Bytes, Checkbox, Code, type Column, Empty, IfWritable, Loaded, NameLink, None, Notice, Num, ottlaCommand, Page, Search, Table, Unknown } from '../../ui';
+import { behind, type Readers, type Topic, useReaders, useTopics } from './data';
+import { TopicDetail } from './detail';
+import { Health, Lag, Messages, Rate, Trend, WHY_ABOUT } from './figures';
+import { CreateTopic } from './forms';
+
+/** The parameters that open a topic, and close what belonged to the one before. */
+const opening = (topic: string | undefined) => ({ topic, do: undefined, setting: undefined });
+const startCreating = () => setParams({ ...opening(undefined), do: 'create' });
+const hasTrouble = ({ offline, underReplicated }: Topic) => offline + underReplicated > 0;
 
 export default function Topics() {
+  const read = useTopics();
+  const readers = useReaders(undefined, read.everyMs);
+  const [topic, search = ''] = [param('topic'), param('search')];
+  const [showsInternal, isOnlyTroubled] = [param('internal') === 'true', param('troubled') === 'true'];
+  const all = read.data?.topics ?? [];
+  const offered = all.filter(({ isInternal }) => showsInternal || !isInternal);
+  const troubled = all.filter(hasTrouble);
+  const rows = useMemo(() => {
+    const wanted = search.trim().toLowerCase();
+    return (isOnlyTroubled ? troubled : offered).filter((one) => one.topic.toLowerCase().includes(wanted));
+    // The order can depend on the lag.
+  }, [read.data, readers.data, search, showsInternal, isOnlyTroubled]);
+  const close = () => setParams(opening(undefined));
+  const isCreating = param('do') === 'create' && !info().isReadOnly;
+
+  const toolbar = (
+    <>
+      <Search
+        label="Filter topics"
+        value={search}
+        onInput={(text) => setParams({ search: text || undefined }, { replace: true })}
+        onEnter={() => rows[0] && setParams(opening(rows[0].topic))}
+      />
+      <Checkbox label="Internal topics" value={showsInternal} onChange={(internal) => setParams({ internal })} />
+      {(troubled.length > 0 || isOnlyTroubled) && (
+        <Button aria-pressed={isOnlyTroubled} onClick={() => setParams({ troubled: !isOnlyTroubled })}>
+          <Badge tone="warning">{formatNumber(troubled.length)}</Badge> with missing replicas
+        </Button>
+      )}
+      <span class="spacer" />
+      <IfWritable>
+        <Button icon="plus" onClick={startCreating}>
+          New topic
+        </Button>
+      </IfWritable>
+    </>
+  );
+  const detail = isCreating ? (
+    <CreateTopic onClose={close} onCreated={(name) => setParams(opening(name))} />
+  ) : (
+    topic !== undefined && (
+      <TopicDetail key={topic} topic={topic} listed={all.find((one) => one.topic === topic)} onClose={close} />
+    )
+  );
+  const footer = rows.length > 0 && (
+    <>
+      <span>{plural(rows.length, 'topic')}</span>
+      <span>{plural(rows.reduce((sum, one) => sum + one.partitions, 0), 'partition')}</span>
+      {readers.error && <span>The lag is not current: {readers.error.message}</span>}
+      {readers.data?.isComplete === false && <span>The lag of some groups is missing.</span>}
+    </>
+  );
   return (
-    <Page title="Topics">
-      <Loading />
+    <Page title="Topics" toolbar={toolbar} detail={detail} footer={footer}>
+      <Loaded read={read}>
+        {({ failures }) => (
+          <>
+            {failures.map(({ nodeId, error }) => (
+              <Notice key={nodeId} tone="warning">
+                <strong>Figures from node {nodeId} are missing.</strong> {error}
+              </Notice>
+            ))}
+            {offered.length === 0 && !isOnlyTroubled ? (
+              <NoTopics />
+            ) : (
+              <Table
+                label="Topics"
+                columns={columnsFor(readers.data, all[0]?.counted.countedBy !== null)}
+                rows={rows}
+                keyOf={(one) => one.topic}
+                selected={topic}
+                onOpen={(one) => setParams(opening(one.topic))}
+                sortParam="sort"
+                empty={`None of the ${plural(offered.length, 'topic')} matches the filter.`}
+              />
+            )}
+          </>
+        )}
+      </Loaded>
     </Page>
   );
+}
+
+const NoTopics = () => (
+  <Empty title="There are no topics yet">
+    <p>
+      Point a client at <code>{info().bootstrapServers}</code>, or create a topic and write to it:
+    </p>
+    <Code
+      label="Copy the commands"
+      text={`${ottlaCommand(['topics', 'create', 'orders'])}\necho hello | ${ottlaCommand(['produce', 'orders'])}`}
+    />
+  </Empty>
+);
+
+function columnsFor(readers: Readers | undefined, hasTraffic: boolean): (Column<Topic> | false)[] {
+  const worstOf = ({ topic }: Topic) => readers?.byTopic.get(topic)?.[0];
+  const figure = { isNumber: true, isOptional: true };
+  const bytesColumn = (title: string, name: 'bytesIn' | 'bytesOut'): Column<Topic> => ({
+    ...figure,
+    title,
+    width: 110,
+    cell: ({ rates }) => <Rate value={rates[name]} format={formatBytes} />,
+    sortBy: ({ rates }) => rates[name] ?? null,
+  });
+  return [
+    {
+      title: 'Topic',
+      cell: (one) => (
+        <span class="cell">
+          <NameLink text={one.topic} to={hrefWith(opening(one.topic))} />
+          {one.isInternal && <Badge>internal</Badge>}
+          <Health {...one} />
+        </span>
+      ),
+      sortBy: ({ topic }) => topic,
+    },
+    {
+      title: 'Messages',
+      hint: WHY_ABOUT,
+      width: 136,
+      isNumber: true,
+      cell: ({ messages }) => <Messages count={messages} />,
+      sortBy: ({ messages }) => messages,
+    },
+    {
+      ...figure,
+      title: 'Lag',
+      hint: 'The lag of the group that is furthest behind',
+      width: 136,
+      cell(one) {
+        const worst = worstOf(one);
+        if (worst === undefined) return readers?.isComplete ? <None /> : readers && <Unknown />;
+        return (
+          <span class="cell">
+            <Trend points={readers?.trends.get(one.topic)} />
+            <Lag reader={worst} />
+          </span>
+        );
+      },
+      sortBy(one) {
+        const worst = worstOf(one);
+        return worst ? behind(worst) : null;
+      },
+    },
+    {
+      ...figure,
+      title: 'Rate',
+      hint: 'New messages in each second',
+      width: 136,
+      cell: ({ rates, trend }) => (
+        <span class="cell">
+          <Trend points={trend} />
+          <Rate value={rates.messagesIn} />
+        </span>
+      ),
+      sortBy: ({ rates }) => rates.messagesIn ?? null,
+    },
+    { ...figure, title: 'Size', hint: 'Without the copies on followers', width: 96, cell: ({ bytes }) => <Bytes value={bytes} />, sortBy: ({ bytes }) => bytes },
+    { ...figure, title: 'Partitions', width: 96, cell: ({ partitions }) => <Num value={partitions} />, sortBy: ({ partitions }) => partitions },
+    { ...figure, title: 'Replicas', width: 88, cell: ({ replicas }) => <Num value={replicas} />, sortBy: ({ replicas }) => replicas },
+    hasTraffic && bytesColumn('Written', 'bytesIn'),
+    hasTraffic && bytesColumn('Read', 'bytesOut'),
+  ];
 }

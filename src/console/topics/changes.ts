@@ -1,0 +1,52 @@
+/** Creates, changes and deletes topics. */
+import { checked, NotFoundError } from '../../admin/cluster-client';
+import { alterConfigs } from '../../admin/configs';
+import { addPartitions, createTopics, deleteTopic } from '../../admin/topics';
+import { integer, list, object, optional, text } from '../arguments';
+import { action } from '../endpoint';
+import { topicOf } from './detail';
+
+/** In UTF-8, so many characters always fit into a string of Kafka's protocol. */
+const MAX_TEXT = 10_000;
+const MAX_SETTINGS = 200;
+
+/** `partitions` and `replicas` are optional. `settings` is a list of `{name, value}`. */
+export const create = action('/topics/create', async ({ client }, body) => {
+  const topic = topicOf(body);
+  const settings = list(body, 'settings', object, MAX_SETTINGS).map(
+    (one) => [text(one, 'name', MAX_TEXT), text(one, 'value', MAX_TEXT)] as const,
+  );
+  await createTopics(client, [
+    {
+      topic,
+      partitions: optional(body, 'partitions', integer, 1),
+      replicationFactor: optional(body, 'replicas', integer, 1, 2 ** 15 - 1),
+      settings: new Map(settings),
+    },
+  ]);
+  // The page opens the topic next, and brokers learn of it a moment after the controller.
+  await client.retry(async () =>
+    checked((await client.metadata([topic])).topics[0], `topic ${topic}`),
+  );
+  return {};
+});
+
+/** `partitions` is the new number of partitions. */
+export const grow = action('/topics/add-partitions', async ({ client }, body) => {
+  await addPartitions(client, topicOf(body), integer(body, 'partitions', 1));
+  return {};
+});
+
+/** Without a `value`, the setting `name` gets the broker's value again. */
+export const changeSetting = action('/topics/change-setting', async ({ client }, body) => {
+  const value = optional(body, 'value', text, MAX_TEXT) ?? null;
+  const changes = new Map([[text(body, 'name', MAX_TEXT), value]]);
+  await alterConfigs(client, { type: 'topic', name: topicOf(body) }, changes);
+  return {};
+});
+
+export const remove = action('/topics/delete', async ({ client }, body) => {
+  const topic = topicOf(body);
+  if (await deleteTopic(client, topic)) return {};
+  throw new NotFoundError(`the topic ${topic} does not exist`);
+});

@@ -1,0 +1,106 @@
+/** The forms that create a topic, add partitions and delete a topic. */
+import { useState } from 'preact/hooks';
+import { post } from '../../lib/api';
+import { formatBytes, formatNumber, plural } from '../../lib/format';
+import { announce, Detail, Form, ottlaCommand, TextField } from '../../ui';
+import type { Readers, Topic } from './data';
+
+export function CreateTopic(props: { onClose: () => void; onCreated: (topic: string) => void }) {
+  const [name, setName] = useState('');
+  const [partitions, setPartitions] = useState('');
+  const [replicas, setReplicas] = useState('');
+  const [settings, setSettings] = useState('');
+  const topic = name.trim();
+  const lines = settings.split('\n').flatMap((line) => line.trim() || []);
+  const create = async () => {
+    await post('/topics/create', {
+      topic,
+      partitions: partitions || undefined,
+      replicas: replicas || undefined,
+      settings: lines.map(settingOf),
+    });
+    announce(`Created the topic ${topic}.`);
+    props.onCreated(topic);
+  };
+  const command = ottlaCommand([
+    ...['topics', 'create', topic],
+    ...(partitions ? ['--partitions', partitions] : []),
+    ...(replicas ? ['--replication-factor', replicas] : []),
+    ...lines.flatMap((line) => ['--set', line.replace(/\s*=\s*/, '=')]),
+  ]);
+  return (
+    <Detail label="New topic" title="New topic" onClose={props.onClose}>
+      <Form submit="Create topic" onSubmit={create} onCancel={props.onClose} command={topic && command}>
+        <TextField label="Name" value={name} onInput={setName} isRequired hint="Letters, digits, dots, underscores and hyphens." />
+        <div class="row">
+          <TextField label="Partitions" value={partitions} onInput={setPartitions} min={1} placeholder="default" />
+          <TextField label="Replicas" value={replicas} onInput={setReplicas} min={1} placeholder="default" />
+        </div>
+        <TextField label="Settings" value={settings} onInput={setSettings} rows={3} placeholder="cleanup.policy=compact" hint="One name=value on each line. You can change them later." />
+      </Form>
+    </Detail>
+  );
+}
+
+function settingOf(line: string) {
+  const [, name, value] = line.match(/^(.+?)\s*=\s*(.*)$/) ?? [];
+  if (name === undefined) throw new Error(`Write the setting "${line}" as name=value.`);
+  return { name, value };
+}
+
+export function AddPartitions(props: { topic: string; current: number; onClose: () => void }) {
+  const { topic, current, onClose } = props;
+  const [partitions, setPartitions] = useState(String(current + 1));
+  const added = Number(partitions) - current;
+  const grow = async () => {
+    await post('/topics/add-partitions', { topic, partitions });
+    announce(`The topic ${topic} now has ${partitions} partitions.`);
+    onClose();
+  };
+  return (
+    <Form
+      submit={added > 0 ? `Add ${plural(added, 'partition')}` : 'Add partitions'}
+      onSubmit={grow}
+      onCancel={onClose}
+      effect="Partitions cannot be removed again. New messages may go to another partition than older ones with the same key, so their order is no longer certain."
+      command={ottlaCommand(['topics', 'alter', topic, '--partitions', partitions])}
+    >
+      <TextField label="New number of partitions" value={partitions} onInput={setPartitions} min={current + 1} isRequired />
+    </Form>
+  );
+}
+
+interface DeleteProps {
+  topic: string;
+  summary: Pick<Topic, 'partitions' | 'messages' | 'bytes'>;
+  readers: Readers | undefined;
+  onCancel: () => void;
+  onDeleted: () => void;
+}
+
+export function DeleteTopic({ topic, summary, readers, onCancel, onDeleted }: DeleteProps) {
+  const { partitions, messages, bytes } = summary;
+  const size = bytes ? ` (${formatBytes(bytes)})` : '';
+  const amount = messages ? `about ${plural(messages, 'message')}` : 'no messages';
+  const contents = messages === null ? 'an unknown number of messages' : amount;
+  const groups = readers?.byTopic.get(topic)?.length ?? 0;
+  const remove = async () => {
+    await post('/topics/delete', { topic });
+    announce(`Deleted the topic ${topic}.`);
+    onDeleted();
+  };
+  const effect = (
+    <>
+      <strong>
+        This deletes {plural(partitions, 'partition')} with {contents}
+        {size}.
+      </strong>{' '}
+      {groups === 1 && '1 group reads this topic, and loses its offsets in it. '}
+      {groups > 1 && `${formatNumber(groups)} groups read this topic, and lose their offsets in it. `}
+      Nothing can undo this.
+    </>
+  );
+  return (
+    <Form submit="Delete topic" onSubmit={remove} onCancel={onCancel} effect={effect} isDestructive command={ottlaCommand(['topics', 'delete', topic])} />
+  );
+}
