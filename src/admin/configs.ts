@@ -32,18 +32,19 @@ const DELETE = 1;
  * All settings, sorted by name. The value of a sensitive one is null. `synonyms` are all places
  * that have a value for the setting, starting with the one that counts (KIP-226).
  */
-export async function describeConfigs(client: ClusterClient, resource: Resource) {
+export async function describeConfigs(client: ClusterClient, resource: Resource, { withDocumentation = false } = {}) {
   const resources = [{ ...identify(resource), configurationKeys: null }];
-  const request = { resources, includeSynonyms: true };
+  const request = { resources, includeSynonyms: true, includeDocumentation: withDocumentation };
   const { results } = await send(client, resource, DescribeConfigs, request);
   const { configs } = checkedFor(resource, results[0]);
   return sortedBy(configs, ({ name }) => name).map(
-    ({ name, value, configSource, isSensitive, synonyms }) => ({
+    ({ name, value, configSource, isSensitive, synonyms, documentation }) => ({
       name,
       value,
       source: sourceOf(configSource),
       isSensitive,
       synonyms: synonyms.map((one) => ({ ...one, source: sourceOf(one.source) })),
+      ...(withDocumentation && { documentation }),
     }),
   );
 }

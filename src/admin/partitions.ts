@@ -34,8 +34,9 @@ export interface OffsetRange extends TopicPartition {
   readonly end: Offset;
 }
 
-const LATEST = -1;
-const EARLIEST = -2;
+/** The timestamps that stand for the ends of a log in ListOffsets. */
+export const LATEST = -1;
+export const EARLIEST = -2;
 /** Who asks in ListOffsets. The replica id of debugging tools also sees unreplicated records. */
 const READERS = {
   committed: { replicaId: -1, isolationLevel: 1 },

@@ -1,16 +1,94 @@
+import type { Page } from 'playwright-core';
 import { startBroker } from '../../src';
 import { describeInBrowser, expectAccessible, openPage, screenshots } from './browser';
 
+const link = (page: Page, name: string) => page.getByRole('link', { name, exact: true });
+const detailOf = (page: Page, topic: string) =>
+  page.getByRole('region', { name: 'Topic' }).getByRole('heading', { name: topic });
+const portOf = (url: string | undefined) => Number(new URL(`${url}`).port);
+
 describeInBrowser('the shell of the console', () => {
-  test('asks for the token if the link has none, and accepts a pasted link', async () => {
-    await using broker = await startBroker({ console: true });
+  test('asks for a token that is missing or wrong, and accepts a pasted link', async () => {
+    await using broker = await startBroker({ console: true, topics: { orders: 1 } });
     const page = await openPage(broker.httpUrl, '#/topics');
     await page.getByRole('heading', { name: 'This console needs a token' }).waitFor();
+    await page.getByLabel('Link or token').fill('wrong');
+    await page.keyboard.press('Enter');
+    await page.getByText('The token was refused.').waitFor();
     await expectAccessible(page);
     await screenshots(page, 'token');
     await page.getByLabel('Link or token').fill(`${broker.consoleUrl}`);
     await page.keyboard.press('Enter');
-    await page.getByRole('heading', { name: 'Topics', exact: true }).waitFor();
+    await link(page, 'orders').waitFor();
+  });
+
+  test('takes the token out of the URL, and gives it to a new tab', async () => {
+    await using broker = await startBroker({ console: true, topics: { orders: 1 } });
+    const page = await openPage(broker.consoleUrl);
+    await link(page, 'Topics').waitFor();
+    expect(page.url()).toBe(`${broker.httpUrl}/#/messages`);
+    const tab = await page.context().newPage();
+    await tab.goto(`${broker.httpUrl}/#/topics?topic=orders`);
+    await detailOf(tab, 'orders').waitFor();
+    await tab.goto(`${broker.httpUrl}/#/nothing`);
+    await tab.getByText('This console has no such view').waitFor();
+  });
+
+  test('keeps old data while the broker is away, and goes on after each restart', async () => {
+    const withToken = { 'ottla.console.token': 'a-token-that-outlives-the-broker' };
+    await using first = await startBroker({ console: true, topics: { first: 1 }, settings: withToken });
+    const samePort = { 'ottla.http.port': portOf(first.httpUrl) };
+    const page = await openPage(first.consoleUrl, '#/topics');
+    await link(page, 'first').waitFor();
+    await first.stop();
+    await page.getByRole('alert').getByText('This data is old').waitFor();
+    expect(await link(page, 'first').isVisible()).toBe(true);
     await expectAccessible(page);
+    await screenshots(page, 'disconnected');
+
+    const settings = { ...withToken, ...samePort };
+    await using second = await startBroker({ console: true, topics: { second: 1 }, settings });
+    await link(page, 'second').waitFor();
+    await page.getByText('This data is old').waitFor({ state: 'detached' });
+    await second.stop();
+
+    await using third = await startBroker({ console: true, topics: { third: 1 }, settings: samePort });
+    await page.getByText('The token was refused.').waitFor();
+    await page.goto(`${third.consoleUrl}`);
+    await link(page, 'third').waitFor();
+    expect(page.url()).toBe(`${third.httpUrl}/#/topics`);
+  });
+
+  test('draws few of 5,000 topics, works with the keyboard alone, and keeps its state in the URL', async () => {
+    const names = Array.from({ length: 5000 }, (_, index) => `t-${String(index).padStart(4, '0')}`);
+    const topics = Object.fromEntries(names.map((name) => [name, 1]));
+    await using broker = await startBroker({ console: true, topics });
+    const page = await openPage(broker.consoleUrl, '#/topics');
+    const press = async (...keys: string[]) => {
+      for (const key of keys) await page.keyboard.press(key);
+    };
+    await page.getByText('5,000 topics').waitFor();
+    expect(await page.getByRole('row').count()).toBeLessThan(60);
+    await press('/', 'ArrowDown', 'End');
+    await link(page, 't-4999').waitFor();
+    await press('Enter');
+    await detailOf(page, 't-4999').waitFor();
+    await press('ArrowUp');
+    await detailOf(page, 't-4998').waitFor();
+    await expectAccessible(page);
+    await screenshots(page, 'topics-5000');
+
+    await page.reload();
+    await page.getByRole('row', { name: 't-4998', selected: true }).waitFor();
+    await press('Escape');
+    await detailOf(page, 't-4998').waitFor({ state: 'detached' });
+    await press('/');
+    await page.keyboard.type('t-123');
+    await page.getByText('10 topics').waitFor();
+    await press('Enter');
+    await detailOf(page, 't-1230').waitFor();
+    await page.goBack();
+    await detailOf(page, 't-1230').waitFor({ state: 'detached' });
+    expect(await page.getByLabel('Filter topics').inputValue()).toBe('t-123');
   });
 });

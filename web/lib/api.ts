@@ -63,10 +63,14 @@ export async function request(path: string, query: Params, init: RequestInit): P
   throw new RequestError(error, response.status, kafkaError);
 }
 
-/** `path` is the part after `/api`, for example `/topics`. */
+/** `path` is the part after `/api`, for example `/topics`. A stream that ends gives an array of its lines. */
 export async function get<T>(path: string, query: Params = {}, abort?: AbortSignal): Promise<T> {
   const response = await request(path, query, { signal: abort ?? null });
-  return overNetwork(response.json(), abort);
+  const isStream = response.headers.get('content-type')?.includes('ndjson');
+  if (!isStream) return overNetwork(response.json(), abort);
+  const all: unknown[][] = [];
+  for await (const some of linesOf(response, abort)) all.push(some);
+  return all.flat() as T;
 }
 
 /** Counts the actions of this tab. After each, all reads ask again. */
@@ -85,7 +89,10 @@ export async function* lines<T>(
   query: Params,
   abort: AbortSignal,
 ): AsyncGenerator<T[]> {
-  const { body } = await request(path, query, { signal: abort });
+  yield* linesOf<T>(await request(path, query, { signal: abort }), abort);
+}
+
+async function* linesOf<T>({ body }: Response, abort?: AbortSignal): AsyncGenerator<T[]> {
   if (body === null) return;
   const reader = body.pipeThrough(new TextDecoderStream()).getReader();
   let rest = '';

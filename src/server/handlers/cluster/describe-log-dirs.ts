@@ -32,11 +32,13 @@ export const describeLogDirs = serve({
 
 function filterOf({ topics }: Request): Filter {
   if (topics === null) return () => true;
-  const requested = new Set<string>();
+  const requested = new Map<string, Set<number>>();
   for (const { topic, partitions } of topics) {
-    for (const partition of partitions) requested.add(`${topic}:${partition}`);
+    const indexes = requested.get(topic) ?? new Set();
+    for (const partition of partitions) indexes.add(partition);
+    requested.set(topic, indexes);
   }
-  return (topic, partition) => requested.has(`${topic}:${partition}`);
+  return (topic, partition) => requested.get(topic)?.has(partition) === true;
 }
 
 function describe(folder: LogFolder, isRequested: Filter, services: Services): Result {
