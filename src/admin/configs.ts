@@ -32,7 +32,11 @@ const DELETE = 1;
  * All settings, sorted by name. The value of a sensitive one is null. `synonyms` are all places
  * that have a value for the setting, starting with the one that counts (KIP-226).
  */
-export async function describeConfigs(client: ClusterClient, resource: Resource, { withDocumentation = false } = {}) {
+export async function describeConfigs(
+  client: ClusterClient,
+  resource: Resource,
+  { withDocumentation = false } = {},
+) {
   const resources = [{ ...identify(resource), configurationKeys: null }];
   const request = { resources, includeSynonyms: true, includeDocumentation: withDocumentation };
   const { results } = await send(client, resource, DescribeConfigs, request);

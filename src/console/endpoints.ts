@@ -4,10 +4,12 @@ import { CONTROLS } from './controls';
 import type { Endpoint } from './endpoint';
 import { GROUPS } from './groups';
 import { info } from './info';
+import { TOPICS } from './topics';
 
 export const ENDPOINTS: readonly Endpoint[] = [
   // The test of all routes walks through this list.
   info,
+  ...TOPICS,
   ...GROUPS,
   ...CLUSTER,
   ...CONTROLS,

@@ -11,20 +11,30 @@ export function callerOf(link: string | undefined) {
   };
   const send = (path: string, query = {}, init: RequestInit = {}) =>
     fetch(`${origin}/api${path}?${new URLSearchParams(query)}`, { ...init, headers });
-  const parsed = async (response: Response) => ({ status: response.status, body: JSON.parse(await response.text()) });
+  const parsed = async (response: Response) => ({
+    status: response.status,
+    body: JSON.parse(await response.text()),
+  });
   return {
     get: async (path: string, query = {}) => parsed(await send(path, query)),
-    post: async (path: string, body: object) => parsed(await send(path, {}, { method: 'POST', body: JSON.stringify(body) })),
+    post: async (path: string, body: object) =>
+      parsed(await send(path, {}, { method: 'POST', body: JSON.stringify(body) })),
     async lines(path: string, query = {}) {
       const text = await (await send(path, query)).text();
-      return text.trimEnd().split('\n').map((line) => JSON.parse(line));
+      return text
+        .trimEnd()
+        .split('\n')
+        .map((line) => JSON.parse(line));
     },
   };
 }
 
 /** Commits an offset in partition 0 for a group without members. */
 export async function commitFor(broker: Broker, groupId: string, topic: string, offset: number) {
-  const admin = new Kafka({ brokers: [broker.bootstrapServers], logLevel: logLevel.NOTHING }).admin();
+  const admin = new Kafka({
+    brokers: [broker.bootstrapServers],
+    logLevel: logLevel.NOTHING,
+  }).admin();
   await admin.connect();
   await admin.setOffsets({ groupId, topic, partitions: [{ partition: 0, offset: `${offset}` }] });
   await admin.disconnect();

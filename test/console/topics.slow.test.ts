@@ -5,10 +5,22 @@ import { callerOf } from './topics-support';
 
 test('many topics arrive in small lines, each topic once', async () => {
   const names = Array.from({ length: 2 * PARTITIONS_PER_TURN + 1 }, (_, index) => `topic-${index}`);
-  await using broker = await startBroker({ console: true, topics: Object.fromEntries(names.map((name) => [name, 1])) });
+  await using broker = await startBroker({
+    console: true,
+    topics: Object.fromEntries(names.map((name) => [name, 1])),
+  });
   const lines = await callerOf(broker.consoleUrl).lines('/topics');
-  expect(lines.map(({ topics }) => topics.length)).toEqual([PARTITIONS_PER_TURN, PARTITIONS_PER_TURN, 1]);
-  expect(lines.flatMap(({ topics }) => topics).map(({ topic }) => topic).sort()).toEqual(names.sort());
+  expect(lines.map(({ topics }) => topics.length)).toEqual([
+    PARTITIONS_PER_TURN,
+    PARTITIONS_PER_TURN,
+    1,
+  ]);
+  expect(
+    lines
+      .flatMap(({ topics }) => topics)
+      .map(({ topic }) => topic)
+      .sort(),
+  ).toEqual(names.sort());
 });
 
 test('after a node is killed, the figures of its partitions are unknown and the others stay', async () => {
@@ -27,5 +39,9 @@ test('after a node is killed, the figures of its partitions are unknown and the 
     return true;
   });
   const { body } = await call.get('/topics/detail', { topic: 'single' });
-  expect(body.partitions.map(({ end }: { end: number | null }) => end).sort()).toEqual([0, 0, null]);
+  expect(body.partitions.map(({ end }: { end: number | null }) => end).sort()).toEqual([
+    0,
+    0,
+    null,
+  ]);
 });

@@ -7,18 +7,29 @@ let call: ReturnType<typeof callerOf>;
 beforeAll(async () => {
   broker = await startBroker({ console: true, topics: { orders: 2, empty: 1 } });
   call = callerOf(broker.consoleUrl);
-  await broker.produce('orders', [0, 0, 1].map((partition) => ({ partition, value: 'abc' })));
+  await broker.produce(
+    'orders',
+    [0, 0, 1].map((partition) => ({ partition, value: 'abc' })),
+  );
 });
 afterAll(() => broker.stop());
 
 const rowOf = async (topic: string) =>
   (await call.lines('/topics')).flatMap(({ topics }) => topics).find((one) => one.topic === topic);
 const settingOf = async (topic: string, name: string) =>
-  (await call.get('/topics/settings', { topic })).body.find((one: { name: string }) => one.name === name);
+  (await call.get('/topics/settings', { topic })).body.find(
+    (one: { name: string }) => one.name === name,
+  );
 
 test('the list has the figures of each topic', async () => {
   const orders = await rowOf('orders');
-  expect(orders).toMatchObject({ partitions: 2, replicas: 1, messages: 3, offline: 0, isInternal: false });
+  expect(orders).toMatchObject({
+    partitions: 2,
+    replicas: 1,
+    messages: 3,
+    offline: 0,
+    isInternal: false,
+  });
   expect(orders.bytes).toBeGreaterThan(0);
   expect(orders.traffic).toMatchObject({ messagesIn: 3 });
   expect(await rowOf('empty')).toMatchObject({ messages: 0, bytes: 0 });

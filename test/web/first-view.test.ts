@@ -16,7 +16,9 @@ test('the first view needs at most 100 kB gzipped', () => {
     const references = textOf(name).matchAll(/(?:from|import|src=|href=)"(?:\.\/)?([\w-]+\.\w+)"/g);
     for (const [, other = ''] of references) needed.add(other);
   }
-  expect([...needed]).toEqual(expect.arrayContaining(['main.js', 'main.css', expect.stringMatching(/^chunk-/)]));
+  expect([...needed]).toEqual(
+    expect.arrayContaining(['main.js', 'main.css', expect.stringMatching(/^chunk-/)]),
+  );
   const bytes = [...needed].reduce((sum, name) => sum + gzipSync(textOf(name)).length, 0);
   expect(bytes).toBeLessThanOrEqual(100_000);
 });

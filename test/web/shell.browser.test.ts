@@ -36,7 +36,11 @@ describeInBrowser('the shell of the console', () => {
 
   test('keeps old data while the broker is away, and goes on after each restart', async () => {
     const withToken = { 'ottla.console.token': 'a-token-that-outlives-the-broker' };
-    await using first = await startBroker({ console: true, topics: { first: 1 }, settings: withToken });
+    await using first = await startBroker({
+      console: true,
+      topics: { first: 1 },
+      settings: withToken,
+    });
     const samePort = { 'ottla.http.port': portOf(first.httpUrl) };
     const page = await openPage(first.consoleUrl, '#/topics');
     await link(page, 'first').waitFor();
@@ -52,7 +56,11 @@ describeInBrowser('the shell of the console', () => {
     await page.getByText('This data is old').waitFor({ state: 'detached' });
     await second.stop();
 
-    await using third = await startBroker({ console: true, topics: { third: 1 }, settings: samePort });
+    await using third = await startBroker({
+      console: true,
+      topics: { third: 1 },
+      settings: samePort,
+    });
     await page.getByText('The token was refused.').waitFor();
     await page.goto(`${third.consoleUrl}`);
     await link(page, 'third').waitFor();

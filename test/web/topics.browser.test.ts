@@ -2,7 +2,14 @@ import type { Page } from 'playwright-core';
 import { startBroker, startCluster } from '../../src';
 import { callerOf, commitFor } from '../console/topics-support';
 import { eventually } from '../support/eventually';
-import { clipboardOf, describeInBrowser, expectAccessible, HOSTILE, openPage, screenshots } from './browser';
+import {
+  clipboardOf,
+  describeInBrowser,
+  expectAccessible,
+  HOSTILE,
+  openPage,
+  screenshots,
+} from './browser';
 
 const rowOf = (page: Page, name: string) =>
   page.getByRole('row').filter({ has: page.getByRole('link', { name, exact: true }) });
@@ -13,7 +20,9 @@ describeInBrowser('the view Topics', () => {
     await using broker = await startBroker({ console: true });
     const page = await openPage(broker.consoleUrl, '#/topics');
     await button(page, 'Copy the commands').click();
-    expect(await clipboardOf(page)).toContain(`ottla topics create orders -b ${broker.bootstrapServers}`);
+    expect(await clipboardOf(page)).toContain(
+      `ottla topics create orders -b ${broker.bootstrapServers}`,
+    );
     await expectAccessible(page);
     await screenshots(page, 'topics-empty');
 
@@ -42,7 +51,10 @@ describeInBrowser('the view Topics', () => {
     const long = `${'very-long-name.'.repeat(16)}the-end-1`;
     const topics = { orders: 3, payments: 6, 'orders.dead-letters': 1, shipments: 2, [long]: 1 };
     await using broker = await startBroker({ console: true, topics });
-    await broker.produce('orders', Array.from({ length: 1204 }, () => ({ partition: 0, value: 'a' })));
+    await broker.produce(
+      'orders',
+      Array.from({ length: 1204 }, () => ({ partition: 0, value: 'a' })),
+    );
     await commitFor(broker, HOSTILE, 'orders', 4);
     await commitFor(broker, 'billing\u202e', 'orders', 1000);
     const page = await openPage(broker.consoleUrl, '#/topics');
@@ -50,7 +62,9 @@ describeInBrowser('the view Topics', () => {
     await rowOf(page, 'orders').getByText('1,200').waitFor();
     await eventually(async () => {
       await broker.produce('payments', [{ value: 'a' }]);
-      return rowOf(page, 'payments').getByText(/^[1-9][\d.,]*\/s$/).isVisible();
+      return rowOf(page, 'payments')
+        .getByText(/^[1-9][\d.,]*\/s$/)
+        .isVisible();
     });
     expect(await rowOf(page, '__consumer_offsets').count()).toBe(0);
     await page.getByLabel('Internal topics').check();

@@ -51,21 +51,11 @@ export const groupList = read(
     const search = optional(query, 'search', text)?.toLowerCase() ?? '';
     const order = ORDERS[query.has('sort') ? oneOf(query, 'sort', ['name', 'lag']) : 'name'];
     const isOnlyTroubled = flag(query, 'troubled');
-    const { listed, failures } = await listAll(client);
+    const { listed, failures } = await listAllGroups(client);
     const matching = listed.filter(({ group }) => group.toLowerCase().includes(search));
-    const reader = new ProgressReader(client, MAX_MARKERS);
     const rows: GroupRow[] = [];
-    const batches = groupBy(matching.slice(0, MAX_EXAMINED), (one) => `${one.nodeId} ${one.type}`);
-    for (const some of [...batches.values()].flatMap((all) => chunksOf(all, GROUPS_PER_REQUEST))) {
-      if (signal.aborted) break;
-      const { nodeId, type } = some[0] as (typeof some)[number];
-      const ids = some.map(({ group }) => group);
-      const found = Object.hasOwn(DESCRIBE, type)
-        ? await reader.ofGroups(nodeId, type as GroupType, ids)
-        : [];
-      for (const [index, { group, protocol, state }] of some.entries()) {
-        const one = found[index];
-        const row = { group, type, protocol, state };
+    for await (const some of examineGroups(client, matching, signal)) {
+      for (const { progress: one, ...row } of some) {
         if (one === undefined) rows.push(row);
         else if (isRequestError(one)) rows.push({ ...row, failure: failureOf(one) });
         else rows.push({ ...row, state: one.description.state, summary: summaryOf(one) });
@@ -90,8 +80,27 @@ export const groupList = read(
   },
 );
 
+/** Yields a few groups at a time, up to a limit. `progress` is undefined if the type is unknown. */
+export async function* examineGroups(
+  client: ClusterClient,
+  listed: readonly (GroupRow & { nodeId: number })[],
+  signal: AbortSignal,
+) {
+  const reader = new ProgressReader(client, MAX_MARKERS);
+  const batches = groupBy(listed.slice(0, MAX_EXAMINED), (one) => `${one.nodeId} ${one.type}`);
+  for (const some of [...batches.values()].flatMap((all) => chunksOf(all, GROUPS_PER_REQUEST))) {
+    if (signal.aborted) return;
+    const { nodeId, type } = some[0] as (typeof some)[number];
+    const ids = some.map(({ group }) => group);
+    const found = Object.hasOwn(DESCRIBE, type)
+      ? await reader.ofGroups(nodeId, type as GroupType, ids)
+      : [];
+    yield some.map(({ nodeId: _, ...row }, index) => ({ ...row, progress: found[index] }));
+  }
+}
+
 /** Each broker lists the groups that it coordinates. While one moves, two can list it. */
-async function listAll(client: ClusterClient) {
+export async function listAllGroups(client: ClusterClient) {
   const { brokers } = await client.metadata([]);
   const listed = new Map<string, GroupRow & { nodeId: number }>();
   const failures: GroupList['failures'][number][] = [];

@@ -14,28 +14,31 @@ const ROW_CHARACTERS = 100;
  * One row for each group and each topic that it subscribes to or has an offset in; with `topic`, only
  * for that one. If any line has `isComplete: false`, groups are missing.
  */
-export const topicReaders = stream('/topics/readers', async function* ({ client }, { query, signal }) {
-  const only = optional(query, 'topic', text);
-  const { listed, failures } = await listAllGroups(client);
-  let examined = 0;
-  let characters = 0;
-  for await (const some of examineGroups(client, listed, signal)) {
-    const readers = some.flatMap(({ progress }) => {
-      if (progress === undefined || isRequestError(progress)) return [];
-      examined++;
-      const { group, state, members } = progress.description;
-      const read = groupBy(progress.partitions, ({ topic }) => topic);
-      const topics = new Set([...read.keys(), ...members.flatMap((one) => one.subscribedTopics)]);
-      const wanted = [...topics].filter((topic) => only === undefined || topic === only);
-      return wanted.flatMap((topic) => {
-        characters += group.length + topic.length + ROW_CHARACTERS;
-        if (characters > MAX_CHARACTERS) return [];
-        const { lag, isCaughtUp } = summaryOf({ ...progress, partitions: read.get(topic) ?? [] });
-        return { topic, group, state, lag, isCaughtUp };
+export const topicReaders = stream(
+  '/topics/readers',
+  async function* ({ client }, { query, signal }) {
+    const only = optional(query, 'topic', text);
+    const { listed, failures } = await listAllGroups(client);
+    let examined = 0;
+    let characters = 0;
+    for await (const some of examineGroups(client, listed, signal)) {
+      const readers = some.flatMap(({ progress }) => {
+        if (progress === undefined || isRequestError(progress)) return [];
+        examined++;
+        const { group, state, members } = progress.description;
+        const read = groupBy(progress.partitions, ({ topic }) => topic);
+        const topics = new Set([...read.keys(), ...members.flatMap((one) => one.subscribedTopics)]);
+        const wanted = [...topics].filter((topic) => only === undefined || topic === only);
+        return wanted.flatMap((topic) => {
+          characters += group.length + topic.length + ROW_CHARACTERS;
+          if (characters > MAX_CHARACTERS) return [];
+          const { lag, isCaughtUp } = summaryOf({ ...progress, partitions: read.get(topic) ?? [] });
+          return { topic, group, state, lag, isCaughtUp };
+        });
       });
-    });
-    yield { readers, isComplete: characters <= MAX_CHARACTERS };
-    if (characters > MAX_CHARACTERS) return;
-  }
-  yield { readers: [], isComplete: failures.length === 0 && examined === listed.length };
-});
+      yield { readers, isComplete: characters <= MAX_CHARACTERS };
+      if (characters > MAX_CHARACTERS) return;
+    }
+    yield { readers: [], isComplete: failures.length === 0 && examined === listed.length };
+  },
+);

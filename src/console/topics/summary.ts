@@ -14,7 +14,9 @@ export function summaryOf(partitions: readonly PartitionContents[]) {
     partitions: partitions.length,
     replicas: partitions[0]?.replicas.length ?? 0,
     offline: count(({ leader }) => leader < 0),
-    underReplicated: count(({ leader, isr, replicas }) => leader >= 0 && isr.length < replicas.length),
+    underReplicated: count(
+      ({ leader, isr, replicas }) => leader >= 0 && isr.length < replicas.length,
+    ),
     /** At most so many: markers, aborted records and the gaps of compaction also have offsets. */
     messages: start === null || end === null ? null : end - start,
     /** The sum of the high watermarks. */

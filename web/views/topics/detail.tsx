@@ -4,7 +4,22 @@ import type { Answer } from '../../lib/api';
 import { formatBytes, formatNumber } from '../../lib/format';
 import { type Read, useRead } from '../../lib/hooks';
 import { go, href, param, setParams } from '../../lib/route';
-import { Badge, Button, Bytes, type Column, Detail, Facts, GroupLink, IfWritable, Loaded, Name, Notice, Num, Table, Tabs } from '../../ui';
+import {
+  Badge,
+  Button,
+  Bytes,
+  type Column,
+  Detail,
+  Facts,
+  GroupLink,
+  IfWritable,
+  Loaded,
+  Name,
+  Notice,
+  Num,
+  Table,
+  Tabs,
+} from '../../ui';
 import { behind, type Reader, type Readers, type Topic, useReaders } from './data';
 import { Health, Lag, Messages, Rate } from './figures';
 import { AddPartitions, DeleteTopic } from './forms';
@@ -26,7 +41,9 @@ interface Props {
 export function TopicDetail({ topic, listed, onClose }: Props) {
   const read = useRead<Data>('/topics/detail', { topic });
   const readers = useReaders(topic);
-  const tab = (Object.keys(TABS) as (keyof typeof TABS)[]).find((one) => one === param('tab')) ?? 'partitions';
+  const tab =
+    (Object.keys(TABS) as (keyof typeof TABS)[]).find((one) => one === param('tab')) ??
+    'partitions';
   const doing = param('do');
   const cancel = () => setParams({ do: undefined });
   const actions = read.data && (
@@ -50,9 +67,17 @@ export function TopicDetail({ topic, listed, onClose }: Props) {
           <>
             {listed?.isInternal === false && (
               <IfWritable>
-                {doing === 'grow' && <AddPartitions topic={topic} current={summary.partitions} onClose={cancel} />}
+                {doing === 'grow' && (
+                  <AddPartitions topic={topic} current={summary.partitions} onClose={cancel} />
+                )}
                 {doing === 'delete' && (
-                  <DeleteTopic topic={topic} summary={summary} readers={readers.data} onCancel={cancel} onDeleted={onClose} />
+                  <DeleteTopic
+                    topic={topic}
+                    summary={summary}
+                    readers={readers.data}
+                    onCancel={cancel}
+                    onDeleted={onClose}
+                  />
                 )}
               </IfWritable>
             )}
@@ -68,13 +93,29 @@ export function TopicDetail({ topic, listed, onClose }: Props) {
                 ),
                 Replicas: <Num value={summary.replicas} />,
                 Rate: listed && <Rate value={listed.rates.messagesIn} />,
-                Written: listed?.traffic ? <Rate value={listed.rates.bytesIn} format={formatBytes} /> : undefined,
-                Read: listed?.traffic ? <Rate value={listed.rates.bytesOut} format={formatBytes} /> : undefined,
+                Written: listed?.traffic ? (
+                  <Rate value={listed.rates.bytesIn} format={formatBytes} />
+                ) : undefined,
+                Read: listed?.traffic ? (
+                  <Rate value={listed.rates.bytesOut} format={formatBytes} />
+                ) : undefined,
               }}
             />
-            <Tabs label="About the topic" tabs={TABS} value={tab} onChange={(next) => setParams({ tab: next, setting: undefined })} />
+            <Tabs
+              label="About the topic"
+              tabs={TABS}
+              value={tab}
+              onChange={(next) => setParams({ tab: next, setting: undefined })}
+            />
             {tab === 'partitions' && (
-              <Table label="Partitions" columns={PARTITION_COLUMNS} rows={partitions} keyOf={({ partition }) => String(partition)} sortParam="sortPartitions" maxRows={MAX_ROWS} />
+              <Table
+                label="Partitions"
+                columns={PARTITION_COLUMNS}
+                rows={partitions}
+                keyOf={({ partition }) => String(partition)}
+                sortParam="sortPartitions"
+                maxRows={MAX_ROWS}
+              />
             )}
             {tab === 'partitions' && partitions.length < summary.partitions && (
               <p class="muted">These are the first {formatNumber(partitions.length)} partitions.</p>
@@ -100,17 +141,52 @@ function InSync({ partition: { leader, isr, replicas } }: { partition: Partition
 }
 
 const PARTITION_COLUMNS: readonly Column<Partition>[] = [
-  { title: 'Partition', width: 76, cell: ({ partition }) => partition, sortBy: ({ partition }) => partition },
-  { title: 'Leader', width: 64, cell: ({ leader }) => (leader < 0 ? 'none' : leader), sortBy: ({ leader }) => leader },
+  {
+    title: 'Partition',
+    width: 76,
+    cell: ({ partition }) => partition,
+    sortBy: ({ partition }) => partition,
+  },
+  {
+    title: 'Leader',
+    width: 64,
+    cell: ({ leader }) => (leader < 0 ? 'none' : leader),
+    sortBy: ({ leader }) => leader,
+  },
   { title: 'Replicas', width: 76, isOptional: true, cell: ({ replicas }) => replicas.join(', ') },
   { title: 'In sync', cell: (one) => <InSync partition={one} /> },
-  { title: 'First offset', width: 96, isNumber: true, isOptional: true, cell: ({ start }) => <Num value={start} />, sortBy: ({ start }) => start },
-  { title: 'End offset', hint: 'The high watermark', width: 104, isNumber: true, cell: ({ end }) => <Num value={end} />, sortBy: ({ end }) => end },
-  { title: 'Size', width: 84, isNumber: true, isOptional: true, cell: ({ bytes }) => <Bytes value={bytes} />, sortBy: ({ bytes }) => bytes },
+  {
+    title: 'First offset',
+    width: 96,
+    isNumber: true,
+    isOptional: true,
+    cell: ({ start }) => <Num value={start} />,
+    sortBy: ({ start }) => start,
+  },
+  {
+    title: 'End offset',
+    hint: 'The high watermark',
+    width: 104,
+    isNumber: true,
+    cell: ({ end }) => <Num value={end} />,
+    sortBy: ({ end }) => end,
+  },
+  {
+    title: 'Size',
+    width: 84,
+    isNumber: true,
+    isOptional: true,
+    cell: ({ bytes }) => <Bytes value={bytes} />,
+    sortBy: ({ bytes }) => bytes,
+  },
 ];
 
 const READER_COLUMNS: readonly Column<Reader>[] = [
-  { title: 'Group', cell: ({ group }) => <GroupLink group={group} />, sortBy: ({ group }) => group },
+  {
+    title: 'Group',
+    cell: ({ group }) => <GroupLink group={group} />,
+    sortBy: ({ group }) => group,
+  },
   { title: 'State', width: 150, isOptional: true, cell: ({ state }) => <Badge>{state}</Badge> },
   { title: 'Lag', width: 120, isNumber: true, cell: (one) => <Lag reader={one} />, sortBy: behind },
 ];
@@ -119,7 +195,9 @@ const Groups = ({ topic, read }: { topic: string; read: Read<Readers> }) => (
   <Loaded read={read}>
     {({ byTopic, isComplete }) => (
       <>
-        {!isComplete && <Notice tone="warning">Some groups could not be read, and may be missing here.</Notice>}
+        {!isComplete && (
+          <Notice tone="warning">Some groups could not be read, and may be missing here.</Notice>
+        )}
         <Table
           label="Groups"
           columns={READER_COLUMNS}

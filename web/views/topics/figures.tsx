@@ -23,7 +23,12 @@ interface RateProps {
 
 export function Rate({ value, format = formatRounded }: RateProps) {
   if (value === null) return <Unknown />;
-  if (value === undefined) return <span class="muted" title="A rate needs two measurements.">…</span>;
+  if (value === undefined)
+    return (
+      <span class="muted" title="A rate needs two measurements.">
+        …
+      </span>
+    );
   return <span class={value === 0 ? 'number muted' : 'number'}>{format(value)}/s</span>;
 }
 

@@ -30,13 +30,43 @@ export function CreateTopic(props: { onClose: () => void; onCreated: (topic: str
   ]);
   return (
     <Detail label="New topic" title="New topic" onClose={props.onClose}>
-      <Form submit="Create topic" onSubmit={create} onCancel={props.onClose} command={topic && command}>
-        <TextField label="Name" value={name} onInput={setName} isRequired hint="Letters, digits, dots, underscores and hyphens." />
+      <Form
+        submit="Create topic"
+        onSubmit={create}
+        onCancel={props.onClose}
+        command={topic && command}
+      >
+        <TextField
+          label="Name"
+          value={name}
+          onInput={setName}
+          isRequired
+          hint="Letters, digits, dots, underscores and hyphens."
+        />
         <div class="row">
-          <TextField label="Partitions" value={partitions} onInput={setPartitions} min={1} placeholder="default" />
-          <TextField label="Replicas" value={replicas} onInput={setReplicas} min={1} placeholder="default" />
+          <TextField
+            label="Partitions"
+            value={partitions}
+            onInput={setPartitions}
+            min={1}
+            placeholder="default"
+          />
+          <TextField
+            label="Replicas"
+            value={replicas}
+            onInput={setReplicas}
+            min={1}
+            placeholder="default"
+          />
         </div>
-        <TextField label="Settings" value={settings} onInput={setSettings} rows={3} placeholder="cleanup.policy=compact" hint="One name=value on each line. You can change them later." />
+        <TextField
+          label="Settings"
+          value={settings}
+          onInput={setSettings}
+          rows={3}
+          placeholder="cleanup.policy=compact"
+          hint="One name=value on each line. You can change them later."
+        />
       </Form>
     </Detail>
   );
@@ -65,7 +95,13 @@ export function AddPartitions(props: { topic: string; current: number; onClose: 
       effect="Partitions cannot be removed again. New messages may go to another partition than older ones with the same key, so their order is no longer certain."
       command={ottlaCommand(['topics', 'alter', topic, '--partitions', partitions])}
     >
-      <TextField label="New number of partitions" value={partitions} onInput={setPartitions} min={current + 1} isRequired />
+      <TextField
+        label="New number of partitions"
+        value={partitions}
+        onInput={setPartitions}
+        min={current + 1}
+        isRequired
+      />
     </Form>
   );
 }
@@ -96,11 +132,19 @@ export function DeleteTopic({ topic, summary, readers, onCancel, onDeleted }: De
         {size}.
       </strong>{' '}
       {groups === 1 && '1 group reads this topic, and loses its offsets in it. '}
-      {groups > 1 && `${formatNumber(groups)} groups read this topic, and lose their offsets in it. `}
+      {groups > 1 &&
+        `${formatNumber(groups)} groups read this topic, and lose their offsets in it. `}
       Nothing can undo this.
     </>
   );
   return (
-    <Form submit="Delete topic" onSubmit={remove} onCancel={onCancel} effect={effect} isDestructive command={ottlaCommand(['topics', 'delete', topic])} />
+    <Form
+      submit="Delete topic"
+      onSubmit={remove}
+      onCancel={onCancel}
+      effect={effect}
+      isDestructive
+      command={ottlaCommand(['topics', 'delete', topic])}
+    />
   );
 }

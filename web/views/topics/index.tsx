@@ -4,7 +4,26 @@ import { useMemo } from 'preact/hooks';
 import { formatBytes, formatNumber, plural } from '../../lib/format';
 import { info } from '../../lib/info';
 import { hrefWith, param, setParams } from '../../lib/route';
-import { Badge, Button, Bytes, Checkbox, Code, type Column, Empty, IfWritable, Loaded, NameLink, None, Notice, Num, ottlaCommand, Page, Search, Table, Unknown } from '../../ui';
+import {
+  Badge,
+  Button,
+  Bytes,
+  Checkbox,
+  Code,
+  type Column,
+  Empty,
+  IfWritable,
+  Loaded,
+  NameLink,
+  None,
+  Notice,
+  Num,
+  ottlaCommand,
+  Page,
+  Search,
+  Table,
+  Unknown,
+} from '../../ui';
 import { behind, type Readers, type Topic, useReaders, useTopics } from './data';
 import { TopicDetail } from './detail';
 import { Health, Lag, Messages, Rate, Trend, WHY_ABOUT } from './figures';
@@ -19,13 +38,18 @@ export default function Topics() {
   const read = useTopics();
   const readers = useReaders(undefined, read.everyMs);
   const [topic, search = ''] = [param('topic'), param('search')];
-  const [showsInternal, isOnlyTroubled] = [param('internal') === 'true', param('troubled') === 'true'];
+  const [showsInternal, isOnlyTroubled] = [
+    param('internal') === 'true',
+    param('troubled') === 'true',
+  ];
   const all = read.data?.topics ?? [];
   const offered = all.filter(({ isInternal }) => showsInternal || !isInternal);
   const troubled = all.filter(hasTrouble);
   const rows = useMemo(() => {
     const wanted = search.trim().toLowerCase();
-    return (isOnlyTroubled ? troubled : offered).filter((one) => one.topic.toLowerCase().includes(wanted));
+    return (isOnlyTroubled ? troubled : offered).filter((one) =>
+      one.topic.toLowerCase().includes(wanted),
+    );
     // The order can depend on the lag.
   }, [read.data, readers.data, search, showsInternal, isOnlyTroubled]);
   const close = () => setParams(opening(undefined));
@@ -39,9 +63,16 @@ export default function Topics() {
         onInput={(text) => setParams({ search: text || undefined }, { replace: true })}
         onEnter={() => rows[0] && setParams(opening(rows[0].topic))}
       />
-      <Checkbox label="Internal topics" value={showsInternal} onChange={(internal) => setParams({ internal })} />
+      <Checkbox
+        label="Internal topics"
+        value={showsInternal}
+        onChange={(internal) => setParams({ internal })}
+      />
       {(troubled.length > 0 || isOnlyTroubled) && (
-        <Button aria-pressed={isOnlyTroubled} onClick={() => setParams({ troubled: !isOnlyTroubled })}>
+        <Button
+          aria-pressed={isOnlyTroubled}
+          onClick={() => setParams({ troubled: !isOnlyTroubled })}
+        >
           <Badge tone="warning">{formatNumber(troubled.length)}</Badge> with missing replicas
         </Button>
       )}
@@ -57,13 +88,23 @@ export default function Topics() {
     <CreateTopic onClose={close} onCreated={(name) => setParams(opening(name))} />
   ) : (
     topic !== undefined && (
-      <TopicDetail key={topic} topic={topic} listed={all.find((one) => one.topic === topic)} onClose={close} />
+      <TopicDetail
+        key={topic}
+        topic={topic}
+        listed={all.find((one) => one.topic === topic)}
+        onClose={close}
+      />
     )
   );
   const footer = rows.length > 0 && (
     <>
       <span>{plural(rows.length, 'topic')}</span>
-      <span>{plural(rows.reduce((sum, one) => sum + one.partitions, 0), 'partition')}</span>
+      <span>
+        {plural(
+          rows.reduce((sum, one) => sum + one.partitions, 0),
+          'partition',
+        )}
+      </span>
       {readers.error && <span>The lag is not current: {readers.error.message}</span>}
       {readers.data?.isComplete === false && <span>The lag of some groups is missing.</span>}
     </>
@@ -174,9 +215,28 @@ function columnsFor(readers: Readers | undefined, hasTraffic: boolean): (Column<
       ),
       sortBy: ({ rates }) => rates.messagesIn ?? null,
     },
-    { ...figure, title: 'Size', hint: 'Without the copies on followers', width: 96, cell: ({ bytes }) => <Bytes value={bytes} />, sortBy: ({ bytes }) => bytes },
-    { ...figure, title: 'Partitions', width: 96, cell: ({ partitions }) => <Num value={partitions} />, sortBy: ({ partitions }) => partitions },
-    { ...figure, title: 'Replicas', width: 88, cell: ({ replicas }) => <Num value={replicas} />, sortBy: ({ replicas }) => replicas },
+    {
+      ...figure,
+      title: 'Size',
+      hint: 'Without the copies on followers',
+      width: 96,
+      cell: ({ bytes }) => <Bytes value={bytes} />,
+      sortBy: ({ bytes }) => bytes,
+    },
+    {
+      ...figure,
+      title: 'Partitions',
+      width: 96,
+      cell: ({ partitions }) => <Num value={partitions} />,
+      sortBy: ({ partitions }) => partitions,
+    },
+    {
+      ...figure,
+      title: 'Replicas',
+      width: 88,
+      cell: ({ replicas }) => <Num value={replicas} />,
+      sortBy: ({ replicas }) => replicas,
+    },
     hasTraffic && bytesColumn('Written', 'bytesIn'),
     hasTraffic && bytesColumn('Read', 'bytesOut'),
   ];

@@ -5,7 +5,18 @@ import { type Answer, post } from '../../lib/api';
 import { formatBytes, formatDuration, visible } from '../../lib/format';
 import { useRead } from '../../lib/hooks';
 import { param, setParams } from '../../lib/route';
-import { announce, Badge, Checkbox, Form, IfWritable, Loaded, Name, ottlaCommand, Search, TextField } from '../../ui';
+import {
+  announce,
+  Badge,
+  Checkbox,
+  Form,
+  IfWritable,
+  Loaded,
+  Name,
+  ottlaCommand,
+  Search,
+  TextField,
+} from '../../ui';
 
 type Setting = Answer<typeof topicSettings>[number];
 
@@ -24,12 +35,17 @@ export function Settings({ topic }: { topic: string }) {
   return (
     <>
       <div class="row">
-        <Search label="Filter settings" value={search} onInput={(text) => setParams({ searchSettings: text || undefined }, { replace: true })} />
+        <Search
+          label="Filter settings"
+          value={search}
+          onInput={(text) => setParams({ searchSettings: text || undefined }, { replace: true })}
+        />
       </div>
       <Loaded read={read}>
         {(all) => {
           const shown = all.filter(({ name }) => name.includes(search.trim().toLowerCase()));
-          if (shown.length === 0) return <p class="muted">None of the {all.length} settings matches the filter.</p>;
+          if (shown.length === 0)
+            return <p class="muted">None of the {all.length} settings matches the filter.</p>;
           return (
             <ul class="topic-settings" aria-label="Settings">
               {shown
@@ -50,12 +66,22 @@ function Row({ topic, setting }: { topic: string; setting: Setting }) {
   const isOpen = param('setting') === name;
   return (
     <li>
-      <button type="button" aria-expanded={isOpen} onClick={() => setParams({ setting: !isOpen && name })}>
+      <button
+        type="button"
+        aria-expanded={isOpen}
+        onClick={() => setParams({ setting: !isOpen && name })}
+      >
         <Name text={name} />
-        {source !== 'default' && <Badge tone={isOwn(setting) ? 'accent' : 'neutral'}>{SOURCES[source] ?? source}</Badge>}
+        {source !== 'default' && (
+          <Badge tone={isOwn(setting) ? 'accent' : 'neutral'}>{SOURCES[source] ?? source}</Badge>
+        )}
         <span class="spacer" />
         <span class="topic-setting-meaning">{meaningOf(name, value)}</span>
-        {value === null ? <span class="muted">{isSensitive ? 'hidden' : 'not set'}</span> : <Name text={value} />}
+        {value === null ? (
+          <span class="muted">{isSensitive ? 'hidden' : 'not set'}</span>
+        ) : (
+          <Name text={value} />
+        )}
       </button>
       {isOpen && (
         <div class="stack">
@@ -96,21 +122,36 @@ function Change({ topic, setting }: { topic: string; setting: Setting }) {
     announce(`Changed ${name} of ${topic}.`);
     close();
   };
-  const words = inherits ? ['delete', 'topic', topic, name] : ['set', 'topic', topic, `${name}=${value}`];
+  const words = inherits
+    ? ['delete', 'topic', topic, name]
+    : ['set', 'topic', topic, `${name}=${value}`];
   const effect = lossFrom(setting, inherits ? undefined : value);
   return (
-    <Form submit="Save" onSubmit={save} onCancel={close} effect={effect} isDestructive={effect !== undefined} command={ottlaCommand(['configs', ...words])}>
-      {!inherits && <TextField label="Value" value={value} onInput={setValue} hint={meaningOf(name, value)} />}
-      {isOwn(setting) && <Checkbox label="Use the broker's value again" value={inherits} onChange={setInherits} />}
+    <Form
+      submit="Save"
+      onSubmit={save}
+      onCancel={close}
+      effect={effect}
+      isDestructive={effect !== undefined}
+      command={ottlaCommand(['configs', ...words])}
+    >
+      {!inherits && (
+        <TextField label="Value" value={value} onInput={setValue} hint={meaningOf(name, value)} />
+      )}
+      {isOwn(setting) && (
+        <Checkbox label="Use the broker's value again" value={inherits} onChange={setInherits} />
+      )}
     </Form>
   );
 }
 
 /** Says so if a change can delete messages. `next` is undefined for the value of the broker. */
 function lossFrom({ name, value }: Setting, next: string | undefined): string | undefined {
-  if (!['retention.ms', 'retention.bytes', 'cleanup.policy'].includes(name) || next === value) return undefined;
+  if (!['retention.ms', 'retention.bytes', 'cleanup.policy'].includes(name) || next === value)
+    return undefined;
   if (next === undefined) return "The broker's value may delete messages that the topic keeps now.";
-  if (name === 'cleanup.policy') return 'The new policy also applies to existing messages, and may delete some.';
+  if (name === 'cleanup.policy')
+    return 'The new policy also applies to existing messages, and may delete some.';
   const limit = Number(next || Number.NaN);
   const isLower = limit >= 0 && (Number(value) < 0 || limit < Number(value));
   if (!isLower) return undefined;
