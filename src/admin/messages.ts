@@ -13,7 +13,7 @@ export interface NewMessage {
   /** In their order. A key can occur several times. */
   readonly headers: readonly Header[];
   /** Milliseconds since 1970. */
-  readonly timestamp: number;
+  readonly timestamp: number | bigint;
   /** By default, the one that Kafka's Java client chooses for the key. */
   readonly partition?: number | undefined;
 }
@@ -23,4 +23,4 @@ export interface MessagePosition {
   readonly offset: Offset;
 }
 
-export type Message = NewMessage & MessagePosition;
+export type Message = NewMessage & MessagePosition & { readonly timestamp: number };

@@ -1,8 +1,8 @@
 /** `ottla consume`: prints the messages of a topic, one per line. */
 
 import { consume } from '../../admin/consumer';
+import { headersByName } from '../../admin/message-json';
 import type { Message } from '../../admin/messages';
-import { groupBy } from '../../base/group-by';
 import { prepareZstd } from '../../protocol/records/compression/zstd';
 import { NO_BYTES } from '../../protocol/schema';
 import { printError } from '../output';
@@ -77,12 +77,8 @@ function lineOf(
     return Buffer.from(row([partition, offset, timeOf(timestamp), textOf(key), textOf(value)]));
   }
   if (!isJson) return encoding ? Buffer.from(textOf(value) ?? '') : (value ?? NO_BYTES);
-  const byName = [...groupBy(headers, (header) => header.key)].map(([name, same]) => {
-    const values = same.map((header) => textOf(header.value));
-    return [name, values.length === 1 ? values[0] : values];
-  });
   const message = { topic, partition, offset, timestamp, key: textOf(key), value: textOf(value) };
-  return Buffer.from(JSON.stringify({ ...message, headers: Object.fromEntries(byName) }));
+  return Buffer.from(JSON.stringify({ ...message, headers: headersByName(headers, textOf) }));
 }
 
 const row = (values: readonly unknown[]): string =>

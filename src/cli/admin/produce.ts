@@ -1,5 +1,6 @@
 /** `ottla produce`: writes the arguments, or each line of standard input, as a message. */
 
+import { messageFromJson } from '../../admin/message-json';
 import type { NewMessage } from '../../admin/messages';
 import { Producer } from '../../admin/producer';
 import { errorMessage } from '../../base/system-error';
@@ -89,7 +90,7 @@ function parser(args: ProduceArgs): (line: Buffer) => NewMessage {
     lineNumber += 1;
     const record = { timestamp: Date.now(), key, value: line, headers };
     try {
-      if (input === 'json') return fromJson(line, record, encoding);
+      if (input === 'json') return messageFromJson(line.toString(), record, encoding);
       if (keySeparator === undefined) return record;
       const at = line.indexOf(keySeparator);
       if (at < 0) throw new Error(`it does not contain '${keySeparator}'`);
@@ -98,28 +99,5 @@ function parser(args: ProduceArgs): (line: Buffer) => NewMessage {
     } catch (error) {
       throw new ExitError(USAGE, `ottla: line ${lineNumber} is invalid: ${errorMessage(error)}.`);
     }
-  };
-}
-
-function fromJson(line: Buffer, defaults: NewMessage, encoding: BufferEncoding): NewMessage {
-  const fields: Record<string, unknown> = { ...JSON.parse(line.toString()) };
-  const { key, value, headers = {}, timestamp = defaults.timestamp } = fields;
-  if (value === undefined) throw new Error('it needs a "value", which can be null');
-  if (!Number.isSafeInteger(timestamp)) throw new Error('"timestamp" must be milliseconds');
-  if (typeof headers !== 'object' || Array.isArray(headers)) {
-    throw new Error('"headers" must be an object');
-  }
-  const bytesOf = (field: unknown): Buffer | null => {
-    if (typeof field === 'string') return Buffer.from(field, encoding);
-    return field === null ? null : Buffer.from(JSON.stringify(field));
-  };
-  const own = Object.entries(headers ?? {}).flatMap(([name, values]) =>
-    [values].flat().map((one) => ({ key: name, value: bytesOf(one) })),
-  );
-  return {
-    timestamp: Number(timestamp),
-    key: key === undefined ? defaults.key : bytesOf(key),
-    value: bytesOf(value),
-    headers: [...own, ...defaults.headers],
   };
 }

@@ -31,6 +31,8 @@ export interface BatchRecord {
   readonly key: Buffer | null;
   readonly value: Buffer | null;
   readonly headers: readonly RecordHeader[];
+  /** The same one by one, because a record can have millions. */
+  eachHeader(): Iterable<RecordHeader>;
   /** Key, value and headers as they are encoded in the record. */
   readonly content: Buffer;
 }
@@ -215,22 +217,24 @@ class RecordView implements BatchRecord {
   }
 
   get headers(): readonly RecordHeader[] {
+    return [...this.eachHeader()];
+  }
+
+  *eachHeader(): Iterable<RecordHeader> {
     const bytes = this.#bytes;
     const count = readVarint(bytes, fieldEnd(this.#valueAt, this.#valueLength, this.#end));
     let at = cursor();
-    const headers: RecordHeader[] = [];
     for (let index = 0; index < count; index++) {
       const keyLength = readVarint(bytes, at);
       const keyAt = cursor();
       const valueLength = readVarint(bytes, keyAt + keyLength);
       const valueAt = cursor();
-      headers.push({
+      yield {
         key: bytes.toString('utf8', keyAt, keyAt + keyLength),
         value: view(bytes, valueAt, valueLength),
-      });
+      };
       at = fieldEnd(valueAt, valueLength, this.#end);
     }
-    return headers;
   }
 }
 

@@ -1,0 +1,191 @@
+/**
+ * Follows the ends of partitions. It asks for their offsets instead of fetching all of them, so an
+ * idle partition costs little, and a flood can be skipped without being read.
+ */
+import type { Offset } from '../../base/ids';
+import { crc } from '../../protocol/records/batch';
+import { partitionName } from '../cluster-client';
+import { Lane, merge, PAGE_ROWS } from './merge';
+import { fetchBatches, type Reader, readRow } from './read';
+import type { Outcome, Row } from './scan';
+import {
+  EARLIEST,
+  inTurns,
+  LATEST,
+  lookUp,
+  problemOf,
+  problemsIn,
+  type Selection,
+  type Source,
+  sourcesOf,
+} from './sources';
+
+/** What has changed since the last round. */
+export interface LiveChanges {
+  readonly kind: 'live';
+  /** Partitions, by `partitionName`, whose earlier rows are no longer true. */
+  readonly gone: string[];
+  /** Transactions that were open in earlier rows. */
+  readonly ended: { name: string; producerId: bigint; outcome: Outcome }[];
+  /** Newest first. */
+  readonly rows: Row[];
+  /** How many new offsets were not looked at. */
+  skipped: number;
+  partitions: number;
+  problems: ReturnType<typeof problemsIn>;
+}
+
+/** A partition that has rows on the page. */
+interface Shown {
+  newest: Pick<Row, 'offset' | 'crc'>;
+  /** An offset of each open transaction, by producer id. */
+  readonly open: Map<bigint, Offset>;
+}
+
+export const ROUND_MS = 200;
+/** All partitions are asked this often: every 3 s with 10,000 of them. Those with rows, always. */
+const PARTITIONS_PER_ROUND = 700;
+const MAX_SHOWN = 500;
+const MAX_OPEN_TRANSACTIONS = 100;
+/** What one round reads at most. The rest is skipped. */
+const ROUND_BYTES = 16 * 1024 * 1024;
+
+export class LiveTail {
+  /** By name. `start` is the first offset that the tail has not passed yet. */
+  #sources: Map<string, Source>;
+  /** By name. The last one has the latest rows. */
+  readonly #shown = new Map<string, Shown>();
+  #rounds = 0;
+  #sweepAtRound = 0;
+
+  /** Follows from the `end` of each source on. */
+  constructor(
+    private readonly reader: Reader,
+    private readonly selection: Selection,
+    sources: readonly Source[],
+  ) {
+    this.#sources = new Map();
+    for (const source of sources) {
+      if (source.problem === undefined) source.start = source.end;
+      this.#sources.set(source.name, source);
+    }
+  }
+
+  /** Notes that the page shows these rows, which are newest first. */
+  show(rows: readonly Row[]): void {
+    for (const row of [...rows].reverse()) {
+      const name = partitionName(row);
+      const shown = this.#shown.get(name) ?? { newest: row, open: new Map() };
+      if (row.offset > shown.newest.offset) shown.newest = row;
+      if (row.transaction?.outcome === 'open' && shown.open.size < MAX_OPEN_TRANSACTIONS) {
+        shown.open.set(row.transaction.producerId, row.offset);
+      }
+      this.#shown.delete(name);
+      this.#shown.set(name, shown);
+    }
+    for (const name of [...this.#shown.keys()].slice(0, -MAX_SHOWN)) this.#shown.delete(name);
+  }
+
+  /** Call it every `ROUND_MS`. Rejects only if no broker says which topics there are. */
+  async round(): Promise<LiveChanges> {
+    const { client } = this.reader;
+    const changes: LiveChanges = {
+      kind: 'live', gone: [], ended: [], rows: [], skipped: 0, partitions: 0, problems: null,
+    };
+    const isSweep = this.#rounds++ >= this.#sweepAtRound;
+    if (isSweep) await this.#refresh(changes);
+    const all = [...this.#sources.values()];
+    const shown = [...this.#shown.keys()].flatMap((name) => this.#sources.get(name) ?? []);
+    const moved: Source[] = [];
+    await lookUp(client, isSweep ? all : shown, LATEST, (source, end) => {
+      source.end = end;
+      if (end < source.start) this.#forget(source, changes);
+      if (source.start < end) moved.push(source);
+    });
+    // After a reset, a log can have its old length again. One idle partition is checked each round.
+    const idle = shown[this.#rounds % shown.length];
+    for (const source of new Set([...moved, ...(idle ? [idle] : [])])) {
+      await this.#checkShown(source, changes).catch((error: unknown) => {
+        source.problem = problemOf(error);
+      });
+    }
+    if (idle && idle.start < idle.end && !moved.includes(idle)) moved.push(idle);
+    await this.#readNew(moved.filter(({ problem }) => problem === undefined), changes);
+    this.show(changes.rows);
+    return { ...changes, partitions: all.length, problems: problemsIn(all) };
+  }
+
+  /** Finds new and deleted partitions, and new leaders. */
+  async #refresh(changes: LiveChanges): Promise<void> {
+    const { client } = this.reader;
+    const before = this.#sources;
+    const sources = await sourcesOf(client, this.selection);
+    this.#sources = new Map();
+    for await (const some of inTurns(client, sources)) {
+      for (const source of some) {
+        const known = before.get(source.name);
+        const isSame = known?.topicId === source.topicId;
+        if (isSame) {
+          known.leader = source.leader;
+          before.delete(source.name);
+        }
+        this.#sources.set(source.name, isSame ? known : source);
+      }
+    }
+    for (const source of before.values()) this.#forget(source, changes);
+    this.#sweepAtRound = this.#rounds + Math.floor(sources.length / PARTITIONS_PER_ROUND);
+  }
+
+  #forget(source: Source, changes: LiveChanges): void {
+    if (source.start > 0) changes.gone.push(source.name);
+    source.start = 0;
+    this.#shown.delete(source.name);
+  }
+
+  /** Whether the rows of a partition are still in its log, and whether their transactions have ended. */
+  async #checkShown(source: Source, changes: LiveChanges): Promise<void> {
+    const shown = this.#shown.get(source.name);
+    if (shown === undefined) return;
+    const { offset } = shown.newest;
+    const batches = await fetchBatches(this.reader.client, source, offset, 1).catch((error) => {
+      // Retention has removed the record.
+      if (problemOf(error) === 'OFFSET_OUT_OF_RANGE') return undefined;
+      throw error;
+    });
+    if (!batches?.bytes.length || crc(batches.bytes, 0) !== shown.newest.crc) {
+      return this.#forget(source, changes);
+    }
+    for (const [producerId, offset] of shown.open) {
+      const row = await readRow(this.reader, source, offset, false);
+      const outcome = row?.transaction?.outcome ?? 'unknown';
+      if (outcome === 'open') continue;
+      changes.ended.push({ name: source.name, producerId, outcome });
+      shown.open.delete(producerId);
+    }
+  }
+
+  async #readNew(sources: readonly Source[], changes: LiveChanges): Promise<void> {
+    await lookUp(this.reader.client, sources, EARLIEST, (source, start) => {
+      source.start = Math.min(Math.max(source.start, start), source.end);
+    });
+    const lanes = sources.map((source) => new Lane(source, 'older', source.end, source.start));
+    let bytes = 0;
+    for await (const step of merge(this.reader, lanes.slice(-PAGE_ROWS), 'older')) {
+      if (typeof step !== 'number') changes.rows.push(step);
+      else bytes += step;
+      if (bytes > ROUND_BYTES) break;
+    }
+    // What was read already is shown, also if the round could not wait for the other partitions.
+    for (const lane of lanes) {
+      while (changes.rows.length < PAGE_ROWS) {
+        const row = lane.take();
+        if (row === undefined) break;
+        changes.rows.push(row);
+      }
+      // A partition that failed before its first row is read again in a later round.
+      if (lane.source.problem !== undefined && lane.boundary === lane.origin) continue;
+      changes.skipped += lane.offsetsLeft;
+      lane.source.start = lane.source.end;
+    }
+  }
+}

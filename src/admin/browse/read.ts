@@ -1,0 +1,122 @@
+/** Reads one piece of a partition, with everything that is in the log: also markers and aborted records. */
+import type { Offset } from '../../base/ids';
+import { nextTurn } from '../../base/next-turn';
+import type { Offload, OffloadTask } from '../../platform/platform';
+import { DescribeProducers } from '../../protocol/apis/describe-producers';
+import { Fetch } from '../../protocol/apis/fetch';
+import * as batch from '../../protocol/records/batch';
+import { batchPositions } from '../../protocol/records/batches';
+import { NO_BYTES } from '../../protocol/schema';
+import { type ClusterClient, checked, isTemporary, partitionName } from '../cluster-client';
+import { partitionsOf } from '../partitions';
+import { type Batches, type Filter, type Row, scanTask, type Wanted } from './scan';
+import type { Source } from './sources';
+
+export interface Reader {
+  readonly client: ClusterClient;
+  readonly offload: Offload;
+  readonly filter: Filter;
+  readonly columns?: readonly string[] | undefined;
+}
+
+type Place = Pick<Source, 'topic' | 'partition' | 'leader'>;
+
+export const MAX_FETCH_BYTES = 1024 * 1024;
+/** The event loop reads this much itself if it is not compressed. Most pages then need no thread. */
+const INLINE_BYTES = 32 * 1024;
+
+/** Whole batches from `from` on: at least one, and more up to `maxBytes`. Follows a new leader. */
+export async function fetchBatches(
+  client: ClusterClient,
+  place: Place,
+  from: Offset,
+  maxBytes: number,
+): Promise<Pick<Batches, 'bytes' | 'aborted'>> {
+  const { topic, partition } = place;
+  const fetch = async (isolationLevel: number) => {
+    const partitions = [{ partition, fetchOffset: BigInt(from), partitionMaxBytes: maxBytes }];
+    const request = { maxWaitMs: 0, minBytes: 1, isolationLevel, topics: [{ topic, partitions }] };
+    const { responses } = await client.toBroker(place.leader, Fetch, request);
+    return checked(responses[0]?.partitions[0], `partition ${partitionName(place)}`);
+  };
+  // Only a Fetch of committed records lists the aborted transactions.
+  const stable = await fetch(1).catch(async (error: unknown) => {
+    if (!isTemporary(error)) throw error;
+    place.leader = (await partitionsOf(client, topic, partition))[0]?.leader ?? -1;
+    return fetch(1);
+  });
+  if (stable.records?.length) {
+    return { bytes: stable.records, aborted: stable.abortedTransactions ?? [] };
+  }
+  return { bytes: (await fetch(0)).records ?? NO_BYTES, aborted: undefined };
+}
+
+/** Runs a task for those of the batches that start before `to`, in a turn of its own. */
+export async function runOn<Input extends Batches, Output>(
+  { client, offload }: Reader,
+  task: OffloadTask<Input, Output>,
+  input: Input,
+): Promise<Output> {
+  await nextTurn(client.platform.clock);
+  const { bytes, to, aborted } = input;
+  const positions = batchPositions(bytes);
+  // Without a list of aborted transactions, the markers behind the range say how they ended.
+  const end = aborted && positions.find((at) => batch.baseOffset(bytes, at) > to);
+  const needed = { ...input, bytes: bytes.subarray(0, end) };
+  const isPlain = (at: number) => at >= needed.bytes.length || batch.compressionId(bytes, at) === 0;
+  if (needed.bytes.length <= INLINE_BYTES && positions.every(isPlain)) return task.work(needed);
+  return offload.run(task, needed);
+}
+
+/**
+ * Looks at records from `from` on, and before `to`. `next` says how far it came, and is greater than
+ * `from`. With `floor`, it also looks at the earlier records of the first batch, down to that offset.
+ */
+export async function readRows(
+  reader: Reader,
+  place: Place,
+  range: { from: Offset; to: Offset; floor?: Offset; maxBytes: number },
+  wanted: Wanted,
+) {
+  const { client, filter, columns } = reader;
+  const { topic, partition } = place;
+  const { to, floor = range.from } = range;
+  const { bytes, aborted } = await fetchBatches(client, place, range.from, range.maxBytes);
+  const [first] = batchPositions(bytes);
+  const firstOffset = first === undefined ? range.from : batch.baseOffset(bytes, first);
+  const from = Math.max(floor, Math.min(firstOffset, range.from));
+  const input = { topic, partition, bytes, aborted, from, to, filter, columns, ...wanted };
+  const scanned = await runOn(reader, scanTask, input);
+  await markOpen(client, place, scanned.rows);
+  const isEmpty = first === undefined || batch.magic(bytes, first) < 2;
+  return {
+    ...scanned,
+    from,
+    // Nothing comes back if compaction has removed the rest of the partition.
+    next: scanned.next > range.from ? scanned.next : to,
+    /** The greatest timestamp of the first batch. */
+    timestamp: isEmpty ? undefined : batch.maxTimestamp(bytes, 0),
+    /** How many of the fetched bytes were before `to`. */
+    usedBytes: batchPositions(bytes).find((at) => batch.baseOffset(bytes, at) >= to) ?? bytes.length,
+  };
+}
+
+async function markOpen(client: ClusterClient, place: Place, rows: readonly Row[]): Promise<void> {
+  const undecided = rows.filter(({ transaction }) => transaction?.outcome === 'unknown');
+  if (undecided.length === 0) return;
+  const topics = [{ name: place.topic, partitionIndexes: [place.partition] }];
+  const response = await client.toBroker(place.leader, DescribeProducers, { topics });
+  const found = checked(response.topics[0]?.partitions[0], `partition ${partitionName(place)}`);
+  const starts = new Map(found.activeProducers.map((one) => [one.producerId, one.currentTxnStartOffset]));
+  for (const { transaction, offset } of undecided) {
+    const start = starts.get(Number(transaction?.producerId)) ?? -1;
+    if (transaction && start >= 0 && start <= offset) transaction.outcome = 'open';
+  }
+}
+
+/** The record at this offset, whatever the filter says. Undefined if there is none. */
+export async function readRow(reader: Reader, place: Place, offset: Offset, hasDetail: boolean) {
+  const range = { from: offset, to: offset + 1, maxBytes: INLINE_BYTES };
+  const wanted = { limit: 1, keeps: 'first', hasDetail } as const;
+  return (await readRows({ ...reader, filter: {} }, place, range, wanted)).rows[0];
+}

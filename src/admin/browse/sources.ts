@@ -1,0 +1,128 @@
+/** The partitions that a reader looks at, and their offsets. One that fails does not stop the others. */
+import { groupBy } from '../../base/group-by';
+import type { NodeId, Offset, TopicPartition, Uuid } from '../../base/ids';
+import { nextTurn } from '../../base/next-turn';
+import { ChannelError } from '../../client/channel';
+import { ListOffsets } from '../../protocol/apis/list-offsets';
+import { ApiError, Errors, errorName } from '../../protocol/errors';
+import { byTopic, type ClusterClient, checked, NotFoundError } from '../cluster-client';
+
+export interface Selection {
+  /** All topics by default. */
+  readonly topic?: string | undefined;
+  readonly partition?: number | undefined;
+  /** Whether all topics include those of Kafka itself. */
+  readonly hasInternal?: boolean;
+}
+
+export interface Source extends TopicPartition {
+  /** As from `partitionName`. */
+  readonly name: string;
+  readonly topicId: Uuid;
+  leader: NodeId;
+  /** The offsets to read: from `start` to before `end`. */
+  start: Offset;
+  end: Offset;
+  /** Why the last request for it failed. */
+  problem: string | undefined;
+}
+
+export const LATEST = -1;
+export const EARLIEST = -2;
+/** A request for this many partitions takes about 1 ms. */
+const PARTITIONS_PER_TURN = 500;
+
+/** The items in pieces, each in a turn of its own. */
+export async function* inTurns<Item>(client: ClusterClient, items: readonly Item[]) {
+  for (let at = 0; at < items.length; at += PARTITIONS_PER_TURN) {
+    await nextTurn(client.platform.clock);
+    yield items.slice(at, at + PARTITIONS_PER_TURN);
+  }
+}
+
+/** Without their offsets. A topic that does not exist has no partitions. */
+export async function sourcesOf(client: ClusterClient, selection: Selection): Promise<Source[]> {
+  const metadata = await client.metadata(selection.topic === undefined ? null : [selection.topic]);
+  const isNamed = selection.topic !== undefined;
+  const sources: Source[] = [];
+  for await (const topics of inTurns(client, metadata.topics)) {
+    for (const one of topics) {
+      const { topicId, isInternal, errorCode, partitions } = one;
+      const topic = one.name ?? '';
+      if (errorCode === Errors.UNKNOWN_TOPIC_OR_PARTITION) continue;
+      if (isNamed) checked(one, `topic ${topic}`);
+      else if (isInternal && !selection.hasInternal) continue;
+      for (const { partitionIndex: partition, leaderId: leader } of partitions) {
+        if (partition !== (selection.partition ?? partition)) continue;
+        const name = `${topic}-${partition}`;
+        sources.push({ topic, partition, name, topicId, leader, start: 0, end: 0, problem: undefined });
+      }
+    }
+  }
+  return sources;
+}
+
+/**
+ * Asks ListOffsets for a timestamp, and calls `found` for each partition that has an answer. The
+ * offset is -1 if no record is that new. Sets or clears the `problem` of each partition.
+ */
+export async function lookUp(
+  client: ClusterClient,
+  sources: readonly Source[],
+  timestamp: number | bigint,
+  found: (source: Source, offset: Offset, timestamp: bigint) => void,
+): Promise<void> {
+  const ask = async (leader: NodeId, led: readonly Source[]): Promise<void> => {
+    const byName = new Map(led.map((source) => [source.name, source]));
+    const topics = byTopic(led, ({ partition }) => ({
+      partitionIndex: partition,
+      timestamp: BigInt(timestamp),
+    }));
+    const request = { replicaId: -1, timeoutMs: client.timeoutMs, topics };
+    for (const { name, partitions } of (await client.toBroker(leader, ListOffsets, request)).topics) {
+      for (const { partitionIndex, errorCode, offset, timestamp } of partitions) {
+        const source = byName.get(`${name}-${partitionIndex}`);
+        if (source === undefined) continue;
+        source.problem = errorCode === Errors.NONE ? undefined : errorName(errorCode);
+        if (source.problem === undefined) found(source, offset, timestamp);
+      }
+    }
+  };
+  const requests = Array.from(groupBy(sources, ({ leader }) => leader), async ([leader, all]) => {
+    try {
+      for await (const led of inTurns(client, all)) await ask(leader, led);
+    } catch (error) {
+      const problem = problemOf(error);
+      for (const source of all) source.problem = problem;
+    }
+  });
+  await Promise.all(requests);
+}
+
+/** Sets `start` and `end`. A partition with a problem keeps what it had. */
+export async function findRanges(client: ClusterClient, sources: readonly Source[]): Promise<void> {
+  await lookUp(client, sources, LATEST, (source, end) => {
+    source.end = end;
+  });
+  await lookUp(client, sources.filter(hasRecords), EARLIEST, (source, start) => {
+    source.start = Math.min(start, source.end);
+  });
+}
+
+export const hasRecords = ({ start, end, problem }: Source): boolean =>
+  problem === undefined && start < end;
+
+/** Names what went wrong in the cluster. Throws anything else again. */
+export function problemOf(error: unknown): string {
+  if (error instanceof ApiError) return errorName(error.code);
+  if (error instanceof ChannelError || error instanceof NotFoundError) return error.message;
+  throw error;
+}
+
+/** How many partitions could not be read, and the first of them. Null if all could. */
+export function problemsIn(sources: readonly Source[]) {
+  const failed = sources.filter(({ problem }) => problem !== undefined);
+  const [first] = failed;
+  if (first === undefined) return null;
+  return { count: failed.length, topic: first.topic, partition: first.partition, why: first.problem };
+}

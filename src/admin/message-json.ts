@@ -1,0 +1,112 @@
+/** A message as one line of JSON, for `ottla consume`, `ottla produce` and the console. */
+import { isUtf8 } from 'node:buffer';
+import { groupBy } from '../base/group-by';
+import type { TopicPartition } from '../base/ids';
+import { jsonAt } from '../base/json-tokens';
+import type { BatchRecord } from '../protocol/records/record';
+import type { Header, NewMessage } from './messages';
+
+type TextOf = (bytes: Buffer | null) => string | null;
+
+const ENCODINGS: readonly unknown[] = ['utf8', 'base64', 'hex'];
+/** JSON needs six characters for each of these. */
+// biome-ignore lint/suspicious/noControlCharactersInRegex: they are what it looks for.
+const CONTROL_CHARACTER = /[\x00-\x08\x0b\x0c\x0e-\x1f]/;
+
+/** Whether the bytes are UTF-8 without control characters other than tabs and line ends. */
+export const isText = (bytes: Buffer): boolean =>
+  isUtf8(bytes) && !CONTROL_CHARACTER.test(bytes.toString('latin1'));
+
+/** A name that occurs several times has a list of values. */
+export function headersByName(headers: readonly Header[], textOf: TextOf) {
+  const entries = [...groupBy(headers, ({ key }) => key)].map(([name, same]) => {
+    const values = same.map(({ value }) => textOf(value));
+    return [name, values.length === 1 ? values[0] : values] as const;
+  });
+  return Object.fromEntries(entries);
+}
+
+/**
+ * The line of `ottla consume --json`, with two additions that keep every byte. If anything is not
+ * text, the line has `"encoding":"base64"`. If an object would change the order of the headers,
+ * they are a list of pairs.
+ */
+export function exactJsonOf({ topic, partition }: TopicPartition, record: BatchRecord): string {
+  const { offset, exactTimestamp, key, value, headers } = record;
+  const parts = [key, value, ...headers.map((header) => header.value)];
+  const encoding = parts.every((part) => part === null || isText(part)) ? undefined : 'base64';
+  const textOf: TextOf = (bytes) => bytes?.toString(encoding) ?? null;
+  const byName = headersByName(headers, textOf);
+  const keepsOrder = pairsOf(byName).every(([name], at) => name === headers[at]?.key);
+  const content = JSON.stringify({
+    key: textOf(key),
+    value: textOf(value),
+    headers: keepsOrder ? byName : headers.map((header) => [header.key, textOf(header.value)]),
+    encoding,
+  });
+  const place = JSON.stringify({ topic, partition, offset });
+  return `${place.slice(0, -1)},"timestamp":${exactTimestamp},${content.slice(1)}`;
+}
+
+/**
+ * Reads such a line. A key or value that is not a string stands for its own JSON text. The headers
+ * of `defaults` follow those of the line. Throws an Error that says what is wrong with the line.
+ */
+export function messageFromJson(
+  line: string,
+  defaults: Pick<NewMessage, 'key' | 'headers' | 'timestamp'>,
+  defaultEncoding: BufferEncoding = 'utf8',
+  keepsPartition = false,
+): NewMessage {
+  const fields: Record<string, unknown> = { ...JSON.parse(line) };
+  const { key, value, timestamp = defaults.timestamp, encoding = defaultEncoding } = fields;
+  const partition = keepsPartition ? fields.partition : undefined;
+  if (value === undefined) throw new Error('it needs a "value", which can be null');
+  if (!ENCODINGS.includes(encoding)) throw new Error('"encoding" must be utf8, base64 or hex');
+  if (partition !== undefined && !Number.isSafeInteger(partition)) {
+    throw new Error('"partition" must be a number');
+  }
+  // JSON.parse has rounded large numbers, so whatever can contain one is read again.
+  const sourceOf = (name: string): string => jsonAt(line, [`/${name}`])[0] ?? '';
+  const bytesOf = (field: unknown, name?: string): Buffer | null => {
+    if (typeof field === 'string') return decoded(field, encoding as BufferEncoding);
+    if (field === null) return null;
+    return Buffer.from(name === undefined ? JSON.stringify(field) : sourceOf(name));
+  };
+  const own = pairsOf(fields.headers ?? {}).map(([key, one]) => ({ key, value: bytesOf(one) }));
+  return {
+    timestamp: Number.isSafeInteger(timestamp) ? Number(timestamp) : int64(sourceOf('timestamp')),
+    key: key === undefined ? defaults.key : bytesOf(key, 'key'),
+    value: bytesOf(value, 'value'),
+    headers: [...own, ...defaults.headers],
+    partition: partition as number | undefined,
+  };
+}
+
+function pairsOf(headers: unknown): (readonly [string, unknown])[] {
+  if (typeof headers === 'object' && !Array.isArray(headers)) {
+    return Object.entries(headers ?? {}).flatMap(([name, values]) =>
+      [values].flat().map((one) => [name, one] as const),
+    );
+  }
+  const isPair = (one: unknown) =>
+    Array.isArray(one) && one.length === 2 && typeof one[0] === 'string';
+  if (Array.isArray(headers) && headers.every(isPair)) return headers;
+  throw new Error('"headers" must be an object, or a list of pairs');
+}
+
+/** Buffer.from would silently leave out what it does not understand. */
+function decoded(text: string, encoding: BufferEncoding): Buffer {
+  const bytes = Buffer.from(text, encoding);
+  if (encoding === 'utf8') return bytes;
+  const digits = encoding === 'hex' ? text.length / 2 : text.replace(/=?=$/, '').length * 0.75;
+  if (bytes.length === (encoding === 'hex' ? digits : Math.floor(digits))) return bytes;
+  throw new Error(`a string is not valid ${encoding}`);
+}
+
+function int64(digits: string): bigint {
+  if (/^-?\d{1,19}$/.test(digits) && BigInt.asIntN(64, BigInt(digits)) === BigInt(digits)) {
+    return BigInt(digits);
+  }
+  throw new Error('"timestamp" must be milliseconds');
+}
