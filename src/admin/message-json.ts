@@ -3,6 +3,8 @@ import { isUtf8 } from 'node:buffer';
 import { groupBy } from '../base/group-by';
 import type { TopicPartition } from '../base/ids';
 import { jsonAt } from '../base/json-tokens';
+import { errorMessage } from '../base/system-error';
+import type { OffloadTask } from '../platform/platform';
 import type { BatchRecord } from '../protocol/records/record';
 import type { Header, NewMessage } from './messages';
 
@@ -110,3 +112,36 @@ function int64(digits: string): bigint {
   }
   throw new Error('"timestamp" must be milliseconds');
 }
+
+const MAX_HEADERS = 1000;
+
+/**
+ * Reads lines up to the first invalid one, and skips empty ones. `line` counts from 0. With
+ * `partitions`, the number that the topic has, the messages keep their partitions.
+ */
+export const parseLinesTask: OffloadTask<
+  { lines: readonly string[]; timestamp: number; partitions: number | undefined },
+  { messages: NewMessage[]; invalid?: { line: number; why: string } }
+> = {
+  name: 'parse lines',
+  work({ lines, timestamp, partitions }) {
+    const defaults = { key: null, headers: [], timestamp };
+    const messages: NewMessage[] = [];
+    for (const [line, text] of lines.entries()) {
+      if (text.trim() === '') continue;
+      try {
+        const message = messageFromJson(text, defaults, 'utf8', partitions !== undefined);
+        const { partition = 0, headers } = message;
+        if (partition < 0 || partition >= (partitions ?? 1)) {
+          throw new Error(`the topic has no partition ${partition}`);
+        }
+        if (headers.length > MAX_HEADERS)
+          throw new Error(`it has more than ${MAX_HEADERS} headers`);
+        messages.push(message);
+      } catch (error) {
+        return { messages, invalid: { line, why: errorMessage(error) } };
+      }
+    }
+    return { messages };
+  },
+};

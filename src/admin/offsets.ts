@@ -11,10 +11,12 @@ import { offsetsAt, type PartitionState, type Position, partitionsOfAll } from '
 export async function committedOffsets(
   client: ClusterClient,
   group: string,
+  only?: TopicPartition,
 ): Promise<
   Map<string, TopicPartition & { readonly offset: Offset; readonly leaderEpoch: number }>
 > {
-  const request = { groupId: group, topics: null };
+  const topics = only ? [{ name: only.topic, partitionIndexes: [only.partition] }] : null;
+  const request = { groupId: group, topics };
   const response = await client.toCoordinator('group', group, OffsetFetch, request);
   const offsets = checked(response, `group ${group}`).topics.flatMap(({ name, partitions }) =>
     partitions.map((result) => ({

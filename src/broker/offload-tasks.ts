@@ -1,6 +1,5 @@
 /** The CPU-intensive tasks that run on a worker thread, and the program of that thread. */
 
-import { exportTask, scanTask } from '../admin/browse/scan';
 import { computeTargetsTask } from '../group/consumer/assignors/compute';
 import type { OffloadTask } from '../platform/platform';
 import { matchTask } from '../protocol/patterns';
@@ -17,8 +16,6 @@ export const offloadTasks: readonly OffloadTask<never, unknown>[] = [
   downConvertTask,
   findRecordTask,
   matchTask,
-  scanTask,
-  exportTask,
 ];
 
 /** Undefined if ottla runs from its TypeScript sources. The tasks then run on the main thread. */

@@ -4,6 +4,7 @@ import { CONTROLS } from './controls';
 import type { Endpoint } from './endpoint';
 import { GROUPS } from './groups';
 import { info } from './info';
+import { MESSAGES } from './messages';
 import { TOPICS } from './topics';
 
 export const ENDPOINTS: readonly Endpoint[] = [
@@ -13,4 +14,5 @@ export const ENDPOINTS: readonly Endpoint[] = [
   ...GROUPS,
   ...CLUSTER,
   ...CONTROLS,
+  ...MESSAGES,
 ];

@@ -90,7 +90,13 @@ export class LiveTail {
   async round(): Promise<LiveChanges> {
     const { client } = this.reader;
     const changes: LiveChanges = {
-      kind: 'live', gone: [], ended: [], rows: [], skipped: 0, partitions: 0, problems: null,
+      kind: 'live',
+      gone: [],
+      ended: [],
+      rows: [],
+      skipped: 0,
+      partitions: 0,
+      problems: null,
     };
     const isSweep = this.#rounds++ >= this.#sweepAtRound;
     if (isSweep) await this.#refresh(changes);
@@ -110,7 +116,10 @@ export class LiveTail {
       });
     }
     if (idle && idle.start < idle.end && !moved.includes(idle)) moved.push(idle);
-    await this.#readNew(moved.filter(({ problem }) => problem === undefined), changes);
+    await this.#readNew(
+      moved.filter(({ problem }) => problem === undefined),
+      changes,
+    );
     this.show(changes.rows);
     return { ...changes, partitions: all.length, problems: problemsIn(all) };
   }

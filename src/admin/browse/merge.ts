@@ -97,12 +97,14 @@ export class Lane {
   #accept(rows: Row[], position: Offset, timestamp: number | undefined): void {
     this.#rows = rows;
     this.#position = position;
-    this.expectedMs = rows[0] === undefined ? (timestamp ?? this.expectedMs) : Number(rows[0].timestamp);
+    this.expectedMs =
+      rows[0] === undefined ? (timestamp ?? this.expectedMs) : Number(rows[0].timestamp);
   }
 }
 
 /** The order of partitions whose records have the same timestamp. */
-export const isBefore = (one: Source, other: Pick<Source, 'name'>): boolean => one.name < other.name;
+export const isBefore = (one: Source, other: Pick<Source, 'name'>): boolean =>
+  one.name < other.name;
 
 /**
  * Yields up to `PAGE_ROWS` rows, and after each Fetch the number of bytes that it has read. A lane
@@ -116,7 +118,8 @@ export async function* merge(
   const share = Math.ceil(PAGE_ROWS / lanes.length);
   const isOlder = (one: Lane, other: Lane): boolean =>
     one.nextMs === other.nextMs ? isBefore(one.source, other.source) : one.nextMs < other.nextMs;
-  const comesFirst = direction === 'newer' ? isOlder : (one: Lane, other: Lane) => isOlder(other, one);
+  const comesFirst =
+    direction === 'newer' ? isOlder : (one: Lane, other: Lane) => isOlder(other, one);
   // The lane whose turn it is comes last.
   const queue: Lane[] = [];
   const enqueue = (lane: Lane): void => {

@@ -15,7 +15,11 @@ export type Cursor =
   /** Before these offsets, by `partitionName`. The other partitions are at their start. */
   | { readonly kind: 'offsets'; readonly values: ReadonlyMap<string, Offset> }
   /** Before this offset in one partition, and at this timestamp in the others. */
-  | ({ readonly kind: 'row'; readonly offset: Offset; readonly timestamp: bigint } & TopicPartition);
+  | ({
+      readonly kind: 'row';
+      readonly offset: Offset;
+      readonly timestamp: bigint;
+    } & TopicPartition);
 
 export interface PageProgress {
   readonly kind: 'progress';
@@ -90,7 +94,10 @@ export async function* readPage(
     older: hasOlder ? (exactly(lanes, low) ?? beside(rows[0], 0) ?? cursor) : null,
     newer: hasNewer ? (exactly(lanes, high) ?? beside(rows.at(-1), 1) ?? cursor) : null,
     partitions: sources.length,
-    range: only && low(only) < high(only) ? { topic, partition, first: low(only), last: high(only) - 1 } : null,
+    range:
+      only && low(only) < high(only)
+        ? { topic, partition, first: low(only), last: high(only) - 1 }
+        : null,
     problems: problemsIn(sources),
   };
 }
@@ -140,8 +147,14 @@ async function lanesAt(
   const name = cursor.kind === 'row' ? partitionName(cursor) : '';
   if (cursor.kind === 'row') {
     const next = BigInt.asIntN(64, cursor.timestamp + 1n);
-    await seek(sources.filter((one) => isBefore(one, { name })), next > cursor.timestamp ? next : cursor.timestamp);
-    await seek(sources.filter((one) => !isBefore(one, { name })), cursor.timestamp);
+    await seek(
+      sources.filter((one) => isBefore(one, { name })),
+      next > cursor.timestamp ? next : cursor.timestamp,
+    );
+    await seek(
+      sources.filter((one) => !isBefore(one, { name })),
+      cursor.timestamp,
+    );
   }
   const originOf = (source: Source): Offset => {
     if (cursor.kind === 'earliest') return 0;
@@ -172,7 +185,8 @@ export async function* exportLines(reader: Reader, sources: readonly Source[]) {
       const input = { ...batches, topic, partition, from, to, filter: reader.filter };
       const { lines, next, problem } = await runOn(reader, exportTask, input);
       yield lines;
-      if (problem !== undefined) throw new UnreadableError(`${name} near offset ${next - 1}`, problem);
+      if (problem !== undefined)
+        throw new UnreadableError(`${name} near offset ${next - 1}`, problem);
       from = Math.max(next, from + 1);
     }
   }

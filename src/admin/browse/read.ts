@@ -97,7 +97,8 @@ export async function readRows(
     /** The greatest timestamp of the first batch. */
     timestamp: isEmpty ? undefined : batch.maxTimestamp(bytes, 0),
     /** How many of the fetched bytes were before `to`. */
-    usedBytes: batchPositions(bytes).find((at) => batch.baseOffset(bytes, at) >= to) ?? bytes.length,
+    usedBytes:
+      batchPositions(bytes).find((at) => batch.baseOffset(bytes, at) >= to) ?? bytes.length,
   };
 }
 
@@ -107,7 +108,9 @@ async function markOpen(client: ClusterClient, place: Place, rows: readonly Row[
   const topics = [{ name: place.topic, partitionIndexes: [place.partition] }];
   const response = await client.toBroker(place.leader, DescribeProducers, { topics });
   const found = checked(response.topics[0]?.partitions[0], `partition ${partitionName(place)}`);
-  const starts = new Map(found.activeProducers.map((one) => [one.producerId, one.currentTxnStartOffset]));
+  const starts = new Map(
+    found.activeProducers.map((one) => [one.producerId, one.currentTxnStartOffset]),
+  );
   for (const { transaction, offset } of undecided) {
     const start = starts.get(Number(transaction?.producerId)) ?? -1;
     if (transaction && start >= 0 && start <= offset) transaction.outcome = 'open';

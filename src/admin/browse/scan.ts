@@ -93,25 +93,23 @@ const MAX_EXPORTED_HEADERS = 100_000;
 const EXPORT_CHARACTERS = 1024 * 1024;
 
 /** `rows` is in the order of the offsets. With `hasMore`, earlier matches were left out. */
-export const scanTask: OffloadTask<
-  Batches & Wanted,
-  Progress & { rows: Row[]; hasMore: boolean }
-> = {
-  name: 'scan records',
-  work(input) {
-    const { limit, keeps } = input;
-    const progress = { next: input.from, bytes: 0 };
-    const found: Found[] = [];
-    let count = 0;
-    for (const one of find(input, progress)) {
-      count += 1;
-      if (found.push(one) === limit && keeps === 'first') break;
-      if (found.length === 2 * limit) found.splice(0, limit);
-    }
-    const rows = found.slice(-limit).map((one) => rowOf(input, one));
-    return { ...progress, rows, hasMore: count > limit };
-  },
-};
+export const scanTask: OffloadTask<Batches & Wanted, Progress & { rows: Row[]; hasMore: boolean }> =
+  {
+    name: 'scan records',
+    work(input) {
+      const { limit, keeps } = input;
+      const progress = { next: input.from, bytes: 0 };
+      const found: Found[] = [];
+      let count = 0;
+      for (const one of find(input, progress)) {
+        count += 1;
+        if (found.push(one) === limit && keeps === 'first') break;
+        if (found.length === 2 * limit) found.splice(0, limit);
+      }
+      const rows = found.slice(-limit).map((one) => rowOf(input, one));
+      return { ...progress, rows, hasMore: count > limit };
+    },
+  };
 
 /** The committed records as lines of JSON. With a `problem`, they end before an unreadable one. */
 export const exportTask: OffloadTask<Batches, Progress & { lines: string; problem?: string }> = {
@@ -231,7 +229,8 @@ function outcomesOf({ bytes, aborted }: Batches, positions: readonly number[]) {
     own.push(at);
     const marker = transactionMarkerOf(bytes, at)?.type;
     if (marker !== undefined) {
-      for (const one of own.splice(0)) outcomes.set(one, marker === 'abort' ? 'aborted' : 'committed');
+      for (const one of own.splice(0))
+        outcomes.set(one, marker === 'abort' ? 'aborted' : 'committed');
       if (marker === 'abort') aborting.delete(producerId);
     } else if (aborted === undefined) outcomes.set(at, 'unknown');
     else outcomes.set(at, aborting.has(producerId) ? 'aborted' : 'committed');

@@ -55,7 +55,16 @@ export async function sourcesOf(client: ClusterClient, selection: Selection): Pr
       for (const { partitionIndex: partition, leaderId: leader } of partitions) {
         if (partition !== (selection.partition ?? partition)) continue;
         const name = `${topic}-${partition}`;
-        sources.push({ topic, partition, name, topicId, leader, start: 0, end: 0, problem: undefined });
+        sources.push({
+          topic,
+          partition,
+          name,
+          topicId,
+          leader,
+          start: 0,
+          end: 0,
+          problem: undefined,
+        });
       }
     }
   }
@@ -79,7 +88,8 @@ export async function lookUp(
       timestamp: BigInt(timestamp),
     }));
     const request = { replicaId: -1, timeoutMs: client.timeoutMs, topics };
-    for (const { name, partitions } of (await client.toBroker(leader, ListOffsets, request)).topics) {
+    for (const { name, partitions } of (await client.toBroker(leader, ListOffsets, request))
+      .topics) {
       for (const { partitionIndex, errorCode, offset, timestamp } of partitions) {
         const source = byName.get(`${name}-${partitionIndex}`);
         if (source === undefined) continue;
@@ -88,14 +98,17 @@ export async function lookUp(
       }
     }
   };
-  const requests = Array.from(groupBy(sources, ({ leader }) => leader), async ([leader, all]) => {
-    try {
-      for await (const led of inTurns(client, all)) await ask(leader, led);
-    } catch (error) {
-      const problem = problemOf(error);
-      for (const source of all) source.problem = problem;
-    }
-  });
+  const requests = Array.from(
+    groupBy(sources, ({ leader }) => leader),
+    async ([leader, all]) => {
+      try {
+        for await (const led of inTurns(client, all)) await ask(leader, led);
+      } catch (error) {
+        const problem = problemOf(error);
+        for (const source of all) source.problem = problem;
+      }
+    },
+  );
   await Promise.all(requests);
 }
 
@@ -124,5 +137,10 @@ export function problemsIn(sources: readonly Source[]) {
   const failed = sources.filter(({ problem }) => problem !== undefined);
   const [first] = failed;
   if (first === undefined) return null;
-  return { count: failed.length, topic: first.topic, partition: first.partition, why: first.problem };
+  return {
+    count: failed.length,
+    topic: first.topic,
+    partition: first.partition,
+    why: first.problem,
+  };
 }

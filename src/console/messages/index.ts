@@ -1,0 +1,192 @@
+/** The endpoints of the view Messages. `admin/browse/` does the reading. */
+import { LiveTail, ROUND_MS } from '../../admin/browse/live';
+import { exportLines, readPage } from '../../admin/browse/page';
+import { type Reader, readRow } from '../../admin/browse/read';
+import { findRanges, problemOf, type Selection, sourcesOf } from '../../admin/browse/sources';
+import { type ClusterClient, NotFoundError, partitionName } from '../../admin/cluster-client';
+import { listGroupsUnsorted } from '../../admin/groups';
+import { parseLinesTask } from '../../admin/message-json';
+import { committedOffsets } from '../../admin/offsets';
+import { partitionsOf } from '../../admin/partitions';
+import { Producer } from '../../admin/producer';
+import { createTopics } from '../../admin/topics';
+import { nextTurn } from '../../base/next-turn';
+import { flag, integer, list, optional, type Source, text } from '../arguments';
+import type { ConsoleContext } from '../context';
+import { action, type Endpoint, read, stream } from '../endpoint';
+import { type Failure, failureOf } from '../failures';
+import { cursor, cursorText } from './cursors';
+
+const MAX_TOPIC = 249;
+const MAX_SEARCH = 200;
+const MAX_FIELD = 1000;
+const MAX_COLUMNS = 8;
+const MAX_GROUPS = 1000;
+const MAX_LINES = 1000;
+/** A record of 2 MiB in base64, and the rest of its line. */
+const MAX_PRODUCE_BYTES = 3 * 1024 * 1024;
+/** The event loop parses this many characters itself. */
+const INLINE_CHARACTERS = 32 * 1024;
+
+const selectionOf = (query: Source): Selection => ({
+  topic: optional(query, 'topic', text, MAX_TOPIC),
+  partition: optional(query, 'partition', integer),
+  hasInternal: flag(query, 'internal'),
+});
+
+function readerOf({ platform }: ConsoleContext, client: ClusterClient, query: Source): Reader {
+  const pointer = optional(query, 'field', text, MAX_FIELD);
+  const field =
+    pointer === undefined ? undefined : { pointer, equals: text(query, 'equals', MAX_FIELD) };
+  // The page joins the JSON pointers with line ends.
+  const columns = optional(query, 'columns', text)?.split('\n', MAX_COLUMNS);
+  const filter = { text: optional(query, 'search', text, MAX_SEARCH), field };
+  return { client, offload: platform.offload, filter, columns };
+}
+
+/**
+ * The page of records `before` or `from` a cursor. Without either, the latest page and then what
+ * changes, until the client leaves.
+ */
+export const messages = stream('/messages', async function* (context, { query, signal }) {
+  const selection = selectionOf(query);
+  const from = optional(query, 'from', cursor);
+  const start = from ?? optional(query, 'before', cursor);
+  const client = context.newClient();
+  try {
+    const reader = readerOf(context, client, query);
+    const sources = await sourcesOf(client, selection);
+    yield { kind: 'start' as const };
+    await findRanges(client, sources);
+    const direction = from === undefined ? 'older' : 'newer';
+    const rows = [];
+    for await (const line of readPage(
+      reader,
+      sources,
+      start ?? { kind: 'latest' },
+      direction,
+      signal,
+    )) {
+      if (line.kind === 'progress') {
+        rows.push(...line.rows);
+        yield line;
+      } else {
+        const { older, newer } = line;
+        yield { ...line, older: older && cursorText(older), newer: newer && cursorText(newer) };
+      }
+    }
+    if (start !== undefined) return;
+    const tail = new LiveTail(reader, selection, sources);
+    tail.show(rows);
+    for (let last = ''; !signal.aborted; await context.platform.clock.sleep(ROUND_MS)) {
+      // The stream outlasts a time without any broker.
+      const line = await tail
+        .round()
+        .catch((error: unknown) => ({ kind: 'failed' as const, ...failureOf(error) }));
+      const isNews =
+        line.kind === 'live' &&
+        line.rows.length + line.gone.length + line.ended.length + line.skipped > 0;
+      const state = JSON.stringify(line.kind === 'live' ? [line.partitions, line.problems] : line);
+      if (isNews || state !== last) yield line;
+      last = state;
+    }
+  } finally {
+    client.close();
+  }
+});
+
+/** The matching records in pieces, each with whole lines of JSON. The last item has `isDone`. */
+export const exportMessages = stream('/messages/export', async function* (context, request) {
+  const client = context.newClient();
+  try {
+    const reader = readerOf(context, client, request.query);
+    const sources = await sourcesOf(client, selectionOf(request.query));
+    await findRanges(client, sources);
+    for await (const lines of exportLines(reader, sources)) {
+      if (request.signal.aborted) return;
+      yield { lines, isDone: false };
+    }
+    yield { lines: '', isDone: true };
+  } finally {
+    client.close();
+  }
+});
+
+export const topicNames = read('/messages/topics', async ({ client }) => {
+  const { topics } = await client.metadata(null);
+  return topics.map(({ name }) => name ?? '');
+});
+
+/** One record with its bytes and its batch. */
+export const record = read('/messages/record', async (context, { query }) => {
+  const { client } = context;
+  const topic = text(query, 'topic', MAX_TOPIC);
+  const partition = integer(query, 'partition');
+  const offset = integer(query, 'offset', 0, Number.MAX_SAFE_INTEGER - 1);
+  const [state] = await partitionsOf(client, topic, partition);
+  const place = { topic, partition, leader: state?.leader ?? -1 };
+  const row = await readRow(readerOf(context, client, {}), place, offset, true).catch((error) => {
+    if (problemOf(error) !== 'OFFSET_OUT_OF_RANGE') throw error;
+  });
+  if (row !== undefined) return row;
+  const why = 'Compaction or retention may have removed it';
+  throw new NotFoundError(`there is no offset ${offset} in ${partitionName(place)}. ${why}`);
+});
+
+/** The groups that have committed an offset in a partition. `unknown` counts those not asked. */
+export const commits = read('/messages/commits', async ({ client }, { query, signal }) => {
+  const place = { topic: text(query, 'topic', MAX_TOPIC), partition: integer(query, 'partition') };
+  // Share groups commit no offsets.
+  const all = (await listGroupsUnsorted(client)).filter(({ type }) => type !== 'share');
+  const groups = [];
+  let unknown = all.length;
+  for (const { group } of all.slice(0, MAX_GROUPS)) {
+    await nextTurn(client.platform.clock);
+    if (signal.aborted) break;
+    const offsets = await committedOffsets(client, group, place).catch(problemOf);
+    if (typeof offsets === 'string') continue;
+    unknown -= 1;
+    const committed = offsets.get(partitionName(place))?.offset;
+    if (committed !== undefined) groups.push({ group, committed });
+  }
+  return { groups, unknown };
+});
+
+/**
+ * Writes `lines` in the format of the export, up to the first invalid one. After a `failure`,
+ * `written` still says what is in the topic. `invalid.line` counts from 0.
+ */
+export const produce = action(
+  '/messages/produce',
+  async (context, body) => {
+    const { client, platform } = context;
+    const topic = text(body, 'topic', MAX_TOPIC);
+    const lines = list(body, 'lines', (one, name) => text(one, name, MAX_PRODUCE_BYTES), MAX_LINES);
+    const keepsPartitions = flag(body, 'keepsPartitions');
+    if (flag(body, 'createsTopic')) await createTopics(client, [{ topic, ifNotExists: true }]);
+    const leaders = await partitionsOf(client, topic);
+    const partitions = keepsPartitions ? leaders.length : undefined;
+    const input = { lines, partitions, timestamp: context.now() };
+    const isSmall = lines.reduce((sum, { length }) => sum + length, 0) <= INLINE_CHARACTERS;
+    const { messages, invalid } = isSmall
+      ? parseLinesTask.work(input)
+      : await platform.offload.run(parseLinesTask, input);
+    // Messages without a key keep their order, also across the requests of an import.
+    const producer = new Producer(client, topic, leaders, () => 0);
+    let failure: Failure | undefined;
+    await producer.send(messages).catch((error: unknown) => {
+      failure = failureOf(error);
+    });
+    return { written: producer.written, invalid, failure: failure as Failure | undefined };
+  },
+  { maxBodyBytes: MAX_PRODUCE_BYTES },
+);
+
+export const MESSAGES: readonly Endpoint[] = [
+  messages,
+  exportMessages,
+  topicNames,
+  record,
+  commits,
+  produce,
+];

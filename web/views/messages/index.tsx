@@ -1,0 +1,295 @@
+/** The first page: the latest records of all topics, live. */
+import { useState } from 'preact/hooks';
+import { formatBytes, formatNumber, plural, visible } from '../../lib/format';
+import { isUnanswered } from '../../lib/hooks';
+import { info } from '../../lib/info';
+import { type Params, param, queryOf, setParams } from '../../lib/route';
+import {
+  Button,
+  Checkbox,
+  Code,
+  type Column,
+  Empty,
+  ErrorBox,
+  IfWritable,
+  Loading,
+  None,
+  Notice,
+  Num,
+  ottlaCommand,
+  Page,
+  Table,
+  TopicLink,
+} from '../../ui';
+import { fieldName, Preview, Timestamp, Value } from './cells';
+import { columnsInUrl } from './content';
+import { type Feed, idOf, type Row, useFeed } from './feed';
+import { ExportPane, ImportPane } from './files';
+import { Chips, Filters, LIVE } from './filters';
+import { ProducePane } from './produce';
+import { RecordPane } from './record';
+import './messages.css';
+
+const paramsOf = (...names: string[]): Params =>
+  Object.fromEntries(names.map((name) => [name, param(name)]));
+const isSearch = (): boolean => (param('search') ?? param('field')) !== undefined;
+const isLive = (): boolean => (param('from') ?? param('before')) === undefined;
+const openPane = (pane: string) => () => setParams({ pane, record: undefined });
+
+export default function Messages() {
+  const filter = paramsOf('topic', 'partition', 'internal', 'search', 'field', 'equals');
+  const query = { ...filter, ...paramsOf('before', 'from', 'columns') };
+  const record = param('record');
+  const [isPointedAt, setPointedAt] = useState(false);
+  const list = useFeed(query, isPointedAt || (record !== undefined && param('pane') === undefined));
+  const { feed, error, isStopped } = list;
+  const { end, failure } = feed;
+  const showNew = (event: MouseEvent) => {
+    const body = (event.currentTarget as HTMLElement).parentElement;
+    body?.querySelector('table')?.focus();
+    body?.querySelector('.table')?.scrollTo(0, 0);
+    list.release();
+  };
+  const toolbar = (
+    <>
+      <Filters />
+      <span class="spacer" />
+      <div class="row">
+        <Button onClick={openPane('export')}>Export</Button>
+        <IfWritable>
+          <Button onClick={openPane('import')}>Import</Button>
+          <Button kind="primary" icon="plus" onClick={openPane('produce')}>
+            Produce
+          </Button>
+        </IfWritable>
+      </div>
+    </>
+  );
+  return (
+    <Page title="Messages" toolbar={toolbar} detail={paneOf(filter)} footer={<Footer {...list} />}>
+      <Chips />
+      {!isUnanswered(error) && <ErrorBox error={error} />}
+      {failure && (
+        <Notice tone="warning">
+          <strong>This data is old.</strong> {visible(failure.error)}
+        </Notice>
+      )}
+      {end?.problems && (
+        <Notice tone="warning">
+          <strong>Cannot read {plural(end.problems.count, 'partition')}.</strong> Partition{' '}
+          {end.problems.partition} of <TopicLink topic={end.problems.topic} />:{' '}
+          {visible(end.problems.why ?? '')}. Check that its leader runs.
+        </Notice>
+      )}
+      {feed.rows.length > 0 ? (
+        <div class="records">
+          {feed.newCount > 0 && (
+            <Button kind="primary" icon="up" onClick={showNew}>
+              {formatNumber(feed.newCount)} new
+            </Button>
+          )}
+          <Table
+            key={queryOf(query)}
+            label="Records"
+            rows={feed.rows}
+            columns={columnsOf()}
+            keyOf={idOf}
+            selected={record}
+            onOpen={(row) =>
+              setParams({ record: idOf(row), pane: undefined }, { replace: record !== undefined })
+            }
+            onHold={setPointedAt}
+          />
+        </div>
+      ) : end || isStopped ? (
+        <Nothing feed={feed} />
+      ) : (
+        !error && (isSearch() ? <Empty title="Searching…" /> : <Loading />)
+      )}
+    </Page>
+  );
+}
+
+function paneOf(filter: Params) {
+  const pane = param('pane');
+  const record = param('record');
+  if (pane === 'export') return <ExportPane filter={filter} />;
+  if (pane === 'import' && !info().isReadOnly) return <ImportPane />;
+  if (pane === 'produce' && !info().isReadOnly) return <ProducePane key={record} />;
+  return record && <RecordPane id={record} />;
+}
+
+function columnsOf(): (Column<Row> | false)[] {
+  const fields = columnsInUrl().map((pointer, at) => ({
+    // The space keeps the title of a field apart from those of the other columns.
+    title: `${fieldName(pointer)} `,
+    cell: ({ fields }: Row) =>
+      fields?.[at] ? <span class="preview">{visible(fields[at])}</span> : <None />,
+  }));
+  const hasTopic = param('topic') !== undefined;
+  const topic = { title: 'Topic', width: 150, cell: (row: Row) => <TopicLink topic={row.topic} /> };
+  return [
+    !hasTopic && topic,
+    {
+      title: 'Time',
+      width: 160,
+      isOptional: !hasTopic || fields.length > 0,
+      cell: (row) => <Timestamp ms={row.timestamp} isShort />,
+    },
+    {
+      title: 'Partition',
+      width: 72,
+      isNumber: true,
+      isOptional: true,
+      cell: (row) => <Num value={row.partition} />,
+    },
+    {
+      title: 'Offset',
+      width: 96,
+      isNumber: true,
+      isOptional: true,
+      cell: (row) => <Num value={row.offset} />,
+    },
+    {
+      title: 'Key',
+      width: 140,
+      isOptional: true,
+      cell: (row) =>
+        row.kind === 'record' && (
+          <span class="cell">{row.key ? <Preview of={row.key} /> : <None />}</span>
+        ),
+    },
+    ...fields,
+    { title: 'Value', cell: (row) => <Value row={row} /> },
+  ];
+}
+
+/** What the page has read, for example `offsets 0 to 1,203 of orders, partition 0`. */
+function rangeOf({ end, progress }: Feed): string {
+  const { range } = end ?? {};
+  if (range)
+    return `offsets ${formatNumber(range.first)} to ${formatNumber(range.last)} of ${range.topic}, partition ${range.partition}`;
+  const { offsetsRead = 0, offsets = 0 } = progress ?? {};
+  const side = param('from') === undefined ? 'newest' : 'first';
+  const some = offsetsRead < offsets ? `the ${side} ${formatNumber(offsetsRead)} of ` : '';
+  const partition = param('partition') === undefined ? '' : `, partition ${param('partition')}`;
+  const from = /:/.test(param('from') ?? param('before') ?? '') ? ' from this position on' : '';
+  return `${some}${plural(offsets, 'offset')} of ${param('topic') ?? 'all topics'}${partition}${from}`;
+}
+
+function Nothing({ feed }: { feed: Feed }) {
+  const topic = param('topic');
+  const { end } = feed;
+  const isMissing = topic !== undefined && end?.partitions === 0;
+  if (!isMissing && (isSearch() || end === undefined)) {
+    return (
+      <Empty title="Nothing found">
+        <p>
+          Nothing found in {visible(rangeOf(feed))}.{' '}
+          {end && isLive() && 'New records that match will appear here.'}
+        </p>
+      </Empty>
+    );
+  }
+  if (end?.problems) return null;
+  if (end?.older || end?.newer) {
+    return (
+      <Empty title="No records at this position">
+        <Button onClick={() => setParams(LIVE)}>Show the latest records</Button>
+      </Empty>
+    );
+  }
+  const missing =
+    param('partition') === undefined
+      ? 'This topic does not exist'
+      : 'This partition does not exist';
+  return (
+    <Empty title={isMissing ? missing : 'No records yet'}>
+      <p>
+        {isLive() && 'Records appear here as soon as they are written. '}Point your producer at this
+        address:
+      </p>
+      <Code text={info().bootstrapServers} label="Copy the address" />
+      <p>Or write one from a terminal:</p>
+      <Code
+        text={`npx ${ottlaCommand(['produce', topic ?? 'orders', '{"id":1}'])}`}
+        label="Copy the command"
+      />
+      <IfWritable>
+        <Button icon="plus" onClick={openPane('produce')}>
+          Write a record here
+        </Button>
+      </IfWritable>
+    </Empty>
+  );
+}
+
+function Footer({ feed, error, isStopped, stop, restart }: ReturnType<typeof useFeed>) {
+  const { rows, progress, end, skipped } = feed;
+  const last = rows.at(-1);
+  const older = feed.isTrimmed && last ? `row:${idOf(last)}:${last.timestamp}` : end?.older;
+  const found = isSearch()
+    ? plural(rows.length, 'match', 'matches')
+    : plural(rows.length, 'record');
+  const read =
+    progress &&
+    `${formatNumber(progress.offsetsRead)} of ${plural(progress.offsets, 'offset')} (${formatBytes(progress.bytesRead)})`;
+  const isRunning = end === undefined && !isStopped && !error;
+  const isFollowing = end && isLive() && !error && !feed.failure;
+  return (
+    <>
+      {isFollowing && <span class="live">Live</span>}
+      {progress && <span class="number">{found}</span>}
+      {isRunning && progress && (
+        <progress
+          aria-label="Progress of the search"
+          max={progress.offsets}
+          value={progress.offsetsRead}
+        />
+      )}
+      {read && (isSearch() || !end) && (
+        <span class="number">
+          {isStopped ? 'Stopped after' : 'Searched'} {read}
+        </span>
+      )}
+      {isRunning && (progress || isSearch()) && <Button onClick={stop}>Stop</Button>}
+      {(isStopped || (error && !isUnanswered(error))) && (
+        <Button onClick={restart}>Start again</Button>
+      )}
+      {skipped > 0 && (
+        <span
+          class="number"
+          title="They arrived faster than the list can show them. Choose Newest to page through all."
+        >
+          Skipped {plural(skipped, 'record')}
+        </span>
+      )}
+      <span class="spacer" />
+      {param('topic') === undefined && (
+        <Checkbox
+          label="Internal topics"
+          value={param('internal') === 'true'}
+          onChange={(internal) => setParams({ internal })}
+        />
+      )}
+      <span class="cell">
+        <Button
+          kind="quiet"
+          icon="up"
+          disabled={isLive() || !end}
+          onClick={() => setParams({ ...LIVE, from: end?.newer })}
+        >
+          Newer
+        </Button>
+        <Button
+          kind="quiet"
+          icon="down"
+          disabled={!older}
+          onClick={() => setParams({ ...LIVE, before: older })}
+        >
+          Older
+        </Button>
+      </span>
+    </>
+  );
+}

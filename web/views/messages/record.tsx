@@ -1,0 +1,208 @@
+/** The pane with one record: its value, headers, bytes and batch, and the groups that have passed it. */
+import type { commits, record } from '../../../src/console/messages';
+import type { Answer } from '../../lib/api';
+import { formatNumber, plural, visible } from '../../lib/format';
+import { useRead } from '../../lib/hooks';
+import { param, setParams } from '../../lib/route';
+import {
+  Badge,
+  Button,
+  Bytes,
+  CopyCommand,
+  Detail,
+  Facts,
+  GroupLink,
+  IfWritable,
+  Loaded,
+  None,
+  Notice,
+  Num,
+  ottlaCommand,
+  Tabs,
+  TopicLink,
+  Unknown,
+} from '../../ui';
+import { fromBase64, toHex, toText } from './bytes';
+import { Preview, State, Timestamp } from './cells';
+import { Content, type Part, type RecordDetail } from './content';
+
+type Found = Answer<typeof record>;
+
+const MAX_GROUPS_SHOWN = 20;
+const MAX_HEADER_BYTES = 2000;
+
+/** Reads the record with this id of `idOf`, or nothing. */
+export function useRecord(id: string | undefined) {
+  const [topic = '', partition = '', offset = ''] = id?.split(':') ?? [];
+  const place = { topic, partition, offset };
+  return { ...place, read: useRead<Found>(id && '/messages/record', place, 5000) };
+}
+
+export function RecordPane({ id }: { id: string }) {
+  const { topic, partition, offset, read } = useRecord(id);
+  const { data } = read;
+  const isUnstable = (data?.transaction?.outcome ?? 'committed') !== 'committed';
+  const words = ['consume', topic, '-p', partition, '--from', offset, '-n', 1, '--json'];
+  const actions = data?.kind === 'record' && (
+    <>
+      <CopyCommand command={ottlaCommand(isUnstable ? [...words, '--uncommitted'] : words)} />
+      <IfWritable>
+        <Button disabled={data.detail?.isCut} onClick={() => setParams({ pane: 'produce' })}>
+          Produce again
+        </Button>
+      </IfWritable>
+    </>
+  );
+  return (
+    <Detail
+      label="Record"
+      title={<TopicLink topic={topic} />}
+      actions={actions}
+      onClose={() => setParams({ record: undefined })}
+    >
+      <Loaded read={read}>{(row) => <Body key={`${id}:${row.crc}`} row={row} />}</Loaded>
+    </Detail>
+  );
+}
+
+function Body({ row }: { row: Found }) {
+  const { detail, kind, transaction } = row;
+  const tab = param('tab') ?? 'value';
+  const isSpecial = kind !== 'record' || (transaction && transaction.outcome !== 'committed');
+  const facts = {
+    Partition: <Num value={row.partition} />,
+    Offset: <Num value={row.offset} />,
+    Time: <Timestamp ms={row.timestamp} />,
+    State: isSpecial && <State row={row} />,
+  };
+  const tabs = {
+    value: 'Value',
+    headers: `Headers (${formatNumber(detail?.headerCount ?? 0)})`,
+    bytes: 'Bytes',
+    batch: 'Batch',
+  };
+  return (
+    <>
+      <Facts facts={facts} />
+      <Commits row={row} />
+      {row.problem && (
+        <Notice tone="danger">The console cannot read this batch: {row.problem}.</Notice>
+      )}
+      {detail?.isCut && (
+        <Notice>This record is too large to show completely. An export has all of it.</Notice>
+      )}
+      {detail && (
+        <>
+          <Tabs
+            label="Parts of the record"
+            tabs={tabs}
+            value={tab as keyof typeof tabs}
+            onChange={(tab) => setParams({ tab }, { replace: true })}
+          />
+          {tab === 'headers' ? (
+            <Headers headers={detail.headers} />
+          ) : tab === 'batch' ? (
+            <Batch detail={detail} />
+          ) : tab === 'value' && kind === 'marker' ? (
+            <p>
+              The broker wrote this marker when a transaction of producer {transaction?.producerId}{' '}
+              ended. It has an offset, but consumers never get it.
+            </p>
+          ) : (
+            (['Key', 'Value'] as const).map((title) => (
+              <Content
+                key={title}
+                title={title}
+                part={title === 'Key' ? detail.key : detail.value}
+                {...(tab === 'bytes' && { format: 'bytes' })}
+              />
+            ))
+          )}
+        </>
+      )}
+    </>
+  );
+}
+
+function Commits({ row: { topic, partition, offset } }: { row: Found }) {
+  const { data, error } = useRead<Answer<typeof commits>>(
+    '/messages/commits',
+    { topic, partition },
+    5000,
+  );
+  const names = (hasPassed: boolean) => {
+    const groups = data?.groups.filter(({ committed }) => committed > offset === hasPassed) ?? [];
+    const more = groups.length - MAX_GROUPS_SHOWN;
+    return (
+      groups.length > 0 && (
+        <span class="row">
+          {groups.slice(0, MAX_GROUPS_SHOWN).map(({ group }) => (
+            <GroupLink key={group} group={group} />
+          ))}
+          {more > 0 && `and ${formatNumber(more)} more`}
+        </span>
+      )
+    );
+  };
+  const none =
+    error || data?.unknown ? (
+      <Unknown why={error?.message} />
+    ) : (
+      <span class="muted">{data ? 'no group' : '…'}</span>
+    );
+  const facts = {
+    'Committed past it': (!error && names(true)) || none,
+    'Not yet': !error && names(false),
+    'Not checked': Boolean(data?.unknown) && plural(data?.unknown ?? 0, 'group'),
+  };
+  return <Facts facts={facts} />;
+}
+
+function headerValue(part: Part) {
+  if (part === null || part.size === 0) return <Preview of={part} />;
+  const bytes = fromBase64(part.base64).subarray(0, MAX_HEADER_BYTES);
+  const rest = bytes.length < part.size ? '…' : '';
+  if (part.encoding === 'text') return visible(toText(bytes)) + rest;
+  return (
+    <>
+      <Badge>bytes</Badge> {toHex(bytes) + rest}
+    </>
+  );
+}
+
+const Headers = ({ headers }: Pick<RecordDetail, 'headers'>) =>
+  headers.length === 0 ? (
+    <p class="muted">This record has no headers.</p>
+  ) : (
+    <dl class="headers mono">
+      {headers.map(({ key, value }, at) => (
+        <div key={at}>
+          <dt>{key === '' ? <Badge>empty</Badge> : visible(key.slice(0, MAX_HEADER_BYTES))}</dt>
+          <dd>{headerValue(value)}</dd>
+        </div>
+      ))}
+    </dl>
+  );
+
+function Batch({ detail: { batch, sequence } }: { detail: RecordDetail }) {
+  const id = (value: number | string) =>
+    Number(value) < 0 ? <None /> : <span class="number">{value}</span>;
+  const facts = {
+    Offsets: `${formatNumber(batch.baseOffset)} to ${formatNumber(batch.lastOffset)}`,
+    Records: <Num value={batch.recordCount} />,
+    Size: <Bytes value={batch.sizeInBytes} />,
+    Compression: batch.compression,
+    'Producer id': id(batch.producerId),
+    'Producer epoch': id(batch.producerEpoch),
+    'Sequence of this record': id(sequence),
+    Transactional: batch.isTransactional ? 'yes' : 'no',
+    'Timestamp type': batch.timestampType,
+    'Leader epoch': id(batch.leaderEpoch),
+    CRC: <span class="mono">{(batch.crc >>> 0).toString(16).padStart(8, '0')}</span>,
+  };
+  return (
+    <div class="batch">
+      <Facts facts={facts} />
+    </div>
+  );
+}
