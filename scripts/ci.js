@@ -10,6 +10,7 @@ const script = (name, ...args) => ['npm', ['run', '--silent', name, '--', ...arg
 const firstSteps = [
   ['tests', 'npm', ['test', '--silent']],
   ['slow tests', ...script('test:slow')],
+  ['browser tests', ...script('test:browser')],
   ['package', ...script('build')],
   // Prints the ratios next to those in bench/floor.json. Worse ratios do not make it fail.
   ['speed', ...script('bench', '--against', 'floor', '--repetitions', '2')],
@@ -28,7 +29,13 @@ const treeSteps = [
   ['leftovers', 'sh', ['-c', '! git ls-files --others --exclude-standard | grep .']],
 ];
 /** These steps have not run to their end unless they print their counts. */
-const stepsWithCounts = ['tests', 'slow tests', 'client compatibility', 'simulation'];
+const stepsWithCounts = [
+  'tests',
+  'slow tests',
+  'browser tests',
+  'client compatibility',
+  'simulation',
+];
 const closingLine = /^(\d+) passed, (\d+) failed(?:, (\d+) skipped)?$/;
 
 const total = { passed: 0, failed: 0, skipped: 0 };

@@ -4,6 +4,7 @@ import { ExitError, exitWhenOutputCloses, printError, USAGE, write } from '../ou
 import { ACLS } from './acls';
 import type { AdminCommand } from './command';
 import { CONFIGS } from './configs';
+import { CONSOLE } from './console';
 import { CONSUME } from './consume';
 import { GROUPS } from './groups';
 import { PRODUCE } from './produce';
@@ -21,7 +22,7 @@ const FAMILIES: readonly (readonly [string, string, Readonly<Record<string, Admi
   ['users', 'list, create and delete users with SCRAM passwords', USERS],
 ];
 
-const SINGLE_COMMANDS = [PRODUCE, CONSUME];
+const SINGLE_COMMANDS = [PRODUCE, CONSUME, CONSOLE];
 
 /** Each starts with the name of a command. */
 export const ADMIN_USAGES = [

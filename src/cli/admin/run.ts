@@ -62,20 +62,24 @@ function commandConfigOfExec({ bootstrapServer }: CommonArgs): string | undefine
   return isSameCluster && file ? file : undefined;
 }
 
+export const clientProperties = ({ commandConfig }: CommonArgs): Properties =>
+  commandConfig ? readProperties(commandConfig) : new Map();
+
+export const bootstrapServersOf = (args: CommonArgs, properties: Properties): string =>
+  args.bootstrapServer ??
+  properties.get('bootstrap.servers') ??
+  (process.env.KAFKA_BOOTSTRAP_SERVERS || 'localhost:9092');
+
 /** `given` are the settings of the client. Throws ExitError or OperatorError. */
 export function clientOf(
-  { bootstrapServer, commandConfig, timeout }: CommonArgs,
-  given: Properties = commandConfig ? readProperties(commandConfig) : new Map(),
-  timeoutMs = 1000 * wholeNumber('--timeout', timeout ?? '15', 86_400, 1),
+  args: CommonArgs,
+  given = clientProperties(args),
+  timeoutMs = 1000 * wholeNumber('--timeout', args.timeout ?? '15', 86_400, 1),
   adapt = (transport: Transport): Transport => transport,
 ): ClusterClient {
   const platform = nodePlatform({ keepsProcessAlive: false });
   const properties = new ConfigProviders(given, platform).resolveAll(given, () => true);
-  const servers =
-    bootstrapServer ??
-    properties.get('bootstrap.servers') ??
-    (process.env.KAFKA_BOOTSTRAP_SERVERS || 'localhost:9092');
-  const addresses = itemsOf(servers);
+  const addresses = itemsOf(bootstrapServersOf(args, properties));
   if (addresses.length === 0) throw new ExitError(USAGE, 'ottla: the bootstrap server is empty.');
   const transport = networkTransport(platform, {
     bootstrapServers: addresses.map(parseAddress),

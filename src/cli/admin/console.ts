@@ -1,0 +1,55 @@
+/** `ottla console`: serves the web console for any Kafka cluster, until a signal stops it. */
+import { workerFile } from '../../broker/offload-tasks';
+import { nodePlatform } from '../../platform/node';
+import { HTTP_PORT } from '../../settings/http-port';
+import { wholeNumber } from '../commands/start-options';
+import { STOP_SIGNALS } from '../signals';
+import { type AdminCommand, flag, text, texts } from './command';
+import { bootstrapServersOf, type CommonArgs, clientOf, clientProperties } from './run';
+
+interface Args extends CommonArgs {
+  httpPort?: string;
+  httpHost?: string;
+  allowHost?: string[];
+  readOnly?: boolean;
+}
+
+export const CONSOLE: AdminCommand<Args> = {
+  usage: 'console',
+  describe: 'open the web console for any Kafka cluster',
+  options: {
+    'http-port': text('port of the console (a free one)'),
+    'http-host': text('address to listen on (127.0.0.1)'),
+    'allow-host': texts('another host name of the console, or the origin of a proxy'),
+    'read-only': flag('refuse everything that changes the cluster'),
+  },
+  async run(args, { client, print }) {
+    const properties = portProperties(args);
+    // A wrong address or password is easier to understand here than in the browser.
+    await client.metadata([]);
+    const given = clientProperties(args);
+    const { openOutsideConsole }: typeof import('../../http-port/outside') =
+      require('../../http-port/outside');
+    const platform = nodePlatform({ level: 'warn', keepsProcessAlive: false, workerFile });
+    const { consoleUrl, close } = await openOutsideConsole(platform, properties, {
+      client,
+      newClient: () => clientOf(args, given),
+      bootstrapServers: () => bootstrapServersOf(args, given),
+    });
+    const stopped = new Promise((resolve) => {
+      for (const signal of STOP_SIGNALS) process.once(signal, resolve);
+    });
+    await print({ consoleUrl }, `Console for ${bootstrapServersOf(args, given)}: ${consoleUrl}`);
+    await stopped;
+    await close();
+  },
+};
+
+function portProperties({ httpPort = '0', httpHost, allowHost = [], readOnly }: Args) {
+  const properties = new Map([
+    [HTTP_PORT, String(wholeNumber('--http-port', httpPort, 65_535))],
+    ['ottla.http.allowed.hosts', allowHost.join(',')],
+    ['ottla.console.read.only', String(readOnly === true)],
+  ]);
+  return httpHost === undefined ? properties : properties.set('ottla.http.host', httpHost);
+}

@@ -1,0 +1,32 @@
+/** The port of `ottla console -b`, which is a client of any Kafka cluster and has no node. */
+import type { ClusterClient } from '../admin/cluster-client';
+import { consoleLink } from '../console/link';
+import { consoleMounts } from '../console/mount';
+import { startHttpServer } from '../http/server';
+import type { Platform } from '../platform/platform';
+import type { Properties } from '../settings/settings';
+import { portSettings } from './options';
+import { listenError, urlOf } from './port';
+
+export interface OutsideCluster {
+  readonly client: ClusterClient;
+  newClient(): ClusterClient;
+  bootstrapServers(): string;
+}
+
+/** `properties` are the settings of the port. Rejects with an OperatorError. */
+export async function openOutsideConsole(
+  platform: Platform,
+  properties: Properties,
+  cluster: OutsideCluster,
+) {
+  const settings = portSettings({ platform, properties, node: () => undefined });
+  const { host, port, hosts, isReadOnly, consoleToken: token } = settings;
+  const now = () => platform.clock.wallMs();
+  const context = { ...cluster, platform, now, isInside: false, isReadOnly, controls: undefined };
+  const mounts = consoleMounts(context, { token, hosts });
+  const server = await startHttpServer({ host, port, mounts, log: platform.log }).catch(
+    (error: unknown) => Promise.reject(listenError(host, port, error)),
+  );
+  return { consoleUrl: consoleLink(urlOf(host, server.port), token), close: server.close };
+}
