@@ -36,7 +36,7 @@ export class ContentsReader {
     const all: PartitionContents[] = [];
     for (const some of chunksOf(partitions, PARTITIONS_PER_TURN)) {
       const contents = some.map((one) => ({ ...one, start: null, end: null, bytes: null }));
-      const byLeader = groupBy<PartitionContents, NodeId>(contents, ({ leader }) => leader);
+      const byLeader = groupBy(contents, ({ leader }) => leader);
       byLeader.delete(-1);
       await Promise.all(
         Array.from(byLeader, async ([leader, led]) => {

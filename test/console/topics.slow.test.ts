@@ -7,7 +7,7 @@ test('many topics arrive in small lines, each topic once', async () => {
   const names = Array.from({ length: 2 * PARTITIONS_PER_TURN + 1 }, (_, index) => `topic-${index}`);
   await using broker = await startBroker({
     console: true,
-    topics: Object.fromEntries(names.map((name) => [name, 1])),
+    topics: names,
   });
   const lines = await callerOf(broker.consoleUrl).lines('/topics');
   expect(lines.map(({ topics }) => topics.length)).toEqual([

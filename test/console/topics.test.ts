@@ -5,7 +5,7 @@ let broker: Broker;
 let call: ReturnType<typeof callerOf>;
 
 beforeAll(async () => {
-  broker = await startBroker({ console: true, topics: { orders: 2, empty: 1 } });
+  broker = await startBroker({ console: true, topics: ['orders:2', 'empty'] });
   call = callerOf(broker.consoleUrl);
   await broker.produce(
     'orders',

@@ -9,7 +9,7 @@ const portOf = (url: string | undefined) => Number(new URL(`${url}`).port);
 
 describeInBrowser('the shell of the console', () => {
   test('asks for a token that is missing or wrong, and accepts a pasted link', async () => {
-    await using broker = await startBroker({ console: true, topics: { orders: 1 } });
+    await using broker = await startBroker({ console: true, topics: ['orders'] });
     const page = await openPage(broker.httpUrl, '#/topics');
     await page.getByRole('heading', { name: 'This console needs a token' }).waitFor();
     await page.getByLabel('Link or token').fill('wrong');
@@ -23,7 +23,7 @@ describeInBrowser('the shell of the console', () => {
   });
 
   test('takes the token out of the URL, and gives it to a new tab', async () => {
-    await using broker = await startBroker({ console: true, topics: { orders: 1 } });
+    await using broker = await startBroker({ console: true, topics: ['orders'] });
     const page = await openPage(broker.consoleUrl);
     await link(page, 'Topics').waitFor();
     expect(page.url()).toBe(`${broker.httpUrl}/#/messages`);
@@ -38,7 +38,7 @@ describeInBrowser('the shell of the console', () => {
     const withToken = { 'ottla.console.token': 'a-token-that-outlives-the-broker' };
     await using first = await startBroker({
       console: true,
-      topics: { first: 1 },
+      topics: ['first'],
       settings: withToken,
     });
     const samePort = { 'ottla.http.port': portOf(first.httpUrl) };
@@ -51,14 +51,14 @@ describeInBrowser('the shell of the console', () => {
     await screenshots(page, 'disconnected');
 
     const settings = { ...withToken, ...samePort };
-    await using second = await startBroker({ console: true, topics: { second: 1 }, settings });
+    await using second = await startBroker({ console: true, topics: ['second'], settings });
     await link(page, 'second').waitFor();
     await page.getByText('This data is old').waitFor({ state: 'detached' });
     await second.stop();
 
     await using third = await startBroker({
       console: true,
-      topics: { third: 1 },
+      topics: ['third'],
       settings: samePort,
     });
     await page.getByText('The token was refused.').waitFor();
@@ -68,8 +68,10 @@ describeInBrowser('the shell of the console', () => {
   });
 
   test('draws few of 5,000 topics, works with the keyboard alone, and keeps its state in the URL', async () => {
-    const names = Array.from({ length: 5000 }, (_, index) => `t-${String(index).padStart(4, '0')}`);
-    const topics = Object.fromEntries(names.map((name) => [name, 1]));
+    const topics = Array.from(
+      { length: 5000 },
+      (_, index) => `t-${String(index).padStart(4, '0')}`,
+    );
     await using broker = await startBroker({ console: true, topics });
     const page = await openPage(broker.consoleUrl, '#/topics');
     const press = async (...keys: string[]) => {

@@ -49,7 +49,7 @@ describeInBrowser('the view Topics', () => {
 
   test('shows figures and readers, changes a topic, and deletes it after showing the effect', async () => {
     const long = `${'very-long-name.'.repeat(16)}the-end-1`;
-    const topics = { orders: 3, payments: 6, 'orders.dead-letters': 1, shipments: 2, [long]: 1 };
+    const topics = ['orders:3', 'payments:6', 'orders.dead-letters', 'shipments:2', long];
     await using broker = await startBroker({ console: true, topics });
     await broker.produce(
       'orders',
@@ -128,7 +128,7 @@ describeInBrowser('the view Topics', () => {
 
   test('offers no change in read-only mode, also not through the URL', async () => {
     const settings = { 'ottla.console.read.only': true };
-    await using broker = await startBroker({ console: true, topics: { orders: 1 }, settings });
+    await using broker = await startBroker({ console: true, topics: ['orders'], settings });
     const route = '#/topics?topic=orders&tab=settings&setting=retention.ms&do=delete';
     const page = await openPage(broker.consoleUrl, route);
     await rowOf(page, 'orders').waitFor();

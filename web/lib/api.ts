@@ -8,9 +8,11 @@ import { isRefused, token } from './token';
 /** What a value of the server looks like after its trip as JSON. */
 export type Json<T> = T extends bigint
   ? string
-  : T extends object
-    ? { readonly [Key in keyof T]: Json<T[Key]> }
-    : T;
+  : T extends number | string
+    ? T
+    : T extends object
+      ? { readonly [Key in keyof T]: Json<T[Key]> }
+      : T;
 
 /** What an endpoint answers: `Answer<typeof listTopics>`. For a stream, this is one line. */
 export type Answer<Endpoint> =
