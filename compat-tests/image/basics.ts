@@ -77,11 +77,35 @@ export const cases: readonly ImageCase[] = [
         netstat -ltn | awk '{ print $4 }' | grep :9092
         hostname -i
         ls /opt/bitnami/zookeeper/bin/zkServer.sh /opt/bitnami/scripts/zookeeper/healthcheck.sh
-        busybox httpd -p 127.0.0.1:8080 -h /etc >/dev/null 2>&1
-        curl -fsS localhost:8080/hostname
-        wget -q --spider http://127.0.0.1:8080/hostname
+        busybox httpd -p 127.0.0.1:8081 -h /etc >/dev/null 2>&1
+        curl -fsS localhost:8081/hostname
+        wget -q --spider http://127.0.0.1:8081/hostname
         ./opt/kafka/bin/kafka-topics.sh --bootstrap-server localhost:9092 --list
         /opt/bitnami/kafka/bin/kafka-topics.sh --bootstrap-server localhost:9092 --list`);
+    },
+  },
+  {
+    name: 'health and metrics answer for any host, and one variable turns the console on',
+    async run(docker) {
+      const status = (container: Container, path: string, options = '') =>
+        container.sh(`curl -s -o /dev/null -w '%{http_code}' ${options} localhost:8080${path}`);
+      const plain = await docker.start();
+      await plain.untilHealth();
+      await plain.sh("netstat -ltn | grep -E '(0.0.0.0|::):8080 '");
+      for (const path of ['/livez', '/readyz', '/metrics']) {
+        strictEqual(await status(plain, path, "-H 'Host: kafka-0.example'"), '200');
+      }
+      strictEqual(await status(plain, '/'), '404');
+
+      const kafka = await docker.start(['--env=OTTLA_CONSOLE=true']);
+      await kafka.untilHealth();
+      const tokenOf = async () => [...(await kafka.logs()).matchAll(/#token=(\w+)/g)].at(-1)?.[1];
+      const token = await tokenOf();
+      match(await kafka.sh('curl -fsS localhost:8080/'), /<script/);
+      strictEqual(await status(kafka, '/api/info'), '401');
+      strictEqual(await status(kafka, '/api/info', `-H 'Authorization: Bearer ${token}'`), '200');
+      await docker.run('restart', kafka.id);
+      await kafka.until('another token', async () => (await tokenOf()) !== token);
     },
   },
   {

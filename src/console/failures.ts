@@ -2,6 +2,7 @@
 import { NotFoundError } from '../admin/cluster-client';
 import { ArgumentError } from '../base/argument-error';
 import { OperatorError } from '../base/operator-error';
+import { asError } from '../base/system-error';
 import { ChannelError } from '../client/channel';
 import { HttpError } from '../http/types';
 import { ApiError, type ErrorName, errorName, isRetriable } from '../protocol/errors';
@@ -45,6 +46,7 @@ export function httpErrorOf(error: unknown): HttpError | undefined {
     const remedy = error.failure === 'unsupported' ? undefined : TRY_AGAIN;
     return new HttpError(remedy === undefined ? 409 : 503, sentences(error, remedy));
   }
+  if (asError(error).name === 'AbortError') return new HttpError(503, 'The request was stopped.');
   if (error instanceof NotFoundError) return new HttpError(404, sentences(error));
   if (error instanceof ArgumentError) return new HttpError(400, error.message);
   const isExpected = error instanceof OperatorError || error instanceof CorruptRecordError;

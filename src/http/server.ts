@@ -7,6 +7,7 @@ import type createRouter from 'find-my-way';
 import { closest } from '../base/closest';
 import { errorMessage } from '../base/system-error';
 import type { ListeningSocket, Logger } from '../platform/platform';
+import { serveConnections } from './connections';
 import { HttpError, type HttpResponse, jsonResponse, type Mount, type Route } from './types';
 
 const MAX_CONNECTIONS = 1000;
@@ -22,6 +23,7 @@ export interface HttpServerOptions {
   /** A request goes to the first mount whose prefix its path has. */
   readonly mounts: readonly Mount[];
   readonly log: Logger;
+  readonly maxConnections?: number;
 }
 
 type Router = ReturnType<typeof createRouter>;
@@ -32,7 +34,8 @@ type RoutedMount = Mount & { router?: Router };
 export async function startHttpServer(options: HttpServerOptions): Promise<ListeningSocket> {
   const { host, port, log } = options;
   const mounts = options.mounts.map((mount): RoutedMount => ({ ...mount }));
-  const server = http.createServer(TIMEOUTS, async (request, response) => {
+  const server = http.createServer(TIMEOUTS);
+  serveConnections(server, options.maxConnections ?? MAX_CONNECTIONS, async (request, response) => {
     const left = new AbortController();
     response.once('close', () => left.abort());
     const [path = ''] = String(request.url).split('?', 1);
@@ -46,10 +49,8 @@ export async function startHttpServer(options: HttpServerOptions): Promise<Liste
       response.destroy();
     });
   });
-  server.maxConnections = MAX_CONNECTIONS;
   // Clients do not repeat a POST if the server closes an idle connection at the same moment.
   server.keepAliveTimeout = 0;
-  server.on('connection', (socket) => socket.unref());
   await new Promise<void>((resolve, reject) => {
     // Exclusive: workers of `node:cluster` must not share the port.
     server.once('error', reject).listen({ host, port, exclusive: true }, resolve);

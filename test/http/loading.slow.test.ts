@@ -1,17 +1,45 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
+import { build } from 'esbuild';
 
-test.each([false, true])(
-  'HTTP and its router are loaded only for a port (control: %s)',
-  (control) => {
+test.each([{}, { control: true }, { console: true }])(
+  'HTTP is loaded only for a port, and the router at the first request: %j',
+  (options) => {
     const script = `require(${JSON.stringify(join(__dirname, '../../dist'))})
-    .startBroker({ control: ${control} })
+    .startBroker(${JSON.stringify(options)})
     .then((broker) => broker.produce('orders', [{ value: 'tea' }], { timeout: 60000 }))
     .then(() => console.log(JSON.stringify({
       hasHttp: process.moduleLoadList.includes('NativeModule http'),
       hasRouter: Object.keys(require.cache).some((path) => path.includes('find-my-way')),
     })))`;
     const printed = execFileSync(process.execPath, ['-'], { input: script, encoding: 'utf8' });
-    expect(JSON.parse(printed)).toEqual({ hasHttp: control, hasRouter: control });
+    expect(JSON.parse(printed)).toEqual({
+      hasHttp: Object.keys(options).length > 0,
+      hasRouter: false,
+    });
+  },
+);
+
+test.each(['src/index.ts', 'src/cli/main.ts'])(
+  'a start from %s loads nothing of the port, the console or the metrics',
+  async (entry) => {
+    const { metafile } = await build({
+      entryPoints: [entry],
+      absWorkingDir: join(__dirname, '../..'),
+      bundle: true,
+      packages: 'external',
+      platform: 'node',
+      metafile: true,
+      write: false,
+    });
+    const loaded = new Set([entry]);
+    for (const file of loaded) {
+      for (const { path, kind } of metafile.inputs[file]?.imports ?? []) {
+        if (kind !== 'require-call') loaded.add(path);
+      }
+    }
+    expect(loaded).toContain('src/broker/node.ts');
+    const unwanted = /^src\/(http|http-port|console|metrics)\//;
+    expect([...loaded].filter((path) => unwanted.test(path))).toEqual([]);
   },
 );
