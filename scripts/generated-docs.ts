@@ -2,6 +2,7 @@
 
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { REPORTERS } from '../src/metrics/catalog';
 import type { AnyApi } from '../src/protocol/api';
 import { APIS } from '../src/protocol/apis';
 import type { ErrorName } from '../src/protocol/errors';
@@ -52,8 +53,27 @@ export function generatedDocs(): ReadonlyMap<string, string> {
     ['apis.md', apisText()],
     ['authorization.md', authorizationText()],
     ['differences.md', differencesText()],
+    ['monitoring.md', monitoringText()],
     ['settings.md', settingsText()],
   ]);
+}
+
+/** The part before the heading is written by hand. */
+function monitoringText(): string {
+  const heading = '## All metrics';
+  const [text] = readFileSync(join(__dirname, '../docs/monitoring.md'), 'utf8').split(heading);
+  const tables = Object.entries(REPORTERS).flatMap(([reporter, metrics]) => [
+    reporter,
+    '',
+    '| name | type | labels | meaning |',
+    '|---|---|---|---|',
+    ...Object.entries(metrics).map(
+      ([name, { type, labels, help }]) =>
+        `| \`${name}\` | ${type} | ${labels.join(', ')} | ${help} |`,
+    ),
+    '',
+  ]);
+  return [text + heading, '', 'Derived from the code by `npm run docs`.', '', ...tables].join('\n');
 }
 
 function apisText(): string {

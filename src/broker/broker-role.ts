@@ -123,6 +123,18 @@ export class BrokerRole {
     return this.#lifecycle.brokerEpoch;
   }
 
+  /**
+   * Whether the rest of the cluster counts on this broker. If it is cut off, its image does not
+   * show that it is fenced, and others may have taken over its partitions and groups.
+   */
+  get hasSession(): boolean {
+    const { settings, quorum } = this.#options;
+    const broker = quorum.metadata.image.broker(settings.nodeId);
+    if (broker?.epoch !== this.brokerEpoch || broker.isFenced) return false;
+    const isOnlyVoter = quorum.voters.size === 1 && quorum.activeController !== undefined;
+    return isOnlyVoter || this.#lifecycle.silentForMs < settings.get('broker.session.timeout.ms');
+  }
+
   /** Registers the broker. Resolves when it is ready for clients. */
   async start(): Promise<void> {
     await this.#lifecycle.register();

@@ -5,6 +5,7 @@
 import { METADATA_PARTITION, type NodeId, type Offset } from '../base/ids';
 import { invariant } from '../base/invariant';
 import { errorMessage } from '../base/system-error';
+import { ChannelCounters } from '../client/channel';
 import { type ControllerLog, QuorumController } from '../controller/controller';
 import { MAX_RECORDS_PER_BATCH } from '../controller/metadata-transactions';
 import { MetadataVisibility } from '../controller/visibility';
@@ -64,6 +65,10 @@ export interface MetadataQuorumOptions {
 
 export class MetadataQuorum implements RaftListener<MetadataRecord>, QuorumAccess {
   readonly metadata: MetadataCache;
+  /** The traffic on the connections that this node opens to the quorum. */
+  readonly channelCounters = new ChannelCounters();
+  /** Those that were committed while this node was the active controller. */
+  uncleanElections = 0;
   readonly #options: MetadataQuorumOptions;
   readonly #loader: MetadataLoader;
   readonly #visibility: MetadataVisibility;
@@ -106,6 +111,7 @@ export class MetadataQuorum implements RaftListener<MetadataRecord>, QuorumAcces
         // Short, because the quorum itself waits before it retries.
         reconnectBackoffMs: 20,
         reconnectBackoffMaxMs: 100,
+        counters: quorum.channelCounters,
       });
     const raftClient = await RaftClient.open<MetadataRecord>({
       ...options,
@@ -205,6 +211,8 @@ export class MetadataQuorum implements RaftListener<MetadataRecord>, QuorumAcces
       records.forEach((record, index) => {
         if (record.type === 'RegisterBrokerRecord') {
           this.#registrationOffsets.set(record.value.brokerId, baseOffset + index);
+        } else if (record.type === 'PartitionChangeRecord' && this.activeController !== undefined) {
+          if (record.value.leaderRecoveryState === 1) this.uncleanElections += 1;
         }
       });
     }

@@ -13,7 +13,7 @@ import type { MetadataQuorum } from './metadata-quorum';
 export interface TestableNode {
   readonly nodeId: NodeId;
   readonly services: Services;
-  readonly quorum: Pick<MetadataQuorum, 'metadata' | 'controller'>;
+  readonly quorum: Pick<MetadataQuorum, 'metadata' | 'controller' | 'uncleanElections'>;
   readonly brokerRole: Pick<BrokerRole, 'brokerEpoch' | 'groups' | 'transactions'>;
   readonly replicas: ReplicaManager;
   readonly logs: Pick<LogManager, 'folders' | 'compactNow'>;

@@ -48,6 +48,25 @@ export interface ChannelOptions {
   readonly requestTimeoutMs: number;
   /** The channel is closed if a response is larger. The default is 256 MiB. */
   readonly maxResponseBytes?: number;
+  /** The channel adds to them. Several channels can share them. */
+  readonly counters?: ChannelCounters | undefined;
+}
+
+export class ChannelCounters {
+  requests = 0;
+  responses = 0;
+  sentBytes = 0;
+  receivedBytes = 0;
+
+  sent(frameBytes: number): void {
+    this.requests += 1;
+    this.sentBytes += frameBytes;
+  }
+
+  received(frameBytes: number): void {
+    this.responses += 1;
+    this.receivedBytes += frameBytes;
+  }
 }
 
 const DEFAULT_MAX_RESPONSE_BYTES = 256 * 1024 * 1024;
@@ -316,6 +335,7 @@ export class Channel {
       writeRequestFrame(writer, api, version, correlationId, clientId, body),
     );
     this.#link.write(frame);
+    this.#options.counters?.sent(frame.length);
     return { version, correlationId };
   }
 
@@ -337,6 +357,8 @@ export class Channel {
     const pending = this.#pending.shift();
     if (pending === undefined) throw new MalformedFrameError('a response without a request');
     pending.timer.cancel();
+    // Four bytes with the length come before `start`.
+    this.#options.counters?.received(4 + end - start);
     try {
       // The caller continues in a later microtask, when the buffer may contain other bytes.
       pending.resolve(decode(pending, new Reader(pending.copyFrame(buffer, start, end))));

@@ -12,7 +12,7 @@ export interface Group {
   readonly type: GroupType;
   /** `Empty` if the group has no members. */
   readonly state: string;
-  readonly members: { has(memberId: string): boolean };
+  readonly members: { readonly size: number; has(memberId: string): boolean };
   /** When the group entered this state; -1 if unknown, as in records of old releases. */
   readonly stateSinceMs: WallMs | -1;
   /** `consumer`, `connect`, …; null for a group that only stores offsets. */

@@ -1,21 +1,30 @@
 /** The route `/metrics`, and who may read it. */
+import type { KafkaNode } from '../broker/node';
 import { requireToken } from '../http/guards';
 import { HttpError, type Route } from '../http/types';
+import type { NodeMetrics } from '../metrics/node-metrics';
 import { type HttpPortOptions, isProtected, type PortSettings, startedNode } from './options';
 
 export function metricsRoute(
   options: HttpPortOptions,
   { metricsToken, consoleToken }: PortSettings,
-  _closed: AbortSignal,
+  closed: AbortSignal,
 ): Route['handle'] {
   const tokens = [metricsToken ?? [], consoleToken].flat();
   const hasToken = requireToken(tokens, 'the token that you set as ottla.metrics.token');
+  let current: { readonly node: KafkaNode; readonly metrics: NodeMetrics } | undefined;
+  closed.addEventListener('abort', () => current?.metrics.close());
   return async ({ headers }) => {
     const settings = options.node()?.settings;
     if (metricsToken !== undefined || (settings && isProtected(settings))) hasToken(headers);
     const outage = options.embedded?.outage();
     if (outage !== undefined) throw new HttpError(503, outage);
-    startedNode(options);
-    throw new HttpError(404, 'There are no metrics.');
+    const node = startedNode(options);
+    if (current?.node !== node) {
+      current?.metrics.close();
+      const lazy: typeof import('../metrics/node-metrics') = require('../metrics/node-metrics');
+      current = { node, metrics: new lazy.NodeMetrics(node, options.platform) };
+    }
+    return current.metrics.scrape();
   };
 }

@@ -4,17 +4,21 @@
  * Wraps `run` so that it never runs twice at the same time: all calls during a run share the next
  * run. If `isFinal` is true, all calls after a failure fail with the same error.
  */
-export function coalesceCalls(run: () => Promise<void>, isFinal: boolean): () => Promise<void> {
-  let running: Promise<void> | undefined;
-  let next: Promise<void> | undefined;
+export function coalesceCalls<Result>(
+  run: () => Promise<Result>,
+  isFinal: boolean,
+): () => Promise<Result> {
+  let running: Promise<Result> | undefined;
+  let next: Promise<Result> | undefined;
   let failure: { readonly error: unknown } | undefined;
 
-  const start = (): Promise<void> => {
+  const start = (): Promise<Result> => {
     if (failure !== undefined) return Promise.reject(failure.error);
     next = undefined;
     running = run().then(
-      () => {
+      (result) => {
         running = undefined;
+        return result;
       },
       (error: unknown) => {
         running = undefined;

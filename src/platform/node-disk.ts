@@ -4,11 +4,13 @@
  */
 import * as fs from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import { performance } from 'node:perf_hooks';
 import { invariant } from '../base/invariant';
 import { coalesceCalls } from './coalesce-calls';
 import { FileDescriptors } from './file-descriptors';
 import { lockFile } from './folder-lock';
 import type { Disk, DiskEntry, OpenMode } from './platform';
+import { SyncDurations } from './sync-durations';
 import { syncFileSystem } from './sync-file-system';
 import { type ClosableFile, type SystemDisk, windowsDisk } from './windows-disk';
 
@@ -19,6 +21,7 @@ export function nodeDisk(
   const replacing = new Map<string, Promise<void>>();
   const syncing = new Map<string, () => Promise<void>>();
   const privatePaths = new Set<string>();
+  const syncDurations = new SyncDurations();
 
   const syncFolder = (path: string): Promise<void> => {
     let sync = syncing.get(path);
@@ -33,12 +36,14 @@ export function nodeDisk(
   };
   const system: SystemDisk = {
     descriptorLimit: descriptors.limit,
+    syncDurations,
     resolve: (path) => resolve(path),
     onShortage: (relieve) => descriptors.onShortage(relieve),
     assertCanOpen: (count) => descriptors.assertFree(count),
     open: (path, mode) => {
       const isPrivate = mode === 'create' && privatePaths.has(dirname(path));
-      return new NodeFile(path, mode, descriptors, isPrivate ? PRIVATE_FILE : undefined);
+      const permissions = isPrivate ? PRIVATE_FILE : undefined;
+      return new NodeFile(path, mode, descriptors, permissions, syncDurations);
     },
     exists: (path) => fs.existsSync(path),
     readFile: (path) => descriptors.retryOnShortage(() => readFile(path)),
@@ -131,6 +136,7 @@ class NodeFile implements ClosableFile {
     mode: OpenMode,
     descriptors: FileDescriptors,
     permissions: number | undefined,
+    private readonly syncDurations: SyncDurations,
   ) {
     this.#descriptor = descriptors.open(path, FLAGS[mode], permissions);
     this.#sync = coalesceCalls(() => this.#fdatasync(), true);
@@ -221,7 +227,9 @@ class NodeFile implements ClosableFile {
 
   #fdatasync(): Promise<void> {
     return new Promise<void>((resolve, reject) => {
+      const startMs = performance.now();
       const end = (own: unknown): void => {
+        if (this.#lastSync === undefined) this.syncDurations.add(performance.now() - startMs);
         const error = this.#lastSync === undefined ? own : this.#lastSync.error;
         if (error) reject(error);
         else resolve();

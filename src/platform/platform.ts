@@ -6,6 +6,7 @@
 import type { Offset, Uuid } from '../base/ids';
 import { type MonotonicMs, type WallMs, wallMs } from '../base/times';
 import type { LogLevels } from './log-levels';
+import type { SyncDurations } from './sync-durations';
 
 export interface Platform {
   readonly clock: Clock;
@@ -96,6 +97,8 @@ export interface Disk {
    * is no limit or it is unknown.
    */
   readonly descriptorLimit: number;
+  /** Of the fsyncs of files. Only real disks have it. */
+  readonly syncDurations?: Readonly<SyncDurations> | undefined;
   /**
    * The absolute form of a path on this disk. Use it instead of `node:path`: the real disk follows
    * the rules of the operating system, but a disk in memory has POSIX paths everywhere. Every disk

@@ -15,6 +15,14 @@ export const inspection = bytes.nullable().tag(OTTLA_TAG).default(null).ignorabl
 export interface Inspections {
   /** Ask the coordinator of the group. */
   rebalances: { query: { groupId: string }; answer: RebalanceTimeline };
+  /**
+   * For each position, the age of the next batch of records below the high watermark: 0 if there is
+   * none, null if it is unknown. Ask the leader.
+   */
+  recordAges: {
+    query: { positions: readonly { topic: string; partition: number; offset: number }[] };
+    answer: { agesMs: readonly (number | null)[] };
+  };
   rates: { query: object; answer: TopicTotals };
   /** The first of these two makes the broker keep requests. Both need ALTER on the cluster. */
   clients: { query: object; answer: ClientsAnswer };
@@ -25,6 +33,9 @@ export interface Inspections {
   /** The latest first. It leaves out those that the caller may not know of. */
   denials: { query: object; answer: { readonly denials: readonly Denial[] } };
 }
+
+/** For one query `recordAges`. Each costs a few small reads. */
+export const MAX_AGE_POSITIONS = 100;
 
 export type InspectionKind = keyof Inspections;
 export type Query<Kind extends InspectionKind> = { kind: Kind } & Inspections[Kind]['query'];

@@ -3,7 +3,7 @@
  * clock: it does what the core puts into its outbox, and delivers committed records to the
  * listener.
  */
-import type { LeaderEpoch, Offset } from '../base/ids';
+import type { LeaderEpoch, NodeId, Offset } from '../base/ids';
 import { InvariantError, invariant } from '../base/invariant';
 import { asError } from '../base/system-error';
 import type { MonotonicMs } from '../base/times';
@@ -12,6 +12,7 @@ import type { Timer } from '../platform/platform';
 import type { ErrorName } from '../protocol/errors';
 import { isTooManyOpenFiles } from '../storage/errors';
 import { TOO_MANY_OPEN_FILES_RETRY_MS } from '../storage/files/sync';
+import { type EpochState, votedFor } from './core/epoch-state';
 import type { LeaderContact } from './core/leader-state';
 import type { OffsetAndEpoch } from './core/log-view';
 import type { QuorumRequest } from './core/messages';
@@ -19,6 +20,7 @@ import { type QuorumStatus, Raft } from './core/raft';
 import { NEVER } from './core/request-manager';
 import { type LogOperation, type Ready, type Send, writeLogLines } from './core/shared-state';
 import { type Destination, staticVoterSet, type VoterSet } from './core/voter-set';
+import { RaftCounters } from './counters';
 import { type Appended, type LeaderAndEpoch, NotLeaderError } from './listener';
 import { ListenerContext } from './listener-context';
 import { leaderBatches } from './log/batches';
@@ -35,7 +37,15 @@ const TRANSFER_TIMEOUT_MS = 700;
 /** How long the leader may delay the response to our Fetch; the same value as in Kafka. */
 const FETCH_MAX_WAIT_MS = 500;
 
+export interface ElectionStatus {
+  readonly state: EpochState['kind'];
+  readonly epoch: LeaderEpoch;
+  readonly leaderId: NodeId | undefined;
+  readonly votedId: NodeId | undefined;
+}
+
 export class RaftClient<R> {
+  readonly counters: RaftCounters;
   readonly #options: RaftClientOptions<R>;
   readonly #metadataLog: MetadataLog;
   readonly #raft: Raft;
@@ -57,6 +67,7 @@ export class RaftClient<R> {
     const { platform } = options;
     this.#options = options;
     this.#metadataLog = metadataLog;
+    this.counters = new RaftCounters(platform.clock.monotonicMs());
     this.#barrier = new WriteBarrier(platform, {
       isStopped: () => this.#failure !== undefined || this.#isClosed,
       released: () => this.#drain(),
@@ -85,6 +96,15 @@ export class RaftClient<R> {
   /** The leader as the listener knows it. */
   get leader(): LeaderAndEpoch {
     return this.#listener.leader;
+  }
+
+  /** What this node knows of the current epoch. The listener learns of a leader later. */
+  get election(): ElectionStatus {
+    const { state, epoch, leaderId } = this.#raft;
+    const self = { id: this.#options.nodeId, directoryId: this.#options.folder.directoryId };
+    // A leader has voted for itself, although its state does not need to remember that.
+    const votedId = leaderId === self.id ? self.id : votedFor(state, self)?.id;
+    return { state: state.kind, epoch, leaderId, votedId };
   }
 
   /** Undefined if no leader is known, or if this node is the leader. */
@@ -165,6 +185,7 @@ export class RaftClient<R> {
     this.#write(Buffer.concat(batches.map(({ bytes }) => bytes)));
     for (const { batch } of batches) this.#listener.appended(batch);
     const lastOffset = baseOffset + records.length - 1;
+    this.counters.appended(baseOffset, records.length, clock.preciseMs());
     this.#raft.appended(baseOffset, lastOffset, clock.monotonicMs());
     this.#drain();
     return { baseOffset, lastOffset };
@@ -269,9 +290,15 @@ export class RaftClient<R> {
         } else break;
       }
       this.#setTimer();
+      this.#countCommits();
       if (this.#raft.isDone) this.#transferred?.();
       if (this.#listener.hasUpdates) this.#scheduleDelivery();
     });
+  }
+
+  #countCommits(): void {
+    if (this.#raft.state.kind !== 'leader') this.counters.notLeading();
+    else this.counters.committed(this.highWatermark, this.#options.platform.clock.preciseMs());
   }
 
   /** The election state must be durable before anything else is done or sent. */
@@ -298,13 +325,18 @@ export class RaftClient<R> {
     switch (operation.kind) {
       case 'append-control': {
         const { records, baseOffset, epoch } = operation;
-        const timestampMs = this.#options.platform.clock.wallMs();
+        const { clock } = this.#options.platform;
+        const timestampMs = clock.wallMs();
         this.#metadataLog.append(controlBatch(records, { baseOffset, epoch, timestampMs }));
+        this.counters.appended(baseOffset, records.length, clock.preciseMs());
         return;
       }
-      case 'append-fetched':
+      case 'append-fetched': {
+        const before = log.endOffset;
         this.#metadataLog.append(Buffer.concat(operation.batches.map(({ bytes }) => bytes)));
+        this.counters.fetchedRecords += log.endOffset - before;
         return;
+      }
       case 'truncate':
         log.truncateTo(operation.offset);
         return;

@@ -21,7 +21,7 @@ import { InterBrokerClient } from './inter-broker-client';
 /** What differs from one client to another. */
 export type ClientOptions = Pick<
   NetworkClientOptions,
-  'clientId' | 'requestTimeoutMs' | 'reconnectBackoffMs' | 'reconnectBackoffMaxMs'
+  'clientId' | 'requestTimeoutMs' | 'reconnectBackoffMs' | 'reconnectBackoffMaxMs' | 'counters'
 >;
 
 export class ClientFactory {

@@ -6,7 +6,7 @@ import type { BrokerEpoch, NodeId, Uuid } from '../../base/ids';
 import { OperatorError } from '../../base/operator-error';
 import { FEATURES_TO_REGISTER } from '../../metadata/features';
 import type { MetadataCache } from '../../metadata/metadata-cache';
-import type { Clock, Logger, Timer } from '../../platform/platform';
+import { type Clock, clientWallMs, type Logger, type Timer } from '../../platform/platform';
 import { BrokerHeartbeat } from '../../protocol/apis/broker-heartbeat';
 import { BrokerRegistration } from '../../protocol/apis/broker-registration';
 import { Errors, errorName } from '../../protocol/errors';
@@ -63,6 +63,8 @@ export class BrokerLifecycleManager {
   #isHeartbeatDue = false;
   /** Heartbeats that a controller has accepted. */
   #acceptedHeartbeats = 0;
+  /** When the last of them was sent. Wall time, because it also passes while a process hangs. */
+  #acceptedAtMs = -Infinity;
   #isStopped = false;
   /** Completes the controlled shutdown. */
   #shutdownGranted: (() => void) | undefined;
@@ -76,6 +78,11 @@ export class BrokerLifecycleManager {
   /** -1 until the broker is registered. */
   get brokerEpoch(): BrokerEpoch {
     return this.#brokerEpoch;
+  }
+
+  /** The controller has heard of this broker at most that long ago. */
+  get silentForMs(): number {
+    return clientWallMs(this.#options.clock) - this.#acceptedAtMs;
   }
 
   /**
@@ -216,10 +223,12 @@ export class BrokerLifecycleManager {
       offlineLogDirs: [...directories().offline],
       cordonedLogDirs: this.#cordoned,
     };
+    const sentAtMs = clientWallMs(this.#options.clock);
     const response = await controller.sendAsNode(BrokerHeartbeat, request, 'heartbeat');
     if (response.errorCode === Errors.STALE_BROKER_EPOCH) return this.#registerAgain();
     if (response.errorCode !== Errors.NONE) return RETRY_MS;
     this.#acceptedHeartbeats += 1;
+    this.#acceptedAtMs = sentAtMs;
     if (response.shouldShutDown) this.#shutdownGranted?.();
     if (fence !== isFenceWanted() || shutDown !== this.#wantsShutDown) return 0;
     const isGranted = shutDown ? response.shouldShutDown : response.isFenced === fence;

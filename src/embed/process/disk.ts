@@ -19,6 +19,7 @@ export function processDisk(disk: Disk, nodeProcess: VirtualProcess): Disk {
   };
   return {
     descriptorLimit: disk.descriptorLimit,
+    syncDurations: disk.syncDurations,
     resolve: (path) => disk.resolve(path),
     onShortage: (relieve) => {
       const stop = disk.onShortage(relieve);

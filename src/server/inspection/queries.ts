@@ -7,10 +7,12 @@ import { clients, denials, requests } from './clients';
 import type { Arguments, Inspector } from './query';
 import { rates } from './rates';
 import { rebalances } from './rebalances';
+import { recordAges } from './record-ages';
 
 const INSPECTORS: { readonly [Kind in InspectionKind]: Inspector<Kind> } = {
   rates,
   rebalances,
+  recordAges,
   clients,
   requests,
   denials,

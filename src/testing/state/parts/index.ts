@@ -38,7 +38,10 @@ const PARTS = {
     initial: undefined,
     save: () => undefined,
     restore() {
-      for (const node of nodes.all) node.services.activity.reset();
+      for (const { services, quorum } of nodes.all) {
+        services.activity.reset();
+        quorum.uncleanElections = 0;
+      }
     },
   }),
 } satisfies Record<string, (nodes: RunningNodes, cluster: TestCluster) => StatePart>;

@@ -1,0 +1,137 @@
+/** Asks the leaders of partitions how far behind the committed offsets are. */
+import { byTopic, type ClusterClient } from '../admin/cluster-client';
+import { inspect } from '../admin/inspect';
+import type { LeaderEpoch, NodeId, Offset, TopicPartition } from '../base/ids';
+import { nextTurn } from '../base/next-turn';
+import { ChannelError } from '../client/channel';
+import type { Timer } from '../platform/platform';
+import { ListOffsets } from '../protocol/apis/list-offsets';
+import { ApiError, Errors } from '../protocol/errors';
+import { MAX_AGE_POSITIONS } from '../protocol/inspection';
+import { LATEST_TIMESTAMP } from '../storage/log/types';
+
+/** A partition in which groups have committed. `Leaders.ask` fills in what it can find out. */
+export interface ReadPartition extends TopicPartition {
+  readonly leaderEpoch: LeaderEpoch;
+  highWatermark: Offset | undefined;
+  /** By committed offset: the age of the next batch. Only for offsets that are behind. */
+  readonly agesMs: Map<Offset, number | undefined>;
+}
+
+/** Prometheus waits 10 s by default, and a scrape may have to wait for the previous one. */
+const TIMEOUT_MS = 2_000;
+/** Encoding and decoding cannot pause, so a request must be small. */
+const PARTITIONS_PER_REQUEST = 500;
+
+export class Leaders {
+  /** Those that have not answered an earlier scrape yet. They do not delay this one too. */
+  readonly #busy = new Set<NodeId>();
+
+  constructor(private readonly client: ClusterClient) {}
+
+  /** Changes nothing after it has resolved, which is within two seconds. */
+  async ask(byLeader: ReadonlyMap<NodeId, readonly ReadPartition[]>): Promise<void> {
+    const scrape = { isOver: false };
+    const asked = [...byLeader]
+      .filter(([leader]) => !this.#busy.has(leader))
+      .map(([leader, partitions]) => this.#askOne(leader, partitions, scrape));
+    let timer: Timer | undefined;
+    try {
+      await new Promise((resolve, reject) => {
+        timer = this.client.platform.clock.setTimer(TIMEOUT_MS, () => resolve(undefined));
+        Promise.all(asked).then(resolve, reject);
+      });
+    } finally {
+      timer?.cancel();
+      scrape.isOver = true;
+    }
+  }
+
+  close(): void {
+    this.client.close();
+  }
+
+  async #askOne(leader: NodeId, all: readonly ReadPartition[], scrape: Scrape): Promise<void> {
+    const { client } = this;
+    this.#busy.add(leader);
+    try {
+      await client.metadata([]);
+      // First all high watermarks, because the ages matter less if the time runs out.
+      for (const partitions of inParts(all, PARTITIONS_PER_REQUEST, scrape)) {
+        await nextTurn(client.platform.clock);
+        await askHighWatermarks(client, leader, partitions, scrape);
+      }
+      for (const positions of inParts(positionsBehind(all), MAX_AGE_POSITIONS, scrape)) {
+        await nextTurn(client.platform.clock);
+        await askAges(client, leader, positions, scrape);
+      }
+    } catch (error) {
+      // The lag stays unknown. Other metrics show that the leader is gone.
+      if (!(error instanceof ChannelError || error instanceof ApiError)) throw error;
+    } finally {
+      this.#busy.delete(leader);
+    }
+  }
+}
+
+interface Scrape {
+  readonly isOver: boolean;
+}
+
+type Position = readonly [ReadPartition, Offset];
+
+async function askHighWatermarks(
+  client: ClusterClient,
+  leader: NodeId,
+  partitions: readonly ReadPartition[],
+  scrape: Scrape,
+): Promise<void> {
+  const { topics } = await client.toBroker(leader, ListOffsets, {
+    replicaId: -1,
+    topics: byTopic(partitions, ({ partition, leaderEpoch }) => ({
+      partitionIndex: partition,
+      currentLeaderEpoch: leaderEpoch,
+      timestamp: BigInt(LATEST_TIMESTAMP),
+    })),
+  });
+  if (scrape.isOver) return;
+  const asked = new Map(partitions.map((one) => [`${one.topic}-${one.partition}`, one]));
+  for (const { name, partitions: results } of topics) {
+    for (const { partitionIndex, errorCode, offset } of results) {
+      const one = asked.get(`${name}-${partitionIndex}`);
+      if (one !== undefined && errorCode === Errors.NONE) one.highWatermark = Number(offset);
+    }
+  }
+}
+
+async function askAges(
+  client: ClusterClient,
+  leader: NodeId,
+  asked: readonly Position[],
+  scrape: Scrape,
+): Promise<void> {
+  const positions = asked.map(([{ topic, partition }, offset]) => ({ topic, partition, offset }));
+  const answer = await inspect(client, leader, { kind: 'recordAges', positions });
+  if (scrape.isOver) return;
+  for (const [at, [{ agesMs }, offset]] of asked.entries()) {
+    agesMs.set(offset, answer?.agesMs[at] ?? undefined);
+  }
+}
+
+function* positionsBehind(partitions: readonly ReadPartition[]): Generator<Position> {
+  for (const partition of partitions) {
+    const { agesMs, highWatermark = 0 } = partition;
+    for (const offset of agesMs.keys()) if (offset < highWatermark) yield [partition, offset];
+  }
+}
+
+function* inParts<Item>(items: Iterable<Item>, size: number, scrape: Scrape): Generator<Item[]> {
+  let part: Item[] = [];
+  for (const item of items) {
+    if (part.push(item) < size) continue;
+    yield part;
+    if (scrape.isOver) return;
+    part = [];
+  }
+  if (part.length > 0 && !scrape.isOver) yield part;
+}

@@ -1,0 +1,84 @@
+/** What this process uses of the machine, for metrics. Load this file only when it is needed. */
+import { opendir, readFile } from 'node:fs/promises';
+import { monitorEventLoopDelay, performance } from 'node:perf_hooks';
+import { systemErrorCode } from '../base/system-error';
+
+/** Totals count from the start of the process. Undefined means that the system does not tell. */
+export interface ProcessUsage {
+  /** Since 1970. */
+  readonly startedAtMs: number;
+  readonly cpuMs: number;
+  readonly residentBytes: number;
+  readonly heapBytes: number;
+  /** How long the event loop has waited for events, and how long it has worked. */
+  readonly idleMs: number;
+  readonly activeMs: number;
+  /** The 99th percentile since the previous `read`. */
+  readonly loopDelayMs: number;
+  readonly openDescriptors: number | undefined;
+  readonly diskReadBytes: number | undefined;
+  readonly diskWrittenBytes: number | undefined;
+}
+
+const RESOLUTION_MS = 10;
+
+/** It wakes the event loop 100 times a second until it is closed. */
+export class ProcessMonitor {
+  readonly #delays = monitorEventLoopDelay({ resolution: RESOLUTION_MS });
+
+  constructor() {
+    this.#delays.enable();
+  }
+
+  async read(): Promise<ProcessUsage> {
+    const [openDescriptors, io] = await Promise.all([
+      onLinux(countDescriptors),
+      onLinux(() => readFile('/proc/self/io', 'latin1')),
+    ]);
+    const ioField = (name: string): number | undefined => {
+      const digits = new RegExp(`^${name}: (\\d+)$`, 'm').exec(io ?? '')?.[1];
+      return digits === undefined ? undefined : Number(digits);
+    };
+    // The monitor records the time between its ticks, which includes the resolution.
+    const loopDelayMs = Math.max(0, this.#delays.percentile(99) / 1e6 - RESOLUTION_MS);
+    this.#delays.reset();
+    const { user, system } = process.cpuUsage();
+    const { rss, heapUsed } = process.memoryUsage();
+    const { idle, active } = performance.eventLoopUtilization();
+    return {
+      startedAtMs: performance.timeOrigin,
+      cpuMs: (user + system) / 1000,
+      residentBytes: rss,
+      heapBytes: heapUsed,
+      idleMs: idle,
+      activeMs: active,
+      loopDelayMs,
+      openDescriptors,
+      diskReadBytes: ioField('read_bytes'),
+      diskWrittenBytes: ioField('write_bytes'),
+    };
+  }
+
+  close(): void {
+    this.#delays.disable();
+  }
+}
+
+/** In pieces, because there may be 100,000. */
+async function countDescriptors(): Promise<number> {
+  // The folder lists the descriptor with which it is read.
+  let count = -1;
+  for await (const _ of await opendir('/proc/self/fd', { bufferSize: 256 })) count += 1;
+  return count;
+}
+
+/** Undefined also if a sandbox hides the file, or if no descriptor is left to read it. */
+async function onLinux<Value>(read: () => Promise<Value>): Promise<Value | undefined> {
+  if (process.platform !== 'linux') return undefined;
+  try {
+    return await read();
+  } catch (error) {
+    if (systemErrorCode(error) === undefined) throw error;
+    return undefined;
+  }
+}
