@@ -19,6 +19,7 @@ import { LoadProcess } from './load';
 import { median } from './median';
 import { parseOptions, type RowsCommand, USAGE } from './options';
 import { type Figure, type Row, replicatedRows, rows, tlsRows } from './rows';
+import { measureScrape, SCRAPE_ROW } from './scrape';
 import { startAndMeasure } from './start';
 import { measureStorage } from './storage';
 import { KAFKA, OTTLA, type Target, type TargetKind } from './targets';
@@ -81,7 +82,7 @@ async function measureRows(command: RowsCommand): Promise<void> {
     const replicated = replicatedRows().filter(named);
     // Only ottla gets the hostile requests, so they are no part of a comparison.
     const hostile = isBesideKafka ? [] : hostileRows().filter(isSelected);
-    const others = [START_ROW, VALIDATION_ROW].filter(isSelected);
+    const others = [START_ROW, VALIDATION_ROW, SCRAPE_ROW].filter(isSelected);
     if ([alone, encrypted, replicated, hostile, others].flat().length === 0) {
       throw new Error('--only selects no row');
     }
@@ -90,6 +91,7 @@ async function measureRows(command: RowsCommand): Promise<void> {
     await measureAll(kinds.map(withTls), encrypted, command, load);
     await measureAll(clusters, replicated, command, load);
     if (isSelected(VALIDATION_ROW)) await measureValidation(say);
+    if (isSelected(SCRAPE_ROW)) await measureScrape(repetitions, say);
     if (hostile.length > 0) await measureHostile(isSelected);
   } finally {
     load.stop();

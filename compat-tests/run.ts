@@ -29,6 +29,7 @@ import { suites as librdkafkaGroups } from './librdkafka/consumer-protocol';
 import { suite as librdkafka } from './librdkafka/suite';
 import { suite as mixed } from './mixed/suite';
 import { suite as oldClients } from './old-clients/suite';
+import { suite as prometheus } from './prometheus/suite';
 import { suites as randomResets } from './reset/random';
 import { suites as reset } from './reset/suite';
 import { suites as security } from './security/suite';
@@ -44,6 +45,7 @@ const SUITES: readonly AnySuite[] = [
   disks,
   torture,
   cluster,
+  prometheus,
   embed,
   httpMocks,
   ...nodeVersions,
