@@ -9,7 +9,7 @@ import { ChannelError } from '../client/channel';
 import { ListOffsets } from '../protocol/apis/list-offsets';
 import { ApiError, Errors } from '../protocol/errors';
 import { type Backlog, BacklogReader, type Probe } from './backlog';
-import { byTopic, type ClusterClient, checked, partitionName } from './cluster-client';
+import { byTopic, type ClusterClient, checked, isTemporary, partitionName } from './cluster-client';
 import { type GroupOffset, offsetsOfGroups } from './group-offsets';
 import { DESCRIBE, type GroupDescription, type GroupType } from './groups';
 import { type PartitionState, partitionsIn } from './partitions';
@@ -214,8 +214,7 @@ export class ProgressReader {
 
   async #ask<T>(nodeId: NodeId, attempt: () => Promise<T>): Promise<T | RequestError> {
     const result = this.#silent.get(nodeId) ?? (await orError(attempt));
-    if (result instanceof ChannelError && result.failure !== 'unsupported')
-      this.#silent.set(nodeId, result);
+    if (result instanceof ChannelError && isTemporary(result)) this.#silent.set(nodeId, result);
     await nextTurn(this.client.platform.clock);
     return result;
   }

@@ -70,6 +70,10 @@ export class ConsumerStory {
     this.#base.set({ 'group.consumer.assignment.interval.ms': '0' });
   }
 
+  get machine() {
+    return this.#base.machine;
+  }
+
   readonly runInput: StoryRunner = async (input) => {
     const base = this.#base;
     const seen = base.log.entries.length;

@@ -1,8 +1,9 @@
 /** The view Groups: all groups with their lag, and one of them in detail. */
 import { useMemo, useRef, useState } from 'preact/hooks';
 import type { GroupList, GroupRow } from '../../../src/console/groups/list';
-import { formatNumber, plural, visible } from '../../lib/format';
+import { formatNumber, plural, shellCommand, visible } from '../../lib/format';
 import { useRead } from '../../lib/hooks';
+import { info } from '../../lib/info';
 import { param, setParams } from '../../lib/route';
 import {
   Badge,
@@ -15,7 +16,6 @@ import {
   None,
   Notice,
   Num,
-  ottlaCommand,
   Page,
   Search,
   Sparkline,
@@ -199,7 +199,15 @@ const NoGroups = () => (
   <Empty title="No groups yet">
     <p>A group appears here when a consumer joins it or commits an offset. To start one, run:</p>
     <Code
-      text={ottlaCommand(['consume', 'my-topic', '--group', 'my-group'])}
+      text={shellCommand([
+        'kafka-console-consumer',
+        '--bootstrap-server',
+        info().bootstrapServers,
+        '--topic',
+        'my-topic',
+        '--group',
+        'my-group',
+      ])}
       label="Copy the command"
     />
   </Empty>

@@ -1,0 +1,157 @@
+/** The timeline of rebalances that a coordinator keeps. */
+import { RebalanceHistory } from '../../src/group/rebalance-history';
+import { ConsumerStory } from '../support/consumer-story';
+import { GroupStory } from '../support/group-story';
+
+/** Runs the inputs of a story. Returns the timeline of the group `g` afterwards. */
+async function play(story: GroupStory | ConsumerStory, ...inputs: string[]) {
+  for (const input of inputs) expect((await story.runInput(input)).join()).not.toContain('BUG');
+  const { rebalances, total, waitingFor } = story.machine.decider.timelineOf('g');
+  const last = rebalances.at(-1);
+  const ms = last?.endMs == null ? null : last.endMs - last.startMs;
+  return { rebalances, total, waitingFor, last: { ...last, ms } };
+}
+
+const only = (clientId: string) => ({ count: 1, first: [{ clientId }] });
+
+describe('a classic group', () => {
+  const B_JOINS = ['A joins version=3', 'A syncs', 'B joins version=3'];
+
+  test('names the member that holds up a rebalance, while it runs and afterwards', async () => {
+    const story = new GroupStory();
+    expect(await play(story, ...B_JOINS, 'time 3s')).toMatchObject({
+      waitingFor: { step: 'rejoin', ...only('A') },
+      last: { kind: 'member_joined', causedBy: { clientId: 'B' }, ms: null, result: null },
+    });
+    expect(await play(story, 'A joins', 'time 1s', 'A syncs')).toMatchObject({
+      total: 2,
+      waitingFor: null,
+      last: {
+        ms: 4000,
+        result: { epoch: 2, members: 2 },
+        joined: only('B'),
+        waitedFor: { clientId: 'A', step: 'rejoin', ms: 3000 },
+      },
+    });
+  });
+
+  test('names the leader if its assignment took longest', async () => {
+    const { last } = await play(
+      new GroupStory(),
+      ...B_JOINS,
+      'time 1s',
+      'A joins',
+      'time 5s',
+      'A syncs',
+    );
+    expect(last.waitedFor).toMatchObject({ clientId: 'A', step: 'assign', ms: 5000 });
+  });
+
+  test('shows that a member timed out while the others waited for it', async () => {
+    const { last } = await play(new GroupStory(), ...B_JOINS, 'time 10s', 'B syncs');
+    expect(last).toMatchObject({
+      left: only('A'),
+      waitedFor: { clientId: 'A', ms: 10_000 },
+      result: { members: 1 },
+    });
+  });
+
+  test('marks a rebalance that the next one interrupts', async () => {
+    const { rebalances } = await play(new GroupStory(), 'A joins version=3', 'B joins version=3');
+    expect(rebalances).toMatchObject([
+      { isInterrupted: true, result: null, joined: only('A'), waitedFor: null },
+      { isInterrupted: false, endMs: null, joined: only('B') },
+    ]);
+  });
+
+  test('counts the causes, and forgets everything when the group is deleted', async () => {
+    const story = new GroupStory();
+    const { last } = await play(
+      story,
+      'A joins version=3',
+      'A syncs',
+      'A leaves',
+      'B joins version=3',
+      'B syncs',
+      'time 10s',
+    );
+    expect(last).toMatchObject({ left: only('B'), result: { epoch: 4, members: 0 } });
+    const { rebalances } = story.machine.soft;
+    expect(rebalances.countsOf('g')).toEqual({
+      member_joined: 2,
+      member_left: 1,
+      member_timed_out: 1,
+    });
+    expect(await play(story, 'X deletes')).toMatchObject({ rebalances: [], total: 0 });
+  });
+
+  test('has no entry for a rebalance whose records the log has rejected', async () => {
+    const inputs = ['A joins version=3', 'A syncs', 'log rejects', 'A leaves'];
+    expect((await play(new GroupStory(), ...inputs)).total).toBe(1);
+  });
+});
+
+describe('a consumer group', () => {
+  test('waits for the member that must give up partitions, and ends when all have theirs', async () => {
+    const story = new ConsumerStory();
+    expect(await play(story, 'A enters', 'B enters', 'A pings', 'time 2s')).toMatchObject({
+      waitingFor: { step: 'revoke', ...only('A') },
+      rebalances: [{ result: { epoch: 2, members: 1 } }, { joined: only('B'), endMs: null }],
+    });
+    expect(await play(story, 'A confirms', 'time 1s')).toMatchObject({
+      waitingFor: null,
+      last: { ms: null },
+    });
+    expect((await play(story, 'B pings')).last).toMatchObject({
+      ms: 3000,
+      result: { epoch: 3, members: 2 },
+      waitedFor: { clientId: 'A', step: 'revoke', ms: 2000 },
+    });
+  });
+
+  test('blames a member that never gives up its partitions in the rebalance that waited', async () => {
+    const { rebalances } = await play(
+      new ConsumerStory(),
+      'A enters',
+      'B enters',
+      'A pings',
+      'time 30s',
+      'B pings',
+    );
+    expect(rebalances.slice(1)).toMatchObject([
+      { isInterrupted: true, waitedFor: { clientId: 'A', ms: 30_000 } },
+      { kind: 'member_timed_out', left: only('A'), waitedFor: null, result: { members: 1 } },
+    ]);
+  });
+
+  test('reports new partitions without a member', async () => {
+    const { last } = await play(new ConsumerStory(), 'A enters', 'topic t 6', 'A pings');
+    expect(last).toMatchObject({ kind: 'topics_changed', causedBy: null, result: { epoch: 3 } });
+  });
+});
+
+test('the history has limits for each group, for all groups, and for names', () => {
+  const history = new RebalanceHistory();
+  const member = {
+    memberId: `${'m'.repeat(30_000)}-end`,
+    clientId: 'c'.repeat(30_000),
+    clientHost: '/::1',
+  };
+  const rebalance = (groupId: string) =>
+    history.apply(groupId, 0, {
+      cause: { kind: 'other', reason: 'r'.repeat(30_000), member },
+      joined: Array(100).fill(member),
+    });
+  const timelineOf = (groupId: string) => history.timelineOf(groupId, undefined);
+  for (let count = 0; count < 40; count++) rebalance('busy');
+  expect(timelineOf('busy')).toMatchObject({ total: 40, rebalances: { length: 30 } });
+  expect(timelineOf('busy').rebalances[0]).toMatchObject({
+    causedBy: { memberId: expect.stringMatching(/^m{159}…m{36}-end$/) },
+    joined: { count: 100, first: { length: 8 } },
+  });
+  const groupIds = Array.from({ length: 200 }, (_, index) => `g${index}`);
+  for (const groupId of groupIds) rebalance(groupId);
+  expect(timelineOf('busy')).toMatchObject({ total: 40, rebalances: [] });
+  expect(timelineOf('g199').rebalances).toHaveLength(1);
+  expect(JSON.stringify(groupIds.map(timelineOf)).length).toBeLessThan(300_000);
+});

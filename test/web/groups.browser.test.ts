@@ -1,0 +1,162 @@
+import type { Page } from 'playwright-core';
+import { startBroker } from '../../src';
+import { GroupClient, PATIENT_GROUPS, records } from '../console/groups-support';
+import {
+  clipboardOf,
+  describeInBrowser,
+  expectAccessible,
+  HOSTILE,
+  openPage,
+  screenshots,
+} from './browser';
+
+async function brokerWithOrders(settings = {}) {
+  const topics = [{ topic: 'orders', partitions: 3 }];
+  const broker = await startBroker({
+    console: true,
+    topics,
+    settings: { ...PATIENT_GROUPS, ...settings },
+  });
+  const timestamp = Date.now() - 2 * 3_600_000;
+  await broker.produce(
+    'orders',
+    [0, 1, 2].flatMap((partition) => records(500, { partition, timestamp })),
+  );
+  return broker;
+}
+
+const rowOf = (page: Page, table: string, text: string | RegExp) =>
+  page.getByRole('grid', { name: table }).getByRole('row').filter({ hasText: text });
+
+describeInBrowser('the view Groups', () => {
+  test('says how to get a group, then shows each kind with its lag and its trouble', async () => {
+    await using broker = await brokerWithOrders();
+    const page = await openPage(broker.consoleUrl, '#/groups');
+    await page.getByRole('heading', { name: 'No groups yet' }).waitFor();
+    await expectAccessible(page);
+    await screenshots(page, 'groups-empty');
+
+    using client = new GroupClient(broker, 'billing-1');
+    await client.commit('billing', 'orders', 500, 320, 12);
+    await client.join('billing', 'orders', [0, 1, 2]);
+    await client.commit('archive', 'orders', 500, 500, 500);
+    await client.join('connect-cluster', 'orders', [], { protocolType: 'connect' });
+    await client.join('shipping', 'odrers', []);
+    await client.commit('search-index', 'orders', 490, 480, 500);
+    await client.enter('search-index', 'orders');
+    await rowOf(page, 'Groups', /search-index.*Stable.*30.*consumer/).waitFor();
+    await rowOf(page, 'Groups', /archive.*offsets only/).waitFor();
+    await broker.produce('orders', records(400));
+    await rowOf(page, 'Groups', /billing.*1,068/).waitFor();
+    await expectAccessible(page);
+    await screenshots(page, 'groups');
+
+    await page.getByLabel('Only with trouble (1)').check();
+    await rowOf(page, 'Groups', 'billing').waitFor({ state: 'detached' });
+    await rowOf(page, 'Groups', /shipping.*unknown topic/).waitFor();
+    await page.goBack();
+    await rowOf(page, 'Groups', 'billing').click();
+    await rowOf(page, 'Partitions', /orders.*2.*488.*2 h/).waitFor();
+    await page.getByRole('img', { name: /Lag since .* at most 1,068/ }).waitFor();
+    await expectAccessible(page);
+    await screenshots(page, 'group-lag');
+  });
+
+  test('shows members, and for whom a rebalance waits, with hostile text in every name', async () => {
+    await using broker = await brokerWithOrders();
+    using slow = new GroupClient(broker, HOSTILE);
+    using second = new GroupClient(broker, 'billing-2');
+    const first = await slow.join(HOSTILE, 'orders', [0, 1, 2], { reason: HOSTILE });
+    const joining = second.join(HOSTILE, HOSTILE, []);
+    const page = await openPage(
+      broker.consoleUrl,
+      `#/groups?${new URLSearchParams({ group: HOSTILE })}`,
+    );
+    await page.getByRole('tab', { name: 'Rebalances 2' }).click();
+    const newest = page.getByRole('list', { name: 'Rebalances' }).getByRole('listitem').first();
+    await newest.getByText(/<script>.*to join again/).waitFor();
+    await newest.getByText('running').waitFor();
+    await Promise.all([first.rejoin(), joining]);
+    await newest.getByText('2, with 2 members').waitFor();
+    await newest.getByText('Waited for').waitFor();
+    await expectAccessible(page);
+    await screenshots(page, 'group-rebalances');
+
+    await page.keyboard.press('ArrowLeft');
+    await page.reload();
+    const members = page.getByRole('list', { name: 'Members' });
+    await members.getByText('does not exist').waitFor();
+    await members.getByText('idle').waitFor();
+    const link = await members.getByRole('link', { name: 'billing-2' }).getAttribute('href');
+    expect(link).toBe('#/clients?clientId=billing-2');
+    await expectAccessible(page);
+    await screenshots(page, 'group-members');
+
+    await page.getByRole('button', { name: 'Reset offsets' }).click();
+    await page.getByLabel('Topic', { exact: true }).fill('orders');
+    await page.getByText('Sets the first offset in 3 partitions.').waitFor();
+    await page.getByText('Kafka accepts a reset only while it has none').waitFor();
+    expect(await page.getByRole('button', { name: 'Commit the new offsets' }).isDisabled()).toBe(
+      true,
+    );
+    await page.getByRole('button', { name: 'Delete', exact: true }).click();
+    expect(await page.getByRole('button', { name: 'Delete group' }).isDisabled()).toBe(true);
+  });
+
+  test('resets offsets after a preview and deletes a group, with the keyboard only', async () => {
+    await using broker = await brokerWithOrders();
+    using client = new GroupClient(broker);
+    await client.commit('billing', 'orders', 500, 404, 300);
+    await client.commit('archive', 'orders', 0);
+    const page = await openPage(broker.consoleUrl, '#/groups');
+    const { keyboard } = page;
+    const tabTo = async (name: string) => {
+      const target = page.getByRole('button', { name, exact: true });
+      await target.waitFor();
+      while ((await target.and(page.locator(':focus')).count()) === 0) await keyboard.press('Tab');
+    };
+    await rowOf(page, 'Groups', 'archive').waitFor();
+    await keyboard.type('/bill');
+    await rowOf(page, 'Groups', 'archive').waitFor({ state: 'detached' });
+    await keyboard.press('ArrowDown');
+    await keyboard.press('Enter');
+    await tabTo('Reset offsets');
+    await keyboard.press('Enter');
+    await page.getByText('Moves 3 partitions back by 1,204 records').waitFor();
+    await expectAccessible(page);
+    await screenshots(page, 'group-reset');
+
+    await keyboard.press('End');
+    await page.getByLabel('Shift', { exact: true }).waitFor();
+    for (const text of ['-10', 'orders', '0, 2']) {
+      await keyboard.press('Tab');
+      await keyboard.type(text);
+    }
+    await page.getByText('Moves 2 partitions back by 20 records').waitFor();
+    await page.getByRole('form').getByRole('button', { name: 'Copy as command' }).press('Enter');
+    expect(await clipboardOf(page)).toBe(
+      `ottla groups reset billing --to=-10 --topic=orders:0,2 --execute -b ${broker.bootstrapServers}`,
+    );
+    await tabTo('Commit the new offsets');
+    await keyboard.press('Enter');
+    await rowOf(page, 'Groups', /billing.*316/).waitFor();
+
+    await tabTo('Delete');
+    await keyboard.press('Enter');
+    await page.getByText('its offsets in 3 partitions of 1 topic').waitFor();
+    await tabTo('Delete group');
+    await keyboard.press('Enter');
+    await page.getByText('No group matches.').waitFor();
+    expect(await broker.groups()).toMatchObject([{ groupId: 'archive' }]);
+  });
+
+  test('offers no action in read-only mode, and says if a group does not exist', async () => {
+    await using broker = await brokerWithOrders({ 'ottla.console.read.only': true });
+    const page = await openPage(broker.consoleUrl, '#/groups?group=billing&action=delete');
+    await page.getByText('It appears here when a consumer joins it').waitFor();
+    using client = new GroupClient(broker);
+    await client.commit('billing', 'orders', 1);
+    await page.getByRole('grid', { name: 'Partitions' }).waitFor();
+    expect(await page.getByRole('button', { name: /Reset|Delete/ }).count()).toBe(0);
+  });
+});
