@@ -11,15 +11,16 @@ import { byTopic, type ClusterClient, partitionName } from './cluster-client';
 import type { Fetched } from './fetcher';
 import type { PartitionState } from './partitions';
 
-export type Backlog =
-  /** The time of the oldest one. In a compressed batch, it is the time of the batch's first record. */
-  | { readonly kind: 'records'; readonly oldestMs: number | null }
-  /** Only markers and aborted records are left. Most consumers never commit past them. */
-  | { readonly kind: 'markers' }
-  /** All records that are left are in an open transaction, or after the start of one. */
-  | { readonly kind: 'open-transaction' }
-  /** The partition now starts after the offset. */
-  | { readonly kind: 'deleted' };
+export interface Backlog {
+  /**
+   * - `markers`: only markers and aborted records are left. Most consumers never commit past them.
+   * - `open-transaction`: the next record is in an open transaction, or after the start of one.
+   * - `deleted`: the partition now starts after the offset.
+   */
+  readonly kind: 'records' | 'markers' | 'open-transaction' | 'deleted';
+  /** The time of the next record, or of the first in its batch if that is compressed. */
+  readonly oldestMs: number | null;
+}
 
 /** `offset` is before `end`, the high watermark. */
 export type Probe = PartitionState & { readonly offset: Offset; readonly end: Offset };
@@ -43,27 +44,47 @@ export class BacklogReader {
 
   /** All probes have the same leader. Rejects if that does not respond. */
   async read(probes: readonly Probe[]): Promise<void> {
-    const open = new Map(probes.map((probe) => [keyOf(probe), { probe, next: probe.offset }]));
-    for (const key of open.keys()) if (this.#known.has(key)) open.delete(key);
-    // A batch above the limit arrives only if it comes first, so some partitions need another round.
+    const unknown = probes.filter((probe) => !this.#known.has(keyOf(probe)));
+    const cursors = new Map(unknown.map((probe) => [keyOf(probe), { probe, next: probe.offset }]));
+    await this.#follow(new Set(cursors.values()), true, (probe, found) =>
+      this.#known.set(keyOf(probe), found),
+    );
+    const held = [...cursors.values()].filter(
+      ({ probe }) => this.get(probe)?.kind === 'open-transaction',
+    );
+    await this.#follow(new Set(held), false, (probe, found) =>
+      this.#known.set(keyOf(probe), {
+        kind: 'open-transaction',
+        oldestMs: found?.oldestMs ?? null,
+      }),
+    );
+  }
+
+  /** A batch above the limit arrives only if it comes first, so some partitions need another round. */
+  async #follow(
+    open: Set<{ readonly probe: Probe; next: Offset }>,
+    isCommitted: boolean,
+    report: (probe: Probe, found: Backlog | undefined) => void,
+  ): Promise<void> {
     while (open.size > 0 && this.#bytesLeft > 0 && this.#requestsLeft-- > 0) {
-      const round = new Map([...open.values()].map((one) => [partitionName(one.probe), one]));
-      const cursors = [...round.values()].map(({ probe, next }) => ({ ...probe, offset: next }));
-      for (const result of await this.#fetch(cursors)) {
+      const round = new Map(Array.from(open, (one) => [partitionName(one.probe), one]));
+      const cursors = Array.from(round.values(), ({ probe, next }) => ({ ...probe, offset: next }));
+      const results = await this.#fetch(cursors, isCommitted);
+      const bytes = results.reduce((sum, { records }) => sum + (records?.length ?? 0), 0);
+      this.#bytesLeft -= bytes;
+      for (const result of results) {
         const cursor = round.get(partitionName(result));
         if (cursor === undefined) continue;
-        this.#bytesLeft -= result.records?.length ?? 0;
-        const found = backlogIn(result, cursor.next, cursor.probe.end);
-        if (typeof found === 'number') cursor.next = found;
-        else {
-          this.#known.set(keyOf(cursor.probe), found);
-          open.delete(keyOf(cursor.probe));
-        }
+        const found = backlogIn(result, cursor.next, cursor.probe.end, isCommitted);
+        // If nothing at all has arrived, another round would not help.
+        if (typeof found === 'number' && bytes > 0) cursor.next = found;
+        else if (open.delete(cursor))
+          report(cursor.probe, typeof found === 'number' ? undefined : found);
       }
     }
   }
 
-  async #fetch(cursors: readonly Probe[]): Promise<Fetched[]> {
+  async #fetch(cursors: readonly Probe[], isCommitted: boolean): Promise<Fetched[]> {
     const topics = byTopic(cursors, ({ partition, offset }) => ({
       partition,
       fetchOffset: BigInt(offset),
@@ -73,7 +94,7 @@ export class BacklogReader {
       maxWaitMs: 0,
       minBytes: 1,
       maxBytes: RESPONSE_BYTES,
-      isolationLevel: 1,
+      isolationLevel: Number(isCommitted),
       topics,
     };
     const { responses } = await this.client.toBroker(cursors[0]?.leader ?? -1, Fetch, request);
@@ -86,17 +107,22 @@ export class BacklogReader {
 const keyOf = (probe: Probe): string => `${partitionName(probe)}@${probe.offset}`;
 
 /** Returns the offset at which to read on if these batches do not tell. */
-function backlogIn(result: Fetched, from: Offset, end: Offset): Backlog | Offset | undefined {
+function backlogIn(
+  result: Fetched,
+  from: Offset,
+  end: Offset,
+  isCommitted: boolean,
+): Backlog | Offset | undefined {
   const { errorCode, abortedTransactions, lastStableOffset, highWatermark } = result;
-  if (errorCode === Errors.OFFSET_OUT_OF_RANGE) return { kind: 'deleted' };
+  if (errorCode === Errors.OFFSET_OUT_OF_RANGE) return { kind: 'deleted', oldestMs: null };
   if (errorCode !== Errors.NONE) return undefined;
   const bytes = result.records ?? NO_BYTES;
   const { positions, nextOffset } = deliveredBatches(bytes, from, abortedTransactions ?? []);
   const at = positions.find((position) => batch.recordCount(bytes, position) > 0);
   if (at !== undefined) return { kind: 'records', oldestMs: timeOf(bytes, at, from) };
-  if (nextOffset >= end) return { kind: 'markers' };
+  if (nextOffset >= end) return { kind: 'markers', oldestMs: null };
   const isHeldBack = nextOffset >= lastStableOffset && lastStableOffset < highWatermark;
-  return isHeldBack ? { kind: 'open-transaction' } : nextOffset;
+  return isCommitted && isHeldBack ? { kind: 'open-transaction', oldestMs: null } : nextOffset;
 }
 
 /** Decompressing a batch for each partition would cost too much. Null if the time is unknown. */

@@ -1,7 +1,7 @@
 /** The endpoints of the view Groups, with one broker. */
 import { type Broker, startBroker } from '../../src';
 import { inspect } from '../../src/admin/inspect';
-import { producerOf, withValues } from '../testing/helpers/support';
+import { producerOf } from '../testing/helpers/support';
 import { GroupClient, PATIENT_GROUPS, records } from './groups-support';
 import { callerOf } from './topics-support';
 
@@ -106,7 +106,7 @@ test('a group is caught up if only markers and aborted records are left, but not
   const producer = await producerOf(broker, { transactionalId: 'payments' });
   const send = async () => {
     const transaction = await producer.transaction();
-    await transaction.send({ topic: 'payments', messages: withValues('a') });
+    await transaction.send({ topic: 'payments', messages: [{ value: 'a', timestamp: '1000' }] });
     return transaction;
   };
   await (await send()).commit();
@@ -115,6 +115,7 @@ test('a group is caught up if only markers and aborted records are left, but not
   await send();
   await client.commit('markers', 'payments', 1);
   expect(await detailOf('markers')).toMatchObject({
+    oldestMs: 1000,
     summary: { lag: 4, isCaughtUp: false, troubles: ['open transaction'] },
   });
   await (await (await producerOf(broker, { transactionalId: 'payments' })).transaction()).abort();

@@ -57,9 +57,11 @@ describeInBrowser('the view Groups', () => {
     await page.goBack();
     await rowOf(page, 'Groups', 'billing').click();
     await rowOf(page, 'Partitions', /orders.*2.*488.*2 h/).waitFor();
-    await page.getByRole('img', { name: /Lag since .* at most 1,068/ }).waitFor();
+    await page.getByRole('img', { name: /Lag over time, at most 1,068/ }).waitFor();
     await expectAccessible(page);
     await screenshots(page, 'group-lag');
+    await rowOf(page, 'Partitions', '488').getByRole('link', { name: '2 h' }).click();
+    await page.waitForURL(/messages\?topic=orders&partition=2&from=offset%3A12/);
   });
 
   test('shows members, and for whom a rebalance waits, with hostile text in every name', async () => {

@@ -10,7 +10,7 @@ import { Errors } from '../../protocol/errors';
 import { text } from '../arguments';
 import { read } from '../endpoint';
 import { failureOf } from '../failures';
-import { summaryOf } from './summary';
+import { isHeldBack, summaryOf } from './summary';
 
 const MAX_PARTITIONS = 1_000;
 const MAX_MEMBERS = 500;
@@ -58,14 +58,12 @@ export const groupDetail = read('/groups/detail', async ({ client, now }, { quer
       .flatMap(({ assignment }, member) => assignment.map((one) => ({ ...one, member }))),
     ({ topic, partition }) => `${partition} ${topic}`,
   );
-  const times = partitions.flatMap(({ backlog }) =>
-    backlog?.kind === 'records' ? (backlog.oldestMs ?? []) : [],
-  );
+  const times = partitions.flatMap(({ backlog }) => backlog?.oldestMs ?? []);
   return {
     ...rest,
     coordinator,
     nowMs: now(),
-    summary: summaryOf(progress),
+    summary: summaryOf(progress, now()),
     /** The time of the oldest unread record that was found. */
     oldestMs: times.length === 0 ? null : Math.min(...times),
     missingTopics: missingTopics.slice(0, MAX_TOPICS),
@@ -77,6 +75,7 @@ export const groupDetail = read('/groups/detail', async ({ client, now }, { quer
       .slice(0, MAX_PARTITIONS)
       .map((one) => ({
         ...one,
+        isHeldBack: isHeldBack(one, now()),
         owners: owners.get(`${one.partition} ${one.topic}`)?.map(({ member }) => member) ?? [],
       })),
     timeline: isRequestError(timeline) ? failureOf(timeline) : (timeline ?? null),

@@ -34,8 +34,9 @@ const MAX_EXAMINED = 10_000;
 const MAX_ROWS = 1_000;
 const MAX_NAME_CHARACTERS = 500_000;
 const GROUPS_PER_REQUEST = 50;
-/** A greater lag is hardly ever only markers, so the list does not read the log for it. */
+/** A greater lag is hardly ever only markers. So the log is read for it only if there are few groups. */
 const MAX_MARKERS = 20;
+const FEW_GROUPS = 20;
 
 const ORDERS = {
   name: () => 0,
@@ -47,7 +48,7 @@ const isTroubled = ({ failure, summary }: GroupRow) => !!(failure || summary?.tr
 /** Arguments: `search` (part of the name), `troubled` (only those), `sort` (`name` or `lag`). */
 export const groupList = read(
   '/groups',
-  async ({ client }, { query, signal }): Promise<GroupList> => {
+  async ({ client, now }, { query, signal }): Promise<GroupList> => {
     const search = optional(query, 'search', text)?.toLowerCase() ?? '';
     const order = ORDERS[query.has('sort') ? oneOf(query, 'sort', ['name', 'lag']) : 'name'];
     const isOnlyTroubled = flag(query, 'troubled');
@@ -58,7 +59,7 @@ export const groupList = read(
       for (const { progress: one, ...row } of some) {
         if (one === undefined) rows.push(row);
         else if (isRequestError(one)) rows.push({ ...row, failure: failureOf(one) });
-        else rows.push({ ...row, state: one.description.state, summary: summaryOf(one) });
+        else rows.push({ ...row, state: one.description.state, summary: summaryOf(one, now()) });
       }
     }
     const troubled = rows.filter(isTroubled);
@@ -86,7 +87,7 @@ export async function* examineGroups(
   listed: readonly (GroupRow & { nodeId: number })[],
   signal: AbortSignal,
 ) {
-  const reader = new ProgressReader(client, MAX_MARKERS);
+  const reader = new ProgressReader(client, listed.length <= FEW_GROUPS ? Infinity : MAX_MARKERS);
   const batches = groupBy(listed.slice(0, MAX_EXAMINED), (one) => `${one.nodeId} ${one.type}`);
   for (const some of [...batches.values()].flatMap((all) => chunksOf(all, GROUPS_PER_REQUEST))) {
     if (signal.aborted) return;

@@ -6,6 +6,8 @@ import { groupBy } from '../../base/group-by';
 const MAX_TOPICS = 10;
 /** In all other states, the group is not ready or rebalances. */
 const SETTLED_STATES = ['Stable', 'Empty'];
+/** A consumer that keeps up with a transactional producer always waits for a short one. */
+const LONG_TRANSACTION_MS = 5_000;
 
 export interface Summary {
   readonly members: number;
@@ -20,14 +22,16 @@ export interface Summary {
   readonly troubles: readonly string[];
 }
 
-export function summaryOf({ description, partitions, missingTopics }: GroupProgress): Summary {
+export function summaryOf(
+  { description, partitions, missingTopics }: GroupProgress,
+  nowMs: number,
+): Summary {
   const { members, state, protocol } = description;
   const topics = Array.from(
     groupBy(partitions, ({ topic }) => topic),
     ([topic, all]) => ({ topic, lag: lagOf(all) }),
   ).sort((one, other) => (other.lag ?? 0) - (one.lag ?? 0));
   const isBehind = ({ lag, backlog }: PartitionFigures) => !!lag && backlog?.kind !== 'markers';
-  const hasBacklog = (kind: string) => partitions.some(({ backlog }) => backlog?.kind === kind);
   const isBeyondEnd = partitions.some(({ committed, end }) => (committed ?? 0) > (end ?? Infinity));
   // Other protocols have assignments that only their members can read.
   const isAssigned = state === 'Stable' && protocol === 'consumer';
@@ -36,8 +40,8 @@ export function summaryOf({ description, partitions, missingTopics }: GroupProgr
     missingTopics.length > 0 && 'unknown topic',
     partitions.some(({ end }) => end === null) && 'partition unavailable',
     !SETTLED_STATES.includes(state) && (state === 'NotReady' ? 'not ready' : 'rebalancing'),
-    hasBacklog('open-transaction') && 'open transaction',
-    hasBacklog('deleted') && 'records deleted',
+    partitions.some((one) => isHeldBack(one, nowMs)) && 'open transaction',
+    partitions.some(({ backlog }) => backlog?.kind === 'deleted') && 'records deleted',
     idle > 0 && (idle === 1 ? '1 idle member' : `${idle} idle members`),
     // A group that only stores offsets never has members.
     members.length === 0 && protocol !== '' && partitions.some(isBehind) && 'no consumer',
@@ -53,6 +57,9 @@ export function summaryOf({ description, partitions, missingTopics }: GroupProgr
     troubles: isBeyondEnd ? [...troubles, 'offset beyond the end'] : troubles,
   };
 }
+
+export const isHeldBack = ({ backlog }: PartitionFigures, nowMs: number): boolean =>
+  backlog?.kind === 'open-transaction' && nowMs - (backlog.oldestMs ?? nowMs) > LONG_TRANSACTION_MS;
 
 function lagOf(partitions: readonly PartitionFigures[]): number | null {
   const known = partitions.filter(({ lag }) => lag !== null);

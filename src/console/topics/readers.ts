@@ -16,7 +16,7 @@ const ROW_CHARACTERS = 100;
  */
 export const topicReaders = stream(
   '/topics/readers',
-  async function* ({ client }, { query, signal }) {
+  async function* ({ client, now }, { query, signal }) {
     const only = optional(query, 'topic', text);
     const { listed, failures } = await listAllGroups(client);
     let examined = 0;
@@ -32,7 +32,10 @@ export const topicReaders = stream(
         return wanted.flatMap((topic) => {
           characters += group.length + topic.length + ROW_CHARACTERS;
           if (characters > MAX_CHARACTERS) return [];
-          const { lag, isCaughtUp } = summaryOf({ ...progress, partitions: read.get(topic) ?? [] });
+          const { lag, isCaughtUp } = summaryOf(
+            { ...progress, partitions: read.get(topic) ?? [] },
+            now(),
+          );
           return { topic, group, state, lag, isCaughtUp };
         });
       });

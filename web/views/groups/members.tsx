@@ -40,7 +40,9 @@ function MemberCard({ member, group }: { member: Member; group: Group }) {
     instanceId,
   } = member;
   // Only the members of other protocols, such as Connect, understand what they are assigned.
-  const isReadable = group.type !== 'classic' || group.protocol === 'consumer';
+  // A classic group does not report assignments during a rebalance.
+  const isReadable =
+    group.type !== 'classic' || (group.protocol === 'consumer' && group.state === 'Stable');
   const isIdle =
     group.protocol === 'consumer' && group.state === 'Stable' && assignment.partitionCount === 0;
   const isMoving = target !== undefined && JSON.stringify(target) !== JSON.stringify(assignment);

@@ -1,5 +1,6 @@
 /** The lag of a group over time, and in each of its partitions. */
 import { formatDuration, formatNumber, plural } from '../../lib/format';
+import { href } from '../../lib/route';
 import {
   Badge,
   Chart,
@@ -71,7 +72,7 @@ export function Partitions({ group }: { group: Group }) {
     },
     {
       title: 'Client',
-      width: 130,
+      width: 104,
       isOptional: true,
       cell: ({ owners }) => {
         const first = members[owners[0] ?? -1];
@@ -89,9 +90,7 @@ export function Partitions({ group }: { group: Group }) {
   const history = lagHistoryOf(group.group);
   return (
     <>
-      {history.some(([, lag]) => lag !== null) && (
-        <Chart label="Lag since you opened this page" points={history} />
-      )}
+      {history.some(([, lag]) => lag !== null) && <Chart label="Lag" points={history} />}
       <Table
         label="Partitions"
         rows={partitions}
@@ -123,6 +122,8 @@ function Behind({ partition, nowMs }: { partition: Partition; nowMs: number }) {
   if (Number(committed) > end)
     return warning('beyond the end', 'The partition does not have the committed offset.');
   if (lag === 0) return <span class="muted">caught up</span>;
+  if (partition.isHeldBack)
+    return warning('open transaction', 'With read_committed, consumers wait until it ends.');
   switch (backlog?.kind) {
     case 'markers':
       return (
@@ -130,12 +131,22 @@ function Behind({ partition, nowMs }: { partition: Partition; nowMs: number }) {
           caught up
         </span>
       );
-    case 'open-transaction':
-      return warning('open transaction', 'With read_committed, consumers wait until it ends.');
     case 'deleted':
       return warning('records deleted', 'The partition now starts after the committed offset.');
     default:
       if (backlog?.oldestMs == null) return <Unknown why="The time of the record was not read." />;
-      return <span class="number">{formatDuration(Math.max(0, nowMs - backlog.oldestMs))}</span>;
+      return (
+        <a
+          class="number"
+          title="Show the records from here on"
+          href={href('messages', {
+            topic: partition.topic,
+            partition: partition.partition,
+            from: `offset:${committed}`,
+          })}
+        >
+          {formatDuration(Math.max(0, nowMs - backlog.oldestMs))}
+        </a>
+      );
   }
 }

@@ -73,7 +73,6 @@ function Entry({ rebalance, ms, longest, epochName, waitingFor }: EntryProps) {
         {causedBy && <Who member={causedBy} />}
         {endMs === null && <Badge tone="warning">running</Badge>}
         {rebalance.isInterrupted && <Badge>interrupted by the next</Badge>}
-        <span class="spacer" />
         <Time ms={rebalance.startMs} isShort />
       </div>
       <dl class="group-lines">
