@@ -123,6 +123,26 @@ describe('sources', () => {
   });
 });
 
+describe('the sources of the page', () => {
+  const files = filesBelow('web').filter((path) => /\.(tsx?|css)$/.test(path));
+
+  test.each<[string, (text: string) => boolean]>([
+    ['have at most 600 lines', (text) => lineCount(text) <= 600],
+    ['have lines of at most 100 columns', (text) => !/^(?!.*biome-ignore).{101}/mu.test(text)],
+    ['start with a comment that says what the file is for', (text) => text.startsWith('/*')],
+    [
+      'never turn text into HTML',
+      (text) => !/(inner|outer|Adjacent)HTML|document\.write|DOMParser/i.test(text),
+    ],
+    [
+      'import only types from the broker, except from base',
+      (text) => !/^import (?!type )[^;]*\/src\/(?!base\/)/m.test(text),
+    ],
+  ])('%s', (_rule, isKept) => {
+    expect(files.filter((path) => !isKept(read(path)))).toEqual([]);
+  });
+});
+
 describe('every API of Kafka', () => {
   const served = new Set(handlers.map(({ api }) => api.name));
 
@@ -233,9 +253,9 @@ test('documents and comments mention only files that exist', () => {
   const exists = (name: string): boolean =>
     paths.some((path) => path === name || path.endsWith(`/${name}`));
   const mentions = paths
-    .filter((path) => /\.(md|ts)$/.test(path))
+    .filter((path) => /\.(md|tsx?)$/.test(path))
     .flatMap((path) =>
-      [...read(path).matchAll(/`([\w./-]+\.(?:ts|js|md))`/g)].map(([, name = '']) => ({
+      [...read(path).matchAll(/`([\w./-]+\.(?:tsx?|js|md))`/g)].map(([, name = '']) => ({
         path,
         name,
       })),

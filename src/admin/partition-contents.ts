@@ -22,7 +22,7 @@ export interface PartitionContents extends PartitionState {
 type ByName = ReadonlyMap<string, PartitionContents>;
 
 /** So many partitions fit into one turn of the event loop, here and on the broker. */
-export const PARTITIONS_PER_TURN = 400;
+export const PARTITIONS_PER_TURN = 200;
 
 /** For one look at the cluster. */
 export class ContentsReader {

@@ -70,6 +70,7 @@ test('a topic is created, grows, changes a setting, and is deleted', async () =>
   expect(await settingOf(topic, name)).toMatchObject({
     value: '9223372036854775807',
     source: 'topic',
+    defaultValue: '604800000',
     documentation: expect.stringMatching(/\w+/),
   });
   await call.post('/topics/add-partitions', { topic, partitions: 3 });
@@ -77,7 +78,7 @@ test('a topic is created, grows, changes a setting, and is deleted', async () =>
   await call.post('/topics/change-setting', { topic, name: 'cleanup.policy', value: 'compact' });
   expect(await settingOf(topic, 'cleanup.policy')).toMatchObject({
     value: 'compact',
-    inherited: { name: 'log.cleanup.policy', value: 'delete', source: 'default' },
+    defaultValue: 'delete',
   });
   await call.post('/topics/change-setting', { topic, name });
   expect(await settingOf(topic, name)).toMatchObject({ value: '604800000', source: 'default' });

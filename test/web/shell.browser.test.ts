@@ -79,7 +79,7 @@ describeInBrowser('the shell of the console', () => {
     };
     await page.getByText('5,000 topics').waitFor();
     expect(await page.getByRole('row').count()).toBeLessThan(60);
-    await press('/', 'ArrowDown', 'End');
+    await press('ArrowDown', 'End');
     await link(page, 't-4999').waitFor();
     await press('Enter');
     await detailOf(page, 't-4999').waitFor();

@@ -117,7 +117,7 @@ describeInBrowser('the view Topics', () => {
     await cluster.node(2).kill();
     await rowOf(page, 'single').getByText('1 offline').waitFor();
     await rowOf(page, 'single').getByText('unknown').first().waitFor();
-    await page.getByText('2 missing').nth(2).waitFor();
+    await page.getByText('lacks node 2').nth(2).waitFor();
     await call.post('/topics/create', { topic: 'healthy', replicas: 2 });
     await rowOf(page, 'healthy').waitFor();
     await button(page, '2 with missing replicas').click();

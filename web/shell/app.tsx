@@ -22,6 +22,10 @@ function Console() {
   useEffect(() => {
     document.title = view ? `${view.title} · ottla` : 'ottla';
   }, [view]);
+  useEffect(() => {
+    addEventListener('keydown', enterList);
+    return () => removeEventListener('keydown', enterList);
+  }, []);
   return (
     <>
       <header class="top">
@@ -57,6 +61,15 @@ function Console() {
       </main>
     </>
   );
+}
+
+/** The arrow down leads into the list, unless the focus is already somewhere in the view. */
+function enterList(event: KeyboardEvent): void {
+  if (event.key !== 'ArrowDown' || (event.target as Element).closest('main')) return;
+  const list = document.querySelector<HTMLElement>('.table.fills table');
+  if (list === null) return;
+  event.preventDefault();
+  list.focus();
 }
 
 function LazyView({ view }: { view: View }) {

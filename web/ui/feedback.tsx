@@ -19,7 +19,7 @@ export function ErrorBox({ error }: { error: Error | undefined }) {
   return (
     <Notice tone="danger">
       <strong class={name && 'mono'}>{name ?? 'Error'}</strong>{' '}
-      {visible(error.message.slice(0, 2000))}
+      {visible(error.message.replace(` (${name})`, '').slice(0, 2000))}
     </Notice>
   );
 }

@@ -31,6 +31,7 @@ export function Form(props: FormProps) {
     const opener = document.activeElement as HTMLElement | null;
     // Never the button that submits: a second Enter must not delete anything.
     form.current?.querySelector<HTMLElement>('input, select, textarea, [name=cancel]')?.focus();
+    form.current?.scrollIntoView({ block: 'nearest' });
     return () => opener?.focus();
   }, []);
   return (

@@ -1,7 +1,7 @@
 /** A table that draws only the rows in sight, so that thousands of them stay smooth. */
 import type { ComponentChildren } from 'preact';
 import { useEffect, useId, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { param, setParams } from '../lib/route';
+import { param, route, setParams } from '../lib/route';
 import { Icon } from './controls';
 
 /** In pixels, the same as `--row` in the styles. */
@@ -14,6 +14,8 @@ export interface Column<Row> {
   readonly cell: (row: Row) => ComponentChildren;
   /** In pixels. Columns without a width share the rest. */
   readonly width?: number;
+  /** What a column without a width needs, before optional columns get any space. */
+  readonly minWidth?: number;
   readonly isNumber?: boolean;
   /** If space is short, such columns disappear, the last one first. */
   readonly isOptional?: boolean;
@@ -58,7 +60,15 @@ export function Table<Row>(props: TableProps<Row>) {
   const all = props.columns.filter((column) => column !== false);
   const columns = fitting(all, size.width);
   const order = sortParam && param(sortParam);
-  const rows = useMemo(() => sorted(props.rows, all, order), [props.rows, order]);
+  const drawn = useRef({ rows: props.rows, at: route.value });
+  const rows = useMemo(() => {
+    // New figures must not sort another row under the pointer. What the user asks for may.
+    // A list with `onHold` does this itself.
+    const holdsStill = isPointedAt && !props.onHold && drawn.current.at === route.value;
+    const held = holdsStill ? inEarlierOrder(props.rows, drawn.current.rows, keyOf) : undefined;
+    return held ?? sorted(props.rows, all, order);
+  }, [props.rows, order, isPointedAt]);
+  drawn.current = { rows, at: route.value };
   const indexOf = (key?: string) =>
     key === undefined ? -1 : rows.findIndex((row) => keyOf(row) === key);
   const rowsInSight = Math.ceil(size.height / ROW_HEIGHT);
@@ -138,7 +148,7 @@ export function Table<Row>(props: TableProps<Row>) {
         role="grid"
         tabIndex={0}
         class={onOpen && 'opens'}
-        style={{ minWidth: `${widthOf(columns, MIN_FLEXIBLE_WIDTH / 2)}px` }}
+        style={{ minWidth: `${widthOf(columns, 0.5)}px` }}
         aria-label={props.label}
         aria-rowcount={rows.length + 1}
         aria-activedescendant={cursor >= first && cursor < end ? `${id}-${cursor}` : undefined}
@@ -205,12 +215,27 @@ function Title<Row>({ column, sortParam }: { column: Column<Row>; sortParam: str
   );
 }
 
-const widthOf = <Row,>(columns: readonly Column<Row>[], flexible: number): number =>
-  columns.reduce((sum, { width }) => sum + (width ?? flexible), 0);
+/** Columns without a width count with this share of what they need. */
+const widthOf = <Row,>(columns: readonly Column<Row>[], share: number): number =>
+  columns.reduce(
+    (sum, one) => sum + (one.width ?? share * (one.minWidth ?? MIN_FLEXIBLE_WIDTH)),
+    0,
+  );
+
+/** Undefined unless `rows` are the same as `earlier`, apart from their order and their figures. */
+function inEarlierOrder<Row>(
+  rows: readonly Row[],
+  earlier: readonly Row[],
+  keyOf: (row: Row) => string,
+) {
+  const byKey = new Map(rows.map((row) => [keyOf(row), row]));
+  const kept = earlier.flatMap((row) => byKey.get(keyOf(row)) ?? []);
+  return kept.length === rows.length ? kept : undefined;
+}
 
 function fitting<Row>(columns: Column<Row>[], width: number): Column<Row>[] {
   const last = columns.findLastIndex(({ isOptional }) => isOptional);
-  if (last < 0 || widthOf(columns, MIN_FLEXIBLE_WIDTH) <= width) return columns;
+  if (last < 0 || widthOf(columns, 1) <= width) return columns;
   return fitting(columns.toSpliced(last, 1), width);
 }
 

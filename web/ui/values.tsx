@@ -6,8 +6,8 @@ import { href } from '../lib/route';
 
 /** No screen shows more of a name. An id can have 32,767 characters. */
 const MAX_NAME = 300;
-const SHORT_NAME = 24;
-const TAIL = 10;
+const SHORT_NAME = 16;
+const TAIL = 8;
 
 function shown(text: string): string {
   const half = MAX_NAME / 2;

@@ -2,6 +2,8 @@
 import { describeConfigs } from '../../admin/configs';
 import { ContentsReader } from '../../admin/partition-contents';
 import { partitionsOf } from '../../admin/partitions';
+import { defaultText } from '../../settings/definition';
+import { TOPIC_SETTINGS } from '../../settings/topic-settings';
 import { type Source, text } from '../arguments';
 import { read } from '../endpoint';
 import { summaryOf } from './summary';
@@ -18,17 +20,21 @@ export const topicDetail = read('/topics/detail', async ({ client }, { query }) 
   return { summary: summaryOf(all), partitions };
 });
 
-/** All settings of `topic`. `inherited` is the value without the topic's own, if the broker tells it. */
-export const topicSettings = read('/topics/settings', async ({ client }, { query }) => {
+/** All settings of `topic`. `defaultValue` is null if there is none, or if it is not known. */
+export const topicSettings = read('/topics/settings', async ({ client, isInside }, { query }) => {
   const resource = { type: 'topic', name: topicOf(query) } as const;
   const settings = await describeConfigs(client, resource, { withDocumentation: true });
   return settings.map(({ synonyms, value, ...rest }) => {
-    const inherited = synonyms.find(({ source }) => source !== 'topic');
+    const known = rest.isSensitive ? [] : synonyms;
+    // Brokers name only some defaults, and another broker may not have the same ones as ottla.
+    const definition = isInside ? TOPIC_SETTINGS.get(rest.name) : undefined;
+    const named = known.find(({ source }) => source === 'default')?.value;
     return {
       ...rest,
       value: rest.isSensitive ? null : value,
-      // It has the name of a broker setting, whose unit can differ: log.retention.hours.
-      inherited: inherited === undefined || rest.isSensitive ? null : inherited,
+      defaultValue: definition === undefined ? (named ?? null) : defaultText(definition),
+      /** The setting of the broker that applies if the topic has no value of its own. */
+      inherited: known.find(({ source }) => source !== 'topic' && source !== 'default') ?? null,
     };
   });
 });

@@ -135,7 +135,7 @@ function InSync({ partition: { leader, isr, replicas } }: { partition: Partition
   return (
     <span class="cell">
       {replicas.filter((id) => isr.includes(id)).join(', ')}
-      {missing.length > 0 && <Badge tone="warning">{missing.join(', ')} missing</Badge>}
+      {missing.length > 0 && <Badge tone="warning">lacks node {missing.join(', ')}</Badge>}
     </span>
   );
 }
@@ -154,10 +154,10 @@ const PARTITION_COLUMNS: readonly Column<Partition>[] = [
     sortBy: ({ leader }) => leader,
   },
   { title: 'Replicas', width: 76, isOptional: true, cell: ({ replicas }) => replicas.join(', ') },
-  { title: 'In sync', cell: (one) => <InSync partition={one} /> },
+  { title: 'In sync', minWidth: 124, cell: (one) => <InSync partition={one} /> },
   {
     title: 'First offset',
-    width: 96,
+    width: 90,
     isNumber: true,
     isOptional: true,
     cell: ({ start }) => <Num value={start} />,

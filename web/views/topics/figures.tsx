@@ -4,7 +4,8 @@ import { Badge, Num, type Point, Sparkline, Unknown } from '../../ui';
 import type { Reader, Topic } from './data';
 
 export const WHY_ABOUT =
-  'Counted from offsets. Transaction markers, aborted records and the gaps of compaction have offsets too.';
+  'Counted from offsets. Transaction markers, aborted records and the gaps of compaction ' +
+  'have offsets too.';
 
 export const Messages = ({ count }: { count: number | null }) =>
   count ? (

@@ -92,7 +92,10 @@ export function AddPartitions(props: { topic: string; current: number; onClose: 
       submit={added > 0 ? `Add ${plural(added, 'partition')}` : 'Add partitions'}
       onSubmit={grow}
       onCancel={onClose}
-      effect="Partitions cannot be removed again. New messages may go to another partition than older ones with the same key, so their order is no longer certain."
+      effect={
+        'Partitions cannot be removed again. New messages may go to another partition than ' +
+        'older ones with the same key, so their order is no longer certain.'
+      }
       command={ottlaCommand(['topics', 'alter', topic, '--partitions', partitions])}
     >
       <TextField

@@ -2,6 +2,7 @@
 import './topics.css';
 import { useMemo } from 'preact/hooks';
 import { formatBytes, formatNumber, plural } from '../../lib/format';
+import { isUnanswered } from '../../lib/hooks';
 import { info } from '../../lib/info';
 import { hrefWith, param, setParams } from '../../lib/route';
 import {
@@ -105,7 +106,9 @@ export default function Topics() {
           'partition',
         )}
       </span>
-      {readers.error && <span>The lag is not current: {readers.error.message}</span>}
+      {readers.error && !isUnanswered(readers.error) && (
+        <span>The lag is not current: {readers.error.message}</span>
+      )}
       {readers.data?.isComplete === false && <span>The lag of some groups is missing.</span>}
     </>
   );
@@ -147,7 +150,12 @@ const NoTopics = () => (
     </p>
     <Code
       label="Copy the commands"
-      text={`${ottlaCommand(['topics', 'create', 'orders'])}\necho hello | ${ottlaCommand(['produce', 'orders'])}`}
+      text={[
+        ['topics', 'create', 'orders'],
+        ['produce', 'orders', 'hello'],
+      ]
+        .map(ottlaCommand)
+        .join('\n')}
     />
   </Empty>
 );
@@ -165,6 +173,7 @@ function columnsFor(readers: Readers | undefined, hasTraffic: boolean): (Column<
   return [
     {
       title: 'Topic',
+      minWidth: 240,
       cell: (one) => (
         <span class="cell">
           <NameLink text={one.topic} to={hrefWith(opening(one.topic))} />

@@ -62,7 +62,7 @@ export function Settings({ topic }: { topic: string }) {
 }
 
 function Row({ topic, setting }: { topic: string; setting: Setting }) {
-  const { name, value, source, documentation, inherited, isSensitive } = setting;
+  const { name, value, source, documentation, defaultValue, inherited, isSensitive } = setting;
   const isOpen = param('setting') === name;
   return (
     <li>
@@ -88,12 +88,18 @@ function Row({ topic, setting }: { topic: string; setting: Setting }) {
           <p>
             {/* Apache Kafka writes its documentation in HTML, and ottla in Markdown. */}
             {visible(documentation?.replace(/<\/?[a-z][^>]*>|`/g, '') ?? '', { keepLines: true })}{' '}
-            {inherited && (
-              <span class="muted">
-                {inherited.source === 'default' ? 'The default is ' : 'The broker has '}
-                <code>{visible(`${inherited.name}=${inherited.value ?? ''}`)}</code>.
-              </span>
-            )}
+            <span class="muted">
+              {defaultValue !== null && (
+                <>
+                  The default is <Name text={defaultValue} />.{' '}
+                </>
+              )}
+              {inherited && (
+                <>
+                  The broker has <Name text={`${inherited.name}=${inherited.value ?? ''}`} />.
+                </>
+              )}
+            </span>
           </p>
           <IfWritable>
             <Change topic={topic} setting={setting} />
@@ -155,7 +161,9 @@ function lossFrom({ name, value }: Setting, next: string | undefined): string | 
   const limit = Number(next || Number.NaN);
   const isLower = limit >= 0 && (Number(value) < 0 || limit < Number(value));
   if (!isLower) return undefined;
-  return name === 'retention.ms'
-    ? `Unless the topic is only compacted, this deletes messages that are older than ${formatDuration(limit)}.`
-    : `Unless the topic is only compacted, this deletes the oldest messages of partitions above ${formatBytes(limit)}.`;
+  const lost =
+    name === 'retention.ms'
+      ? `messages that are older than ${formatDuration(limit)}`
+      : `the oldest messages of partitions above ${formatBytes(limit)}`;
+  return `Unless the topic is only compacted, this deletes ${lost}.`;
 }
