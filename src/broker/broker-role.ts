@@ -239,6 +239,7 @@ function createLifecycleManager(
     rack: settings.get('broker.rack'),
     listeners: listeners.map(({ advertised, protocol }) => ({ ...advertised, protocol })),
     directories: () => ({ online: directories(false), offline: directories(true) }),
+    leaderSilenceMs: () => quorum.raftClient.leaderSilenceMs,
     previousBrokerEpoch: logs.previousBrokerEpoch,
     heartbeatIntervalMs: settings.get('broker.heartbeat.interval.ms'),
     timeoutMs: settings.get('initial.broker.registration.timeout.ms'),

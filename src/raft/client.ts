@@ -220,6 +220,23 @@ export class RaftClient<R> {
     return this.#raft.status(this.#options.platform.clock.monotonicMs());
   }
 
+  /**
+   * If this node leads: how long ago the voters that keep it in office may last have heard from it.
+   * Otherwise 0. A leader that is cut off resigns only later.
+   */
+  get leaderSilenceMs(): number {
+    const { nodeId, platform } = this.#options;
+    const voters = this.status()?.voters ?? [];
+    if (voters.length <= 1) return 0;
+    const silencesMs = voters
+      .filter(({ key }) => key.id !== nodeId)
+      .map(({ lastFetchAtMs = -Infinity }) => platform.clock.monotonicMs() - lastFetchAtMs)
+      .sort((one, other) => one - other);
+    const ofMajorityMs = silencesMs[Math.floor(voters.length / 2) - 1] ?? Infinity;
+    // The others whose Fetch only waited for records are healthy too, and one of them may be next.
+    return Math.max(...silencesMs.filter((ms) => ms <= ofMajorityMs + FETCH_MAX_WAIT_MS));
+  }
+
   /** For UpdateFeatures of kraft.version (KIP-853). Returns the error, or NONE. */
   upgradeKraftVersion(level: number, validateOnly: boolean): ErrorName {
     const { clock } = this.#options.platform;

@@ -82,7 +82,11 @@ test('a leader that hangs or is dead has no lag, and the scrape succeeds', async
 });
 
 test('the active controller counts partitions without a leader, and unclean elections', async () => {
-  const settings = { ...SETTINGS, 'unclean.leader.election.enable': true };
+  const settings = {
+    ...SETTINGS,
+    'unclean.leader.election.enable': true,
+    'min.insync.replicas': 1,
+  };
   await using cluster = await startCluster({ controllers: 1, settings });
   const admin = adminOf(`localhost:${cluster.node(1).port}`);
   await createTopics(admin, [{ topic: 't', replicas: [[2, 3]] }]);

@@ -46,6 +46,8 @@ export interface BrokerLifecycleOptions {
   readonly heartbeatIntervalMs: number;
   /** `initial.broker.registration.timeout.ms` */
   readonly timeoutMs: number;
+  /** See `RaftClient.leaderSilenceMs`. */
+  readonly leaderSilenceMs: () => number;
   /** Called for a bug. */
   readonly failed: (error: unknown) => void;
 }
@@ -223,12 +225,13 @@ export class BrokerLifecycleManager {
       offlineLogDirs: [...directories().offline],
       cordonedLogDirs: this.#cordoned,
     };
-    const sentAtMs = clientWallMs(this.#options.clock);
+    // This node's own controller accepts heartbeats also when the others no longer hear it.
+    const sentAtMs = clientWallMs(this.#options.clock) - this.#options.leaderSilenceMs();
     const response = await controller.sendAsNode(BrokerHeartbeat, request, 'heartbeat');
     if (response.errorCode === Errors.STALE_BROKER_EPOCH) return this.#registerAgain();
     if (response.errorCode !== Errors.NONE) return RETRY_MS;
     this.#acceptedHeartbeats += 1;
-    this.#acceptedAtMs = sentAtMs;
+    this.#acceptedAtMs = Math.max(this.#acceptedAtMs, sentAtMs);
     if (response.shouldShutDown) this.#shutdownGranted?.();
     if (fence !== isFenceWanted() || shutDown !== this.#wantsShutDown) return 0;
     const isGranted = shutDown ? response.shouldShutDown : response.isFenced === fence;

@@ -54,6 +54,7 @@ class Cluster {
     directories: () => this.directories,
     previousBrokerEpoch: undefined,
     heartbeatIntervalMs: 2000,
+    leaderSilenceMs: () => 0,
     timeoutMs: 60_000,
     failed: (error) => {
       throw error;
