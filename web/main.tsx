@@ -1,6 +1,5 @@
 /** Starts the page. */
-import './ui/base.css';
-import './ui/components.css';
+import './ui/index.css';
 import { render } from 'preact';
 import { followLocation } from './lib/route';
 import { shareTokenWithOtherTabs } from './lib/token';

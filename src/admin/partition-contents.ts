@@ -1,4 +1,4 @@
-/** How much is in each of thousands of partitions. What fails stays unknown, and hides nothing else. */
+/** How much is in each of thousands of partitions. What fails stays unknown. */
 import { groupBy } from '../base/group-by';
 import type { NodeId, Offset } from '../base/ids';
 import { nextTurn } from '../base/next-turn';

@@ -65,7 +65,7 @@ export async function request(path: string, query: Params, init: RequestInit): P
   throw new RequestError(error, response.status, kafkaError);
 }
 
-/** `path` is the part after `/api`, for example `/topics`. A stream that ends gives an array of its lines. */
+/** `path` is the part after `/api`. A stream that ends gives an array of its lines. */
 export async function get<T>(path: string, query: Params = {}, abort?: AbortSignal): Promise<T> {
   const response = await request(path, query, { signal: abort ?? null });
   const isStream = response.headers.get('content-type')?.includes('ndjson');

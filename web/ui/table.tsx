@@ -41,7 +41,7 @@ interface TableProps<Row> {
   maxRows?: number;
   /** Appears below the titles if there are no rows. */
   empty?: ComponentChildren;
-  /** Reports whether the user points at the rows or has scrolled. A live list must then hold still. */
+  /** Reports whether the user points at the rows or has scrolled. A live list then holds still. */
   onHold?: (isHeld: boolean) => void;
   /** Reports the rows that are drawn, as indexes from `first` to before `end`. */
   onRange?: (first: number, end: number) => void;

@@ -11,8 +11,8 @@ const MAX_CHARACTERS = 2_000_000;
 const ROW_CHARACTERS = 100;
 
 /**
- * One row for each group and each topic that it subscribes to or has an offset in; with `topic`, only
- * for that one. If any line has `isComplete: false`, groups are missing.
+ * One row for each group and each topic that it subscribes to or has an offset in; with `topic`,
+ * only for that one. If any line has `isComplete: false`, groups are missing.
  */
 export const topicReaders = stream(
   '/topics/readers',

@@ -86,8 +86,7 @@ function Row({ topic, setting }: { topic: string; setting: Setting }) {
       {isOpen && (
         <div class="stack">
           <p>
-            {/* Apache Kafka writes its documentation in HTML, and ottla in Markdown. */}
-            {visible(documentation?.replace(/<\/?[a-z][^>]*>|`/g, '') ?? '', { keepLines: true })}{' '}
+            {withoutMarkup(documentation ?? '')}{' '}
             <span class="muted">
               {defaultValue !== null && (
                 <>
@@ -109,6 +108,10 @@ function Row({ topic, setting }: { topic: string; setting: Setting }) {
     </li>
   );
 }
+
+/** Apache Kafka writes its documentation in HTML, and ottla in Markdown. */
+const withoutMarkup = (text: string): string =>
+  visible(text.replace(/<\/?[a-z][^>]*>|`/g, ''), { keepLines: true });
 
 /** For example `7 d` for 604800000 milliseconds. */
 function meaningOf(name: string, value: string | null): string | undefined {
