@@ -20,6 +20,7 @@ import { median } from './median';
 import { parseOptions, type RowsCommand, USAGE } from './options';
 import { type Figure, type Row, replicatedRows, rows, tlsRows } from './rows';
 import { measureScrape, SCRAPE_ROW } from './scrape';
+import { measureSearch } from './search';
 import { startAndMeasure } from './start';
 import { measureStorage } from './storage';
 import { KAFKA, OTTLA, type Target, type TargetKind } from './targets';
@@ -46,6 +47,8 @@ async function main(): Promise<void> {
   switch (command.measures) {
     case 'curves':
       return measureCurves(command);
+    case 'search':
+      return measureSearch(command);
     case 'embedded':
       return measureEmbedded(command);
     case 'failover':

@@ -11,6 +11,7 @@ npm run bench -- --failover [--fault kill|stop|freeze] [--times 30] [--profile F
 npm run bench -- --curves [--repetitions 3] [--only NAME] [--max-warm-up 300]
 npm run bench -- --groups [--against kafka] [--repetitions 5] [--only TEXT …] [--max-warm-up 300]
 npm run bench -- --embedded [--repetitions 20]
+npm run bench -- --search [--mebibytes 1024] [--only TEXT …]
 npm run bench -- --storage [--partitions 10000] [--only partitions|large|durable]
 
   --against      kafka: measures Apache Kafka as well, in turns with ottla
@@ -22,6 +23,7 @@ npm run bench -- --storage [--partitions 10000] [--only partitions|large|durable
   --whole-fuzzer makes a row of each of the fuzzer's requests, not only of the costliest
   --curves       measures how ottla and Kafka scale, and draws charts
   --embedded     how long one embedded node and three take to start and to stop
+  --search       the console's search through that many mebibytes, and its live list
   --storage      restart and stop with many partitions and with a log of 100 GiB; the cost of --durable
   --groups       how consumer groups scale with their members and partitions
   --failover     how long writes wait when a node of three goes
@@ -92,6 +94,13 @@ export interface EmbeddedCommand {
   readonly repetitions: number;
 }
 
+export interface SearchCommand {
+  readonly measures: 'search';
+  /** How much each row searches, without compression. */
+  readonly mebibytes: number;
+  readonly only: readonly string[];
+}
+
 export interface StorageCommand {
   readonly measures: 'storage';
   readonly partitions: number;
@@ -104,6 +113,7 @@ type Command =
   | CurvesCommand
   | StorageCommand
   | EmbeddedCommand
+  | SearchCommand
   | FailoverCommand
   | FloorCommand
   | HostileCommand
@@ -115,6 +125,7 @@ export function parseOptions(args: readonly string[]): Command | undefined {
   if (args.includes('--storage')) return storageCommand(args);
   if (args.includes('--hostile')) return hostileCommand(args);
   if (args.includes('--curves')) return curvesCommand(args);
+  if (args.includes('--search')) return searchCommand(args);
   if (args.includes('--embedded')) return embeddedCommand(args);
   return args.includes('--failover') ? failoverCommand(args) : rowsCommand(args);
 }
@@ -155,6 +166,22 @@ function embeddedCommand(args: readonly string[]): EmbeddedCommand {
     options: { embedded: { type: 'boolean' }, repetitions: { type: 'string', default: '20' } },
   });
   return { measures: 'embedded', repetitions: numberOf('repetitions', values.repetitions) };
+}
+
+function searchCommand(args: readonly string[]): SearchCommand {
+  const { values } = parseArgs({
+    args: [...args],
+    options: {
+      search: { type: 'boolean' },
+      mebibytes: { type: 'string', default: '1024' },
+      only: { type: 'string', multiple: true, default: [] },
+    },
+  });
+  return {
+    measures: 'search',
+    mebibytes: numberOf('mebibytes', values.mebibytes),
+    only: values.only,
+  };
 }
 
 function storageCommand(args: readonly string[]): StorageCommand {

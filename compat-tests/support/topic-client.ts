@@ -59,7 +59,11 @@ export class TopicClient {
     return count + (await this.countPartitionsWith(value, left));
   }
 
-  /** The connection ends with the broker. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    (await this.#channel)?.close();
+  }
+
+  /** Unless the client is disposed of, the connection ends with the broker. */
   async ask<A extends AnyApi>(
     api: A,
     version: number,

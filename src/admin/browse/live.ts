@@ -3,7 +3,7 @@
  * idle partition costs little, and a flood can be skipped without being read.
  */
 import type { Offset } from '../../base/ids';
-import { crc } from '../../protocol/records/batch';
+import * as batch from '../../protocol/records/batch';
 import { partitionName } from '../cluster-client';
 import { Lane, merge, PAGE_ROWS } from './merge';
 import { fetchBatches, type Reader, readRow } from './read';
@@ -25,8 +25,8 @@ export interface LiveChanges {
   readonly kind: 'live';
   /** Partitions, by `partitionName`, whose earlier rows are no longer true. */
   readonly gone: string[];
-  /** Transactions that were open in earlier rows. */
-  readonly ended: { name: string; producerId: bigint; outcome: Outcome }[];
+  /** Batches of earlier rows whose transaction has another outcome now. */
+  readonly ended: { name: string; crc: number; outcome: Outcome }[];
   /** Newest first. */
   readonly rows: Row[];
   /** How many new offsets were not looked at. */
@@ -38,17 +38,20 @@ export interface LiveChanges {
 /** A partition that has rows on the page. */
 interface Shown {
   newest: Pick<Row, 'offset' | 'crc'>;
-  /** An offset of each open transaction, by producer id. */
-  readonly open: Map<bigint, Offset>;
+  /** A row of each batch whose outcome can still change, oldest first, by `crc`. */
+  readonly pending: Map<number, Pick<Row, 'offset' | 'transaction'>>;
 }
 
 export const ROUND_MS = 200;
 /** All partitions are asked this often: every 3 s with 10,000 of them. Those with rows, always. */
 const PARTITIONS_PER_ROUND = 700;
 const MAX_SHOWN = 500;
-const MAX_OPEN_TRANSACTIONS = 100;
+/** Of each partition. */
+const MAX_PENDING_BATCHES = 1000;
 /** What one round reads at most. The rest is skipped. */
 const ROUND_BYTES = 16 * 1024 * 1024;
+
+const isPending = (outcome: Outcome | undefined) => outcome === 'open' || outcome === 'unknown';
 
 export class LiveTail {
   /** By name. `start` is the first offset that the tail has not passed yet. */
@@ -75,11 +78,12 @@ export class LiveTail {
   show(rows: readonly Row[]): void {
     for (const row of [...rows].reverse()) {
       const name = partitionName(row);
-      const shown = this.#shown.get(name) ?? { newest: row, open: new Map() };
-      if (row.offset > shown.newest.offset) shown.newest = row;
-      if (row.transaction?.outcome === 'open' && shown.open.size < MAX_OPEN_TRANSACTIONS) {
-        shown.open.set(row.transaction.producerId, row.offset);
-      }
+      const { offset, crc, transaction } = row;
+      const shown: Shown = this.#shown.get(name) ?? { newest: { offset, crc }, pending: new Map() };
+      const { pending } = shown;
+      if (offset > shown.newest.offset) shown.newest = { offset, crc };
+      if (isPending(transaction?.outcome)) pending.set(crc, { offset, transaction });
+      if (pending.size > MAX_PENDING_BATCHES) pending.delete(pending.keys().next().value ?? crc);
       this.#shown.delete(name);
       this.#shown.set(name, shown);
     }
@@ -161,15 +165,20 @@ export class LiveTail {
       if (problemOf(error) === 'OFFSET_OUT_OF_RANGE') return undefined;
       throw error;
     });
-    if (!batches?.bytes.length || crc(batches.bytes, 0) !== shown.newest.crc) {
+    if (!batches?.bytes.length || batch.crc(batches.bytes, 0) !== shown.newest.crc) {
       return this.#forget(source, changes);
     }
-    for (const [producerId, offset] of shown.open) {
-      const row = await readRow(this.reader, source, offset, false);
-      const outcome = row?.transaction?.outcome ?? 'unknown';
-      if (outcome === 'open') continue;
-      changes.ended.push({ name: source.name, producerId, outcome });
-      shown.open.delete(producerId);
+    // The later batches of a producer cannot end before its earlier ones.
+    const waiting = new Set<bigint>();
+    for (const [crc, { offset, transaction }] of shown.pending) {
+      if (transaction === undefined || waiting.has(transaction.producerId)) continue;
+      const outcome = (await readRow(this.reader, source, offset, false))?.transaction?.outcome;
+      if (outcome !== undefined && outcome !== transaction.outcome) {
+        changes.ended.push({ name: source.name, crc, outcome });
+        transaction.outcome = outcome;
+      }
+      if (isPending(outcome)) waiting.add(transaction.producerId);
+      else shown.pending.delete(crc);
     }
   }
 

@@ -84,6 +84,10 @@ interface Found {
 /** A task ends with the batch that exceeds this, so that other tasks get their turn. */
 export const SCAN_BYTES = 4 * 1024 * 1024;
 const MAX_BATCH_BYTES = 32 * 1024 * 1024;
+/** A larger value has no fields. */
+const MAX_JSON_BYTES = 4 * 1024 * 1024;
+/** A zero, and the id. */
+const SCHEMA_PREFIX_BYTES = 5;
 const PREVIEW_CHARACTERS = 200;
 const PREVIEW_BYTES = 32;
 /** Of the key, the value and the headers together. */
@@ -200,7 +204,10 @@ function contains(record: BatchRecord, pattern: RegExp): boolean {
 }
 
 function fieldsOf(value: Buffer | null, pointers: readonly string[]): (string | undefined)[] {
-  const source = value?.toString('utf8', schemaIdOf(value) === undefined ? 0 : 5) ?? '';
+  const isReadable = value !== null && value.length <= MAX_JSON_BYTES;
+  const source = isReadable
+    ? value.toString('utf8', schemaIdOf(value) ? SCHEMA_PREFIX_BYTES : 0)
+    : '';
   try {
     if (/^\s*[[{]/.test(source)) return jsonAt(source, pointers);
   } catch (error) {
@@ -258,9 +265,11 @@ function rowOf(input: Batches & Wanted, { at, outcome, record }: Found): Row {
   return { ...common, kind: 'record', key: previewOf(key), value: previewOf(value), fields };
 }
 
-const schemaIdOf = (bytes: Buffer): number | undefined =>
-  // Small big-endian numbers start with zeros too, but registries count their ids from 1.
-  bytes.length > 5 && bytes[0] === 0 && bytes.readInt32BE(1) > 0 ? bytes.readInt32BE(1) : undefined;
+function schemaIdOf(bytes: Buffer): number | undefined {
+  const id = bytes.length > SCHEMA_PREFIX_BYTES && bytes[0] === 0 ? bytes.readInt32BE(1) : 0;
+  // Small 64-bit numbers start with zeros too, but registries count their ids from 1.
+  return id > 0 ? id : undefined;
+}
 
 function previewOf(bytes: Buffer | null): Preview | null {
   if (bytes === null) return null;

@@ -1,5 +1,5 @@
 /** Shows the parts of a record in one line. */
-import { formatBytes, visible } from '../../lib/format';
+import { plural, visible } from '../../lib/format';
 import { Badge, Time } from '../../ui';
 import type { Row } from './feed';
 
@@ -10,7 +10,9 @@ export function Preview({ of, nullText = 'null' }: { of: Row['value']; nullText?
   if (of.encoding === 'text') return <span class="preview">{visible(of.text)}</span>;
   return (
     <>
-      <Badge>{of.schemaId === undefined ? formatBytes(of.size) : `schema id ${of.schemaId}`}</Badge>
+      <Badge>
+        {of.schemaId === undefined ? plural(of.size, 'byte') : `schema id ${of.schemaId}`}
+      </Badge>
       <span class="preview muted">{of.text.replace(/..(?!$)/g, '$& ')}</span>
     </>
   );

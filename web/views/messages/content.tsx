@@ -154,7 +154,7 @@ function Json(props: { tokens: readonly JsonToken[]; portions: number; hasFields
 
 function FieldActions({ token: { pointer, text } }: { token: JsonToken }) {
   const equals = unquoted(text);
-  const filter = { field: pointer, equals, before: undefined, from: undefined };
+  const filter = { field: pointer, equals, before: undefined, from: undefined, order: undefined };
   return (
     <div class="row field-actions">
       <Button icon="plus" onClick={() => setColumns([...columnsInUrl(), pointer])}>

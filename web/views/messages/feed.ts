@@ -43,16 +43,14 @@ function withLine(feed: Feed, line: Line, isForward: boolean): Feed {
     return { ...base, rows, progress: line };
   }
   const gone = new Set(line.gone);
+  const ended = new Map(line.ended.map(({ name, crc, outcome }) => [`${name} ${crc}`, outcome]));
   const updated = (rows: readonly Row[]): Row[] =>
     rows.flatMap((row) => {
       const name = `${row.topic}-${row.partition}`;
       const { transaction } = row;
       if (gone.has(name)) return [];
-      if (transaction?.outcome !== 'open') return row;
-      const ended = line.ended.find(
-        (one) => one.name === name && one.producerId === transaction.producerId,
-      );
-      return ended ? { ...row, transaction: { ...transaction, outcome: ended.outcome } } : row;
+      const outcome = ended.get(`${name} ${row.crc}`);
+      return outcome && transaction ? { ...row, transaction: { ...transaction, outcome } } : row;
     });
   const waiting = updated(feed.waiting);
   const { partitions, problems } = line;
@@ -69,7 +67,9 @@ function withLine(feed: Feed, line: Line, isForward: boolean): Feed {
 
 function released(feed: Feed): Feed {
   if (feed.waiting.length === 0) return feed;
-  const all = [...feed.waiting, ...feed.rows];
+  // A partition that failed during the first page is read again.
+  const ids = new Set(feed.waiting.map(idOf));
+  const all = [...feed.waiting, ...feed.rows.filter((row) => !ids.has(idOf(row)))];
   const isTrimmed = feed.isTrimmed || all.length > MAX_ROWS;
   return { ...feed, rows: all.slice(0, MAX_ROWS), waiting: [], newCount: 0, isTrimmed };
 }

@@ -18,7 +18,17 @@ const POSITIONS = {
   time: 'From time',
 };
 
-export const LIVE = { before: undefined, from: undefined };
+export const LIVE = { before: undefined, from: undefined, order: undefined };
+
+/** After a seek, the record that the user asked for is at the top. Later pages keep that order. */
+export const isOldestFirst = (): boolean =>
+  param('order') === 'oldest' || /^(earliest|offset:|time:)/.test(param('from') ?? '');
+
+/** Null is the live list. */
+export function turnPage(side: 'before' | 'from', cursor: string | null | undefined): void {
+  const order = cursor && isOldestFirst() ? 'oldest' : undefined;
+  setParams({ ...LIVE, [side]: cursor, order });
+}
 
 /** A text of the URL that follows what the user types, after a pause. */
 function useTyped(
@@ -88,7 +98,7 @@ function Position() {
       offset: 'offset:0',
       time: `time:${info().nowMs - 3_600_000}`,
     }[chosen];
-    setParams({ from, before: chosen === 'latest' ? chosen : undefined });
+    setParams({ ...LIVE, from, before: chosen === 'latest' ? chosen : undefined });
   };
   const isPage = !Object.hasOwn(POSITIONS, kind);
   const time = timeParts(Number(value));

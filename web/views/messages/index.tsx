@@ -25,7 +25,7 @@ import { fieldName, Preview, Timestamp, Value } from './cells';
 import { columnsInUrl } from './content';
 import { type Feed, idOf, type Row, useFeed } from './feed';
 import { ExportPane, ImportPane } from './files';
-import { Chips, Filters, LIVE } from './filters';
+import { Chips, Filters, isOldestFirst, LIVE, turnPage } from './filters';
 import { ProducePane } from './produce';
 import { RecordPane } from './record';
 import './messages.css';
@@ -50,6 +50,7 @@ export default function Messages() {
     body?.querySelector('.table')?.scrollTo(0, 0);
     list.release();
   };
+  const pane = paneOf(filter);
   const toolbar = (
     <>
       <Filters />
@@ -66,7 +67,7 @@ export default function Messages() {
     </>
   );
   return (
-    <Page title="Messages" toolbar={toolbar} detail={paneOf(filter)} footer={<Footer {...list} />}>
+    <Page title="Messages" toolbar={toolbar} detail={pane} footer={<Footer {...list} />}>
       <Chips />
       {!isUnanswered(error) && <ErrorBox error={error} />}
       {failure && (
@@ -78,7 +79,7 @@ export default function Messages() {
         <Notice tone="warning">
           <strong>Cannot read {plural(end.problems.count, 'partition')}.</strong> Partition{' '}
           {end.problems.partition} of <TopicLink topic={end.problems.topic} />:{' '}
-          {visible(end.problems.why ?? '')}. Check that its leader runs.
+          {visible(end.problems.why ?? '')}.
         </Notice>
       )}
       {feed.rows.length > 0 ? (
@@ -91,8 +92,8 @@ export default function Messages() {
           <Table
             key={queryOf(query)}
             label="Records"
-            rows={feed.rows}
-            columns={columnsOf()}
+            rows={isOldestFirst() ? feed.rows.toReversed() : feed.rows}
+            columns={columnsOf(feed.rows, Boolean(pane))}
             keyOf={idOf}
             selected={record}
             onOpen={(row) =>
@@ -119,40 +120,43 @@ function paneOf(filter: Params) {
   return record && <RecordPane id={record} />;
 }
 
-function columnsOf(): (Column<Row> | false)[] {
+/** Beside a pane, the key says more about a record than its position. */
+function columnsOf(rows: readonly Row[], hasPane: boolean): (Column<Row> | false)[] {
   const fields = columnsInUrl().map((pointer, at) => ({
     // The space keeps the title of a field apart from those of the other columns.
     title: `${fieldName(pointer)} `,
     cell: ({ fields }: Row) =>
       fields?.[at] ? <span class="preview">{visible(fields[at])}</span> : <None />,
   }));
-  const hasTopic = param('topic') !== undefined;
-  const topic = { title: 'Topic', width: 150, cell: (row: Row) => <TopicLink topic={row.topic} /> };
+  const today = new Date(info().nowMs).toDateString();
+  const hasDates = rows.some(
+    ({ timestamp }) => timestamp !== '-1' && new Date(Number(timestamp)).toDateString() !== today,
+  );
+  const place = (title: string, width: number, name: 'partition' | 'offset') =>
+    !hasPane && {
+      title,
+      width,
+      isNumber: true,
+      isOptional: true,
+      cell: (row: Row) => <Num value={row[name]} />,
+    };
   return [
-    !hasTopic && topic,
+    param('topic') === undefined && {
+      title: 'Topic',
+      width: hasPane ? 140 : 180,
+      cell: (row) => <TopicLink topic={row.topic} />,
+    },
     {
       title: 'Time',
-      width: 160,
-      isOptional: !hasTopic || fields.length > 0,
+      width: hasDates ? 245 : 150,
+      isOptional: true,
       cell: (row) => <Timestamp ms={row.timestamp} isShort />,
     },
-    {
-      title: 'Partition',
-      width: 72,
-      isNumber: true,
-      isOptional: true,
-      cell: (row) => <Num value={row.partition} />,
-    },
-    {
-      title: 'Offset',
-      width: 96,
-      isNumber: true,
-      isOptional: true,
-      cell: (row) => <Num value={row.offset} />,
-    },
+    place('Partition', 72, 'partition'),
+    place('Offset', 104, 'offset'),
     {
       title: 'Key',
-      width: 140,
+      width: hasPane ? 100 : 160,
       isOptional: true,
       cell: (row) =>
         row.kind === 'record' && (
@@ -239,7 +243,12 @@ function Footer({ feed, error, isStopped, stop, restart }: ReturnType<typeof use
   return (
     <>
       {isFollowing && <span class="live">Live</span>}
-      {progress && <span class="number">{found}</span>}
+      {progress && (
+        <span class="number">
+          {found}
+          {isOldestFirst() && ', oldest first'}
+        </span>
+      )}
       {isRunning && progress && (
         <progress
           aria-label="Progress of the search"
@@ -272,24 +281,20 @@ function Footer({ feed, error, isStopped, stop, restart }: ReturnType<typeof use
           onChange={(internal) => setParams({ internal })}
         />
       )}
-      <span class="cell">
-        <Button
-          kind="quiet"
-          icon="up"
-          disabled={isLive() || !end}
-          onClick={() => setParams({ ...LIVE, from: end?.newer })}
-        >
-          Newer
-        </Button>
-        <Button
-          kind="quiet"
-          icon="down"
-          disabled={!older}
-          onClick={() => setParams({ ...LIVE, before: older })}
-        >
-          Older
-        </Button>
-      </span>
+      {(older || !isLive()) && (
+        <span class="cell">
+          <Button
+            kind="quiet"
+            disabled={isLive() || !end}
+            onClick={() => turnPage('from', end?.newer)}
+          >
+            Newer
+          </Button>
+          <Button kind="quiet" disabled={!older} onClick={() => turnPage('before', older)}>
+            Older
+          </Button>
+        </span>
+      )}
     </>
   );
 }

@@ -74,6 +74,7 @@ function Body({ row }: { row: Found }) {
     Offset: <Num value={row.offset} />,
     Time: <Timestamp ms={row.timestamp} />,
     State: isSpecial && <State row={row} />,
+    ...useCommits(row),
   };
   const tabs = {
     value: 'Value',
@@ -84,7 +85,6 @@ function Body({ row }: { row: Found }) {
   return (
     <>
       <Facts facts={facts} />
-      <Commits row={row} />
       {row.problem && (
         <Notice tone="danger">The console cannot read this batch: {row.problem}.</Notice>
       )}
@@ -124,7 +124,7 @@ function Body({ row }: { row: Found }) {
   );
 }
 
-function Commits({ row: { topic, partition, offset } }: { row: Found }) {
+function useCommits({ topic, partition, offset }: Found) {
   const { data, error } = useRead<Answer<typeof commits>>(
     '/messages/commits',
     { topic, partition },
@@ -150,12 +150,11 @@ function Commits({ row: { topic, partition, offset } }: { row: Found }) {
     ) : (
       <span class="muted">{data ? 'no group' : '…'}</span>
     );
-  const facts = {
+  return {
     'Committed past it': (!error && names(true)) || none,
     'Not yet': !error && names(false),
     'Not checked': Boolean(data?.unknown) && plural(data?.unknown ?? 0, 'group'),
   };
-  return <Facts facts={facts} />;
 }
 
 function headerValue(part: Part) {

@@ -1,0 +1,111 @@
+import { startBroker, startCluster } from '../../src';
+import { eventually } from '../support/eventually';
+import { allPages, follow, idsOf, pageOf, writeBatch } from './messages-support';
+import { callerOf } from './topics-support';
+
+type Live = Awaited<ReturnType<typeof follow>>;
+const shows = (live: Live, ...values: string[]) =>
+  eventually(() => `${live.rows().map(({ value }) => value?.text)}` === `${values}`);
+
+test('the live list follows a reset, a deleted topic and a restart', async () => {
+  await using broker = await startBroker({ console: true, topics: ['kept'] });
+  await broker.produce('kept', [{ value: 'a' }]);
+  await using live = await follow(broker.consoleUrl);
+  await shows(live, 'a');
+  // The log has the same length as before.
+  await broker.reset();
+  await broker.produce('kept', [{ value: 'b' }]);
+  await shows(live, 'b');
+  await broker.produce('gone', [{ value: 'c' }]);
+  await shows(live, 'c', 'b');
+  await callerOf(broker.consoleUrl).post('/topics/delete', { topic: 'gone' });
+  await shows(live, 'b');
+  await broker.kill();
+  await eventually(() => live.lines().at(-1).kind === 'failed');
+  await broker.restart();
+  await broker.produce('kept', [{ value: 'd' }], { timeout: 60_000 });
+  await shows(live, 'd', 'b');
+});
+
+test('the live list follows new leaders, and names a partition that has none', async () => {
+  await using cluster = await startCluster({
+    brokers: 3,
+    console: true,
+    topics: ['moved:1:3', 'single:3:1'],
+  });
+  const timeout = 60_000;
+  await using live = await follow(cluster.consoleUrl);
+  await cluster.produce('moved', [{ value: 'a' }], { timeout });
+  const leader = await cluster.moveLeader('moved', 0, { timeout });
+  await cluster.produce('moved', [{ value: 'b' }], { timeout });
+  await shows(live, 'b', 'a');
+  await cluster.node(leader).kill();
+  await cluster.produce('moved', [{ value: 'c' }], { timeout });
+  await shows(live, 'c', 'b', 'a');
+  await eventually(() => live.lines().at(-1).problems.topic === 'single');
+  const { rows, end } = await pageOf(cluster.consoleUrl, {});
+  expect(rows).toHaveLength(3);
+  expect(end.problems).toMatchObject({ count: 1, topic: 'single' });
+});
+
+test('pages have each record once if the partitions are too many for a cursor', async () => {
+  const topic = 'a-long-name-'.repeat(10);
+  await using broker = await startBroker({ console: true, topics: [`${topic}:60`] });
+  const start = Date.now();
+  const records = Array.from({ length: 900 }, (_, at) => ({
+    value: 'x',
+    partition: at % 60,
+    timestamp: start + Math.floor(at / 250),
+  }));
+  await broker.produce(topic, records, { timeout: 60_000 });
+  expect((await pageOf(broker.consoleUrl, {})).end.older).toMatch(/^row:/);
+  for (const side of ['older', 'newer'] as const) {
+    const ids = idsOf(await allPages(broker.consoleUrl, {}, side));
+    expect([ids.length, new Set(ids).size]).toEqual([900, 900]);
+  }
+});
+
+test('a search finds the same in both directions in batches of any size and compression', async () => {
+  await using broker = await startBroker({ console: true, topics: ['mixed'] });
+  const expected: number[] = [];
+  let offset = 0;
+  for (const compression of ['none', 'gzip', 'snappy', 'lz4', 'zstd'] as const) {
+    for (const [count, size] of [
+      [1, 900_000],
+      [3000, 10],
+      [1, 1],
+      [40, 20_000],
+      [2, 5],
+    ] as const) {
+      const records = Array.from({ length: count }, () => {
+        const isMatch = offset % 37 === 0 || count === 1;
+        if (isMatch) expected.push(offset);
+        offset += 1;
+        return { timestamp: Date.now(), value: '.'.repeat(size) + (isMatch ? 'needle' : '') };
+      });
+      await writeBatch(broker, 'mixed', records, { compression });
+    }
+  }
+  const found = async (side: 'older' | 'newer') =>
+    (await allPages(broker.consoleUrl, { search: 'NEEDLE' }, side)).map((row) => row.offset);
+  expect(await found('newer')).toEqual(expected);
+  expect(await found('older')).toEqual(expected.reverse());
+});
+
+test('a batch that decompresses to too much is a row that says so, and stops an export', async () => {
+  await using broker = await startBroker({ console: true });
+  const call = callerOf(broker.consoleUrl);
+  const timestamp = Date.now();
+  const settings = [{ name: 'max.message.bytes', value: '4000000' }];
+  await call.post('/topics/create', { topic: 'bomb', settings });
+  await writeBatch(broker, 'bomb', [{ timestamp, value: 'before' }]);
+  await writeBatch(broker, 'bomb', [{ timestamp, value: Buffer.alloc(33 * 1024 * 1024) }], {
+    compression: 'zstd',
+  });
+  await writeBatch(broker, 'bomb', [{ timestamp, value: 'after' }]);
+  const { rows } = await pageOf(broker.consoleUrl, { topic: 'bomb' });
+  expect(rows.map(({ kind }) => kind)).toEqual(['record', 'unreadable', 'record']);
+  expect((await call.lines('/messages/export', { topic: 'bomb' })).at(-1).error).toContain(
+    'bomb-0 near offset 1',
+  );
+});
