@@ -1,4 +1,5 @@
 /** All endpoints of the console. */
+import { CLIENTS } from './clients';
 import { CLUSTER } from './cluster';
 import { CONTROLS } from './controls';
 import type { Endpoint } from './endpoint';
@@ -12,6 +13,7 @@ export const ENDPOINTS: readonly Endpoint[] = [
   info,
   ...TOPICS,
   ...GROUPS,
+  ...CLIENTS,
   ...CLUSTER,
   ...CONTROLS,
   ...MESSAGES,

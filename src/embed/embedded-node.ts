@@ -238,6 +238,7 @@ export class EmbeddedNode implements ClusterNode {
       interceptor: traffic,
       onCreated: (node) => {
         this.lastCreated = node;
+        this.httpPort?.onNodeCreated();
       },
       properties: withPorts(properties, this.#listeners),
       localHost,

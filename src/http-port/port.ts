@@ -20,6 +20,8 @@ export interface HttpPort {
   /** Whether the user has chosen the console's token, and so needs no link to learn it. */
   readonly isTokenGiven: boolean;
   readonly mounts: readonly Mount[];
+  /** Call it when `options.node` has a new result. */
+  onNodeCreated(): void;
   close(): Promise<void>;
 }
 
@@ -57,8 +59,14 @@ export async function openHttpPort(options: HttpPortOptions): Promise<HttpPort> 
     throw listenError(host, port, error);
   });
   const url = urlOf(host, server.port);
+  // The Clients view also shows what happened before somebody looked.
+  const onNodeCreated = () => {
+    if (whyNoConsole(options, settings) === undefined) options.node()?.activity.watch();
+  };
+  onNodeCreated();
   return {
     url,
+    onNodeCreated,
     get consoleUrl() {
       const isOn = whyNoConsole(options, settings) === undefined;
       return isOn ? consoleLink(url, settings.consoleToken) : undefined;

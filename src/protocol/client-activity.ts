@@ -63,7 +63,7 @@ export interface ConnectionSummary {
   /** This and the following fields cover the time since `ClientsAnswer.sinceMs`. */
   readonly lastRequestMs: number | null;
   readonly requests: number;
-  /** Requests whose response had at least one error code. */
+  /** The requests that failed. See `LoggedRequest.isFailure`. */
   readonly errors: number;
   readonly requestBytes: number;
   readonly responseBytes: number;
@@ -77,6 +77,8 @@ export interface ConnectionSummary {
 
 /** A request, or several of the same kind: heartbeats, empty fetches, or equal failures. */
 export interface LoggedRequest extends Repeated {
+  /** Unique on its node. */
+  readonly id: number;
   /** Orders the requests of one node, also those of the same millisecond. */
   sequence: number;
   readonly connectionId: number;
@@ -88,6 +90,8 @@ export interface LoggedRequest extends Repeated {
   responseBytes: number;
   /** Kafka's name for the first error code in the response. */
   readonly error: string | null;
+  /** It has an error, and that is not a normal step of the protocol, such as MEMBER_ID_REQUIRED. */
+  readonly isFailure: boolean;
   /** A heartbeat, or a Fetch request that got no records. */
   readonly isIdle: boolean;
   /** The first few topics. If the error belongs to a topic, only that one. */

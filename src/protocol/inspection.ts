@@ -3,7 +3,7 @@
  * field of DescribeCluster, so they can contain no bigint and no Map.
  * See docs/decisions/last-rebalance-field.md.
  */
-import type { ClientsAnswer, Denial, LoggedRequest } from './client-activity';
+import type { ClientsAnswer, ConnectionSummary, Denial, LoggedRequest } from './client-activity';
 import { OTTLA_TAG } from './last-rebalance';
 import type { RebalanceTimeline } from './rebalances';
 import { bytes } from './schema';
@@ -27,8 +27,12 @@ export interface Inspections {
   /** The first of these two makes the broker keep requests. Both need ALTER on the cluster. */
   clients: { query: object; answer: ClientsAnswer };
   requests: {
+    /** `connectionId` limits the requests, but not the list of connections. */
     query: { clientId: string; connectionId?: number | undefined };
-    answer: { readonly requests: readonly LoggedRequest[] };
+    answer: {
+      readonly connections: readonly ConnectionSummary[];
+      readonly requests: readonly LoggedRequest[];
+    };
   };
   /** The latest first. It leaves out those that the caller may not know of. */
   denials: { query: object; answer: { readonly denials: readonly Denial[] } };

@@ -126,6 +126,7 @@ async function startWithHttpPort(
   await httpPort(asksForHttpPort);
   const onCreated = (node: KafkaNode) => {
     created = node;
+    port?.onNodeCreated();
   };
   const node = await startWithTopics(topics, { ...options, onCreated });
   const { nodeId, clusterId, listeners, failed } = node;

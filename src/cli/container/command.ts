@@ -66,10 +66,11 @@ export async function containerCommand(
   const { properties: given, topics, zookeeper } = translate(containerNow(), log);
 
   let created: KafkaNode | undefined;
+  const port = await openContainerPort(given, platform, () => created);
   const onCreated = (node: KafkaNode) => {
     created = node;
+    port?.onNodeCreated();
   };
-  const port = await openContainerPort(given, platform, () => created);
   const running = await holdingProcess(() =>
     startInTopology({
       zookeeper,

@@ -5,12 +5,13 @@
 import type { MetadataImage } from '../../metadata/image/image';
 import type { Clock } from '../../platform/platform';
 import type { AnyApi, RequestOf, ResponseDraft } from '../../protocol/api';
+import { ApiVersions } from '../../protocol/apis/api-versions';
 import { ConsumerGroupHeartbeat } from '../../protocol/apis/consumer-group-heartbeat';
 import { Fetch } from '../../protocol/apis/fetch';
 import { Heartbeat } from '../../protocol/apis/heartbeat';
 import { Produce } from '../../protocol/apis/produce';
 import type { ConnectionSummary, LoggedRequest } from '../../protocol/client-activity';
-import { errorName } from '../../protocol/errors';
+import { Errors, errorName } from '../../protocol/errors';
 import { principalText } from '../../security/principal';
 import type { Session } from '../session';
 import { shortened } from './incidents';
@@ -161,7 +162,7 @@ export class RequestLog {
     log.requests += 1;
     log.requestBytes += request.sizeInBytes;
     log.responseBytes += responseBytes;
-    if (error !== undefined) log.errors += 1;
+    if (isFailure(request.handler.api, error)) log.errors += 1;
     if (request.handler.api === Produce) {
       log.acks = (request.body as RequestOf<typeof Produce>).acks;
     }
@@ -195,6 +196,7 @@ export class RequestLog {
       connectionId: session.connectionId,
       api: api.name,
       version: apiVersion,
+      id: this.#requestCount,
       sequence: 0,
       count: 0,
       firstMs: nowMs,
@@ -203,12 +205,13 @@ export class RequestLog {
       requestBytes: 0,
       responseBytes: 0,
       error: error === undefined ? null : errorName(error.code),
+      isFailure: isFailure(api, error),
       isIdle,
       topics: this.#namesOf(topics),
       moreTopics: Math.max(0, topics.length - MAX_TOPICS),
       group: group === undefined ? null : shortened(group),
     };
-    if (error !== undefined) return log.addFailure(entry);
+    if (entry.isFailure) return log.addFailure(entry);
     log.add(entry, api);
     return entry;
   }
@@ -222,6 +225,13 @@ export class RequestLog {
     }
     return names;
   }
+}
+
+/** Every healthy client meets some errors, which only tell it what to send next. */
+function isFailure(api: AnyApi, error: FirstError | undefined): boolean {
+  if (error === undefined) return false;
+  if (error.code === Errors.UNSUPPORTED_VERSION) return api !== ApiVersions;
+  return error.code !== Errors.MEMBER_ID_REQUIRED && error.code !== Errors.REBALANCE_IN_PROGRESS;
 }
 
 type FetchedTopic = NonNullable<ResponseDraft<typeof Fetch>['responses']>[number];

@@ -10,7 +10,7 @@ import type { Session } from '../session';
 import { type Inspector, textOf } from './query';
 
 const MAX_CONNECTIONS = 1_200;
-/** An answer has this many good requests, and as many failed ones. */
+/** An answer has this many good requests, and as many failed ones and connections. */
 const MAX_REQUESTS = 200;
 
 /**
@@ -46,16 +46,21 @@ export const requests: Inspector<'requests'> = (query, { session }, services) =>
   const clientId = textOf(query, 'clientId');
   const connections = [...watched(session, services).connections()]
     .filter(({ summary }) => summary.clientId === clientId)
-    .filter(({ summary }) => summary.connectionId === (query.connectionId ?? summary.connectionId))
     .sort((one, other) => latestFirst(one.summary, other.summary));
   const latest = (list: keyof LoggedConnection['log']): LoggedRequest[] =>
     connections
+      .filter(
+        ({ summary }) => summary.connectionId === (query.connectionId ?? summary.connectionId),
+      )
       .filter(({ log }) => log[list].length > 0)
       .slice(0, MAX_REQUESTS)
       .flatMap(({ log }) => log[list])
       .sort((one, other) => other.sequence - one.sequence)
       .slice(0, MAX_REQUESTS);
-  return { requests: [...latest('failures'), ...latest('recent')] };
+  return {
+    connections: connections.slice(0, MAX_REQUESTS).map(({ summary }) => summary),
+    requests: [...latest('failures'), ...latest('recent')],
+  };
 };
 
 const latestFirst = (one: ConnectionSummary, other: ConnectionSummary): number =>

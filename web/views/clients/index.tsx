@@ -1,0 +1,262 @@
+/** The view Clients: who is connected, what they send, and who was turned away. */
+import { formatNumber, plural } from '../../lib/format';
+import { useRead } from '../../lib/hooks';
+import { info } from '../../lib/info';
+import { hrefWith, param, setParams } from '../../lib/route';
+import {
+  Age,
+  Badge,
+  Checkbox,
+  Code,
+  type Column,
+  Empty,
+  Loaded,
+  Name,
+  None,
+  Notice,
+  Num,
+  ottlaCommand,
+  Page,
+  Search,
+  Table,
+  Tabs,
+  Time,
+  Unknown,
+} from '../../ui';
+import './clients.css';
+import { type Client, type ClientList, useSteady } from './data';
+import { ClientPane, NO_DETAIL, NO_SOFTWARE, NO_USER } from './detail';
+import { Denials, Refusals, sentence } from './incidents';
+
+const TABS = ['clients', 'denied', 'logins', 'closed'] as const;
+type Tab = (typeof TABS)[number];
+
+/** The client ids of nodes. Anyone can choose such an id, so these are only listed last. */
+const NODE_ID = /^(broker|raft-client)-\d+/;
+
+const First = ({ names, why }: { names: readonly string[]; why: string }) =>
+  names[0] === undefined ? (
+    <Unknown why={why} />
+  ) : (
+    <span class="cell">
+      <Name text={names[0]} />
+      {names.length > 1 && <span class="muted">+{names.length - 1}</span>}
+    </span>
+  );
+
+const COLUMNS: Column<Client>[] = [
+  {
+    title: 'Client id',
+    cell: ({ clientId }) => <Name text={clientId} />,
+    sortBy: ({ clientId }) => clientId,
+  },
+  {
+    title: 'Errors',
+    width: 110,
+    cell: ({ clientId, errors }) =>
+      errors === 0 ? (
+        <None />
+      ) : (
+        <a class="badge danger" href={hrefWith({ ...NO_DETAIL, clientId, show: 'errors' })}>
+          {plural(errors, 'error')}
+        </a>
+      ),
+    sortBy: ({ errors }) => -errors,
+  },
+  {
+    title: 'Connections',
+    width: 104,
+    isNumber: true,
+    hint: 'The open connections to all brokers',
+    cell: ({ openConnections: open }) =>
+      open === 0 ? <span class="muted">closed</span> : <Num value={open} />,
+    sortBy: ({ openConnections }) => openConnections,
+  },
+  {
+    title: 'Requests',
+    width: 96,
+    isNumber: true,
+    isOptional: true,
+    cell: ({ requests }) => <Num value={requests} />,
+    sortBy: ({ requests }) => requests,
+  },
+  {
+    title: 'Last active',
+    width: 110,
+    isNumber: true,
+    isOptional: true,
+    cell: ({ lastActiveMs }) => <Age ms={lastActiveMs} />,
+    sortBy: ({ lastActiveMs }) => lastActiveMs,
+  },
+  {
+    title: 'Software',
+    isOptional: true,
+    cell: ({ software }) => <First names={software} why={NO_SOFTWARE} />,
+    sortBy: ({ software }) => software[0] ?? null,
+  },
+  {
+    title: 'User',
+    isOptional: true,
+    cell: ({ principals }) => <First names={principals} why={NO_USER} />,
+    sortBy: ({ principals }) => principals[0] ?? null,
+  },
+  {
+    title: 'Address',
+    width: 140,
+    isOptional: true,
+    cell: ({ hosts }) => <First names={hosts} why="" />,
+    sortBy: ({ hosts }) => hosts[0] ?? null,
+  },
+];
+
+export default function Clients() {
+  const read = useRead<ClientList>('/clients');
+  const [clientId, search = ''] = [param('clientId'), param('search')];
+  const tab = TABS.find((one) => one === param('tab')) ?? 'clients';
+  const isOnlyErrors = param('errors') !== undefined;
+  const list = read.data;
+  const withErrors = list?.clients.filter(({ errors }) => errors > 0).length;
+  const lists = listsOf(list, search, isOnlyErrors);
+  const steady = useSteady(lists.clients, (one) => one.clientId, `${isOnlyErrors} ${search}`);
+  const titled = (title: string, count: number) => (
+    <>
+      {title} {count > 0 && <Badge tone="danger">{formatNumber(count)}</Badge>}
+    </>
+  );
+  return (
+    <Page
+      title="Clients"
+      toolbar={
+        <>
+          <Search
+            label="Search clients"
+            value={search}
+            onInput={(text) => setParams({ search: text || null }, { replace: true })}
+          />
+          {tab === 'clients' && (
+            <Checkbox
+              label={`Only with errors${list ? ` (${withErrors})` : ''}`}
+              value={isOnlyErrors}
+              onChange={(errors) => setParams({ errors })}
+            />
+          )}
+        </>
+      }
+      detail={clientId !== undefined && <ClientPane clientId={clientId} list={list} />}
+      footer={list && tab === 'clients' && <Footer list={list} {...steady} />}
+    >
+      <Tabs
+        label="Lists"
+        value={tab}
+        tabs={{
+          clients: 'Clients',
+          denied: titled('Denied', lists.denied.filter((one) => !one.isAllowedNow).length),
+          logins: titled('Failed logins', lists.logins.length),
+          closed: titled('Cut off', lists.closed.length),
+        }}
+        onChange={(next) => setParams({ tab: next === 'clients' ? null : next })}
+      />
+      <Loaded read={read}>
+        {({ failures, clients }) => (
+          <>
+            {failures.map(({ nodeId, message }) => (
+              <Notice key={nodeId} tone="warning">
+                <strong>The clients of node {nodeId} are missing.</strong> {sentence(message)}
+              </Notice>
+            ))}
+            {tab === 'clients' && clients.length > 0 ? (
+              <Table
+                label="Clients"
+                rows={steady.rows}
+                columns={COLUMNS}
+                keyOf={(one) => one.clientId}
+                selected={clientId}
+                sortParam="sort"
+                onOpen={(one) => setParams({ ...NO_DETAIL, clientId: one.clientId })}
+                onHold={steady.onHold}
+                empty="No client matches."
+              />
+            ) : lists[tab].length === 0 ? (
+              <Nothing tab={tab} isSearching={search !== ''} />
+            ) : (
+              <div class="section" key={`${tab} ${search}`}>
+                {tab === 'denied' && <Denials denials={lists.denied} />}
+                {(tab === 'logins' || tab === 'closed') && <Refusals refusals={lists[tab]} />}
+                {tab === 'logins' && (
+                  <small>
+                    Unknown user names are not shown, because they could be misplaced passwords.
+                  </small>
+                )}
+              </div>
+            )}
+          </>
+        )}
+      </Loaded>
+    </Page>
+  );
+}
+
+function listsOf(list: ClientList | undefined, search: string, isOnlyErrors: boolean) {
+  const wanted = search.toLowerCase();
+  const matches = (...texts: (string | null)[]) =>
+    texts.some((text) => text?.toLowerCase().includes(wanted));
+  const { clients = [], denials = [], refusals = [] } = list ?? {};
+  const refused = refusals.filter((one) => matches(one.clientId, one.host, one.user, one.reason));
+  const isNode = ({ clientId }: Client) => Number(NODE_ID.test(clientId));
+  return {
+    clients: clients
+      .filter((one) => matches(one.clientId, ...one.software, ...one.principals, ...one.hosts))
+      .filter(({ errors }) => !isOnlyErrors || errors > 0)
+      .sort((one, other) => isNode(one) - isNode(other)),
+    denied: denials.filter((one) => matches(one.clientId, one.host, one.principal, one.name)),
+    logins: refused.filter(({ kind }) => kind !== 'closed'),
+    closed: refused.filter(({ kind }) => kind === 'closed'),
+  };
+}
+
+function Footer(props: { list: ClientList; rows: readonly Client[]; newCount: number }) {
+  const { sinceMs, omittedClients, omittedConnections } = props.list;
+  return (
+    <>
+      <span>
+        {plural(props.rows.length, 'client')}
+        {props.newCount > 0 && ` (${formatNumber(props.newCount)} new)`}
+      </span>
+      {omittedClients > 0 && <span>{plural(omittedClients, 'client')} left out</span>}
+      {omittedConnections > 0 && <span>{plural(omittedConnections, 'connection')} left out</span>}
+      {sinceMs !== null && (
+        <span>
+          Requests since <Time ms={sinceMs} isShort />
+        </span>
+      )}
+    </>
+  );
+}
+
+const NOTHING = {
+  denied: ['Nothing was denied', 'If an ACL is missing, the command that adds it appears here.'],
+  logins: ['No failed logins', 'Failed logins and TLS handshakes appear here, with the reason.'],
+  closed: [
+    'Nobody was cut off',
+    'If a broker closes a connection over a problem, it appears here.',
+  ],
+} as const;
+
+function Nothing({ tab, isSearching }: { tab: Tab; isSearching: boolean }) {
+  if (tab !== 'clients') {
+    const [title, text] = NOTHING[tab];
+    return (
+      <Empty title={isSearching ? 'Nothing matches' : title}>
+        <p>{text}</p>
+      </Empty>
+    );
+  }
+  return (
+    <Empty title="No clients yet">
+      <p>A client appears here as soon as it connects to this address:</p>
+      <Code text={info().bootstrapServers} label="Copy the address" />
+      <p>To try it, run:</p>
+      <Code text={ottlaCommand(['topics', 'list'])} label="Copy the command" />
+    </Empty>
+  );
+}
