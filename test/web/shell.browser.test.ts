@@ -99,6 +99,6 @@ describeInBrowser('the shell of the console', () => {
     await detailOf(page, 't-1230').waitFor();
     await page.goBack();
     await detailOf(page, 't-1230').waitFor({ state: 'detached' });
-    expect(await page.getByLabel('Filter topics').inputValue()).toBe('t-123');
+    expect(await page.getByLabel('Search topics').inputValue()).toBe('t-123');
   });
 });

@@ -120,7 +120,7 @@ describeInBrowser('the view Topics', () => {
     await page.getByText('lacks node 2').nth(2).waitFor();
     await call.post('/topics/create', { topic: 'healthy', replicas: 2 });
     await rowOf(page, 'healthy').waitFor();
-    await button(page, '2 with missing replicas').click();
+    await page.getByLabel('Only with trouble (2)').check();
     await rowOf(page, 'healthy').waitFor({ state: 'detached' });
     await expectAccessible(page);
     await screenshots(page, 'topics-trouble');

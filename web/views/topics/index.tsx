@@ -59,7 +59,7 @@ export default function Topics() {
   const toolbar = (
     <>
       <Search
-        label="Filter topics"
+        label="Search topics"
         value={search}
         onInput={(text) => setParams({ search: text || undefined }, { replace: true })}
         onEnter={() => rows[0] && setParams(opening(rows[0].topic))}
@@ -70,12 +70,11 @@ export default function Topics() {
         onChange={(internal) => setParams({ internal })}
       />
       {(troubled.length > 0 || isOnlyTroubled) && (
-        <Button
-          aria-pressed={isOnlyTroubled}
-          onClick={() => setParams({ troubled: !isOnlyTroubled })}
-        >
-          <Badge tone="warning">{formatNumber(troubled.length)}</Badge> with missing replicas
-        </Button>
+        <Checkbox
+          label={`Only with trouble (${formatNumber(troubled.length)})`}
+          value={isOnlyTroubled}
+          onChange={(troubled) => setParams({ troubled })}
+        />
       )}
       <span class="spacer" />
       <IfWritable>
@@ -133,7 +132,7 @@ export default function Topics() {
                 selected={topic}
                 onOpen={(one) => setParams(opening(one.topic))}
                 sortParam="sort"
-                empty={`None of the ${plural(offered.length, 'topic')} matches the filter.`}
+                empty={`None of the ${plural(offered.length, 'topic')} matches the search.`}
               />
             )}
           </>

@@ -36,7 +36,7 @@ export function Settings({ topic }: { topic: string }) {
     <>
       <div class="row">
         <Search
-          label="Filter settings"
+          label="Search settings"
           value={search}
           onInput={(text) => setParams({ searchSettings: text || undefined }, { replace: true })}
         />
@@ -45,7 +45,7 @@ export function Settings({ topic }: { topic: string }) {
         {(all) => {
           const shown = all.filter(({ name }) => name.includes(search.trim().toLowerCase()));
           if (shown.length === 0)
-            return <p class="muted">None of the {all.length} settings matches the filter.</p>;
+            return <p class="muted">None of the {all.length} settings matches the search.</p>;
           return (
             <ul class="topic-settings" aria-label="Settings">
               {shown
