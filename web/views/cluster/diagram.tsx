@@ -83,13 +83,9 @@ function Node(props: Place & { picture: Picture; selected: string | undefined })
   const work = node.isBroker ? (leads ?? '') : 'no partitions';
   const caption = node.state === 'running' ? work : word;
   return (
-    <a
-      href={hrefWith({ node: node.id })}
-      class={`diagram-node ${tone} ${isActive ? 'is-active' : ''}`}
-      aria-label={`Node ${node.id}: ${word}, ${rolesOf(node, picture)}`}
-      aria-current={props.selected === String(node.id)}
-    >
-      <g transform={`translate(${x} ${y})`}>
+    <g class={`diagram-node ${tone} ${isActive ? 'is-active' : ''}`} transform={`translate(${x} ${y})`}>
+      {/* biome-ignore lint/a11y/noAriaHiddenOnFocusable: the link below says the same */}
+      <g aria-hidden="true">
         <circle class="diagram-halo" r={RING + 9} />
         <circle class="diagram-track" r={RING} />
         <Ring replicas={node.replicas} />
@@ -107,7 +103,14 @@ function Node(props: Place & { picture: Picture; selected: string | undefined })
           {caption}
         </text>
       </g>
-    </a>
+      <a
+        href={hrefWith({ node: node.id })}
+        aria-label={`Node ${node.id}: ${word}, ${rolesOf(node, picture)}`}
+        aria-current={props.selected === String(node.id)}
+      >
+        <circle r={RING + 20} fill="transparent" />
+      </a>
+    </g>
   );
 }
 
