@@ -5,7 +5,7 @@
 import { types } from 'node:util';
 import { nextTurn } from '../base/next-turn';
 import { type Channel, ChannelError, inTime } from '../client/channel';
-import type { Clock } from '../platform/platform';
+import type { Clock, Timer } from '../platform/platform';
 import type { AnyApi, RequestDraft, ResponseOf } from '../protocol/api';
 import { DescribeQuorum } from '../protocol/apis/describe-quorum';
 import { Fetch } from '../protocol/apis/fetch';
@@ -23,6 +23,7 @@ import type { Services } from './services';
 import { Session } from './session';
 import { mapInTurns } from './turns';
 
+const WATCH_INTERVAL_MS = 250;
 const LONG_LIST = 50;
 
 export interface LocalOptions {
@@ -33,6 +34,8 @@ export interface LocalOptions {
   readonly isConsole: boolean;
   /** How long a request may take, unless the caller gives a `timeoutMs`. */
   timeoutMs(api: AnyApi): number;
+  /** With this, a request fails soon after its node is killed or paused, and not at its timeout. */
+  readonly isRunning?: (node: Services) => boolean;
   /** To close the connection, call these functions. Each one cancels a request that is under way. */
   readonly pending: Set<() => void>;
 }
@@ -42,7 +45,7 @@ export function localConnection(
   node: Services,
   options: LocalOptions,
 ): Pick<Channel, 'latestUsableVersion' | 'request'> {
-  const { clock, pending } = options;
+  const { clock, pending, isRunning } = options;
   const who = `node ${node.nodeId}`;
   return {
     latestUsableVersion: (api) => REGISTRY.find(api.key, 'broker') && api.servedVersions[1],
@@ -55,6 +58,13 @@ export function localConnection(
         handle(node, api, draft, context).then(resolve, reject);
       });
       pending.add(cancel);
+      const watch = (): Timer | undefined =>
+        isRunning &&
+        clock.setTimer(WATCH_INTERVAL_MS, () => {
+          if (isRunning(node)) watching = watch();
+          else cancel();
+        });
+      let watching = watch();
       try {
         const response = await inTime(clock, who, handled, timeoutMs);
         // The nodes and the clients can work between the parts of a long read or write.
@@ -67,6 +77,7 @@ export function localConnection(
         throw new ChannelError('closed', `${who} refused the request: ${error.message}`, error);
       } finally {
         pending.delete(cancel);
+        watching?.cancel();
       }
     },
   };

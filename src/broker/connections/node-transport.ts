@@ -8,7 +8,7 @@ import { ChannelError } from '../../client/channel';
 import type { Clock } from '../../platform/platform';
 import type { AnyApi } from '../../protocol/api';
 import { CONSOLE_CLIENT_ID, consoleClientId } from '../../server/console-requests';
-import { localConnection } from '../../server/local-connection';
+import { type LocalOptions, localConnection } from '../../server/local-connection';
 import type { Services } from '../../server/services';
 import type { ClientFactory } from './client-factory';
 import type { InterBrokerClient } from './inter-broker-client';
@@ -78,8 +78,14 @@ export function nodeTransport(node: {
  */
 export function inProcessTransport(clock: Clock, running: () => readonly Services[]): Transport {
   const pending = new Set<() => void>();
-  const timeoutMs = () => RESPONSE_TIMEOUT_MS;
-  const options = { clock, clientId: CONSOLE_CLIENT_ID, isConsole: true, timeoutMs, pending };
+  const options: LocalOptions = {
+    clock,
+    clientId: CONSOLE_CLIENT_ID,
+    isConsole: true,
+    timeoutMs: () => RESPONSE_TIMEOUT_MS,
+    isRunning: (node) => running().includes(node),
+    pending,
+  };
   let isClosed = false;
   return {
     bootstrap: [ANY_NODE],

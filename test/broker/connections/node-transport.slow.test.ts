@@ -5,7 +5,7 @@ import { alterConfigs, describeConfigs } from '../../../src/admin/configs';
 import { describeQuorum } from '../../../src/admin/quorum';
 import { alterQuotas } from '../../../src/admin/quotas';
 import { createTopics, deleteTopic, describeTopic, listTopics } from '../../../src/admin/topics';
-import { nodeTransport } from '../../../src/broker/connections/node-transport';
+import { inProcessTransport, nodeTransport } from '../../../src/broker/connections/node-transport';
 import type { KafkaNode } from '../../../src/broker/node';
 import type { EmbeddedNode } from '../../../src/embed/embedded-node';
 import { Fetch } from '../../../src/protocol/apis/fetch';
@@ -67,7 +67,7 @@ test('a long poll may take longer than other requests, and ends when the client 
   const connections = () => cluster.broker(3).connections.size;
   const polls = Promise.allSettled([2, 3].map((id) => longPoll(client, id, 600_000)));
   await cluster.advance(100);
-  const [before, waiting] = [connections(), cluster.broker(2).services.purgatory.size];
+  const [before, waiting] = [connections(), cluster.broker(2).services.purgatory.count];
   client.close();
   expect(await cluster.outcome(polls, 100)).toMatchObject([
     { reason: { failure: 'closed' } },
@@ -75,7 +75,7 @@ test('a long poll may take longer than other requests, and ends when the client 
   ]);
   await cluster.advance(100);
   expect(connections()).toBe(before - 1);
-  expect(cluster.broker(2).services.purgatory.size).toBe(waiting - 1);
+  expect(cluster.broker(2).services.purgatory.count).toBe(waiting - 1);
   await expect(client.metadata([])).rejects.toThrow('this client is closed');
 });
 
@@ -85,6 +85,19 @@ test('a paused broker times out, and does not delay requests to the others', asy
   const silent = client.toBroker(3, Metadata, NO_TOPICS).catch((error) => error);
   await cluster.outcome(client.toBroker(2, Metadata, NO_TOPICS), 10);
   expect(await cluster.outcome(silent, 6_000)).toMatchObject({ name: 'ChannelError' });
+});
+
+test('inside one process, a long poll ends soon after its node is killed', async () => {
+  const { cluster } = await start();
+  const { clock } = cluster.broker(1).services;
+  const running = () => cluster.running.slice(1).map(({ services }) => services);
+  const client = new ClusterClient({ clock, random }, inProcessTransport(clock, running), 5_000);
+  await cluster.outcome(client.metadata([]));
+  const poll = longPoll(client, 2, 600_000).catch((error) => error);
+  await cluster.advance(1_000);
+  cluster.kill(2);
+  expect(await cluster.outcome(poll, 500)).toMatchObject({ failure: 'closed' });
+  expect((await cluster.outcome(client.metadata(null))).topics).toHaveLength(1);
 });
 
 test('the requests still leave no trace after the other broker has restarted', async () => {

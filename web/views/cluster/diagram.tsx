@@ -1,6 +1,6 @@
 /** The picture of the nodes. A ring shows the replicas of a broker, and a line shows replication. */
 import type { ClusterNode, Picture } from '../../../src/console/cluster/picture';
-import { plural } from '../../lib/format';
+import { formatNumber } from '../../lib/format';
 import { hrefWith } from '../../lib/route';
 import { activeControllerOf, rolesOf, STATES } from './nodes';
 
@@ -20,20 +20,20 @@ interface Place {
 function placesOf(nodes: readonly ClusterNode[]): Place[] {
   const { length } = nodes;
   const columns = Math.ceil(Math.sqrt(1.5 * length));
-  const radius = length === 1 ? 0 : (0.56 * CELL) / Math.sin(Math.PI / length);
+  const radius = length === 1 ? 0 : (0.62 * CELL) / Math.sin(Math.PI / length);
   return nodes.map((node, at) => {
     if (length > MAX_IN_CIRCLE) {
       return { node, x: (at % columns) * CELL, y: Math.floor(at / columns) * CELL };
     }
     const angle = (2 * Math.PI * (length % 2 === 0 ? at - 0.5 : at)) / length;
-    return { node, x: 1.45 * radius * Math.sin(angle), y: -radius * Math.cos(angle) };
+    return { node, x: 1.6 * radius * Math.sin(angle), y: -radius * Math.cos(angle) };
   });
 }
 
 export function Diagram({ picture, selected }: { picture: Picture; selected: string | undefined }) {
   const places = placesOf(picture.nodes);
   const [xs, ys] = [places.map(({ x }) => x), places.map(({ y }) => y)];
-  const width = Math.max(Math.max(...xs) - Math.min(...xs) + CELL, 2.4 * CELL);
+  const width = Math.max(Math.max(...xs) - Math.min(...xs) + CELL, 3 * CELL);
   const height = Math.max(...ys) - Math.min(...ys) + CELL;
   const left = (Math.min(...xs) + Math.max(...xs) - width) / 2;
   const linked = places.length > MAX_IN_CIRCLE ? [] : places;
@@ -48,7 +48,7 @@ export function Diagram({ picture, selected }: { picture: Picture; selected: str
     <figure class="diagram">
       {/* biome-ignore lint/a11y/useSemanticElements: SVG has no fieldset */}
       <svg
-        viewBox={`${left} ${Math.min(...ys) - 0.42 * CELL} ${width} ${height}`}
+        viewBox={`${left} ${Math.min(...ys) - 0.47 * CELL} ${width} ${height}`}
         role="group"
         aria-label="Picture of the nodes"
       >
@@ -79,11 +79,14 @@ function Node(props: Place & { picture: Picture; selected: string | undefined })
   const { word, tone } = STATES[node.state];
   const isActive = node.id === activeControllerOf(picture);
   const role = isActive ? 'Active controller' : node.isVoter ? 'Controller' : undefined;
-  const leads = node.replicas && `leads ${plural(node.replicas.leading, 'partition')}`;
+  const leads = node.replicas && `leads ${formatNumber(node.replicas.leading)}`;
   const work = node.isBroker ? (leads ?? '') : 'no partitions';
   const caption = node.state === 'running' ? work : word;
   return (
-    <g class={`diagram-node ${tone} ${isActive ? 'is-active' : ''}`} transform={`translate(${x} ${y})`}>
+    <g
+      class={`diagram-node ${tone} ${isActive ? 'is-active' : ''}`}
+      transform={`translate(${x} ${y})`}
+    >
       {/* biome-ignore lint/a11y/noAriaHiddenOnFocusable: the link below says the same */}
       <g aria-hidden="true">
         <circle class="diagram-halo" r={RING + 9} />
@@ -94,7 +97,7 @@ function Node(props: Place & { picture: Picture; selected: string | undefined })
           {node.id}
         </text>
         {role && (
-          <g class="diagram-role" transform={`translate(0 ${-RING - 12})`}>
+          <g class="diagram-role" transform={`translate(0 ${-RING - 17})`}>
             <rect x={isActive ? -54 : -36} y="-9" width={isActive ? 108 : 72} height="18" rx="9" />
             <text y="4">{role}</text>
           </g>

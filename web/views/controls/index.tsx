@@ -55,15 +55,13 @@ export default function Controls() {
               />
             </Section>
           )}
-          <IfWritable>
-            <MoveLeader />
-          </IfWritable>
         </div>
         <div>
           <Section title="Nodes">
             <Loaded read={cluster}>{(picture) => <Nodes picture={picture} />}</Loaded>
           </Section>
           <IfWritable>
+            <MoveLeader />
             <AdvanceTime />
             <Reset />
           </IfWritable>
