@@ -10,7 +10,7 @@ import type { Quorum } from './quorum';
 
 /** A node counts as unreachable if it is silent for this long. */
 export const SILENCE_MS = 2_000;
-const PARTITIONS_PER_TURN = 2_000;
+const PARTITIONS_PER_TURN = 1_000;
 
 export interface BrokerHealth {
   readonly id: NodeId;

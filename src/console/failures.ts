@@ -14,7 +14,9 @@ export interface Failure {
   readonly kafkaError?: ErrorName;
 }
 
-const NEEDS_ACL = 'Add an ACL that allows this to the user of the console.';
+const NEEDS_ACL =
+  'Add an ACL that allows this to the user of the console. The console of a broker uses the ' +
+  'user with which that broker connects to the others.';
 const REMEDIES: Readonly<Partial<Record<ErrorName, string>>> = {
   UNKNOWN_TOPIC_OR_PARTITION: 'Check the name, or create the topic.',
   TOPIC_ALREADY_EXISTS: 'Choose another name, or delete that topic first.',

@@ -11,7 +11,7 @@ import { DescribeQuorum } from '../protocol/apis/describe-quorum';
 import { Fetch } from '../protocol/apis/fetch';
 import { Produce } from '../protocol/apis/produce';
 import { withDefaults } from '../protocol/codec/codec';
-import { structWithDefaults } from '../protocol/schema';
+import { type Shape, structWithDefaults } from '../protocol/schema';
 import { interBrokerListenerName } from '../settings/listeners';
 import { type FileSlice, takeBytes } from '../storage/segment/data-file';
 import { CloseConnection } from './close-connection';
@@ -21,10 +21,9 @@ import { errorResponse, handleRequest } from './dispatch';
 import { REGISTRY } from './handlers';
 import type { Services } from './services';
 import { Session } from './session';
-import { mapInTurns } from './turns';
 
 const WATCH_INTERVAL_MS = 250;
-const LONG_LIST = 50;
+const STRUCTS_PER_TURN = 500;
 
 export interface LocalOptions {
   /** A clock that goes on while the node is paused or killed. */
@@ -114,20 +113,33 @@ async function handle<A extends AnyApi>(
 
 type Struct = Readonly<Record<string, unknown>>;
 
-/** Like `withDefaults`, but a long list, such as that of all topics, takes several turns. */
+/** Like `withDefaults`, but a large response, such as that about all partitions, takes several turns. */
 async function completed({ response }: AnyApi, draft: Struct, clock: Clock): Promise<unknown> {
-  const lists: Record<string, unknown> = {};
-  const rest = { ...draft };
-  for (const [name, { spec }] of Object.entries(response.shape)) {
-    const items = draft[name];
-    if (spec.type.kind !== 'array' || spec.type.element.kind !== 'struct') continue;
-    if (!Array.isArray(items) || items.length < LONG_LIST) continue;
-    const { shape } = spec.type.element;
-    await nextTurn(clock);
-    lists[name] = await mapInTurns(items, clock, (item) => structWithDefaults(shape, item));
-    rest[name] = [];
+  const steps = completing(response.shape, draft);
+  for (let count = 1; ; count++) {
+    const { done, value } = steps.next();
+    if (done === true) return value;
+    if (count % STRUCTS_PER_TURN === 0) await nextTurn(clock);
   }
-  return Object.assign(structWithDefaults(response.shape, rest) as object, lists);
+}
+
+/** Yields once for each struct in a list. */
+function* completing(shape: Shape, draft: Struct): Generator<void, unknown> {
+  const lists: Record<string, unknown[]> = {};
+  const emptied: Record<string, unknown> = {};
+  for (const name in shape) {
+    const { type } = (shape[name] as Shape[string]).spec;
+    const items = draft[name];
+    if (type.kind !== 'array' || type.element.kind !== 'struct' || !Array.isArray(items)) continue;
+    const list = [];
+    for (const item of items) {
+      list.push(yield* completing(type.element.shape, item));
+      yield;
+    }
+    lists[name] = list;
+    emptied[name] = [];
+  }
+  return Object.assign(structWithDefaults(shape, { ...draft, ...emptied }) as object, lists);
 }
 
 /** The handler returns parts of files, which a connection reads when it sends them. */
