@@ -25,7 +25,7 @@ export interface Action<Data> {
   handle(context: ConsoleContext, body: Body, request: HttpRequest): Data | Promise<Data>;
 }
 
-/** A GET that changes nothing. The result goes out as JSON, with each bigint as a decimal string. */
+/** A GET that changes nothing. The result goes out as JSON, with each bigint as a string. */
 export function read<Data>(path: string, handle: Read<Data>['handle']): Read<Data> {
   return { kind: 'read', path, handle };
 }
@@ -39,7 +39,7 @@ export function stream<Line>(path: string, handle: Stream<Line>['handle']): Stre
   return { kind: 'stream', path, handle };
 }
 
-/** A POST with a JSON object as its body, by default of at most 1 MiB. Read-only mode refuses it. */
+/** A POST with a JSON object, by default of at most 1 MiB. Read-only mode refuses it. */
 export function action<Data>(
   path: string,
   handle: Action<Data>['handle'],

@@ -43,6 +43,13 @@ export async function openRelay(
   const mounts = guardedMounts({ token, hosts }, ({ kind, path }) => async (request) => {
     return forward(kind === 'action' ? 'POST' : 'GET', `${await readyNode()}/api${path}`, request);
   });
+  const ofNodes = ['/metrics', '/livez', '/healthz', '/readyz'].map((prefix) => {
+    const refuse = () => {
+      throw new HttpError(404, `Each node has ${prefix} on its own port, which the start printed.`);
+    };
+    return { prefix, guards: [refuse], routes: [] };
+  });
+  mounts.unshift(...ofNodes);
   const server = await startHttpServer({ host, port, mounts, log: platform.log }).catch(
     (error: unknown) => Promise.reject(listenError(host, port, error)),
   );

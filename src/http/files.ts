@@ -1,4 +1,4 @@
-/** Routes for the files of a web page. They are listed once, so no request can name another file. */
+/** Routes for the files of a web page. They are listed once, so a request can name no others. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { extname, join } from 'node:path';
 import { promisify } from 'node:util';

@@ -30,7 +30,9 @@ const nameOf = (host: string): string => host.replace(/^https?:\/\/|:\d+$/g, '')
 /** Stops DNS rebinding. Any port is fine, because Docker and tunnels publish other ones. */
 export function requireKnownHost({ allowsAnyIp, allowed = [], remedy }: HostRules): Guard {
   const names = new Set(allowed.map(nameOf));
-  return ({ host = '' }) => {
+  return ({ host }) => {
+    // Only HTTP/1.0 may leave it out, as the checks of load balancers do. Browsers never do.
+    if (host === undefined) return;
     const name = nameOf(String(host));
     if (LOOPBACK_HOST.test(String(host)) || names.has(name) || names.has('*')) return;
     if (allowsAnyIp === true && isIP(name.replace(/^\[(.*)\]$/, '$1')) !== 0) return;

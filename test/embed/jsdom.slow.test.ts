@@ -7,5 +7,5 @@
 import './dispose-symbols';
 import './start-broker.test';
 import './start-cluster.test';
-import '../http-port/port.test';
+import '../http-port/port.slow.test';
 import './fake-timers.slow.test';

@@ -1,7 +1,10 @@
 /** The HTTP port of `ottla start`, `ottla cluster`, `ottla exec` and `ottla container`. */
+
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:net';
+import { dirname } from 'node:path';
 import { freePort } from '../../compat-tests/support/apache-kafka';
 import { Server } from '../../compat-tests/support/process';
 import { startBroker } from '../../src';
@@ -125,6 +128,7 @@ test('the link of ottla cluster works while any node runs, and a node keeps its 
   expect(readFileSync(place.path('c/node-1.properties'), 'utf8')).not.toContain(token);
   expect(await statusOf(link, '/api/info', { headers: bearer('wrong') })).toBe(401);
   expect(await statusOf(link, '/api/info', { headers: { origin: 'http://a.example' } })).toBe(403);
+  expect((await ask(link, '/metrics')).body).toContain('on its own port');
   const addressOf = async (url = link) =>
     JSON.parse((await ask(url, '/api/info', { headers: bearer(token) })).body).bootstrapServers;
   const first = await addressOf();
@@ -141,6 +145,19 @@ test('ottla exec and a broker in a child process have a console', async () => {
   expect(stderr).toMatch(LINK);
   const broker = await startBroker({ console: true, process: true });
   expect(await statusOf(broker.consoleUrl, '/api/info').finally(broker.stop)).toBe(200);
+});
+
+test('a console that somebody watches does not keep the process of a test alive', async () => {
+  const script = `process.stdin.resume();
+    require(${JSON.stringify(dirname(COMMAND))}).startBroker({ console: true, topics: ['orders'] })
+      .then((broker) => console.log(broker.consoleUrl));`;
+  const child = spawn(process.execPath, ['-e', script]);
+  const link = String(await once(child.stdout, 'data')).trim();
+  const headers = bearer(tokenIn(link));
+  const live = await fetch(new URL('/api/messages', link), { headers });
+  expect(live.status).toBe(200);
+  child.stdin.end();
+  expect(await once(child, 'exit')).toEqual([0, null]);
 });
 
 describe('ottla container', () => {

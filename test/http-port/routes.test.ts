@@ -92,8 +92,6 @@ test('browsers are told to run only the page itself, and to keep nothing', async
 
 test('no GET changes anything, shows a token, or fails as a bug', async () => {
   const secrets = [METRICS_TOKEN, broker.controlToken, broker.consoleUrl?.split('=')[1]];
-  const topics = async () => JSON.parse((await ask(broker.consoleUrl, '/api/topics')).body);
-  const before = (await topics()).topics.length;
   for (const [name, number] of [
     ['orders', '0'],
     ['missing', '1'],
@@ -110,7 +108,8 @@ test('no GET changes anything, shows a token, or fails as a bug', async () => {
       expect(secrets.filter((secret) => body.includes(String(secret)))).toEqual([]);
     }
   }
-  expect((await topics()).topics).toHaveLength(before);
+  // This rejects if the topic exists.
+  await broker.createTopics(['missing']);
   expect(await broker.groups()).toEqual([]);
   expect(await broker.requests()).toEqual([]);
 });

@@ -219,7 +219,8 @@ function readyLines(
     `ottla cluster ready on ${bootstrapServers}`,
     ...nodes.map(({ nodeId, host, port, isController, controllerPort, pid, httpUrl }) => {
       const controller = isController ? `, controller on ${controllerPort}` : '';
-      return `  node ${nodeId}: ${host}:${port}${controller}, process ${pid}${metricsNote(httpUrl)}`;
+      const metrics = metricsNote(httpUrl);
+      return `  node ${nodeId}: ${host}:${port}${controller}, process ${pid}${metrics}`;
     }),
     ...(ready[0]?.httpUrl === undefined ? [] : [consoleLine(consoleUrl)]),
   ];
