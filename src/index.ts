@@ -14,6 +14,7 @@ export {
 export { connectBroker } from './testing/connect-broker';
 export type { RemoteBroker } from './testing/control/client';
 export type {
+  Explanation,
   Fault,
   FaultEvent,
   FaultHandle,

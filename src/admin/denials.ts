@@ -12,7 +12,9 @@ export interface Remedy {
   readonly command: string | null;
 }
 
-export function remedyOf(denial: Denial): Remedy {
+export function remedyOf(
+  denial: Pick<Denial, 'resourceType' | 'name' | 'principal' | 'operation' | 'deniedBy'>,
+): Remedy {
   const { resourceType, name, principal, operation, deniedBy } = denial;
   const acl: Acl =
     deniedBy === null

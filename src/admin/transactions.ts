@@ -1,11 +1,13 @@
 /** Lists, describes and aborts transactions (KIP-664). */
-import type { NodeId } from '../base/ids';
+import type { NodeId, Offset } from '../base/ids';
 import type { ResponseOf } from '../protocol/api';
+import { DescribeProducers } from '../protocol/apis/describe-producers';
 import { DescribeTransactions } from '../protocol/apis/describe-transactions';
 import { InitProducerId } from '../protocol/apis/init-producer-id';
 import { ListTransactions } from '../protocol/apis/list-transactions';
 import { Errors } from '../protocol/errors';
 import { type ClusterClient, checked, sortedBy } from './cluster-client';
+import type { PartitionState } from './partitions';
 
 export type Transaction = Awaited<ReturnType<typeof describeTransaction>>;
 
@@ -71,6 +73,32 @@ function transactionOf(
       partitions.map((partition) => ({ topic, partition })),
     ),
   };
+}
+
+/**
+ * The open transaction that began at this offset, or undefined if it has ended. It has no id and no
+ * `startMs` if no coordinator knows it, or if the caller may not describe it.
+ */
+export async function transactionAt(
+  client: ClusterClient,
+  { topic, partition, leader }: PartitionState,
+  offset: Offset,
+): Promise<
+  { producerId: Transaction['producerId']; transactionalId?: string; startMs?: number } | undefined
+> {
+  const topics = [{ name: topic, partitionIndexes: [partition] }];
+  const response = await client.toBroker(leader, DescribeProducers, { topics });
+  const { activeProducers } = checked(response.topics[0]?.partitions[0], `topic ${topic}`);
+  const { producerId } =
+    activeProducers.find((one) => Number(one.currentTxnStartOffset) === offset) ?? {};
+  if (producerId === undefined) return undefined;
+  const request = { stateFilters: [], producerIdFilters: [BigInt(producerId)] };
+  const [listed] = (await client.toAll(ListTransactions, request)).flatMap(
+    (one) => checked(one, 'transactions').transactionStates,
+  );
+  return listed === undefined
+    ? { producerId }
+    : describeTransaction(client, listed.transactionalId);
 }
 
 /** Does what a new producer with the same id does, so it also fences the current producer. */

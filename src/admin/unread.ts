@@ -119,7 +119,7 @@ async function subscribedTopics(client: ClusterClient, members: readonly Member[
  * The messages of a transaction count from its commit on. Other messages count at once, even if
  * consumers cannot see them yet because of an open transaction or a slow follower.
  */
-async function countMessages(
+export async function countMessages(
   client: ClusterClient,
   { topic, partition, leader }: PartitionState,
   range: Range,

@@ -25,3 +25,25 @@ export function editDistance(from: string, to: string): number {
   }
   return distances[to.length] ?? 0;
 }
+
+const SEPARATORS = /[._-]/g;
+
+/**
+ * Whether two different names look like the same one with a typing error. Names that differ in a
+ * number or in a short word do not: `orders-1` and `orders-2`, or `orders-eu` and `orders-us`.
+ */
+export function isTypo(name: string, other: string): boolean {
+  if (name === other || Math.abs(name.length - other.length) > 3) return false;
+  const [one, two] = [name.toLowerCase(), other.toLowerCase()];
+  if (one.replace(SEPARATORS, '') === two.replace(SEPARATORS, '')) return true;
+  const [words, others] = [one.split(SEPARATORS), two.split(SEPARATORS)];
+  const differing = words.flatMap((word, at) => (word === others[at] ? [] : at));
+  if (words.length !== others.length || differing.length !== 1) return false;
+  const [word = '', meant = ''] = [words, others].map((all) => all[differing[0] ?? 0]);
+  const length = Math.max(word.length, meant.length);
+  if (length < 4 || length > 40 || word.replace(/\D/g, '') !== meant.replace(/\D/g, ''))
+    return false;
+  // Two letters that have changed places count as two edits.
+  const hasSameLetters = [...word].sort().join() === [...meant].sort().join();
+  return editDistance(word, meant) <= (hasSameLetters || length >= 10 ? 2 : 1);
+}

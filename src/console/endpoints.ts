@@ -3,6 +3,7 @@ import { CLIENTS } from './clients';
 import { CLUSTER } from './cluster';
 import { CONTROLS } from './controls';
 import type { Endpoint } from './endpoint';
+import { EXPLAIN } from './explain';
 import { GROUPS } from './groups';
 import { info } from './info';
 import { MESSAGES } from './messages';
@@ -14,6 +15,7 @@ export const ENDPOINTS: readonly Endpoint[] = [
   ...TOPICS,
   ...GROUPS,
   ...CLIENTS,
+  ...EXPLAIN,
   ...CLUSTER,
   ...CONTROLS,
   ...MESSAGES,

@@ -4,6 +4,7 @@
  * See docs/decisions/last-rebalance-field.md.
  */
 import type { ClientsAnswer, ConnectionSummary, Denial, LoggedRequest } from './client-activity';
+import type { Traces, TracesQuery } from './consumer-traces';
 import { OTTLA_TAG } from './last-rebalance';
 import type { RebalanceTimeline } from './rebalances';
 import { bytes } from './schema';
@@ -13,6 +14,7 @@ export const inspection = bytes.nullable().tag(OTTLA_TAG).default(null).ignorabl
 
 /** Each kind of query: its arguments, and the answer of one broker. */
 export interface Inspections {
+  consumers: { query: TracesQuery; answer: Traces };
   /** Ask the coordinator of the group. */
   rebalances: { query: { groupId: string }; answer: RebalanceTimeline };
   /**

@@ -137,6 +137,7 @@ export class Dispatcher {
     const { handler, body, session } = request;
     const services = this.#services();
     if (session.isConsole) return handleRequest(handler, body, request, withoutQuotas(services));
+    this.activity?.consumers.onRequest(request);
     if (this.interceptor === undefined) return handleRequest(handler, body, request, services);
     return this.interceptor.handle(request, services);
   }
@@ -177,6 +178,7 @@ export class Dispatcher {
     if (response instanceof EncodedResponse) response.writeFrame(this.#writer);
     else if (response !== undefined)
       writeResponseFrame(this.#writer, handler.api, apiVersion, correlationId, response);
+    this.activity?.consumers.onResponse(request, request.largeResponse ?? response);
     const responseBytes = this.#writer.length - bytesBefore;
     this.activity?.onResponse(request, request.largeResponse ?? result, responseBytes);
   }

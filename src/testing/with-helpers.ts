@@ -101,6 +101,7 @@ export async function withHelpers<Broker extends { readonly bootstrapServers: st
     groups: helper('groups'),
     waitForGroup: helper('waitForGroup'),
     waitForLag: helper('waitForLag'),
+    explain: helper('explain'),
     requests: helper('requests'),
     inject: (fault) => faultHandle(load().inject(fault), added),
     faultHits: helper('faultHits'),

@@ -10,6 +10,7 @@ import { hasUsableToken, token } from '../lib/token';
 import { Announcements, Badge, Button, CopyButton, Empty, ErrorBox, Loading } from '../ui';
 import { Name, Time } from '../ui/values';
 import { TokenPage } from './token-page';
+import { Troubles } from './troubles';
 import { loadView, VIEWS, type View } from './views';
 
 export const App = () => (hasUsableToken() ? <Console key={token.value} /> : <TokenPage />);
@@ -56,6 +57,7 @@ function Console() {
           </p>
         )}
         {!info && (error ? <ErrorBox error={error} /> : <Loading />)}
+        {info && <Troubles />}
         {info && (view ? <LazyView key={view.name} view={view} /> : <NoSuchView />)}
         <Announcements />
       </main>

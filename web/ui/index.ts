@@ -4,5 +4,6 @@ export * from './controls';
 export * from './feedback';
 export * from './form';
 export * from './layout';
+export * from './sentence';
 export * from './table';
 export * from './values';

@@ -1,5 +1,6 @@
 /** `ottla groups`. */
 import { type ClusterClient, NotFoundError, partitionName } from '../../admin/cluster-client';
+import { explainGroup, hasGroups } from '../../admin/explain/explain';
 import {
   addressOf,
   deleteGroup,
@@ -28,6 +29,9 @@ import {
 
 /** How often `explain --follow` looks at the group. */
 const POLL_MS = 250;
+const NO_LAST_REBALANCE =
+  'The coordinator does not report the last rebalance. Apache Kafka only logs it: search the log ' +
+  'of the brokers for the group id.\nWith --follow, you see who joins and leaves.';
 
 const list: AdminCommand<object> = {
   usage: 'list',
@@ -58,19 +62,28 @@ const describe: AdminCommand<{ group: string }> = {
 
 const explain: AdminCommand<{ group: string; follow?: boolean }> = {
   usage: 'explain <group>',
-  describe: 'say why a group rebalanced',
+  describe: 'say why a consumer gets nothing, and why its group rebalanced',
   options: { follow: { ...flag('keep watching the group, and print each change'), alias: 'f' } },
   async run({ group, follow }, { client, print }) {
-    let before = await existingGroup(client, group);
-    const { state, members, lastRebalance } = before;
-    await print(
-      { group, state, members: members.length, lastRebalance },
-      `The group ${group} is ${state}. Members: ${members.length}.`,
-      lastRebalanceOf(before) ??
-        'The coordinator does not report the last rebalance. Apache Kafka only logs it: search ' +
-          `the log of the brokers for "${group}".\nWith --follow, you see who joins and leaves.`,
+    const { cause, isProblem, sentence, parts } = await client.retry(() =>
+      explainGroup(client, group),
     );
-    while (follow === true) {
+    const names = parts.filter((part) => typeof part !== 'string');
+    // Without a coordinator there is nothing more to ask, and without groups asking creates a topic.
+    const hasGroup = cause !== 'no-coordinator' && (await client.retry(() => hasGroups(client)));
+    const found = hasGroup ? await client.retry(() => describeGroup(client, group)) : undefined;
+    const { state = null, members = [], lastRebalance = null } = found ?? {};
+    await print(
+      { group, cause, isProblem, sentence, names, state, members: members.length, lastRebalance },
+      sentence,
+      found === undefined
+        ? ''
+        : `The group ${cell(group)} is ${state}. Members: ${members.length}.`,
+      found === undefined ? '' : (lastRebalanceOf(found) ?? NO_LAST_REBALANCE),
+    );
+    if (follow !== true) return;
+    let before = found ?? (await existingGroup(client, group));
+    for (;;) {
       await client.platform.clock.sleep(POLL_MS);
       const now = await existingGroup(client, group);
       const time = timeOf(Date.now());

@@ -8,6 +8,7 @@ import { truncate } from '../../protocol/truncate';
 import type { AclOperation, Resource } from '../../security/authorizer/operations';
 import { principalText } from '../../security/principal';
 import type { Refused, Session, SessionObserver } from '../session';
+import { ConsumerTraces } from './consumer-traces';
 import { Counters } from './counters';
 import { type DeniedOperation, Incidents, type RefusedClient, shortened } from './incidents';
 import type { FinishedRequest, RequestLog } from './request-log';
@@ -26,6 +27,7 @@ export interface ConnectionCounts {
 
 export class Activity implements SessionObserver {
   readonly counters: Counters;
+  readonly consumers: ConsumerTraces;
   readonly denials = new Incidents<DeniedOperation>();
   readonly refusals = new Incidents<RefusedClient>();
   readonly #sessions = new Set<Session>();
@@ -37,6 +39,7 @@ export class Activity implements SessionObserver {
     private readonly image: () => MetadataImage,
   ) {
     this.counters = new Counters(image);
+    this.consumers = new ConsumerTraces(clock, image);
   }
 
   /** The open connections, also those of consoles. */
@@ -80,6 +83,7 @@ export class Activity implements SessionObserver {
 
   onClosed(session: Session): void {
     this.#sessions.delete(session);
+    this.consumers.onClosed(session);
     this.#log?.onClosed(session);
   }
 
@@ -150,6 +154,7 @@ export class Activity implements SessionObserver {
   /** Forgets everything but the open connections. */
   reset(): void {
     this.counters.reset();
+    this.consumers.reset();
     this.denials.clear();
     this.refusals.clear();
     if (this.#log === undefined) return;

@@ -4,12 +4,14 @@ import type { InspectionKind } from '../../protocol/inspection';
 import type { RequestContext } from '../context';
 import type { Services } from '../services';
 import { clients, denials, requests } from './clients';
+import { consumers } from './consumers';
 import type { Arguments, Inspector } from './query';
 import { rates } from './rates';
 import { rebalances } from './rebalances';
 import { recordAges } from './record-ages';
 
 const INSPECTORS: { readonly [Kind in InspectionKind]: Inspector<Kind> } = {
+  consumers,
   rates,
   rebalances,
   recordAges,

@@ -15,6 +15,7 @@ export const METHODS = {
   groups: [OPTIONS],
   waitForGroup: ['group', OPTIONS],
   waitForLag: ['group', 'lag', OPTIONS],
+  explain: ['group', OPTIONS],
   requests: [OPTIONS],
   inject: [OPTIONS],
   faultHits: ['id'],

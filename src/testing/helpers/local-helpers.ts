@@ -1,5 +1,6 @@
 /** The test helpers for the nodes in this process. `types.ts` says what each one does. */
 
+import { explainAll, explainGroup } from '../../admin/explain/explain';
 import { ArgumentError } from '../../base/argument-error';
 import { OperatorError } from '../../base/operator-error';
 import { inTime } from '../../client/channel';
@@ -17,6 +18,7 @@ import {
   encodeMessages,
   faultSummary,
   type MessageSource,
+  noneIfUnavailable,
   type ReadOptions,
   readOptions,
   selectMessages,
@@ -145,6 +147,19 @@ export class LocalHelpers implements MessageSource {
     );
   }
 
+  async explain(groupId?: string, options: WaitOptions = {}) {
+    if (groupId !== undefined) check('explain', 'group', groupId, NAME);
+    checkFields('explain', 'options', options, WAIT_OPTIONS);
+    const all = await waitFor(this.#wait('explain()', options), () =>
+      this.#nodes.attempt(async (client) =>
+        groupId === undefined
+          ? (await explainAll(client)).explanations
+          : [await explainGroup(client, groupId)],
+      ),
+    );
+    return all.map(({ parts, ...explanation }) => explanation);
+  }
+
   async requests(filter: RequestFilter = {}) {
     checkFilter(filter);
     checkCanMatch('requests', filter);
@@ -266,7 +281,13 @@ export class LocalHelpers implements MessageSource {
   }
 
   #waitForGroup(groupId: string, wait: Wait, isDone: (group: Group, isLast: boolean) => boolean) {
-    return waitFor({ ...wait, explain: () => faultSummary(this) }, async (isLast) => {
+    const explain = async () => [
+      ...(await this.explain(groupId, { timeout: 0 }).catch(noneIfUnavailable)).map(
+        ({ sentence }) => `\n${sentence}`,
+      ),
+      ...(await faultSummary(this)),
+    ];
+    return waitFor({ ...wait, explain }, async (isLast) => {
       const [group] = await this.#groups.describe(groupId);
       if (group !== undefined && isDone(group, isLast)) return group;
       if (group !== undefined) throw new NotYet(groupSummary(group));

@@ -21,12 +21,28 @@ import {
 } from './arguments';
 import { doubtAboutWhere } from './doubts';
 import { JsonText } from './exact-json';
-import type { Decoding, Message, MessagesOptions, NewMessage, Payload, TestHelpers } from './types';
+import type {
+  Decoding,
+  Explanation,
+  Message,
+  MessagesOptions,
+  NewMessage,
+  Payload,
+  TestHelpers,
+} from './types';
 import { counted, groupSummary, listed, NotYet, TimeoutError, waitFor } from './wait';
 import { checkPattern, type Difference, differences, positionOf, shown } from './where';
 
 const CLOSEST_COUNT = 3;
 const SHOWN_DIFFERENCES = 10;
+const SHOWN_EXPLANATIONS = 5;
+/** A group in one of these states is not the reason why a message is missing. */
+const HEALTHY: readonly Explanation['cause'][] = [
+  'all-consumed',
+  'empty-topic',
+  'reading',
+  'unknown',
+];
 
 interface Contents<T> {
   readonly key: T | null;
@@ -228,7 +244,7 @@ function closestMessages(topic: string, others: readonly Message[], options: Mes
 
 export type ReadOptions = Pick<MessagesOptions, 'isolation' | 'from'>;
 
-export interface MessageSource extends Pick<TestHelpers, 'groups' | 'faults'> {
+export interface MessageSource extends Pick<TestHelpers, 'groups' | 'explain' | 'faults'> {
   readonly clock: Clock;
   /** Throws NotYet if the topic cannot be read now. */
   read(topic: string, options: ReadOptions): Promise<Message[]>;
@@ -254,11 +270,12 @@ export async function waitForMessages(
   let read: Message[] = [];
   const progress = () => `${found.length} of ${counted(count, 'message')}`;
   const explain = async () => {
-    const [hidden, groups] = await Promise.all([
+    const [hidden, groups, explanations] = await Promise.all([
       source
         .read(topic, { from: reader.nextOffsets, isolation: 'read_uncommitted' })
         .catch(noneIfUnavailable),
       source.groups({ timeout: 0 }).catch(noneIfUnavailable),
+      source.explain(undefined, { timeout: 0 }).catch(noneIfUnavailable),
     ]);
     const matched = new Set(found.map((message) => positionOf(topic, message)));
     const others = read.filter((message) => !matched.has(positionOf(topic, message)));
@@ -266,6 +283,11 @@ export async function waitForMessages(
       listed(groups.map(groupSummary), '; '),
       hidden.length > 0 ? `${hidden.length} more in or behind an open or aborted transaction` : '',
       (found.length === 0 && doubtAbout(topic, read, options)) || '',
+      ...explanations
+        .filter(({ cause }) => !HEALTHY.includes(cause))
+        .sort((one, other) => +other.isProblem - +one.isProblem)
+        .slice(0, SHOWN_EXPLANATIONS)
+        .map(({ sentence }) => `\n${sentence}`),
       ...(await faultSummary(source)),
       others.length > 0 ? closestMessages(topic, others, options) : '',
     ].filter((fact) => fact !== '');
@@ -349,7 +371,7 @@ export function problemWithFrom(topic: string, from: ReadOptions['from'], endOff
 }
 
 /** An explanation leaves out what it cannot find out. */
-function noneIfUnavailable(error: unknown): never[] {
+export function noneIfUnavailable(error: unknown): never[] {
   if (error instanceof NotYet || error instanceof TimeoutError) return [];
   throw error;
 }

@@ -2,6 +2,7 @@
  * The test helpers that `startBroker()`, `startCluster()` and `connectBroker()` share.
  * docs/test-helpers.md explains them with examples.
  */
+import type { Cause } from '../../admin/explain/sentence';
 import type { ErrorName } from '../../protocol/errors';
 
 /**
@@ -49,6 +50,11 @@ export interface TestHelpers {
   ): Promise<Group>;
   /** Waits until `unread` of the group is known and at most `lag`, by default 0. */
   waitForLag(group: string, lag?: number, options?: WaitOptions): Promise<Group>;
+  /**
+   * Says why the consumers of a group get nothing, or that nothing is wrong. Without a group, it
+   * explains up to 50 groups that have members, and the clients that were refused.
+   */
+  explain(group?: string, options?: WaitOptions): Promise<Explanation[]>;
   /**
    * The requests of clients, oldest first. Rejects if one that matches is no longer among the
    * latest `ottla.request.journal.size` requests.
@@ -268,4 +274,14 @@ export interface FaultEvent {
   readonly id: number | null;
   /** For example `error NOT_LEADER_OR_FOLLOWER: Produce #2 (orders) from shop on node 1`. */
   readonly description: string;
+}
+
+export interface Explanation {
+  /** Null for a client that was refused before it named its group. */
+  readonly group: string | null;
+  readonly cause: Cause;
+  /** False if a healthy consumer can be in this state. */
+  readonly isProblem: boolean;
+  /** The reason and the remedy, as the console and `ottla groups explain` show them. */
+  readonly sentence: string;
 }

@@ -50,8 +50,14 @@ export async function waitFor<T>(
   }
 }
 
-export const timedOut = ({ call, timeout = DEFAULT_TIMEOUT_MS }: Wait, facts: readonly string[]) =>
-  new TimeoutError(`${call} timed out after ${timeout} ms: ${facts.join('; ')}`);
+/** A fact that starts with a line break is a sentence, and gets a line for itself. */
+export function timedOut({ call, timeout = DEFAULT_TIMEOUT_MS }: Wait, facts: readonly string[]) {
+  const text = facts.reduce((all, fact, at) => {
+    if (fact.startsWith('\n')) return all + fact;
+    return `${all}${facts[at - 1]?.startsWith('\n') ? '\n' : '; '}${fact}`;
+  });
+  return new TimeoutError(`${call} timed out after ${timeout} ms: ${text}`);
+}
 
 export const counted = (count: number, noun: string): string =>
   `${count} ${noun}${count === 1 ? '' : 's'}`;
@@ -82,9 +88,5 @@ export function groupSummary({
   const where = listed(
     partitions.filter((one) => one.skipped > 0).map((one) => `${one.topic}-${one.partition}`),
   );
-  return (
-    `${summary}. It has skipped ${counted(skipped, 'message')} of ${where}, probably because it ` +
-    'began at the latest offset. Call waitForGroup() before you produce, or let the consumer ' +
-    'begin at the earliest offset'
-  );
+  return `${summary}, and has skipped ${counted(skipped, 'message')} of ${where}`;
 }

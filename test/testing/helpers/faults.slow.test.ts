@@ -95,7 +95,7 @@ test('an error for one topic spares the others in the same request', async () =>
   ]);
   expect(await broker.messages('other', { where: { value: 'other' } })).toEqual([]);
   await expect(broker.waitForMessages(topic, 2, ONCE)).rejects.toThrow(
-    /1 of 2 messages.*injected faults:\n {2}error /,
+    /1 of 2 messages.*injected faults:\n {2}error /s,
   );
 });
 

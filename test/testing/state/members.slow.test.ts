@@ -125,6 +125,6 @@ test('waitForLag says why records were skipped, although another group has read 
   await broker.waitForLag('other', 0, PATIENT);
   await broker.waitForLag('g', 2, PATIENT);
   await expect(broker.waitForLag('g', 0, ONCE)).rejects.toThrow(
-    'It has skipped 2 messages of t-0, probably because it began at the latest offset.',
+    'has skipped 2 messages of t-0\nThe group g began at the latest offset, so it has skipped',
   );
 });

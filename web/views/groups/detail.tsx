@@ -18,6 +18,7 @@ import {
   Name,
   Tabs,
 } from '../../ui';
+import { Explanation } from './explanation';
 import { type Group, groupCommand, kindOf, Lag } from './labels';
 import { forgetLag, recordLag } from './lag-history';
 import { Members } from './members';
@@ -38,6 +39,7 @@ export function GroupPane({ name, onClose }: { name: string; onClose: () => void
   );
   return (
     <Detail label="Group" title={<Name text={name} />} actions={actions} onClose={onClose}>
+      <Explanation key={name} group={name} />
       <Loaded read={read}>
         {(group) =>
           group === null ? (

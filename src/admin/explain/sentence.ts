@@ -1,0 +1,113 @@
+/** A sentence in parts, so that the console can turn its names into links. */
+import type { TopicPartition } from '../../base/ids';
+
+export type Cause =
+  | 'missing-acl'
+  | 'missing-topic'
+  | 'similar-topic'
+  | 'no-subscription'
+  | 'no-group'
+  | 'no-members'
+  | 'no-coordinator'
+  | 'failed-login'
+  | 'cannot-join'
+  | 'member-gone'
+  | 'rebalance'
+  | 'injected-fault'
+  | 'offline-partition'
+  | 'out-of-range'
+  | 'throttled'
+  | 'open-transaction'
+  | 'not-fetching'
+  | 'starts-at-latest'
+  | 'unassigned'
+  | 'idle-members'
+  | 'only-aborted'
+  | 'not-committed'
+  | 'empty-topic'
+  | 'all-consumed'
+  | 'reading'
+  | 'unknown';
+
+/** `code` is a setting, or another name that leads nowhere. */
+export interface Named {
+  readonly kind: 'topic' | 'group' | 'client' | 'transaction' | 'command' | 'code';
+  readonly name: string;
+}
+export type Part = string | Named;
+export type Phrase = readonly Part[];
+
+export interface Finding {
+  readonly cause: Cause;
+  /** False if a healthy consumer can be in this state, for example during a short rebalance. */
+  readonly isProblem: boolean;
+  readonly parts: Phrase;
+}
+
+const MAX_LISTED = 3;
+const MAX_SHOWN = 400;
+
+const named =
+  (kind: Named['kind']) =>
+  (name: string): Named => ({ kind, name });
+export const topic = named('topic');
+export const group = named('group');
+export const client = named('client');
+export const transaction = named('transaction');
+export const code = named('code');
+
+/** A tag for templates. A value can be another phrase. */
+export const say = (texts: TemplateStringsArray, ...values: (Part | Phrase | number)[]): Phrase =>
+  texts.flatMap((text, at) => {
+    const value = values[at] ?? [];
+    return [text, typeof value === 'number' ? String(value) : value].flat().filter(Boolean);
+  });
+
+export const found = (cause: Cause, isProblem: boolean, parts: Phrase): Finding => ({
+  cause,
+  isProblem,
+  parts,
+});
+
+/** Clients choose names freely, but a name must neither fill nor control a terminal. */
+export const textOf = (parts: Phrase): string =>
+  parts
+    .map((part) => {
+      if (typeof part === 'string') return part;
+      return part.name.length > MAX_SHOWN ? `${part.name.slice(0, MAX_SHOWN)}…` : part.name || '""';
+    })
+    .join('')
+    .replace(/\p{Cc}/gu, (one) => `\\x${one.charCodeAt(0).toString(16).padStart(2, '0')}`);
+
+/** For example `a, b, c and 2 more`. */
+export function listOf<Item>(items: readonly Item[], phraseOf: (item: Item) => Part | Phrase) {
+  const shown = items.slice(0, MAX_LISTED).map(phraseOf);
+  if (items.length > MAX_LISTED) shown.push(`${items.length - MAX_LISTED} more`);
+  return shown.flatMap(
+    (one, at) => say`${at === 0 ? '' : at < shown.length - 1 ? ', ' : ' and '}${one}`,
+  );
+}
+
+export const partition = (one: TopicPartition): Phrase =>
+  say`partition ${one.partition} of ${topic(one.topic)}`;
+
+export const topicsOf = (partitions: readonly TopicPartition[]): Phrase =>
+  listOf([...new Set(partitions.map((one) => one.topic))], topic);
+
+export const counted = (count: number, noun: string): string =>
+  `${count} ${noun}${count === 1 ? '' : 's'}`;
+
+/** Coarse, so that the sentence stays the same while somebody reads it. */
+export function duration(ms: number): string {
+  const minutes = Math.floor(ms / 60_000);
+  if (minutes < 1) return 'less than a minute';
+  return minutes < 120 ? counted(minutes, 'minute') : `${Math.floor(minutes / 60)} hours`;
+}
+
+/** A command of ottla that is safe to paste into a POSIX shell. */
+export const command = (...words: string[]): Named =>
+  named('command')(
+    ['ottla', ...words]
+      .map((word) => (/^[\w.:@=/-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`))
+      .join(' '),
+  );

@@ -1,0 +1,90 @@
+/**
+ * The inside query `consumers`: what the connections of consumers have done on one broker. Times
+ * are ages in milliseconds, so that the answers of brokers with different clocks fit together.
+ */
+import type { Offset, TopicPartition } from '../base/ids';
+
+/** Client ids and member ids are cut to this many characters, in queries and in answers. */
+export const MAX_TRACED_ID = 200;
+
+/** After this time, nobody is still looking for a client that has gone. */
+export const RECENT_MS = 10 * 60_000;
+
+/** The answer always has the connections that were refused something, whatever their group is. */
+export interface TracesQuery {
+  /** Adds the connections that have named this group. */
+  readonly group: string | null;
+  /** Adds the connections with these client ids that have used one of the `topics`. */
+  readonly clientIds: readonly string[];
+  readonly topics: readonly string[];
+}
+
+export interface Traces {
+  /** The broker's time, in milliseconds since 1970. */
+  readonly nowMs: number;
+  readonly traces: readonly Trace[];
+  /** Of the last minutes, the latest first. Clients that have logged in since then are left out. */
+  readonly failedLogins: readonly Readonly<Record<'clientId' | 'host' | 'reason', string>>[];
+  /** False if a limit has left something out. Then a missing fetch proves nothing. */
+  readonly isComplete: boolean;
+}
+
+/** One connection. A Fetch names no group, and most clients fetch on a connection of its own. */
+export interface Trace {
+  readonly clientId: string;
+  readonly host: string;
+  /** For example `User:alice`. */
+  readonly principal: string;
+  readonly ageMs: number;
+  /** Null while it is open. */
+  readonly closedAgoMs: number | null;
+  /** The last group that it has tried to join, or else whose coordinator it has looked for. */
+  readonly group: string | null;
+  /** Null if it has never tried to join. Empty until it has an id. */
+  readonly memberId: string | null;
+  /** Kafka's name for the error with which its last attempt to join has failed for good. */
+  readonly joinError: string | null;
+  /** What the broker has refused, and what the ACLs still do not allow. */
+  readonly denials: readonly Denial[];
+  /** The topics that it has asked for in vain and that still do not exist. */
+  readonly missingTopics: readonly string[];
+  /** The other topics of that request. */
+  readonly foundTopics: readonly string[];
+  /** Whether it fetches with `read_committed`. */
+  readonly isCommitted: boolean;
+  readonly isThrottled: boolean;
+  /** When it last committed other offsets than before. */
+  readonly committedAgoMs: number | null;
+  /** The last injected fault that has hit it, unless that fault is over. */
+  readonly fault: { readonly name: string; readonly api: string } | null;
+  readonly partitions: readonly PartitionTrace[];
+}
+
+export interface Denial {
+  readonly operation: 'read' | 'describe';
+  readonly type: 'group' | 'topic';
+  readonly name: string;
+}
+
+export interface PartitionTrace extends TopicPartition {
+  /** When a member first asked for the committed offset, and whether there was none. */
+  readonly askedAgoMs: number | null;
+  readonly hadNoOffset: boolean;
+  /** The answer to its first request for the latest offset. */
+  readonly latest: Offset | null;
+  readonly fetch: FetchTrace | null;
+}
+
+export interface FetchTrace {
+  /** Where and when it began to fetch. It begins anew when it goes back or loses its position. */
+  readonly first: Offset;
+  readonly firstAgoMs: number;
+  /** The offset of its latest Fetch. */
+  readonly offset: Offset;
+  /** 0 while a Fetch waits for records. */
+  readonly idleMs: number;
+  /** Whether it has got any batch since `first`. */
+  readonly hasReceived: boolean;
+  /** The last offset for which it got OFFSET_OUT_OF_RANGE. */
+  readonly lost: Offset | null;
+}

@@ -1,0 +1,357 @@
+/**
+ * Notes what the connections of consumers ask for and get, so that `admin/explain/` can say why one
+ * gets nothing. This is always on: a Fetch costs two lookups for each partition, and allocates
+ * nothing. `inspection/consumers.ts` reports the notes.
+ */
+import { MAX_TOPIC_LENGTH, type Offset } from '../../base/ids';
+import type { MetadataImage } from '../../metadata/image/image';
+import type { Clock } from '../../platform/platform';
+import type { RequestOf, ResponseDraft } from '../../protocol/api';
+import type { ConsumerGroupHeartbeat } from '../../protocol/apis/consumer-group-heartbeat';
+import type { Fetch } from '../../protocol/apis/fetch';
+import type { FindCoordinator } from '../../protocol/apis/find-coordinator';
+import type { ListOffsets } from '../../protocol/apis/list-offsets';
+import type { Metadata } from '../../protocol/apis/metadata';
+import type { OffsetCommit } from '../../protocol/apis/offset-commit';
+import type { OffsetFetch } from '../../protocol/apis/offset-fetch';
+import { MAX_TRACED_ID } from '../../protocol/consumer-traces';
+import { Errors } from '../../protocol/errors';
+import type { AclClient } from '../../security/authorizer/authorizer';
+import type { InFlightRequest } from '../connection/in-flight-request';
+import { EncodedResponse } from '../forwarding/encoded-response';
+import type { Session } from '../session';
+
+/** For all connections together, about 30 MB. */
+const MAX_PARTITIONS = 200_000;
+/** A consumer that is refused often exits, so its notes outlive the connection. */
+const MAX_CLOSED = 200;
+const MAX_CLOSED_PARTITIONS = 200;
+const MAX_GROUP_LENGTH = 1000;
+const MAX_LOOKED_UP = 20;
+const NONE = -1;
+const LATEST = -1n;
+
+type NamedTopic = { readonly topicId?: string | undefined };
+
+/** `PartitionTrace` explains the fields. Times are monotonic, and -1 means none. */
+export class PartitionNotes {
+  askedMs = NONE;
+  hadNoOffset = false;
+  latest: Offset = NONE;
+  first: Offset = NONE;
+  firstMs = NONE;
+  offset: Offset = NONE;
+  fetchedMs = NONE;
+  /** While this equals `fullFetches` of the connection, each Fetch asks for it (KIP-227). */
+  fullFetch = NONE;
+  hasReceived = false;
+  lost: Offset = NONE;
+  isLost = false;
+  wasDenied = false;
+}
+
+/** `Trace` explains the fields. */
+export class ConnectionNotes {
+  closedMs = NONE;
+  group: string | null = null;
+  memberId: string | null = null;
+  groupError: number = Errors.NONE;
+  /** It has described a group, so it has not looked for the coordinator in order to join. */
+  isTool = false;
+  lookup: { readonly failed: string[]; readonly found: string[] } | undefined;
+  readonly topics = new Map<string, Map<number, PartitionNotes>>();
+  partitionCount = 0;
+  isComplete = true;
+  isCommitted = false;
+  fullFetches = 0;
+  isFetching = false;
+  fetchedMs = NONE;
+  throttledUntilMs = NONE;
+  commitSum = NONE;
+  committedMs = NONE;
+  fault: { readonly name: string; readonly api: string; isOver(): boolean } | undefined;
+
+  constructor(
+    readonly clientId: string,
+    readonly client: AclClient,
+    readonly openedMs: number,
+  ) {}
+}
+
+export class ConsumerTraces {
+  readonly #open = new Map<Session, ConnectionNotes>();
+  #closed: ConnectionNotes[] = [];
+  #partitionCount = 0;
+
+  constructor(
+    private readonly clock: Pick<Clock, 'monotonicMs'>,
+    private readonly image: () => MetadataImage,
+  ) {}
+
+  get all(): ConnectionNotes[] {
+    return [...this.#open.values(), ...this.#closed];
+  }
+
+  /** Call it before the handler runs. */
+  onRequest(request: InFlightRequest): void {
+    const { body } = request;
+    switch (request.handler.api.name) {
+      case 'Fetch':
+        this.#onFetch(request, body as RequestOf<typeof Fetch>, this.image());
+        break;
+      case 'FindCoordinator': {
+        const { keyType, key, coordinatorKeys } = body as RequestOf<typeof FindCoordinator>;
+        if (keyType !== 0) break;
+        const notes = this.#notesOf(request);
+        if (notes.memberId === null) setGroup(notes, coordinatorKeys[0] ?? key);
+        break;
+      }
+      case 'JoinGroup':
+      case 'SyncGroup':
+      case 'Heartbeat':
+      case 'ConsumerGroupHeartbeat': {
+        const { groupId, memberId } = body as { groupId: string; memberId: string };
+        const notes = this.#notesOf(request);
+        setGroup(notes, groupId);
+        notes.memberId = shortened(memberId);
+        break;
+      }
+      case 'OffsetCommit':
+        this.#onCommit(request, body as RequestOf<typeof OffsetCommit>);
+        break;
+      case 'DescribeGroups':
+      case 'ConsumerGroupDescribe':
+      case 'DeleteGroups':
+        this.#notesOf(request).isTool = true;
+    }
+  }
+
+  /** Call it with the response that the client gets, after faults and quotas. */
+  onResponse(request: InFlightRequest, response: unknown): void {
+    const { name } = request.handler.api;
+    if (name === 'Produce' || request.session.isConsole) return;
+    if (response === undefined || response instanceof EncodedResponse) return;
+    if (name === 'Metadata') this.#onMetadata(request, response as ResponseDraft<typeof Metadata>);
+    if (name === 'ListOffsets') {
+      this.#onOffsets(request, response as ResponseDraft<typeof ListOffsets>, this.image());
+    }
+    const notes = this.#open.get(request.session);
+    if (notes === undefined) return;
+    const { errorCode = Errors.NONE } = response as { errorCode?: number };
+    switch (name) {
+      case 'Fetch':
+        this.#onFetched(notes, response as ResponseDraft<typeof Fetch>);
+        break;
+      case 'OffsetFetch':
+        this.#onCommitted(notes, response as ResponseDraft<typeof OffsetFetch>);
+        break;
+      case 'FindCoordinator': {
+        const { coordinators } = response as ResponseDraft<typeof FindCoordinator>;
+        const code = coordinators?.[0]?.errorCode ?? errorCode;
+        if (code === Errors.GROUP_AUTHORIZATION_FAILED) notes.groupError = code;
+        break;
+      }
+      case 'JoinGroup':
+      case 'Heartbeat':
+      case 'ConsumerGroupHeartbeat':
+        notes.groupError = errorCode;
+        if (errorCode === Errors.TOPIC_AUTHORIZATION_FAILED) {
+          const { subscribedTopicNames } = request.body as RequestOf<typeof ConsumerGroupHeartbeat>;
+          notes.lookup = { failed: someTopics(subscribedTopicNames ?? []), found: [] };
+        }
+    }
+  }
+
+  /** An injected fault has hit the request. */
+  onFault(request: InFlightRequest, name: string, isOver: () => boolean): void {
+    const api = request.handler.api.name;
+    if (/Fetch|Group|Heartbeat|Coordinator|Offset|Metadata/.test(api)) {
+      this.#notesOf(request).fault = { name, api, isOver };
+    }
+  }
+
+  onClosed(session: Session): void {
+    const notes = this.#open.get(session);
+    if (notes === undefined) return;
+    this.#open.delete(session);
+    this.#partitionCount -= notes.partitionCount;
+    notes.closedMs = this.clock.monotonicMs();
+    notes.isFetching = false;
+    const isOfGroup = notes.memberId !== null || (notes.group !== null && !notes.isTool);
+    if (!isOfGroup && !notes.lookup && !notes.fault && deniedTopics(notes).length === 0) return;
+    if (notes.partitionCount > MAX_CLOSED_PARTITIONS) notes.topics.clear();
+    if (this.#closed.push(notes) > MAX_CLOSED) this.#closed.shift();
+  }
+
+  /** Forgets the past. The open connections still belong to their groups. */
+  reset(): void {
+    this.#closed = [];
+    this.#partitionCount = 0;
+    for (const notes of this.#open.values()) {
+      notes.topics.clear();
+      notes.partitionCount = 0;
+      notes.isComplete = true;
+      notes.lookup = undefined;
+      notes.groupError = Errors.NONE;
+      if (notes.memberId === null) notes.group = null;
+    }
+  }
+
+  #onFetch(request: InFlightRequest, body: RequestOf<typeof Fetch>, image: MetadataImage): void {
+    if (body.replicaId >= 0 || body.replicaState.replicaId >= 0) return;
+    if (request.session.listenerType !== 'broker') return;
+    const notes = this.#notesOf(request);
+    const nowMs = request.receivedAtMs;
+    notes.isCommitted = body.isolationLevel === 1;
+    notes.isFetching = true;
+    if (body.sessionEpoch <= 0) notes.fullFetches += 1;
+    for (const topic of body.forgottenTopicsData) {
+      const known = notes.topics.get(nameOf(topic.topic, topic, image));
+      for (const index of topic.partitions) {
+        const one = known?.get(index);
+        if (one !== undefined) Object.assign(one, { fullFetch: NONE, fetchedMs: nowMs });
+      }
+    }
+    for (const topic of body.topics) {
+      const name = nameOf(topic.topic, topic, image);
+      for (const { partition, fetchOffset } of topic.partitions) {
+        const one = this.#partition(notes, name, partition, image);
+        if (one === undefined) continue;
+        const offset = Number(fetchOffset);
+        if (one.first === NONE || one.isLost || offset < one.offset) {
+          one.first = offset;
+          one.hasReceived = one.isLost = false;
+        }
+        if (one.firstMs === NONE) one.firstMs = nowMs;
+        one.offset = offset;
+        one.fetchedMs = nowMs;
+        one.fullFetch = notes.fullFetches;
+      }
+    }
+  }
+
+  #onFetched(notes: ConnectionNotes, response: ResponseDraft<typeof Fetch>): void {
+    const nowMs = this.clock.monotonicMs();
+    notes.isFetching = false;
+    notes.fetchedMs = nowMs;
+    if (response.throttleTimeMs) notes.throttledUntilMs = nowMs + response.throttleTimeMs;
+    for (const topic of response.responses) {
+      const known = notes.topics.get(nameOf(topic.topic, topic, this.image()));
+      if (known === undefined) continue;
+      for (const { partitionIndex, errorCode, records } of topic.partitions) {
+        const one = known.get(partitionIndex);
+        if (one === undefined) continue;
+        one.fetchedMs = nowMs;
+        one.wasDenied = errorCode === Errors.TOPIC_AUTHORIZATION_FAILED;
+        one.isLost = errorCode === Errors.OFFSET_OUT_OF_RANGE;
+        if (one.isLost) one.lost = one.offset;
+        if (records?.length) one.hasReceived = true;
+      }
+    }
+  }
+
+  #onMetadata(request: InFlightRequest, { topics }: ResponseDraft<typeof Metadata>): void {
+    if (topics.every(({ errorCode }) => errorCode === Errors.NONE)) return;
+    const names = (isFound: boolean) =>
+      someTopics(
+        topics.filter((one) => (one.errorCode === Errors.NONE) === isFound).map(({ name }) => name),
+      );
+    this.#notesOf(request).lookup = { failed: names(false), found: names(true) };
+  }
+
+  #onOffsets(
+    request: InFlightRequest,
+    response: ResponseDraft<typeof ListOffsets>,
+    image: MetadataImage,
+  ): void {
+    const asked = (request.body as RequestOf<typeof ListOffsets>).topics;
+    // The handler responds in the order of the request.
+    for (const [at, { name, partitions }] of response.topics.entries()) {
+      for (const [index, found] of partitions.entries()) {
+        if (found.errorCode || asked[at]?.partitions[index]?.timestamp !== LATEST) continue;
+        const one = this.#partition(this.#notesOf(request), name, found.partitionIndex, image);
+        if (one?.latest === NONE) one.latest = Number(found.oldStyleOffsets?.[0] ?? found.offset);
+      }
+    }
+  }
+
+  #onCommitted(notes: ConnectionNotes, response: ResponseDraft<typeof OffsetFetch>) {
+    if (notes.memberId === null) return;
+    const image = this.image();
+    for (const topic of response.groups?.[0]?.topics ?? response.topics ?? []) {
+      const name = nameOf(topic.name, topic as NamedTopic, image);
+      for (const { partitionIndex, committedOffset, errorCode } of topic.partitions) {
+        const one = errorCode ? undefined : this.#partition(notes, name, partitionIndex, image);
+        if (one === undefined) continue;
+        if (one.askedMs === NONE) one.askedMs = this.clock.monotonicMs();
+        if (committedOffset < 0) one.hadNoOffset = true;
+      }
+    }
+  }
+
+  /** Many clients commit the same offsets again and again. That is no progress. */
+  #onCommit(request: InFlightRequest, { topics }: RequestOf<typeof OffsetCommit>): void {
+    const notes = this.#open.get(request.session);
+    if (notes === undefined) return;
+    let sum = 0;
+    for (const { partitions } of topics) {
+      for (const { committedOffset } of partitions) sum += Number(committedOffset);
+    }
+    if (sum !== notes.commitSum) notes.committedMs = request.receivedAtMs;
+    notes.commitSum = sum;
+  }
+
+  #notesOf({ session, clientId, receivedAtMs }: InFlightRequest): ConnectionNotes {
+    let notes = this.#open.get(session);
+    if (notes !== undefined) return notes;
+    const { principal, clientHost } = session;
+    notes = new ConnectionNotes(shortened(clientId ?? ''), { principal, clientHost }, receivedAtMs);
+    this.#open.set(session, notes);
+    return notes;
+  }
+
+  /** Undefined if the partition does not exist, or if there is no room for it. */
+  #partition(notes: ConnectionNotes, topic: string, index: number, image: MetadataImage) {
+    const ofTopic = notes.topics.get(topic);
+    const known = ofTopic?.get(index);
+    if (known !== undefined) return known;
+    if (index < 0 || index >= (image.topicByName(topic)?.partitions.length ?? 0)) return undefined;
+    if (this.#partitionCount >= MAX_PARTITIONS) {
+      notes.isComplete = false;
+      return undefined;
+    }
+    const added = new PartitionNotes();
+    notes.topics.set(topic, (ofTopic ?? new Map()).set(index, added));
+    notes.partitionCount += 1;
+    this.#partitionCount += 1;
+    return added;
+  }
+}
+
+/** The topics for which its latest Fetch got TOPIC_AUTHORIZATION_FAILED. */
+export function deniedTopics({ topics }: ConnectionNotes): string[] {
+  const denied: string[] = [];
+  // An ACL is about a whole topic, so one partition tells.
+  for (const [topic, partitions] of topics) {
+    if (partitions.values().next().value?.wasDenied) denied.push(topic);
+  }
+  return denied;
+}
+
+function setGroup(notes: ConnectionNotes, group: string): void {
+  if (group === notes.group) return;
+  notes.group = group.length > MAX_GROUP_LENGTH ? null : group;
+  notes.groupError = Errors.NONE;
+}
+
+/** Makes a copy, because a slice would keep the whole string in memory. */
+const shortened = (id: string): string =>
+  id.length > MAX_TRACED_ID ? [...id.slice(0, MAX_TRACED_ID)].join('') : id;
+
+const nameOf = (name: string | undefined, { topicId }: NamedTopic, image: MetadataImage): string =>
+  name || (image.topicById(topicId ?? '')?.name ?? '');
+
+const someTopics = (names: readonly (string | null | undefined)[]): string[] =>
+  names
+    .slice(0, MAX_LOOKED_UP)
+    .filter((name): name is string => typeof name === 'string' && name.length <= MAX_TOPIC_LENGTH);

@@ -1,0 +1,150 @@
+/** The query `consumers`: the notes about the connections that may belong to a group. */
+import { nextTurn } from '../../base/next-turn';
+import {
+  type Denial,
+  type PartitionTrace,
+  RECENT_MS,
+  type Trace,
+} from '../../protocol/consumer-traces';
+import { ApiError, Errors, errorName } from '../../protocol/errors';
+import { CLUSTER } from '../../security/authorizer/operations';
+import { principalText } from '../../security/principal';
+import { type ConnectionNotes, deniedTopics } from '../activity/consumer-traces';
+import type { Services } from '../services';
+import type { Inspector } from './query';
+
+const MAX_TRACES = 1000;
+const MAX_REFUSED = 50;
+const MAX_PARTITIONS = 5000;
+const MAX_DENIALS = 5;
+/** How many connections and topics one turn of the event loop looks at. */
+const STEPS_PER_TURN = 2000;
+/** A client that is throttled all the time still gets a response now and then. */
+const THROTTLE_MEMORY_MS = 2000;
+/** Trying again does not help against these errors. */
+const JOIN_ERRORS: readonly number[] = [
+  Errors.INCONSISTENT_GROUP_PROTOCOL,
+  Errors.INVALID_SESSION_TIMEOUT,
+  Errors.GROUP_MAX_SIZE_REACHED,
+  Errors.UNRELEASED_INSTANCE_ID,
+  Errors.UNSUPPORTED_ASSIGNOR,
+  Errors.UNSUPPORTED_VERSION,
+  Errors.INVALID_REGULAR_EXPRESSION,
+];
+
+export const consumers: Inspector<'consumers'> = async (query, { session }, services) => {
+  // The answer shows the clients of other users.
+  if (!session.isAllowedSilently('describe', CLUSTER)) {
+    const message = `${principalText(session.principal)} needs Describe on the cluster.`;
+    throw new ApiError(Errors.CLUSTER_AUTHORIZATION_FAILED, message);
+  }
+  const { clock, activity } = services;
+  const clientIds = new Set(Array.isArray(query.clientIds) ? query.clientIds : []);
+  const topics = new Set(Array.isArray(query.topics) ? query.topics : []);
+  const traces: Trace[] = [];
+  let [isComplete, room, refused, steps] = [true, MAX_PARTITIONS, 0, 0];
+  // The newest come first, so the limits leave out the oldest.
+  for (const notes of activity.consumers.all.sort((one, other) => other.openedMs - one.openedMs)) {
+    steps += 1 + notes.topics.size + (notes.lookup?.failed.length ?? 0);
+    if (steps > STEPS_PER_TURN) {
+      steps = 0;
+      await nextTurn(clock);
+    }
+    const trace = traceOf(notes, services);
+    const isOfGroup = trace.group !== null && trace.group === query.group;
+    const isOfClient = clientIds.has(notes.clientId);
+    if (isOfClient && !notes.isComplete) isComplete = false;
+    const used = [...(isOfGroup || isOfClient ? notes.topics.keys() : [])].filter(
+      (topic) => topics.has(topic) || (isOfGroup && topics.size === 0),
+    );
+    const isRefused =
+      trace.denials.length + trace.missingTopics.length > 0 || trace.joinError || trace.fault;
+    if (!isOfGroup && used.length === 0 && !(isRefused && refused++ < MAX_REFUSED)) continue;
+    const size = used.reduce((sum, topic) => sum + (notes.topics.get(topic)?.size ?? 0), 0);
+    if (size > room || traces.length === MAX_TRACES) {
+      isComplete = false;
+      continue;
+    }
+    room -= size;
+    const partitions = used.flatMap((topic) => partitionsOf(notes, topic, clock.monotonicMs()));
+    traces.push({ ...trace, partitions });
+  }
+  return { nowMs: clock.wallMs(), traces, failedLogins: failedLogins(services), isComplete };
+};
+
+function failedLogins({ activity, clock }: Services) {
+  const sessions = [...activity.sessions];
+  return activity.refusals
+    .list()
+    .filter(({ kind, lastMs }) => kind === 'login' && clock.wallMs() - lastMs < RECENT_MS)
+    .slice(0, MAX_DENIALS)
+    .filter(
+      ({ clientId, host, lastMs }) =>
+        !sessions.some(
+          (one) =>
+            one.authenticator?.hasAuthenticated &&
+            one.openedMs >= lastMs &&
+            one.clientId === clientId &&
+            one.clientHost === host,
+        ),
+    )
+    .map(({ clientId, host, reason }) => ({ clientId, host, reason }));
+}
+
+const orNull = (value: number): number | null => (value < 0 ? null : value);
+const ago = (thenMs: number, nowMs: number): number | null => (thenMs < 0 ? null : nowMs - thenMs);
+
+function traceOf(notes: ConnectionNotes, services: Services): Omit<Trace, 'partitions'> {
+  const { clientId, client, memberId, groupError, lookup, fault } = notes;
+  const nowMs = services.clock.monotonicMs();
+  const group = notes.isTool && memberId === null ? null : notes.group;
+  const refused: Denial[] = [
+    ...(group !== null && groupError === Errors.GROUP_AUTHORIZATION_FAILED
+      ? [{ operation: 'read', type: 'group', name: group } as const]
+      : []),
+    ...(lookup?.failed ?? []).map(
+      (name) => ({ operation: 'describe', type: 'topic', name }) as const,
+    ),
+    ...deniedTopics(notes).map((name) => ({ operation: 'read', type: 'topic', name }) as const),
+  ];
+  const isMissing = (topic: string) => services.image().topicByName(topic) === undefined;
+  return {
+    clientId,
+    host: client.clientHost,
+    principal: principalText(client.principal),
+    ageMs: nowMs - notes.openedMs,
+    closedAgoMs: ago(notes.closedMs, nowMs),
+    group,
+    memberId,
+    joinError: JOIN_ERRORS.includes(groupError) ? errorName(groupError) : null,
+    // Asking again keeps a denial from being blamed after somebody has added the ACL.
+    denials: refused
+      .filter((one) => services.authorizer?.isAllowed(client, one.operation, one) === false)
+      .slice(0, MAX_DENIALS),
+    missingTopics: lookup?.failed.filter(isMissing) ?? [],
+    foundTopics: lookup?.found ?? [],
+    isCommitted: notes.isCommitted,
+    isThrottled: notes.throttledUntilMs >= 0 && nowMs < notes.throttledUntilMs + THROTTLE_MEMORY_MS,
+    committedAgoMs: ago(notes.committedMs, nowMs),
+    fault: fault === undefined || fault.isOver() ? null : { name: fault.name, api: fault.api },
+  };
+}
+
+function partitionsOf(notes: ConnectionNotes, topic: string, nowMs: number): PartitionTrace[] {
+  return Array.from(notes.topics.get(topic) ?? [], ([partition, one]) => {
+    const { first, offset, hasReceived } = one;
+    const isInLatest = one.fullFetch === notes.fullFetches;
+    const fetchedMs = Math.max(one.fetchedMs, isInLatest ? notes.fetchedMs : 0);
+    const idleMs = isInLatest && notes.isFetching ? 0 : nowMs - fetchedMs;
+    const firstAgoMs = nowMs - one.firstMs;
+    const fetch = { first, firstAgoMs, offset, idleMs, hasReceived, lost: orNull(one.lost) };
+    return {
+      topic,
+      partition,
+      askedAgoMs: ago(one.askedMs, nowMs),
+      hadNoOffset: one.hadNoOffset,
+      latest: orNull(one.latest),
+      fetch: one.firstMs < 0 ? null : fetch,
+    };
+  });
+}

@@ -1,0 +1,71 @@
+/** A notice above every view that leads to the consumers that get nothing. */
+import { useState } from 'preact/hooks';
+import type { troubles } from '../../src/console/explain';
+import type { Answer } from '../lib/api';
+import { plural } from '../lib/format';
+import { useRead } from '../lib/hooks';
+import { info } from '../lib/info';
+import { param, route } from '../lib/route';
+import { Button, GroupLink, Sentence } from '../ui';
+
+export function Troubles() {
+  // A search sends many requests, which another cluster has to answer over the network.
+  const everyMs = info().isInside ? 3000 : 30_000;
+  const { data, error } = useRead<Answer<typeof troubles>>('/groups/troubles', {}, everyMs);
+  const [isOpen, setOpen] = useState(false);
+  const [dismissed, setDismissed] = useState<readonly string[]>([]);
+  // The views show why the cluster does not answer, and the open group has its own explanation.
+  if (data === undefined || error !== undefined) return null;
+  const openGroup = route.value.view === 'groups' ? param('group') : undefined;
+  const keyOf = (one: (typeof data.troubles)[number]) =>
+    `${one.cause} ${one.group ?? one.sentence}`;
+  const all = data.troubles.filter(
+    (one) => one.group !== openGroup && !dismissed.includes(keyOf(one)),
+  );
+  if (all.length === 0) return null;
+  const others = openGroup !== undefined;
+  const shown = isOpen ? all : all.slice(0, others ? 0 : 1);
+  return (
+    <section class="troubles" aria-label="Consumers that get nothing">
+      <div class="row">
+        <strong>
+          {plural(all.length, others ? 'other consumer' : 'consumer')} may get nothing
+        </strong>
+        {(isOpen || all.length > shown.length) && (
+          <Button kind="quiet" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+            {isOpen ? 'Show less' : 'Show all'}
+          </Button>
+        )}
+        <span class="spacer" />
+        <Button
+          kind="quiet"
+          icon="close"
+          aria-label="Hide this notice"
+          title="Hide this notice"
+          onClick={() => setDismissed(data.troubles.map(keyOf))}
+        />
+      </div>
+      {shown.length > 0 && (
+        <ul>
+          {shown.map((one) => (
+            <li key={keyOf(one)} class="sentence">
+              <Sentence parts={one.parts} />
+              {one.group !== null && !one.parts.some(isGroup) && (
+                <>
+                  {' '}
+                  Group: <GroupLink group={one.group} />
+                </>
+              )}
+            </li>
+          ))}
+          {isOpen && data.unchecked > 0 && (
+            <li>Not checked: {plural(data.unchecked, 'group')}. Open a group to check it.</li>
+          )}
+        </ul>
+      )}
+    </section>
+  );
+}
+
+const isGroup = (part: string | { kind: string }) =>
+  typeof part !== 'string' && part.kind === 'group';
