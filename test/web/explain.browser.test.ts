@@ -1,0 +1,85 @@
+import { oneBroker, type Scene } from '../admin/broken-consumers';
+import {
+  clipboardOf,
+  describeInBrowser,
+  expectAccessible,
+  HOSTILE,
+  openPage,
+  screenshots,
+} from './browser';
+
+const NOTICE = { name: 'Consumers that get nothing' };
+
+/** By group id: what breaks the consumer, and what the page must say. */
+const BROKEN: Record<string, [(scene: Scene, groupId: string) => Promise<unknown>, RegExp]> = {
+  audit: [
+    async (scene, groupId) => {
+      await scene.acl('read', 'topic', 'orders');
+      await scene.consume('orders', { groupId, user: 'bob' });
+    },
+    /User:bob is not allowed to Read the group audit/,
+  ],
+  billing: [
+    (scene, groupId) => scene.consume('ordrs', { groupId }),
+    /ordrs, which is empty, while orders has records/,
+  ],
+  ledger: [
+    async (scene, groupId) => {
+      await scene.openTransaction('payments');
+      await scene.broker.advanceTime('1m');
+      await scene.consume('payments', { groupId });
+    },
+    /held back .* by the transaction checkout/,
+  ],
+  mailer: [
+    (scene, groupId) => scene.consume('orders', { groupId, fromBeginning: false }),
+    /began at the latest offset/,
+  ],
+  shipping: [
+    (scene, groupId) =>
+      Promise.all(['a', 'b'].map((clientId) => scene.consume('orders', { groupId, clientId }))),
+    /2 members but only 1 partition, so b gets nothing/,
+  ],
+};
+
+describeInBrowser('why a consumer gets nothing', () => {
+  test('the first page leads to the cause of each of five broken set-ups', async () => {
+    await using scene = await oneBroker();
+    await scene.produce('orders');
+    for (const [group, [setUp]] of Object.entries(BROKEN)) await setUp(scene, group);
+    await scene.consume('orders', { groupId: 'healthy', clientId: 'other' });
+    const page = await openPage(scene.broker.consoleUrl, '');
+    const notice = page.getByRole('region', NOTICE);
+    await notice.getByText('5 consumers may get nothing').waitFor();
+    await screenshots(page, 'troubles');
+    await notice.getByRole('button', { name: 'Show all' }).press('Enter');
+    await expectAccessible(page);
+    await screenshots(page, 'troubles-open');
+    const explanation = page.getByRole('region', { name: 'Explanation' });
+    for (const [group, [, text]] of Object.entries(BROKEN)) {
+      const item = notice.getByRole('listitem').filter({ hasText: text });
+      await item.getByRole('link', { name: group }).press('Enter');
+      await explanation.filter({ hasText: text }).waitFor();
+    }
+    await notice.getByRole('link', { name: 'ledger' }).click();
+    await notice.getByRole('button', { name: 'Show less' }).click();
+    await explanation.getByRole('button', { name: 'Copy the command' }).click();
+    expect(await clipboardOf(page)).toBe('ottla transactions abort checkout');
+    await expectAccessible(page);
+    await screenshots(page, 'explanation');
+    await notice.getByRole('button', { name: 'Hide this notice' }).click();
+    await notice.waitFor({ state: 'detached' });
+  });
+
+  test('hostile names stay text, and the notice goes when the cause is gone', async () => {
+    await using scene = await oneBroker();
+    await scene.produce('orders');
+    await scene.acl('read', 'topic', 'orders');
+    await scene.consume('orders', { groupId: HOSTILE, clientId: HOSTILE, user: 'bob' });
+    const page = await openPage(scene.broker.consoleUrl, '#/topics');
+    const notice = page.getByRole('region', NOTICE);
+    await notice.filter({ hasText: '<script>' }).waitFor();
+    await scene.acl('read', 'group', HOSTILE);
+    await notice.waitFor({ state: 'detached' });
+  });
+});
