@@ -127,8 +127,11 @@ export class ProgressReader {
       missingTopics: subscribed.filter((topic) => this.#topics.get(topic) === null),
     }));
     await this.#addBacklogs(
-      progress.flatMap(({ partitions }) =>
-        partitions.every(({ lag }) => (lag ?? 0) <= this.maxLag) ? partitions : [],
+      // The start offset of a share group can be far before its first unfinished record.
+      progress.flatMap(({ partitions, description }) =>
+        description.type !== 'share' && partitions.every(({ lag }) => (lag ?? 0) <= this.maxLag)
+          ? partitions
+          : [],
       ),
     );
     return progress;

@@ -62,16 +62,7 @@ export async function planOffsets(
   position: Position,
   chosen?: readonly PartitionState[],
 ) {
-  return planMoves(client, await committedOffsets(client, group), position, chosen);
-}
-
-/** As `planOffsets`, for a group that has these `offsets`. */
-export async function planMoves(
-  client: ClusterClient,
-  offsets: ReadonlyMap<string, TopicPartition & { readonly offset: Offset }>,
-  position: Position,
-  chosen?: readonly PartitionState[],
-) {
+  const offsets = await committedOffsets(client, group);
   const committedIn = (one: TopicPartition) => offsets.get(partitionName(one))?.offset ?? null;
   const topics = [...offsets.values()].map(({ topic }) => topic);
   const partitions =

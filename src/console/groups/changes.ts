@@ -1,9 +1,11 @@
 /** Resets the offsets of a group, with a preview, and deletes a group. */
 import { NotFoundError, partitionName, ResponseError } from '../../admin/cluster-client';
 import { offsetsOfGroup, setOffsets } from '../../admin/group-offsets';
+import { chunksOf } from '../../admin/group-progress';
 import { deleteGroup } from '../../admin/groups';
-import { planMoves } from '../../admin/offsets';
-import { type Position, partitionsOf, partitionsOfAll } from '../../admin/partitions';
+import { offsetsAt, type Position, partitionsOf, partitionsOfAll } from '../../admin/partitions';
+import type { TopicPartition } from '../../base/ids';
+import { nextTurn } from '../../base/next-turn';
 import { HttpError } from '../../http/types';
 import { Errors } from '../../protocol/errors';
 import { integer, list, object, oneOf, optional, type Source, text } from '../arguments';
@@ -11,6 +13,7 @@ import { action, read } from '../endpoint';
 import { existingGroup } from './detail';
 
 const MAX_MOVES = 10_000;
+const PARTITIONS_PER_TURN = 500;
 const { MAX_SAFE_INTEGER } = Number;
 
 export type ResetPreview = Awaited<ReturnType<typeof resetPreview.handle>>;
@@ -39,17 +42,26 @@ export const resetPreview = read('/groups/reset-preview', async ({ client }, { q
     const name = partitionName(uncommitted);
     throw new HttpError(409, `A shift needs a committed offset, but ${name} has none.`);
   }
-  const current = new Map(
-    Array.from(offsets, ([name, one]) => [name, { ...one, offset: Number(one.committed) }]),
-  );
-  const planned = await planMoves(client, current, position, chosen);
-  return {
-    members: description.members.length,
-    moves: planned.map((one) => ({
-      ...one,
-      committed: offsets.get(partitionName(one))?.committed ?? null,
-    })),
-  };
+  const committedIn = (one: TopicPartition) => offsets.get(partitionName(one))?.committed ?? null;
+  const topics = Array.from(offsets.values(), (one) => one.topic);
+  const partitions =
+    chosen ?? (await partitionsOfAll(client, topics)).filter((one) => committedIn(one) !== null);
+  const moves = [];
+  for (const some of chunksOf(partitions, PARTITIONS_PER_TURN)) {
+    await nextTurn(client.platform.clock);
+    const relativeTo = (one: TopicPartition) => Number(committedIn(one));
+    for (const one of await offsetsAt(client, some, position, { relativeTo })) {
+      const { topic, partition, offset: newOffset, end } = one;
+      moves.push({
+        topic,
+        partition,
+        committed: committedIn(one),
+        newOffset,
+        newLag: end - newOffset,
+      });
+    }
+  }
+  return { members: description.members.length, moves };
 });
 
 function positionOf(query: Source): Position {

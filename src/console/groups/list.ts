@@ -3,6 +3,7 @@ import type { ClusterClient } from '../../admin/cluster-client';
 import { chunksOf, isRequestError, orError, ProgressReader } from '../../admin/group-progress';
 import { DESCRIBE, type GroupType, groupsIn } from '../../admin/groups';
 import { groupBy } from '../../base/group-by';
+import { nextTurn } from '../../base/next-turn';
 import { ListGroups } from '../../protocol/apis/list-groups';
 import { flag, oneOf, optional, text } from '../arguments';
 import { read } from '../endpoint';
@@ -62,6 +63,7 @@ export const groupList = read(
         else rows.push({ ...row, state: one.description.state, summary: summaryOf(one, now()) });
       }
     }
+    await nextTurn(client.platform.clock);
     const troubled = rows.filter(isTroubled);
     let characters = 0;
     const groups = (isOnlyTroubled ? troubled : rows)
@@ -71,6 +73,7 @@ export const groupList = read(
         characters += group.length;
         return characters <= MAX_NAME_CHARACTERS;
       });
+    await nextTurn(client.platform.clock);
     return {
       groups,
       total: matching.length,
@@ -114,5 +117,6 @@ export async function listAllGroups(client: ClusterClient) {
       else for (const one of found) listed.set(one.group, { ...one, nodeId });
     }),
   );
+  await nextTurn(client.platform.clock);
   return { listed: [...listed.values()], failures };
 }
