@@ -37,6 +37,7 @@ interface Monitored {
   readonly cluster: LocalCluster;
   readonly targets: readonly string[];
   readonly prometheus: Prometheus;
+  stopLoad(): Promise<void>;
 }
 
 async function checkRules(): Promise<void> {
@@ -66,10 +67,7 @@ async function withMonitoredCluster(steps: ((given: Monitored) => Promise<void>)
     cleanUps.unshift(() => prometheus.stop());
     const stopLoad = await startLoad(cluster);
     cleanUps.unshift(stopLoad);
-    for (const step of steps) {
-      if (step === alerts) await stopLoad();
-      await step({ cluster, targets, prometheus });
-    }
+    for (const step of steps) await step({ cluster, targets, prometheus, stopLoad });
   } finally {
     for (const cleanUp of cleanUps) await cleanUp();
   }
@@ -148,11 +146,12 @@ async function hasAllData({ prometheus }: Monitored): Promise<void> {
     .filter(([, { help }]) => process.platform === 'linux' || !help.includes('Only on Linux'))
     .map(([name, { type }]) => (type === 'histogram' ? `${name}_bucket` : name));
   const mustRise = [
+    // First, because these fall to 0 again after a minute.
+    'kafka_server_raftmetrics_fetch_records_rate',
+    'kafka_server_raftmetrics_commit_latency_avg',
     'sum(kafka_server_brokertopicmetrics_bytesout_total{topic="busy"})',
     'sum(ottla_consumergroup_rebalances_total{consumergroup="live",cause="member_joined"})',
     'kafka_server_raftchannelmetrics_incoming_byte_total',
-    'kafka_server_raftmetrics_fetch_records_rate',
-    'kafka_server_raftmetrics_commit_latency_avg',
     'ottla_consumergroup_lag_seconds{consumergroup="behind"}',
   ].map((query) => `${query} > 0`);
   for (const query of [...mustRise, ...dashboardQueries(), ...names]) {
@@ -231,7 +230,8 @@ async function alerts(monitored: Monitored): Promise<void> {
     (await monitored.prometheus.query('ALERTS{alertstate="firing"}')).map(
       ({ labels }) => labels.alertname,
     );
-  deepStrictEqual(await firing(), []);
+  await monitored.stopLoad();
+  await soon(async () => deepStrictEqual(await firing(), []));
   await monitored.cluster.killNode(1);
   await soon(async () => ok((await firing()).includes('UnderReplicatedPartitions'), 'no alert'));
   await countsOnce(monitored, 2);

@@ -28,6 +28,7 @@ class Cluster {
   readonly registration = new BrokerLifecycleManager({
     clock: {
       monotonicMs: () => 0,
+      wallMs: () => 0,
       setTimer: (delayMs: number) => {
         const timer = { delayMs, isCancelled: false };
         this.timers.push(timer);
