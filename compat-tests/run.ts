@@ -9,6 +9,7 @@ import { parseArgs } from 'node:util';
 import { suite as cluster } from './cluster/suite';
 import { suites as commands } from './commands/suite';
 import { suite as compaction } from './compaction/suite';
+import { suite as consoleOfKafka } from './console/suite';
 import { suite as crash } from './crash/suite';
 import { suite as disks } from './disks/suite';
 import { suites as examples } from './embed/examples';
@@ -53,6 +54,7 @@ const SUITES: readonly AnySuite[] = [
   ...install,
   ...commands,
   kafkaTools,
+  consoleOfKafka,
   ...reset,
   ...randomResets,
   ...examples,

@@ -12,7 +12,7 @@ const SCHEMES = ['light', 'dark'] as const;
 /** Breaks a page that takes text for HTML, in an element or in an attribute. */
 export const HOSTILE = `"'><script>alert(1)</script><img src=x onerror=alert(2)>`;
 
-function findChromium(): string | undefined {
+export function findChromium(): string | undefined {
   const names = ['chromium', 'chromium-browser', 'google-chrome'];
   const folders = process.env.PATH?.split(delimiter) ?? [];
   const onPath = folders.flatMap((folder) => names.map((name) => join(folder, name)));

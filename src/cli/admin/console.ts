@@ -1,6 +1,7 @@
 /** `ottla console`: serves the web console for any Kafka cluster, until a signal stops it. */
 import { workerFile } from '../../broker/offload-tasks';
 import { nodePlatform } from '../../platform/node';
+import { prepareZstd } from '../../protocol/records/compression/zstd';
 import { HTTP_PORT } from '../../settings/http-port';
 import { wholeNumber } from '../commands/start-options';
 import { STOP_SIGNALS } from '../signals';
@@ -27,6 +28,7 @@ export const CONSOLE: AdminCommand<Args> = {
     const properties = portProperties(args);
     // A wrong address or password is easier to understand here than in the browser.
     await client.metadata([]);
+    await prepareZstd();
     const given = clientProperties(args);
     const { openOutsideConsole }: typeof import('../../http-port/outside') =
       require('../../http-port/outside');
