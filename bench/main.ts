@@ -9,6 +9,7 @@ import { kafkaJars } from '../compat-tests/support/apache-kafka';
 import { commandLine } from '../compat-tests/support/command-line';
 import { measureFloor } from './against-floor';
 import { KAFKA_CLUSTER, OTTLA_CLUSTER } from './clusters';
+import { measureConsole } from './console-cost';
 import { measureCurves } from './curves/measure';
 import { measureEmbedded } from './embedded';
 import { measureFailover } from './failover';
@@ -45,6 +46,8 @@ async function main(): Promise<void> {
   const command = commandLine(USAGE, parseOptions);
   execFileSync(process.execPath, ['scripts/build.js'], { stdio: 'inherit' });
   switch (command.measures) {
+    case 'console':
+      return measureConsole(command);
     case 'curves':
       return measureCurves(command);
     case 'search':

@@ -5,6 +5,7 @@ import { numberOf, oneOf } from '../compat-tests/support/command-line';
 
 export const USAGE = `npm run bench -- [--against kafka] [--repetitions 5] [--only TEXT …] [--max-warm-up 300]
 npm run bench -- --against floor [--repetitions 5]
+npm run bench -- --console [--baseline FILE] [--repetitions 5]
 npm run bench -- --hostile [--whole-fuzzer] [--only TEXT …]
 npm run bench -- --failover [--fault kill|stop|freeze] [--times 30] [--profile FILE] [--client wire|kafkajs]
                  [--against kafka] [--kafka-times 10] [--max-warm-up 30]
@@ -19,6 +20,8 @@ npm run bench -- --storage [--partitions 10000] [--only partitions|large|durable
   --repetitions  how often each row is measured; medians are printed
   --only         the rows whose name has that text
   --max-warm-up  after how many seconds a broker is measured although its rate is not steady
+  --console      the CPU time of small requests with and without the console
+  --baseline     dist/ottla.js of another commit, to compare both with
   --hostile      what hostile and very large requests cost a healthy client, and the broker's memory
   --whole-fuzzer makes a row of each of the fuzzer's requests, not only of the costliest
   --curves       measures how ottla and Kafka scale, and draws charts
@@ -67,6 +70,12 @@ export interface FloorCommand {
   readonly repetitions: number;
 }
 
+export interface ConsoleCommand {
+  readonly measures: 'console';
+  readonly repetitions: number;
+  readonly baseline: string | undefined;
+}
+
 interface HostileCommand {
   readonly measures: 'hostile';
   readonly isWholeFuzzer: boolean;
@@ -110,6 +119,7 @@ export interface StorageCommand {
 const STORAGE_PARTS = ['partitions', 'large', 'durable'] as const;
 
 type Command =
+  | ConsoleCommand
   | CurvesCommand
   | StorageCommand
   | EmbeddedCommand
@@ -124,10 +134,24 @@ export function parseOptions(args: readonly string[]): Command | undefined {
   if (args.includes('--help')) return undefined;
   if (args.includes('--storage')) return storageCommand(args);
   if (args.includes('--hostile')) return hostileCommand(args);
+  if (args.includes('--console')) return consoleCommand(args);
   if (args.includes('--curves')) return curvesCommand(args);
   if (args.includes('--search')) return searchCommand(args);
   if (args.includes('--embedded')) return embeddedCommand(args);
   return args.includes('--failover') ? failoverCommand(args) : rowsCommand(args);
+}
+
+function consoleCommand(args: readonly string[]): ConsoleCommand {
+  const { values } = parseArgs({
+    args: [...args],
+    options: {
+      console: { type: 'boolean' },
+      repetitions: { type: 'string', default: '5' },
+      baseline: { type: 'string' },
+    },
+  });
+  const repetitions = numberOf('repetitions', values.repetitions);
+  return { measures: 'console', repetitions, baseline: values.baseline };
 }
 
 function curvesCommand(args: readonly string[]): CurvesCommand {

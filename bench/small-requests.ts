@@ -1,4 +1,4 @@
-/** The small requests whose CPU time `against-floor.ts` measures. */
+/** The small requests whose CPU time `against-floor.ts` and `console-cost.ts` measure. */
 import { FindCoordinator } from '../src/protocol/apis/find-coordinator';
 import { Heartbeat } from '../src/protocol/apis/heartbeat';
 import { JoinGroup } from '../src/protocol/apis/join-group';

@@ -1,0 +1,75 @@
+/**
+ * `npm run bench -- --console` measures what it costs to count and to keep requests while nobody
+ * looks: the CPU time of small requests without the HTTP port, with the console, and of another build.
+ */
+import { join, resolve } from 'node:path';
+import { COMMAND, temporaryFolder } from '../compat-tests/support/ottla';
+import { Server } from '../compat-tests/support/process';
+import { LoadProcess } from './load';
+import { median } from './median';
+import type { ConsoleCommand } from './options';
+import { prepareSmallRequests, type SmallRequest } from './small-requests';
+import { cpuSeconds } from './usage';
+
+const CONNECTIONS = 32;
+const WARM_UP_SECONDS = 2;
+/** Many short turns, so that all brokers meet the same noise. */
+const SECONDS = 0.25;
+const ROUNDS_PER_REPETITION = 4;
+
+interface Side {
+  readonly name: string;
+  readonly port: number;
+  readonly pid: number;
+  readonly requests: readonly SmallRequest[];
+}
+
+export async function measureConsole({ repetitions, baseline }: ConsoleCommand): Promise<void> {
+  const commands = {
+    ...(baseline !== undefined && { baseline: [resolve(baseline), 'start'] }),
+    'no port': [COMMAND, 'start'],
+    console: [COMMAND, 'start', '--console'],
+  };
+  const folder = temporaryFolder();
+  const load = new LoadProcess();
+  const servers: Server[] = [];
+  try {
+    const sides: Side[] = [];
+    for (const [name, command] of Object.entries(commands)) {
+      const options = ['--data', join(folder.path, name), '--port', '0', '--json'];
+      const server = new Server(process.execPath, [...command, ...options]);
+      servers.push(server);
+      const port = Number((await server.until(/"bootstrapServers":"[^"]*:(\d+)"/))[1]);
+      sides.push({ name, port, pid: server.pid, requests: await prepareSmallRequests(port) });
+    }
+    for (const [index, { name }] of sides[0]?.requests.entries() ?? []) {
+      const figures = await compare(load, sides, index, repetitions * ROUNDS_PER_REPETITION);
+      process.stdout.write(`${name}: ${figures.join(', ')}\n`);
+    }
+  } finally {
+    load.stop();
+    await Promise.all(servers.map((server) => server.stop()));
+    folder.end();
+  }
+}
+
+/** Each percentage is the median of the ratios to the first side in the same round. */
+async function compare(load: LoadProcess, sides: readonly Side[], index: number, count: number) {
+  const cpuMicros = async ({ port, pid, requests }: Side, seconds: number): Promise<number> => {
+    const { frames, errorAt } = requests[index] as SmallRequest;
+    const before = cpuSeconds([pid]);
+    const job = { port, connections: CONNECTIONS, depth: 1, frames, errorAt, seconds };
+    const result = await load.run(job);
+    return ((cpuSeconds([pid]) - before) * 1e6) / result.requests;
+  };
+  for (const side of sides) await cpuMicros(side, WARM_UP_SECONDS);
+  const times = sides.map((): number[] => []);
+  for (let round = 0; round < count; round++) {
+    for (const [at, side] of sides.entries()) times[at]?.push(await cpuMicros(side, SECONDS));
+  }
+  return times.map((own, at) => {
+    const percent = 100 * median(own.map((time, round) => time / (times[0]?.[round] ?? 0) - 1));
+    const change = at === 0 ? '' : ` (${percent < 0 ? '' : '+'}${percent.toFixed(1)} %)`;
+    return `${sides[at]?.name} ${median(own).toFixed(1)} us${change}`;
+  });
+}

@@ -1,0 +1,177 @@
+import { remedyOf } from '../../../src/admin/denials';
+import { ApiVersions } from '../../../src/protocol/apis/api-versions';
+import { DescribeCluster } from '../../../src/protocol/apis/describe-cluster';
+import { Heartbeat } from '../../../src/protocol/apis/heartbeat';
+import { Metadata } from '../../../src/protocol/apis/metadata';
+import { Produce } from '../../../src/protocol/apis/produce';
+import type { Denial } from '../../../src/protocol/client-activity';
+import { Errors } from '../../../src/protocol/errors';
+import { Incidents } from '../../../src/server/activity/incidents';
+import { batchOf, startWatchedNode } from './support';
+
+const CLUSTER = { resourceType: 'cluster', name: 'kafka-cluster' } as const;
+
+describe('the latest requests', () => {
+  async function watched() {
+    const started = await startWatchedNode();
+    const { admin, connect } = started;
+    const clientId = (await admin.inspect({ kind: 'clients' })).connections[0]?.clientId ?? '';
+    const client = await connect();
+    const connectionId = [...started.activity.sessions].at(-1)?.connectionId;
+    const answer = () => admin.inspect({ kind: 'requests', clientId, connectionId });
+    return { ...started, client, answer };
+  }
+
+  test('fold empty fetches, name their topics, and contain no records', async () => {
+    const { client, answer } = await watched();
+    for (let round = 0; round < 3; round++) await client.fetch('orders');
+    await client.produce('orders', batchOf('private-value'));
+    await client.fetch('orders');
+    const all = await answer();
+    expect(all.requests).toMatchObject([
+      { api: 'Fetch', version: 12, count: 1, isIdle: false, topics: ['orders'] },
+      { api: 'Produce', count: 1, error: null, topics: ['orders'] },
+      { api: 'Fetch', count: 3, isIdle: true, topics: ['orders'] },
+    ]);
+    expect(JSON.stringify(all)).not.toContain('private-value');
+  });
+
+  test('keep a failure, with the topic that failed, after a flood of good requests', async () => {
+    const { world, client, answer } = await watched();
+    const topics = [{ name: 'orders' }, { name: 'odrers' }];
+    for (let round = 0; round < 20; round++) {
+      client.send(Metadata, 9, { topics, allowAutoTopicCreation: false });
+    }
+    for (let round = 0; round < 500; round++) client.send(ApiVersions, 0, {});
+    await world.advance(100);
+    const { requests } = await answer();
+    expect(requests.length).toBeLessThan(50);
+    expect(requests.filter(({ isFailure }) => isFailure)).toMatchObject([
+      { api: 'Metadata', error: 'UNKNOWN_TOPIC_OR_PARTITION', topics: ['odrers'], count: 20 },
+    ]);
+  });
+
+  test('say why the broker has closed a connection', async () => {
+    const { world, client, answer, activity } = await watched();
+    const partitionData = [{ index: 0, records: batchOf('a') }];
+    client.send(Produce, 9, { acks: 0, topicData: [{ name: 'missing', partitionData }] });
+    await world.advance(100);
+    const reason = expect.stringContaining('missing-0: UNKNOWN_TOPIC_OR_PARTITION');
+    expect((await answer()).connections).toContainEqual(
+      expect.objectContaining({ closeReason: reason, closedMs: expect.any(Number) }),
+    );
+    expect(activity.refusals.list()).toMatchObject([{ kind: 'closed', reason }]);
+  });
+});
+
+test('failed logins are counted, and name only users that exist', async () => {
+  const { admin, connect } = await startWatchedNode();
+  await connect('alice', 'wrong-secret');
+  await connect('alice', 'other-secret');
+  await connect('alice-secret', 'alice');
+  await connect('alice-secret', '');
+  await connect('bob', 'bob-secret\0more');
+  const answer = await admin.inspect({ kind: 'clients' });
+  expect(answer.refusals).toMatchObject([
+    { kind: 'login', user: null, reason: 'the message is malformed' },
+    { kind: 'login', user: null, reason: 'no password' },
+    { kind: 'login', user: null, reason: 'unknown user' },
+    { kind: 'login', user: 'alice', reason: 'wrong password', count: 2, listener: 'SASL' },
+  ]);
+  expect(JSON.stringify(answer)).not.toContain('-secret');
+});
+
+describe('a denied operation', () => {
+  test('comes with the ACL that is missing, or with the one that forbids it', async () => {
+    const { admin, connect, addAcl } = await startWatchedNode();
+    const alice = await connect('alice');
+    const denial = async () => (await admin.inspect({ kind: 'denials' })).denials[0] as Denial;
+    await alice.fetch('orders');
+    await alice.fetch('orders');
+    expect(await denial()).toMatchObject({ count: 2, isAllowedNow: false });
+    expect(remedyOf(await denial()).command).toBe(
+      'ottla acls allow User:alice read --topic orders',
+    );
+
+    await addAcl({
+      principal: 'User:alice',
+      operation: 'read',
+      resourceType: 'topic',
+      name: 'orders',
+    });
+    expect((await denial()).isAllowedNow).toBe(true);
+
+    const prefix = { resourceType: 'topic', name: 'ord', patternType: 'prefixed' } as const;
+    await addAcl({ ...prefix, principal: 'User:*', operation: 'all', permission: 'deny' });
+    expect(remedyOf(await denial()).command).toBe(
+      "ottla acls delete 'User:*' all --topic 'ord*' --host '*'",
+    );
+  });
+
+  test('gets no command that would allow more than it, or harm the terminal', async () => {
+    const { admin, connect } = await startWatchedNode();
+    const alice = await connect('alice');
+    for (const groupId of ['*', 'app-*', 'a\u001b[2J', 'x'.repeat(400), "-a'; rm b"]) {
+      await alice.ask(Heartbeat, 4, { groupId });
+    }
+    const { denials } = await admin.inspect({ kind: 'denials' });
+    expect(denials.map((one) => remedyOf(one).command)).toEqual([
+      "ottla acls allow User:alice read '--group=-a'\\''; rm b'",
+      ...Array(4).fill(null),
+    ]);
+  });
+});
+
+describe('a query', () => {
+  test('is no way around ACLs', async () => {
+    const { admin, connect, addAcl } = await startWatchedNode();
+    const [alice, bob] = [await connect('alice'), await connect('bob')];
+    const orders = { resourceType: 'topic', name: 'orders' } as const;
+    await addAcl({ ...orders, principal: 'User:alice', operation: 'read', permission: 'deny' });
+    await admin.produce('orders', batchOf('a'));
+    await alice.fetch('orders');
+    const seenBy = async (client: typeof bob) =>
+      (await client.inspect({ kind: 'denials' })).denials;
+    expect(await seenBy(alice)).toMatchObject([{ name: 'orders', deniedBy: null }]);
+    expect(await seenBy(bob)).toEqual([]);
+    expect((await bob.inspect({ kind: 'rates' })).topics).toEqual([]);
+
+    await addAcl({ ...CLUSTER, principal: 'User:bob', operation: 'describe' });
+    expect(await seenBy(bob)).toEqual([]);
+    await addAcl({ ...orders, principal: 'User:bob', operation: 'describe' });
+    expect(await seenBy(bob)).toMatchObject([{ deniedBy: { principal: 'User:alice' } }]);
+
+    for (const query of [{ kind: 'clients' }, { kind: 'requests', clientId: '' }] as const) {
+      await expect(bob.inspect(query)).rejects.toThrow('CLUSTER_AUTHORIZATION_FAILED');
+    }
+    await addAcl({ ...CLUSTER, principal: 'User:bob', operation: 'alter' });
+    expect((await bob.inspect({ kind: 'clients' })).connections).toHaveLength(3);
+  });
+
+  test('that is hostile gets an error or no answer, and the connection goes on', async () => {
+    const { admin } = await startWatchedNode();
+    const { NONE, INVALID_REQUEST } = Errors;
+    for (const [text, errorCode] of [
+      ['', INVALID_REQUEST],
+      ['null', INVALID_REQUEST],
+      ['['.repeat(100_000), INVALID_REQUEST],
+      [`{"kind":"rates","x":"${'x'.repeat(300_000)}"}`, INVALID_REQUEST],
+      ['{"kind":"requests","clientId":{"toString":1}}', INVALID_REQUEST],
+      ['{"kind":"constructor"}', NONE],
+      ['{"kind":["rates"]}', NONE],
+    ] as const) {
+      const response = await admin.ask(DescribeCluster, 2, { inspection: Buffer.from(text) });
+      expect(response).toMatchObject({ errorCode, inspection: null });
+    }
+  });
+});
+
+test('a flood of incidents pushes out only those of its own source, and all have a limit', () => {
+  const incidents = new Incidents<{ name: string }>();
+  incidents.add('quiet', { name: 'quiet' }, 0);
+  for (let index = 0; index < 1000; index++) incidents.add('loud', { name: `loud-${index}` }, 1);
+  expect(incidents.list()).toHaveLength(101);
+  expect(incidents.list().at(-1)?.name).toBe('quiet');
+  for (let index = 0; index < 1000; index++) incidents.add(`${index}`, { name: `${index}` }, 2);
+  expect(incidents.list()).toHaveLength(500);
+});
