@@ -89,6 +89,7 @@ async function steps(address: string, explanation: RegExp): Promise<void> {
   await joinConsumerGroup(address, 'modern', '1.0');
   await prints('groups describe modern', /^modern +consumer .*^ottla-cli .* 1\.0:0,1$/ms);
   await prints('groups explain modern', explanation);
+  await prints('groups explain modren', /^There is no group modren, but there is modern/);
 
   await prints('produce automatic 007 -- -1.0', /^automatic +0 +2 /m);
   const kafka = new Kafka({ brokers: [address], logLevel: logLevel.NOTHING });

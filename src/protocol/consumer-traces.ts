@@ -46,6 +46,8 @@ export interface Trace {
   readonly joinError: string | null;
   /** What the broker has refused, and what the ACLs still do not allow. */
   readonly denials: readonly Denial[];
+  /** The broker has refused it the group, but the ACLs have changed since then. */
+  readonly isAllowedNow: boolean;
   /** The topics that it has asked for in vain and that still do not exist. */
   readonly missingTopics: readonly string[];
   /** The other topics of that request. */

@@ -183,7 +183,7 @@ const SET_UPS: Record<string, [(scene: Scene) => Promise<unknown>, ...Expected]>
     },
     'no-group',
     true,
-    /^There is no group billing: start a consumer/,
+    /^There is no group billing, but the ACLs now allow the client shop to join: restart it/,
   ],
   'a wrong password': [
     (scene) => fails(scene.consume('orders', { password: 'wrong' })),

@@ -26,7 +26,7 @@ const START_MS = 1500;
 /** The answers of two brokers are not from the same moment. */
 const SKEW_MS = 50;
 /** The default client ids of tools and producers. They ask for groups and topics, but never join. */
-const NO_CONSUMER = /^(ottla-cli$|adminclient-\d|producer-\d|console-producer$)/;
+const NO_CONSUMER = /^(ottla-(cli|console)$|adminclient-\d|producer-\d|console-producer$)/;
 
 const TOO_MANY = 'there are too many consumers';
 
@@ -37,6 +37,7 @@ const isSameClient = (one: Trace, other: Trace): boolean =>
   one.clientId === other.clientId && one.host === other.host && one.principal === other.principal;
 
 export class Connections {
+  readonly #byMemberId = new Map<string | null, Trace>();
   readonly #partitions = new Map<Trace, Map<string, PartitionTrace>>();
 
   private constructor(
@@ -47,7 +48,9 @@ export class Connections {
     readonly nowMs: number,
     /** Why connections may be missing. Undefined if all brokers have told everything. */
     readonly gap: string | undefined,
-  ) {}
+  ) {
+    for (const one of [...all].reverse()) this.#byMemberId.set(one.memberId, one);
+  }
 
   static async ask(client: ClusterClient, query: TracesQuery): Promise<Connections> {
     const clientIds = [...new Set(query.clientIds.map((id) => id.slice(0, MAX_TRACED_ID)))];
@@ -80,8 +83,7 @@ export class Connections {
 
   /** The connection of a member to its coordinator. */
   of({ memberId }: Member): Trace | undefined {
-    const id = memberId.slice(0, MAX_TRACED_ID);
-    return this.all.find((one) => one.memberId === id);
+    return this.#byMemberId.get(memberId.slice(0, MAX_TRACED_ID));
   }
 
   /** A connection itself, and those of the same client that do not belong to another group. */

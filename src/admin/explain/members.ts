@@ -4,7 +4,7 @@ import type { GroupDescription, Member } from '../groups';
 import { inspect } from '../inspect';
 import { isOpen } from './connections';
 import type { GroupFacts, PartitionFacts } from './facts';
-import { injectedFault, missingTopic, refusal } from './refusals';
+import { injectedFault, missingTopic, refusal, wasRefused } from './refusals';
 import * as the from './sentence';
 import { type Finding, found, type Phrase, say } from './sentence';
 
@@ -30,13 +30,23 @@ export function memberName(
 /** A missing ACL, a missing topic, or another reason why a client cannot join. */
 export async function refused(facts: GroupFacts): Promise<Finding | undefined> {
   const { client, description, connections, topics, missingTopics } = facts;
-  const ofGroup = connections.all.filter((one) => one.group === description.group && isOpen(one));
+  // kcat exits without leaving its group when it is refused, so a member's closed connections count.
+  const ofMembers = new Set(description.members.map((member) => connections.of(member)));
+  const ofGroup = connections.all.filter(
+    (one) => one.group === description.group && (isOpen(one) || ofMembers.has(one)),
+  );
+  const gone = ofGroup.filter((one) => !isOpen(one));
   // librdkafka looks up all its topics, and subscribes only to those that it has found.
   const isSubscription = ({ foundTopics }: Trace) =>
-    foundTopics.length === topics.length && foundTopics.every((name) => topics.includes(name));
+    description.type === 'classic' &&
+    foundTopics.length === topics.length &&
+    foundTopics.every((name) => topics.includes(name));
   const isWanted = (topic: string, trace: Trace) => topics.includes(topic) || isSubscription(trace);
   const others = connections.all.filter(
-    (one) => one.group === null && isOpen(one) && connections.isNear(one, ofGroup),
+    (one) =>
+      wasRefused(one) &&
+      (one.group ?? description.group) === description.group &&
+      connections.isNear(one, isOpen(one) ? ofGroup : gone),
   );
   const finding = await refusal(
     client,

@@ -11,6 +11,9 @@ import { type Finding, found, type Phrase, say } from './sentence';
 
 export const isRecent = ({ closedAgoMs }: Trace): boolean => (closedAgoMs ?? 0) < RECENT_MS;
 
+export const wasRefused = ({ denials, missingTopics }: Trace): boolean =>
+  denials.length + missingTopics.length > 0;
+
 /** The names of all topics except Kafka's own. */
 export async function topicNames(client: ClusterClient): Promise<string[]> {
   const { topics } = await client.metadata(null);
@@ -142,13 +145,19 @@ export async function explainAbsence(
       ? say`There is no group ${the.code(id)}`
       : say`The group ${the.group(id)} has no members`;
   const cause = description === undefined ? 'no-group' : 'no-members';
-  const waiting = attempts.find((one) => isOpen(one) && one.memberId === null);
+  const allowed = attempts.find(({ isAllowedNow }) => isAllowedNow);
+  if (allowed !== undefined) {
+    const who = say`the client ${the.client(allowed.clientId)}`;
+    return found(cause, true, say`${state}, but the ACLs now allow ${who} to join: restart it.`);
+  }
+  const hasJoined = attempts.some(({ memberId }) => memberId !== null);
+  const waiting = attempts.find((one) => !hasJoined && (isOpen(one) || description === undefined));
   if (waiting !== undefined) {
     const who = say`the client ${the.client(waiting.clientId)} has found its coordinator but has not joined`;
     return found(
       cause,
       true,
-      say`${state}, and ${who}: unless it assigns partitions itself, check that it subscribes to a name or pattern that matches a topic, and that it polls.`,
+      say`${state}, and ${who}: if it is a consumer, check that it subscribes to a name or pattern that matches a topic, and that it polls.`,
     );
   }
   if (description === undefined) {

@@ -39,7 +39,7 @@ export class Activity implements SessionObserver {
     private readonly image: () => MetadataImage,
   ) {
     this.counters = new Counters(image);
-    this.consumers = new ConsumerTraces(clock, image);
+    this.consumers = new ConsumerTraces(clock, image, this.#sessions);
   }
 
   /** The open connections, also those of consoles. */

@@ -56,7 +56,7 @@ export class ConnectionNotes {
   group: string | null = null;
   memberId: string | null = null;
   groupError: number = Errors.NONE;
-  /** It has described a group, so it has not looked for the coordinator in order to join. */
+  /** It has asked about a group. Unless it has joined, that is why it looked for the coordinator. */
   isTool = false;
   lookup: { readonly failed: string[]; readonly found: string[] } | undefined;
   readonly topics = new Map<string, Map<number, PartitionNotes>>();
@@ -86,6 +86,7 @@ export class ConsumerTraces {
   constructor(
     private readonly clock: Pick<Clock, 'monotonicMs'>,
     private readonly image: () => MetadataImage,
+    private readonly openSessions: ReadonlySet<Session>,
   ) {}
 
   get all(): ConnectionNotes[] {
@@ -119,6 +120,7 @@ export class ConsumerTraces {
       case 'OffsetCommit':
         this.#onCommit(request, body as RequestOf<typeof OffsetCommit>);
         break;
+      case 'OffsetFetch':
       case 'DescribeGroups':
       case 'ConsumerGroupDescribe':
       case 'DeleteGroups':
@@ -251,7 +253,12 @@ export class ConsumerTraces {
   }
 
   #onMetadata(request: InFlightRequest, { topics }: ResponseDraft<typeof Metadata>): void {
-    if (topics.every(({ errorCode }) => errorCode === Errors.NONE)) return;
+    if (topics.every(({ errorCode }) => errorCode === Errors.NONE)) {
+      const notes = this.#open.get(request.session);
+      const failed = notes?.lookup?.failed[0];
+      if (notes && failed && topics.some(({ name }) => name === failed)) notes.lookup = undefined;
+      return;
+    }
     const names = (isFound: boolean) =>
       someTopics(
         topics.filter((one) => (one.errorCode === Errors.NONE) === isFound).map(({ name }) => name),
@@ -306,7 +313,11 @@ export class ConsumerTraces {
     if (notes !== undefined) return notes;
     const { principal, clientHost } = session;
     notes = new ConnectionNotes(shortened(clientId ?? ''), { principal, clientHost }, receivedAtMs);
-    this.#open.set(session, notes);
+    // Nothing would remove the notes of a closed connection, and strangers must not leave any.
+    const isKept =
+      this.openSessions.has(session) && session.authenticator?.hasAuthenticated !== false;
+    if (isKept) this.#open.set(session, notes);
+    else notes.isComplete = false;
     return notes;
   }
 
@@ -316,7 +327,7 @@ export class ConsumerTraces {
     const known = ofTopic?.get(index);
     if (known !== undefined) return known;
     if (index < 0 || index >= (image.topicByName(topic)?.partitions.length ?? 0)) return undefined;
-    if (this.#partitionCount >= MAX_PARTITIONS) {
+    if (this.#partitionCount >= MAX_PARTITIONS || !notes.isComplete) {
       notes.isComplete = false;
       return undefined;
     }

@@ -107,6 +107,10 @@ function traceOf(notes: ConnectionNotes, services: Services): Omit<Trace, 'parti
     ),
     ...deniedTopics(notes).map((name) => ({ operation: 'read', type: 'topic', name }) as const),
   ];
+  // Asking again keeps a denial from being blamed after somebody has added the ACL.
+  const denials = refused
+    .filter((one) => services.authorizer?.isAllowed(client, one.operation, one) === false)
+    .slice(0, MAX_DENIALS);
   const isMissing = (topic: string) => services.image().topicByName(topic) === undefined;
   return {
     clientId,
@@ -117,10 +121,8 @@ function traceOf(notes: ConnectionNotes, services: Services): Omit<Trace, 'parti
     group,
     memberId,
     joinError: JOIN_ERRORS.includes(groupError) ? errorName(groupError) : null,
-    // Asking again keeps a denial from being blamed after somebody has added the ACL.
-    denials: refused
-      .filter((one) => services.authorizer?.isAllowed(client, one.operation, one) === false)
-      .slice(0, MAX_DENIALS),
+    denials,
+    isAllowedNow: refused[0]?.type === 'group' && denials[0]?.type !== 'group',
     missingTopics: lookup?.failed.filter(isMissing) ?? [],
     foundTopics: lookup?.found ?? [],
     isCommitted: notes.isCommitted,
