@@ -7,7 +7,7 @@ import {
   logLevel,
   Partitioners,
 } from 'kafkajs';
-import { type RunningBroker, startBroker, startCluster } from '../../src';
+import { type RunningBroker, type RunningCluster, startBroker, startCluster } from '../../src';
 
 export const PATIENT = { timeout: 60_000 };
 const USERS = { admin: 'admin-secret', bob: 'bob-secret' };
@@ -31,14 +31,13 @@ interface ConsumerOptions extends Partial<ConsumerConfig> {
 export const oneBroker = async () => new Scene(await startBroker(OPTIONS));
 export const threeBrokers = async () => new Scene(await startCluster(OPTIONS));
 
-type Target = Omit<
-  RunningBroker,
-  keyof Omit<RunningBroker, keyof Awaited<ReturnType<typeof startCluster>>>
->;
+type Target = RunningBroker | RunningCluster;
 
 /** A broker with ACLs on which `admin` may do everything and `bob` nothing, and its clients. */
 export class Scene<Broker extends Target = Target> implements AsyncDisposable {
   readonly #clients: { disconnect(): Promise<void> }[] = [];
+  /** KafkaJS connects again if it is disconnected while it joins. */
+  readonly #starting: Promise<void>[] = [];
   #release = (): void => undefined;
   /** For a handler that is stuck until the end of the test. */
   readonly never = new Promise<void>((resolve) => {
@@ -88,7 +87,9 @@ export class Scene<Broker extends Target = Target> implements AsyncDisposable {
       }),
     );
     await consumer.subscribe({ topics: [topic], fromBeginning });
-    await consumer.run({ eachMessage, autoCommit });
+    const running = consumer.run({ eachMessage, autoCommit });
+    this.#starting.push(running);
+    await running;
     return consumer;
   }
 
@@ -132,6 +133,7 @@ export class Scene<Broker extends Target = Target> implements AsyncDisposable {
   async [Symbol.asyncDispose]() {
     this.#release();
     await this.broker.removeFaults();
+    await Promise.all(this.#starting);
     await Promise.all(this.#clients.map((client) => client.disconnect()));
     await this.broker.stop();
   }
