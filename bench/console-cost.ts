@@ -1,6 +1,6 @@
 /**
  * `npm run bench -- --console` measures what it costs to count and to keep requests while nobody
- * looks: the CPU time of small requests without the HTTP port, with the console, and of another build.
+ * looks: the CPU time of small requests without the HTTP port and with the console.
  */
 import { join, resolve } from 'node:path';
 import { COMMAND, temporaryFolder } from '../compat-tests/support/ottla';

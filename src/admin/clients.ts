@@ -131,10 +131,12 @@ function hintsOf(connections: readonly ConnectionSummary[]): string[] {
     uses(0) && 'It produces with acks=0, so it does not learn of lost records. Set acks=all.',
     uses(1) && 'It produces with acks=1, so records can be lost when a leader fails. Set acks=all.',
     sumOf(connections, 'batchesWithoutProducerId') > 0 &&
-      'It produces without idempotence, so a retry can write a record twice. Set enable.idempotence=true.',
+      'It produces without idempotence, so a retry can write a record twice. ' +
+        'Set enable.idempotence=true.',
     batches >= BATCHES_FOR_HINT &&
       sumOf(connections, 'records') === batches &&
-      'Each of its batches has only one record. For more throughput, raise linger.ms, or do not wait for each record.',
+      'Each of its batches has only one record. ' +
+        'For more throughput, raise linger.ms, or do not wait for each record.',
   ].filter((hint) => hint !== false);
 }
 

@@ -33,8 +33,8 @@ export function remedyOf(
 }
 
 /**
- * The client has chosen the names. One that ends with `*` would trick the operator into allowing far
- * more, control characters would reach the terminal, and one that ends with `…` is incomplete.
+ * The client has chosen the names. One that ends with `*` would trick the operator into allowing
+ * far more, control characters would reach the terminal, and one that ends with `…` is incomplete.
  */
 function isExpressible({ resourceType, name, principal, permission }: Acl): boolean {
   if (resourceType === 'delegationToken' || resourceType === 'user' || name === '') return false;

@@ -1,4 +1,4 @@
-/** Asks an ottla broker what Kafka's protocol cannot tell. `protocol/inspection.ts` lists the queries. */
+/** Asks an ottla broker what Kafka's protocol cannot tell (`protocol/inspection.ts`). */
 import type { NodeId } from '../base/ids';
 import { ChannelError } from '../client/channel';
 import { DescribeCluster } from '../protocol/apis/describe-cluster';
@@ -7,9 +7,9 @@ import type { Answer, InspectionKind, Query } from '../protocol/inspection';
 import { type ClusterClient, checked } from './cluster-client';
 
 /**
- * Sends a query to a broker that `client.metadata` has listed. Resolves with undefined if the broker
- * is not ottla, or does not know this kind of query. Rejects with a ChannelError or an ApiError, for
- * example if an ACL is missing.
+ * Sends a query to a broker that `client.metadata` has listed. Resolves with undefined if the
+ * broker is not ottla, or does not know this kind of query. Rejects with a ChannelError or an
+ * ApiError, for example if an ACL is missing.
  */
 export async function inspect<Kind extends InspectionKind>(
   client: ClusterClient,

@@ -1,6 +1,6 @@
 /**
- * What a broker tells about its clients (`inspection.ts`). All times are milliseconds since 1970, by
- * the broker's clock. Clients choose most of these texts; one that was too long ends with `…`.
+ * What a broker tells about its clients (`inspection.ts`). All times are milliseconds since 1970,
+ * by the broker's clock. Clients choose most of these texts; one that was too long ends with `…`.
  */
 import type { OPERATIONS, RESOURCES } from './acl-codes';
 

@@ -96,10 +96,15 @@ describeInBrowser('the Clients view', () => {
       .getByRole('row', { name: 'SyncGroup' })
       .getByRole('link', { name: HOSTILE })
       .waitFor();
+    await pane.getByRole('grid', { name: 'Requests' }).press('Enter');
+    await pane.getByRole('region', { name: 'Request' }).getByText('Response size').waitFor();
     await expectAccessible(page);
     await screenshots(page, 'clients-requests');
     await pane.getByLabel('Hide heartbeats').press('Space');
-    await pane.getByText('empty', { exact: true }).first().waitFor({ state: 'detached' });
+    await pane
+      .getByText(/v\d+ empty/)
+      .first()
+      .waitFor({ state: 'detached' });
     await pane.getByRole('tab', { name: 'Requests' }).press('ArrowLeft');
     await pane.getByRole('grid', { name: 'Connections' }).waitFor();
     await screenshots(page, 'clients-connections');
@@ -134,6 +139,7 @@ describeInBrowser('the Clients view', () => {
     const alice = kafkaOf(broker, 'checkout', login('alice', 'alice-secret'));
     await expect(produce(alice, 'orders')).rejects.toThrow('Not authorized');
     const admin = alice.admin();
+    await admin.connect();
     await expect(admin.describeGroups([HOSTILE])).rejects.toThrow();
     await admin.disconnect();
     for (const client of [
@@ -146,6 +152,7 @@ describeInBrowser('the Clients view', () => {
 
     const page = await openPage(broker.consoleUrl, '#/clients?tab=denied');
     const card = page.getByRole('listitem').filter({ hasText: 'DESCRIBE the topic orders' });
+    await page.getByRole('link', { name: HOSTILE }).waitFor();
     await card.getByRole('button', { name: 'Copy the command' }).click();
     await expectAccessible(page);
     await screenshots(page, 'clients-denied');

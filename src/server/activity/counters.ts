@@ -1,4 +1,4 @@
-/** What a node counts for its metrics, in plain numbers. It counts from its start, or from `reset`. */
+/** What a node counts for its metrics, in plain numbers. It counts from its start or `reset`. */
 import type { MetadataDelta } from '../../metadata/image/delta';
 import type { MetadataImage } from '../../metadata/image/image';
 import type { AnyApi } from '../../protocol/api';

@@ -1,4 +1,4 @@
-/** Remembers whom the node has turned away. The same incident counts again instead of taking room. */
+/** Remembers whom the node has turned away. An incident that repeats takes no more room. */
 import type { Denial, Refusal, Repeated } from '../../protocol/client-activity';
 import { truncate } from '../../protocol/truncate';
 

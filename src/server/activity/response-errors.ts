@@ -15,7 +15,7 @@ export interface FirstError {
   readonly topic: Struct | undefined;
 }
 
-/** Where a struct has error codes. Every response is searched, so the search skips everything else. */
+/** Where a struct has error codes. Every response is searched, so the search skips the rest. */
 interface Places {
   readonly codeField: string | undefined;
   readonly isTopic: boolean;

@@ -70,7 +70,10 @@ export const denials: Inspector<'denials'> = (_query, { session }, services) => 
   denials: denialsFor(session, services),
 });
 
-/** Everyone sees their own. Who may read ACLs also sees those on resources that they may describe. */
+/**
+ * Everyone sees their own. A caller who may read ACLs also sees those on the resources that it may
+ * describe.
+ */
 function denialsFor(session: Session, { activity, authorizer }: Services): Denial[] {
   const seesAll = maySeeAll(session);
   const readsAcls = seesAll || session.isAllowedSilently('describe', CLUSTER);

@@ -1,4 +1,4 @@
-/** Answers the queries of `protocol/inspection.ts`. A broker loads this when it gets the first one. */
+/** Answers the queries of `protocol/inspection.ts`. A broker loads this with the first one. */
 import { ApiError, Errors } from '../../protocol/errors';
 import type { InspectionKind } from '../../protocol/inspection';
 import type { RequestContext } from '../context';

@@ -1,4 +1,5 @@
 /** One client: its problems, its latest requests and its connections. */
+import { useRef } from 'preact/hooks';
 import { formatBytes, formatDuration, formatNumber, plural, visible } from '../../lib/format';
 import { useRead } from '../../lib/hooks';
 import { param, setParams } from '../../lib/route';
@@ -32,12 +33,18 @@ import {
   useSteady,
 } from './data';
 import { meaningOf } from './errors';
-import { Card, Denials, Refusals } from './incidents';
+import { Card, Denials, MissingNodes, Refusals } from './incidents';
 
-const MAX_ROWS = 14;
+const MAX_ROWS = 11;
 const MAX_ERROR_CARDS = 10;
 
-export const NO_DETAIL = { clientId: null, show: null, node: null, connection: null };
+export const NO_DETAIL = {
+  clientId: null,
+  show: null,
+  node: null,
+  connection: null,
+  request: null,
+};
 
 export function ClientPane({ clientId, list }: { clientId: string; list: ClientList | undefined }) {
   const only = { node: param('node'), connection: param('connection') };
@@ -51,6 +58,7 @@ export function ClientPane({ clientId, list }: { clientId: string; list: ClientL
   return (
     <Detail label="Client" title={<Name text={clientId} />} onClose={() => setParams(NO_DETAIL)}>
       {client && <Summary client={client} />}
+      <MissingNodes failures={read.data?.failures ?? []} />
       <Tabs
         label="Parts of the client"
         value={tab}
@@ -110,9 +118,11 @@ const Summary = ({ client }: { client: Client }) => (
     />
     {client.hints.length > 0 && (
       <Notice>
-        {client.hints.map((hint) => (
-          <p key={hint}>{hint}</p>
-        ))}
+        <ul class="client-hints" aria-label="Hints">
+          {client.hints.map((hint) => (
+            <li key={hint}>{hint}</li>
+          ))}
+        </ul>
       </Notice>
     )}
   </>
@@ -136,20 +146,29 @@ function Subject({ request: { topics, moreTopics, group } }: { request: Request 
   );
 }
 
+const durationOf = ({ durationMs }: Request): string =>
+  durationMs === 0 ? '<1 ms' : formatDuration(durationMs);
+
 const REQUEST_COLUMNS: Column<Request>[] = [
   {
     title: 'Request',
+    minWidth: 190,
     cell: ({ api, version, count, isIdle }) => (
       <span class="cell">
-        <span class={isIdle ? 'muted' : undefined}>{api}</span>
-        <small>v{version}</small>
-        {isIdle && api === 'Fetch' && <small>empty</small>}
+        <span class={isIdle ? 'client-api muted' : 'client-api'}>
+          {api}{' '}
+          <small>
+            v{version}
+            {isIdle && api === 'Fetch' && ' empty'}
+          </small>
+        </span>
         {count > 1 && <Badge>×{formatNumber(count)}</Badge>}
       </span>
     ),
   },
   {
     title: 'Error or subject',
+    minWidth: 220,
     hint: 'The error of the response, or else the group and topic of the request',
     cell: (request) =>
       request.error === null ? (
@@ -162,20 +181,21 @@ const REQUEST_COLUMNS: Column<Request>[] = [
   },
   {
     title: 'Duration',
-    width: 76,
+    width: 84,
     isNumber: true,
+    isOptional: true,
     hint: 'Until the response was ready. This includes the time that a request asks to wait',
-    cell: ({ durationMs }) => (durationMs === 0 ? '<1 ms' : formatDuration(durationMs)),
+    cell: durationOf,
   },
   {
     title: 'Time',
-    width: 128,
+    width: 150,
     isOptional: true,
     cell: ({ lastMs }) => <Time ms={lastMs} isShort />,
   },
   {
     title: 'In / out',
-    width: 124,
+    width: 130,
     isNumber: true,
     isOptional: true,
     hint: 'The sizes of the request and the response',
@@ -194,6 +214,10 @@ function Requests(props: Pick<ClientRequests, 'requests' | 'connections'>) {
   );
   const wanted = props.requests.filter(({ isIdle }) => !(hidesIdle && isIdle));
   const { rows, newCount, onHold } = useSteady(wanted, requestKey, `${hidesIdle}`);
+  // The request stays open when newer ones have pushed it out of the list.
+  const last = useRef<Request>(undefined);
+  const opened = [...rows, last.current].find((one) => one && requestKey(one) === param('request'));
+  last.current = opened;
   return (
     <div class="section">
       <div class="row">
@@ -217,9 +241,52 @@ function Requests(props: Pick<ClientRequests, 'requests' | 'connections'>) {
         keyOf={requestKey}
         maxRows={MAX_ROWS}
         onHold={onHold}
+        selected={param('request')}
+        onOpen={(one) => setParams({ request: requestKey(one) }, { replace: true })}
         empty="No request is kept. One that still waits appears when it has its response."
       />
+      {opened && <RequestFacts request={opened} connections={props.connections} />}
     </div>
+  );
+}
+
+function RequestFacts(props: { request: Request; connections: readonly Connection[] }) {
+  const { api, version, count, error, isFailure, group, topics, moreTopics } = props.request;
+  const { nodeId, connectionId, firstMs, lastMs, requestBytes, responseBytes } = props.request;
+  const from = props.connections.find(
+    (one) => one.nodeId === nodeId && one.connectionId === connectionId,
+  );
+  return (
+    <section class="card client-card" aria-label="Request">
+      <div class="row">
+        <strong>
+          {api} v{version}
+        </strong>
+        {error && <Badge tone={isFailure ? 'danger' : 'neutral'}>{error}</Badge>}
+        {count > 1 && <small>the latest of {formatNumber(count)}</small>}
+      </div>
+      {error && <p>{isFailure ? meaningOf(error) : 'This is a normal step of the protocol.'}</p>}
+      <Facts
+        facts={{
+          Time: <Time ms={lastMs} isShort />,
+          First: count > 1 && <Time ms={firstMs} isShort />,
+          Duration: durationOf(props.request),
+          'Request size': formatBytes(requestBytes),
+          'Response size': formatBytes(responseBytes),
+          From: from && <Name text={addressOf(from)} />,
+          'To node': nodeId,
+          Group: group !== null && <GroupLink group={group} />,
+          Topics: topics.length > 0 && (
+            <span class="row">
+              {topics.map((topic) => (
+                <TopicLink key={topic} topic={topic} />
+              ))}
+              {moreTopics > 0 && `and ${formatNumber(moreTopics)} more`}
+            </span>
+          ),
+        }}
+      />
+    </section>
   );
 }
 

@@ -4,19 +4,22 @@ import type { ErrorName } from '../../../src/protocol/errors';
 const NEEDS_ACL = 'The ACLs do not allow this. The denied operation says which ACL is needed.';
 const MOVED = 'The client asks again by itself. If this goes on, check that all nodes run.';
 const KICKED_OUT =
-  'The group went on without this member. Poll more often, or raise max.poll.interval.ms and session.timeout.ms.';
+  'The group went on without this member. ' +
+  'Poll more often, or raise max.poll.interval.ms and session.timeout.ms.';
 const FENCED =
-  'A newer producer has the same transactional.id, or the transaction timed out. Give each producer its own id.';
+  'A newer producer has the same transactional.id, or the transaction timed out. ' +
+  'Give each producer its own id.';
 
 const MEANINGS: Readonly<Partial<Record<ErrorName, string>>> = {
   UNKNOWN_TOPIC_OR_PARTITION:
     'The topic or partition did not exist. Check the name, or create the topic.',
   UNKNOWN_TOPIC_ID: 'The topic was deleted. The client finds a new one with that name by itself.',
   INVALID_TOPIC_EXCEPTION:
-    "The name is not valid, or the topic is internal. Use at most 249 letters, digits, '.', '_' and '-'.",
+    'The name is not valid, or the topic is internal. ' +
+    "Use at most 249 letters, digits, '.', '_' and '-'.",
   TOPIC_ALREADY_EXISTS: 'The topic exists. The client can use it, or must delete it first.',
   OFFSET_OUT_OF_RANGE:
-    'The partition does not have this offset. auto.offset.reset decides where the consumer goes on.',
+    'The partition lacks this offset. auto.offset.reset decides where the consumer goes on.',
   MESSAGE_TOO_LARGE: 'The batch is too large. Send less, or raise max.message.bytes of the topic.',
   INVALID_RECORD:
     'The broker refused a record, for example one without a key in a compacted topic.',
@@ -36,7 +39,8 @@ const MEANINGS: Readonly<Partial<Record<ErrorName, string>>> = {
   INCONSISTENT_GROUP_PROTOCOL:
     'The members have no assignor in common. Give all the same partition.assignment.strategy.',
   INVALID_SESSION_TIMEOUT:
-    'session.timeout.ms must be between group.min.session.timeout.ms and group.max.session.timeout.ms.',
+    'Keep session.timeout.ms between group.min.session.timeout.ms and ' +
+    'group.max.session.timeout.ms.',
   PRODUCER_FENCED: FENCED,
   INVALID_PRODUCER_EPOCH: FENCED,
   OUT_OF_ORDER_SEQUENCE_NUMBER: 'An earlier batch of this producer is missing. Check its errors.',

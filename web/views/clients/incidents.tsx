@@ -1,8 +1,18 @@
 /** Shows who was turned away, and what to do about it. */
 import type { ComponentChildren } from 'preact';
-import { formatNumber, plural, visible } from '../../lib/format';
-import { Age, Badge, ClientLink, Code, GroupLink, Name, ottlaCommand, TopicLink } from '../../ui';
-import { type Denial, type Refusal, useSteady } from './data';
+import { formatNumber, visible } from '../../lib/format';
+import {
+  Age,
+  Badge,
+  ClientLink,
+  Code,
+  GroupLink,
+  Name,
+  Notice,
+  ottlaCommand,
+  TopicLink,
+} from '../../ui';
+import { type ClientList, type Denial, type Refusal, useSteady } from './data';
 
 const MAX_CARDS = 50;
 
@@ -95,14 +105,14 @@ function DenialCard({ denial }: { denial: Denial }) {
 function Remedy({ denial: { remedy, operation, resourceType } }: { denial: Denial }) {
   const { acl } = remedy;
   const isDenyAcl = acl.permission === 'deny';
+  const from = acl.host !== '*' && ` from ${visible(acl.host)}`;
   const pattern = acl.patternType === 'prefixed' ? 'whose name starts with' : 'called';
   return (
     <>
       {isDenyAcl ? (
         <p>
           An ACL denies {operationName(acl.operation)} to <Name text={acl.principal} />
-          {acl.host !== '*' && ` from ${visible(acl.host)}`} on {acl.name === '*' ? 'every' : 'the'}{' '}
-          {words(acl.resourceType)}{' '}
+          {from} on {acl.name === '*' ? 'every' : 'the'} {words(acl.resourceType)}{' '}
           {acl.name !== '*' && (
             <>
               {pattern} <Name text={acl.name} />
@@ -148,13 +158,23 @@ const TITLES = {
 const refusalKey = (one: Refusal): string =>
   JSON.stringify([one.kind, one.listener, one.host, one.clientId, one.user, one.reason, one.fix]);
 
-/** The broker's texts are made for log lines. They can start with a name that a client has sent. */
-export const sentence = (text: string): string =>
-  `${visible(text.replace(/^[a-z]+\b(?![.=_-])/, (word) => word[0]?.toUpperCase() + word.slice(1)))}.`;
+/** The broker's texts are made for log lines. A setting at their start stays as it is. */
+const sentence = (text: string): string =>
+  `${visible(text.replace(/^[a-z](?=[a-z]* )/, (letter) => letter.toUpperCase()))}.`;
+
+export const MissingNodes = ({ failures }: Pick<ClientList, 'failures'>) => (
+  <>
+    {failures.map(({ nodeId, message }) => (
+      <Notice key={nodeId} tone="warning">
+        <strong>The clients of node {nodeId} are missing.</strong> {sentence(message)}
+      </Notice>
+    ))}
+  </>
+);
 
 export const Refusals = ({ refusals }: { refusals: readonly Refusal[] }) => (
   <Cards
-    label={plural(refusals.length, 'refused connection')}
+    label="Refused connections"
     items={refusals}
     keyOf={refusalKey}
     card={(one) => (

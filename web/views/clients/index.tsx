@@ -12,8 +12,8 @@ import {
   Empty,
   Loaded,
   Name,
+  NameLink,
   None,
-  Notice,
   Num,
   ottlaCommand,
   Page,
@@ -26,7 +26,7 @@ import {
 import './clients.css';
 import { type Client, type ClientList, useSteady } from './data';
 import { ClientPane, NO_DETAIL, NO_SOFTWARE, NO_USER } from './detail';
-import { Denials, Refusals, sentence } from './incidents';
+import { Denials, MissingNodes, Refusals } from './incidents';
 
 const TABS = ['clients', 'denied', 'logins', 'closed'] as const;
 type Tab = (typeof TABS)[number];
@@ -47,7 +47,7 @@ const First = ({ names, why }: { names: readonly string[]; why: string }) =>
 const COLUMNS: Column<Client>[] = [
   {
     title: 'Client id',
-    cell: ({ clientId }) => <Name text={clientId} />,
+    cell: ({ clientId }) => <NameLink text={clientId} to={hrefWith({ ...NO_DETAIL, clientId })} />,
     sortBy: ({ clientId }) => clientId,
   },
   {
@@ -65,7 +65,8 @@ const COLUMNS: Column<Client>[] = [
   },
   {
     title: 'Connections',
-    width: 104,
+    width: 112,
+    isOptional: true,
     isNumber: true,
     hint: 'The open connections to all brokers',
     cell: ({ openConnections: open }) =>
@@ -159,11 +160,7 @@ export default function Clients() {
       <Loaded read={read}>
         {({ failures, clients }) => (
           <>
-            {failures.map(({ nodeId, message }) => (
-              <Notice key={nodeId} tone="warning">
-                <strong>The clients of node {nodeId} are missing.</strong> {sentence(message)}
-              </Notice>
-            ))}
+            <MissingNodes failures={failures} />
             {tab === 'clients' && clients.length > 0 ? (
               <Table
                 label="Clients"
