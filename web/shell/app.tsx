@@ -11,7 +11,7 @@ import { Announcements, Badge, Button, CopyButton, Empty, ErrorBox, Loading } fr
 import { Name, Time } from '../ui/values';
 import { TokenPage } from './token-page';
 import { Troubles } from './troubles';
-import { loadView, VIEWS, type View } from './views';
+import { VIEWS, type View } from './views';
 
 export const App = () => (hasUsableToken() ? <Console key={token.value} /> : <TokenPage />);
 
@@ -80,7 +80,7 @@ function LazyView({ view }: { view: View }) {
   // The URL may be what broke the view, so another URL gets a new try.
   const [renderError, tryAgain] = useErrorBoundary((error) => reportError(error));
   useEffect(() => renderError && tryAgain(), [route.value]);
-  useEffect(() => void loadView(view).then(setLoaded, setLoadError), []);
+  useEffect(() => void view.load().then(setLoaded, setLoadError), []);
   // A browser remembers that a module failed to load, until the page loads again.
   const [wasOffline] = useState(isOffline.value);
   useEffect(() => {

@@ -6,17 +6,25 @@ export interface View {
   /** The first part of the route. */
   readonly name: string;
   readonly title: string;
+  readonly load: () => Promise<{ default: ComponentType }>;
   readonly isOffered?: (info: Info) => boolean;
 }
 
 export const VIEWS: readonly View[] = [
-  { name: 'messages', title: 'Messages' },
-  { name: 'topics', title: 'Topics' },
-  { name: 'groups', title: 'Groups' },
-  { name: 'clients', title: 'Clients', isOffered: (info) => info.isInside },
-  { name: 'cluster', title: 'Cluster' },
-  { name: 'controls', title: 'Controls', isOffered: (info) => info.hasControls },
+  { name: 'messages', title: 'Messages', load: () => import('../views/messages') },
+  { name: 'topics', title: 'Topics', load: () => import('../views/topics') },
+  { name: 'groups', title: 'Groups', load: () => import('../views/groups') },
+  {
+    name: 'clients',
+    title: 'Clients',
+    load: () => import('../views/clients'),
+    isOffered: (info) => info.isInside,
+  },
+  { name: 'cluster', title: 'Cluster', load: () => import('../views/cluster') },
+  {
+    name: 'controls',
+    title: 'Controls',
+    load: () => import('../views/controls'),
+    isOffered: (info) => info.hasControls,
+  },
 ];
-
-export const loadView = async ({ name }: View): Promise<{ default: ComponentType }> =>
-  import(`../views/${name}/index.tsx`);
