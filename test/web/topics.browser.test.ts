@@ -86,6 +86,7 @@ describeInBrowser('the view Topics', () => {
     await page.getByRole('alert').getByText('INVALID_CONFIG', { exact: true }).waitFor();
     await page.getByLabel('Value').fill('3600000');
     await page.getByText('deletes messages that are older than 1 h').waitFor();
+    await page.getByText('INVALID_CONFIG').waitFor({ state: 'detached' });
     await expectAccessible(page);
     await screenshots(page, 'topics-setting');
     await button(page, 'Save').click();

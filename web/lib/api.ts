@@ -49,7 +49,7 @@ async function overNetwork<T>(step: Promise<T>, abort?: AbortSignal | null): Pro
 }
 
 /** Sends a request with the token. Rejects with a RequestError unless it succeeds. */
-export async function request(path: string, query: Params, init: RequestInit): Promise<Response> {
+async function request(path: string, query: Params, init: RequestInit): Promise<Response> {
   const sent = token.value;
   const headers = { authorization: `Bearer ${sent}`, ...init.headers };
   // The URL is relative, so that the console works behind a proxy with a prefix.

@@ -15,7 +15,7 @@ document.addEventListener('visibilitychange', () => {
 });
 
 /** Always holds the value of the last render, for code that outlives a render. */
-export function useLatest<T>(value: T): { readonly current: T } {
+function useLatest<T>(value: T): { readonly current: T } {
   const latest = useRef(value);
   latest.current = value;
   return latest;
@@ -127,7 +127,8 @@ export function useAction<Args extends unknown[]>(action: (...args: Args) => unk
       setState({ isBusy: false, error: error as Error });
     }
   };
-  return { run, isBusy: state.isBusy, error: state.error };
+  const forgetError = () => setState((old) => (old.error ? { isBusy: false } : old));
+  return { run, forgetError, isBusy: state.isBusy, error: state.error };
 }
 
 /** Calls `handler` when the user presses `key`. Characters do not count while the user types. */

@@ -34,6 +34,10 @@ export function Form(props: FormProps) {
     form.current?.scrollIntoView({ block: 'nearest' });
     return () => opener?.focus();
   }, []);
+  // The error pushes the buttons down, maybe out of sight.
+  useLayoutEffect(() => {
+    if (action.error) form.current?.lastElementChild?.scrollIntoView({ block: 'nearest' });
+  }, [action.error]);
   return (
     <form
       ref={form}
@@ -43,6 +47,7 @@ export function Form(props: FormProps) {
         event.preventDefault();
         void action.run();
       }}
+      onInput={action.forgetError}
       onKeyDown={(event) => {
         if (event.key !== 'Escape' || onCancel === undefined) return;
         event.preventDefault();

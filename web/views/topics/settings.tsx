@@ -90,12 +90,13 @@ function Row({ topic, setting }: { topic: string; setting: Setting }) {
             <span class="muted">
               {defaultValue !== null && (
                 <>
-                  The default is <Name text={defaultValue} />.{' '}
+                  The default is <code>{visible(defaultValue) || 'empty'}</code>.{' '}
                 </>
               )}
               {inherited && (
                 <>
-                  The broker has <Name text={`${inherited.name}=${inherited.value ?? ''}`} />.
+                  The broker has{' '}
+                  <code>{visible(`${inherited.name}=${inherited.value ?? ''}`)}</code>.
                 </>
               )}
             </span>
