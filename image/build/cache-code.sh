@@ -5,9 +5,9 @@ set -euo pipefail
 TMPDIR=$(mktemp --directory)
 export TMPDIR OTTLA_READY_FILE=$TMPDIR/ready
 
-# The build may share the network of the machine, so the port must be a free one.
+# The build may share the network of the machine, so the ports must be free ones.
 port=$(node -p 'const server = net.createServer().listen(0).unref(); `${server.address().port}`')
-ottla container --override "log.dirs=$TMPDIR/data" \
+OTTLA_HTTP_PORT=0 ottla container --override "log.dirs=$TMPDIR/data" \
   --override "listeners=PLAINTEXT://127.0.0.1:$port" &
 until [ -e "$OTTLA_READY_FILE" ]; do
   kill -0 $!

@@ -6,8 +6,8 @@ import { join, resolve } from 'node:path';
 import { type Finished, run, Server } from '../../compat-tests/support/process';
 
 export const COMMAND = resolve(__dirname, '../../dist/ottla.js');
-/** Loading additional certificates would slow down the start of each process. */
-export const ENV = { NODE_EXTRA_CA_CERTS: '' };
+/** Additional certificates would slow down each start, and containers would all open port 8080. */
+export const ENV = { NODE_EXTRA_CA_CERTS: '', OTTLA_HTTP_PORT: '-1' };
 
 /** A temporary folder for one test. At the end, servers that still run are killed. */
 export class Workplace {

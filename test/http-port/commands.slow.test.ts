@@ -197,7 +197,8 @@ describe('ottla container', () => {
     // If this fails, another program has the port on all addresses, which is just as good.
     const other = createServer().listen(8080, HOST);
     await once(other, 'listening').catch(() => undefined);
-    const server = await container({ KAFKA_OTTLA_HTTP_HOST: HOST }).finally(() => other.close());
+    const own = { OTTLA_HTTP_PORT: '', KAFKA_OTTLA_HTTP_HOST: HOST };
+    const server = await container(own).finally(() => other.close());
     expect(server.stdout).toMatch(/WARN there is no HTTP port .*:8080: it is in use/);
   });
 });

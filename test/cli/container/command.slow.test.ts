@@ -21,7 +21,6 @@ const variablesWith = (own: Record<string, string>) => ({
   ...ENV,
   KAFKA_LISTENERS: 'PLAINTEXT://localhost:0',
   KAFKA_LOG_DIRS: place.path('data'),
-  OTTLA_HTTP_PORT: '-1',
   ...own,
 });
 
