@@ -1,5 +1,6 @@
 /** The metrics of one node: what a scrape collects, and in which order. */
 import { ClusterClient } from '../admin/cluster-client';
+import { nextTurn } from '../base/next-turn';
 import { nodeTransport } from '../broker/connections/node-transport';
 import type { KafkaNode } from '../broker/node';
 import type { HttpResponse } from '../http/types';
@@ -65,6 +66,8 @@ export class NodeMetrics {
     const hasPartitions = settings.get('ottla.metrics.per.partition');
     const out = new Exposition({ hasPartitions, maxBytes: MAX_SCRAPE_BYTES });
     const run = <Result>(steps: Steps<Result>) => inTurns(this.#clock, steps);
+    // The first scrape has just spent a turn on loading this module.
+    await nextTurn(this.#clock);
     addProcess(out, await this.#process.read(), this.#loopTotals);
     addDisk(out, node);
     addQuorum(out, node, this.#raftTotals);

@@ -1,6 +1,7 @@
 /** What this process uses of the machine, for metrics. Load this file only when it is needed. */
-import { opendir, readFile } from 'node:fs/promises';
+import * as fs from 'node:fs';
 import { monitorEventLoopDelay, performance } from 'node:perf_hooks';
+import { promisify } from 'node:util';
 import { systemErrorCode } from '../base/system-error';
 
 /** Totals count from the start of the process. Undefined means that the system does not tell. */
@@ -21,6 +22,10 @@ export interface ProcessUsage {
 }
 
 const RESOLUTION_MS = 10;
+
+// Loading node:fs/promises would block the event loop for several milliseconds.
+const opendir = promisify(fs.opendir);
+const readFile = promisify(fs.readFile);
 
 /** It wakes the event loop 100 times a second until it is closed. */
 export class ProcessMonitor {
