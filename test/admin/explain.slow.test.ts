@@ -111,6 +111,18 @@ const SET_UPS: Record<string, [(scene: Scene) => Promise<unknown>, ...Expected]>
     false,
     /gets the newer ones.* ottla groups reset billing --topic orders --to earliest --execute/,
   ],
+  'a restart after the latest offset was committed': [
+    async (scene) => {
+      const first = await scene.consume('orders', { fromBeginning: false });
+      await scene.broker.waitForGroup('billing', PATIENT);
+      await first.commitOffsets([{ topic: 'orders', partition: 0, offset: '2' }]);
+      await first.disconnect();
+      await scene.consume('orders');
+    },
+    'starts-at-latest',
+    true,
+    /already in orders: stop its consumers and run ottla groups reset/,
+  ],
   'an open transaction': [
     async (scene) => {
       await scene.openTransaction('orders');
@@ -315,12 +327,11 @@ test('a consumer that resumes at the end, and one after a reset, are not blamed'
   const first = await scene.consume('orders');
   await scene.broker.waitForLag('billing', 0, PATIENT);
   await first.disconnect();
-  await (await scene.admin()).fetchTopicOffsets('orders');
-  await scene.consume('orders', { fromBeginning: false, clientId: 'operator' });
-  await scene.broker.waitForGroup('billing', PATIENT);
-  await explained(scene, ['all-consumed', false, /nothing is wrong/]);
   await scene.consume('orders', { fromBeginning: false, groupId: 'late' });
   await explained(scene, ['starts-at-latest', true, /skipped/], 'late');
+  await scene.consume('orders', { fromBeginning: false });
+  await scene.broker.waitForGroup('billing', PATIENT);
+  await explained(scene, ['all-consumed', false, /nothing is wrong/]);
   await scene.broker.reset();
   await scene.produce('orders');
   await explained(scene, ['all-consumed', false, /nothing is wrong/], 'late');

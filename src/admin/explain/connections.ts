@@ -129,7 +129,8 @@ export class Connections {
     const tied = candidates.filter((one) => earliest.firstAgoMs - one.firstAgoMs < START_MS);
     const { trace, ...best } = tied.find((one) => one.hasReceived === hasCommitted) ?? earliest;
     // An earlier member of the group may have committed the latest offset without reading anything.
-    const hadNoOffset = notes.some(({ at }) => at?.hadNoOffset);
+    const hasReadBefore = notes.some(({ at }) => at?.fetch && at.fetch.first < best.first);
+    const hadNoOffset = own?.hadNoOffset || (!hasReadBefore && notes.some(({ at }) => at?.hadNoOffset));
     return {
       ...best,
       connection: trace,

@@ -1,5 +1,4 @@
 /** The reasons that lie in where the members of a stable group are in their partitions. */
-import { isTypo } from '../../base/closest';
 import type { Offset } from '../../base/ids';
 import { ApiError, Errors } from '../../protocol/errors';
 import { offsetRanges, partitionsOfAll } from '../partitions';
@@ -7,7 +6,7 @@ import { transactionAt } from '../transactions';
 import { countMessages } from '../unread';
 import type { GroupFacts, PartitionFacts } from './facts';
 import { fault, memberName } from './members';
-import { topicNames } from './refusals';
+import { similarTopics } from './refusals';
 import * as the from './sentence';
 import { type Finding, found, type Phrase, say } from './sentence';
 
@@ -189,9 +188,8 @@ function unusedTopics({ topics }: GroupFacts, all: All): string[] {
 export async function similarTopic(facts: GroupFacts, all: All): Promise<Finding | undefined> {
   const { client, topics, isPartial } = facts;
   const unused = isPartial ? [] : unusedTopics(facts, all).slice(0, 3);
-  const names = unused.length > 0 ? await topicNames(client) : [];
   for (const topic of unused) {
-    const similar = names.filter((name) => isTypo(topic, name) && !topics.includes(name));
+    const similar = (await similarTopics(client, topic)).filter((name) => !topics.includes(name));
     if (similar.length === 0) continue;
     const states = await partitionsOfAll(client, similar.slice(0, 3));
     const ranges = await offsetRanges(

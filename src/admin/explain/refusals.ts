@@ -1,5 +1,6 @@
 /** Explains what a broker has refused a client, and groups that nobody has joined. */
 import { isTypo } from '../../base/closest';
+import { nextTurn } from '../../base/next-turn';
 import { type Denial, RECENT_MS, type Trace } from '../../protocol/consumer-traces';
 import { listAcls } from '../acls';
 import type { ClusterClient } from '../cluster-client';
@@ -14,15 +15,31 @@ export const isRecent = ({ closedAgoMs }: Trace): boolean => (closedAgoMs ?? 0) 
 export const wasRefused = ({ denials, missingTopics }: Trace): boolean =>
   denials.length + missingTopics.length > 0;
 
-/** The names of all topics except Kafka's own. */
-export async function topicNames(client: ClusterClient): Promise<string[]> {
-  const { topics } = await client.metadata(null);
-  return topics.flatMap(({ name, isInternal }) => (isInternal ? [] : (name ?? [])));
+/** `explainAll` would otherwise list all topics for each group. */
+const NAMES_REUSE_MS = 1000;
+const NAMES_PER_TURN = 1000;
+const listings = new WeakMap<ClusterClient, { untilMs: number; names: string[] }>();
+
+/** The topics whose names look like this one with a typing error. */
+export async function similarTopics(client: ClusterClient, topic: string): Promise<string[]> {
+  const { clock } = client.platform;
+  let listing = listings.get(client);
+  if (listing === undefined || clock.monotonicMs() >= listing.untilMs) {
+    const names = (await client.metadata(null)).topics.flatMap(({ name }) => name ?? []);
+    listing = { names, untilMs: clock.monotonicMs() + NAMES_REUSE_MS };
+    listings.set(client, listing);
+  }
+  const similar: string[] = [];
+  for (const [index, name] of listing.names.entries()) {
+    if (index % NAMES_PER_TURN === 0) await nextTurn(clock);
+    if (isTypo(topic, name)) similar.push(name);
+  }
+  return similar;
 }
 
 /** `subject` is the start of the sentence, for example "The group billing subscribes to". */
 export async function missingTopic(client: ClusterClient, subject: Phrase, topic: string) {
-  const meant = (await topicNames(client)).find((name) => isTypo(topic, name));
+  const [meant] = await similarTopics(client, topic);
   const create = the.command('topics', 'create', topic);
   const remedy =
     meant === undefined

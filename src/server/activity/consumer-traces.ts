@@ -81,6 +81,8 @@ export class ConnectionNotes {
 export class ConsumerTraces {
   readonly #open = new Map<Session, ConnectionNotes>();
   #closed: ConnectionNotes[] = [];
+  /** They have only fetched. Many of these must not push out a client that was refused. */
+  #closedReaders: ConnectionNotes[] = [];
   #partitionCount = 0;
 
   constructor(
@@ -90,7 +92,7 @@ export class ConsumerTraces {
   ) {}
 
   get all(): ConnectionNotes[] {
-    return [...this.#open.values(), ...this.#closed];
+    return [...this.#open.values(), ...this.#closed, ...this.#closedReaders];
   }
 
   /** Call it before the handler runs. */
@@ -180,14 +182,17 @@ export class ConsumerTraces {
     notes.closedMs = this.clock.monotonicMs();
     notes.isFetching = false;
     const isOfGroup = notes.memberId !== null || (notes.group !== null && !notes.isTool);
-    if (!isOfGroup && !notes.lookup && !notes.fault && deniedTopics(notes).length === 0) return;
+    const isTelling = isOfGroup || notes.lookup || notes.fault || deniedTopics(notes).length > 0;
+    if (!isTelling && notes.fullFetches === 0) return;
     if (notes.partitionCount > MAX_CLOSED_PARTITIONS) notes.topics.clear();
-    if (this.#closed.push(notes) > MAX_CLOSED) this.#closed.shift();
+    const closed = isTelling ? this.#closed : this.#closedReaders;
+    if (closed.push(notes) > MAX_CLOSED) closed.shift();
   }
 
   /** Forgets the past. The open connections still belong to their groups. */
   reset(): void {
     this.#closed = [];
+    this.#closedReaders = [];
     this.#partitionCount = 0;
     for (const notes of this.#open.values()) {
       notes.topics.clear();
