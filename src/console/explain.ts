@@ -10,9 +10,34 @@ export interface Troubles {
   readonly unchecked: number;
 }
 
-/** Every open tab asks for the troubles, so they share a search for this time. */
-const REUSE_MS = 2000;
-const searches = new WeakMap<ConsoleContext, { untilMs: number; result: Promise<Troubles> }>();
+interface Search {
+  readonly result: Promise<Troubles>;
+  untilMs: number;
+  /** The result of the latest search that has ended. */
+  found: readonly Explanation[];
+}
+
+/** Every open tab asks for the troubles, so they share a search. After a slow one, they wait longer. */
+const LEAST_REUSE_MS = 2000;
+const MOST_REUSE_MS = 30_000;
+const REUSE_FACTOR = 4;
+const searches = new WeakMap<ConsoleContext, Search>();
+
+/** For the list of groups, which cannot see these causes in its own figures. */
+const LABELS: Partial<Record<Explanation['cause'], string>> = {
+  'missing-acl': 'missing ACL',
+  'similar-topic': 'mistyped topic?',
+  'starts-at-latest': 'skipped records',
+  'open-transaction': 'open transaction',
+  'only-aborted': 'only aborted',
+  throttled: 'throttled',
+};
+
+/** A word or two about a group, if the latest search has found a problem. Starts no search. */
+export function troubleLabelsOf(context: ConsoleContext, group: string): string[] {
+  const cause = searches.get(context)?.found.find((one) => one.group === group)?.cause;
+  return [cause && LABELS[cause]].filter((label) => label !== undefined);
+}
 
 export const explanation = read('/groups/explanation', ({ client }, { query }) =>
   explainGroup(client, text(query, 'group')),
@@ -21,16 +46,19 @@ export const explanation = read('/groups/explanation', ({ client }, { query }) =
 export const troubles = read('/groups/troubles', (context): Promise<Troubles> => {
   const { clock } = context.platform;
   const last = searches.get(context);
-  if (last !== undefined && clock.monotonicMs() < last.untilMs) return last.result;
+  const startMs = clock.monotonicMs();
+  if (last !== undefined && startMs < last.untilMs) return last.result;
   const result = explainAll(context.client)
-    .then(({ explanations, unchecked }) => ({
-      troubles: explanations.filter(({ isProblem }) => isProblem),
-      unchecked,
-    }))
+    .then(({ explanations, unchecked }) => {
+      search.found = explanations.filter(({ isProblem }) => isProblem);
+      return { troubles: search.found, unchecked };
+    })
     .finally(() => {
-      search.untilMs = clock.monotonicMs() + REUSE_MS;
+      const nowMs = clock.monotonicMs();
+      const reuseMs = Math.max(LEAST_REUSE_MS, REUSE_FACTOR * (nowMs - startMs));
+      search.untilMs = nowMs + Math.min(reuseMs, MOST_REUSE_MS);
     });
-  const search = { untilMs: Infinity, result };
+  const search: Search = { result, untilMs: Infinity, found: last?.found ?? [] };
   searches.set(context, search);
   return result;
 });

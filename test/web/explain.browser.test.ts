@@ -61,6 +61,7 @@ describeInBrowser('why a consumer gets nothing', () => {
       await item.getByRole('link', { name: group }).press('Enter');
       await explanation.filter({ hasText: text }).waitFor();
     }
+    await page.getByRole('row', { name: /mailer.*skipped records/ }).waitFor();
     await notice.getByRole('link', { name: 'ledger' }).click();
     await notice.getByRole('button', { name: 'Show less' }).click();
     await explanation.getByRole('button', { name: 'Copy the command' }).click();

@@ -130,7 +130,8 @@ export class Connections {
     const { trace, ...best } = tied.find((one) => one.hasReceived === hasCommitted) ?? earliest;
     // An earlier member of the group may have committed the latest offset without reading anything.
     const hasReadBefore = notes.some(({ at }) => at?.fetch && at.fetch.first < best.first);
-    const hadNoOffset = own?.hadNoOffset || (!hasReadBefore && notes.some(({ at }) => at?.hadNoOffset));
+    const hadNoOffset =
+      own?.hadNoOffset || (!hasReadBefore && notes.some(({ at }) => at?.hadNoOffset));
     return {
       ...best,
       connection: trace,

@@ -7,6 +7,7 @@ import { nextTurn } from '../../base/next-turn';
 import { ListGroups } from '../../protocol/apis/list-groups';
 import { flag, oneOf, optional, text } from '../arguments';
 import { read } from '../endpoint';
+import { troubleLabelsOf } from '../explain';
 import { type Failure, failureOf } from '../failures';
 import { type Summary, summaryOf } from './summary';
 
@@ -47,42 +48,45 @@ const ORDERS = {
 const isTroubled = ({ failure, summary }: GroupRow) => !!(failure || summary?.troubles.length);
 
 /** Arguments: `search` (part of the name), `troubled` (only those), `sort` (`name` or `lag`). */
-export const groupList = read(
-  '/groups',
-  async ({ client, now }, { query, signal }): Promise<GroupList> => {
-    const search = optional(query, 'search', text)?.toLowerCase() ?? '';
-    const order = ORDERS[query.has('sort') ? oneOf(query, 'sort', ['name', 'lag']) : 'name'];
-    const isOnlyTroubled = flag(query, 'troubled');
-    const { listed, failures } = await listAllGroups(client);
-    const matching = listed.filter(({ group }) => group.toLowerCase().includes(search));
-    const rows: GroupRow[] = [];
-    for await (const some of examineGroups(client, matching, signal)) {
-      for (const { progress: one, ...row } of some) {
-        if (one === undefined) rows.push(row);
-        else if (isRequestError(one)) rows.push({ ...row, failure: failureOf(one) });
-        else rows.push({ ...row, state: one.description.state, summary: summaryOf(one, now()) });
+export const groupList = read('/groups', async (context, { query, signal }): Promise<GroupList> => {
+  const { client, now } = context;
+  const search = optional(query, 'search', text)?.toLowerCase() ?? '';
+  const order = ORDERS[query.has('sort') ? oneOf(query, 'sort', ['name', 'lag']) : 'name'];
+  const isOnlyTroubled = flag(query, 'troubled');
+  const { listed, failures } = await listAllGroups(client);
+  const matching = listed.filter(({ group }) => group.toLowerCase().includes(search));
+  const rows: GroupRow[] = [];
+  for await (const some of examineGroups(client, matching, signal)) {
+    for (const { progress: one, ...row } of some) {
+      if (one === undefined) rows.push(row);
+      else if (isRequestError(one)) rows.push({ ...row, failure: failureOf(one) });
+      else {
+        const summary = summaryOf(one, now());
+        const troubles =
+          summary.troubles.length > 0 ? summary.troubles : troubleLabelsOf(context, row.group);
+        rows.push({ ...row, state: one.description.state, summary: { ...summary, troubles } });
       }
     }
-    await nextTurn(client.platform.clock);
-    const troubled = rows.filter(isTroubled);
-    let characters = 0;
-    const groups = (isOnlyTroubled ? troubled : rows)
-      .sort((one, other) => order(one, other) || (one.group < other.group ? -1 : 1))
-      .slice(0, MAX_ROWS)
-      .filter(({ group }) => {
-        characters += group.length;
-        return characters <= MAX_NAME_CHARACTERS;
-      });
-    await nextTurn(client.platform.clock);
-    return {
-      groups,
-      total: matching.length,
-      examined: rows.length,
-      troubled: troubled.length,
-      failures,
-    };
-  },
-);
+  }
+  await nextTurn(client.platform.clock);
+  const troubled = rows.filter(isTroubled);
+  let characters = 0;
+  const groups = (isOnlyTroubled ? troubled : rows)
+    .sort((one, other) => order(one, other) || (one.group < other.group ? -1 : 1))
+    .slice(0, MAX_ROWS)
+    .filter(({ group }) => {
+      characters += group.length;
+      return characters <= MAX_NAME_CHARACTERS;
+    });
+  await nextTurn(client.platform.clock);
+  return {
+    groups,
+    total: matching.length,
+    examined: rows.length,
+    troubled: troubled.length,
+    failures,
+  };
+});
 
 /** Yields a few groups at a time, up to a limit. `progress` is undefined if the type is unknown. */
 export async function* examineGroups(
