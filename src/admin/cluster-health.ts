@@ -54,7 +54,7 @@ async function answerOf<T>(client: ClusterClient, response: Promise<T>): Promise
   }
 }
 
-/** `lag` is in records of the metadata log, and null if the voter has not fetched from this leader. */
+/** `lag` is in records of the metadata log, or null if this leader has not heard of the voter. */
 export function voterHealth({ leaderId, currentVoters, highWatermark, nodes }: Quorum) {
   const nowMs = currentVoters.find(({ replicaId }) => replicaId === leaderId)?.lastFetchTimestamp;
   return currentVoters.map(({ replicaId: id, logEndOffset, lastFetchTimestamp }) => {

@@ -35,7 +35,7 @@ export interface LocalOptions {
   timeoutMs(api: AnyApi): number;
   /** With this, a request fails soon after its node is killed or paused, and not at its timeout. */
   readonly isRunning?: (node: Services) => boolean;
-  /** To close the connection, call these functions. Each one cancels a request that is under way. */
+  /** To close the connection, call these functions. Each one cancels a pending request. */
   readonly pending: Set<() => void>;
 }
 
@@ -113,7 +113,7 @@ async function handle<A extends AnyApi>(
 
 type Struct = Readonly<Record<string, unknown>>;
 
-/** Like `withDefaults`, but a large response, such as that about all partitions, takes several turns. */
+/** Like `withDefaults`, but a response about thousands of partitions takes several turns. */
 async function completed({ response }: AnyApi, draft: Struct, clock: Clock): Promise<unknown> {
   const steps = completing(response.shape, draft);
   for (let count = 1; ; count++) {

@@ -82,8 +82,8 @@ export class Session implements AclClient {
   /** The client has sent only requests with which it looks for brokers. */
   isBootstrapping = true;
   /**
-   * The client is the console or the metrics of a node (`console-requests.ts`). Its requests are not
-   * counted or recorded, meet no quotas or injected faults, and create no internal topics.
+   * The client is the console or the metrics of a node (`console-requests.ts`). Its requests are
+   * not counted or recorded, meet no quotas or injected faults, and create no internal topics.
    */
   isConsole = false;
   /** Only on listeners with SASL. */

@@ -69,6 +69,7 @@ describeInBrowser('the actions of the views Cluster and Controls', () => {
     await openTransaction(broker.brokers, HOSTILE);
     const page = await openPage(broker.consoleUrl, '#/cluster');
     await page.getByRole('tab', { name: 'Nodes' }).press('ArrowRight');
+    await page.locator('[role=tab]:focus', { hasText: 'Transactions' }).waitFor();
     await page.getByRole('row', { name: /Ongoing/ }).click();
     await button(page, 'Abort…').click();
     await page.getByText('has written to 1 partition').waitFor();

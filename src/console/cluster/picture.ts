@@ -1,4 +1,4 @@
-/** The endpoint for the picture of the cluster. It also works while nodes or the quorum are down. */
+/** The endpoint for the picture of the cluster. It works even if nodes or the quorum are down. */
 import { isTemporary } from '../../admin/cluster-client';
 import {
   type BrokerHealth,

@@ -15,7 +15,7 @@ const MAX_LISTED = 200;
 const MAX_PARTITIONS = 20;
 
 /**
- * The transactional ids that contain `filter`. Open transactions come first, and of them the oldest.
+ * The transactional ids that contain `filter`. Open transactions come first, oldest first.
  * `failures` has the brokers that did not answer.
  */
 export const transactions = read('/cluster/transactions', async ({ client }, { query }) => {

@@ -21,16 +21,17 @@ import {
   IfWritable,
   Loaded,
   Name,
-  Page,
   Select,
   Table,
   TextField,
   TopicLink,
 } from '../../ui';
 import { countOf, Filter, open, opened } from './list';
+import { ClusterPage } from './page';
 
 type List = NonNullable<Answer<typeof acls>>;
 
+const AUTHORIZER = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer';
 const CLUSTER_NAME = 'kafka-cluster';
 /** The options of kafka-acls.sh that name a resource. */
 const OPTIONS: Record<Acl['resourceType'], string> = {
@@ -105,7 +106,7 @@ export function Acls() {
   const isNew = opened() === 'new' && !info().isReadOnly;
   const toolbar = data !== null && (
     <>
-      <Filter label="Filter ACLs" />
+      <Filter label="Search ACLs" />
       <span class="spacer" />
       <IfWritable>
         <Button icon="plus" onClick={() => open('new')}>
@@ -116,13 +117,13 @@ export function Acls() {
   );
   const detail = selected ? <AclDetail {...selected} /> : data && isNew && <NewAcl {...data} />;
   return (
-    <Page title="ACLs" toolbar={toolbar} detail={detail} footer={data && countOf(data, 'ACL')}>
+    <ClusterPage toolbar={toolbar} detail={detail} footer={data && countOf(data, 'ACL')}>
       <Loaded read={read}>
         {(list) =>
           list === null ? (
             <Empty title="This cluster has no authorizer">
               <p>Every client may do everything. To use ACLs, start all nodes with this setting:</p>
-              <Code text="authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer" />
+              <Code text={`authorizer.class.name=${AUTHORIZER}`} />
             </Empty>
           ) : (
             <Table
@@ -137,7 +138,7 @@ export function Acls() {
           )
         }
       </Loaded>
-    </Page>
+    </ClusterPage>
   );
 }
 
@@ -147,7 +148,9 @@ function AclDetail(acl: Acl) {
     announce(deleted === 0 ? 'The ACL was gone already.' : 'Deleted the ACL.');
     open();
   };
-  const effect = `Without this ACL, only the other ACLs decide what ${visible(acl.principal)} may do. That applies at once, also to connected clients.`;
+  const effect =
+    `Without this ACL, only the other ACLs decide what ${visible(acl.principal)} may do. ` +
+    'That applies at once, also to connected clients.';
   return (
     <Detail label="ACL" title="ACL" onClose={() => open()}>
       <p class="cluster-sentence">{sentenceOf(acl)}</p>

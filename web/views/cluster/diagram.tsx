@@ -1,4 +1,4 @@
-/** The picture of the nodes. A ring shows the replicas of a broker, and a line shows replication. */
+/** The picture of the nodes. Rings show the replicas of brokers, and lines show replication. */
 import type { ClusterNode, Picture } from '../../../src/console/cluster/picture';
 import { formatNumber } from '../../lib/format';
 import { hrefWith } from '../../lib/route';
@@ -38,6 +38,7 @@ export function Diagram({ picture, selected }: { picture: Picture; selected: str
   const left = (Math.min(...xs) + Math.max(...xs) - width) / 2;
   const linked = places.length > MAX_IN_CIRCLE ? [] : places;
   const copies = (one: Place, other: Place) => one.node.followers.includes(other.node.id);
+  const isUp = ({ node }: Place) => node.state === 'running';
   const links = linked.flatMap((from, at) =>
     linked
       .slice(at + 1)
@@ -55,7 +56,7 @@ export function Diagram({ picture, selected }: { picture: Picture; selected: str
         {links.map(({ from, to }) => (
           <path
             key={`${from.node.id} ${to.node.id}`}
-            class={`diagram-link ${from.node.state === 'running' && to.node.state === 'running' ? '' : 'is-broken'}`}
+            class={`diagram-link ${isUp(from) && isUp(to) ? '' : 'is-broken'}`}
             d={`M${from.x} ${from.y}L${to.x} ${to.y}`}
           />
         ))}

@@ -16,7 +16,7 @@ export function countOf(
   of: string,
 ) {
   if (listed.length === total) return plural(total, of);
-  return `${formatNumber(listed.length)} of ${plural(total, of)}. Filter to see others.`;
+  return `${formatNumber(listed.length)} of ${plural(total, of)}. Search to see others.`;
 }
 
 /** The key of the row that is open, or `new`. */

@@ -14,7 +14,6 @@ import {
   Name,
   Notice,
   Num,
-  Page,
   Search,
   Section,
   Table,
@@ -25,6 +24,7 @@ import {
 import { Diagram } from './diagram';
 import { NodeDetail } from './node-detail';
 import { activeControllerOf, NodeTable, STATES } from './nodes';
+import { ClusterPage } from './page';
 
 type Partitions = NonNullable<Picture['partitions']>;
 type Partition = Partitions['listed'][number];
@@ -36,7 +36,7 @@ export function Overview() {
   const node = read.data?.nodes.find(({ id }) => String(id) === selected);
   const detail = read.data && node && <NodeDetail key={node.id} node={node} picture={read.data} />;
   return (
-    <Page title="Cluster" toolbar={read.data && <Verdict picture={read.data} />} detail={detail}>
+    <ClusterPage toolbar={read.data && <Verdict picture={read.data} />} detail={detail}>
       <Loaded read={read}>
         {(picture) => (
           <>
@@ -55,7 +55,7 @@ export function Overview() {
           </>
         )}
       </Loaded>
-    </Page>
+    </ClusterPage>
   );
 }
 
@@ -194,7 +194,7 @@ function PartitionList({ listed, wanted }: Partitions) {
         onChange={(internal) => setParams({ internal })}
       />
       <Search
-        label="Filter by topic"
+        label="Search topics"
         value={filter}
         onInput={(topic) => setParams({ topic: topic || undefined }, { replace: true })}
       />
@@ -213,7 +213,7 @@ function PartitionList({ listed, wanted }: Partitions) {
       {wanted > listed.length && (
         <small>
           These are {listed.length} of {formatNumber(wanted)} partitions, those in trouble first.
-          Filter to see others.
+          Search to see others.
         </small>
       )}
     </Section>

@@ -19,12 +19,12 @@ import {
   IfWritable,
   Loaded,
   Name,
-  Page,
   Select,
   Table,
   TextField,
 } from '../../ui';
 import { countOf, Filter, open, opened } from './list';
+import { ClusterPage } from './page';
 
 type List = Answer<typeof quotas>;
 type Quota = Omit<List['listed'][number], 'key'>;
@@ -99,7 +99,7 @@ export function Quotas() {
   const isNew = opened() === 'new' && !info().isReadOnly;
   const toolbar = (
     <>
-      <Filter label="Filter quotas" />
+      <Filter label="Search quotas" />
       <span class="spacer" />
       <IfWritable>
         <Button icon="plus" onClick={() => open('new')}>
@@ -111,7 +111,7 @@ export function Quotas() {
   const detail = selected ? <QuotaDetail quota={selected} /> : isNew && <NewQuota />;
   const footer = read.data && countOf(read.data, 'quota');
   return (
-    <Page title="Quotas" toolbar={toolbar} detail={detail} footer={footer}>
+    <ClusterPage toolbar={toolbar} detail={detail} footer={footer}>
       <Loaded read={read}>
         {({ listed }) =>
           listed.length === 0 && !filter ? (
@@ -131,7 +131,7 @@ export function Quotas() {
           )
         }
       </Loaded>
-    </Page>
+    </ClusterPage>
   );
 }
 

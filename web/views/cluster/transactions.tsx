@@ -22,13 +22,13 @@ import {
   Notice,
   Num,
   ottlaCommand,
-  Page,
   Section,
   Table,
   Time,
   TopicLink,
 } from '../../ui';
 import { countOf, Filter, open, opened } from './list';
+import { ClusterPage } from './page';
 
 type List = Answer<typeof transactions>;
 type Transaction = List['listed'][number];
@@ -57,9 +57,8 @@ export function Transactions() {
   const read = useRead<List>('/cluster/transactions', { filter });
   const selected = read.data?.listed.find(({ transactionalId }) => transactionalId === opened());
   return (
-    <Page
-      title="Transactions"
-      toolbar={<Filter label="Filter by transactional id" />}
+    <ClusterPage
+      toolbar={<Filter label="Search transactional ids" />}
       detail={selected && <TransactionDetail key={selected.transactionalId} {...selected} />}
       footer={read.data && countOf(read.data, 'transactional id')}
     >
@@ -91,7 +90,7 @@ export function Transactions() {
           </>
         )}
       </Loaded>
-    </Page>
+    </ClusterPage>
   );
 }
 
@@ -117,7 +116,10 @@ function TransactionDetail(transaction: Transaction) {
         <Form
           submit="Abort transaction"
           isDestructive
-          effect={`Discards what this transaction has written to ${plural(partitionCount, 'partition')}, and fences its producer, which then has to start again. Consumers with read_committed can go on.`}
+          effect={
+            `Discards what it has written to ${plural(partitionCount, 'partition')}, and fences ` +
+            'its producer. Consumers with read_committed can then go on.'
+          }
           command={ottlaCommand(['txns', 'abort', transactionalId])}
           onSubmit={abort}
           onCancel={() => setAborting(undefined)}

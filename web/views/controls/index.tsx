@@ -93,8 +93,12 @@ function MoveLeader() {
   const others = data?.isr.filter((id) => id !== data.leader).map(String) ?? [];
   const to = others.includes(chosen) ? chosen : others[0];
   const name = visible(`${topic}-${partition}`);
-  const moves = `Moves the leader of ${name} from node ${data?.leader} to node ${to}, which becomes its preferred leader.`;
-  const stays = `${name} has no other in-sync replica. A single broker imitates the move: connected clients get NOT_LEADER_OR_FOLLOWER once.`;
+  const moves =
+    `Moves the leader of ${name} from node ${data?.leader} to node ${to}, ` +
+    'which becomes its preferred leader.';
+  const stays =
+    `${name} has no other in-sync replica. A single broker imitates the move: ` +
+    'connected clients get NOT_LEADER_OR_FOLLOWER once.';
   const set = (key: string) => (value: string) => setParams({ [key]: value }, { replace: true });
   return (
     <Section title="Leader">
@@ -172,7 +176,10 @@ function Reset() {
           args={{}}
           submit="Reset everything"
           isDestructive
-          effect="Deletes all records, committed offsets and faults, and all topics, settings, ACLs and quotas that did not exist at the start. All nodes run again, and clients stay connected."
+          effect={
+            'Deletes all records, committed offsets and faults. Topics, settings, ACLs, quotas ' +
+            'and the clock are then as they were at the start. All nodes run again.'
+          }
           done={() => 'Reset everything.'}
           onCancel={() => setOpen(false)}
         />
