@@ -17,7 +17,7 @@ interface Search {
   found: readonly Explanation[];
 }
 
-/** Every open tab asks for the troubles, so they share a search. After a slow one, they wait longer. */
+/** All open tabs share one search for troubles. After a slow one, they wait longer. */
 const LEAST_REUSE_MS = 2000;
 const MOST_REUSE_MS = 30_000;
 const REUSE_FACTOR = 4;

@@ -25,7 +25,7 @@ export interface Read extends FetchTrace {
 const START_MS = 1500;
 /** The answers of two brokers are not from the same moment. */
 const SKEW_MS = 50;
-/** The default client ids of tools and producers. They ask for groups and topics, but never join. */
+/** The default client ids of tools and producers. They look up groups and topics too. */
 const NO_CONSUMER = /^(ottla-(cli|console)$|adminclient-\d|producer-\d|console-producer$)/;
 
 const TOO_MANY = 'there are too many consumers';

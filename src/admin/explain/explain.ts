@@ -117,7 +117,8 @@ async function findingFor(client: ClusterClient, group: string): Promise<Finding
     return found(
       'no-coordinator',
       true,
-      say`The group ${the.group(group)} has no coordinator now: start the brokers that have its partition of ${the.topic(OFFSETS_TOPIC)}.`,
+      say`The group ${the.group(group)} has no coordinator now: start the brokers that have its
+        partition of ${the.topic(OFFSETS_TOPIC)}.`,
     );
   }
   if (description === undefined || description.members.length === 0) {
@@ -128,7 +129,8 @@ async function findingFor(client: ClusterClient, group: string): Promise<Finding
     return found(
       'unknown',
       false,
-      say`The group ${the.group(group)} uses the protocol ${the.code(description.protocol)}, and only groups of consumers can be explained: look at the logs of its members.`,
+      say`The group ${the.group(group)} uses the protocol ${the.code(description.protocol)}, and
+        only groups of consumers can be explained: look at the logs of its members.`,
     );
   }
   const facts = await groupFacts(client, description);

@@ -1,4 +1,4 @@
-/** The reasons that lie in the members of a group, in their subscriptions and in their assignment. */
+/** The reasons that lie in the members of a group, their subscriptions and their assignment. */
 import type { Trace } from '../../protocol/consumer-traces';
 import type { GroupDescription, Member } from '../groups';
 import { inspect } from '../inspect';
@@ -30,7 +30,7 @@ export function memberName(
 /** A missing ACL, a missing topic, or another reason why a client cannot join. */
 export async function refused(facts: GroupFacts): Promise<Finding | undefined> {
   const { client, description, connections, topics, missingTopics } = facts;
-  // kcat exits without leaving its group when it is refused, so a member's closed connections count.
+  // kcat exits without leaving when it is refused, so the closed connections of members count.
   const ofMembers = new Set(description.members.map((member) => connections.of(member)));
   const ofGroup = connections.all.filter(
     (one) => one.group === description.group && (isOpen(one) || ofMembers.has(one)),
@@ -71,7 +71,8 @@ export function memberGone({ description, connections }: GroupFacts): Finding | 
   return found(
     'member-gone',
     true,
-    say`${who} has disconnected without leaving, and keeps its place until its session times out: wait for that, and close consumers before their process ends.`,
+    say`${who} has disconnected without leaving, and keeps its place until its session times out:
+      wait for that, and close consumers before their process ends.`,
   );
 }
 
@@ -101,7 +102,8 @@ export async function rebalance(facts: GroupFacts): Promise<Finding | undefined>
   return found(
     'rebalance',
     ms >= SLOW_REBALANCE_MS,
-    say`${start} and waits for ${who} ${STEPS[step]}: if that lasts, the member is stuck in its handler or does not poll, so fix or stop it.`,
+    say`${start} and waits for ${who} ${STEPS[step]}: if that lasts, the member is stuck in its
+      handler or does not poll, so fix or stop it.`,
   );
 }
 
@@ -113,8 +115,10 @@ export function noSubscription({ description, topics }: GroupFacts): Finding | u
     'no-subscription',
     true,
     pattern
-      ? say`The pattern ${the.code(pattern)} of the group ${group} matches no topic that its members may describe: correct the pattern, which must match the whole name, or create the topic.`
-      : say`The members of the group ${group} subscribe to no topic: if they use a pattern, it matched nothing when they joined, so correct it, or create the topic before they start.`,
+      ? say`The pattern ${the.code(pattern)} of the group ${group} matches no topic that its members
+        may describe: correct the pattern, which must match the whole name, or create the topic.`
+      : say`The members of the group ${group} subscribe to no topic: if they use a pattern, it
+        matched nothing when they joined, so correct it, or create the topic before they start.`,
   );
 }
 
@@ -125,7 +129,8 @@ export function offlinePartition({ description, states }: GroupFacts): Finding |
   return found(
     'offline-partition',
     true,
-    say`The group ${the.group(description.group)} cannot read ${the.partition(offline)}, which has no leader: start a broker that has its records (${brokers}).`,
+    say`The group ${the.group(description.group)} cannot read ${the.partition(offline)}, which has
+      no leader: start a broker that has its records (${brokers}).`,
   );
 }
 
@@ -137,7 +142,9 @@ export function unassigned({ description }: GroupFacts, all: readonly PartitionF
   return found(
     'unassigned',
     true,
-    say`No member of the group ${the.group(description.group)} has ${the.partition(one)}, although it has records: if it is new, wait until the consumers refresh their metadata or restart them, and otherwise give all members the same subscription.`,
+    say`No member of the group ${the.group(description.group)} has ${the.partition(one)}, although
+      it has records: if it is new, wait until the consumers refresh their metadata or restart them,
+      and otherwise give all members the same subscription.`,
   );
 }
 
@@ -155,7 +162,9 @@ export function idleMembers({ description, states, isPartial }: GroupFacts): Fin
     'idle-members',
     true,
     members.length > states.length
-      ? say`${size} but only ${partitions}, so ${who}: add partitions to ${the.topicsOf(states)}, run fewer consumers, or give each its own group if all need every record.`
-      : say`${size} and ${partitions}, but ${who} from the assignor ${the.code(assignor)}: give all members the same subscription, and an assignor that balances across topics.`,
+      ? say`${size} but only ${partitions}, so ${who}: add partitions to ${the.topicsOf(states)},
+        run fewer consumers, or give each its own group if all need every record.`
+      : say`${size} and ${partitions}, but ${who} from the assignor ${the.code(assignor)}: give all
+        members the same subscription, and an assignor that balances across topics.`,
   );
 }

@@ -33,7 +33,8 @@ const isBehind = (one: PartitionFacts): boolean =>
 function ending({ read }: PartitionFacts): Phrase {
   if (!read?.isGuess) return ['.'];
   const id = the.client(read.connection.clientId);
-  return say` (this is likely but not certain, because several consumers have the client id ${id}).`;
+  return say` (this is likely but not certain, because several consumers have the client id
+    ${id}).`;
 }
 
 /** True if there are only markers and aborted or open records. False also if that is unknown. */
@@ -77,12 +78,14 @@ export function outOfRange(facts: GroupFacts, all: All): Finding | undefined {
     if (offset == null || hasReceived(one) || (offset >= start && offset <= end)) continue;
     const hasJumped = read !== undefined && read.offset !== offset;
     if (hasJumped && read.offset <= start) continue;
-    const what = say`${groupOf(facts)} ${hasJumped ? 'has jumped to the end from' : 'is at'} offset ${offset}`;
+    const what = say`${groupOf(facts)} ${hasJumped ? 'has jumped to the end from' : 'is at'} offset
+      ${offset}`;
     const range = start === end ? `no records` : `only the offsets ${start} to ${end - 1}`;
     return found(
       'out-of-range',
       true,
-      say`${what}, which is out of range because ${the.partition(one)} has ${range}: stop its consumers and run ${rewind(facts, one)}${ending(one)}`,
+      say`${what}, which is out of range because ${the.partition(one)} has ${range}: stop its
+        consumers and run ${rewind(facts, one)}${ending(one)}`,
     );
   }
   return undefined;
@@ -98,7 +101,9 @@ export function throttled(facts: GroupFacts, all: All): Finding | undefined {
   return found(
     'throttled',
     true,
-    say`${groupOf(facts)} is slowed down by a quota: raise ${the.code('consumer_byte_rate')} or ${the.code('request_percentage')} for the client ${the.client(clientId)} or for ${the.code(principal)}${ending(one)}`,
+    say`${groupOf(facts)} is slowed down by a quota: raise ${the.code('consumer_byte_rate')} or
+      ${the.code('request_percentage')} for the client ${the.client(clientId)} or for
+      ${the.code(principal)}${ending(one)}`,
   );
 }
 
@@ -117,7 +122,8 @@ export async function openTransaction(facts: GroupFacts, all: All): Promise<Find
     const which =
       id === undefined
         ? say`an open transaction of the producer ${String(producerId)}`
-        : say`the transaction ${the.transaction(id)}, which has been open for ${the.duration(ms ?? 0)}`;
+        : say`the transaction ${the.transaction(id)}, which has been open for
+          ${the.duration(ms ?? 0)}`;
     const abort =
       id === undefined ? 'abort it' : say`run ${the.command('transactions', 'abort', id)}`;
     const level = the.code('read_committed');
@@ -128,7 +134,8 @@ export async function openTransaction(facts: GroupFacts, all: All): Promise<Find
     return found(
       'open-transaction',
       (ms ?? Infinity) >= LONG_TRANSACTION_MS,
-      say`${who} is held back in ${the.partition(one)} by ${which}: commit it in its producer, or ${abort}${ending(one)}`,
+      say`${who} is held back in ${the.partition(one)} by ${which}: commit it in its producer, or
+        ${abort}${ending(one)}`,
     );
   }
   return undefined;
@@ -150,11 +157,14 @@ export async function notFetching(facts: GroupFacts, all: All): Promise<Finding 
     Math.max(each.start, each.read?.offset ?? 0, each.committed ?? 0),
   );
   if (one?.member === undefined) return undefined;
-  const who = say`The member ${memberName(one.member, description)} of ${the.group(description.group)}`;
+  const who = say`The member ${memberName(one.member, description)} of
+    ${the.group(description.group)}`;
   return found(
     'not-fetching',
     idleMsOf(one) >= LONG_PAUSE_MS,
-    say`${who} ${one.read ? 'has stopped fetching' : 'does not fetch'} ${the.partition(one)}, although records are waiting: check whether it is paused, or whether its handler is slow or never returns${ending(one)}`,
+    say`${who} ${one.read ? 'has stopped fetching' : 'does not fetch'} ${the.partition(one)},
+      although records are waiting: check whether it is paused, or whether its handler is slow or
+      never returns${ending(one)}`,
   );
 }
 
@@ -164,18 +174,17 @@ export async function startsAtLatest(facts: GroupFacts, all: All): Promise<Findi
   const skipping = all.filter(hasSkipped);
   const [one] = skipping;
   if (one === undefined) return undefined;
-  const began = say`${groupOf(facts)} began at the latest offset, so it has skipped the records that were already in ${the.topicsOf(skipping)}`;
+  const began = say`${groupOf(facts)} began at the latest offset, so it has skipped the records that
+    were already in ${the.topicsOf(skipping)}`;
   const isReceiving = all.some(hasReceived);
-  const setting = say`${the.code('auto.offset.reset=earliest')} (${the.code('fromBeginning: true')} in KafkaJS)`;
+  const setting = say`${the.code('auto.offset.reset=earliest')} (${the.code('fromBeginning: true')}
+    in KafkaJS)`;
   // The setting has no effect once the group has committed.
   const remedy = skipping.some(({ committed }) => committed !== undefined)
     ? say`stop its consumers and run ${rewind(facts, one)}, and give new groups ${setting}`
     : say`set ${setting} and restart it, or produce after it has joined`;
-  return found(
-    'starts-at-latest',
-    !isReceiving,
-    say`${began}${isReceiving ? ', but it gets the newer ones: if it needs all, ' : ': '}${remedy}${ending(one)}`,
-  );
+  const link = isReceiving ? ', but it gets the newer ones: if it needs all, ' : ': ';
+  return found('starts-at-latest', !isReceiving, say`${began}${link}${remedy}${ending(one)}`);
 }
 
 /** The topics of the group to which nobody has ever written. */
@@ -201,7 +210,9 @@ export async function similarTopic(facts: GroupFacts, all: All): Promise<Finding
     return found(
       'similar-topic',
       true,
-      say`${groupOf(facts)} reads the topic ${the.topic(topic)}, which is empty, while ${the.topic(meant.topic)} has records: if that is a typing error, use the same name in the consumer and the producer.`,
+      say`${groupOf(facts)} reads the topic ${the.topic(topic)}, which is empty, while
+        ${the.topic(meant.topic)} has records: if that is a typing error, use the same name in the
+        consumer and the producer.`,
     );
   }
   return undefined;
@@ -218,8 +229,23 @@ export async function onlyAborted(facts: GroupFacts, all: All): Promise<Finding 
   return found(
     'only-aborted',
     true,
-    say`${groupOf(facts)} reads with ${the.code('read_committed')}, and has found only aborted records and transaction markers in ${the.topicsOf(passed)}: find out why the producer does not commit.`,
+    say`${groupOf(facts)} reads with ${the.code('read_committed')}, and has found only aborted
+      records and transaction markers in ${the.topicsOf(passed)}: find out why the producer does not
+      commit.`,
   );
+}
+
+/** What the committed offsets alone tell. `open` is a partition with messages after its offset. */
+function fromOutside(topics: Phrase, open: PartitionFacts | undefined): Phrase {
+  if (open === undefined) {
+    return say`has no records left in ${topics}: it has read them all, or it began at the latest
+      offset`;
+  }
+  return open.committed === undefined
+    ? say`has committed nothing in ${the.partition(open)}: it may have begun at the latest offset,
+        so check ${the.code('auto.offset.reset')}`
+    : say`has records left in ${the.partition(open)}: if its lag does not shrink, check whether it
+        is paused or stuck`;
 }
 
 /** What is left to say when no reason was found. */
@@ -232,7 +258,8 @@ export async function progress(facts: GroupFacts, all: All): Promise<Finding> {
     return found(
       'unknown',
       false,
-      say`${subject} shows no problem in the ${checked} that could be checked, but it has more: look at their lag.`,
+      say`${subject} shows no problem in the ${checked} that could be checked, but it has more: look
+        at their lag.`,
     );
   }
   if (all.every(({ start, end }) => start === end)) {
@@ -242,49 +269,41 @@ export async function progress(facts: GroupFacts, all: All): Promise<Finding> {
     return found(
       'empty-topic',
       false,
-      say`${subject} waits for records in ${topics}, where ${why}: check that the producer runs and uses the same topic and broker.`,
+      say`${subject} waits for records in ${topics}, where ${why}: check that the producer runs and
+        uses the same topic and broker.`,
     );
   }
   const open = await firstWithMessages(facts, all, (one) =>
     Math.max(one.start, one.committed ?? one.read?.first ?? 0),
   );
   if (gap !== undefined && all.some(({ read }) => read === undefined)) {
-    const where = open && the.partition(open);
-    const [state, remedy] =
-      where === undefined
-        ? [
-            say`has committed the end of ${topics}`,
-            'it has read everything, or it began at the latest offset',
-          ]
-        : open?.committed === undefined
-          ? [
-              say`has committed nothing in ${where}`,
-              'it may have begun at the latest offset, so check auto.offset.reset',
-            ]
-          : [
-              say`has records left in ${where}`,
-              'if its lag does not shrink, check whether it is paused or stuck',
-            ];
     const cause = open === undefined ? 'all-consumed' : 'unknown';
-    return found(cause, false, say`${subject} ${state}: ${remedy} (more is unknown: ${gap}).`);
+    return found(
+      cause,
+      false,
+      say`${subject} ${fromOutside(topics, open)} (more is unknown: ${gap}).`,
+    );
   }
   if (open === undefined && !all.some((one) => one.read !== undefined && isBehind(one))) {
     return found(
       'all-consumed',
       false,
-      say`${subject} is at the end of ${topics}, so nothing is wrong: it gets the next record that is produced.`,
+      say`${subject} is at the end of ${topics}, so nothing is wrong: it gets the next record that
+        is produced.`,
     );
   }
   if (open !== undefined && all.every((one) => one.read !== undefined && !isBehind(one))) {
     return found(
       'not-committed',
       false,
-      say`${subject} has fetched all records of ${topics}, but has not committed them all yet: if that lasts, check whether its handler returns and whether it commits.`,
+      say`${subject} has fetched all records of ${topics}, but has not committed them all yet: if
+        that lasts, check whether its handler returns and whether it commits.`,
     );
   }
   return found(
     'reading',
     false,
-    say`${subject} has records left to read in ${topics}, and the broker sees nothing wrong: give it time.`,
+    say`${subject} has records left to read in ${topics}, and the broker sees nothing wrong: give it
+      time.`,
   );
 }

@@ -89,7 +89,8 @@ export function injectedFault({ clientId, fault }: Trace): Finding | undefined {
   return found(
     'injected-fault',
     true,
-    say`${what} of the client ${the.client(clientId)}: remove it with ${the.code('removeFaults()')}.`,
+    say`${what} of the client ${the.client(clientId)}: remove it with
+      ${the.code('removeFaults()')}.`,
   );
 }
 
@@ -99,7 +100,8 @@ function cannotJoin({ clientId, group, joinError }: Trace): Finding | undefined 
   return found(
     'cannot-join',
     true,
-    say`${who}, because it gets ${the.code(joinError)}: check its group settings against those of the broker and the other members.`,
+    say`${who}, because it gets ${the.code(joinError)}: check its group settings against those of
+      the broker and the other members.`,
   );
 }
 
@@ -110,7 +112,8 @@ export function failedLogin({ failedLogins: [login] }: Connections): Finding | u
   return found(
     'failed-login',
     true,
-    say`The client ${who} has failed to log in (${reason.replace(/\.$/, '')}): check its user, its password, and its settings for SASL and TLS.`,
+    say`The client ${who} has failed to log in (${reason.replace(/\.$/, '')}): check its user, its
+      password, and its settings for SASL and TLS.`,
   );
 }
 
@@ -170,11 +173,13 @@ export async function explainAbsence(
   const hasJoined = attempts.some(({ memberId }) => memberId !== null);
   const waiting = attempts.find((one) => !hasJoined && (isOpen(one) || description === undefined));
   if (waiting !== undefined) {
-    const who = say`the client ${the.client(waiting.clientId)} has found its coordinator but has not joined`;
+    const who = say`the client ${the.client(waiting.clientId)} has found its coordinator but has not
+      joined`;
     return found(
       cause,
       true,
-      say`${state}, and ${who}: if it is a consumer, check that it subscribes to a name or pattern that matches a topic, and that it polls.`,
+      say`${state}, and ${who}: if it is a consumer, check that it subscribes to a name or pattern
+        that matches a topic, and that it polls.`,
     );
   }
   if (description === undefined) {
@@ -201,6 +206,7 @@ export async function explainAbsence(
   return found(
     cause,
     description === undefined,
-    say`${state}: start a consumer with this group id, or check the address, login and log of the one that should be running${unknown}.`,
+    say`${state}: start a consumer with this group id, or check the address, login and log of the
+      one that should be running${unknown}.`,
   );
 }

@@ -56,9 +56,10 @@ export const client = named('client');
 export const transaction = named('transaction');
 export const code = named('code');
 
-/** A tag for templates. A value can be another phrase. */
+/** A tag for templates. A line break counts as a space, and a value can be another phrase. */
 export const say = (texts: TemplateStringsArray, ...values: (Part | Phrase | number)[]): Phrase =>
-  texts.flatMap((text, at) => {
+  texts.flatMap((lines, at) => {
+    const text = lines.replace(/\n */g, ' ');
     const value = values[at] ?? [];
     return [text, typeof value === 'number' ? String(value) : value].flat().filter(Boolean);
   });
@@ -74,7 +75,8 @@ export const textOf = (parts: Phrase): string =>
   parts
     .map((part) => {
       if (typeof part === 'string') return part;
-      return part.name.length > MAX_SHOWN ? `${part.name.slice(0, MAX_SHOWN)}…` : part.name || '""';
+      const { name } = part;
+      return name.length > MAX_SHOWN ? `${name.slice(0, MAX_SHOWN)}…` : name || '""';
     })
     .join('')
     .replace(/\p{Cc}/gu, (one) => `\\x${one.charCodeAt(0).toString(16).padStart(2, '0')}`);

@@ -69,7 +69,7 @@ const explain: AdminCommand<{ group: string; follow?: boolean }> = {
       explainGroup(client, group),
     );
     const names = parts.filter((part) => typeof part !== 'string');
-    // Without a coordinator there is nothing more to ask, and without groups asking creates a topic.
+    // Without a coordinator nobody can tell more, and without groups asking would create a topic.
     const hasGroup = cause !== 'no-coordinator' && (await client.retry(() => hasGroups(client)));
     const found = hasGroup ? await client.retry(() => describeGroup(client, group)) : undefined;
     const { state = null, members = [], lastRebalance = null } = found ?? {};

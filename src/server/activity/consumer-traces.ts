@@ -56,7 +56,7 @@ export class ConnectionNotes {
   group: string | null = null;
   memberId: string | null = null;
   groupError: number = Errors.NONE;
-  /** It has asked about a group. Unless it has joined, that is why it looked for the coordinator. */
+  /** It has asked about a group. Unless it has joined, it is probably no consumer. */
   isTool = false;
   lookup: { readonly failed: string[]; readonly found: string[] } | undefined;
   readonly topics = new Map<string, Map<number, PartitionNotes>>();
