@@ -12,7 +12,9 @@ import { prepareSmallRequests, type SmallRequest } from './small-requests';
 import { cpuSeconds } from './usage';
 
 const CONNECTIONS = 32;
-const WARM_UP_SECONDS = 2;
+/** A number, not a time, so that Node.js has compiled the hot code on a busy machine too. */
+const WARM_UP_REQUESTS = 100_000;
+const WARM_UP_DEPTH = 8;
 /** Many short turns, so that all brokers meet the same noise. */
 const SECONDS = 0.25;
 const ROUNDS_PER_REPETITION = 4;
@@ -55,17 +57,22 @@ export async function measureConsole({ repetitions, baseline }: ConsoleCommand):
 
 /** Each percentage is the median of the ratios to the first side in the same round. */
 async function compare(load: LoadProcess, sides: readonly Side[], index: number, count: number) {
-  const cpuMicros = async ({ port, pid, requests }: Side, seconds: number): Promise<number> => {
+  const run = async ({ port, pid, requests }: Side, depth = 1) => {
     const { frames, errorAt } = requests[index] as SmallRequest;
     const before = cpuSeconds([pid]);
-    const job = { port, connections: CONNECTIONS, depth: 1, frames, errorAt, seconds };
+    const job = { port, connections: CONNECTIONS, depth, frames, errorAt, seconds: SECONDS };
     const result = await load.run(job);
-    return ((cpuSeconds([pid]) - before) * 1e6) / result.requests;
+    return {
+      count: result.requests,
+      micros: ((cpuSeconds([pid]) - before) * 1e6) / result.requests,
+    };
   };
-  for (const side of sides) await cpuMicros(side, WARM_UP_SECONDS);
+  for (const side of sides) {
+    for (let done = 0; done < WARM_UP_REQUESTS; ) done += (await run(side, WARM_UP_DEPTH)).count;
+  }
   const times = sides.map((): number[] => []);
   for (let round = 0; round < count; round++) {
-    for (const [at, side] of sides.entries()) times[at]?.push(await cpuMicros(side, SECONDS));
+    for (const [at, side] of sides.entries()) times[at]?.push((await run(side)).micros);
   }
   return times.map((own, at) => {
     const percent = 100 * median(own.map((time, round) => time / (times[0]?.[round] ?? 0) - 1));

@@ -17,6 +17,8 @@ import { findErrors } from './response-errors';
 /** Clients choose the name of their software, and each name becomes a series of a metric. */
 const MAX_SOFTWARE_KINDS = 100;
 const MAX_SOFTWARE_BYTES = 64;
+/** One request can name a huge number of resources. To note them all would delay other clients. */
+const MAX_DENIALS_PER_MS = 50;
 
 export interface ConnectionCounts {
   /** Listeners without connections are missing. */
@@ -33,6 +35,8 @@ export class Activity implements SessionObserver {
   readonly #sessions = new Set<Session>();
   /** Undefined until `watch`. */
   #log: RequestLog | undefined;
+  #lastDenialMs = 0;
+  #denialsThisMs = 0;
 
   constructor(
     private readonly clock: Pick<Clock, 'monotonicMs' | 'wallMs'>,
@@ -91,11 +95,11 @@ export class Activity implements SessionObserver {
   onResponse(request: FinishedRequest, response: unknown, responseBytes: number): void {
     if (request.session.isConsole) return;
     const { api } = request.handler;
-    const durationMs = this.clock.monotonicMs() - request.receivedAtMs;
+    const nowMs = this.clock.monotonicMs();
     const counters = this.counters.ofApi(api);
-    counters.add(durationMs);
+    counters.add(nowMs - request.receivedAtMs);
     const error = findErrors(api, request.apiVersion, response, counters.errors);
-    this.#log?.onResponse(request, response, responseBytes, durationMs, error);
+    this.#log?.onResponse(request, response, responseBytes, nowMs, error);
   }
 
   /** A partition has not accepted records. `isFailure`: see `failedProduceRequests`. */
@@ -131,10 +135,14 @@ export class Activity implements SessionObserver {
   }
 
   onDenied(session: Session, operation: AclOperation, { type, name }: Resource): void {
+    const nowMs = this.clock.wallMs();
+    this.#denialsThisMs = nowMs === this.#lastDenialMs ? this.#denialsThisMs + 1 : 1;
+    this.#lastDenialMs = nowMs;
+    if (this.#denialsThisMs > MAX_DENIALS_PER_MS) return;
     const principal = shortened(principalText(session.principal));
     const client = { principal, host: session.clientHost, clientId: shortened(session.clientId) };
     const denied = { ...client, operation, resourceType: type, name: shortened(name) };
-    this.denials.add(`${client.host} ${principal}`, denied, this.clock.wallMs());
+    this.denials.add(`${client.host} ${principal}`, denied, nowMs);
   }
 
   onRefused(session: Session, { kind, reason, user, fix }: Refused): void {

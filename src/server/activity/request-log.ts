@@ -5,18 +5,20 @@
 import type { MetadataImage } from '../../metadata/image/image';
 import type { Clock } from '../../platform/platform';
 import type { AnyApi, RequestOf, ResponseDraft } from '../../protocol/api';
-import { ApiVersions } from '../../protocol/apis/api-versions';
-import { ConsumerGroupHeartbeat } from '../../protocol/apis/consumer-group-heartbeat';
-import { Fetch } from '../../protocol/apis/fetch';
-import { Heartbeat } from '../../protocol/apis/heartbeat';
-import { Produce } from '../../protocol/apis/produce';
+import type { Fetch } from '../../protocol/apis/fetch';
+import type { Produce } from '../../protocol/apis/produce';
 import type { ConnectionSummary, LoggedRequest } from '../../protocol/client-activity';
 import { Errors, errorName } from '../../protocol/errors';
 import { principalText } from '../../security/principal';
 import type { Session } from '../session';
-import { shortened } from './incidents';
-import { groupsOf, type NamedTopic, type Names, topicName, topicsOf } from './request-names';
+import * as incidents from './incidents';
+import type { NamedTopic, Names } from './request-names';
+import * as requestNames from './request-names';
 import type { FirstError } from './response-errors';
+
+// In the lazy half of the bundle, each use of an import would call a getter.
+const { shortened } = incidents;
+const { groupsOf, topicName, topicsOf } = requestNames;
 
 /** Failed requests have their own list, so that good ones cannot push them out. */
 const MAX_REQUESTS = 40;
@@ -63,7 +65,7 @@ class ConnectionLog {
     this.recent[this.#next] = entry;
     this.#next = (this.#next + 1) % MAX_REQUESTS;
     if (!entry.isIdle) this.idleFetch = this.heartbeat = undefined;
-    else if (api === Fetch) this.idleFetch = entry;
+    else if (api.name === 'Fetch') this.idleFetch = entry;
     else this.heartbeat = entry;
   }
 
@@ -99,6 +101,9 @@ export class RequestLog {
   readonly #closedWithProblem: LoggedConnection[] = [];
   #detailedCount = 0;
   #requestCount = 0;
+  /** The wall clock is read once in each millisecond, not for each request. */
+  #wallMs = 0;
+  #wallReadAtMs = -1;
 
   constructor(
     private readonly clock: Pick<Clock, 'wallMs'>,
@@ -152,18 +157,20 @@ export class RequestLog {
     request: FinishedRequest,
     response: unknown,
     responseBytes: number,
-    durationMs: number,
+    monotonicMs: number,
     error: FirstError | undefined,
   ): void {
     const log = this.#open.get(request.session);
     if (log === undefined) return;
-    const nowMs = this.clock.wallMs();
+    if (monotonicMs !== this.#wallReadAtMs) this.#wallMs = this.clock.wallMs();
+    this.#wallReadAtMs = monotonicMs;
+    const nowMs = this.#wallMs;
     log.lastRequestMs = nowMs;
     log.requests += 1;
     log.requestBytes += request.sizeInBytes;
     log.responseBytes += responseBytes;
     if (isFailure(request.handler.api, error)) log.errors += 1;
-    if (request.handler.api === Produce) {
+    if (request.handler.api.name === 'Produce') {
       log.acks = (request.body as RequestOf<typeof Produce>).acks;
     }
     if (!log.isDetailed) return;
@@ -171,7 +178,7 @@ export class RequestLog {
     entry.sequence = this.#requestCount++;
     entry.count += 1;
     entry.lastMs = nowMs;
-    entry.durationMs = durationMs;
+    entry.durationMs = monotonicMs - request.receivedAtMs;
     entry.requestBytes = request.sizeInBytes;
     entry.responseBytes = responseBytes;
   }
@@ -184,14 +191,17 @@ export class RequestLog {
     error: FirstError | undefined,
     nowMs: number,
   ): LoggedRequest {
-    const fetched = api === Fetch && error === undefined ? topicsWithRecords(response) : undefined;
-    const isHeartbeat = api === Heartbeat || api === ConsumerGroupHeartbeat;
+    const fetched =
+      api.name === 'Fetch' && error === undefined ? topicsWithRecords(response) : undefined;
+    const isHeartbeat = api.name === 'Heartbeat' || api.name === 'ConsumerGroupHeartbeat';
     const isIdle = error === undefined && (isHeartbeat || fetched?.length === 0);
     const earlier = isHeartbeat ? log.heartbeat : log.idleFetch;
     if (isIdle && earlier !== undefined) return earlier;
     const failed = error?.topic === undefined ? undefined : [error.topic as NamedTopic];
     const topics = failed ?? (fetched?.length ? fetched : topicsOf(body as Names));
-    const group = groupsOf(body as Names)[0];
+    // To look for fields that a request does not have takes time.
+    const hasNoGroup = api.name === 'Fetch' || api.name === 'Produce';
+    const group = hasNoGroup ? undefined : groupsOf(body as Names)[0];
     const entry: LoggedRequest = {
       connectionId: session.connectionId,
       api: api.name,
@@ -218,29 +228,34 @@ export class RequestLog {
 
   /** Leaves out the ids that belong to no topic. */
   #namesOf(topics: readonly NamedTopic[]): readonly string[] {
-    const names: string[] = [];
-    for (let index = 0; index < topics.length && index < MAX_TOPICS; index++) {
-      const name = topicName(topics[index] as NamedTopic, this.image());
-      if (name !== '') names.push(shortened(name));
-    }
-    return names;
+    const first = topics.length > MAX_TOPICS ? topics.slice(0, MAX_TOPICS) : topics;
+    const names = first.map((topic) => shortened(topicName(topic, this.image())));
+    return names.includes('') ? names.filter((name) => name !== '') : names;
   }
 }
 
 /** Every healthy client meets some errors, which only tell it what to send next. */
 function isFailure(api: AnyApi, error: FirstError | undefined): boolean {
   if (error === undefined) return false;
-  if (error.code === Errors.UNSUPPORTED_VERSION) return api !== ApiVersions;
+  if (error.code === Errors.UNSUPPORTED_VERSION) return api.name !== 'ApiVersions';
   return error.code !== Errors.MEMBER_ID_REQUIRED && error.code !== Errors.REBALANCE_IN_PROGRESS;
 }
 
 type FetchedTopic = NonNullable<ResponseDraft<typeof Fetch>['responses']>[number];
 
-const hasRecords = ({ partitions }: FetchedTopic): boolean =>
-  partitions.some(({ records }) => (records?.length ?? 0) > 0);
+const NO_TOPICS: readonly FetchedTopic[] = [];
 
-const topicsWithRecords = (response: unknown): readonly FetchedTopic[] =>
-  (response as ResponseDraft<typeof Fetch> | undefined)?.responses?.filter(hasRecords) ?? [];
+function hasRecords({ partitions }: FetchedTopic): boolean {
+  for (const { records } of partitions) if (records?.length) return true;
+  return false;
+}
+
+/** In the usual cases, it allocates nothing. */
+function topicsWithRecords(response: unknown): readonly FetchedTopic[] {
+  const topics = (response as ResponseDraft<typeof Fetch> | undefined)?.responses ?? NO_TOPICS;
+  if (topics.length !== 1) return topics.length === 0 ? NO_TOPICS : topics.filter(hasRecords);
+  return hasRecords(topics[0] as FetchedTopic) ? topics : NO_TOPICS;
+}
 
 function summaryOf(
   session: Session,
