@@ -50,6 +50,7 @@ export function Diagram({ picture, selected }: { picture: Picture; selected: str
       {/* biome-ignore lint/a11y/useSemanticElements: SVG has no fieldset */}
       <svg
         viewBox={`${left} ${Math.min(...ys) - 0.47 * CELL} ${width} ${height}`}
+        style={{ maxHeight: `${Math.round(Math.max(310, 0.85 * height))}px` }}
         role="group"
         aria-label="Picture of the nodes"
       >
