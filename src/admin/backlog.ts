@@ -1,4 +1,4 @@
-/** Looks at what follows a committed offset. That gives the lag in time, and shows if it is real. */
+/** Looks at what follows a committed offset. That gives the lag in time, and its reason. */
 import type { Offset } from '../base/ids';
 import { Fetch } from '../protocol/apis/fetch';
 import { Errors } from '../protocol/errors';
@@ -60,7 +60,7 @@ export class BacklogReader {
     );
   }
 
-  /** A batch above the limit arrives only if it comes first, so some partitions need another round. */
+  /** A batch above the limit arrives only if it comes first, so this can take several rounds. */
   async #follow(
     open: Set<{ readonly probe: Probe; next: Offset }>,
     isCommitted: boolean,

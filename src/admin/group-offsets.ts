@@ -22,7 +22,7 @@ export interface GroupOffsets {
   readonly offsets: readonly GroupOffset[];
 }
 
-/** From this version on, OffsetFetch takes several groups. The one after the next needs topic ids. */
+/** The first version of OffsetFetch that takes several groups. */
 const BATCH_VERSION = 8;
 
 /** The offsets of groups that have the same type and coordinator, with one request if possible. */

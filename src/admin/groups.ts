@@ -87,7 +87,7 @@ export const describeGroup = (client: ClusterClient, group: string) =>
 export const describeAnyGroup = (client: ClusterClient, group: string) =>
   describeFirst(client, group, ['consumer', 'classic', 'share', 'streams']);
 
-/** After these errors, the group may be of another type. Only a classic one can have the empty id. */
+/** After these errors, the group may be of another type. Only a classic one can have no id. */
 const MAY_BE_OTHER: readonly number[] = [
   Errors.GROUP_ID_NOT_FOUND,
   Errors.UNSUPPORTED_VERSION,

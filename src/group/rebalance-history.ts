@@ -1,4 +1,4 @@
-/** The recent rebalances of the groups of one partition of `__consumer_offsets`. It is soft state. */
+/** The recent rebalances of the groups of one partition of `__consumer_offsets`, in memory. */
 import type { LastRebalance } from '../protocol/last-rebalance';
 import type {
   AwaitedStep,

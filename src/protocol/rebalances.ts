@@ -19,7 +19,7 @@ export interface SomeMembers {
   readonly first: readonly MemberName[];
 }
 
-/** What a member must do before the others can go on. Only the leader of a classic group assigns. */
+/** What a member must do before the others can go on. A classic group's leader assigns. */
 export type AwaitedStep = 'rejoin' | 'assign' | 'revoke';
 
 /** Times are milliseconds since 1970. Long texts are shortened. */

@@ -3,6 +3,7 @@ import { startBroker, startCluster } from '../../src';
 import { inspect } from '../../src/admin/inspect';
 import { partitionsOf } from '../../src/admin/partitions';
 import { eventually } from '../support/eventually';
+import { consume } from '../testing/helpers/support';
 import { GroupClient, records } from './groups-support';
 import { callerOf } from './topics-support';
 
@@ -69,6 +70,21 @@ test('finds the age of the lag in each partition, also behind large batches', as
   expect(partitions).toMatchObject(
     [1000, 1001, 1002, 1003].map((oldestMs) => ({ backlog: { oldestMs } })),
   );
+});
+
+test('the list marks a group whose problem only the inside shows', async () => {
+  await using broker = await startBroker({ console: true, topics: ['orders'] });
+  await broker.produce('orders', records(3));
+  const { consumer } = await consume(broker, 'late', 'orders', { fromBeginning: false });
+  await eventually(async () => {
+    const { get } = callerOf(broker.consoleUrl);
+    // The page asks for this on every view.
+    await get('/groups/troubles');
+    const { groups } = (await get('/groups', { troubled: true })).body;
+    expect(groups).toMatchObject([{ group: 'late', summary: { troubles: ['skipped records'] } }]);
+    return true;
+  });
+  await consumer.disconnect();
 });
 
 test('only a client that may describe a group gets its timeline', async () => {

@@ -1,11 +1,11 @@
 /** The endpoints of the view Groups, with one broker. */
-import { type Broker, startBroker } from '../../src';
+import { type RunningBroker, startBroker } from '../../src';
 import { inspect } from '../../src/admin/inspect';
 import { producerOf } from '../testing/helpers/support';
 import { GroupClient, PATIENT_GROUPS, records } from './groups-support';
 import { callerOf } from './topics-support';
 
-let broker: Broker;
+let broker: RunningBroker;
 let api: ReturnType<typeof callerOf>;
 let client: GroupClient;
 

@@ -44,15 +44,15 @@ describeInBrowser('the view Groups', () => {
     await client.join('shipping', 'odrers', []);
     await client.commit('search-index', 'orders', 490, 480, 500);
     await client.enter('search-index', 'orders');
-    await rowOf(page, 'Groups', /search-index.*Stable.*30.*consumer/).waitFor();
+    await rowOf(page, 'Groups', /search-index.*30.*consumer/).waitFor();
     await rowOf(page, 'Groups', /archive.*offsets only/).waitFor();
     await broker.produce('orders', records(400));
     await rowOf(page, 'Groups', /billing.*1,068/).waitFor();
     await expectAccessible(page);
     await screenshots(page, 'groups');
 
-    await page.getByLabel('Only with trouble (1)').check();
-    await rowOf(page, 'Groups', 'billing').waitFor({ state: 'detached' });
+    await page.getByLabel('Only with trouble').check();
+    await rowOf(page, 'Groups', 'archive').waitFor({ state: 'detached' });
     await rowOf(page, 'Groups', /shipping.*unknown topic/).waitFor();
     await page.goBack();
     await rowOf(page, 'Groups', 'billing').click();

@@ -19,8 +19,8 @@ const { MAX_SAFE_INTEGER } = Number;
 export type ResetPreview = Awaited<ReturnType<typeof resetPreview.handle>>;
 
 /**
- * The `moves` that would bring `group` to the position `to`, with its `value`. They are for `topic`,
- * or only for its `partitions` (`0,2`), or else for all partitions in which the group has committed.
+ * The `moves` that would bring `group` to the position `to`, with its `value`. They are for
+ * `topic`, or only for its `partitions` (`0,2`), or else wherever the group has committed.
  */
 export const resetPreview = read('/groups/reset-preview', async ({ client }, { query }) => {
   const position = positionOf(query);

@@ -18,7 +18,7 @@ const MAX_MEMBERS = 500;
 const MAX_TOPICS = 20;
 const MAX_MEMBER_CHARACTERS = 1_000_000;
 
-/** Undefined if there is none. To ask for a coordinator would make Kafka create the offsets topic. */
+/** Undefined if there is none. FindCoordinator would make Kafka create the offsets topic. */
 async function findGroup(client: ClusterClient, group: string) {
   const { topics } = await client.metadata([OFFSETS_TOPIC]);
   const hasGroups = topics[0]?.errorCode !== Errors.UNKNOWN_TOPIC_OR_PARTITION;

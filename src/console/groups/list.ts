@@ -24,7 +24,7 @@ export interface GroupRow {
 
 export interface GroupList {
   readonly groups: readonly GroupRow[];
-  /** How many groups match the search, how many of them were looked at, and how many have trouble. */
+  /** How many groups match the search, were looked at, and have trouble. */
   readonly total: number;
   readonly examined: number;
   readonly troubled: number;
@@ -36,7 +36,7 @@ const MAX_EXAMINED = 10_000;
 const MAX_ROWS = 1_000;
 const MAX_NAME_CHARACTERS = 500_000;
 const GROUPS_PER_REQUEST = 50;
-/** A greater lag is hardly ever only markers. So the log is read for it only if there are few groups. */
+/** A greater lag is hardly ever only markers, so its log is read only if groups are few. */
 const MAX_MARKERS = 20;
 const FEW_GROUPS = 20;
 

@@ -1,4 +1,4 @@
-/** One group: why it may get nothing, its lag, members and rebalances, and what can be done with it. */
+/** One group: why it may get nothing, its lag, members, rebalances and actions. */
 import { useMemo } from 'preact/hooks';
 import { post } from '../../lib/api';
 import { formatDuration, formatNumber, plural } from '../../lib/format';
@@ -124,10 +124,11 @@ function DeleteForm({ group, onDeleted }: { group: Group; onDeleted: () => void 
     announce(`Deleted the group ${group.group}.`);
     onDeleted();
   };
-  const offsets = `its offsets in ${plural(group.partitionCount, 'partition')} of ${plural(topicCount, 'topic')}`;
+  const partitions = plural(group.partitionCount, 'partition');
+  const offsets = `its offsets in ${partitions} of ${plural(topicCount, 'topic')}`;
   const effect =
     members > 0
-      ? `The group has ${plural(members, 'member')}. Kafka deletes only a group without members, so stop the consumers first.`
+      ? `The group has ${plural(members, 'member')}. Stop its consumers before you delete it.`
       : group.partitionCount === 0
         ? 'Deletes the group. It has no offsets.'
         : `Deletes the group and ${offsets}. Its next consumer will not know what was read before.`;

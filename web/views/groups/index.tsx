@@ -1,10 +1,10 @@
 /** The view Groups: all groups with their lag, and one of them in detail. */
-import { useMemo, useRef, useState } from 'preact/hooks';
+import { useMemo, useRef } from 'preact/hooks';
 import type { GroupList, GroupRow } from '../../../src/console/groups/list';
 import { formatNumber, plural, shellCommand, visible } from '../../lib/format';
 import { useRead } from '../../lib/hooks';
 import { info } from '../../lib/info';
-import { param, setParams } from '../../lib/route';
+import { hrefWith, param, setParams } from '../../lib/route';
 import {
   Badge,
   Checkbox,
@@ -12,7 +12,7 @@ import {
   type Column,
   Empty,
   Loaded,
-  Name,
+  NameLink,
   None,
   Notice,
   Num,
@@ -27,18 +27,19 @@ import './groups.css';
 import { kindOf, Lag } from './labels';
 import { lagHistoryOf, recordLag } from './lag-history';
 
-/** `place` is the row as it was when the user began to point at the list. It decides the order. */
-type Row = GroupRow & { readonly place: GroupRow };
-
 const SPARKLINE_POINTS = 40;
 
-const COLUMNS: Column<Row>[] = [
-  { title: 'Group', cell: ({ group }) => <Name text={group} />, sortBy: ({ group }) => group },
+const COLUMNS: Column<GroupRow>[] = [
+  {
+    title: 'Group',
+    cell: ({ group }) => <NameLink text={group} to={hrefWith({ group, action: undefined })} />,
+    sortBy: ({ group }) => group,
+  },
   {
     title: 'State',
     width: 150,
     cell: (row) => <State row={row} />,
-    sortBy: ({ place }) => place.summary?.troubles[0] ?? place.state,
+    sortBy: ({ summary, state }) => summary?.troubles[0] ?? state,
   },
   {
     title: 'Lag',
@@ -46,7 +47,7 @@ const COLUMNS: Column<Row>[] = [
     isNumber: true,
     hint: 'The ends of the partitions minus the committed offsets',
     cell: ({ summary }) => <Lag summary={summary} />,
-    sortBy: ({ place }) => place.summary?.lag ?? null,
+    sortBy: ({ summary }) => summary?.lag ?? null,
   },
   {
     title: 'Trend',
@@ -61,7 +62,7 @@ const COLUMNS: Column<Row>[] = [
     isNumber: true,
     isOptional: true,
     cell: ({ summary }) => <Num value={summary?.members} />,
-    sortBy: ({ place }) => place.summary?.members ?? null,
+    sortBy: ({ summary }) => summary?.members ?? null,
   },
   { title: 'Kind', width: 110, isOptional: true, cell: kindOf, sortBy: kindOf },
   { title: 'Topics', isOptional: true, cell: (row) => <Topics row={row} /> },
@@ -81,8 +82,6 @@ export default function Groups() {
   // The list stays while the answer to a new search is on its way.
   last.current = read.data ?? last.current;
   const list = last.current;
-  const [isHeld, setHeld] = useState(false);
-  const rows = useRows(list, isHeld && read.data !== undefined);
   const isFiltered = search !== '' || troubled;
   const close = () => setParams({ group: undefined, tab: undefined, action: undefined });
   return (
@@ -103,10 +102,10 @@ export default function Groups() {
         </>
       }
       detail={group !== undefined && <GroupPane name={group} onClose={close} />}
-      footer={list && (list.total > 0 || isFiltered) && footerOf(list, troubled, rows.length)}
+      footer={list && (list.total > 0 || isFiltered) && footerOf(list, troubled)}
     >
       <Loaded read={{ data: list, error: read.error }}>
-        {({ failures, total }) => (
+        {({ groups, failures, total }) => (
           <>
             {failures.map(({ nodeId, error }) => (
               <Notice key={nodeId} tone="warning">
@@ -118,13 +117,12 @@ export default function Groups() {
             ) : (
               <Table
                 label="Groups"
-                rows={rows}
+                rows={groups}
                 columns={COLUMNS}
                 keyOf={(row) => row.group}
                 selected={group}
                 sortParam="sort"
                 onOpen={(row) => setParams({ group: row.group, action: undefined })}
-                onHold={setHeld}
                 empty={troubled ? 'No group that matches has trouble.' : 'No group matches.'}
               />
             )}
@@ -135,23 +133,7 @@ export default function Groups() {
   );
 }
 
-/** While the list is held, its figures change, but no row is added or moves. */
-function useRows(list: GroupList | undefined, isHeld: boolean): Row[] {
-  const places = useRef<readonly GroupRow[]>([]);
-  const wasHeld = useRef(false);
-  const isFrozen = isHeld && wasHeld.current && places.current.length > 0;
-  wasHeld.current = isHeld;
-  if (!isFrozen) places.current = list?.groups ?? [];
-  return useMemo(() => {
-    const current = new Map(list?.groups.map((row) => [row.group, row]));
-    return places.current.flatMap((place) => {
-      const row = current.get(place.group);
-      return row === undefined ? [] : { ...row, place };
-    });
-  }, [list, places.current]);
-}
-
-function footerOf(list: GroupList, isOnlyTroubled: boolean, shown: number): string {
+function footerOf(list: GroupList, isOnlyTroubled: boolean): string {
   const { groups, total, examined, troubled } = list;
   const matching = isOnlyTroubled ? troubled : total;
   const isCut = groups.length < matching || examined < total;
@@ -160,7 +142,6 @@ function footerOf(list: GroupList, isOnlyTroubled: boolean, shown: number): stri
       ? `${formatNumber(groups.length)} of ${plural(matching, 'group')}. Search to find the others.`
       : plural(matching, 'group'),
     examined < total && `Only ${formatNumber(examined)} were checked for trouble.`,
-    shown < groups.length && `(${formatNumber(groups.length - shown)} new)`,
   ]
     .filter(Boolean)
     .join(' ');

@@ -3,7 +3,7 @@ import type { GroupDetail } from '../../../src/console/groups/detail';
 import type { Summary } from '../../../src/console/groups/summary';
 import type { Json } from '../../lib/api';
 import { visible } from '../../lib/format';
-import { Badge, None, Num, ottlaCommand, Unknown } from '../../ui';
+import { Badge, None, Num, ottlaCommand, TopicLink, Unknown } from '../../ui';
 
 export type Group = Json<GroupDetail>;
 
@@ -27,6 +27,13 @@ export function Lag({ summary }: { summary: Summary | undefined }) {
     </span>
   );
 }
+
+export const PartitionName = ({ topic, partition }: { topic: string; partition: number }) => (
+  <span class="cell">
+    <TopicLink topic={topic} />
+    <span class="number">{partition}</span>
+  </span>
+);
 
 /** Undefined if the command would take the name for an option. */
 export const groupCommand = (verb: string, group: string, ...options: string[]) =>

@@ -1,4 +1,4 @@
-/** The lags that this tab has seen. The broker keeps no history, so nothing runs while nobody looks. */
+/** The lags that this tab has seen. The broker keeps no history of them. */
 import type { Point } from '../../ui/chart';
 
 const MAX_GROUPS = 1_500;

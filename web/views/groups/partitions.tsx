@@ -1,18 +1,8 @@
 /** The lag of a group over time, and in each of its partitions. */
 import { formatDuration, formatNumber, plural } from '../../lib/format';
 import { href } from '../../lib/route';
-import {
-  Badge,
-  Chart,
-  ClientLink,
-  type Column,
-  None,
-  Num,
-  Table,
-  TopicLink,
-  Unknown,
-} from '../../ui';
-import { type Group, ONLY_MARKERS } from './labels';
+import { Badge, Chart, ClientLink, type Column, None, Num, Table, Unknown } from '../../ui';
+import { type Group, ONLY_MARKERS, PartitionName } from './labels';
 import { lagHistoryOf } from './lag-history';
 
 type Partition = Group['partitions'][number];
@@ -25,12 +15,7 @@ export function Partitions({ group }: { group: Group }) {
   const columns: Column<Partition>[] = [
     {
       title: 'Partition',
-      cell: ({ topic, partition }) => (
-        <span class="cell">
-          <TopicLink topic={topic} />
-          <span class="number">{partition}</span>
-        </span>
-      ),
+      cell: PartitionName,
     },
     {
       title: 'Lag',

@@ -10,7 +10,6 @@ import {
   ErrorBox,
   Field,
   Form,
-  Name,
   None,
   Notice,
   Num,
@@ -18,7 +17,7 @@ import {
   Table,
   TextField,
 } from '../../ui';
-import { type Group, groupCommand } from './labels';
+import { type Group, groupCommand, PartitionName } from './labels';
 
 type Move = Json<ResetPreview>['moves'][number];
 
@@ -32,7 +31,7 @@ const TARGETS = {
 type Target = keyof typeof TARGETS;
 
 const COLUMNS: Column<Move>[] = [
-  { title: 'Partition', cell: ({ topic, partition }) => <Name text={`${topic}-${partition}`} /> },
+  { title: 'Partition', cell: PartitionName },
   {
     title: 'From',
     width: 90,
@@ -175,10 +174,11 @@ function effectOf(moves: readonly Move[]): string {
   const sentence = (direction: string, sign: bigint, result: string) => {
     const some = distances.flatMap((one) => (one !== null && one * sign > 0n ? one * sign : []));
     const sum = some.reduce((all, one) => all + one, 0n);
+    const partitions = plural(some.length, 'partition');
     const records = `${formatNumber(String(sum))} ${sum === 1n ? 'record' : 'records'}`;
     return (
       some.length > 0 &&
-      `Moves ${plural(some.length, 'partition')} ${direction} by ${records}, which the group ${result}.`
+      `Moves ${partitions} ${direction} by ${records}, which the group ${result}.`
     );
   };
   const added = distances.filter((one) => one === null).length;
