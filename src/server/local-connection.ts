@@ -25,6 +25,8 @@ import { Session } from './session';
 const WATCH_INTERVAL_MS = 250;
 const STRUCTS_PER_TURN = 500;
 
+const TURN_BYTES = 1024 * 1024;
+
 export interface LocalOptions {
   /** A clock that goes on while the node is paused or killed. */
   readonly clock: Clock;
@@ -107,7 +109,7 @@ async function handle<A extends AnyApi>(
     (error) => errorResponse(handler, body, context, error, node),
   );
   const response = await completed(api, result as Struct, node.clock);
-  if (api.key === Fetch.key) readRecords(response as ResponseOf<typeof Fetch>);
+  if (api.key === Fetch.key) await readRecords(response as ResponseOf<typeof Fetch>, node.clock);
   return response as ResponseOf<A>;
 }
 
@@ -143,11 +145,28 @@ function* completing(shape: Shape, draft: Struct): Generator<void, unknown> {
 }
 
 /** The handler returns parts of files, which a connection reads when it sends them. */
-function readRecords({ responses }: ResponseOf<typeof Fetch>): void {
+async function readRecords({ responses }: ResponseOf<typeof Fetch>, clock: Clock): Promise<void> {
   for (const partition of responses.flatMap(({ partitions }) => partitions)) {
     const records: unknown = partition.records;
     if (records === null || types.isUint8Array(records)) continue;
-    Object.assign(partition, { records: takeBytes(records as FileSlice) });
+    const slice = records as FileSlice;
+    const bytes = slice.length > TURN_BYTES ? await takeInTurns(slice, clock) : takeBytes(slice);
+    Object.assign(partition, { records: bytes });
+  }
+}
+
+/** Like `takeBytes`. A batch is never split, so one slice can have many megabytes. */
+async function takeInTurns(slice: FileSlice, clock: Clock): Promise<Buffer> {
+  const bytes = Buffer.allocUnsafe(slice.length);
+  try {
+    for (let at = 0; ; await nextTurn(clock)) {
+      const length = Math.min(TURN_BYTES, bytes.length - at);
+      const count = slice.file.read(bytes, at, length, slice.position + at);
+      at += count;
+      if (count < length || at === bytes.length) return bytes.subarray(0, at);
+    }
+  } finally {
+    slice.release();
   }
 }
 

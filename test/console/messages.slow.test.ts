@@ -31,7 +31,10 @@ test('the live list follows new leaders, and names a partition that has none', a
   await using cluster = await startCluster({
     brokers: 3,
     console: true,
-    topics: ['moved:1:3', 'single:3:1'],
+    topics: [
+      { topic: 'moved', replicationFactor: 3 },
+      { topic: 'single', partitions: 3, replicationFactor: 1 },
+    ],
   });
   const timeout = 60_000;
   await using live = await follow(cluster.consoleUrl);
@@ -108,4 +111,17 @@ test('a batch that decompresses to too much is a row that says so, and stops an 
   expect((await call.lines('/messages/export', { topic: 'bomb' })).at(-1).error).toContain(
     'bomb-0 near offset 1',
   );
+});
+
+test('a batch of many megabytes is searched, shown in part, and exported whole', async () => {
+  const settings = { 'max.message.bytes': 8_000_000 };
+  await using broker = await startBroker({ console: true, topics: [{ topic: 'huge', settings }] });
+  const call = callerOf(broker.consoleUrl);
+  const value = `${Array.from({ length: 700_000 }, (_, at) => at)} needle`;
+  await writeBatch(broker, 'huge', [{ timestamp: Date.now(), value }]);
+  expect(idsOf((await pageOf(broker.consoleUrl, { search: 'needle' })).rows)).toEqual(['huge-0@0']);
+  const { body } = await call.get('/messages/record', { topic: 'huge', partition: 0, offset: 0 });
+  expect(body.detail).toMatchObject({ isCut: true, value: { size: value.length } });
+  const [{ lines }] = await call.lines('/messages/export');
+  expect(JSON.parse(lines).value === value).toBe(true);
 });

@@ -2,7 +2,6 @@
  * Follows the ends of partitions. It asks for their offsets instead of fetching all of them, so an
  * idle partition costs little, and a flood can be skipped without being read.
  */
-import type { Offset } from '../../base/ids';
 import * as batch from '../../protocol/records/batch';
 import { partitionName } from '../cluster-client';
 import { Lane, merge, PAGE_ROWS } from './merge';
@@ -45,6 +44,8 @@ interface Shown {
 export const ROUND_MS = 200;
 /** All partitions are asked this often: every 3 s with 10,000 of them. Those with rows, always. */
 const PARTITIONS_PER_ROUND = 700;
+/** The check reads a whole batch. */
+const ROUNDS_PER_IDLE_CHECK = 5;
 const MAX_SHOWN = 500;
 /** Of each partition. */
 const MAX_PENDING_BATCHES = 1000;
@@ -112,8 +113,9 @@ export class LiveTail {
       if (end < source.start) this.#forget(source, changes);
       if (source.start < end) moved.push(source);
     });
-    // After a reset, a log can have its old length again. One idle partition is checked each round.
-    const idle = shown[this.#rounds % shown.length];
+    // After a reset, a log can have its old length again. So idle partitions are checked in turn.
+    const turn = this.#rounds / ROUNDS_PER_IDLE_CHECK;
+    const idle = Number.isInteger(turn) ? shown[turn % shown.length] : undefined;
     for (const source of new Set([...moved, ...(idle ? [idle] : [])])) {
       await this.#checkShown(source, changes).catch((error: unknown) => {
         source.problem = problemOf(error);

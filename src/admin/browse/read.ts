@@ -24,6 +24,8 @@ type Place = Pick<Source, 'topic' | 'partition' | 'leader'>;
 export const MAX_FETCH_BYTES = 1024 * 1024;
 /** The event loop reads this much itself if it is not compressed. Most pages then need no thread. */
 const INLINE_BYTES = 32 * 1024;
+/** Sending bytes to the worker thread copies their whole buffer in one turn. */
+const MAX_COPIED_BYTES = 2 * MAX_FETCH_BYTES;
 
 /** Whole batches from `from` on: at least one, and more up to `maxBytes`. Follows a new leader. */
 export async function fetchBatches(
@@ -53,10 +55,11 @@ export async function fetchBatches(
 
 /** Runs a task for those of the batches that start before `to`, in a turn of its own. */
 export async function runOn<Input extends Batches, Output>(
-  { client, offload }: Reader,
+  reader: Reader,
   task: OffloadTask<Input, Output>,
   input: Input,
 ): Promise<Output> {
+  const { client, offload } = reader;
   await nextTurn(client.platform.clock);
   const { bytes, to, aborted } = input;
   const positions = batchPositions(bytes);
@@ -65,7 +68,25 @@ export async function runOn<Input extends Batches, Output>(
   const needed = { ...input, bytes: bytes.subarray(0, end) };
   const isPlain = (at: number) => at >= needed.bytes.length || batch.compressionId(bytes, at) === 0;
   if (needed.bytes.length <= INLINE_BYTES && positions.every(isPlain)) return task.work(needed);
-  return offload.run(task, needed);
+  if (bytes.buffer.byteLength <= MAX_COPIED_BYTES) return offload.run(task, needed);
+  return offload.run(task, { ...needed, bytes: await shared(reader, needed.bytes) });
+}
+
+/** V8 frees shared memory late, so a reader keeps using the same. It runs one task at a time. */
+const sharedMemory = new WeakMap<Reader, Uint8Array>();
+
+/** Copies the bytes in turns to memory that the worker thread can read without a further copy. */
+async function shared(reader: Reader, bytes: Uint8Array): Promise<Uint8Array> {
+  let memory = sharedMemory.get(reader);
+  if (memory === undefined || memory.length < bytes.length) {
+    memory = new Uint8Array(new SharedArrayBuffer(2 * bytes.length));
+  }
+  sharedMemory.set(reader, memory);
+  for (let at = 0; at < bytes.length; at += MAX_FETCH_BYTES) {
+    memory.set(bytes.subarray(at, at + MAX_FETCH_BYTES), at);
+    await nextTurn(reader.client.platform.clock);
+  }
+  return memory.subarray(0, bytes.length);
 }
 
 /**
