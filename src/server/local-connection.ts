@@ -24,7 +24,6 @@ import { Session } from './session';
 
 const WATCH_INTERVAL_MS = 250;
 const STRUCTS_PER_TURN = 500;
-
 const TURN_BYTES = 1024 * 1024;
 
 export interface LocalOptions {

@@ -1,7 +1,7 @@
 /** For the tests of the view Messages. */
 import { Kafka, logLevel } from 'kafkajs';
 import { TopicClient } from '../../compat-tests/support/topic-client';
-import type { Broker } from '../../src';
+import type { RunningBroker } from '../../src';
 import type { Row } from '../../src/admin/browse/scan';
 import { Produce } from '../../src/protocol/apis/produce';
 import { type BatchOptions, buildBatch, type RecordIn } from '../../src/protocol/records/builder';
@@ -72,7 +72,7 @@ export async function follow(link: string | undefined, query: Query = {}) {
 
 /** Writes one batch to partition 0, exactly as it is given. */
 export async function writeBatch(
-  broker: Broker,
+  broker: RunningBroker,
   topic: string,
   records: readonly RecordIn[],
   options?: BatchOptions,
@@ -85,7 +85,7 @@ export async function writeBatch(
 }
 
 /** Writes a value in a transaction, and leaves that open. */
-export async function openTransaction(broker: Broker, topic: string, value: string) {
+export async function openTransaction(broker: RunningBroker, topic: string, value: string) {
   const kafka = new Kafka({ brokers: [broker.bootstrapServers], logLevel: logLevel.NOTHING });
   const producer = kafka.producer({ transactionalId: `${topic}-${value}` });
   await producer.connect();

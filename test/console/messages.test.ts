@@ -1,9 +1,9 @@
-import { type Broker, startBroker } from '../../src';
+import { type RunningBroker, startBroker } from '../../src';
 import { eventually } from '../support/eventually';
 import { allPages, follow, idsOf, openTransaction, pageOf, writeBatch } from './messages-support';
 import { callerOf, commitFor } from './topics-support';
 
-let broker: Broker;
+let broker: RunningBroker;
 let call: ReturnType<typeof callerOf>;
 const page = (query: Record<string, string>) => pageOf(broker.consoleUrl, query);
 const offsetsOf = async (query: Record<string, string>) =>

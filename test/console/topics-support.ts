@@ -1,6 +1,6 @@
 /** For the tests of the view Topics. */
-import { Kafka, logLevel } from 'kafkajs';
 import type { Broker } from '../../src';
+import { GroupClient } from './groups-support';
 
 /** Calls the endpoints of the console that has this link. */
 export function callerOf(link: string | undefined) {
@@ -31,11 +31,7 @@ export function callerOf(link: string | undefined) {
 
 /** Commits an offset in partition 0 for a group without members. */
 export async function commitFor(broker: Broker, groupId: string, topic: string, offset: number) {
-  const admin = new Kafka({
-    brokers: [broker.bootstrapServers],
-    logLevel: logLevel.NOTHING,
-  }).admin();
-  await admin.connect();
-  await admin.setOffsets({ groupId, topic, partitions: [{ partition: 0, offset: `${offset}` }] });
-  await admin.disconnect();
+  const groups = new GroupClient(broker);
+  await groups.commit(groupId, topic, offset);
+  groups.client.close();
 }
