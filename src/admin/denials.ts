@@ -1,4 +1,5 @@
 /** What to do about an operation that the ACLs have denied. */
+import { shellCommand } from '../base/shell-command';
 import { WILDCARD } from '../protocol/acl-codes';
 import type { Denial } from '../protocol/client-activity';
 import type { Acl } from './acls';
@@ -29,7 +30,7 @@ export function remedyOf(
         }
       : { resourceType, ...deniedBy, permission: 'deny' };
   const words = isExpressible(acl) ? wordsOf(acl) : null;
-  return { acl, words, command: words?.map(shellWord).join(' ') ?? null };
+  return { acl, words, command: words && shellCommand(words) };
 }
 
 /**
@@ -59,6 +60,3 @@ function wordsOf(acl: Acl): string[] {
 }
 
 const dashed = (name: string): string => name.replace(/[A-Z]/g, '-$&').toLowerCase();
-
-const shellWord = (word: string): string =>
-  /^[\w.:=@/-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;

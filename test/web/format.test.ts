@@ -1,12 +1,4 @@
-import { execFileSync } from 'node:child_process';
-import {
-  formatBytes,
-  formatNumber,
-  formatRounded,
-  shellCommand,
-  timeParts,
-  visible,
-} from '../../web/lib/format';
+import { formatBytes, formatNumber, formatRounded, timeParts, visible } from '../../web/lib/format';
 
 test('64-bit numbers stay exact', () => {
   expect(formatNumber('9223372036854775807')).toBe('9,223,372,036,854,775,807');
@@ -30,22 +22,3 @@ test('characters that hide or reorder text become escapes, and all others stay',
   );
   expect(visible('a\n\tb\r', { keepLines: true })).toBe('a\n\tb\\u{d}');
 });
-
-(process.platform === 'win32' ? test.skip : test)(
-  'a shell reads the words of a command unchanged',
-  () => {
-    const words = [
-      '',
-      'a b',
-      "it's",
-      '$(echo no)',
-      '`no`;*',
-      '~',
-      "a\n\u001b[201~\\n'",
-      'ä\u202e1',
-    ];
-    const command = shellCommand(['printf', '%s|', ...words]);
-    expect(command).toBe(visible(command));
-    expect(execFileSync('bash', ['-c', command], { encoding: 'utf8' })).toBe(`${words.join('|')}|`);
-  },
-);

@@ -1,4 +1,7 @@
 /** Turns numbers, times and hostile text into text for people. */
+import { INVISIBLE } from '../../src/base/shell-command';
+
+export { shellCommand } from '../../src/base/shell-command';
 
 /** Exact, also for the decimal strings that stand for 64-bit numbers: `1,204`. */
 export const formatNumber = (value: number | string): string =>
@@ -55,9 +58,6 @@ export function timeParts(ms: number) {
   };
 }
 
-/** Control characters, and those that reorder text or have no width. Emoji need U+200D. */
-const INVISIBLE = /(?!\u200d)[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]/gu;
-
 /** Writes invisible characters as escapes, so that one name cannot pose as another. */
 export const visible = (text: string, { keepLines = false } = {}): string =>
   text.replace(INVISIBLE, (character) => {
@@ -65,20 +65,3 @@ export const visible = (text: string, { keepLines = false } = {}): string =>
     if (character === '\t') return keepLines ? character : '\\t';
     return `\\u{${character.codePointAt(0)?.toString(16)}}`;
   });
-
-/** A command line for a POSIX shell. No word can end its quotes or start another command. */
-export const shellCommand = (words: readonly (string | number)[]): string =>
-  words.map((word) => quote(String(word))).join(' ');
-
-function quote(word: string): string {
-  if (/^[\w.,:=/@%+-]+$/.test(word)) return word;
-  if (visible(word) === word) return `'${word.replaceAll("'", "'\\''")}'`;
-  // A terminal acts on pasted control characters even between quotes.
-  const inHex = (text: string) =>
-    Array.from(
-      new TextEncoder().encode(text),
-      (byte) => `\\x${byte.toString(16).padStart(2, '0')}`,
-    );
-  const escaped = word.replace(/['\\]/g, '\\$&').replace(INVISIBLE, (one) => inHex(one).join(''));
-  return `$'${escaped}'`;
-}

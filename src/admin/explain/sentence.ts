@@ -1,5 +1,6 @@
 /** A sentence in parts, so that the console can turn its names into links. */
 import type { TopicPartition } from '../../base/ids';
+import { shellCommand } from '../../base/shell-command';
 
 export type Cause =
   | 'missing-acl'
@@ -108,8 +109,4 @@ export function duration(ms: number): string {
 
 /** A command of ottla that is safe to paste into a POSIX shell. */
 export const command = (...words: string[]): Named =>
-  named('command')(
-    ['ottla', ...words]
-      .map((word) => (/^[\w.:@=/-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`))
-      .join(' '),
-  );
+  named('command')(shellCommand(['ottla', ...words]));
