@@ -3,7 +3,7 @@
  * field of DescribeCluster, so they can contain no bigint and no Map.
  * See docs/decisions/last-rebalance-field.md.
  */
-import type { ClientsAnswer, ConnectionSummary, Denial, LoggedRequest } from './client-activity';
+import type { ClientsAnswer, ConnectionSummary, LoggedRequest } from './client-activity';
 import type { Traces, TracesQuery } from './consumer-traces';
 import { OTTLA_TAG } from './last-rebalance';
 import type { RebalanceTimeline } from './rebalances';
@@ -36,8 +36,6 @@ export interface Inspections {
       readonly requests: readonly LoggedRequest[];
     };
   };
-  /** The latest first. It leaves out those that the caller may not know of. */
-  denials: { query: object; answer: { readonly denials: readonly Denial[] } };
 }
 
 /** For one query `recordAges`. Each costs a few small reads. */

@@ -1,25 +1,17 @@
-/** The queries `clients`, `requests` and `denials`: what clients do, and who was turned away. */
+/** The queries `clients` and `requests`: what clients do, and who was turned away. */
 import { OPERATIONS, PATTERN_TYPES } from '../../protocol/acl-codes';
 import type { ConnectionSummary, Denial, LoggedRequest } from '../../protocol/client-activity';
 import { ApiError, Errors } from '../../protocol/errors';
-import { type AclOperation, CLUSTER } from '../../security/authorizer/operations';
+import type { AclOperation } from '../../security/authorizer/operations';
 import { principalText } from '../../security/principal';
 import type { LoggedConnection } from '../activity/request-log';
 import type { Services } from '../services';
 import type { Session } from '../session';
-import { type Inspector, textOf } from './query';
+import { type Inspector, maySeeAll, textOf } from './query';
 
 const MAX_CONNECTIONS = 1_200;
 /** An answer has this many good requests, and as many failed ones and connections. */
 const MAX_REQUESTS = 200;
-
-/**
- * Requests name any topic and group. So only those may see them who could learn all names anyway:
- * who may change ACLs, and other nodes.
- */
-const maySeeAll = (session: Session): boolean =>
-  session.isAllowedSilently('alter', CLUSTER) ||
-  session.isAllowedSilently('clusterAction', CLUSTER);
 
 function watched(session: Session, { activity }: Services) {
   if (maySeeAll(session)) return activity.watch();
@@ -37,7 +29,7 @@ export const clients: Inspector<'clients'> = (_query, { session }, services) => 
     sinceMs: log.sinceMs,
     connections: all.slice(0, MAX_CONNECTIONS),
     omittedConnections: Math.max(0, all.length - MAX_CONNECTIONS),
-    denials: denialsFor(session, services),
+    denials: denialsOf(services),
     refusals: services.activity.refusals.list(),
   };
 };
@@ -66,28 +58,14 @@ export const requests: Inspector<'requests'> = (query, { session }, services) =>
 const latestFirst = (one: ConnectionSummary, other: ConnectionSummary): number =>
   (other.lastRequestMs ?? other.openedMs) - (one.lastRequestMs ?? one.openedMs);
 
-export const denials: Inspector<'denials'> = (_query, { session }, services) => ({
-  denials: denialsFor(session, services),
-});
-
-/**
- * Everyone sees their own. A caller who may read ACLs also sees those on the resources that it may
- * describe.
- */
-function denialsFor(session: Session, { activity, authorizer }: Services): Denial[] {
-  const seesAll = maySeeAll(session);
-  const readsAcls = seesAll || session.isAllowedSilently('describe', CLUSTER);
-  const caller = principalText(session.principal);
-  return activity.denials.list().flatMap((denied) => {
+/** Even a caller's own denials can name a topic that it may not know, such as that of a topic id. */
+function denialsOf({ activity, authorizer }: Services): Denial[] {
+  return activity.denials.list().map((denied) => {
     const resource = { type: denied.resourceType, name: denied.name };
-    const isOwn = denied.principal === caller;
-    if (!(seesAll || isOwn || (readsAcls && session.isAllowedSilently('describe', resource)))) {
-      return [];
-    }
     const [type = '', ...name] = denied.principal.split(':');
     const client = { principal: { type, name: name.join(':') }, clientHost: denied.host };
     const operation = denied.operation as AclOperation;
-    const acl = readsAcls ? authorizer?.denyingAcl(client, operation, resource) : undefined;
+    const acl = authorizer?.denyingAcl(client, operation, resource);
     const deniedBy: Denial['deniedBy'] | undefined = acl && {
       name: acl.resourceName,
       patternType: acl.patternType === PATTERN_TYPES.prefixed ? 'prefixed' : 'literal',

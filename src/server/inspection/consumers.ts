@@ -11,7 +11,7 @@ import { CLUSTER } from '../../security/authorizer/operations';
 import { principalText } from '../../security/principal';
 import { type ConnectionNotes, deniedTopics } from '../activity/consumer-traces';
 import type { Services } from '../services';
-import type { Inspector } from './query';
+import { type Inspector, maySeeAll } from './query';
 
 const MAX_TRACES = 1000;
 const MAX_REFUSED = 50;
@@ -39,6 +39,9 @@ export const consumers: Inspector<'consumers'> = async (query, { session }, serv
     throw new ApiError(Errors.CLUSTER_AUTHORIZATION_FAILED, message);
   }
   const { clock, activity } = services;
+  const seesAll = maySeeAll(session);
+  const sees = (type: 'topic' | 'group', name: string) =>
+    seesAll || session.isAllowedSilently('describe', { type, name });
   const clientIds = new Set(Array.isArray(query.clientIds) ? query.clientIds : []);
   const topics = new Set(Array.isArray(query.topics) ? query.topics : []);
   const traces: Trace[] = [];
@@ -51,11 +54,16 @@ export const consumers: Inspector<'consumers'> = async (query, { session }, serv
       await nextTurn(clock);
     }
     const trace = traceOf(notes, services);
+    const named = [...(notes.lookup?.failed ?? []), ...trace.foundTopics, ...deniedTopics(notes)];
+    const isHidden =
+      (trace.group !== null && !sees('group', trace.group)) ||
+      !named.every((topic) => sees('topic', topic));
+    if (isHidden) continue;
     const isOfGroup = trace.group !== null && trace.group === query.group;
     const isOfClient = clientIds.has(notes.clientId);
     if (isOfClient && !notes.isComplete) isComplete = false;
     const used = [...(isOfGroup || isOfClient ? notes.topics.keys() : [])].filter(
-      (topic) => topics.has(topic) || (isOfGroup && topics.size === 0),
+      (topic) => (topics.has(topic) || (isOfGroup && topics.size === 0)) && sees('topic', topic),
     );
     const isRefused =
       trace.denials.length + trace.missingTopics.length > 0 || trace.joinError || trace.fault;
@@ -69,7 +77,8 @@ export const consumers: Inspector<'consumers'> = async (query, { session }, serv
     const partitions = used.flatMap((topic) => partitionsOf(notes, topic, clock.monotonicMs()));
     traces.push({ ...trace, partitions });
   }
-  return { nowMs: clock.wallMs(), traces, failedLogins: failedLogins(services), isComplete };
+  const logins = seesAll ? failedLogins(services) : [];
+  return { nowMs: clock.wallMs(), traces, failedLogins: logins, isComplete };
 };
 
 function failedLogins({ activity, clock }: Services) {

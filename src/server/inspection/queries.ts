@@ -3,7 +3,7 @@ import { ApiError, Errors } from '../../protocol/errors';
 import type { InspectionKind } from '../../protocol/inspection';
 import type { RequestContext } from '../context';
 import type { Services } from '../services';
-import { clients, denials, requests } from './clients';
+import { clients, requests } from './clients';
 import { consumers } from './consumers';
 import type { Arguments, Inspector } from './query';
 import { rates } from './rates';
@@ -17,7 +17,6 @@ const INSPECTORS: { readonly [Kind in InspectionKind]: Inspector<Kind> } = {
   recordAges,
   clients,
   requests,
-  denials,
 };
 
 /** Enough for the longest group id, even if JSON has to escape each of its characters. */

@@ -1,8 +1,10 @@
 /** What the function for a kind of query gets. Anyone who can connect can send any JSON. */
 import { ApiError, Errors } from '../../protocol/errors';
 import type { Answer, InspectionKind } from '../../protocol/inspection';
+import { CLUSTER } from '../../security/authorizer/operations';
 import type { RequestContext } from '../context';
 import type { Services } from '../services';
+import type { Session } from '../session';
 
 /** The fields of a query. Nothing has checked them. */
 export type Arguments = Readonly<Record<string, unknown>>;
@@ -23,3 +25,11 @@ export function textOf(query: Arguments, field: string): string {
   if (typeof value === 'string') return value;
   throw new ApiError(Errors.INVALID_REQUEST, `The query needs the string "${field}".`);
 }
+
+/**
+ * Requests name any topic and group. So only those may see them who could learn all names anyway:
+ * who may change ACLs, and other nodes.
+ */
+export const maySeeAll = (session: Session): boolean =>
+  session.isAllowedSilently('alter', CLUSTER) ||
+  session.isAllowedSilently('clusterAction', CLUSTER);

@@ -85,7 +85,7 @@ describe('a denied operation', () => {
   test('comes with the ACL that is missing, or with the one that forbids it', async () => {
     const { admin, connect, addAcl } = await startWatchedNode();
     const alice = await connect('alice');
-    const denial = async () => (await admin.inspect({ kind: 'denials' })).denials[0] as Denial;
+    const denial = async () => (await admin.inspect({ kind: 'clients' })).denials[0] as Denial;
     await alice.fetch('orders');
     await alice.fetch('orders');
     expect(await denial()).toMatchObject({ count: 2, isAllowedNow: false });
@@ -114,7 +114,7 @@ describe('a denied operation', () => {
     for (const groupId of ['*', 'app-*', 'a\u001b[2J', 'x'.repeat(400), "-a'; rm b"]) {
       await alice.ask(Heartbeat, 4, { groupId });
     }
-    const { denials } = await admin.inspect({ kind: 'denials' });
+    const { denials } = await admin.inspect({ kind: 'clients' });
     expect(denials.map((one) => remedyOf(one).command)).toEqual([
       "ottla acls allow User:alice read '--group=-a'\\''; rm b'",
       ...Array(4).fill(null),
@@ -130,22 +130,28 @@ describe('a query', () => {
     await addAcl({ ...orders, principal: 'User:alice', operation: 'read', permission: 'deny' });
     await admin.produce('orders', batchOf('a'));
     await alice.fetch('orders');
-    const seenBy = async (client: typeof bob) =>
-      (await client.inspect({ kind: 'denials' })).denials;
-    expect(await seenBy(alice)).toMatchObject([{ name: 'orders', deniedBy: null }]);
-    expect(await seenBy(bob)).toEqual([]);
+    await alice.ask(Heartbeat, 4, { groupId: 'billing' });
+    await connect('alice', 'wrong-secret');
+    const consumers = { kind: 'consumers', group: 'billing', clientIds: [], topics: [] } as const;
     expect((await bob.inspect({ kind: 'rates' })).topics).toEqual([]);
+    await expect(bob.inspect(consumers)).rejects.toThrow('CLUSTER_AUTHORIZATION_FAILED');
 
-    await addAcl({ ...CLUSTER, principal: 'User:bob', operation: 'describe' });
-    expect(await seenBy(bob)).toEqual([]);
+    const billing = { resourceType: 'group', name: 'billing' } as const;
+    for (const resource of [CLUSTER, billing]) {
+      await addAcl({ ...resource, principal: 'User:bob', operation: 'describe' });
+      expect(await bob.inspect(consumers)).toMatchObject({ traces: [], failedLogins: [] });
+    }
     await addAcl({ ...orders, principal: 'User:bob', operation: 'describe' });
-    expect(await seenBy(bob)).toMatchObject([{ deniedBy: { principal: 'User:alice' } }]);
+    expect((await bob.inspect(consumers)).traces).toMatchObject([{ principal: 'User:alice' }]);
+    await alice.ask(Heartbeat, 4, { groupId: 'payroll' });
+    expect((await bob.inspect(consumers)).traces).toEqual([]);
 
     for (const query of [{ kind: 'clients' }, { kind: 'requests', clientId: '' }] as const) {
       await expect(bob.inspect(query)).rejects.toThrow('CLUSTER_AUTHORIZATION_FAILED');
     }
     await addAcl({ ...CLUSTER, principal: 'User:bob', operation: 'alter' });
     expect((await bob.inspect({ kind: 'clients' })).connections).toHaveLength(3);
+    expect((await bob.inspect(consumers)).failedLogins).toHaveLength(1);
   });
 
   test('that is hostile gets an error or no answer, and the connection goes on', async () => {
