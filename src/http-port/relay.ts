@@ -2,18 +2,22 @@
  * The console of `ottla cluster`, whose nodes are processes. It passes each request on to a node
  * that is ready, so its link keeps working when nodes are killed or paused.
  */
+import { json } from 'node:stream/consumers';
+import { info } from '../console/info';
 import { consoleLink, tokenIn } from '../console/link';
 import { guardedMounts } from '../console/mount';
-import { answersOk, forward } from '../http/forward';
+import { answersOk, type Forwarded, forward } from '../http/forward';
 import { startHttpServer } from '../http/server';
-import { HttpError } from '../http/types';
-import type { Platform } from '../platform/platform';
+import { HttpError, type HttpResponse, jsonResponse } from '../http/types';
+import type { Clock, Platform } from '../platform/platform';
 import type { Properties } from '../settings/settings';
 import { addressSettings } from './options';
 import { listenError, urlOf } from './port';
 
 /** A node that needs longer to say that it is ready may be paused. */
 const PROBE_MS = 1_000;
+/** A node that is silent for this long loses the requests that it has. A busy one must keep them. */
+const SILENT_MS = 4_000;
 
 /**
  * `links` are those to the consoles of the nodes, all with the same token. `properties` have the
@@ -23,6 +27,7 @@ export async function openRelay(
   platform: Platform,
   properties: Properties,
   links: readonly string[],
+  bootstrapServers: string,
 ) {
   const { host, port, hosts } = addressSettings(properties);
   const nodeUrls = links.map((link) => new URL(link).origin);
@@ -41,7 +46,13 @@ export async function openRelay(
     throw new HttpError(503, 'No node of the cluster is ready.');
   };
   const mounts = guardedMounts({ token, hosts }, ({ kind, path }) => async (request) => {
-    return forward(kind === 'action' ? 'POST' : 'GET', `${await readyNode()}/api${path}`, request);
+    const url = await readyNode();
+    const signal = whileAlive(platform.clock, url, request.signal);
+    const method = kind === 'action' ? 'POST' : 'GET';
+    const response = await forward(method, `${url}/api${path}`, { ...request, signal });
+    // A node knows only its own address, and clients need one that outlives it.
+    const isInfo = path === info.path && response.status === 200;
+    return isInfo ? withFields(response, { bootstrapServers }) : response;
   });
   const ofNodes = ['/metrics', '/livez', '/healthz', '/readyz'].map((prefix) => {
     const refuse = () => {
@@ -54,4 +65,23 @@ export async function openRelay(
     (error: unknown) => Promise.reject(listenError(host, port, error)),
   );
   return { consoleUrl: consoleLink(urlOf(host, server.port), token), close: server.close };
+}
+
+/** Aborted with `request`, or when the node goes silent: a paused process keeps its connections. */
+function whileAlive(clock: Clock, url: string, request: AbortSignal): AbortSignal {
+  const ended = new AbortController();
+  const check = async () => {
+    if (!request.aborted && (await answersOk(`${url}/livez`, SILENT_MS))) {
+      clock.setTimer(PROBE_MS, check);
+    } else {
+      ended.abort();
+    }
+  };
+  clock.setTimer(PROBE_MS, check);
+  request.addEventListener('abort', () => ended.abort());
+  return ended.signal;
+}
+
+async function withFields({ body }: Forwarded, fields: object): Promise<HttpResponse> {
+  return jsonResponse(JSON.stringify({ ...((await json(body)) as object), ...fields }));
 }

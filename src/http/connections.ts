@@ -9,7 +9,8 @@ type Handler = (request: http.IncomingMessage, response: http.ServerResponse) =>
 
 /**
  * Calls `handle` for the requests of each connection, one after another. A connection beyond
- * `limit` replaces the oldest one that is idle or still sends its request.
+ * `limit` replaces the oldest one that is idle, still sends its request, or does not take its
+ * response.
  */
 export function serveConnections(server: http.Server, limit: number, handle: Handler): void {
   /** The requests that have no complete response yet. */
@@ -19,7 +20,7 @@ export function serveConnections(server: http.Server, limit: number, handle: Han
     socket.unref().once('close', () => open.delete(socket));
     if (open.size <= limit) return;
     for (const [other, [request]] of open) {
-      if (request?.complete === true) continue;
+      if (request?.complete === true && other.writableLength === 0) continue;
       open.delete(other);
       other.destroy();
       return;

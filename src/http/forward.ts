@@ -2,6 +2,8 @@
 import http from 'node:http';
 import { HttpError, type HttpRequest, type HttpResponse } from './types';
 
+export type Forwarded = HttpResponse & { readonly body: AsyncIterable<Uint8Array> };
+
 /**
  * `url` has no query. Only the token and the body are passed on, so the caller must have checked
  * the host and the origin. Rejects with status 503 if the server does not answer.
@@ -10,12 +12,15 @@ export function forward(
   method: string,
   url: string,
   { query, headers, body, signal }: Pick<HttpRequest, 'query' | 'headers' | 'body' | 'signal'>,
-): Promise<HttpResponse> {
+): Promise<Forwarded> {
   const authorization = String(headers.authorization);
   return new Promise((resolve, reject) => {
     http
       .request(`${url}?${query}`, { method, signal, agent: false, headers: { authorization } })
-      .on('error', ({ message }) => reject(new HttpError(503, `A node has failed: ${message}.`)))
+      .on('error', ({ message }) => {
+        const problem = signal.aborted ? 'it does not respond' : message;
+        reject(new HttpError(503, `A node has failed: ${problem}.`));
+      })
       .on('response', (response) => {
         const {
           statusCode: status = 503,

@@ -6,11 +6,14 @@ import { types } from 'node:util';
 import type createRouter from 'find-my-way';
 import { closest } from '../base/closest';
 import { errorMessage } from '../base/system-error';
+import { FileDescriptors } from '../platform/file-descriptors';
 import type { ListeningSocket, Logger } from '../platform/platform';
 import { serveConnections } from './connections';
 import { HttpError, type HttpResponse, jsonResponse, type Mount, type Route } from './types';
 
 const MAX_CONNECTIONS = 1000;
+/** Anyone can open connections, and the broker needs the other file descriptors. */
+const SHARE_OF_DESCRIPTORS = 1 / 8;
 /** These limit how long a client may take to send its request. A route may take longer. */
 const TIMEOUTS = { headersTimeout: 60_000, requestTimeout: 300_000 };
 /** A client that takes nothing of a response for this long loses its connection. */
@@ -35,7 +38,8 @@ export async function startHttpServer(options: HttpServerOptions): Promise<Liste
   const { host, port, log } = options;
   const mounts = options.mounts.map((mount): RoutedMount => ({ ...mount }));
   const server = http.createServer(TIMEOUTS);
-  serveConnections(server, options.maxConnections ?? MAX_CONNECTIONS, async (request, response) => {
+  const limit = Math.min(MAX_CONNECTIONS, new FileDescriptors().limit * SHARE_OF_DESCRIPTORS);
+  serveConnections(server, options.maxConnections ?? limit, async (request, response) => {
     const left = new AbortController();
     response.once('close', () => left.abort());
     const [path = ''] = String(request.url).split('?', 1);
@@ -44,6 +48,10 @@ export async function startHttpServer(options: HttpServerOptions): Promise<Liste
       failure(error, log),
     );
     const headers = { ...mount?.headers, ...result.headers };
+    // Node would go on to read the body of a refused request, and tiny chunks stall the event loop.
+    if (isChunked(request) && !request.complete) {
+      response.setHeader('connection', 'close').once('finish', () => request.socket.destroy());
+    }
     await send(response, { ...result, headers }).catch((error: unknown) => {
       failure(error, log);
       response.destroy();
@@ -71,6 +79,8 @@ export async function startHttpServer(options: HttpServerOptions): Promise<Liste
   };
 }
 
+const isChunked = ({ headers }: http.IncomingMessage) => headers['transfer-encoding'] !== undefined;
+
 function routerOf({ prefix, routes }: Mount): Router {
   const create: typeof createRouter = require('find-my-way');
   // The name of a topic can be longer than the router allows by default.
@@ -93,6 +103,7 @@ async function respond(
   const found = mount.router.find(method, path);
   if (found === null) throw missingRoute(mount, mount.router, path);
   const route: Route = found.store;
+  if (method === 'GET' && isChunked(request)) throw new HttpError(400, 'A GET can have no body.');
   const body = await readBody(request, route.maxBodyBytes ?? 0);
   const query = new URLSearchParams(String(request.url).slice(path.length));
   const { headers } = request;

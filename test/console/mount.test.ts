@@ -128,6 +128,25 @@ test('clients that never finish their requests lose their connections to new one
   live.destroy();
 });
 
+test('a client that does not take its response loses its connection to a new one', async () => {
+  await sendRaw(get('/live?flood=true'));
+  await eventually(() => openStreams === 1);
+  await eventually(async () => {
+    await sendRaw('');
+    return openStreams === 0;
+  });
+});
+
+test.each([
+  ['POST /api/echo', 401, ''],
+  ['GET /api/echo', 400, 'Authorization: Bearer t\r\n'],
+])('the endless body of %s is not read after status %i', async (line, status, header) => {
+  const head = `${line} HTTP/1.1\r\nHost: localhost\r\n${header}Transfer-Encoding: chunked\r\n\r\n`;
+  const socket = await sendRaw(`${head}1\r\na\r\n`);
+  expect(`${await once(socket, 'data')}`).toContain(`HTTP/1.1 ${status}`);
+  await socket.whenClosed;
+});
+
 test('requests on one connection run one after another, and only a few may wait', async () => {
   let received = '';
   const socket = await sendRaw(get('/echo').repeat(3) + get('/live').repeat(2));

@@ -3,7 +3,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
-import { createServer } from 'node:net';
+import { connect, createServer } from 'node:net';
 import { dirname } from 'node:path';
 import { freePort } from '../../compat-tests/support/apache-kafka';
 import { Server } from '../../compat-tests/support/process';
@@ -15,6 +15,8 @@ import { ask, bearer, statusOf } from './requests';
 
 const LINK = /http:\/\/\S+#token=\w+/;
 const IN_MEMORY = ['--memory', '--port=0'];
+const testOnUnix = process.platform === 'win32' ? test.skip : test;
+const testOnLinux = process.platform === 'linux' ? test : test.skip;
 
 let place: Workplace;
 let servers: Server[];
@@ -99,6 +101,22 @@ describe('ottla start', () => {
     await eventually(async () => (await ask(url, '/readyz')).body.includes('shutting down'));
   });
 
+  testOnLinux('leaves file descriptors for clients, whatever connects to its port', async () => {
+    const command = [process.execPath, COMMAND, 'start', ...IN_MEMORY, '--http-port=0', '--json'];
+    const args = ['-c', 'ulimit -n 200 && exec "$@"', 'sh', ...command];
+    const server = new Server('sh', args, ENV, place.folder);
+    servers.push(server);
+    await server.until(/httpUrl.*\n/);
+    const { httpUrl, bootstrapServers } = JSON.parse(server.stdout);
+    const port = Number(new URL(httpUrl).port);
+    const idle = Array.from({ length: 300 }, () => connect(port, '127.0.0.1'));
+    await Promise.all(idle.map((socket) => once(socket.on('error', String), 'connect')));
+    expect(await statusOf(httpUrl, '/livez')).toBe(200);
+    const created = await place.run('topics', 'create', 'orders', '-b', bootstrapServers);
+    expect(created.exitCode).toBe(0);
+    for (const socket of idle) socket.destroy();
+  });
+
   test('gives each node of a compose file a port', async () => {
     const service = (id: number) => `
       kafka${id}:
@@ -131,7 +149,8 @@ test('the link of ottla cluster works while any node runs, and a node keeps its 
   expect((await ask(link, '/metrics')).body).toContain('on its own port');
   const addressOf = async (url = link) =>
     JSON.parse((await ask(url, '/api/info', { headers: bearer(token) })).body).bootstrapServers;
-  const first = await addressOf();
+  const first = await addressOf(httpUrl);
+  expect((await addressOf()).split(',')).toEqual([first, expect.any(String), expect.any(String)]);
 
   process.kill(Number(pid), 'SIGKILL');
   await eventually(() => server.stderr.includes('node 1 stopped unexpectedly'));
@@ -139,6 +158,21 @@ test('the link of ottla cluster works while any node runs, and a node keeps its 
   await eventually(() => server.stderr.includes('node 1 is ready'));
   expect(await addressOf(httpUrl)).toBe(first);
 });
+
+testOnUnix(
+  'the relay ends a stream whose node is paused, so that the page asks another',
+  async () => {
+    const flags = ['--nodes=1', '--port=0', '--data=c', '--console', '--json'];
+    const server = await launch([COMMAND, 'cluster', ...flags], /"ready".*\n/);
+    const { consoleUrl, nodes } = JSON.parse(server.stdout);
+    const headers = bearer(tokenIn(consoleUrl));
+    const live = await fetch(new URL('/api/messages', consoleUrl), { headers });
+    process.kill(nodes[0].pid, 'SIGSTOP');
+    const end = await live.text().catch(() => 'cut off');
+    process.kill(nodes[0].pid, 'SIGCONT');
+    expect([live.status, end]).toEqual([200, 'cut off']);
+  },
+);
 
 test('ottla exec and a broker in a child process have a console', async () => {
   const { stderr } = await place.run('exec', '--console', '--', process.execPath, '-e', '');
@@ -163,7 +197,6 @@ test('a console that somebody watches does not keep the process of a test alive'
 describe('ottla container', () => {
   /** Linux has many loopback addresses, so other programs on port 8080 do not matter. */
   const HOST = `127.80.${(process.pid >> 8) & 255}.${process.pid & 255}`;
-  const testOnLinux = process.platform === 'linux' ? test : test.skip;
 
   function container(own: Record<string, string>): Promise<Server> {
     place.write('server.properties', '');

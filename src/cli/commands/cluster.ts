@@ -97,12 +97,15 @@ export async function clusterCommand(options: ClusterOptions): Promise<void> {
   if (consoleUrl !== undefined) {
     const { openRelay }: typeof import('../../http-port/relay') = require('../../http-port/relay');
     const links = nodes.flatMap((node) => node.consoleUrl ?? []);
-    const relay = openRelay(platform, withHttpPort(nodes.length), links);
+    const relay = openRelay(platform, withHttpPort(nodes.length), links, addressesOf(plan));
     consoleUrl = (await warnIfClosed(relay, platform.log))?.consoleUrl ?? consoleUrl;
   }
   for (const line of readyLines(plan, nodes, consoleUrl, options.json === true)) printLine(line);
   if (options['stop-at-eof'] === true) stopAtEof(supervisor);
 }
+
+const addressesOf = ({ nodes }: ClusterPlan): string =>
+  nodes.map(({ host, port }) => `${host}:${port}`).join(',');
 
 /** One for each node, which keeps it when it restarts, and one for the console. Or none. */
 async function httpPortsOf(
@@ -188,7 +191,7 @@ function readyLines(
   consoleUrl: string | undefined,
   isJson: boolean,
 ): string[] {
-  const bootstrapServers = plan.nodes.map(({ host, port }) => `${host}:${port}`).join(',');
+  const bootstrapServers = addressesOf(plan);
   const nodes = plan.nodes.map((node, index) => {
     const { pid, httpUrl } = ready[index] as ReadyNode;
     return { ...node, pid, httpUrl };
