@@ -25,7 +25,7 @@ export async function inspect<Kind extends InspectionKind>(
   } catch (error) {
     // Kafka before 2.8 has no DescribeCluster.
     if (error instanceof ChannelError && error.failure === 'unsupported') return undefined;
-    if (!(error instanceof SyntaxError)) throw error;
+    if ((error as Error).name !== 'SyntaxError') throw error;
     throw new ChannelError('malformed', `the answer of broker ${nodeId} is not JSON`);
   }
 }

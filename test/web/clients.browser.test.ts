@@ -140,7 +140,8 @@ describeInBrowser('the Clients view', () => {
     await expect(produce(alice, 'orders')).rejects.toThrow('Not authorized');
     const admin = alice.admin();
     await admin.connect();
-    await expect(admin.describeGroups([HOSTILE])).rejects.toThrow();
+    await admin.listTopics();
+    await expect(admin.describeGroups([HOSTILE])).rejects.toThrow('Not authorized');
     await admin.disconnect();
     for (const client of [
       kafkaOf(broker, HOSTILE, login('alice', 'wrong-secret')),
@@ -152,7 +153,7 @@ describeInBrowser('the Clients view', () => {
 
     const page = await openPage(broker.consoleUrl, '#/clients?tab=denied');
     const card = page.getByRole('listitem').filter({ hasText: 'DESCRIBE the topic orders' });
-    await page.getByRole('link', { name: HOSTILE }).waitFor();
+    await page.getByLabel('Denied operations').getByRole('link', { name: HOSTILE }).waitFor();
     await card.getByRole('button', { name: 'Copy the command' }).click();
     await expectAccessible(page);
     await screenshots(page, 'clients-denied');

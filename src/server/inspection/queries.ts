@@ -41,7 +41,7 @@ function parse(bytes: Uint8Array): Arguments {
     const query = bytes.length <= MAX_QUERY_BYTES && JSON.parse(Buffer.from(bytes).toString());
     if (typeof query === 'object' && query !== null) return query;
   } catch (error) {
-    if (!(error instanceof SyntaxError)) throw error;
+    if ((error as Error).name !== 'SyntaxError') throw error;
   }
   throw new ApiError(Errors.INVALID_REQUEST, message);
 }

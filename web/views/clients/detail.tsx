@@ -35,7 +35,7 @@ import {
 import { meaningOf } from './errors';
 import { Card, Denials, MissingNodes, Refusals } from './incidents';
 
-const MAX_ROWS = 11;
+const MAX_ROWS = 14;
 const MAX_ERROR_CARDS = 10;
 
 export const NO_DETAIL = {
@@ -239,7 +239,7 @@ function Requests(props: Pick<ClientRequests, 'requests' | 'connections'>) {
         rows={rows}
         columns={REQUEST_COLUMNS}
         keyOf={requestKey}
-        maxRows={MAX_ROWS}
+        maxRows={opened ? MAX_ROWS / 2 : MAX_ROWS}
         onHold={onHold}
         selected={param('request')}
         onOpen={(one) => setParams({ request: requestKey(one) }, { replace: true })}
