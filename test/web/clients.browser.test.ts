@@ -141,7 +141,7 @@ describeInBrowser('the Clients view', () => {
     const admin = alice.admin();
     await admin.connect();
     await admin.listTopics();
-    await expect(admin.describeGroups([HOSTILE])).rejects.toThrow('Not authorized');
+    await expect(admin.describeGroups([HOSTILE])).rejects.toThrow('group coordinator');
     await admin.disconnect();
     for (const client of [
       kafkaOf(broker, HOSTILE, login('alice', 'wrong-secret')),

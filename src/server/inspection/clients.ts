@@ -58,7 +58,7 @@ export const requests: Inspector<'requests'> = (query, { session }, services) =>
 const latestFirst = (one: ConnectionSummary, other: ConnectionSummary): number =>
   (other.lastRequestMs ?? other.openedMs) - (one.lastRequestMs ?? one.openedMs);
 
-/** Even a caller's own denials can name a topic that it may not know, such as that of a topic id. */
+/** Even a caller's own denials can name a topic that it may not know, if it sent a topic id. */
 function denialsOf({ activity, authorizer }: Services): Denial[] {
   return activity.denials.list().map((denied) => {
     const resource = { type: denied.resourceType, name: denied.name };

@@ -38,6 +38,7 @@ export const VALID: Values = {
   groupInstanceId: null,
   groups: 'group',
   groupsNames: 'group',
+  inspection: null,
   isolationLevel: 0,
   memberEpoch: -1,
   memberId: '',
