@@ -1,5 +1,5 @@
 /** For the tests of the view Topics. */
-import type { Broker } from '../../src';
+import type { RunningBroker } from '../../src';
 import { GroupClient } from './groups-support';
 
 /** Calls the endpoints of the console that has this link. */
@@ -30,7 +30,12 @@ export function callerOf(link: string | undefined) {
 }
 
 /** Commits an offset in partition 0 for a group without members. */
-export async function commitFor(broker: Broker, groupId: string, topic: string, offset: number) {
+export async function commitFor(
+  broker: RunningBroker,
+  groupId: string,
+  topic: string,
+  offset: number,
+) {
   const groups = new GroupClient(broker);
   await groups.commit(groupId, topic, offset);
   groups.client.close();

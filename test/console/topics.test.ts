@@ -1,7 +1,7 @@
-import { type Broker, startBroker } from '../../src';
+import { type RunningBroker, startBroker } from '../../src';
 import { callerOf, commitFor } from './topics-support';
 
-let broker: Broker;
+let broker: RunningBroker;
 let call: ReturnType<typeof callerOf>;
 
 beforeAll(async () => {
