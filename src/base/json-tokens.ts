@@ -16,6 +16,10 @@ export interface JsonToken {
   readonly hasComma: boolean;
 }
 
+export class NotJsonError extends Error {
+  override readonly name = 'NotJsonError';
+}
+
 const MAX_DEPTH = 1000;
 const SPACE = /[ \t\r\n]*/y;
 const WORD = /true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
@@ -23,7 +27,7 @@ const WORD = /true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
 const PLAIN = /[^"\\\x00-\x1f]*/y;
 const ESCAPE = /\\(?:["\\/bfnrt]|u[\da-fA-F]{4})/y;
 
-/** Throws a SyntaxError where the text stops being JSON, or is nested more than 1,000 deep. */
+/** Throws a NotJsonError where the text stops being JSON, or is nested more than 1,000 deep. */
 export function* jsonTokens(source: string): Generator<JsonToken> {
   let at = 0;
   const take = (pattern: RegExp): boolean => {
@@ -39,7 +43,7 @@ export function* jsonTokens(source: string): Generator<JsonToken> {
     return true;
   };
   const fail = (expected: string): never => {
-    throw new SyntaxError(`expected ${expected} at character ${at + 1}`);
+    throw new NotJsonError(`expected ${expected} at character ${at + 1}`);
   };
   const takeScalar = (): string => {
     const start = at;

@@ -42,7 +42,10 @@ export async function follow(link: string | undefined, query: Query = {}) {
   });
   let text = '';
   const reading = (async () => {
-    for await (const part of body?.pipeThrough(new TextDecoderStream()) ?? []) text += part;
+    const write = (part: string) => {
+      text += part;
+    };
+    await body?.pipeThrough(new TextDecoderStream()).pipeTo(new WritableStream({ write }));
   })().catch((error) => {
     if (!stop.signal.aborted) throw error;
   });

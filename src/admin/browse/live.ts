@@ -157,7 +157,7 @@ export class LiveTail {
     this.#shown.delete(source.name);
   }
 
-  /** Whether the rows of a partition are still in its log, and whether their transactions have ended. */
+  /** Finds rows that are no longer in the log, and transactions that have ended. */
   async #checkShown(source: Source, changes: LiveChanges): Promise<void> {
     const shown = this.#shown.get(source.name);
     if (shown === undefined) return;

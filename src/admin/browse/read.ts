@@ -1,4 +1,4 @@
-/** Reads one piece of a partition, with everything that is in the log: also markers and aborted records. */
+/** Reads one piece of a partition, including its markers and aborted records. */
 import type { Offset } from '../../base/ids';
 import { nextTurn } from '../../base/next-turn';
 import type { Offload, OffloadTask } from '../../platform/platform';
@@ -22,7 +22,7 @@ export interface Reader {
 type Place = Pick<Source, 'topic' | 'partition' | 'leader'>;
 
 export const MAX_FETCH_BYTES = 1024 * 1024;
-/** The event loop reads this much itself if it is not compressed. Most pages then need no thread. */
+/** The event loop reads this much itself, unless it is compressed. Most pages need no thread. */
 const INLINE_BYTES = 32 * 1024;
 /** Sending bytes to the worker thread copies their whole buffer in one turn. */
 const MAX_COPIED_BYTES = 2 * MAX_FETCH_BYTES;
@@ -90,8 +90,8 @@ async function shared(reader: Reader, bytes: Uint8Array): Promise<Uint8Array> {
 }
 
 /**
- * Looks at records from `from` on, and before `to`. `next` says how far it came, and is greater than
- * `from`. With `floor`, it also looks at the earlier records of the first batch, down to that offset.
+ * Looks at records from `from` on, and before `to`. `next` says how far it came, and is greater
+ * than `from`. With `floor`, it also looks at earlier records of the first batch, down to there.
  */
 export async function readRows(
   reader: Reader,

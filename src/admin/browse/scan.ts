@@ -1,6 +1,6 @@
 /** Finds records in fetched batches and describes them. The worker thread can do this. */
 import type { Offset, ProducerId, TopicPartition } from '../../base/ids';
-import { jsonAt, unquoted } from '../../base/json-tokens';
+import { jsonAt, NotJsonError, unquoted } from '../../base/json-tokens';
 import type { OffloadTask } from '../../platform/platform';
 import * as batch from '../../protocol/records/batch';
 import { batchPositions } from '../../protocol/records/batches';
@@ -123,7 +123,8 @@ export const exportTask: OffloadTask<Batches, Progress & { lines: string; proble
     let lines = '';
     for (const { at, outcome = 'committed', record } of find(input, progress)) {
       if (outcome !== 'committed' || batch.isControl(input.bytes, at)) continue;
-      if (record instanceof Error) return { ...progress, lines, problem: record.message };
+      if (record instanceof CorruptRecordError)
+        return { ...progress, lines, problem: record.message };
       if (countOf(record.eachHeader()) > MAX_EXPORTED_HEADERS) {
         return { ...progress, lines, problem: `more than ${MAX_EXPORTED_HEADERS} headers` };
       }
@@ -212,7 +213,7 @@ function fieldsOf(value: Buffer | null, pointers: readonly string[]): (string | 
     if (/^\s*[[{]/.test(source)) return jsonAt(source, pointers);
   } catch (error) {
     // A value that is not JSON has no fields.
-    if (!(error instanceof SyntaxError)) throw error;
+    if (!(error instanceof NotJsonError)) throw error;
   }
   return pointers.map(() => undefined);
 }
@@ -248,7 +249,7 @@ function outcomesOf({ bytes, aborted }: Batches, positions: readonly number[]) {
 function rowOf(input: Batches & Wanted, { at, outcome, record }: Found): Row {
   const { bytes, topic, partition, columns = [] } = input;
   const row = { topic, partition, crc: batch.crc(bytes, at), key: null, value: null };
-  if (record instanceof Error) {
+  if (record instanceof CorruptRecordError) {
     const offset = Math.max(input.from, batch.baseOffset(bytes, at));
     const timestamp = batch.magic(bytes, at) < 2 ? -1n : batch.exactMaxTimestamp(bytes, at);
     return { ...row, kind: 'unreadable', offset, timestamp, problem: record.message };

@@ -1,4 +1,4 @@
-/** The partitions that a reader looks at, and their offsets. One that fails does not stop the others. */
+/** The partitions of a reader, and their offsets. One that fails does not stop the others. */
 import { groupBy } from '../../base/group-by';
 import type { NodeId, Offset, TopicPartition, Uuid } from '../../base/ids';
 import { nextTurn } from '../../base/next-turn';

@@ -1,6 +1,6 @@
 /** Shows a key or a value as JSON, text or bytes. */
 import { useMemo, useState } from 'preact/hooks';
-import { type JsonToken, jsonTokens, unquoted } from '../../../src/base/json-tokens';
+import { type JsonToken, jsonTokens, NotJsonError, unquoted } from '../../../src/base/json-tokens';
 import type { record } from '../../../src/console/messages';
 import type { Answer } from '../../lib/api';
 import { formatBytes, visible } from '../../lib/format';
@@ -53,7 +53,7 @@ function decode({ base64, schemaId }: NonNullable<Part>) {
     const source = schemaId === undefined ? text : toText(bytes.subarray(SCHEMA_PREFIX_BYTES));
     return { bytes, text, tokens: [...jsonTokens(source)] };
   } catch (error) {
-    if (!(error instanceof SyntaxError)) throw error;
+    if (!(error instanceof NotJsonError)) throw error;
     return { bytes, text, tokens: [], notJson: error.message };
   }
 }

@@ -74,7 +74,7 @@ function released(feed: Feed): Feed {
   return { ...feed, rows: all.slice(0, MAX_ROWS), waiting: [], newCount: 0, isTrimmed };
 }
 
-/** While `isHeld`, new rows wait until `release`. `stop` ends the search, and keeps what it found. */
+/** While `isHeld`, new rows wait for `release`. `stop` ends a search, and keeps what it found. */
 export function useFeed(query: Params, isHeld: boolean) {
   const key = queryOf(query);
   const [state, setState] = useState({ key, feed: EMPTY, isStopped: false });

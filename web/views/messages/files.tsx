@@ -152,7 +152,8 @@ export function ImportPane() {
     announce(`${report()}.`);
     closePane();
   };
-  const command = `${ottlaCommand(['produce', target.topic, '--input', 'json'])} < ${shellCommand([file?.name ?? 'messages.ndjson'])}`;
+  const producer = ottlaCommand(['produce', target.topic, '--input', 'json']);
+  const command = `${producer} < ${shellCommand([file?.name ?? 'messages.ndjson'])}`;
   return (
     <Detail label="Import" title="Import records" onClose={closePane}>
       <Form

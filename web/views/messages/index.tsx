@@ -171,14 +171,17 @@ function columnsOf(rows: readonly Row[], hasPane: boolean): (Column<Row> | false
 /** What the page has read, for example `offsets 0 to 1,203 of orders, partition 0`. */
 function rangeOf({ end, progress }: Feed): string {
   const { range } = end ?? {};
-  if (range)
-    return `offsets ${formatNumber(range.first)} to ${formatNumber(range.last)} of ${range.topic}, partition ${range.partition}`;
+  if (range) {
+    const offsets = `offsets ${formatNumber(range.first)} to ${formatNumber(range.last)}`;
+    return `${offsets} of ${range.topic}, partition ${range.partition}`;
+  }
   const { offsetsRead = 0, offsets = 0 } = progress ?? {};
   const side = param('from') === undefined ? 'newest' : 'first';
   const some = offsetsRead < offsets ? `the ${side} ${formatNumber(offsetsRead)} of ` : '';
   const partition = param('partition') === undefined ? '' : `, partition ${param('partition')}`;
   const from = /:/.test(param('from') ?? param('before') ?? '') ? ' from this position on' : '';
-  return `${some}${plural(offsets, 'offset')} of ${param('topic') ?? 'all topics'}${partition}${from}`;
+  const topic = param('topic') ?? 'all topics';
+  return `${some}${plural(offsets, 'offset')} of ${topic}${partition}${from}`;
 }
 
 function Nothing({ feed }: { feed: Feed }) {
@@ -237,7 +240,8 @@ function Footer({ feed, error, isStopped, stop, restart }: ReturnType<typeof use
     : plural(rows.length, 'record');
   const read =
     progress &&
-    `${formatNumber(progress.offsetsRead)} of ${plural(progress.offsets, 'offset')} (${formatBytes(progress.bytesRead)})`;
+    `${formatNumber(progress.offsetsRead)} of ${plural(progress.offsets, 'offset')} ` +
+      `(${formatBytes(progress.bytesRead)})`;
   const isRunning = end === undefined && !isStopped && !error;
   const isFollowing = end && isLive() && !error && !feed.failure;
   return (
@@ -268,7 +272,7 @@ function Footer({ feed, error, isStopped, stop, restart }: ReturnType<typeof use
       {skipped > 0 && (
         <span
           class="number"
-          title="They arrived faster than the list can show them. Choose Newest to page through all."
+          title="They arrived too fast for the list. Choose Newest to page through all."
         >
           Skipped {plural(skipped, 'record')}
         </span>

@@ -142,9 +142,9 @@ function ProduceForm(props: { topic: string; partition: string; like?: RecordDet
     const { written, invalid, failure } = await target.send([line()], true);
     if (failure) throw new RequestError(failure.error, 200, failure.kafkaError);
     if (invalid) throw new Error(`The record was not written: ${invalid.why}.`);
-    announce(
-      `Wrote offset ${written[0]?.firstOffset} of ${target.topic}, partition ${written[0]?.partition}.`,
-    );
+    const [place] = written;
+    const where = `${target.topic}, partition ${place?.partition}`;
+    announce(`Wrote offset ${place?.firstOffset} of ${where}.`);
   };
   return (
     <Form submit="Produce" onSubmit={submit} onCancel={closePane} command={command()}>

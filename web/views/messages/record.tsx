@@ -1,4 +1,4 @@
-/** The pane with one record: its value, headers, bytes and batch, and the groups that have passed it. */
+/** The pane with one record: its value, headers, bytes and batch, and who has read it. */
 import type { commits, record } from '../../../src/console/messages';
 import type { Answer } from '../../lib/api';
 import { formatNumber, plural, visible } from '../../lib/format';
@@ -105,8 +105,8 @@ function Body({ row }: { row: Found }) {
             <Batch detail={detail} />
           ) : tab === 'value' && kind === 'marker' ? (
             <p>
-              The broker wrote this marker when a transaction of producer {transaction?.producerId}{' '}
-              ended. It has an offset, but consumers never get it.
+              This marker ends a transaction of producer {transaction?.producerId}. It has an
+              offset, but consumers never get it.
             </p>
           ) : (
             (['Key', 'Value'] as const).map((title) => (
