@@ -17,7 +17,6 @@ import type { OffsetFetch } from '../../protocol/apis/offset-fetch';
 import { MAX_TRACED_ID } from '../../protocol/consumer-traces';
 import { Errors } from '../../protocol/errors';
 import type { AclClient } from '../../security/authorizer/authorizer';
-import type { InFlightRequest } from '../connection/in-flight-request';
 import { EncodedResponse } from '../forwarding/encoded-response';
 import type { Session } from '../session';
 
@@ -30,6 +29,14 @@ const MAX_GROUP_LENGTH = 1000;
 const MAX_LOOKED_UP = 20;
 const NONE = -1;
 const LATEST = -1n;
+
+interface TracedRequest {
+  readonly handler: { readonly api: { readonly name: string } };
+  readonly body: unknown;
+  readonly session: Session;
+  readonly clientId: string | null;
+  readonly receivedAtMs: number;
+}
 
 type NamedTopic = { readonly topicId?: string | undefined };
 
@@ -96,7 +103,7 @@ export class ConsumerTraces {
   }
 
   /** Call it before the handler runs. */
-  onRequest(request: InFlightRequest): void {
+  onRequest(request: TracedRequest): void {
     const { body } = request;
     switch (request.handler.api.name) {
       case 'Fetch':
@@ -131,7 +138,7 @@ export class ConsumerTraces {
   }
 
   /** Call it with the response that the client gets, after faults and quotas. */
-  onResponse(request: InFlightRequest, response: unknown): void {
+  onResponse(request: TracedRequest, response: unknown): void {
     const { name } = request.handler.api;
     if (name === 'Produce' || request.session.isConsole) return;
     if (response === undefined || response instanceof EncodedResponse) return;
@@ -167,7 +174,7 @@ export class ConsumerTraces {
   }
 
   /** An injected fault has hit the request. */
-  onFault(request: InFlightRequest, name: string, isOver: () => boolean): void {
+  onFault(request: TracedRequest, name: string, isOver: () => boolean): void {
     const api = request.handler.api.name;
     if (/Fetch|Group|Heartbeat|Coordinator|Offset|Metadata/.test(api)) {
       this.#notesOf(request).fault = { name, api, isOver };
@@ -204,7 +211,7 @@ export class ConsumerTraces {
     }
   }
 
-  #onFetch(request: InFlightRequest, body: RequestOf<typeof Fetch>, image: MetadataImage): void {
+  #onFetch(request: TracedRequest, body: RequestOf<typeof Fetch>, image: MetadataImage): void {
     if (body.replicaId >= 0 || body.replicaState.replicaId >= 0) return;
     if (request.session.listenerType !== 'broker') return;
     const notes = this.#notesOf(request);
@@ -257,7 +264,7 @@ export class ConsumerTraces {
     }
   }
 
-  #onMetadata(request: InFlightRequest, { topics }: ResponseDraft<typeof Metadata>): void {
+  #onMetadata(request: TracedRequest, { topics }: ResponseDraft<typeof Metadata>): void {
     if (topics.every(({ errorCode }) => errorCode === Errors.NONE)) {
       const notes = this.#open.get(request.session);
       const failed = notes?.lookup?.failed[0];
@@ -272,7 +279,7 @@ export class ConsumerTraces {
   }
 
   #onOffsets(
-    request: InFlightRequest,
+    request: TracedRequest,
     response: ResponseDraft<typeof ListOffsets>,
     image: MetadataImage,
   ): void {
@@ -302,7 +309,7 @@ export class ConsumerTraces {
   }
 
   /** Many clients commit the same offsets again and again. That is no progress. */
-  #onCommit(request: InFlightRequest, { topics }: RequestOf<typeof OffsetCommit>): void {
+  #onCommit(request: TracedRequest, { topics }: RequestOf<typeof OffsetCommit>): void {
     const notes = this.#open.get(request.session);
     if (notes === undefined) return;
     let sum = 0;
@@ -313,7 +320,7 @@ export class ConsumerTraces {
     notes.commitSum = sum;
   }
 
-  #notesOf({ session, clientId, receivedAtMs }: InFlightRequest): ConnectionNotes {
+  #notesOf({ session, clientId, receivedAtMs }: TracedRequest): ConnectionNotes {
     let notes = this.#open.get(session);
     if (notes !== undefined) return notes;
     const { principal, clientHost } = session;
