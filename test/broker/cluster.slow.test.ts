@@ -79,6 +79,19 @@ describe('three nodes', () => {
     await cluster.until(() => isUp(cluster, frozen, frozen));
   });
 
+  test('are not ready while they are fenced', async () => {
+    const cluster = await BrokerCluster.start({ roles: THREE });
+    const controller = cluster.activeController.nodeId;
+    const node = cluster.broker(cluster.ids.find((id) => id !== controller) as number);
+    const reasons = new Set<string | undefined>();
+    node.quorum.metadata.subscribe(() => void reasons.add(node.whyNotReady));
+    cluster.pause(node.nodeId);
+    await cluster.until(() => isFenced(cluster, controller, node.nodeId));
+    cluster.resume(node.nodeId);
+    await cluster.until(() => reasons.has('This broker is fenced.'));
+    await cluster.until(() => node.whyNotReady === undefined);
+  });
+
   test('replace the active controller and its partition leaders while it stops', async () => {
     const cluster = await BrokerCluster.start({ roles: THREE });
     await cluster.ask(1, CreateTopics, topic('t', 3, 6));

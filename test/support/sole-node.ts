@@ -11,6 +11,7 @@ export function startSoleNode(
   world: TestWorld,
   machine: TestMachine,
   settings: Readonly<Record<string, string>> = {},
+  onCreated?: (node: KafkaNode) => void,
 ): Promise<KafkaNode> {
   const sole = singleNodeProperties({
     nodeId: 1,
@@ -24,5 +25,7 @@ export function startSoleNode(
     new Map([...sole, ...Object.entries(settings)]),
     'development',
   );
-  return world.outcome(startNode({ platform: machine, properties, localHost: () => 'one' }));
+  return world.outcome(
+    startNode({ platform: machine, properties, localHost: () => 'one', onCreated }),
+  );
 }
