@@ -85,6 +85,7 @@ export class Dispatcher {
     const reader = this.#reader.reset(buffer, start, end).limit(maxItems);
     const { api, requestApiVersion, correlationId, clientId } = readRequestHeader(reader);
     connection.session.clientId = clientId ?? '';
+    connection.session.deniedCount = 0;
     connection.session.isConsole ||= isConsoleClientId(clientId, this.#services());
     // An Envelope must hold any request within the budget, or a client could get it refused.
     if (api === Envelope && !isLoggingIn) reader.limit(2 * Math.max(maxItems, DEFAULT_MAX_ITEMS));

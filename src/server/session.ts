@@ -14,6 +14,9 @@ import { ANONYMOUS, type Principal } from '../security/principal';
 import type { Address, SecurityProtocol } from '../settings/listeners';
 import type { SaslAuthenticator } from './connection/sasl-authenticator';
 
+/** One request can name 50,000 resources, and noting each denial would stall the event loop. */
+const MAX_NOTED_DENIALS = 100;
+
 /** The address at which one client reaches this broker. */
 export interface OwnAddress extends Address {
   readonly nodeId: NodeId;
@@ -86,6 +89,8 @@ export class Session implements AclClient {
    * not counted or recorded, meet no quotas or injected faults, and create no internal topics.
    */
   isConsole = false;
+  /** How many operations were denied since the latest request arrived. */
+  deniedCount = 0;
   /** Only on listeners with SASL. */
   authenticator: SaslAuthenticator | undefined;
 
@@ -121,7 +126,7 @@ export class Session implements AclClient {
   isAllowed(operation: AclOperation, resource: Resource): boolean {
     if (this.isAllowedSilently(operation, resource)) return true;
     this.authorizer?.reportDenied(this, operation, resource);
-    this.observer?.onDenied(this, operation, resource);
+    if (this.deniedCount++ < MAX_NOTED_DENIALS) this.observer?.onDenied(this, operation, resource);
     return false;
   }
 

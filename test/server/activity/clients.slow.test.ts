@@ -108,6 +108,18 @@ describe('a denied operation', () => {
     );
   });
 
+  test('is noted only for the first resources of a huge request, and again for the next', async () => {
+    const { activity, connect } = await startWatchedNode();
+    const alice = await connect('alice');
+    const topics = Array.from({ length: 300 }, (_, at) => ({ name: `topic-${at}` }));
+    await alice.ask(Metadata, 9, { topics });
+    await alice.fetch('orders');
+    const names = activity.denials.list().map(({ name }) => name);
+    expect(names[0]).toBe('orders');
+    expect(names).toContain('topic-1');
+    expect(names).not.toContain('topic-299');
+  });
+
   test('gets no command that would allow more than it, or harm the terminal', async () => {
     const { admin, connect } = await startWatchedNode();
     const alice = await connect('alice');
