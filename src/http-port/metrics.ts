@@ -15,8 +15,8 @@ export function metricsRoute(
   let current: { readonly node: KafkaNode; readonly metrics: NodeMetrics } | undefined;
   closed.addEventListener('abort', () => current?.metrics.close());
   return async ({ headers }) => {
-    const settings = options.node()?.settings;
-    if (metricsToken !== undefined || (settings && isProtected(settings))) hasToken(headers);
+    const created = options.node();
+    if (metricsToken !== undefined || (created && isProtected(created))) hasToken(headers);
     const outage = options.embedded?.outage();
     if (outage !== undefined) throw new HttpError(503, outage);
     const node = startedNode(options);

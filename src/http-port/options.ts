@@ -7,7 +7,7 @@ import type { HostRules } from '../http/guards';
 import { HttpError } from '../http/types';
 import type { Platform } from '../platform/platform';
 import { parseEndpoint, securityProtocolOf, usesSasl, usesTls } from '../settings/listeners';
-import { type Properties, type Settings, staticSetting } from '../settings/settings';
+import { type Properties, staticSetting } from '../settings/settings';
 
 export interface HttpPortOptions {
   /** It must not stop with the node, because the port is open before and after the node. */
@@ -84,13 +84,19 @@ export function portSettings({ platform, properties, embedded }: HttpPortOptions
 }
 
 /** Whether the node has logins or ACLs. Dynamic settings can change that while it runs. */
-export function isProtected(settings: Settings): boolean {
+export function isProtected({
+  settings,
+  listeners,
+}: Pick<KafkaNode, 'settings' | 'listeners'>): boolean {
   if (settings.get('authorizer.class.name').trim() !== '') return true;
   const ofNodes = settings.hasRole('broker') ? settings.get('controller.listener.names') : [];
-  return settings.get('listeners').some((text) => {
+  // The setting has the listeners that will open, but not those that were added later.
+  const planned = settings.get('listeners').map((text) => {
     const { name } = parseEndpoint('listeners', text);
+    return { name, protocol: securityProtocolOf(settings, name) };
+  });
+  return [...planned, ...listeners].some(({ name, protocol }) => {
     if (ofNodes.includes(name)) return false;
-    const protocol = securityProtocolOf(settings, name);
     const asksForCertificate = settings.ofListener(name).get('ssl.client.auth') !== 'none';
     return usesSasl(protocol) || (usesTls(protocol) && asksForCertificate);
   });

@@ -99,12 +99,12 @@ function whyNotReady(options: HttpPortOptions): string | undefined {
 
 function whyNoConsole(options: HttpPortOptions, { hasConsole }: PortSettings) {
   if (hasConsole === false) return new HttpError(404, `The console is off. ${HOW_TO_ENABLE}`);
-  const settings = options.node()?.settings;
-  if (settings === undefined) return new HttpError(503, 'This node is starting.');
-  if (!settings.hasRole('broker')) {
+  const node = options.node();
+  if (node === undefined) return new HttpError(503, 'This node is starting.');
+  if (!node.settings.hasRole('broker')) {
     return new HttpError(404, 'This node is only a controller. Open the console of a broker.');
   }
-  if (hasConsole === true || !isProtected(settings)) return undefined;
+  if (hasConsole === true || !isProtected(node)) return undefined;
   const message = 'The console is off, because it would bypass the logins and ACLs of this broker.';
   return new HttpError(404, `${message} ${HOW_TO_ENABLE}`);
 }

@@ -1,3 +1,4 @@
+import { ConfigResourceTypes, Kafka, logLevel } from 'kafkajs';
 import { type RunningBroker, type StartBrokerOptions, startBroker, startCluster } from '../../src';
 import { tokenIn } from '../../src/console/link';
 import { isProtected } from '../../src/http-port/options';
@@ -80,6 +81,38 @@ test('with logins, the console works if it is asked for, and the metrics take th
   expect(await statusOf(httpUrl, '/metrics', { headers: bearer('metrics') })).toBe(200);
 });
 
+test('a listener with logins that is added later turns the console off, and guards the metrics', async () => {
+  const jaas = 'org.apache.kafka.common.security.scram.ScramLoginModule required;';
+  const { consoleUrl, httpUrl, bootstrapServers } = await start({
+    settings: {
+      'ottla.http.port': 0,
+      'sasl.enabled.mechanisms': 'SCRAM-SHA-256',
+      'listener.name.sasl_plaintext.scram-sha-256.sasl.jaas.config': jaas,
+    },
+  });
+  const settings = JSON.parse((await ask(consoleUrl, '/api/cluster/settings?node=1')).body);
+  const { value } = settings.find(({ name }: { name: string }) => name === 'listeners');
+  const admin = new Kafka({ brokers: [bootstrapServers], logLevel: logLevel.NOTHING }).admin();
+  const configEntries = [{ name: 'listeners', value: `${value},SASL_PLAINTEXT://127.0.0.1:0` }];
+  const resources = [{ type: ConfigResourceTypes.BROKER, name: '1', configEntries }];
+  await admin.alterConfigs({ validateOnly: false, resources }).finally(admin.disconnect);
+  await eventually(async () => (await statusOf(consoleUrl, '/api/info')) === 404);
+  expect(await statusOf(httpUrl, '/metrics')).toBe(401);
+});
+
+test('the console shows no secret in the settings of a broker, not even inside a URL', async () => {
+  const settings = {
+    'ssl.key.password': 'hidden-1',
+    'ottla.metrics.token': 'hidden-2',
+    'sasl.oauthbearer.jwks.endpoint.url':
+      'https://me:hidden-3@localhost/keys?a=hidden-4&b=hidden-5',
+  };
+  const { consoleUrl } = await start({ console: true, settings });
+  const { body } = await ask(consoleUrl, '/api/cluster/settings?node=1');
+  expect(body).toContain('https://…@localhost/keys?a=…&b=…');
+  expect(body).not.toContain('hidden-');
+});
+
 test.each([
   [false, {}],
   [false, { 'listener.security.protocol.map': 'A:SSL,C:SASL_SSL' }],
@@ -109,7 +142,9 @@ test.each([
     'listener.security.protocol.map': 'A:PLAINTEXT,C:PLAINTEXT',
     ...own,
   });
-  expect(isProtected(new Settings(new Map(properties)))).toBe(expected);
+  expect(isProtected({ settings: new Settings(new Map(properties)), listeners: [] })).toBe(
+    expected,
+  );
 });
 
 test('the console answers under any port, and under the names and proxies that are allowed', async () => {
