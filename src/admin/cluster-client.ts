@@ -180,6 +180,20 @@ export function isTemporary(error: unknown): boolean {
   return error instanceof ChannelError && failures.includes(error.failure);
 }
 
+export type RequestError = ApiError | ChannelError;
+export const isRequestError = (value: unknown): value is RequestError =>
+  value instanceof ApiError || value instanceof ChannelError;
+
+/** Resolves with the error of a request instead of rejecting. */
+export async function orError<T>(attempt: () => T | Promise<T>): Promise<T | RequestError> {
+  try {
+    return await attempt();
+  } catch (error) {
+    if (isRequestError(error)) return error;
+    throw error;
+  }
+}
+
 /** Returns a part of a response. Throws a ResponseError about `subject` if it has an error code. */
 export function checked<T extends { errorCode: number; errorMessage?: string | null }>(
   part: T | undefined,

@@ -2,17 +2,25 @@
  * How far groups have come. It works with thousands of groups, a few at a time. What fails stays
  * unknown, and does not hide the rest.
  */
+import { chunksOf } from '../base/chunks-of';
 import { groupBy } from '../base/group-by';
 import type { NodeId, Offset, TopicPartition } from '../base/ids';
 import { nextTurn } from '../base/next-turn';
 import { ChannelError } from '../client/channel';
-import { ListOffsets } from '../protocol/apis/list-offsets';
-import { ApiError, Errors } from '../protocol/errors';
+import { Errors } from '../protocol/errors';
 import { type Backlog, BacklogReader, type Probe } from './backlog';
-import { byTopic, type ClusterClient, checked, isTemporary, partitionName } from './cluster-client';
+import {
+  type ClusterClient,
+  checked,
+  isRequestError,
+  isTemporary,
+  orError,
+  partitionName,
+  type RequestError,
+} from './cluster-client';
 import { type GroupOffset, offsetsOfGroups } from './group-offsets';
 import { DESCRIBE, type GroupDescription, type GroupType } from './groups';
-import { type PartitionState, partitionsIn } from './partitions';
+import { LATEST, offsetsOnLeader, type PartitionState, partitionsIn } from './partitions';
 
 export interface PartitionFigures extends TopicPartition {
   /** Null if the group has not committed. */
@@ -33,23 +41,8 @@ export interface GroupProgress {
   readonly missingTopics: readonly string[];
 }
 
-export type RequestError = ApiError | ChannelError;
-export const isRequestError = (value: unknown): value is RequestError =>
-  value instanceof ApiError || value instanceof ChannelError;
-
-/** Resolves with the error of a request instead of rejecting. */
-export async function orError<T>(attempt: () => T | Promise<T>): Promise<T | RequestError> {
-  try {
-    return await attempt();
-  } catch (error) {
-    if (isRequestError(error)) return error;
-    throw error;
-  }
-}
-
 /** So many topics or partitions fit into one turn of the event loop, here and on the broker. */
 const ITEMS_PER_TURN = 500;
-const LATEST = -1n;
 
 /** For one look at the cluster: it asks only once for each topic and each end of a partition. */
 export class ProgressReader {
@@ -172,17 +165,8 @@ export class ProgressReader {
     const unknown = [...states].filter((one) => !this.#ends.has(partitionName(one)));
     await this.#askLeaders(unknown, async (leader, led) => {
       for (const one of led) this.#ends.set(partitionName(one), null);
-      const { topics } = await this.client.toBroker(leader, ListOffsets, {
-        replicaId: -1,
-        isolationLevel: 0,
-        timeoutMs: this.client.timeoutMs,
-        topics: byTopic(led, ({ partition }) => ({ partitionIndex: partition, timestamp: LATEST })),
-      });
-      for (const { name: topic, partitions } of topics) {
-        for (const { partitionIndex: partition, errorCode, offset } of partitions) {
-          if (errorCode === Errors.NONE)
-            this.#ends.set(partitionName({ topic, partition }), offset);
-        }
+      for (const [one, found] of await offsetsOnLeader(this.client, leader, led, LATEST)) {
+        if (found.errorCode === Errors.NONE) this.#ends.set(partitionName(one), found.offset);
       }
     });
   }
@@ -239,8 +223,3 @@ export class ProgressReader {
     return results;
   }
 }
-
-export const chunksOf = <T>(items: readonly T[], size: number): T[][] =>
-  Array.from({ length: Math.ceil(items.length / size) }, (_, index) =>
-    items.slice(index * size, (index + 1) * size),
-  );

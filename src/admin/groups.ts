@@ -1,5 +1,5 @@
 /** Lists and deletes groups, and describes those of all types in the same way. */
-import type { TopicPartition } from '../base/ids';
+import { OFFSETS_TOPIC, type TopicPartition } from '../base/ids';
 import { ChannelError } from '../client/channel';
 import type { AnyApi, ResponseOf } from '../protocol/api';
 import { ConsumerGroupDescribe } from '../protocol/apis/consumer-group-describe';
@@ -86,6 +86,19 @@ export const describeGroup = (client: ClusterClient, group: string) =>
 /** As `describeGroup`, but also finds share groups and streams groups. */
 export const describeAnyGroup = (client: ClusterClient, group: string) =>
   describeFirst(client, group, ['consumer', 'classic', 'share', 'streams']);
+
+/** As `describeAnyGroup`, but it never makes a broker create `__consumer_offsets`. */
+export const findGroup = async (client: ClusterClient, group: string) =>
+  (await hasGroups(client)) ? describeAnyGroup(client, group) : undefined;
+
+/** False if `__consumer_offsets` does not exist. Asking for a coordinator would then create it. */
+export async function hasGroups(client: ClusterClient): Promise<boolean> {
+  const { topics } = await client.metadata([OFFSETS_TOPIC]);
+  return topics[0]?.errorCode !== Errors.UNKNOWN_TOPIC_OR_PARTITION;
+}
+
+/** In all other states, a group is not ready or rebalances. */
+export const SETTLED_STATES = ['Stable', 'Empty'];
 
 /** After these errors, the group may be of another type. Only a classic one can have no id. */
 const MAY_BE_OTHER: readonly number[] = [

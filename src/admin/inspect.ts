@@ -2,9 +2,8 @@
 import type { NodeId } from '../base/ids';
 import { ChannelError } from '../client/channel';
 import { DescribeCluster } from '../protocol/apis/describe-cluster';
-import { ApiError } from '../protocol/errors';
 import type { Answer, InspectionKind, Query } from '../protocol/inspection';
-import { type ClusterClient, checked } from './cluster-client';
+import { type ClusterClient, checked, isRequestError, orError } from './cluster-client';
 
 /**
  * Sends a query to a broker that `client.metadata` has listed. Resolves with undefined if the
@@ -43,16 +42,13 @@ export async function inspectAll<Kind extends InspectionKind>(
 ): Promise<Inspected<Kind>> {
   const { brokers } = await client.metadata([]);
   const nodeIds = brokers.map(({ nodeId }) => nodeId).sort((one, other) => one - other);
-  const results = await Promise.allSettled(nodeIds.map((id) => inspect(client, id, query)));
+  const results = await Promise.all(nodeIds.map((id) => orError(() => inspect(client, id, query))));
   const answers: Inspected<Kind>['answers'][number][] = [];
   const failures: Inspected<Kind>['failures'][number][] = [];
   for (const [index, result] of results.entries()) {
     const nodeId = nodeIds[index] as NodeId;
-    if (result.status === 'fulfilled') {
-      if (result.value !== undefined) answers.push({ nodeId, answer: result.value });
-    } else if (result.reason instanceof ChannelError || result.reason instanceof ApiError) {
-      failures.push({ nodeId, message: result.reason.message });
-    } else throw result.reason;
+    if (isRequestError(result)) failures.push({ nodeId, message: result.message });
+    else if (result !== undefined) answers.push({ nodeId, answer: result });
   }
   return { answers, failures };
 }

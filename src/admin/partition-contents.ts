@@ -1,14 +1,20 @@
 /** How much is in each of thousands of partitions. What fails stays unknown. */
+import { chunksOf } from '../base/chunks-of';
 import { groupBy } from '../base/group-by';
 import type { NodeId, Offset } from '../base/ids';
 import { nextTurn } from '../base/next-turn';
 import { ChannelError } from '../client/channel';
 import { DescribeLogDirs } from '../protocol/apis/describe-log-dirs';
-import { ListOffsets } from '../protocol/apis/list-offsets';
 import { Errors } from '../protocol/errors';
-import { byTopic, type ClusterClient, partitionName } from './cluster-client';
-import { chunksOf, isRequestError, orError, type RequestError } from './group-progress';
-import { EARLIEST, LATEST, type PartitionState } from './partitions';
+import {
+  byTopic,
+  type ClusterClient,
+  isRequestError,
+  orError,
+  partitionName,
+  type RequestError,
+} from './cluster-client';
+import { EARLIEST, LATEST, offsetsOnLeader, type PartitionState } from './partitions';
 
 /** A figure is null if the leader did not tell it, for example because an ACL is missing. */
 export interface PartitionContents extends PartitionState {
@@ -18,8 +24,6 @@ export interface PartitionContents extends PartitionState {
   /** The size of the leader's log. */
   bytes: number | null;
 }
-
-type ByName = ReadonlyMap<string, PartitionContents>;
 
 /** So many partitions fit into one turn of the event loop, here and on the broker. */
 export const PARTITIONS_PER_TURN = 200;
@@ -40,11 +44,10 @@ export class ContentsReader {
       byLeader.delete(-1);
       await Promise.all(
         Array.from(byLeader, async ([leader, led]) => {
-          const byName = new Map(led.map((one) => [partitionName(one), one]));
           // The start comes first, so that it is never after the end.
-          await this.#ask(leader, () => this.#addOffsets(leader, byName, 'start'));
-          await this.#ask(leader, () => this.#addOffsets(leader, byName, 'end'));
-          await this.#ask(leader, () => this.#addSizes(leader, byName));
+          await this.#ask(leader, () => this.#addOffsets(leader, led, 'start'));
+          await this.#ask(leader, () => this.#addOffsets(leader, led, 'end'));
+          await this.#ask(leader, () => this.#addSizes(leader, led));
         }),
       );
       all.push(...contents);
@@ -60,30 +63,22 @@ export class ContentsReader {
     await nextTurn(this.client.platform.clock);
   }
 
-  async #addOffsets(leader: NodeId, led: ByName, field: 'start' | 'end'): Promise<void> {
-    const timestamp = BigInt(field === 'start' ? EARLIEST : LATEST);
-    const { topics } = await this.client.toBroker(leader, ListOffsets, {
-      replicaId: -1,
-      isolationLevel: 0,
-      timeoutMs: 1000,
-      topics: byTopic([...led.values()], (one) => ({ partitionIndex: one.partition, timestamp })),
-    });
-    for (const { name: topic, partitions } of topics) {
-      for (const { partitionIndex: partition, errorCode, offset } of partitions) {
-        const one = led.get(partitionName({ topic, partition }));
-        if (one !== undefined && errorCode === Errors.NONE) one[field] = offset;
-      }
+  async #addOffsets(leader: NodeId, led: PartitionContents[], field: 'start' | 'end') {
+    const timestamp = field === 'start' ? EARLIEST : LATEST;
+    for (const [one, found] of await offsetsOnLeader(this.client, leader, led, timestamp)) {
+      if (found.errorCode === Errors.NONE) one[field] = found.offset;
     }
   }
 
-  async #addSizes(leader: NodeId, led: ByName): Promise<void> {
-    const asked = byTopic([...led.values()], ({ partition }) => partition);
+  async #addSizes(leader: NodeId, led: PartitionContents[]): Promise<void> {
+    const byName = new Map(led.map((one) => [partitionName(one), one]));
+    const asked = byTopic(led, ({ partition }) => partition);
     const { results } = await this.client.toBroker(leader, DescribeLogDirs, {
       topics: asked.map(({ name, partitions }) => ({ topic: name, partitions })),
     });
     for (const { name: topic, partitions } of results.flatMap(({ topics }) => topics)) {
       for (const { partitionIndex: partition, partitionSize, isFutureKey } of partitions) {
-        const one = led.get(partitionName({ topic, partition }));
+        const one = byName.get(partitionName({ topic, partition }));
         if (one !== undefined && !isFutureKey) one.bytes = Number(partitionSize);
       }
     }

@@ -1,6 +1,6 @@
 /** The partitions of topics: their leaders and offsets. */
 import { groupBy } from '../base/group-by';
-import type { NodeId, Offset, TopicPartition } from '../base/ids';
+import type { LeaderEpoch, NodeId, Offset, TopicPartition } from '../base/ids';
 import { AlterPartitionReassignments } from '../protocol/apis/alter-partition-reassignments';
 import { ElectLeaders } from '../protocol/apis/elect-leaders';
 import { ListOffsets } from '../protocol/apis/list-offsets';
@@ -155,22 +155,41 @@ export async function listOffsets(
   reader: keyof typeof READERS,
 ): Promise<Map<string, Offset>> {
   const requests = [...groupBy(partitions, ({ leader }) => leader)].map(([leader, led]) =>
-    client.toBroker(leader, ListOffsets, {
-      ...READERS[reader],
-      timeoutMs: client.timeoutMs,
-      topics: byTopic(led, ({ partition }) => ({
-        partitionIndex: partition,
-        timestamp: BigInt(timestamp),
-      })),
-    }),
+    offsetsOnLeader(client, leader, led, timestamp, reader),
   );
   const offsets = new Map<string, Offset>();
-  for (const topic of (await Promise.all(requests)).flatMap(({ topics }) => topics)) {
-    for (const result of topic.partitions) {
-      const name = partitionName({ topic: topic.name, partition: result.partitionIndex });
-      const { offset } = checked(result, `partition ${name}`);
-      if (offset >= 0) offsets.set(name, offset);
-    }
+  for (const [one, found] of (await Promise.all(requests)).flat()) {
+    const name = partitionName(one);
+    const { offset } = checked(found, `partition ${name}`);
+    if (offset >= 0) offsets.set(name, offset);
   }
   return offsets;
+}
+
+/** Sends one ListOffsets. Returns each partition with its answer, which can have an error code. */
+export async function offsetsOnLeader<
+  Item extends TopicPartition & { readonly currentLeaderEpoch?: LeaderEpoch },
+>(
+  client: ClusterClient,
+  leader: NodeId,
+  partitions: readonly Item[],
+  timestamp: number | bigint,
+  reader: keyof typeof READERS = 'uncommitted',
+) {
+  const { topics } = await client.toBroker(leader, ListOffsets, {
+    ...READERS[reader],
+    timeoutMs: client.timeoutMs,
+    topics: byTopic(partitions, ({ partition, currentLeaderEpoch = -1 }) => ({
+      partitionIndex: partition,
+      currentLeaderEpoch,
+      timestamp: BigInt(timestamp),
+    })),
+  });
+  const asked = new Map(partitions.map((one) => [partitionName(one), one]));
+  return topics.flatMap(({ name: topic, partitions: answers }) =>
+    answers.flatMap((found) => {
+      const one = asked.get(partitionName({ topic, partition: found.partitionIndex }));
+      return one === undefined ? [] : [[one, found] as const];
+    }),
+  );
 }

@@ -11,7 +11,7 @@ import { transactionMarkerOf } from '../protocol/records/control';
 import { readRecords } from '../protocol/records/record';
 import { NO_BYTES } from '../protocol/schema';
 import { type ClusterClient, checked, partitionName } from './cluster-client';
-import type { GroupDescription, Member } from './groups';
+import { type GroupDescription, type Member, SETTLED_STATES } from './groups';
 import type { PartitionLag } from './lag';
 import { pendingOffsets } from './offsets';
 import { logEndOffsets, offsetRanges, type PartitionState, partitionsOfAll } from './partitions';
@@ -40,8 +40,6 @@ export interface ReadStart extends TopicPartition {
 }
 
 const READ_BYTES = 256 * 1024;
-/** In all other states the group rebalances, and its members may be about to read other topics. */
-const SETTLED_STATES = ['Stable', 'Empty'];
 
 /**
  * The unread and the skipped messages of a group. `lags` is from `lagOf`.

@@ -35,11 +35,11 @@ export class Commits {
       const offset = Number(commit.offset);
       if (registration === undefined || offset < 0 || isForOtherTopic(commit, topic.id)) continue;
       offsets.set(index, offset);
-      const { leader, leaderEpoch } = registration;
+      const { leader, leaderEpoch: currentLeaderEpoch } = registration;
       if (leader === NO_LEADER) continue;
       if (!partitions.has(index)) {
         const unknown = { highWatermark: undefined, agesMs: new Map() };
-        const partition = { topic: topic.name, partition: index, leaderEpoch, ...unknown };
+        const partition = { topic: topic.name, partition: index, currentLeaderEpoch, ...unknown };
         partitions.set(index, partition);
         if (!this.byLeader.has(leader)) this.byLeader.set(leader, []);
         this.byLeader.get(leader)?.push(partition);

@@ -1,18 +1,16 @@
 /** Asks the leaders of partitions how far behind the committed offsets are. */
-import { byTopic, type ClusterClient } from '../admin/cluster-client';
+import { type ClusterClient, isRequestError } from '../admin/cluster-client';
 import { inspect } from '../admin/inspect';
+import { LATEST, offsetsOnLeader } from '../admin/partitions';
 import type { LeaderEpoch, NodeId, Offset, TopicPartition } from '../base/ids';
 import { nextTurn } from '../base/next-turn';
-import { ChannelError } from '../client/channel';
 import type { Timer } from '../platform/platform';
-import { ListOffsets } from '../protocol/apis/list-offsets';
-import { ApiError, Errors } from '../protocol/errors';
+import { Errors } from '../protocol/errors';
 import { MAX_AGE_POSITIONS } from '../protocol/inspection';
-import { LATEST_TIMESTAMP } from '../storage/log/types';
 
 /** A partition in which groups have committed. `Leaders.ask` fills in what it can find out. */
 export interface ReadPartition extends TopicPartition {
-  readonly leaderEpoch: LeaderEpoch;
+  readonly currentLeaderEpoch: LeaderEpoch;
   highWatermark: Offset | undefined;
   /** By committed offset: the age of the next batch. Only for offsets that are behind. */
   readonly agesMs: Map<Offset, number | undefined>;
@@ -67,7 +65,7 @@ export class Leaders {
       }
     } catch (error) {
       // The lag stays unknown. Other metrics show that the leader is gone.
-      if (!(error instanceof ChannelError || error instanceof ApiError)) throw error;
+      if (!isRequestError(error)) throw error;
     } finally {
       this.#busy.delete(leader);
     }
@@ -86,21 +84,10 @@ async function askHighWatermarks(
   partitions: readonly ReadPartition[],
   scrape: Scrape,
 ): Promise<void> {
-  const { topics } = await client.toBroker(leader, ListOffsets, {
-    replicaId: -1,
-    topics: byTopic(partitions, ({ partition, leaderEpoch }) => ({
-      partitionIndex: partition,
-      currentLeaderEpoch: leaderEpoch,
-      timestamp: BigInt(LATEST_TIMESTAMP),
-    })),
-  });
+  const answers = await offsetsOnLeader(client, leader, partitions, LATEST);
   if (scrape.isOver) return;
-  const asked = new Map(partitions.map((one) => [`${one.topic}-${one.partition}`, one]));
-  for (const { name, partitions: results } of topics) {
-    for (const { partitionIndex, errorCode, offset } of results) {
-      const one = asked.get(`${name}-${partitionIndex}`);
-      if (one !== undefined && errorCode === Errors.NONE) one.highWatermark = Number(offset);
-    }
+  for (const [one, { errorCode, offset }] of answers) {
+    if (errorCode === Errors.NONE) one.highWatermark = offset;
   }
 }
 

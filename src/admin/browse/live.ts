@@ -4,13 +4,12 @@
  */
 import * as batch from '../../protocol/records/batch';
 import { partitionName } from '../cluster-client';
+import { EARLIEST, LATEST } from '../partitions';
 import { Lane, merge, PAGE_ROWS } from './merge';
 import { fetchBatches, type Reader, readRow } from './read';
 import type { Outcome, Row } from './scan';
 import {
-  EARLIEST,
   inTurns,
-  LATEST,
   lookUp,
   problemOf,
   problemsIn,

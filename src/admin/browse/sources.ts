@@ -3,9 +3,9 @@ import { groupBy } from '../../base/group-by';
 import type { NodeId, Offset, TopicPartition, Uuid } from '../../base/ids';
 import { nextTurn } from '../../base/next-turn';
 import { ChannelError } from '../../client/channel';
-import { ListOffsets } from '../../protocol/apis/list-offsets';
 import { ApiError, Errors, errorName } from '../../protocol/errors';
-import { byTopic, type ClusterClient, checked, NotFoundError } from '../cluster-client';
+import { type ClusterClient, checked, NotFoundError } from '../cluster-client';
+import { EARLIEST, LATEST, offsetsOnLeader } from '../partitions';
 
 export interface Selection {
   /** All topics by default. */
@@ -27,8 +27,6 @@ export interface Source extends TopicPartition {
   problem: string | undefined;
 }
 
-export const LATEST = -1;
-export const EARLIEST = -2;
 /** A request for this many partitions takes about 1 ms. */
 const PARTITIONS_PER_TURN = 500;
 
@@ -82,20 +80,9 @@ export async function lookUp(
   found: (source: Source, offset: Offset, timestamp: bigint) => void,
 ): Promise<void> {
   const ask = async (leader: NodeId, led: readonly Source[]): Promise<void> => {
-    const byName = new Map(led.map((source) => [source.name, source]));
-    const topics = byTopic(led, ({ partition }) => ({
-      partitionIndex: partition,
-      timestamp: BigInt(timestamp),
-    }));
-    const request = { replicaId: -1, timeoutMs: client.timeoutMs, topics };
-    for (const { name, partitions } of (await client.toBroker(leader, ListOffsets, request))
-      .topics) {
-      for (const { partitionIndex, errorCode, offset, timestamp } of partitions) {
-        const source = byName.get(`${name}-${partitionIndex}`);
-        if (source === undefined) continue;
-        source.problem = errorCode === Errors.NONE ? undefined : errorName(errorCode);
-        if (source.problem === undefined) found(source, offset, timestamp);
-      }
+    for (const [source, answer] of await offsetsOnLeader(client, leader, led, timestamp)) {
+      source.problem = answer.errorCode === Errors.NONE ? undefined : errorName(answer.errorCode);
+      if (source.problem === undefined) found(source, answer.offset, answer.timestamp);
     }
   };
   const requests = Array.from(

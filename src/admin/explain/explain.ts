@@ -8,7 +8,7 @@ import { ChannelError } from '../../client/channel';
 import { CONSUMER_PROTOCOL_TYPE } from '../../protocol/consumer-protocol';
 import { ApiError, Errors } from '../../protocol/errors';
 import type { ClusterClient } from '../cluster-client';
-import { describeAnyGroup, type GroupDescription, listGroupsUnsorted } from '../groups';
+import { findGroup, type GroupDescription, listGroupsUnsorted } from '../groups';
 import { Connections } from './connections';
 import { type GroupFacts, groupFacts, partitionFacts } from './facts';
 import * as members from './members';
@@ -101,16 +101,10 @@ const explanation = (group: string | null, finding: Finding): Explanation => ({
   sentence: the.textOf(finding.parts),
 });
 
-/** False if `__consumer_offsets` does not exist. Asking for a coordinator would then create it. */
-export async function hasGroups(client: ClusterClient): Promise<boolean> {
-  const { topics } = await client.metadata([OFFSETS_TOPIC]);
-  return topics[0]?.errorCode !== Errors.UNKNOWN_TOPIC_OR_PARTITION;
-}
-
 async function findingFor(client: ClusterClient, group: string): Promise<Finding> {
   let description: GroupDescription | undefined;
   try {
-    if (await hasGroups(client)) description = await describeAnyGroup(client, group);
+    description = await findGroup(client, group);
   } catch (error) {
     if (!(error instanceof ApiError && error.code === Errors.COORDINATOR_NOT_AVAILABLE))
       throw error;

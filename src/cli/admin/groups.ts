@@ -1,11 +1,12 @@
 /** `ottla groups`. */
 import { type ClusterClient, NotFoundError, partitionName } from '../../admin/cluster-client';
-import { explainGroup, hasGroups } from '../../admin/explain/explain';
+import { explainGroup } from '../../admin/explain/explain';
 import {
   addressOf,
   deleteGroup,
   describeGroup,
   type GroupDescription,
+  hasGroups,
   listGroups,
   type Member,
 } from '../../admin/groups';

@@ -1,9 +1,9 @@
 /** Resets the offsets of a group, with a preview, and deletes a group. */
 import { NotFoundError, partitionName, ResponseError } from '../../admin/cluster-client';
 import { offsetsOfGroup, setOffsets } from '../../admin/group-offsets';
-import { chunksOf } from '../../admin/group-progress';
 import { deleteGroup } from '../../admin/groups';
 import { offsetsAt, type Position, partitionsOf, partitionsOfAll } from '../../admin/partitions';
+import { chunksOf } from '../../base/chunks-of';
 import type { TopicPartition } from '../../base/ids';
 import { nextTurn } from '../../base/next-turn';
 import { HttpError } from '../../http/types';

@@ -1,12 +1,16 @@
 /** One group: its members, the lag of its partitions, and its rebalances. */
-import { type ClusterClient, NotFoundError } from '../../admin/cluster-client';
+import {
+  type ClusterClient,
+  isRequestError,
+  NotFoundError,
+  orError,
+} from '../../admin/cluster-client';
 import { offsetsOfGroup } from '../../admin/group-offsets';
-import { isRequestError, orError, ProgressReader } from '../../admin/group-progress';
-import { describeAnyGroup, type GroupDescription, type Member } from '../../admin/groups';
+import { ProgressReader } from '../../admin/group-progress';
+import { findGroup, type GroupDescription, type Member } from '../../admin/groups';
 import { inspect } from '../../admin/inspect';
 import { groupBy } from '../../base/group-by';
-import { OFFSETS_TOPIC, type TopicPartition } from '../../base/ids';
-import { Errors } from '../../protocol/errors';
+import type { TopicPartition } from '../../base/ids';
 import { text } from '../arguments';
 import { read } from '../endpoint';
 import { failureOf } from '../failures';
@@ -17,13 +21,6 @@ const MAX_MEMBERS = 500;
 /** For each list of a member. */
 const MAX_TOPICS = 20;
 const MAX_MEMBER_CHARACTERS = 1_000_000;
-
-/** Undefined if there is none. FindCoordinator would make Kafka create the offsets topic. */
-async function findGroup(client: ClusterClient, group: string) {
-  const { topics } = await client.metadata([OFFSETS_TOPIC]);
-  const hasGroups = topics[0]?.errorCode !== Errors.UNKNOWN_TOPIC_OR_PARTITION;
-  return hasGroups ? describeAnyGroup(client, group) : undefined;
-}
 
 export async function existingGroup(
   client: ClusterClient,

@@ -1,7 +1,8 @@
 /** The list of all groups, with their lag. */
-import type { ClusterClient } from '../../admin/cluster-client';
-import { chunksOf, isRequestError, orError, ProgressReader } from '../../admin/group-progress';
+import { type ClusterClient, isRequestError, orError } from '../../admin/cluster-client';
+import { ProgressReader } from '../../admin/group-progress';
 import { DESCRIBE, type GroupType, groupsIn } from '../../admin/groups';
+import { chunksOf } from '../../base/chunks-of';
 import { groupBy } from '../../base/group-by';
 import { nextTurn } from '../../base/next-turn';
 import { ListGroups } from '../../protocol/apis/list-groups';

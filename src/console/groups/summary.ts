@@ -1,11 +1,10 @@
 /** The figures of a group that its row in the list shows, and what is wrong with it. */
 import type { GroupProgress, PartitionFigures } from '../../admin/group-progress';
+import { SETTLED_STATES } from '../../admin/groups';
 import { groupBy } from '../../base/group-by';
 
 /** The list names so many topics of a group. */
 const MAX_TOPICS = 10;
-/** In all other states, the group is not ready or rebalances. */
-const SETTLED_STATES = ['Stable', 'Empty'];
 /** A consumer that keeps up with a transactional producer always waits for a short one. */
 const LONG_TRANSACTION_MS = 5_000;
 

@@ -1,5 +1,5 @@
 /** The groups that read topics, with their lag in each. */
-import { isRequestError } from '../../admin/group-progress';
+import { isRequestError } from '../../admin/cluster-client';
 import { groupBy } from '../../base/group-by';
 import { optional, text } from '../arguments';
 import { stream } from '../endpoint';
