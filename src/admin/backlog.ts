@@ -104,7 +104,8 @@ export class BacklogReader {
   }
 }
 
-const keyOf = (probe: Probe): string => `${partitionName(probe)}@${probe.offset}`;
+/** With a later end, records may follow where there were only markers. */
+const keyOf = (probe: Probe): string => `${partitionName(probe)} ${probe.offset} ${probe.end}`;
 
 /** Returns the offset at which to read on if these batches do not tell. */
 function backlogIn(

@@ -44,11 +44,10 @@ export interface GroupProgress {
 /** So many topics or partitions fit into one turn of the event loop, here and on the broker. */
 const ITEMS_PER_TURN = 500;
 
-/** For one look at the cluster: it asks only once for each topic and each end of a partition. */
+/** For one look at the cluster: it asks only once for each topic. */
 export class ProgressReader {
   /** Null if the topic does not exist. */
   readonly #topics = new Map<string, ReadonlyMap<number, PartitionState> | null>();
-  readonly #ends = new Map<string, Offset | null>();
   /** Each further request to these brokers would wait for its timeout again. */
   readonly #silent = new Map<NodeId, ChannelError>();
   readonly #backlogs: BacklogReader;
@@ -113,10 +112,11 @@ export class ProgressReader {
       ...all.flatMap((one) => one.subscribed),
     ];
     await this.#readTopics([...new Set(topics)].filter((topic) => !this.#topics.has(topic)));
-    await this.#readEnds(partitions);
+    // An end that was read before these offsets would make the lag too low.
+    const ends = await this.#readEnds(partitions);
     const progress = await this.#inTurns(all, ({ description, partitions, subscribed }) => ({
       description,
-      partitions: partitions.map((one) => this.#figuresOf(one, description.type)),
+      partitions: partitions.map((one) => figuresOf(one, description.type, ends)),
       missingTopics: subscribed.filter((topic) => this.#topics.get(topic) === null),
     }));
     await this.#addBacklogs(
@@ -128,15 +128,6 @@ export class ProgressReader {
       ),
     );
     return progress;
-  }
-
-  #figuresOf(one: TopicPartition & Partial<GroupOffset>, type: GroupType) {
-    const { topic, partition, committed = null } = one;
-    const end = this.#ends.get(partitionName(one)) ?? null;
-    const distance =
-      committed === null || end === null ? null : Math.max(0, end - Number(committed));
-    const lag = type === 'share' ? (one.lag ?? null) : distance;
-    return { topic, partition, committed, end, lag, backlog: null as Backlog | null };
   }
 
   async #readTopics(names: readonly string[]): Promise<void> {
@@ -160,15 +151,16 @@ export class ProgressReader {
     return state !== undefined && state.leader >= 0 ? state : undefined;
   }
 
-  async #readEnds(partitions: readonly TopicPartition[]): Promise<void> {
+  /** By `partitionName`. A partition is missing if no leader has told its end. */
+  async #readEnds(partitions: readonly TopicPartition[]): Promise<Map<string, Offset>> {
+    const ends = new Map<string, Offset>();
     const states = new Set(partitions.flatMap((one) => this.#stateOf(one) ?? []));
-    const unknown = [...states].filter((one) => !this.#ends.has(partitionName(one)));
-    await this.#askLeaders(unknown, async (leader, led) => {
-      for (const one of led) this.#ends.set(partitionName(one), null);
+    await this.#askLeaders([...states], async (leader, led) => {
       for (const [one, found] of await offsetsOnLeader(this.client, leader, led, LATEST)) {
-        if (found.errorCode === Errors.NONE) this.#ends.set(partitionName(one), found.offset);
+        if (found.errorCode === Errors.NONE) ends.set(partitionName(one), found.offset);
       }
     });
+    return ends;
   }
 
   async #addBacklogs(
@@ -222,4 +214,16 @@ export class ProgressReader {
     }
     return results;
   }
+}
+
+function figuresOf(
+  one: TopicPartition & Partial<GroupOffset>,
+  type: GroupType,
+  ends: ReadonlyMap<string, Offset>,
+) {
+  const { topic, partition, committed = null } = one;
+  const end = ends.get(partitionName(one)) ?? null;
+  const distance = committed === null || end === null ? null : Math.max(0, end - Number(committed));
+  const lag = type === 'share' ? (one.lag ?? null) : distance;
+  return { topic, partition, committed, end, lag, backlog: null as Backlog | null };
 }

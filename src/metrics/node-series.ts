@@ -1,4 +1,5 @@
 /** The series about the node itself: its process, its part in the quorum, and its requests. */
+import { isInternalTopic } from '../base/ids';
 import type { KafkaNode } from '../broker/node';
 import type { MetadataImage } from '../metadata/image/image';
 import type { ProcessUsage } from '../platform/process-usage';
@@ -117,6 +118,8 @@ export function* trafficSeries(out: Exposition, node: KafkaNode, image: Metadata
   const unused = new TopicCounters();
   for (const { name, partitions } of image.topics()) {
     yield;
+    // Nobody counts what coordinators write.
+    if (isInternalTopic(name)) continue;
     const counts = counters.topics.get(name);
     const isHere = () => [...partitions].some(({ replicas }) => replicas.includes(node.nodeId));
     if (counts !== undefined || isHere()) add(name, counts ?? unused);

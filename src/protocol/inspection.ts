@@ -47,8 +47,6 @@ export type Answer<Kind extends InspectionKind> = Inspections[Kind]['answer'];
 
 /** Two of these give rates. The totals start at 0 again when the broker restarts or is reset. */
 export interface TopicTotals {
-  /** A clock of this broker that never jumps, in milliseconds. Only differences have a meaning. */
-  readonly monotonicMs: number;
   /** Topics that nobody has used on this broker are missing. */
   readonly topics: readonly {
     readonly topic: string;

@@ -1,5 +1,6 @@
 /** The endpoints of the view Groups, with one broker. */
 import { type RunningBroker, startBroker } from '../../src';
+import { ProgressReader } from '../../src/admin/group-progress';
 import { inspect } from '../../src/admin/inspect';
 import { producerOf } from '../testing/helpers/support';
 import { GroupClient, PATIENT_GROUPS, records } from './groups-support';
@@ -215,4 +216,29 @@ test('reset() clears the timeline', async () => {
   expect(await timeline()).toMatchObject({ total: 2 });
   await own.reset();
   expect(await member.client.retry(timeline)).toMatchObject({ total: 0, rebalances: [] });
+});
+
+test('a group that is read late in a list is compared with the current end', async () => {
+  await broker.createTopics(['busy']);
+  const reader = new ProgressReader(client.client, Number.POSITIVE_INFINITY);
+  const figuresOf = async (group: string, offset: number) => {
+    await broker.produce('busy', records(10));
+    await client.commit(group, 'busy', offset);
+    await client.client.metadata([]);
+    const { id } = await client.client.coordinatorOf('group', group);
+    return reader.ofGroups(id, 'classic', [group]);
+  };
+  expect(await figuresOf('early', 10)).toMatchObject([{ partitions: [{ end: 10, lag: 0 }] }]);
+  expect(await figuresOf('late', 15)).toMatchObject([{ partitions: [{ end: 20, lag: 5 }] }]);
+});
+
+test('the traffic of an internal topic is unknown, because coordinators write it', async () => {
+  await client.commit('writes-offsets', 'orders', 0);
+  const lines = await api.lines('/topics');
+  expect(lines.flatMap(({ topics }) => topics)).toContainEqual(
+    expect.objectContaining({ topic: '__consumer_offsets', traffic: null }),
+  );
+  const metrics = await (await fetch(`${broker.httpUrl}/metrics`)).text();
+  expect(metrics).toContain('messagesin_total{topic="orders"}');
+  expect(metrics).not.toContain('messagesin_total{topic="__consumer_offsets"}');
 });

@@ -36,7 +36,8 @@ export const topicList = stream('/topics', async function* ({ client, platform }
         topic: name ?? '',
         isInternal,
         ...summaryOf(byTopic.get(name ?? '') ?? []),
-        traffic: counted?.of(name ?? '') ?? null,
+        /** Null if it is unknown. Nobody counts what coordinators write to internal topics. */
+        traffic: isInternal ? null : (counted?.of(name ?? '') ?? null),
       })),
       failures: Array.from(reader.failures, ([nodeId, error]) => ({ nodeId, ...failureOf(error) })),
     };

@@ -55,8 +55,8 @@ export class Activity implements SessionObserver {
   connectionCounts(): ConnectionCounts {
     const byListener = new Map<string, number>();
     const bySoftware = new Map<string, ConnectionCounts['bySoftware'][number]>();
-    for (const { listener, clientSoftwareName, clientSoftwareVersion, isConsole } of this
-      .#sessions) {
+    for (const session of this.#sessions) {
+      const { listener, clientSoftwareName, clientSoftwareVersion, isConsole } = session;
       if (isConsole) continue;
       byListener.set(listener, (byListener.get(listener) ?? 0) + 1);
       let name = truncate(clientSoftwareName, MAX_SOFTWARE_BYTES);

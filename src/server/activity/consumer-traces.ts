@@ -19,6 +19,7 @@ import { Errors } from '../../protocol/errors';
 import type { AclClient } from '../../security/authorizer/authorizer';
 import { EncodedResponse } from '../forwarding/encoded-response';
 import type { Session } from '../session';
+import { topicName } from './request-names';
 
 /** For all connections together, about 30 MB. */
 const MAX_PARTITIONS = 200_000;
@@ -38,7 +39,10 @@ interface TracedRequest {
   readonly receivedAtMs: number;
 }
 
-type NamedTopic = { readonly topicId?: string | undefined };
+interface InjectedFault {
+  readonly name: string;
+  readonly isOver: boolean;
+}
 
 /** `PartitionTrace` explains the fields. Times are monotonic, and -1 means none. */
 export class PartitionNotes {
@@ -76,7 +80,8 @@ export class ConnectionNotes {
   throttledUntilMs = NONE;
   commitSum = NONE;
   committedMs = NONE;
-  fault: { readonly name: string; readonly api: string; isOver(): boolean } | undefined;
+  /** The latest injected fault that has hit it. */
+  hit: { readonly fault: InjectedFault; readonly api: string } | undefined;
 
   constructor(
     readonly clientId: string,
@@ -174,10 +179,10 @@ export class ConsumerTraces {
   }
 
   /** An injected fault has hit the request. */
-  onFault(request: TracedRequest, name: string, isOver: () => boolean): void {
+  onFault(request: TracedRequest, fault: InjectedFault): void {
     const api = request.handler.api.name;
     if (/Fetch|Group|Heartbeat|Coordinator|Offset|Metadata/.test(api)) {
-      this.#notesOf(request).fault = { name, api, isOver };
+      this.#notesOf(request).hit = { fault, api };
     }
   }
 
@@ -189,7 +194,7 @@ export class ConsumerTraces {
     notes.closedMs = this.clock.monotonicMs();
     notes.isFetching = false;
     const isOfGroup = notes.memberId !== null || (notes.group !== null && !notes.isTool);
-    const isTelling = isOfGroup || notes.lookup || notes.fault || deniedTopics(notes).length > 0;
+    const isTelling = isOfGroup || notes.lookup || notes.hit || deniedTopics(notes).length > 0;
     if (!isTelling && notes.fullFetches === 0) return;
     if (notes.partitionCount > MAX_CLOSED_PARTITIONS) notes.topics.clear();
     const closed = isTelling ? this.#closed : this.#closedReaders;
@@ -220,14 +225,14 @@ export class ConsumerTraces {
     notes.isFetching = true;
     if (body.sessionEpoch <= 0) notes.fullFetches += 1;
     for (const topic of body.forgottenTopicsData) {
-      const known = notes.topics.get(nameOf(topic.topic, topic, image));
+      const known = notes.topics.get(topicName(topic, image));
       for (const index of topic.partitions) {
         const one = known?.get(index);
         if (one !== undefined) Object.assign(one, { fullFetch: NONE, fetchedMs: nowMs });
       }
     }
     for (const topic of body.topics) {
-      const name = nameOf(topic.topic, topic, image);
+      const name = topicName(topic, image);
       for (const { partition, fetchOffset } of topic.partitions) {
         const one = this.#partition(notes, name, partition, image);
         if (one === undefined) continue;
@@ -250,7 +255,7 @@ export class ConsumerTraces {
     notes.fetchedMs = nowMs;
     if (response.throttleTimeMs) notes.throttledUntilMs = nowMs + response.throttleTimeMs;
     for (const topic of response.responses) {
-      const known = notes.topics.get(nameOf(topic.topic, topic, this.image()));
+      const known = notes.topics.get(topicName(topic, this.image()));
       if (known === undefined) continue;
       for (const { partitionIndex, errorCode, records } of topic.partitions) {
         const one = known.get(partitionIndex);
@@ -298,7 +303,7 @@ export class ConsumerTraces {
     if (notes.memberId === null) return;
     const image = this.image();
     for (const topic of response.groups?.[0]?.topics ?? response.topics ?? []) {
-      const name = nameOf(topic.name, topic as NamedTopic, image);
+      const name = topicName(topic, image);
       for (const { partitionIndex, committedOffset, errorCode } of topic.partitions) {
         const one = errorCode ? undefined : this.#partition(notes, name, partitionIndex, image);
         if (one === undefined) continue;
@@ -370,9 +375,6 @@ function setGroup(notes: ConnectionNotes, group: string): void {
 /** Makes a copy, because a slice would keep the whole string in memory. */
 const shortened = (id: string): string =>
   id.length > MAX_TRACED_ID ? [...id.slice(0, MAX_TRACED_ID)].join('') : id;
-
-const nameOf = (name: string | undefined, { topicId }: NamedTopic, image: MetadataImage): string =>
-  name || (image.topicById(topicId ?? '')?.name ?? '');
 
 const someTopics = (names: readonly (string | null | undefined)[]): string[] =>
   names

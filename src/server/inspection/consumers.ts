@@ -104,7 +104,7 @@ const orNull = (value: number): number | null => (value < 0 ? null : value);
 const ago = (thenMs: number, nowMs: number): number | null => (thenMs < 0 ? null : nowMs - thenMs);
 
 function traceOf(notes: ConnectionNotes, services: Services): Omit<Trace, 'partitions'> {
-  const { clientId, client, memberId, groupError, lookup, fault } = notes;
+  const { clientId, client, memberId, groupError, lookup, hit } = notes;
   const nowMs = services.clock.monotonicMs();
   const group = notes.isTool && memberId === null ? null : notes.group;
   const refused: Denial[] = [
@@ -137,7 +137,7 @@ function traceOf(notes: ConnectionNotes, services: Services): Omit<Trace, 'parti
     isCommitted: notes.isCommitted,
     isThrottled: notes.throttledUntilMs >= 0 && nowMs < notes.throttledUntilMs + THROTTLE_MEMORY_MS,
     committedAgoMs: ago(notes.committedMs, nowMs),
-    fault: fault === undefined || fault.isOver() ? null : { name: fault.name, api: fault.api },
+    fault: hit === undefined || hit.fault.isOver ? null : { name: hit.fault.name, api: hit.api },
   };
 }
 

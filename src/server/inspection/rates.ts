@@ -4,7 +4,7 @@ import type { Inspector } from './query';
 
 const MAX_TOPICS = 10_000;
 
-export const rates: Inspector<'rates'> = (_query, { session }, { activity, clock }) => {
+export const rates: Inspector<'rates'> = (_query, { session }, { activity }) => {
   const topics: TopicTotals['topics'][number][] = [];
   let isTruncated = false;
   for (const [topic, { messagesIn, bytesIn, bytesOut }] of activity.counters.topics) {
@@ -13,5 +13,5 @@ export const rates: Inspector<'rates'> = (_query, { session }, { activity, clock
     if (isTruncated) break;
     topics.push({ topic, messagesIn, bytesIn, bytesOut });
   }
-  return { monotonicMs: clock.monotonicMs(), topics, isTruncated };
+  return { topics, isTruncated };
 };

@@ -148,7 +148,7 @@ export class Faults {
       const inner = disturbed;
       disturbed = () => fault.apply(call, inner);
       entry.fault = entry.fault === null ? fault.name : `${entry.fault}, ${fault.name}`;
-      services.activity.consumers.onFault(call.request, fault.name, () => fault.isOver);
+      services.activity.consumers.onFault(call.request, fault);
       const names = [...entry.groups, ...entry.topics].slice(0, 10).join(', ');
       const request = `${entry.api} #${fault.matchCount}${names && ` (${names})`}`;
       const description = `${fault.name}: ${request} from ${entry.clientId} on node ${entry.node}`;
