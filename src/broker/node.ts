@@ -205,7 +205,10 @@ export class KafkaNode implements TestableNode {
     if (this.#isClosing || this.#controlledShutdown) return 'This node is shutting down.';
     if (this.#services === undefined) return 'This node is recovering its logs.';
     const isServing = this.#hasStarted && this.#brokerRole !== undefined;
-    if (!isServing && this.quorum.leaderId === undefined) return 'No active controller is known.';
+    // After a restart, a node remembers the last active controller, even if that one is gone.
+    const { leaderId, raftClient } = this.quorum;
+    const hasController = leaderId !== undefined && raftClient.highWatermark > 0;
+    if (!isServing && !hasController) return 'No active controller is known.';
     if (!this.#hasStarted) return 'This node is catching up with the active controller.';
     const isFenced = isServing && this.#metadata.image.broker(this.nodeId)?.isFenced !== false;
     return isFenced ? 'This broker is fenced.' : undefined;
