@@ -5,6 +5,7 @@ import { OperatorError } from '../base/operator-error';
 import { asError } from '../base/system-error';
 import { ChannelError } from '../client/channel';
 import { HttpError } from '../http/types';
+import { WorkerLostError } from '../platform/worker-lost-error';
 import { ApiError, type ErrorName, errorName, isRetriable } from '../protocol/errors';
 import { CorruptRecordError } from '../protocol/records/corrupt-record-error';
 
@@ -48,7 +49,10 @@ export function httpErrorOf(error: unknown): HttpError | undefined {
     const remedy = error.failure === 'unsupported' ? undefined : TRY_AGAIN;
     return new HttpError(remedy === undefined ? 409 : 503, sentences(error, remedy));
   }
-  if (asError(error).name === 'AbortError') return new HttpError(503, 'The request was stopped.');
+  // The broker ends its worker thread when it stops, also during a search.
+  if (asError(error).name === 'AbortError' || error instanceof WorkerLostError) {
+    return new HttpError(503, `The request was stopped. ${TRY_AGAIN}`);
+  }
   if (error instanceof NotFoundError) return new HttpError(404, sentences(error));
   if (error instanceof ArgumentError) return new HttpError(400, error.message);
   const isExpected = error instanceof OperatorError || error instanceof CorruptRecordError;

@@ -2,11 +2,10 @@
 import type { ClusterClient } from '../admin/cluster-client';
 import { consoleLink } from '../console/link';
 import { consoleMounts } from '../console/mount';
-import { startHttpServer } from '../http/server';
 import type { Platform } from '../platform/platform';
 import type { Properties } from '../settings/settings';
 import { portSettings } from './options';
-import { listenError, urlOf } from './port';
+import { listen } from './port';
 
 export interface OutsideCluster {
   readonly client: ClusterClient;
@@ -25,8 +24,6 @@ export async function openOutsideConsole(
   const now = () => platform.clock.wallMs();
   const context = { ...cluster, platform, now, isInside: false, isReadOnly, controls: undefined };
   const mounts = consoleMounts(context, { token, hosts });
-  const server = await startHttpServer({ host, port, mounts, log: platform.log }).catch(
-    (error: unknown) => Promise.reject(listenError(host, port, error)),
-  );
-  return { consoleUrl: consoleLink(urlOf(host, server.port), token), close: server.close };
+  const { url, close } = await listen({ host, port, mounts, log: platform.log });
+  return { consoleUrl: consoleLink(url, token), close };
 }

@@ -4,7 +4,7 @@ import { OperatorError } from '../base/operator-error';
 import { errorMessage, systemErrorCode } from '../base/system-error';
 import { consoleLink } from '../console/link';
 import { requireKnownHost, requireOwnOrigin } from '../http/guards';
-import { startHttpServer } from '../http/server';
+import { type HttpServerOptions, startHttpServer } from '../http/server';
 import { HttpError, jsonResponse, type Mount, type Route } from '../http/types';
 import { hostAndPort, isWildcardAddress } from '../settings/listeners';
 import { metricsRoute } from './metrics';
@@ -54,11 +54,7 @@ export async function openHttpPort(options: HttpPortOptions): Promise<HttpPort> 
     ...mountsOfConsole(options, settings, closed.signal),
   ];
   const log = options.platform.log.with({ module: 'http' });
-  const server = await startHttpServer({ host, port, mounts, log }).catch((error: unknown) => {
-    closed.abort();
-    throw listenError(host, port, error);
-  });
-  const url = urlOf(host, server.port);
+  const { url, close } = await listen({ host, port, mounts, log });
   // The Clients view also shows what happened before somebody looked.
   const onNodeCreated = () => {
     if (whyNoConsole(options, settings) === undefined) options.node()?.activity.watch();
@@ -75,15 +71,22 @@ export async function openHttpPort(options: HttpPortOptions): Promise<HttpPort> 
     mounts,
     close() {
       closed.abort();
-      return server.close();
+      return close();
     },
   };
 }
 
-export const urlOf = (host: string, port: number): string =>
-  `http://${hostAndPort({ host: isWildcardAddress(host) ? 'localhost' : host, port })}`;
+/** Rejects with an OperatorError that says what to change. */
+export async function listen(options: HttpServerOptions) {
+  const { host } = options;
+  const { port, close } = await startHttpServer(options).catch((error: unknown) => {
+    throw listenError(options, error);
+  });
+  const address = hostAndPort({ host: isWildcardAddress(host) ? 'localhost' : host, port });
+  return { url: `http://${address}`, close };
+}
 
-export function listenError(host: string, port: number, cause: unknown): OperatorError {
+function listenError({ host, port }: HttpServerOptions, cause: unknown): OperatorError {
   const problem =
     systemErrorCode(cause) === 'EADDRINUSE'
       ? 'it is in use. Choose another one with --http-port or ottla.http.port'

@@ -7,12 +7,11 @@ import { info } from '../console/info';
 import { consoleLink, tokenIn } from '../console/link';
 import { guardedMounts } from '../console/mount';
 import { answersOk, type Forwarded, forward } from '../http/forward';
-import { startHttpServer } from '../http/server';
 import { HttpError, type HttpResponse, jsonResponse } from '../http/types';
 import type { Clock, Platform } from '../platform/platform';
 import type { Properties } from '../settings/settings';
 import { addressSettings } from './options';
-import { listenError, urlOf } from './port';
+import { listen } from './port';
 
 /** A node that needs longer to say that it is ready may be paused. */
 const PROBE_MS = 1_000;
@@ -61,10 +60,8 @@ export async function openRelay(
     return { prefix, guards: [refuse], routes: [] };
   });
   mounts.unshift(...ofNodes);
-  const server = await startHttpServer({ host, port, mounts, log: platform.log }).catch(
-    (error: unknown) => Promise.reject(listenError(host, port, error)),
-  );
-  return { consoleUrl: consoleLink(urlOf(host, server.port), token), close: server.close };
+  const { url, close } = await listen({ host, port, mounts, log: platform.log });
+  return { consoleUrl: consoleLink(url, token), close };
 }
 
 /** Aborted with `request`, or when the node goes silent: a paused process keeps its connections. */

@@ -8,6 +8,7 @@ import { consoleMounts } from '../../src/console/mount';
 import { startHttpServer } from '../../src/http/server';
 import { silentLogger } from '../../src/platform/logger';
 import type { ListeningSocket } from '../../src/platform/platform';
+import { WorkerLostError } from '../../src/platform/worker-lost-error';
 import { ApiError, Errors } from '../../src/protocol/errors';
 import { ask, bearer, statusOf } from '../http-port/requests';
 import { eventually } from '../support/eventually';
@@ -29,6 +30,7 @@ const ENDPOINTS = [
     if (flag(query, 'late')) yield 1;
     throw missing;
   }),
+  read('/lost', () => Promise.reject(new WorkerLostError('offloading was closed'))),
   stream('/live', async function* (_, { query, signal }) {
     const left = deferred();
     signal.addEventListener('abort', () => left.resolve());
@@ -96,6 +98,10 @@ test("an error has Kafka's name and a remedy; after the first line of a stream i
   expect(await ask(link, '/api/fails')).toMatchObject({ status: 404, body: line });
   const late = await fetch(new URL('/api/fails?late=true', link), { headers: bearer('t') });
   expect(await late.text()).toBe(`1\n${line}`);
+});
+
+test('a request that loses its worker thread is not reported as a bug', async () => {
+  expect(await statusOf(link, '/api/lost')).toBe(503);
 });
 
 test('streams are limited, and one whose client leaves makes room', async () => {

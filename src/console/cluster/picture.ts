@@ -12,6 +12,7 @@ import {
 } from '../../admin/cluster-health';
 import { type PartitionState, partitionsOf } from '../../admin/partitions';
 import { describeQuorum } from '../../admin/quorum';
+import { MAX_TOPIC_LENGTH } from '../../base/ids';
 import { ChannelError, inTime } from '../../client/channel';
 import { flag, integer, optional, text } from '../arguments';
 import type { ConsoleContext } from '../context';
@@ -50,7 +51,7 @@ const lastVoters = new WeakMap<ConsoleContext, readonly Voter[]>();
  * partitions in trouble are always wanted. `partitions` is null if no broker runs.
  */
 export const picture = read('/cluster', async (context, { query }) => {
-  const topic = optional(query, 'topic', text, 249) ?? '';
+  const topic = optional(query, 'topic', text, MAX_TOPIC_LENGTH) ?? '';
   const withInternal = flag(query, 'internal');
   const isWanted: PartitionQuery['isWanted'] = (partition, isInternal, condition) =>
     (withInternal || !isInternal || condition !== 'healthy') && partition.topic.includes(topic);
@@ -101,7 +102,7 @@ export const picture = read('/cluster', async (context, { query }) => {
 export const onePartition = read('/cluster/partition', async ({ client }, { query }) => {
   const [state] = await partitionsOf(
     client,
-    text(query, 'topic', 249),
+    text(query, 'topic', MAX_TOPIC_LENGTH),
     integer(query, 'partition'),
   );
   return state as PartitionState;

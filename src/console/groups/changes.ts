@@ -4,7 +4,7 @@ import { offsetsOfGroup, setOffsets } from '../../admin/group-offsets';
 import { deleteGroup } from '../../admin/groups';
 import { offsetsAt, type Position, partitionsOf, partitionsOfAll } from '../../admin/partitions';
 import { chunksOf } from '../../base/chunks-of';
-import type { TopicPartition } from '../../base/ids';
+import { MAX_TOPIC_LENGTH, type TopicPartition } from '../../base/ids';
 import { nextTurn } from '../../base/next-turn';
 import { HttpError } from '../../http/types';
 import { Errors } from '../../protocol/errors';
@@ -24,7 +24,7 @@ export type ResetPreview = Awaited<ReturnType<typeof resetPreview.handle>>;
  */
 export const resetPreview = read('/groups/reset-preview', async ({ client }, { query }) => {
   const position = positionOf(query);
-  const topic = optional(query, 'topic', text, 249);
+  const topic = optional(query, 'topic', text, MAX_TOPIC_LENGTH);
   const numbers = optional(query, 'partitions', text)?.split(',') ?? [];
   const only = new Set(numbers.map((partitions) => integer({ partitions }, 'partitions')));
   const description = await existingGroup(client, text(query, 'group'));
@@ -76,7 +76,7 @@ export const reset = action(
   '/groups/reset',
   async ({ client }, body) => {
     const moves = list(body, 'moves', object, MAX_MOVES).map((move) => ({
-      topic: text(move, 'topic', 249),
+      topic: text(move, 'topic', MAX_TOPIC_LENGTH),
       partition: integer(move, 'partition'),
       committed: optional(move, 'committed', text, 20),
       newOffset: integer(move, 'newOffset', 0, MAX_SAFE_INTEGER),

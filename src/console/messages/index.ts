@@ -10,6 +10,7 @@ import { committedOffsets } from '../../admin/offsets';
 import { partitionsOf } from '../../admin/partitions';
 import { Producer } from '../../admin/producer';
 import { createTopics } from '../../admin/topics';
+import { MAX_TOPIC_LENGTH } from '../../base/ids';
 import { nextTurn } from '../../base/next-turn';
 import { flag, integer, list, optional, type Source, text } from '../arguments';
 import type { ConsoleContext } from '../context';
@@ -17,7 +18,6 @@ import { action, type Endpoint, read, stream } from '../endpoint';
 import { type Failure, failureOf } from '../failures';
 import { cursor, cursorText } from './cursors';
 
-const MAX_TOPIC = 249;
 const MAX_SEARCH = 200;
 const MAX_FIELD = 1000;
 const MAX_COLUMNS = 8;
@@ -29,7 +29,7 @@ const MAX_PRODUCE_BYTES = 3 * 1024 * 1024;
 const INLINE_CHARACTERS = 32 * 1024;
 
 const selectionOf = (query: Source): Selection => ({
-  topic: optional(query, 'topic', text, MAX_TOPIC),
+  topic: optional(query, 'topic', text, MAX_TOPIC_LENGTH),
   partition: optional(query, 'partition', integer),
   hasInternal: flag(query, 'internal'),
 });
@@ -120,7 +120,7 @@ export const topicNames = read('/messages/topics', async ({ client }) => {
 /** One record with its bytes and its batch. */
 export const record = read('/messages/record', async (context, { query }) => {
   const { client } = context;
-  const topic = text(query, 'topic', MAX_TOPIC);
+  const topic = text(query, 'topic', MAX_TOPIC_LENGTH);
   const partition = integer(query, 'partition');
   const offset = integer(query, 'offset', 0, Number.MAX_SAFE_INTEGER - 1);
   const [state] = await partitionsOf(client, topic, partition);
@@ -135,7 +135,10 @@ export const record = read('/messages/record', async (context, { query }) => {
 
 /** The groups that have committed an offset in a partition. `unknown` counts those not asked. */
 export const commits = read('/messages/commits', async ({ client }, { query, signal }) => {
-  const place = { topic: text(query, 'topic', MAX_TOPIC), partition: integer(query, 'partition') };
+  const place = {
+    topic: text(query, 'topic', MAX_TOPIC_LENGTH),
+    partition: integer(query, 'partition'),
+  };
   // Share groups commit no offsets.
   const all = (await listGroupsUnsorted(client)).filter(({ type }) => type !== 'share');
   const groups = [];
@@ -160,7 +163,7 @@ export const produce = action(
   '/messages/produce',
   async (context, body) => {
     const { client, platform } = context;
-    const topic = text(body, 'topic', MAX_TOPIC);
+    const topic = text(body, 'topic', MAX_TOPIC_LENGTH);
     const lines = list(body, 'lines', (one, name) => text(one, name, MAX_PRODUCE_BYTES), MAX_LINES);
     const keepsPartitions = flag(body, 'keepsPartitions');
     if (flag(body, 'createsTopic')) await createTopics(client, [{ topic, ifNotExists: true }]);
