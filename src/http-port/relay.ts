@@ -15,7 +15,7 @@ import { listen } from './port';
 
 /** A node that needs longer to say that it is ready may be paused. */
 const PROBE_MS = 1_000;
-/** A node that is silent for this long loses the requests that it has. A busy one must keep them. */
+/** A node that is silent for this long loses its requests. A busy one must keep them. */
 const SILENT_MS = 4_000;
 
 /**

@@ -47,7 +47,7 @@ const BROKER = {
   kafka_server_brokertopicmetrics_bytesout_total: counter(
     'Bytes of records to consumers. Without a topic, the total.', 'topic'),
   kafka_server_brokertopicmetrics_messagesin_total: counter(
-    'Records from producers. Without a topic, the total. Internal topics have no such counters.', 'topic'),
+    'Records from producers. Without a topic, the total. Internal topics have none.', 'topic'),
   kafka_server_brokertopicmetrics_totalproducerequests_total: counter(
     'Produce requests, once for each partition. Without a topic, the total.', 'topic'),
   kafka_server_brokertopicmetrics_failedproducerequests_total: counter(
