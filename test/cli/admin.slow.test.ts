@@ -106,7 +106,11 @@ test('JSON keeps bytes, tombstones, repeated headers and timestamps', async () =
   };
   const args = { topic: 'json', encoding: 'hex' } as const;
   await run(PRODUCE, { ...args, input: 'json' }, { input: [JSON.stringify(message)] });
-  expect(await json(CONSUME, args)).toEqual({ topic: 'json', partition: 0, offset: 0, ...message });
+  const line = await json(CONSUME, args);
+  expect(line).toEqual({ ...args, partition: 0, offset: 0, ...message });
+  // The line names its encoding, so an import needs no option.
+  await run(PRODUCE, { topic: 'json-copy', input: 'json' }, { input: [JSON.stringify(line)] });
+  expect(await json(CONSUME, { ...args, topic: 'json-copy' })).toMatchObject(message);
   await expect(run(PRODUCE, { ...args, input: 'json', values: ['{}'] })).rejects.toThrow('line 1');
 });
 

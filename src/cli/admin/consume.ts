@@ -78,7 +78,11 @@ function lineOf(
   }
   if (!isJson) return encoding ? Buffer.from(textOf(value) ?? '') : (value ?? NO_BYTES);
   const message = { topic, partition, offset, timestamp, key: textOf(key), value: textOf(value) };
-  return Buffer.from(JSON.stringify({ ...message, headers: headersByName(headers, textOf) }));
+  // Without this, an import would take the digits for the text of the message.
+  const note = encoding === 'utf8' ? {} : { encoding };
+  return Buffer.from(
+    JSON.stringify({ ...message, headers: headersByName(headers, textOf), ...note }),
+  );
 }
 
 const row = (values: readonly unknown[]): string =>
