@@ -26,7 +26,8 @@ export interface HttpPort {
 }
 
 const HEADERS = { 'cache-control': 'no-store', 'x-content-type-options': 'nosniff' };
-const HOW_TO_ENABLE = 'To turn it on, set ottla.console.enable=true (OTTLA_CONSOLE in the image).';
+const HOW_TO_ENABLE =
+  'To turn it on, add --console, or set ottla.console.enable=true (OTTLA_CONSOLE in the image).';
 
 /** The port does not keep the process alive. Rejects with an OperatorError. */
 export async function openHttpPort(options: HttpPortOptions): Promise<HttpPort> {

@@ -26,7 +26,7 @@ export const warnIfClosed = <Port>(opening: Promise<Port>, log: Logger) =>
   });
 
 export const consoleLine = (url: string | undefined): string =>
-  `  Console  ${url ?? 'off; --console turns it on for a broker'}`;
+  `  Console  ${url ?? 'off; a broker with logins or ACLs needs --console'}`;
 
 /** For the line of one node. */
 export const metricsNote = (httpUrl: string | undefined): string =>
