@@ -98,6 +98,13 @@ export class Scene<Broker extends Target = Target> implements AsyncDisposable {
     return this.broker.produce(topic, messages, PATIENT);
   }
 
+  /** Like `produce`, but with a real producer. */
+  async send(topic: string, options: ConsumerOptions) {
+    const createPartitioner = Partitioners.DefaultPartitioner;
+    const producer = await this.#connected(this.kafka(options).producer({ createPartitioner }));
+    await producer.send({ topic, messages: [{ value: 'a' }] });
+  }
+
   async openTransaction(topic: string, transactionalId = 'checkout') {
     const producer = await this.#connected(
       this.kafka({ clientId: 'till' }).producer({
@@ -130,11 +137,15 @@ export class Scene<Broker extends Target = Target> implements AsyncDisposable {
     await (await this.admin()).createAcls({ acl: [acl] });
   }
 
-  async [Symbol.asyncDispose]() {
+  async stopClients() {
     this.#release();
     await this.broker.removeFaults();
     await Promise.all(this.#starting);
-    await Promise.all(this.#clients.map((client) => client.disconnect()));
+    await Promise.all(this.#clients.splice(0).map((client) => client.disconnect()));
+  }
+
+  async [Symbol.asyncDispose]() {
+    await this.stopClients();
     await this.broker.stop();
   }
 }

@@ -1,6 +1,7 @@
 /** Broken set-ups, and the sentence that the console, the command and a timeout give for each. */
 import { Readable } from 'node:stream';
 import { connectBroker, type Explanation } from '../../src';
+import type { Phrase } from '../../src/admin/explain/sentence';
 import type { AdminCommand } from '../../src/cli/admin/command';
 import { GROUPS } from '../../src/cli/admin/groups';
 import { runAdmin } from '../../src/cli/admin/run';
@@ -13,15 +14,19 @@ import { oneBroker, PATIENT, type Scene, threeBrokers } from './broken-consumers
 const place = new Workplace();
 afterAll(() => place.end());
 
+function configOf(user: string): string {
+  const login = `sasl.mechanism=PLAIN\nsasl.username=${user}\nsasl.password=${user}-secret`;
+  place.write('client.properties', `security.protocol=SASL_PLAINTEXT\n${login}`);
+  return place.path('client.properties');
+}
+
 async function run<Args>(
   { broker }: Scene,
   what: AdminCommand<Args>,
   args: NoInfer<Args>,
   user = 'admin',
 ) {
-  const login = `sasl.mechanism=PLAIN\nsasl.username=${user}\nsasl.password=${user}-secret`;
-  place.write('client.properties', `security.protocol=SASL_PLAINTEXT\n${login}`);
-  const commandConfig = place.path('client.properties');
+  const commandConfig = configOf(user);
   const output: unknown[] = [];
   await runAdmin(
     what,
@@ -69,6 +74,21 @@ async function expectFromAll(scene: Scene, expected: Expected) {
   expect((await command(scene)).split('\n')[0]).toBe(sentence);
   const error = await broker.waitForGroup('billing', { members: 9, timeout: 0 }).catch(String);
   expect(`${error}`.split('\n')).toContain(sentence);
+  return body.parts as Phrase;
+}
+
+/** Runs the commands that a sentence names, as a user would. None of their words has a space. */
+async function expectCommandsToWork(scene: Scene, parts: Phrase) {
+  for (const part of parts) {
+    if (typeof part === 'string' || part.kind !== 'command') continue;
+    await scene.stopClients();
+    const { exitCode, stderr } = await place.run(
+      ...part.name.replaceAll("'", '').split(' ').slice(1),
+      ...['-b', scene.broker.bootstrapServers, '--timeout', '60'],
+      ...['--command-config', configOf('admin')],
+    );
+    expect({ exitCode, stderr }).toEqual({ exitCode: 0, stderr: '' });
+  }
 }
 
 const BOB = { user: 'bob' } as const;
@@ -87,6 +107,21 @@ const SET_UPS: Record<string, [(scene: Scene) => Promise<unknown>, ...Expected]>
     'missing-topic',
     true,
     /^There is no group billing, possibly .* shop .* oredrs, which does not exist: if it means orders/,
+  ],
+  'a mistyped topic after another typing error has created an empty one': [
+    async (scene) => {
+      await scene.broker.createTopics(['Orders']);
+      await fails(scene.consume('ordres', { allowAutoTopicCreation: false }));
+    },
+    'missing-topic',
+    true,
+    /ordres, which does not exist: if it means orders,/,
+  ],
+  'a topic that nobody has created': [
+    (scene) => fails(scene.consume('invoices', { allowAutoTopicCreation: false })),
+    'missing-topic',
+    true,
+    /create the topic with ottla topics create invoices\.$/,
   ],
   'a pattern that matches nothing': [
     (scene) => scene.consume(/^order-.*/),
@@ -300,14 +335,30 @@ const SET_UPS: Record<string, [(scene: Scene) => Promise<unknown>, ...Expected]>
 };
 
 test.each(Object.entries(SET_UPS))(
-  'all three give the same sentence for %s',
+  'all three give the same sentence, and its command works, for %s',
   async (_, [setUp, ...expected]) => {
     await using scene = await oneBroker();
     await scene.produce('orders');
     await setUp(scene);
-    await expectFromAll(scene, expected);
+    await expectCommandsToWork(scene, await expectFromAll(scene, expected));
   },
 );
+
+test('a producer that is refused is not taken for a consumer', async () => {
+  await using scene = await oneBroker();
+  await fails(scene.send('orders', BOB));
+  const sentence = expect.stringMatching(/orders: allow Write if it is a producer, and if it is a/);
+  expect(await scene.broker.explain()).toMatchObject([{ group: null, sentence }]);
+});
+
+test('two clients that have mistyped one topic in different ways are both named', async () => {
+  await using scene = await oneBroker();
+  await scene.produce('orders');
+  for (const topic of ['ordrs', 'oredrs']) {
+    await fails(scene.consume(topic, { allowAutoTopicCreation: false }));
+  }
+  expect(await scene.broker.explain()).toHaveLength(2);
+});
 
 test('two groups with the same client id and topic are told apart', async () => {
   await using scene = await oneBroker();

@@ -65,11 +65,20 @@ describeInBrowser('why a consumer gets nothing', () => {
     await notice.getByRole('link', { name: 'ledger' }).click();
     await notice.getByRole('button', { name: 'Show less' }).click();
     await explanation.getByRole('button', { name: 'Copy the command' }).click();
-    expect(await clipboardOf(page)).toBe('ottla transactions abort checkout');
+    expect(await clipboardOf(page)).toBe(
+      `ottla txns abort checkout -b ${scene.broker.bootstrapServers}`,
+    );
     await expectAccessible(page);
     await screenshots(page, 'explanation');
     await notice.getByRole('button', { name: 'Hide this notice' }).click();
     await notice.waitFor({ state: 'detached' });
+  });
+
+  test('the notice does not call a producer a consumer', async () => {
+    await using scene = await oneBroker();
+    await expect(scene.send('orders', { user: 'bob' })).rejects.toThrow();
+    const page = await openPage(scene.broker.consoleUrl, '');
+    await page.getByRole('region', NOTICE).getByText('1 client may have a problem').waitFor();
   });
 
   test('hostile names stay text, and the notice goes when the cause is gone', async () => {

@@ -25,12 +25,15 @@ export function Troubles() {
   if (all.length === 0) return null;
   const others = openGroup !== undefined;
   const shown = isOpen ? all : all.slice(0, others ? 0 : 1);
+  const other = others ? 'other ' : '';
+  // A client that has named no group can also be a producer or a tool.
+  const title = all.some(({ group }) => group === null)
+    ? `${plural(all.length, `${other}client`)} may have a problem`
+    : `${plural(all.length, `${other}consumer`)} may get nothing`;
   return (
     <section class="troubles" aria-label="Consumers that get nothing">
       <div class="row">
-        <strong>
-          {plural(all.length, others ? 'other consumer' : 'consumer')} may get nothing
-        </strong>
+        <strong>{title}</strong>
         {(isOpen || all.length > shown.length) && (
           <Button kind="quiet" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
             {isOpen ? 'Show less' : 'Show all'}

@@ -85,15 +85,17 @@ export async function explainAll(client: ClusterClient) {
   const findings = await Promise.all(nameless.map((trace) => refusal(client, [trace])));
   for (const finding of [...findings, failedLogin(connections)]) {
     // The sentence about a group, or about another connection of the client, may tell the same.
-    const isTold = explanations.some(
-      ({ cause, parts }) => cause === finding?.cause && remedyIn(parts) === remedyIn(finding.parts),
-    );
-    if (finding !== undefined && !isTold) explanations.push(explanation(null, finding));
+    if (finding === undefined || explanations.some((one) => tells(one, finding))) continue;
+    explanations.push(explanation(null, finding));
   }
   return { explanations, unchecked };
 }
 
-const remedyIn = (parts: the.Phrase): string => the.textOf(parts).replace(/^.*: /, '');
+const namesIn = ({ parts }: Finding): string[] =>
+  parts.flatMap((part) => (typeof part === 'string' || part.kind === 'client' ? [] : part.name));
+
+const tells = (one: Finding, other: Finding): boolean =>
+  one.cause === other.cause && namesIn(other).every((name) => namesIn(one).includes(name));
 
 const explanation = (group: string | null, finding: Finding): Explanation => ({
   group,

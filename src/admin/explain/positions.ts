@@ -1,12 +1,11 @@
 /** The reasons that lie in where the members of a stable group are in their partitions. */
 import type { Offset } from '../../base/ids';
 import { ApiError, Errors } from '../../protocol/errors';
-import { offsetRanges, partitionsOfAll } from '../partitions';
 import { transactionAt } from '../transactions';
 import { countMessages } from '../unread';
 import type { GroupFacts, PartitionFacts } from './facts';
 import { fault, memberName } from './members';
-import { similarTopics } from './refusals';
+import { firstWithRecords, similarTopics } from './refusals';
 import * as the from './sentence';
 import { type Finding, found, type Phrase, say } from './sentence';
 
@@ -124,8 +123,7 @@ export async function openTransaction(facts: GroupFacts, all: All): Promise<Find
         ? say`an open transaction of the producer ${String(producerId)}`
         : say`the transaction ${the.transaction(id)}, which has been open for
           ${the.duration(ms ?? 0)}`;
-    const abort =
-      id === undefined ? 'abort it' : say`run ${the.command('transactions', 'abort', id)}`;
+    const abort = id === undefined ? 'abort it' : say`run ${the.command('txns', 'abort', id)}`;
     const level = the.code('read_committed');
     const group = the.group(facts.description.group);
     const who = isKnown(one)
@@ -199,19 +197,13 @@ export async function similarTopic(facts: GroupFacts, all: All): Promise<Finding
   const unused = isPartial ? [] : unusedTopics(facts, all).slice(0, 3);
   for (const topic of unused) {
     const similar = (await similarTopics(client, topic)).filter((name) => !topics.includes(name));
-    if (similar.length === 0) continue;
-    const states = await partitionsOfAll(client, similar.slice(0, 3));
-    const ranges = await offsetRanges(
-      client,
-      states.filter(({ leader }) => leader >= 0),
-    );
-    const meant = [...ranges.values()].find(({ start, end }) => start < end);
+    const meant = await firstWithRecords(client, similar);
     if (meant === undefined) continue;
     return found(
       'similar-topic',
       true,
       say`${groupOf(facts)} reads the topic ${the.topic(topic)}, which is empty, while
-        ${the.topic(meant.topic)} has records: if that is a typing error, use the same name in the
+        ${the.topic(meant)} has records: if that is a typing error, use the same name in the
         consumer and the producer.`,
     );
   }

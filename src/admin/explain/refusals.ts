@@ -6,6 +6,7 @@ import { listAcls } from '../acls';
 import type { ClusterClient } from '../cluster-client';
 import { remedyOf } from '../denials';
 import { type GroupDescription, listGroupsUnsorted } from '../groups';
+import { offsetRanges, partitionsOfAll } from '../partitions';
 import { type Connections, isOpen } from './connections';
 import * as the from './sentence';
 import { type Finding, found, type Phrase, say } from './sentence';
@@ -18,6 +19,7 @@ export const wasRefused = ({ denials, missingTopics }: Trace): boolean =>
 /** `explainAll` would otherwise list all topics for each group. */
 const NAMES_REUSE_MS = 1000;
 const NAMES_PER_TURN = 1000;
+const MAX_SIMILAR = 5;
 const listings = new WeakMap<ClusterClient, { untilMs: number; names: string[] }>();
 
 /** The topics whose names look like this one with a typing error. */
@@ -37,9 +39,22 @@ export async function similarTopics(client: ClusterClient, topic: string): Promi
   return similar;
 }
 
+/** It looks only at the first few topics. */
+export async function firstWithRecords(client: ClusterClient, topics: readonly string[]) {
+  if (topics.length === 0) return undefined;
+  const states = await partitionsOfAll(client, topics.slice(0, MAX_SIMILAR));
+  const ranges = await offsetRanges(
+    client,
+    states.filter(({ leader }) => leader >= 0),
+  );
+  return [...ranges.values()].find(({ start, end }) => start < end)?.topic;
+}
+
 /** `subject` is the start of the sentence, for example "The group billing subscribes to". */
 export async function missingTopic(client: ClusterClient, subject: Phrase, topic: string) {
-  const [meant] = await similarTopics(client, topic);
+  const similar = await similarTopics(client, topic);
+  // Other typing errors may have created empty topics.
+  const meant = (similar.length > 1 && (await firstWithRecords(client, similar))) || similar[0];
   const create = the.command('topics', 'create', topic);
   const remedy =
     meant === undefined
@@ -70,8 +85,12 @@ async function missingAcl(client: ClusterClient, trace: Trace, { type, name, ope
     operation: 'read',
     deniedBy: denying ?? null,
   });
-  const change =
-    denying === undefined ? 'add an ACL that allows Read' : 'delete the ACL that denies it';
+  // Producers look up their topics too, and a client that has named no group may be one.
+  const allow =
+    trace.group === null && operation === 'describe'
+      ? 'allow Write if it is a producer, and if it is a consumer, allow Read'
+      : 'a consumer needs Read on its group and its topics, so add this ACL';
+  const change = denying === undefined ? allow : 'delete the ACL that denies it';
   const remedy =
     command === null ? change : say`${change} with ${{ kind: 'command', name: command }}`;
   const needed = operation === 'read' ? 'Read' : 'Describe';

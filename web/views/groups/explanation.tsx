@@ -2,7 +2,7 @@
 import type { explanation } from '../../../src/console/explain';
 import type { Answer } from '../../lib/api';
 import { useRead } from '../../lib/hooks';
-import { CopyButton, ErrorBox, Notice, Sentence } from '../../ui';
+import { atThisCluster, CopyButton, ErrorBox, Notice, Sentence } from '../../ui';
 
 export function Explanation({ group }: { group: string }) {
   const { data, error } = useRead<Answer<typeof explanation>>('/groups/explanation', { group });
@@ -19,7 +19,7 @@ export function Explanation({ group }: { group: string }) {
             {data.isProblem ? 'Why this consumer gets nothing' : 'What this group does'}
           </strong>
           <span class="spacer" />
-          {command && <CopyButton text={command} label="Copy the command" />}
+          {command && <CopyButton text={atThisCluster(command)} label="Copy the command" />}
         </div>
         <p class="sentence">
           <Sentence parts={data.parts} />

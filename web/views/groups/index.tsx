@@ -178,7 +178,10 @@ function Topics({ row: { summary } }: { row: GroupRow }) {
 
 const NoGroups = () => (
   <Empty title="No groups yet">
-    <p>A group appears here when a consumer joins it or commits an offset. To start one, run:</p>
+    <p>
+      A group appears here when a consumer joins it or commits an offset. If you have Kafka's
+      scripts, this starts one:
+    </p>
     <Code
       text={shellCommand([
         'kafka-console-consumer',
