@@ -1,11 +1,12 @@
 /** Lists, creates and deletes ACLs (KIP-140, KIP-290). */
+import { eachInTurns, sortInTurns } from '../base/steps';
 import { ChannelError } from '../client/channel';
 import { ANY, OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCES } from '../protocol/acl-codes';
 import { CreateAcls } from '../protocol/apis/create-acls';
 import { DeleteAcls } from '../protocol/apis/delete-acls';
 import { DescribeAcls } from '../protocol/apis/describe-acls';
 import { SUPPORTED_OPERATIONS } from '../security/authorizer/operations';
-import { type ClusterClient, checked, sortedBy } from './cluster-client';
+import { type ClusterClient, checked } from './cluster-client';
 
 export type ResourceType = keyof typeof RESOURCES;
 export type Operation = keyof typeof OPERATIONS;
@@ -52,7 +53,10 @@ export async function listAcls(
 ): Promise<Acl[]> {
   const requests = filters.map((filter) => client.toAny(DescribeAcls, encodeFilter(filter)));
   const resources = (await Promise.all(requests)).flatMap((one) => checked(one, 'ACLs').resources);
-  return sorted(resources.flatMap((on) => on.acls.map((entry) => decode({ ...on, ...entry }))));
+  function* all() {
+    for (const on of resources) for (const entry of on.acls) yield decode({ ...on, ...entry });
+  }
+  return sorted(client, all());
 }
 
 /** It is no error if an ACL exists. If it rejects, some of the ACLs may have been created. */
@@ -79,7 +83,7 @@ export async function deleteAcls(
   const deleted = filterResults
     .flatMap((result) => checked(result, 'ACLs').matchingAcls)
     .map((one) => decode(checked(one, 'ACLs')));
-  return sorted(deleted);
+  return sorted(client, deleted);
 }
 
 const encodeFilter = (filter: AclFilter) => ({
@@ -112,7 +116,11 @@ function nameOfCode<Name extends string>(table: Record<Name, number>, code: numb
 }
 
 /** Also removes duplicates, because several filters can match the same ACL. */
-function sorted(acls: readonly Acl[]): Acl[] {
-  const byText = new Map(acls.map((acl) => [JSON.stringify(acl), acl]));
-  return sortedBy([...byText], ([text]) => text).map(([, acl]) => acl);
+async function sorted({ platform }: ClusterClient, acls: Iterable<Acl>): Promise<Acl[]> {
+  const byText = new Map<string, Acl>();
+  await eachInTurns(platform.clock, acls, (acl) => byText.set(JSON.stringify(acl), acl));
+  const texts = await sortInTurns(platform.clock, [...byText.keys()], (one, other) =>
+    one.localeCompare(other, 'en'),
+  );
+  return texts.map((text) => byText.get(text) as Acl);
 }

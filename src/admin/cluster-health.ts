@@ -1,6 +1,6 @@
 /** The nodes of a cluster, which of them work, and how well the partitions are replicated. */
 import type { NodeId } from '../base/ids';
-import { nextTurn } from '../base/next-turn';
+import { inTurns, type Steps, sortInTurns } from '../base/steps';
 import { ChannelError, inTime } from '../client/channel';
 import { DescribeCluster } from '../protocol/apis/describe-cluster';
 import { Metadata } from '../protocol/apis/metadata';
@@ -10,7 +10,6 @@ import type { Quorum } from './quorum';
 
 /** A node counts as unreachable if it is silent for this long. */
 export const SILENCE_MS = 2_000;
-const PARTITIONS_PER_TURN = 1_000;
 
 export interface BrokerHealth {
   readonly id: NodeId;
@@ -101,34 +100,36 @@ export async function partitionHealth(
   /** For each leader, the brokers that follow it. */
   const followers = new Map<NodeId, Set<NodeId>>();
   const rows = CONDITIONS.map((): (PartitionState & { condition: Condition })[] => []);
-  let [seen, wanted] = [0, 0];
-  await nextTurn(client.platform.clock);
-  const topics = sortedByCode(metadata.topics);
-  for (const { name, isInternal, partitions } of topics) {
-    for (const one of [...partitions].sort((a, b) => a.partitionIndex - b.partitionIndex)) {
-      if (seen++ % PARTITIONS_PER_TURN === 0) await nextTurn(client.platform.clock);
-      const { leaderId: leader, replicaNodes: replicas, isrNodes: isr } = one;
-      const state = { topic: name ?? '', partition: one.partitionIndex, leader, replicas, isr };
-      const condition = conditionOf(state, running);
-      counts[condition] += 1;
-      countReplicas(state, running, byBroker);
-      if (leader >= 0) {
-        const others = followers.get(leader) ?? new Set();
-        for (const id of replicas) if (id !== leader) others.add(id);
-        followers.set(leader, others);
+  let wanted = 0;
+  const { clock } = client.platform;
+  // `localeCompare` would be too slow for thousands of topics.
+  const topics = await sortInTurns(clock, metadata.topics, (one, other) =>
+    (one.name ?? '') < (other.name ?? '') ? -1 : 1,
+  );
+  function* counting(): Steps {
+    for (const { name, isInternal, partitions } of topics) {
+      for (const one of [...partitions].sort((a, b) => a.partitionIndex - b.partitionIndex)) {
+        yield;
+        const { leaderId: leader, replicaNodes: replicas, isrNodes: isr } = one;
+        const state = { topic: name ?? '', partition: one.partitionIndex, leader, replicas, isr };
+        const condition = conditionOf(state, running);
+        counts[condition] += 1;
+        countReplicas(state, running, byBroker);
+        if (leader >= 0) {
+          const others = followers.get(leader) ?? new Set();
+          for (const id of replicas) if (id !== leader) others.add(id);
+          followers.set(leader, others);
+        }
+        if (!isWanted(state, isInternal, condition)) continue;
+        wanted += 1;
+        const list = rows[CONDITIONS.indexOf(condition)];
+        if (list !== undefined && list.length < limit) list.push({ ...state, condition });
       }
-      if (!isWanted(state, isInternal, condition)) continue;
-      wanted += 1;
-      const list = rows[CONDITIONS.indexOf(condition)];
-      if (list !== undefined && list.length < limit) list.push({ ...state, condition });
     }
   }
+  await inTurns(clock, counting());
   return { counts, byBroker, followers, wanted, listed: rows.flat().slice(0, limit) };
 }
-
-/** `localeCompare` would be too slow for thousands of topics. */
-const sortedByCode = (topics: ClusterMetadata['topics']) =>
-  [...topics].sort((one, other) => ((one.name ?? '') < (other.name ?? '') ? -1 : 1));
 
 function conditionOf(
   { leader, replicas, isr }: PartitionState,

@@ -1,5 +1,7 @@
 /** The offsets of groups of all types, with all 64 bits: a client can commit any number. */
 import type { NodeId, Offset, TopicPartition } from '../base/ids';
+import { eachInTurns, inTurns, type Steps } from '../base/steps';
+import type { ResponseOf } from '../protocol/api';
 import { AlterShareGroupOffsets } from '../protocol/apis/alter-share-group-offsets';
 import { DescribeShareGroupOffsets } from '../protocol/apis/describe-share-group-offsets';
 import { OffsetFetch } from '../protocol/apis/offset-fetch';
@@ -57,17 +59,24 @@ export async function offsetsOfGroups(
     const body = (version: number) => (version >= BATCH_VERSION ? { groups } : single);
     const response = await client.toBroker(coordinator, OffsetFetch, body, BATCH_VERSION);
     const found = response.groups.length > 0 ? response.groups : [{ ...single, ...response }];
-    for (const { groupId, errorCode, topics } of found) {
-      const offsets = topics.flatMap(({ name, partitions }) =>
-        partitions.map(({ partitionIndex, committedOffset, errorCode }) => ({
-          topic: name,
-          partition: partitionIndex,
-          committed: committedOffset,
-          errorCode,
-        })),
-      );
-      all.push(offsetsIn(groupId, errorCode, offsets));
+    all.push(...(await inTurns(client.platform.clock, committedIn(found))));
+  }
+  return all;
+}
+
+type Fetched = Pick<ResponseOf<typeof OffsetFetch>, 'errorCode' | 'topics'> & { groupId: string };
+
+function* committedIn(groups: readonly Fetched[]): Steps<GroupOffsets[]> {
+  const all: GroupOffsets[] = [];
+  for (const { groupId, errorCode, topics } of groups) {
+    const offsets = [];
+    for (const { name: topic, partitions } of topics) {
+      for (const { partitionIndex: partition, committedOffset, errorCode } of partitions) {
+        offsets.push({ topic, partition, committed: committedOffset, errorCode });
+        yield;
+      }
     }
+    all.push(offsetsIn(groupId, errorCode, offsets));
   }
   return all;
 }
@@ -91,7 +100,10 @@ export async function offsetsOfGroup(
 ): Promise<Map<string, GroupOffset>> {
   const { id } = await client.coordinatorOf('group', group);
   const [found] = await offsetsOfGroups(client, id, type, [group]);
-  return new Map(checked(found, `group ${group}`).offsets.map((one) => [partitionName(one), one]));
+  const { offsets } = checked(found, `group ${group}`);
+  const byName = new Map<string, GroupOffset>();
+  await eachInTurns(client.platform.clock, offsets, (one) => byName.set(partitionName(one), one));
+  return byName;
 }
 
 /** The group must have no members. */

@@ -6,6 +6,7 @@ import { chunksOf } from '../base/chunks-of';
 import { groupBy } from '../base/group-by';
 import type { NodeId, Offset, TopicPartition } from '../base/ids';
 import { nextTurn } from '../base/next-turn';
+import { eachInTurns } from '../base/steps';
 import { ChannelError } from '../client/channel';
 import { Errors } from '../protocol/errors';
 import { type Backlog, BacklogReader, type Probe } from './backlog';
@@ -20,7 +21,7 @@ import {
 } from './cluster-client';
 import { type GroupOffset, offsetsOfGroups } from './group-offsets';
 import { DESCRIBE, type GroupDescription, type GroupType } from './groups';
-import { LATEST, offsetsOnLeader, type PartitionState, partitionsIn } from './partitions';
+import { LATEST, offsetsOnLeader, type PartitionState, partitionsInTopic } from './partitions';
 
 export interface PartitionFigures extends TopicPartition {
   /** Null if the group has not committed. */
@@ -42,7 +43,10 @@ export interface GroupProgress {
 }
 
 /** So many topics or partitions fit into one turn of the event loop, here and on the broker. */
-const ITEMS_PER_TURN = 500;
+const ITEMS_PER_TURN = 250;
+const MAX_PROBES = 2_000;
+/** Each one reads from a log. */
+const PROBES_PER_REQUEST = 125;
 
 /** For one look at the cluster: it asks only once for each topic. */
 export class ProgressReader {
@@ -96,29 +100,34 @@ export class ProgressReader {
   async of(
     groups: readonly { description: GroupDescription; offsets: Iterable<GroupOffset> }[],
   ): Promise<GroupProgress[]> {
-    const all = await this.#inTurns(groups, ({ description, offsets }) => {
+    const all = [];
+    const topics = new Set<string>();
+    for (const { description, offsets } of groups) {
       const read = new Map<string, TopicPartition & Partial<GroupOffset>>();
       const subscribed = new Set<string>();
+      const add = (one: TopicPartition) => {
+        read.set(partitionName(one), one);
+        topics.add(one.topic);
+      };
       for (const { assignment, subscribedTopics } of description.members) {
-        for (const one of assignment) read.set(partitionName(one), one);
+        await this.#each(assignment, add);
         for (const topic of subscribedTopics) subscribed.add(topic);
       }
-      for (const one of offsets) read.set(partitionName(one), one);
-      return { description, partitions: [...read.values()], subscribed: [...subscribed] };
-    });
-    const partitions = all.flatMap((one) => one.partitions);
-    const topics = [
-      ...partitions.map(({ topic }) => topic),
-      ...all.flatMap((one) => one.subscribed),
-    ];
-    await this.#readTopics([...new Set(topics)].filter((topic) => !this.#topics.has(topic)));
+      await this.#each(offsets, add);
+      for (const topic of subscribed) topics.add(topic);
+      all.push({ description, partitions: [...read.values()], subscribed: [...subscribed] });
+    }
+    await this.#readTopics([...topics].filter((topic) => !this.#topics.has(topic)));
     // An end that was read before these offsets would make the lag too low.
-    const ends = await this.#readEnds(partitions);
-    const progress = await this.#inTurns(all, ({ description, partitions, subscribed }) => ({
-      description,
-      partitions: partitions.map((one) => figuresOf(one, description.type, ends)),
-      missingTopics: subscribed.filter((topic) => this.#topics.get(topic) === null),
-    }));
+const ends = await this.#readEnds(all.flatMap((one) => one.partitions));
+    const progress = [];
+    for (const { description, partitions, subscribed } of all) {
+      progress.push({
+        description,
+        partitions: await this.#each(partitions, (one) => figuresOf(one, description.type, ends)),
+        missingTopics: subscribed.filter((topic) => this.#topics.get(topic) === null),
+      });
+    }
     await this.#addBacklogs(
       // The start offset of a share group can be far before its first unfinished record.
       progress.flatMap(({ partitions, description }) =>
@@ -133,9 +142,10 @@ export class ProgressReader {
   async #readTopics(names: readonly string[]): Promise<void> {
     for (const some of chunksOf(names, ITEMS_PER_TURN / 5)) {
       const metadata = await this.client.metadata(some);
-      const found = groupBy(partitionsIn(metadata), ({ topic }) => topic);
-      for (const { name, errorCode } of metadata.topics) {
-        const partitions = new Map(found.get(name ?? '')?.map((one) => [one.partition, one]));
+      for (const topic of metadata.topics) {
+        const { name, errorCode } = topic;
+        const partitions = new Map<number, PartitionState>();
+        await this.#each(partitionsInTopic(topic), (one) => partitions.set(one.partition, one));
         const isMissing =
           errorCode === Errors.UNKNOWN_TOPIC_OR_PARTITION ||
           errorCode === Errors.INVALID_TOPIC_EXCEPTION;
@@ -154,7 +164,11 @@ export class ProgressReader {
   /** By `partitionName`. A partition is missing if no leader has told its end. */
   async #readEnds(partitions: readonly TopicPartition[]): Promise<Map<string, Offset>> {
     const ends = new Map<string, Offset>();
-    const states = new Set(partitions.flatMap((one) => this.#stateOf(one) ?? []));
+    const states = new Set<PartitionState>();
+await this.#each(partitions, (one) => {
+const state = this.#stateOf(one);
+if (state !== undefined) states.add(state);
+});
     await this.#askLeaders([...states], async (leader, led) => {
       for (const [one, found] of await offsetsOnLeader(this.client, leader, led, LATEST)) {
         if (found.errorCode === Errors.NONE) ends.set(partitionName(one), found.offset);
@@ -167,14 +181,17 @@ export class ProgressReader {
     partitions: (PartitionFigures & { backlog: Backlog | null })[],
   ): Promise<void> {
     const probes = new Map<Probe, { backlog: Backlog | null }>();
-    for (const one of partitions) {
-      const state = one.lag ? this.#stateOf(one) : undefined;
-      if (state === undefined || one.end === null) continue;
+    await this.#each(partitions, (one) => {
+      const state = one.lag && probes.size < MAX_PROBES ? this.#stateOf(one) : undefined;
+      if (state === undefined || one.end === null) return;
       probes.set({ ...state, offset: Number(one.committed), end: one.end }, one);
-      if (probes.size === 4 * ITEMS_PER_TURN) break;
-    }
-    await this.#askLeaders([...probes.keys()], (_leader, led) => this.#backlogs.read(led));
-    for (const [probe, one] of probes) one.backlog = this.#backlogs.get(probe) ?? null;
+    });
+    await this.#askLeaders([...probes.keys()], async (_leader, led) => {
+      for (const some of chunksOf(led, PROBES_PER_REQUEST)) await this.#backlogs.read(some);
+    });
+    await this.#each(probes, ([probe, one]) => {
+      one.backlog = this.#backlogs.get(probe) ?? null;
+    });
   }
 
   /** If a leader fails, what it should have told stays unknown. */
@@ -198,21 +215,8 @@ export class ProgressReader {
     return result;
   }
 
-  async #inTurns<Item, Result extends { partitions: readonly unknown[] }>(
-    items: readonly Item[],
-    each: (item: Item) => Result,
-  ): Promise<Result[]> {
-    const results: Result[] = [];
-    let count = 0;
-    for (const item of items) {
-      const result = each(item);
-      results.push(result);
-      count += result.partitions.length;
-      if (count < 4 * ITEMS_PER_TURN) continue;
-      count = 0;
-      await nextTurn(this.client.platform.clock);
-    }
-    return results;
+  #each<Item, Result>(items: Iterable<Item>, each: (item: Item) => Result): Promise<Result[]> {
+    return eachInTurns(this.client.platform.clock, items, each);
   }
 }
 

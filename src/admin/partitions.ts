@@ -12,6 +12,7 @@ import {
   checked,
   NotFoundError,
   partitionName,
+  sortedBy,
 } from './cluster-client';
 
 export interface PartitionState extends TopicPartition {
@@ -46,17 +47,22 @@ const READERS = {
 
 /** Sorted by topic and partition. Topics with errors have no partitions. */
 export const partitionsIn = ({ topics }: ClusterMetadata): PartitionState[] =>
-  topics
-    .flatMap(({ name, partitions }) =>
-      partitions.map(({ partitionIndex, leaderId, replicaNodes, isrNodes }) => ({
-        topic: name ?? '',
-        partition: partitionIndex,
-        leader: leaderId,
-        replicas: replicaNodes,
-        isr: isrNodes,
-      })),
-    )
-    .sort(byPartition);
+  sortedBy(topics, ({ name }) => name ?? '').flatMap(partitionsInTopic);
+
+/** Sorted by partition. */
+export const partitionsInTopic = ({
+  name,
+  partitions,
+}: ClusterMetadata['topics'][number]): PartitionState[] =>
+  partitions
+    .map(({ partitionIndex, leaderId, replicaNodes, isrNodes }) => ({
+      topic: name ?? '',
+      partition: partitionIndex,
+      leader: leaderId,
+      replicas: replicaNodes,
+      isr: isrNodes,
+    }))
+    .sort((one, other) => one.partition - other.partition);
 
 export const byPartition = (one: TopicPartition, other: TopicPartition): number =>
   one.topic.localeCompare(other.topic, 'en') || one.partition - other.partition;

@@ -1,6 +1,7 @@
 /** Serves the console: the files of its page, and its endpoints. All its checks are made here. */
 import { isUtf8 } from 'node:buffer';
 import { join } from 'node:path';
+import { inTurns, type Steps } from '../base/steps';
 import { fileRoutes } from '../http/files';
 import { type HostRules, requireKnownHost, requireOwnOrigin, requireToken } from '../http/guards';
 import {
@@ -100,7 +101,7 @@ async function respond(
   const data = await (endpoint.kind === 'read'
     ? endpoint.handle(context, request)
     : endpoint.handle(context, bodyOf(request), request));
-  const response = jsonResponse(jsonOf(data));
+  const response = jsonResponse(await inTurns(context.platform.clock, jsonInSteps(data)));
   done();
   return response;
 }
@@ -129,6 +130,23 @@ function bodyOf({ body }: HttpRequest): Body {
   }
   if (isBody(value)) return value;
   throw new HttpError(400, 'The body must be a JSON object in UTF-8.');
+}
+
+/** Like `jsonOf`, with one step for each row of a list, because there can be thousands. */
+function* jsonInSteps(data: unknown): Steps<string> {
+  const parts: string[] = [];
+  if (Array.isArray(data)) {
+    for (const row of data) {
+      parts.push(jsonOf(row));
+      yield;
+    }
+    return `[${parts.join()}]`;
+  }
+  if (!isBody(data) || 'toJSON' in data) return jsonOf(data);
+  for (const [name, value] of Object.entries(data)) {
+    if (value !== undefined) parts.push(`${jsonOf(name)}:${yield* jsonInSteps(value)}`);
+  }
+  return `{${parts.join()}}`;
 }
 
 const jsonOf = (data: unknown): string =>

@@ -5,11 +5,14 @@ import { HttpError, type Route } from '../http/types';
 import type { NodeMetrics } from '../metrics/node-metrics';
 import { type HttpPortOptions, isProtected, type PortSettings, startedNode } from './options';
 
+const load = (): typeof import('../metrics/node-metrics') => require('../metrics/node-metrics');
+
 export function metricsRoute(
   options: HttpPortOptions,
-  { metricsToken, consoleToken }: PortSettings,
+  { metricsToken, consoleToken, isEager }: PortSettings,
   closed: AbortSignal,
 ): Route['handle'] {
+  if (isEager) load();
   const tokens = [metricsToken ?? [], consoleToken].flat();
   const hasToken = requireToken(tokens, 'the token that you set as ottla.metrics.token');
   let current: { readonly node: KafkaNode; readonly metrics: NodeMetrics } | undefined;
@@ -22,8 +25,7 @@ export function metricsRoute(
     const node = startedNode(options);
     if (current?.node !== node) {
       current?.metrics.close();
-      const lazy: typeof import('../metrics/node-metrics') = require('../metrics/node-metrics');
-      current = { node, metrics: new lazy.NodeMetrics(node, options.platform) };
+      current = { node, metrics: new (load().NodeMetrics)(node, options.platform) };
     }
     return current.metrics.scrape();
   };

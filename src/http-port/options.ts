@@ -74,6 +74,8 @@ export function portSettings({ platform, properties, embedded }: HttpPortOptions
   }
   return {
     ...address,
+    /** Whoever names a port will use it. Its code loads before there are clients to delay. */
+    isEager: staticSetting(properties, 'ottla.http.port') !== null,
     /** Null leaves it to `isProtected`. */
     hasConsole: staticSetting(properties, 'ottla.console.enable'),
     isReadOnly: staticSetting(properties, 'ottla.console.read.only'),

@@ -32,7 +32,7 @@ const HOW_TO_ENABLE =
 /** The port does not keep the process alive. Rejects with an OperatorError. */
 export async function openHttpPort(options: HttpPortOptions): Promise<HttpPort> {
   const settings = portSettings(options);
-  const { host, port, hosts, isLocal } = settings;
+  const { host, port, hosts, isLocal, isEager } = settings;
   const closed = new AbortController();
   // Prometheus and Kubernetes use names that the node cannot know.
   const guards = [...(isLocal ? [requireKnownHost(hosts)] : []), requireOwnOrigin(hosts)];
@@ -55,7 +55,7 @@ export async function openHttpPort(options: HttpPortOptions): Promise<HttpPort> 
     ...mountsOfConsole(options, settings, closed.signal),
   ];
   const log = options.platform.log.with({ module: 'http' });
-  const { url, close } = await listen({ host, port, mounts, log });
+  const { url, close } = await listen({ host, port, mounts, log, isEager });
   // The Clients view also shows what happened before somebody looked.
   const onNodeCreated = () => {
     if (whyNoConsole(options, settings) === undefined) options.node()?.activity.watch();

@@ -27,16 +27,18 @@ export interface HttpServerOptions {
   readonly mounts: readonly Mount[];
   readonly log: Logger;
   readonly maxConnections?: number;
+  /** Builds the routers now. Otherwise the first request does, which stalls the event loop. */
+  readonly isEager?: boolean;
 }
 
 type Router = ReturnType<typeof createRouter>;
-/** The router is loaded and built at the first request. */
 type RoutedMount = Mount & { router?: Router };
 
 /** The server does not keep the process alive. Rejects with Node's error if it cannot listen. */
 export async function startHttpServer(options: HttpServerOptions): Promise<ListeningSocket> {
   const { host, port, log } = options;
   const mounts = options.mounts.map((mount): RoutedMount => ({ ...mount }));
+  if (options.isEager) for (const mount of mounts) mount.router = routerOf(mount);
   const server = http.createServer(TIMEOUTS);
   const limit = Math.min(MAX_CONNECTIONS, new FileDescriptors().limit * SHARE_OF_DESCRIPTORS);
   serveConnections(server, options.maxConnections ?? limit, async (request, response) => {

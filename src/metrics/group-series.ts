@@ -1,5 +1,6 @@
 /** The series of the groups and transactions that this broker coordinates. */
 import type { NodeId, Offset } from '../base/ids';
+import type { Steps } from '../base/steps';
 import type { KafkaNode } from '../broker/node';
 import type { OffsetsByPartition } from '../group/committed-offsets';
 import { isForOtherTopic } from '../group/offsets';
@@ -9,7 +10,6 @@ import { CAUSE_KINDS } from '../protocol/rebalances';
 import { isEnding } from '../transaction/transaction';
 import type { Exposition } from './exposition';
 import type { ReadPartition } from './leaders';
-import type { Steps } from './steps';
 
 /** What one group has committed in one topic, by partition. */
 interface TopicCommits {

@@ -1,6 +1,7 @@
 /** The metrics of one node: what a scrape collects, and in which order. */
 import { ClusterClient } from '../admin/cluster-client';
 import { nextTurn } from '../base/next-turn';
+import { inTurns, type Steps } from '../base/steps';
 import { nodeTransport } from '../broker/connections/node-transport';
 import type { KafkaNode } from '../broker/node';
 import type { HttpResponse } from '../http/types';
@@ -21,7 +22,6 @@ import {
 import { clusterSeries, controllerSeries, replicaSeries } from './partition-series';
 import { RecentTotals } from './recent-totals';
 import { SharedScrapes } from './shared-scrapes';
-import { inTurns, type Steps } from './steps';
 
 /** About 700,000 series. 10,000 partitions that one group reads need 11 MiB. */
 const MAX_SCRAPE_BYTES = 64 * 1024 * 1024;
@@ -66,7 +66,7 @@ export class NodeMetrics {
     const hasPartitions = settings.get('ottla.metrics.per.partition');
     const out = new Exposition({ hasPartitions, maxBytes: MAX_SCRAPE_BYTES });
     const run = <Result>(steps: Steps<Result>) => inTurns(this.#clock, steps);
-    // The first scrape has just spent a turn on loading this module.
+    // The first scrape may just have spent a turn on loading this module.
     await nextTurn(this.#clock);
     addProcess(out, await this.#process.read(), this.#loopTotals);
     addDisk(out, node);

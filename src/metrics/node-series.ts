@@ -1,5 +1,6 @@
 /** The series about the node itself: its process, its part in the quorum, and its requests. */
 import { isInternalTopic } from '../base/ids';
+import type { Steps } from '../base/steps';
 import type { KafkaNode } from '../broker/node';
 import type { MetadataImage } from '../metadata/image/image';
 import type { ProcessUsage } from '../platform/process-usage';
@@ -8,7 +9,6 @@ import { type ErrorName, errorName } from '../protocol/errors';
 import { ApiCounters, DURATION_BOUNDS_MS, TopicCounters } from '../server/activity/counters';
 import type { Exposition } from './exposition';
 import type { RecentTotals } from './recent-totals';
-import type { Steps } from './steps';
 
 export type LoopTotals = RecentTotals<'idleMs' | 'activeMs'>;
 export type RaftTotals = RecentTotals<

@@ -1,11 +1,11 @@
 /** The series of topics and partitions. They follow one image, so none appears twice. */
 import type { NodeId } from '../base/ids';
+import type { Steps } from '../base/steps';
 import type { KafkaNode } from '../broker/node';
 import type { MetadataImage } from '../metadata/image/image';
 import { NO_LEADER } from '../metadata/image/topics';
 import { hostAndPort } from '../settings/listeners';
 import type { Exposition } from './exposition';
-import type { Steps } from './steps';
 
 /** The replicas on this broker. Without a session, another broker may report the same offsets. */
 export function* replicaSeries(

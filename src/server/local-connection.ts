@@ -4,6 +4,7 @@
  */
 import { types } from 'node:util';
 import { nextTurn } from '../base/next-turn';
+import { inTurns, type Steps } from '../base/steps';
 import { type Channel, ChannelError, inTime } from '../client/channel';
 import type { Clock, Timer } from '../platform/platform';
 import type { AnyApi, RequestDraft, ResponseOf } from '../protocol/api';
@@ -23,7 +24,6 @@ import type { Services } from './services';
 import { Session } from './session';
 
 const WATCH_INTERVAL_MS = 250;
-const STRUCTS_PER_TURN = 500;
 const TURN_BYTES = 1024 * 1024;
 
 export interface LocalOptions {
@@ -107,40 +107,49 @@ async function handle<A extends AnyApi>(
   const result = await Promise.resolve(handleRequest(handler, body, context, services)).catch(
     (error) => errorResponse(handler, body, context, error, node),
   );
-  const response = await completed(api, result as Struct, node.clock);
+  const response = await inTurns(node.clock, completing(api.response.shape, result as Struct));
   if (api.key === Fetch.key) await readRecords(response as ResponseOf<typeof Fetch>, node.clock);
   return response as ResponseOf<A>;
 }
 
 type Struct = Readonly<Record<string, unknown>>;
 
-/** Like `withDefaults`, but a response about thousands of partitions takes several turns. */
-async function completed({ response }: AnyApi, draft: Struct, clock: Clock): Promise<unknown> {
-  const steps = completing(response.shape, draft);
-  for (let count = 1; ; count++) {
-    const { done, value } = steps.next();
-    if (done === true) return value;
-    if (count % STRUCTS_PER_TURN === 0) await nextTurn(clock);
-  }
-}
-
-/** Yields once for each struct in a list. */
-function* completing(shape: Shape, draft: Struct): Generator<void, unknown> {
-  const lists: Record<string, unknown[]> = {};
-  const emptied: Record<string, unknown> = {};
-  for (const name in shape) {
-    const { type } = (shape[name] as Shape[string]).spec;
+/** Like `withDefaults`, with one step for each struct in a list. */
+function* completing(shape: Shape, draft: Struct): Steps<unknown> {
+  const lists = listsOf(shape);
+  const emptied = { ...draft };
+  for (const [name] of lists) if (Array.isArray(draft[name])) emptied[name] = undefined;
+  const struct = structWithDefaults(shape, emptied) as Record<string, unknown>;
+  for (const [name, element] of lists) {
     const items = draft[name];
-    if (type.kind !== 'array' || type.element.kind !== 'struct' || !Array.isArray(items)) continue;
-    const list = [];
-    for (const item of items) {
-      list.push(yield* completing(type.element.shape, item));
+    if (!Array.isArray(items)) continue;
+    const isFlat = listsOf(element).length === 0;
+    const list = new Array(items.length);
+    for (let at = 0; at < list.length; at++) {
+      list[at] = isFlat
+        ? structWithDefaults(element, items[at])
+        : yield* completing(element, items[at]);
       yield;
     }
-    lists[name] = list;
-    emptied[name] = [];
+    struct[name] = list;
   }
-  return Object.assign(structWithDefaults(shape, { ...draft, ...emptied }) as object, lists);
+  return struct;
+}
+
+const knownLists = new Map<Shape, readonly (readonly [string, Shape])[]>();
+
+/** The fields that are lists of structs, each with the shape of its elements. */
+function listsOf(shape: Shape) {
+  let lists = knownLists.get(shape);
+  if (lists === undefined) {
+    lists = Object.entries(shape).flatMap(([name, { spec }]) =>
+      spec.type.kind === 'array' && spec.type.element.kind === 'struct'
+        ? [[name, spec.type.element.shape] as const]
+        : [],
+    );
+    knownLists.set(shape, lists);
+  }
+  return lists;
 }
 
 /** The handler returns parts of files, which a connection reads when it sends them. */

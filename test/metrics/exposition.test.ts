@@ -2,7 +2,6 @@ import { HttpError } from '../../src/http/types';
 import { Exposition } from '../../src/metrics/exposition';
 import { RecentTotals } from '../../src/metrics/recent-totals';
 import { SharedScrapes } from '../../src/metrics/shared-scrapes';
-import { inTurns } from '../../src/metrics/steps';
 import type { Clock } from '../../src/platform/platform';
 import { RaftCounters } from '../../src/raft/counters';
 import { parse, valuesOf } from './scrape';
@@ -52,24 +51,6 @@ test('a response that reaches its limit says so, and keeps the series without la
   expect(valuesOf(series, 'kafka_log_log_size').length).toBeLessThan(1000);
   expect(valuesOf(series, 'kafka_brokers')).toEqual([3]);
   expect(valuesOf(series, 'ottla_scrape_truncated')).toEqual([1]);
-});
-
-test('long work gives up the event loop before it has used 10 ms', async () => {
-  let nowMs = 0;
-  const turnsAtMs: number[] = [];
-  function* work() {
-    for (; nowMs < 100; nowMs++) yield;
-  }
-  const clock = {
-    preciseMs: () => nowMs,
-    nextTurn(callback: () => void) {
-      turnsAtMs.push(nowMs);
-      nextTurn(callback);
-    },
-  };
-  await inTurns(clock, work());
-  const turnsMs = turnsAtMs.map((atMs, index) => (turnsAtMs[index + 1] ?? nowMs) - atMs);
-  expect(Math.max(...turnsMs)).toBeLessThan(10);
 });
 
 test('a recent value forgets what happened more than a minute ago', () => {

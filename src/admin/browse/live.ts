@@ -2,6 +2,7 @@
  * Follows the ends of partitions. It asks for their offsets instead of fetching all of them, so an
  * idle partition costs little, and a flood can be skipped without being read.
  */
+import { eachInTurns } from '../../base/steps';
 import * as batch from '../../protocol/records/batch';
 import { partitionName } from '../cluster-client';
 import { EARLIEST, LATEST } from '../partitions';
@@ -9,7 +10,6 @@ import { Lane, merge, PAGE_ROWS } from './merge';
 import { fetchBatches, type Reader, readRow } from './read';
 import type { Outcome, Row } from './scan';
 import {
-  inTurns,
   lookUp,
   problemOf,
   problemsIn,
@@ -135,18 +135,16 @@ export class LiveTail {
     const before = this.#sources;
     const sources = await sourcesOf(client, this.selection);
     this.#sources = new Map();
-    for await (const some of inTurns(client, sources)) {
-      for (const source of some) {
-        const known = before.get(source.name);
-        const isSame = known?.topicId === source.topicId;
-        if (isSame) {
-          known.leader = source.leader;
-          before.delete(source.name);
-        }
-        this.#sources.set(source.name, isSame ? known : source);
+    await eachInTurns(client.platform.clock, sources, (source) => {
+      const known = before.get(source.name);
+      const isSame = known?.topicId === source.topicId;
+      if (isSame) {
+        known.leader = source.leader;
+        before.delete(source.name);
       }
-    }
-    for (const source of before.values()) this.#forget(source, changes);
+      this.#sources.set(source.name, isSame ? known : source);
+    });
+    await eachInTurns(client.platform.clock, before.values(), (one) => this.#forget(one, changes));
     this.#sweepAtRound = this.#rounds + Math.floor(sources.length / PARTITIONS_PER_ROUND);
   }
 

@@ -3,9 +3,10 @@
  * offsets, and the timestamps decide between partitions.
  */
 import type { Offset } from '../../base/ids';
+import { eachInTurns } from '../../base/steps';
 import { MAX_FETCH_BYTES, type Reader, readRows } from './read';
 import { type Row, SCAN_BYTES } from './scan';
-import { inTurns, problemOf, type Source } from './sources';
+import { problemOf, type Source } from './sources';
 
 export type Direction = 'older' | 'newer';
 
@@ -132,7 +133,7 @@ export async function* merge(
     }
     queue.splice(low, 0, lane);
   };
-  for await (const some of inTurns(reader.client, lanes)) some.forEach(enqueue);
+  await eachInTurns(reader.client.platform.clock, lanes, enqueue);
   for (let count = 0, lane = queue.pop(); lane && count < PAGE_ROWS; lane = queue.pop()) {
     const { source } = lane;
     const row = lane.take();

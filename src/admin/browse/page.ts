@@ -1,5 +1,6 @@
 /** One page of the records of some partitions, or of the matches of a search. */
 import type { Offset, TopicPartition } from '../../base/ids';
+import { eachInTurns } from '../../base/steps';
 import { ApiError, Errors } from '../../protocol/errors';
 import { type ClusterClient, partitionName } from '../cluster-client';
 import { type Direction, isBefore, Lane, merge } from './merge';
@@ -163,7 +164,7 @@ async function lanesAt(
     if (cursor.kind === 'row' && source.name === name) return cursor.offset;
     return origins.get(source) ?? source.end;
   };
-  return sources.map((source) => {
+  return eachInTurns(client.platform.clock, sources, (source) => {
     const { start, end } = source;
     const origin = Math.min(Math.max(originOf(source), start), end);
     const bound = direction === 'older' ? start : end;

@@ -2,9 +2,10 @@
 import { groupBy } from '../../base/group-by';
 import type { NodeId, Offset, TopicPartition, Uuid } from '../../base/ids';
 import { nextTurn } from '../../base/next-turn';
+import { inTurns, type Steps } from '../../base/steps';
 import { ChannelError } from '../../client/channel';
 import { ApiError, Errors, errorName } from '../../protocol/errors';
-import { type ClusterClient, checked, NotFoundError } from '../cluster-client';
+import { type ClusterClient, type ClusterMetadata, checked, NotFoundError } from '../cluster-client';
 import { EARLIEST, LATEST, offsetsOnLeader } from '../partitions';
 
 export interface Selection {
@@ -27,43 +28,37 @@ export interface Source extends TopicPartition {
   problem: string | undefined;
 }
 
-/** A request for this many partitions takes about 1 ms. */
-const PARTITIONS_PER_TURN = 500;
-
-/** The items in pieces, each in a turn of its own. */
-export async function* inTurns<Item>(client: ClusterClient, items: readonly Item[]) {
-  for (let at = 0; at < items.length; at += PARTITIONS_PER_TURN) {
-    await nextTurn(client.platform.clock);
-    yield items.slice(at, at + PARTITIONS_PER_TURN);
-  }
-}
+/** How many partitions one request names. A search for a time reads from each log. */
+const PARTITIONS_PER_REQUEST = { ends: 250, times: 50 };
 
 /** Without their offsets. A topic that does not exist has no partitions. */
 export async function sourcesOf(client: ClusterClient, selection: Selection): Promise<Source[]> {
   const metadata = await client.metadata(selection.topic === undefined ? null : [selection.topic]);
-  const isNamed = selection.topic !== undefined;
+  return inTurns(client.platform.clock, sourcesIn(metadata, selection));
+}
+
+function* sourcesIn({ topics }: ClusterMetadata, selection: Selection): Steps<Source[]> {
   const sources: Source[] = [];
-  for await (const topics of inTurns(client, metadata.topics)) {
-    for (const one of topics) {
-      const { topicId, isInternal, errorCode, partitions } = one;
-      const topic = one.name ?? '';
-      if (errorCode === Errors.UNKNOWN_TOPIC_OR_PARTITION) continue;
-      if (isNamed) checked(one, `topic ${topic}`);
-      else if (isInternal && !selection.hasInternal) continue;
-      for (const { partitionIndex: partition, leaderId: leader } of partitions) {
-        if (partition !== (selection.partition ?? partition)) continue;
-        const name = `${topic}-${partition}`;
-        sources.push({
-          topic,
-          partition,
-          name,
-          topicId,
-          leader,
-          start: 0,
-          end: 0,
-          problem: undefined,
-        });
-      }
+  for (const one of topics) {
+    const { topicId, isInternal, errorCode, partitions } = one;
+    const topic = one.name ?? '';
+    if (errorCode === Errors.UNKNOWN_TOPIC_OR_PARTITION) continue;
+    if (selection.topic !== undefined) checked(one, `topic ${topic}`);
+    else if (isInternal && !selection.hasInternal) continue;
+    for (const { partitionIndex: partition, leaderId: leader } of partitions) {
+      if (partition !== (selection.partition ?? partition)) continue;
+      const name = `${topic}-${partition}`;
+      sources.push({
+        topic,
+        partition,
+        name,
+        topicId,
+        leader,
+        start: 0,
+        end: 0,
+        problem: undefined,
+      });
+      yield;
     }
   }
   return sources;
@@ -85,11 +80,16 @@ export async function lookUp(
       if (source.problem === undefined) found(source, answer.offset, answer.timestamp);
     }
   };
+  const isEnd = timestamp === LATEST || timestamp === EARLIEST;
+  const size = PARTITIONS_PER_REQUEST[isEnd ? 'ends' : 'times'];
   const requests = Array.from(
     groupBy(sources, ({ leader }) => leader),
     async ([leader, all]) => {
       try {
-        for await (const led of inTurns(client, all)) await ask(leader, led);
+        for (let at = 0; at < all.length; at += size) {
+          await nextTurn(client.platform.clock);
+          await ask(leader, all.slice(at, at + size));
+        }
       } catch (error) {
         const problem = problemOf(error);
         for (const source of all) source.problem = problem;

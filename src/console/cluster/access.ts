@@ -1,6 +1,8 @@
 /** The endpoints for what clients may do: ACLs and quotas. */
 import { type Acl, createAcls, deleteAcls, listAcls, operationsOf } from '../../admin/acls';
+import type { ClusterClient } from '../../admin/cluster-client';
 import { alterQuotas, listQuotas, type QuotaEntity } from '../../admin/quotas';
+import { eachInTurns, sortInTurns } from '../../base/steps';
 import { OPERATIONS, PERMISSIONS, RESOURCES } from '../../protocol/acl-codes';
 import { ApiError, Errors } from '../../protocol/errors';
 import { type Body, object, oneOf, optional, text, wrongArgument } from '../arguments';
@@ -12,9 +14,17 @@ const MAX_NAME = 10_000;
 const keysOf = <Key extends string>(table: Record<Key, unknown>) => Object.keys(table) as Key[];
 
 /** The rows in which a field contains `filter`, in any case. */
-function matching<Row>(rows: readonly Row[], query: URLSearchParams, of: (row: Row) => unknown[]) {
+async function matching<Row>(
+  { platform }: ClusterClient,
+  rows: readonly Row[],
+  query: URLSearchParams,
+  of: (row: Row) => unknown[],
+) {
   const filter = optional(query, 'filter', text)?.toLowerCase() ?? '';
-  const found = rows.filter((row) => of(row).join('\n').toLowerCase().includes(filter));
+  const isMatch = await eachInTurns(platform.clock, rows, (row) =>
+    of(row).join('\n').toLowerCase().includes(filter),
+  );
+  const found = rows.filter((_, at) => isMatch[at]);
   return { total: found.length, listed: found.slice(0, MAX_LISTED) };
 }
 
@@ -22,7 +32,10 @@ function matching<Row>(rows: readonly Row[], query: URLSearchParams, of: (row: R
 export const acls = read('/cluster/acls', async ({ client }, { query }) => {
   try {
     const operations = keysOf(RESOURCES).map((type) => ({ type, names: operationsOf(type) }));
-    return { ...matching(await listAcls(client), query, Object.values), operations };
+    return {
+      ...(await matching(client, await listAcls(client), query, Object.values)),
+      operations,
+    };
   } catch (error) {
     if (error instanceof ApiError && error.code === Errors.SECURITY_DISABLED) return null;
     throw error;
@@ -53,14 +66,16 @@ export const deleteAcl = action('/cluster/acls/delete', async ({ client }, body)
 
 /** One row for each value of each entity. */
 export const quotas = read('/cluster/quotas', async ({ client }, { query }) => {
-  const rows = (await listQuotas(client))
-    .flatMap(({ entity, values }) =>
-      Object.entries(values).map(([name, value]) => {
-        return { key: JSON.stringify([entity, name]), entity, name, value };
-      }),
-    )
-    .sort((one, other) => (one.key < other.key ? -1 : 1));
-  return matching(rows, query, ({ entity, name }) => [...Object.values(entity), name]);
+  const { clock } = client.platform;
+  const rows = await eachInTurns(clock, await listQuotas(client), ({ entity, values }) =>
+    Object.entries(values).map(([name, value]) => {
+      return { key: JSON.stringify([entity, name]), entity, name, value };
+    }),
+  );
+  const sorted = await sortInTurns(clock, rows.flat(), (one, other) =>
+    one.key < other.key ? -1 : 1,
+  );
+  return matching(client, sorted, query, ({ entity, name }) => [...Object.values(entity), name]);
 });
 
 /** In `entity`, the name null is the default. The `value` null removes the quota. */

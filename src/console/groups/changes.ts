@@ -6,6 +6,7 @@ import { offsetsAt, type Position, partitionsOf, partitionsOfAll } from '../../a
 import { chunksOf } from '../../base/chunks-of';
 import { MAX_TOPIC_LENGTH, type TopicPartition } from '../../base/ids';
 import { nextTurn } from '../../base/next-turn';
+import { eachInTurns, sortInTurns } from '../../base/steps';
 import { HttpError } from '../../http/types';
 import { Errors } from '../../protocol/errors';
 import { integer, list, object, oneOf, optional, type Source, text } from '../arguments';
@@ -13,7 +14,7 @@ import { action, read } from '../endpoint';
 import { existingGroup } from './detail';
 
 const MAX_MOVES = 10_000;
-const PARTITIONS_PER_TURN = 500;
+const PARTITIONS_PER_TURN = 200;
 const { MAX_SAFE_INTEGER } = Number;
 
 export type ResetPreview = Awaited<ReturnType<typeof resetPreview.handle>>;
@@ -44,8 +45,19 @@ export const resetPreview = read('/groups/reset-preview', async ({ client }, { q
   }
   const committedIn = (one: TopicPartition) => offsets.get(partitionName(one))?.committed ?? null;
   const topics = Array.from(offsets.values(), (one) => one.topic);
-  const partitions =
-    chosen ?? (await partitionsOfAll(client, topics)).filter((one) => committedIn(one) !== null);
+  const partitions = chosen ?? [];
+  // A few topics at a time, in the order of their names.
+  const names =
+    chosen === undefined
+      ? await sortInTurns(client.platform.clock, [...new Set(topics)], (one, other) =>
+          one.localeCompare(other, 'en'),
+        )
+      : [];
+  for (const some of chunksOf(names, PARTITIONS_PER_TURN)) {
+    await eachInTurns(client.platform.clock, await partitionsOfAll(client, some), (one) => {
+      if (committedIn(one) !== null) partitions.push(one);
+    });
+  }
   const moves = [];
   for (const some of chunksOf(partitions, PARTITIONS_PER_TURN)) {
     await nextTurn(client.platform.clock);

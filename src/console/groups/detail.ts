@@ -11,6 +11,7 @@ import { findGroup, type GroupDescription, type Member } from '../../admin/group
 import { inspect } from '../../admin/inspect';
 import { groupBy } from '../../base/group-by';
 import type { TopicPartition } from '../../base/ids';
+import { sortInTurns } from '../../base/steps';
 import { text } from '../arguments';
 import { read } from '../endpoint';
 import { failureOf } from '../failures';
@@ -56,6 +57,11 @@ export const groupDetail = read('/groups/detail', async ({ client, now }, { quer
     ({ topic, partition }) => `${partition} ${topic}`,
   );
   const times = partitions.flatMap(({ backlog }) => backlog?.oldestMs ?? []);
+  const byLag = await sortInTurns(
+    client.platform.clock,
+    partitions,
+    (one, other) => (other.lag ?? 0) - (one.lag ?? 0),
+  );
   return {
     ...rest,
     coordinator,
@@ -67,14 +73,11 @@ export const groupDetail = read('/groups/detail', async ({ client, now }, { quer
     members: shownMembers,
     partitionCount: partitions.length,
     /** If there are too many, those with the most lag. `owners` are indexes into `members`. */
-    partitions: [...partitions]
-      .sort((one, other) => (other.lag ?? 0) - (one.lag ?? 0))
-      .slice(0, MAX_PARTITIONS)
-      .map((one) => ({
-        ...one,
-        isHeldBack: isHeldBack(one, now()),
-        owners: owners.get(`${one.partition} ${one.topic}`)?.map(({ member }) => member) ?? [],
-      })),
+    partitions: byLag.slice(0, MAX_PARTITIONS).map((one) => ({
+      ...one,
+      isHeldBack: isHeldBack(one, now()),
+      owners: owners.get(`${one.partition} ${one.topic}`)?.map(({ member }) => member) ?? [],
+    })),
     timeline: isRequestError(timeline) ? failureOf(timeline) : (timeline ?? null),
   };
 });

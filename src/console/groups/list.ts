@@ -5,6 +5,7 @@ import { DESCRIBE, type GroupType, groupsIn } from '../../admin/groups';
 import { chunksOf } from '../../base/chunks-of';
 import { groupBy } from '../../base/group-by';
 import { nextTurn } from '../../base/next-turn';
+import { eachInTurns, sortInTurns } from '../../base/steps';
 import { ListGroups } from '../../protocol/apis/list-groups';
 import { flag, oneOf, optional, text } from '../arguments';
 import { read } from '../endpoint';
@@ -72,14 +73,15 @@ export const groupList = read('/groups', async (context, { query, signal }): Pro
   await nextTurn(client.platform.clock);
   const troubled = rows.filter(isTroubled);
   let characters = 0;
-  const groups = (isOnlyTroubled ? troubled : rows)
-    .sort((one, other) => order(one, other) || (one.group < other.group ? -1 : 1))
-    .slice(0, MAX_ROWS)
-    .filter(({ group }) => {
-      characters += group.length;
-      return characters <= MAX_NAME_CHARACTERS;
-    });
-  await nextTurn(client.platform.clock);
+  const sorted = await sortInTurns(
+    client.platform.clock,
+    isOnlyTroubled ? troubled : rows,
+    (one, other) => order(one, other) || (one.group < other.group ? -1 : 1),
+  );
+  const groups = sorted.slice(0, MAX_ROWS).filter(({ group }) => {
+    characters += group.length;
+    return characters <= MAX_NAME_CHARACTERS;
+  });
   return {
     groups,
     total: matching.length,
@@ -119,7 +121,10 @@ export async function listAllGroups(client: ClusterClient) {
         groupsIn(await client.toBroker(nodeId, ListGroups, {})),
       );
       if (isRequestError(found)) failures.push({ nodeId, ...failureOf(found) });
-      else for (const one of found) listed.set(one.group, { ...one, nodeId });
+      else
+        await eachInTurns(client.platform.clock, found, (one) =>
+          listed.set(one.group, { ...one, nodeId }),
+        );
     }),
   );
   await nextTurn(client.platform.clock);

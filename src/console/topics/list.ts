@@ -2,9 +2,10 @@
 import type { ClusterClient, ClusterMetadata } from '../../admin/cluster-client';
 import { inspectAll } from '../../admin/inspect';
 import { ContentsReader, PARTITIONS_PER_TURN } from '../../admin/partition-contents';
-import { partitionsIn } from '../../admin/partitions';
+import { partitionsInTopic } from '../../admin/partitions';
 import { groupBy } from '../../base/group-by';
 import { nextTurn } from '../../base/next-turn';
+import { eachInTurns } from '../../base/steps';
 import { stream } from '../endpoint';
 import { failureOf } from '../failures';
 import { summaryOf } from './summary';
@@ -25,7 +26,7 @@ export const topicList = stream('/topics', async function* ({ client, platform }
   for (const topics of portionsOf(metadata)) {
     await nextTurn(platform.clock);
     if (signal.aborted) return;
-    const contents = await reader.of(partitionsIn({ ...metadata, topics }));
+    const contents = await reader.of(topics.flatMap(partitionsInTopic));
     const byTopic = groupBy(contents, ({ topic }) => topic);
     yield {
       /** The nodes whose counters are in `traffic`. Null if the brokers are not ottla. */
@@ -63,15 +64,18 @@ async function trafficOf(client: ClusterClient) {
   if (answers.length === 0) return undefined;
   const sums = new Map<string, Traffic>();
   for (const { answer } of answers) {
-    await nextTurn(client.platform.clock);
-    for (const { topic, messagesIn, bytesIn, bytesOut } of answer.topics) {
-      const sum = sums.get(topic) ?? NO_TRAFFIC;
-      sums.set(topic, {
-        messagesIn: sum.messagesIn + messagesIn,
-        bytesIn: sum.bytesIn + bytesIn,
-        bytesOut: sum.bytesOut + bytesOut,
-      });
-    }
+    await eachInTurns(
+      client.platform.clock,
+      answer.topics,
+      ({ topic, messagesIn, bytesIn, bytesOut }) => {
+        const sum = sums.get(topic) ?? NO_TRAFFIC;
+        sums.set(topic, {
+          messagesIn: sum.messagesIn + messagesIn,
+          bytesIn: sum.bytesIn + bytesIn,
+          bytesOut: sum.bytesOut + bytesOut,
+        });
+      },
+    );
   }
   const isComplete = failures.length === 0 && !answers.some(({ answer }) => answer.isTruncated);
   return {

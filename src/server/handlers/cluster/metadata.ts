@@ -4,6 +4,7 @@
  * allow it. A response about all topics contains no errors for topics.
  */
 import { isInternalTopic, type Uuid, ZERO_UUID } from '../../../base/ids';
+import { eachInTurns } from '../../../base/steps';
 import { whenReady } from '../../../base/when-ready';
 import { topicNameError } from '../../../controller/topic-names';
 import type { MetadataImage } from '../../../metadata/image/image';
@@ -24,6 +25,10 @@ import { controllerFor, isAlive, partitionMetadata } from './partition-metadata'
 type Request = RequestOf<typeof Metadata>;
 type Response = ResponseDraft<typeof Metadata>;
 type TopicResponse = Response['topics'][number];
+type Described = TopicResponse | Promise<TopicResponse>;
+
+/** A topic with more partitions is described in several turns. */
+const PARTITIONS_AT_ONCE = 2000;
 
 export const metadata = serve({
   api: Metadata,
@@ -39,10 +44,12 @@ export const metadata = serve({
     const requested = requestedTopics(request, context.apiVersion);
     const { session } = context;
     const wantsOperations = context.apiVersion >= 8 && request.includeTopicAuthorizedOperations;
-    const respondFor = <Item>(items: readonly Item[], describe: (item: Item) => TopicResponse) =>
+    const respondFor = <Item>(items: readonly Item[], describe: (item: Item) => Described) =>
       whenReady(
         mapInTurns(items, services.clock, (item) =>
-          wantsOperations ? withOperations(describe(item), session) : describe(item),
+          whenReady(describe(item), (one) =>
+            wantsOperations ? withOperations(one, session) : one,
+          ),
         ),
         (topics) => respond(request, context, services, topics),
       );
@@ -51,7 +58,7 @@ export const metadata = serve({
       const visible = [...image.topics()].filter(({ name }) =>
         session.isAllowedSilently('describe', { type: 'topic', name }),
       );
-      return respondFor(visible, (topic) => topicResponse(topic, image, context));
+      return respondFor(visible, (topic) => topicResponse(topic, image, context, services));
     }
     const { names, ids } = requested;
     if (ids.length > 0) return respondFor(ids, (id) => topicById(id, context, services));
@@ -153,13 +160,13 @@ function withOperations(topic: TopicResponse, session: Session): TopicResponse {
   return { ...topic, topicAuthorizedOperations };
 }
 
-function topicById(id: Uuid, context: RequestContext, services: Services): TopicResponse {
+function topicById(id: Uuid, context: RequestContext, services: Services): Described {
   const image = services.image();
   const topic = image.topicById(id);
   if (topic !== undefined) {
     const { name } = topic;
     if (context.session.isAllowed('describe', { type: 'topic', name })) {
-      return topicResponse(topic, image, context);
+      return topicResponse(topic, image, context, services);
     }
     const errorCode = Errors.TOPIC_AUTHORIZATION_FAILED;
     return { errorCode, name: null, topicId: id, partitions: [] };
@@ -172,11 +179,11 @@ function topicByName(
   creationError: ErrorCode | undefined,
   context: RequestContext,
   services: Services,
-): TopicResponse {
+): Described {
   const image = services.image();
   const topic = image.topicByName(name);
   const isHidden = creationError !== undefined && !services.settings.forgives('new-topic-at-once');
-  if (topic !== undefined && !isHidden) return topicResponse(topic, image, context);
+  if (topic !== undefined && !isHidden) return topicResponse(topic, image, context, services);
   const isValid = topicNameError(name) === undefined;
   const missing = isValid ? Errors.UNKNOWN_TOPIC_OR_PARTITION : Errors.INVALID_TOPIC_EXCEPTION;
   const errorCode = creationError ?? missing;
@@ -188,13 +195,22 @@ function topicResponse(
   { name, id, partitions }: Topic,
   image: MetadataImage,
   context: RequestContext,
-): TopicResponse {
-  const responses: TopicResponse['partitions'][number][] = [];
-  for (const [partitionIndex, partition] of partitions.entries()) {
-    responses.push(partitionResponse(partitionIndex, partition, image, context));
-  }
+  { clock }: Services,
+): Described {
+  const describe = ([index, partition]: readonly [number, PartitionRegistration]) =>
+    partitionResponse(index, partition, image, context);
+  const responses =
+    partitions.length <= PARTITIONS_AT_ONCE
+      ? Array.from(partitions.entries(), describe)
+      : eachInTurns(clock, partitions.entries(), describe);
   const isInternal = isInternalTopic(name);
-  return { errorCode: Errors.NONE, name, topicId: id, isInternal, partitions: responses };
+  return whenReady(responses, (partitions) => ({
+    errorCode: Errors.NONE,
+    name,
+    topicId: id,
+    isInternal,
+    partitions,
+  }));
 }
 
 function partitionResponse(
