@@ -119,7 +119,7 @@ export class ProgressReader {
     }
     await this.#readTopics([...topics].filter((topic) => !this.#topics.has(topic)));
     // An end that was read before these offsets would make the lag too low.
-const ends = await this.#readEnds(all.flatMap((one) => one.partitions));
+    const ends = await this.#readEnds(all.flatMap((one) => one.partitions));
     const progress = [];
     for (const { description, partitions, subscribed } of all) {
       progress.push({
@@ -165,10 +165,10 @@ const ends = await this.#readEnds(all.flatMap((one) => one.partitions));
   async #readEnds(partitions: readonly TopicPartition[]): Promise<Map<string, Offset>> {
     const ends = new Map<string, Offset>();
     const states = new Set<PartitionState>();
-await this.#each(partitions, (one) => {
-const state = this.#stateOf(one);
-if (state !== undefined) states.add(state);
-});
+    await this.#each(partitions, (one) => {
+      const state = this.#stateOf(one);
+      if (state !== undefined) states.add(state);
+    });
     await this.#askLeaders([...states], async (leader, led) => {
       for (const [one, found] of await offsetsOnLeader(this.client, leader, led, LATEST)) {
         if (found.errorCode === Errors.NONE) ends.set(partitionName(one), found.offset);

@@ -9,14 +9,7 @@ import { EARLIEST, LATEST } from '../partitions';
 import { Lane, merge, PAGE_ROWS } from './merge';
 import { fetchBatches, type Reader, readRow } from './read';
 import type { Outcome, Row } from './scan';
-import {
-  lookUp,
-  problemOf,
-  problemsIn,
-  type Selection,
-  type Source,
-  sourcesOf,
-} from './sources';
+import { lookUp, problemOf, problemsIn, type Selection, type Source, sourcesOf } from './sources';
 
 /** What has changed since the last round. */
 export interface LiveChanges {

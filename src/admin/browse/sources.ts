@@ -5,7 +5,12 @@ import { nextTurn } from '../../base/next-turn';
 import { inTurns, type Steps } from '../../base/steps';
 import { ChannelError } from '../../client/channel';
 import { ApiError, Errors, errorName } from '../../protocol/errors';
-import { type ClusterClient, type ClusterMetadata, checked, NotFoundError } from '../cluster-client';
+import {
+  type ClusterClient,
+  type ClusterMetadata,
+  checked,
+  NotFoundError,
+} from '../cluster-client';
 import { EARLIEST, LATEST, offsetsOnLeader } from '../partitions';
 
 export interface Selection {
