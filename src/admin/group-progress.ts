@@ -46,7 +46,7 @@ export interface GroupProgress {
 const ITEMS_PER_TURN = 250;
 const MAX_PROBES = 2_000;
 /** Each one reads from a log. */
-const PROBES_PER_REQUEST = 125;
+const PROBES_PER_REQUEST = 25;
 
 /** For one look at the cluster: it asks only once for each topic. */
 export class ProgressReader {

@@ -12,7 +12,7 @@ export interface StepClock {
 /** Far below the limit of 10 ms, because the garbage collector adds its pauses. */
 const TURN_MS = 2;
 /** Small work ends in the turn of its caller, and reads no clock. */
-const FREE_STEPS = 32;
+const FREE_STEPS = 16;
 /** The clock stands still after a pause of the process, until its next timer fires. */
 const MAX_STEPS = 2000;
 

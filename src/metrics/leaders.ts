@@ -6,6 +6,7 @@ import type { LeaderEpoch, NodeId, Offset, TopicPartition } from '../base/ids';
 import { nextTurn } from '../base/next-turn';
 import type { Timer } from '../platform/platform';
 import { Errors } from '../protocol/errors';
+import { MAX_AGE_POSITIONS } from '../protocol/inspection';
 
 /** A partition in which groups have committed. `Leaders.ask` fills in what it can find out. */
 export interface ReadPartition extends TopicPartition {
@@ -19,8 +20,6 @@ export interface ReadPartition extends TopicPartition {
 const TIMEOUT_MS = 2_000;
 /** Encoding and decoding cannot pause, so a request must be small. */
 const PARTITIONS_PER_REQUEST = 250;
-/** Each one reads from a log, and may have to open its files. */
-const AGES_PER_REQUEST = 50;
 
 export class Leaders {
   /** Those that have not answered an earlier scrape yet. They do not delay this one too. */
@@ -60,7 +59,7 @@ export class Leaders {
         await nextTurn(client.platform.clock);
         await askHighWatermarks(client, leader, partitions, scrape);
       }
-      for (const positions of inParts(positionsBehind(all), AGES_PER_REQUEST, scrape)) {
+      for (const positions of inParts(positionsBehind(all), MAX_AGE_POSITIONS, scrape)) {
         await nextTurn(client.platform.clock);
         await askAges(client, leader, positions, scrape);
       }

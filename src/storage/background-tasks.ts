@@ -36,8 +36,8 @@ export interface BackgroundTaskTargets {
 
 /** The delay before the first retention check, as in Kafka. */
 const FIRST_RETENTION_CHECK_MS = 30_000;
-/** How many logs to process in one turn of the event loop. */
-const LOGS_PER_TURN = 64;
+/** How many logs to process in one turn of the event loop. Retention lists the folder of each. */
+const LOGS_PER_TURN = 16;
 
 export const CHECKPOINT_FILES = [
   START_OFFSET_FILE,

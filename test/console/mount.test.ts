@@ -7,6 +7,7 @@ import { action, read, stream } from '../../src/console/endpoint';
 import { consoleMounts } from '../../src/console/mount';
 import { startHttpServer } from '../../src/http/server';
 import { silentLogger } from '../../src/platform/logger';
+import { nodeClock } from '../../src/platform/node-clock';
 import type { ListeningSocket } from '../../src/platform/platform';
 import { WorkerLostError } from '../../src/platform/worker-lost-error';
 import { ApiError, Errors } from '../../src/protocol/errors';
@@ -48,7 +49,7 @@ const ENDPOINTS = [
 let server: ListeningSocket;
 let link: string;
 beforeEach(async () => {
-  const context = { isReadOnly: false } as ConsoleContext;
+  const context = { isReadOnly: false, platform: { clock: nodeClock() } } as ConsoleContext;
   const mounts = consoleMounts(context, { token: 't' }, ENDPOINTS);
   const limits = { log: silentLogger, maxConnections: MAX_CONNECTIONS };
   server = await startHttpServer({ host: '127.0.0.1', port: 0, mounts, ...limits });

@@ -1,5 +1,6 @@
 /** The query `recordAges`: how long the next records after some offsets have waited. */
 import type { Offset } from '../../base/ids';
+import { eachInTurns } from '../../base/steps';
 import { systemErrorCode } from '../../base/system-error';
 import type { Clock } from '../../platform/platform';
 import { ApiError, Errors } from '../../protocol/errors';
@@ -7,7 +8,6 @@ import { MAX_AGE_POSITIONS, type Query } from '../../protocol/inspection';
 import { BATCH_OVERHEAD } from '../../protocol/records/batch';
 import type { Partition } from '../../replication/partition/partition';
 import { isControl, lastOffset, maxTimestamp } from '../../storage/segment/batch-header';
-import { mapInTurns } from '../turns';
 import type { Inspector } from './query';
 
 type Position = Query<'recordAges'>['positions'][number];
@@ -22,7 +22,7 @@ export const recordAges: Inspector<'recordAges'> = async ({ positions }, context
     throw new ApiError(Errors.INVALID_REQUEST, message);
   }
   const { clock, replicas } = services;
-  const agesMs = await mapInTurns(positions, clock, ({ topic, partition, offset }) => {
+  const agesMs = await eachInTurns(clock, positions, ({ topic, partition, offset }) => {
     if (!context.session.isAllowed('describe', { type: 'topic', name: topic })) return null;
     const found = replicas.get(topic, partition);
     return found === undefined ? null : ageOfNextBatch(found, offset, clock);
