@@ -19,7 +19,15 @@ const missing = new ApiError(Errors.UNKNOWN_TOPIC_OR_PARTITION, 'topic a does no
 let openStreams = 0;
 let floodPieces = 0;
 
+const LIST = {
+  'a "name"': { rows: Array.from({ length: 100 }, (_, id) => ({ id })) },
+  gap: [undefined],
+  absent: undefined,
+  none: null,
+  empty: {},
+};
 const ENDPOINTS = [
+  read('/list', () => ({ ...LIST, offset: 2n ** 63n })),
   read('/echo', (_, { query }) => ({
     names: list(query, 'name', text),
     limit: optional(query, 'limit', integer, 1, 5),
@@ -164,4 +172,12 @@ test('requests on one connection run one after another, and only a few may wait'
   expect([received.match(/200 OK/g)?.length, openStreams]).toEqual([4, 1]);
   socket.write(get('/echo').repeat(16));
   await socket.whenClosed;
+});
+
+test('a long answer, which is written in turns, is the same JSON as a short one', async () => {
+  const response = await fetch(new URL('/api/list', link), {
+    headers: { authorization: 'Bearer t' },
+  });
+  const expected = JSON.stringify({ ...LIST, offset: '9223372036854775808' });
+  expect(await response.text()).toBe(`${expected}\n`);
 });

@@ -2,8 +2,10 @@ import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { build } from 'esbuild';
 
-test.each([{}, { control: true }, { console: true }])(
-  'HTTP is loaded only for a port, and the router at the first request: %j',
+const NAMED_PORT = { settings: { 'ottla.http.port': 0 } };
+
+test.each([{}, { control: true }, { console: true }, NAMED_PORT])(
+  'HTTP is loaded only for a port, and the router at once only for a named port: %j',
   (options) => {
     const script = `require(${JSON.stringify(join(__dirname, '../../dist'))})
     .startBroker(${JSON.stringify(options)})
@@ -15,7 +17,7 @@ test.each([{}, { control: true }, { console: true }])(
     const printed = execFileSync(process.execPath, ['-'], { input: script, encoding: 'utf8' });
     expect(JSON.parse(printed)).toEqual({
       hasHttp: Object.keys(options).length > 0,
-      hasRouter: false,
+      hasRouter: options === NAMED_PORT,
     });
   },
 );
