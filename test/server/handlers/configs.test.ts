@@ -35,7 +35,8 @@ test('settings are listed in the order of Apache Kafka 4.4', async () => {
     'flush.ms',
   ]);
   const broker = await describeAll(node, BROKER, '1');
-  expect(broker.map(({ name }) => name).slice(0, 18)).toEqual([
+  const ofKafka = broker.map(({ name }) => name).filter((name) => !name.startsWith('ottla.'));
+  expect(ofKafka.slice(0, 18)).toEqual([
     // Settings of single listeners come first.
     'listener.name.plaintext.max.connections',
     'log.cleaner.min.compaction.lag.ms',
