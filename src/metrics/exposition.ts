@@ -20,7 +20,7 @@ interface Family {
   text: string;
 }
 
-const PIECE_LENGTH = 32 * 1024;
+const PIECE_LENGTH = 16 * 1024;
 
 /** Takes series in any order. The caller adds each only once. */
 export class Exposition {
@@ -71,7 +71,7 @@ export class Exposition {
     this.#write(family, `${name}_count`, pairs, count);
   }
 
-  /** The whole text, in pieces of about 32 KiB. */
+  /** The whole text, in pieces of about 16 KiB. */
   finish(): Buffer[] {
     this.add('ottla_scrape_truncated', this.isFull);
     return [...this.#families.values()].flatMap(({ pieces, text }) =>

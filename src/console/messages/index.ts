@@ -76,6 +76,7 @@ export const messages = stream('/messages', async function* (context, { query, s
       }
     }
     if (start !== undefined) return;
+    await nextTurn(client.platform.clock);
     const tail = new LiveTail(reader, selection, sources);
     tail.show(rows);
     for (let last = ''; !signal.aborted; await context.platform.clock.sleep(ROUND_MS)) {
