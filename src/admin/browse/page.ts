@@ -1,7 +1,7 @@
 /** One page of the records of some partitions, or of the matches of a search. */
 import type { Offset, TopicPartition } from '../../base/ids';
+import { OperatorError } from '../../base/operator-error';
 import { eachInTurns } from '../../base/steps';
-import { ApiError, Errors } from '../../protocol/errors';
 import { type ClusterClient, partitionName } from '../cluster-client';
 import { type Direction, isBefore, Lane, merge } from './merge';
 import { fetchBatches, MAX_FETCH_BYTES, type Reader, runOn } from './read';
@@ -179,22 +179,18 @@ async function lanesAt(
 export async function* exportLines(reader: Reader, sources: readonly Source[]) {
   for (const source of sources) {
     const { topic, partition, name, end: to } = source;
-    if (source.problem !== undefined) throw new UnreadableError(name, source.problem);
+    if (source.problem !== undefined) throw unreadable(name, source.problem);
     for (let from = source.start; from < to; ) {
       const batches = await fetchBatches(reader.client, source, from, MAX_FETCH_BYTES);
       if (batches.aborted === undefined) break;
       const input = { ...batches, topic, partition, from, to, filter: reader.filter };
       const { lines, next, problem } = await runOn(reader, exportTask, input);
       yield lines;
-      if (problem !== undefined)
-        throw new UnreadableError(`${name} near offset ${next - 1}`, problem);
+      if (problem !== undefined) throw unreadable(`${name} near offset ${next - 1}`, problem);
       from = Math.max(next, from + 1);
     }
   }
 }
 
-class UnreadableError extends ApiError {
-  constructor(where: string, problem: string) {
-    super(Errors.UNKNOWN_SERVER_ERROR, `cannot read ${where}: ${problem}`);
-  }
-}
+const unreadable = (where: string, problem: string) =>
+  new OperatorError(`cannot read ${where}: ${problem}`);
