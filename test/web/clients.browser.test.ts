@@ -152,7 +152,7 @@ describeInBrowser('the Clients view', () => {
     await once(connect(broker.port, broker.host).end('GET / HTTP/1.1\r\n\r\n').resume(), 'close');
 
     const page = await openPage(broker.consoleUrl, '#/clients?tab=denied');
-    const card = page.getByRole('listitem').filter({ hasText: 'DESCRIBE the topic orders' });
+    const card = page.getByRole('listitem').filter({ hasText: 'Describe the topic orders' });
     await page.getByLabel('Denied operations').getByRole('link', { name: HOSTILE }).waitFor();
     await card.getByRole('button', { name: 'Copy the command' }).click();
     await expectAccessible(page);

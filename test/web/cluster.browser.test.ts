@@ -53,6 +53,12 @@ describeInBrowser('the views Cluster and Controls', () => {
     await nodeIn(page, `Node ${first}:`).click();
     await confirm(page, `Restart node ${first}`);
     await health(page, 'Healthy');
+
+    // The requests between the nodes must not bury those of applications.
+    await page.getByRole('link', { name: 'Clients' }).click();
+    await page.getByRole('heading', { name: 'No clients yet' }).waitFor();
+    await page.getByLabel('Clients of the nodes').check();
+    await page.getByRole('link', { name: 'raft-client' }).first().waitFor();
   });
 
   test('the only node of a broker can be started again, also after a reload', async () => {

@@ -44,9 +44,10 @@ describeInBrowser('the shell of the console', () => {
     const samePort = { 'ottla.http.port': portOf(first.httpUrl) };
     const page = await openPage(first.consoleUrl, '#/topics');
     await link(page, 'first').waitFor();
+    const place = await link(page, 'first').boundingBox();
     await first.stop();
     await page.getByRole('alert').getByText('This data is old').waitFor();
-    expect(await link(page, 'first').isVisible()).toBe(true);
+    expect(await link(page, 'first').boundingBox()).toEqual(place);
     await expectAccessible(page);
     await screenshots(page, 'disconnected');
 
@@ -65,6 +66,33 @@ describeInBrowser('the shell of the console', () => {
     await page.goto(`${third.consoleUrl}`);
     await link(page, 'third').waitFor();
     expect(page.url()).toBe(`${third.httpUrl}/#/topics`);
+  });
+
+  test('keeps a row under the pointer when new rows arrive, and sorts them in later', async () => {
+    await using broker = await startBroker({ console: true, topics: ['orders'] });
+    const page = await openPage(broker.consoleUrl, '#/topics');
+    await link(page, 'orders').hover();
+    const place = await link(page, 'orders').boundingBox();
+    await broker.createTopics(['audit']);
+    await link(page, 'audit').waitFor();
+    expect(await link(page, 'orders').boundingBox()).toEqual(place);
+    await page.mouse.move(0, 0);
+    await page.getByRole('row').nth(1).getByText('audit').waitFor();
+  });
+
+  test('cuts off nothing of a long name or of bytes in the detail on a narrow screen', async () => {
+    const topic = 'x'.repeat(249);
+    await using broker = await startBroker({ console: true, topics: [topic] });
+    await broker.produce(topic, [{ value: 'more than one line of bytes' }]);
+    const page = await openPage(broker.consoleUrl, `#/topics?topic=${topic}`);
+    await page.setViewportSize({ width: 400, height: 800 });
+    const overflowing = `[...document.querySelectorAll('.detail, .detail :is(h2 *, pre)')]
+      .filter((one) => one.scrollWidth > one.clientWidth).map((one) => one.outerHTML)`;
+    await page.getByTitle('Messages of partition 0').click();
+    await page.getByText('more than one').click();
+    await page.getByRole('tab', { name: 'Bytes' }).click();
+    await page.getByText('000000  6d 6f').waitFor();
+    expect(await page.evaluate(overflowing)).toEqual([]);
   });
 
   test('draws few of 5,000 topics, works with the keyboard alone, and keeps its state in the URL', async () => {

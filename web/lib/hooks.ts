@@ -14,6 +14,12 @@ document.addEventListener('visibilitychange', () => {
   isVisible.value = !document.hidden;
 });
 
+/** In pixels. A component that reads it renders again when it changes. */
+export const windowWidth = signal(innerWidth);
+addEventListener('resize', () => {
+  windowWidth.value = innerWidth;
+});
+
 /** Always holds the value of the last render, for code that outlives a render. */
 function useLatest<T>(value: T): { readonly current: T } {
   const latest = useRef(value);

@@ -50,15 +50,16 @@ function Console() {
         )}
       </header>
       <main class={isOffline.value ? 'is-old' : undefined}>
+        {!info && (error ? <ErrorBox error={error} /> : <Loading />)}
+        {info && (view ? <LazyView key={view.name} view={view} /> : <NoSuchView />)}
+        {/* Notices come and go by themselves. Above the view, they would move its rows. */}
+        {info && <Troubles />}
         {isOffline.value && info && (
           <p class="offline" role="alert">
             <strong>Disconnected.</strong> This data is old: it is from{' '}
             <Time ms={info.nowMs} isShort />. The page reconnects by itself.
           </p>
         )}
-        {!info && (error ? <ErrorBox error={error} /> : <Loading />)}
-        {info && <Troubles />}
-        {info && (view ? <LazyView key={view.name} view={view} /> : <NoSuchView />)}
         <Announcements />
       </main>
     </>

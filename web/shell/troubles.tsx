@@ -1,4 +1,4 @@
-/** A notice above every view that leads to the consumers that get nothing. */
+/** A notice below every view that leads to the consumers that get nothing. */
 import { useState } from 'preact/hooks';
 import type { troubles } from '../../src/console/explain';
 import type { Answer } from '../lib/api';

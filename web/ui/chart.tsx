@@ -32,12 +32,13 @@ function shareOf(points: readonly Point[], ms: number): number {
 const highest = (points: readonly Point[]): number =>
   points.reduce((most, [, value]) => Math.max(most, value ?? 0), 0);
 
-/** A trend that fits into a row. Put the current number next to it. */
-export const Sparkline = ({ points }: { points: readonly Point[] }) => (
-  <span class="sparkline">
-    <Plot points={points} top={highest(points) || 1} />
-  </span>
-);
+/** A trend that fits into a row, beside the current number. A flat line at 0 would be noise. */
+export const Sparkline = ({ points = [] }: { points: readonly Point[] | undefined }) =>
+  points.length > 1 && highest(points) > 0 ? (
+    <span class="sparkline">
+      <Plot points={points} top={highest(points)} />
+    </span>
+  ) : null;
 
 interface ChartProps {
   label: string;
@@ -80,6 +81,7 @@ export function Chart({ label, points, format = formatRounded }: ChartProps) {
         onPointerLeave={() => setPointer(undefined)}
       >
         <Plot points={points} top={top} />
+        {points.length < 2 && <small>The chart grows while this page is open.</small>}
         {pointed && <i style={{ left: `${100 * shareOf(points, pointed[0])}%` }} />}
       </div>
       <div class="chart-times">

@@ -3,10 +3,31 @@ import type { Part } from '../../src/admin/explain/sentence';
 import { visible } from '../lib/format';
 import { ClientLink, GroupLink, TopicLink } from './values';
 
-export const Sentence = ({ parts }: { parts: readonly Part[] }) => <>{parts.map(shown)}</>;
+const PUNCTUATION = /^[,.:;)]/;
 
-function shown(part: Part) {
-  if (typeof part === 'string') return visible(part);
+export const Sentence = ({ parts }: { parts: readonly Part[] }) => (
+  <>
+    {parts.map((part, at) => {
+      if (typeof part === 'string') {
+        return visible(isLink(parts[at - 1]) ? part.replace(PUNCTUATION, '') : part);
+      }
+      if (!isLink(part)) return shown(part);
+      // A line may break after a link, and the next one would then start with a comma.
+      const next = parts[at + 1];
+      return (
+        <span key={at} class="unbroken">
+          {shown(part)}
+          {typeof next === 'string' && next.match(PUNCTUATION)?.[0]}
+        </span>
+      );
+    })}
+  </>
+);
+
+const isLink = (part: Part | undefined): boolean =>
+  typeof part === 'object' && ['topic', 'group', 'client'].includes(part.kind);
+
+function shown(part: Exclude<Part, string>) {
   if (part.kind === 'topic') return <TopicLink topic={part.name} />;
   if (part.kind === 'group') return <GroupLink group={part.name} />;
   if (part.kind === 'client') return <ClientLink clientId={part.name} />;

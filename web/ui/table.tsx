@@ -19,6 +19,8 @@ export interface Column<Row> {
   readonly isNumber?: boolean;
   /** If space is short, such columns disappear, the last one first. */
   readonly isOptional?: boolean;
+  /** Such a column disappears before all optional ones. */
+  readonly isMinor?: boolean;
   /** Explains the title. */
   readonly hint?: string;
   /** Lets the user sort by this column, if the table has a `sortParam`. Null comes last. */
@@ -57,16 +59,21 @@ export function Table<Row>(props: TableProps<Row>) {
   const [isPointedAt, setPointedAt] = useState(false);
   const [cursorKey, setCursorKey] = useState(selected);
 
-  const all = props.columns.filter((column) => column !== false);
-  const columns = fitting(all, size.width);
+  const allColumns = props.columns.filter((column) => column !== false);
+  const columns = fitting(allColumns, size.width);
   const order = sortParam && param(sortParam);
   const drawn = useRef({ rows: props.rows, at: route.value });
   const rows = useMemo(() => {
     // New figures must not sort another row under the pointer. What the user asks for may.
     // A list with `onHold` does this itself.
-    const holdsStill = isPointedAt && !props.onHold && drawn.current.at === route.value;
-    const held = holdsStill ? inEarlierOrder(props.rows, drawn.current.rows, keyOf) : undefined;
-    return held ?? sorted(props.rows, all, order);
+    // The answer to a search can arrive long after the URL has changed.
+    const isSearched =
+      props.rows.length !== drawn.current.rows.length &&
+      document.activeElement?.matches('.search input');
+    const isAsked = isSearched || drawn.current.at !== route.value;
+    const all = sorted(props.rows, allColumns, order);
+    const holdsStill = isPointedAt && !props.onHold && !isAsked;
+    return holdsStill ? inEarlierOrder(all, drawn.current.rows, keyOf) : all;
   }, [props.rows, order, isPointedAt]);
   drawn.current = { rows, at: route.value };
   const indexOf = (key?: string) =>
@@ -222,19 +229,20 @@ const widthOf = <Row,>(columns: readonly Column<Row>[], share: number): number =
     0,
   );
 
-/** Undefined unless `rows` are the same as `earlier`, apart from their order and their figures. */
+/** Rows that were not there earlier come last. */
 function inEarlierOrder<Row>(
   rows: readonly Row[],
   earlier: readonly Row[],
   keyOf: (row: Row) => string,
 ) {
-  const byKey = new Map(rows.map((row) => [keyOf(row), row]));
-  const kept = earlier.flatMap((row) => byKey.get(keyOf(row)) ?? []);
-  return kept.length === rows.length ? kept : undefined;
+  const places = new Map(earlier.map((row, place) => [keyOf(row), place]));
+  const placeOf = (row: Row) => places.get(keyOf(row)) ?? earlier.length;
+  return rows.toSorted((one, other) => placeOf(one) - placeOf(other));
 }
 
 function fitting<Row>(columns: Column<Row>[], width: number): Column<Row>[] {
-  const last = columns.findLastIndex(({ isOptional }) => isOptional);
+  const minor = columns.findLastIndex(({ isMinor }) => isMinor);
+  const last = minor >= 0 ? minor : columns.findLastIndex(({ isOptional }) => isOptional);
   if (last < 0 || widthOf(columns, 1) <= width) return columns;
   return fitting(columns.toSpliced(last, 1), width);
 }

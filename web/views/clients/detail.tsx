@@ -354,8 +354,8 @@ const CONNECTION_COLUMNS: Column<Connection>[] = [
   },
   { title: 'Node', width: 52, isNumber: true, cell: ({ nodeId }) => nodeId },
   { title: 'Requests', width: 76, isNumber: true, cell: (one) => <Num value={one.requests} /> },
-  { title: 'Listener', width: 96, isOptional: true, cell: ({ listener }) => listener },
-  { title: 'Opened', width: 90, isOptional: true, cell: ({ openedMs }) => <Age ms={openedMs} /> },
+  { title: 'Listener', width: 140, isOptional: true, cell: ({ listener }) => listener },
+  { title: 'Opened', width: 100, isOptional: true, cell: ({ openedMs }) => <Age ms={openedMs} /> },
   {
     title: 'User',
     isOptional: true,

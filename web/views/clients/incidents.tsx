@@ -82,7 +82,7 @@ export const Denials = ({ denials }: { denials: readonly Denial[] }) => (
 );
 
 const words = (name: string): string => name.replace(/[A-Z]/g, ' $&').toLowerCase();
-const operationName = (name: string): string => name.replace(/[A-Z]/g, '_$&').toUpperCase();
+const operationName = (name: string): string => name.replace(/^./, (first) => first.toUpperCase());
 
 function DenialCard({ denial }: { denial: Denial }) {
   const { principal, operation, resourceType, name, isAllowedNow, count, lastMs } = denial;

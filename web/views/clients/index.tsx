@@ -31,8 +31,9 @@ import { Denials, MissingNodes, Refusals } from './incidents';
 const TABS = ['clients', 'denied', 'logins', 'closed'] as const;
 type Tab = (typeof TABS)[number];
 
-/** The client ids of nodes. Anyone can choose such an id, so these are only listed last. */
-const NODE_ID = /^(broker|raft-client)-\d+/;
+/** Anyone can choose these names, so the list says how many it hides, and a search finds them. */
+const isNode = ({ clientId, software }: Client): boolean =>
+  /^(broker|raft-client)-\d+/.test(clientId) && software.every((one) => one.startsWith('ottla '));
 
 const First = ({ names, why }: { names: readonly string[]; why: string }) =>
   names[0] === undefined ? (
@@ -47,12 +48,13 @@ const First = ({ names, why }: { names: readonly string[]; why: string }) =>
 const COLUMNS: Column<Client>[] = [
   {
     title: 'Client id',
+    minWidth: 200,
     cell: ({ clientId }) => <NameLink text={clientId} to={hrefWith({ ...NO_DETAIL, clientId })} />,
     sortBy: ({ clientId }) => clientId,
   },
   {
     title: 'Errors',
-    width: 110,
+    width: 100,
     cell: ({ clientId, errors }) =>
       errors === 0 ? (
         <None />
@@ -116,9 +118,15 @@ export default function Clients() {
   const tab = TABS.find((one) => one === param('tab')) ?? 'clients';
   const isOnlyErrors = param('errors') !== undefined;
   const list = read.data;
-  const withErrors = list?.clients.filter(({ errors }) => errors > 0).length;
-  const lists = listsOf(list, search, isOnlyErrors);
-  const steady = useSteady(lists.clients, (one) => one.clientId, `${isOnlyErrors} ${search}`);
+  const showsNodes = param('nodes') === 'true';
+  const nodeCount = list?.clients.filter(isNode).length ?? 0;
+  const offered = (list?.clients ?? []).filter(
+    (one) => showsNodes || search !== '' || one.clientId === clientId || !isNode(one),
+  );
+  const withErrors = offered.filter(({ errors }) => errors > 0).length;
+  const lists = listsOf(list && { ...list, clients: offered }, search, isOnlyErrors);
+  const filter = `${isOnlyErrors} ${showsNodes} ${search}`;
+  const steady = useSteady(lists.clients, (one) => one.clientId, filter);
   const titled = (title: string, count: number) => (
     <>
       {title} {count > 0 && <Badge tone="danger">{formatNumber(count)}</Badge>}
@@ -141,6 +149,13 @@ export default function Clients() {
               onChange={(errors) => setParams({ errors })}
             />
           )}
+          {tab === 'clients' && nodeCount > 0 && (
+            <Checkbox
+              label={`Clients of the nodes (${formatNumber(nodeCount)})`}
+              value={showsNodes}
+              onChange={(nodes) => setParams({ nodes })}
+            />
+          )}
         </>
       }
       detail={clientId !== undefined && <ClientPane clientId={clientId} list={list} />}
@@ -158,10 +173,10 @@ export default function Clients() {
         onChange={(next) => setParams({ tab: next === 'clients' ? null : next })}
       />
       <Loaded read={read}>
-        {({ failures, clients }) => (
+        {({ failures }) => (
           <>
             <MissingNodes failures={failures} />
-            {tab === 'clients' && clients.length > 0 ? (
+            {tab === 'clients' && offered.length > 0 ? (
               <Table
                 label="Clients"
                 rows={steady.rows}
@@ -199,12 +214,11 @@ function listsOf(list: ClientList | undefined, search: string, isOnlyErrors: boo
     texts.some((text) => text?.toLowerCase().includes(wanted));
   const { clients = [], denials = [], refusals = [] } = list ?? {};
   const refused = refusals.filter((one) => matches(one.clientId, one.host, one.user, one.reason));
-  const isNode = ({ clientId }: Client) => Number(NODE_ID.test(clientId));
   return {
     clients: clients
       .filter((one) => matches(one.clientId, ...one.software, ...one.principals, ...one.hosts))
       .filter(({ errors }) => !isOnlyErrors || errors > 0)
-      .sort((one, other) => isNode(one) - isNode(other)),
+      .sort((one, other) => Number(isNode(one)) - Number(isNode(other))),
     denied: denials.filter((one) => matches(one.clientId, one.host, one.principal, one.name)),
     logins: refused.filter(({ kind }) => kind !== 'closed'),
     closed: refused.filter(({ kind }) => kind === 'closed'),
@@ -253,7 +267,7 @@ function Nothing({ tab, isSearching }: { tab: Tab; isSearching: boolean }) {
       <p>A client appears here as soon as it connects to this address:</p>
       <Code text={info().bootstrapServers} label="Copy the address" />
       <p>To try it, run:</p>
-      <Code text={ottlaCommand(['topics', 'list'])} label="Copy the command" />
+      <Code text={`npx ${ottlaCommand(['topics', 'list'])}`} label="Copy the command" />
     </Empty>
   );
 }

@@ -87,6 +87,7 @@ const COLUMNS: Column<Acl>[] = [
   { title: 'Principal', cell: ({ principal }) => <Name text={principal} /> },
   {
     title: 'Operation',
+    width: 168,
     cell: ({ permission, operation }) => (
       <span class="cell">
         <Badge tone={permission === 'deny' ? 'warning' : 'neutral'}>{permission}</Badge>
@@ -95,7 +96,7 @@ const COLUMNS: Column<Acl>[] = [
     ),
   },
   { title: 'Resource', cell: (acl) => <Resource {...acl} /> },
-  { title: 'Host', width: 140, isOptional: true, cell: ({ host }) => <Name text={host} /> },
+  { title: 'Host', width: 130, isOptional: true, cell: ({ host }) => <Name text={host} /> },
 ];
 
 export function Acls() {

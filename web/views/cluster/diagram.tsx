@@ -33,7 +33,7 @@ function placesOf(nodes: readonly ClusterNode[]): Place[] {
 export function Diagram({ picture, selected }: { picture: Picture; selected: string | undefined }) {
   const places = placesOf(picture.nodes);
   const [xs, ys] = [places.map(({ x }) => x), places.map(({ y }) => y)];
-  const width = Math.max(Math.max(...xs) - Math.min(...xs) + CELL, 3 * CELL);
+  const width = Math.max(Math.max(...xs) - Math.min(...xs) + CELL, 2 * CELL);
   const height = Math.max(...ys) - Math.min(...ys) + CELL;
   const left = (Math.min(...xs) + Math.max(...xs) - width) / 2;
   const linked = places.length > MAX_IN_CIRCLE ? [] : places;
@@ -50,7 +50,9 @@ export function Diagram({ picture, selected }: { picture: Picture; selected: str
       {/* biome-ignore lint/a11y/useSemanticElements: SVG has no fieldset */}
       <svg
         viewBox={`${left} ${Math.min(...ys) - 0.47 * CELL} ${width} ${height}`}
-        style={{ maxHeight: `${Math.round(Math.max(310, 0.85 * height))}px` }}
+        style={{
+          maxHeight: `${Math.round(Math.max(Math.min(310, 1.1 * height), 0.85 * height))}px`,
+        }}
         role="group"
         aria-label="Picture of the nodes"
       >

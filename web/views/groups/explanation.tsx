@@ -7,12 +7,13 @@ import { atThisCluster, CopyButton, ErrorBox, Notice, Sentence } from '../../ui'
 export function Explanation({ group }: { group: string }) {
   const { data, error } = useRead<Answer<typeof explanation>>('/groups/explanation', { group });
   // An old reason would be worse than none.
-  if (error !== undefined || data === undefined) return <ErrorBox error={error} />;
+  if (error !== undefined) return <ErrorBox error={error} />;
+  if (data === undefined) return <div class="explanation" />;
   const [command] = data.parts.flatMap((part) =>
     typeof part !== 'string' && part.kind === 'command' ? part.name : [],
   );
   return (
-    <section aria-label="Explanation">
+    <section class="explanation" aria-label="Explanation">
       <Notice tone={data.isProblem ? 'warning' : 'neutral'}>
         <div class="row">
           <strong>

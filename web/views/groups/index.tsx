@@ -32,6 +32,7 @@ const SPARKLINE_POINTS = 40;
 const COLUMNS: Column<GroupRow>[] = [
   {
     title: 'Group',
+    minWidth: 200,
     cell: ({ group }) => <NameLink text={group} to={hrefWith({ group, action: undefined })} />,
     sortBy: ({ group }) => group,
   },
@@ -178,13 +179,12 @@ function Topics({ row: { summary } }: { row: GroupRow }) {
 
 const NoGroups = () => (
   <Empty title="No groups yet">
-    <p>
-      A group appears here when a consumer joins it or commits an offset. If you have Kafka's
-      scripts, this starts one:
-    </p>
+    <p>A group appears here when a consumer joins it. Point your consumer at this address:</p>
+    <Code text={info().bootstrapServers} label="Copy the address" />
+    <p>If you have Kafka's scripts, this starts one:</p>
     <Code
       text={shellCommand([
-        'kafka-console-consumer',
+        'kafka-console-consumer.sh',
         '--bootstrap-server',
         info().bootstrapServers,
         '--topic',

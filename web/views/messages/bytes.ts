@@ -20,13 +20,14 @@ export function fromHex(text: string): Uint8Array {
   return Uint8Array.from(digits.match(/../g) ?? [], (pair) => Number.parseInt(pair, 16));
 }
 
-/** Lines with the position, 16 bytes, and those of them that are ASCII. */
-export function hexDump(bytes: Uint8Array): string {
+/** Lines with the position, `perLine` bytes, and those of them that are ASCII. */
+export function hexDump(bytes: Uint8Array, perLine: number): string {
   const lines = [];
-  for (let at = 0; at < bytes.length; at += 16) {
-    const some = bytes.subarray(at, at + 16);
+  for (let at = 0; at < bytes.length; at += perLine) {
+    const some = bytes.subarray(at, at + perLine);
     const ascii = String.fromCharCode(...some).replace(/[^ -~]/g, '.');
-    lines.push(`${at.toString(16).padStart(6, '0')}  ${toHex(some).padEnd(47)}  ${ascii}`);
+    const hex = toHex(some).padEnd(3 * perLine - 1);
+    lines.push(`${at.toString(16).padStart(6, '0')}  ${hex}  ${ascii}`);
   }
   return lines.join('\n');
 }

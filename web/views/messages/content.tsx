@@ -4,6 +4,7 @@ import { type JsonToken, jsonTokens, NotJsonError, unquoted } from '../../../src
 import type { record } from '../../../src/console/messages';
 import type { Answer } from '../../lib/api';
 import { formatBytes, visible } from '../../lib/format';
+import { windowWidth } from '../../lib/hooks';
 import { param, setParams } from '../../lib/route';
 import { Button, CopyButton, Notice, Section, Select } from '../../ui';
 import { fromBase64, hexDump, toText } from './bytes';
@@ -16,6 +17,8 @@ type Format = 'json' | 'text' | 'bytes';
 /** How much is drawn at first. Each click on "Show more" makes it four times as much. */
 const PORTIONS = { json: 400, text: 20_000, bytes: 4096 };
 const SCHEMA_PREFIX_BYTES = 5;
+/** In a narrower window, the pane has no room for 16 bytes in a line. */
+const WIDE_DUMP_PIXELS = 1150;
 const MAX_INDENT = 24;
 /** The limits of the server. */
 const MAX_FIELD = 1000;
@@ -100,7 +103,7 @@ function Filled(props: { title: string; part: NonNullable<Part>; only: Format | 
       {format === 'bytes' && (
         // biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll it
         <pre class="content dump" tabIndex={0}>
-          {hexDump(bytes.subarray(0, shown))}
+          {hexDump(bytes.subarray(0, shown), windowWidth.value < WIDE_DUMP_PIXELS ? 8 : 16)}
         </pre>
       )}
       {(shown < { json: tokens, text, bytes }[format].length ||

@@ -1,7 +1,7 @@
 /** The first page: the latest records of all topics, live. */
 import { useState } from 'preact/hooks';
 import { formatBytes, formatNumber, plural, visible } from '../../lib/format';
-import { isUnanswered } from '../../lib/hooks';
+import { isUnanswered, windowWidth } from '../../lib/hooks';
 import { info } from '../../lib/info';
 import { type Params, param, queryOf, setParams } from '../../lib/route';
 import {
@@ -120,7 +120,13 @@ function paneOf(filter: Params) {
   return record && <RecordPane id={record} />;
 }
 
-/** Beside a pane, the key says more about a record than its position. */
+/** What the longest text needs in the font for data, in coarse steps so that it seldom changes. */
+function widthFor(lengths: readonly number[], least: number, most: number): number {
+  const characters = 4 * Math.ceil(Math.max(0, ...lengths) / 4);
+  return Math.min(most, Math.max(least, Math.ceil(7.3 * characters) + 24));
+}
+
+/** The columns leave as much as they can to the value. The key says more than the position. */
 function columnsOf(rows: readonly Row[], hasPane: boolean): (Column<Row> | false)[] {
   const fields = columnsInUrl().map((pointer, at) => ({
     // The space keeps the title of a field apart from those of the other columns.
@@ -132,18 +138,23 @@ function columnsOf(rows: readonly Row[], hasPane: boolean): (Column<Row> | false
   const hasDates = rows.some(
     ({ timestamp }) => timestamp !== '-1' && new Date(Number(timestamp)).toDateString() !== today,
   );
-  const place = (title: string, width: number, name: 'partition' | 'offset') =>
-    !hasPane && {
-      title,
-      width,
-      isNumber: true,
-      isOptional: true,
-      cell: (row: Row) => <Num value={row[name]} />,
-    };
+  const lengths = (of: (row: Row) => string) => rows.map((row) => of(row).length);
+  // Bytes take three characters each, after a badge.
+  const keyLengths = rows.map(({ key }) => (key?.encoding === 'bytes' ? 24 : (key?.size ?? 0)));
+  const topicLengths = lengths(({ topic }) => topic);
+  const offsetLengths = lengths(({ offset }) => formatNumber(offset));
+  const place = (title: string, width: number, name: 'partition' | 'offset') => ({
+    title,
+    width,
+    isNumber: true,
+    isMinor: true,
+    cell: (row: Row) => <Num value={row[name]} />,
+  });
+  const share = Math.max(120, Math.round(windowWidth.value * (hasPane ? 0.11 : 0.19)));
   return [
     param('topic') === undefined && {
       title: 'Topic',
-      width: hasPane ? 140 : 180,
+      width: widthFor(topicLengths, 96, share),
       cell: (row) => <TopicLink topic={row.topic} />,
     },
     {
@@ -153,10 +164,10 @@ function columnsOf(rows: readonly Row[], hasPane: boolean): (Column<Row> | false
       cell: (row) => <Timestamp ms={row.timestamp} isShort />,
     },
     place('Partition', 72, 'partition'),
-    place('Offset', 104, 'offset'),
+    place('Offset', widthFor(offsetLengths, 64, 230), 'offset'),
     {
       title: 'Key',
-      width: hasPane ? 100 : 160,
+      width: widthFor(keyLengths, 80, share),
       isOptional: true,
       cell: (row) =>
         row.kind === 'record' && (
@@ -164,7 +175,7 @@ function columnsOf(rows: readonly Row[], hasPane: boolean): (Column<Row> | false
         ),
     },
     ...fields,
-    { title: 'Value', cell: (row) => <Value row={row} /> },
+    { title: 'Value', minWidth: 240, cell: (row) => <Value row={row} /> },
   ];
 }
 

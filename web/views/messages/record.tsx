@@ -151,8 +151,8 @@ function useCommits({ topic, partition, offset }: Found) {
       <span class="muted">{data ? 'no group' : '…'}</span>
     );
   return {
-    'Committed past it': (!error && names(true)) || none,
-    'Not yet': !error && names(false),
+    'Committed by': (!error && names(true)) || none,
+    'Not yet by': !error && names(false),
     'Not checked': Boolean(data?.unknown) && plural(data?.unknown ?? 0, 'group'),
   };
 }

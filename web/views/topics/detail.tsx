@@ -110,7 +110,7 @@ export function TopicDetail({ topic, listed, onClose }: Props) {
             {tab === 'partitions' && (
               <Table
                 label="Partitions"
-                columns={PARTITION_COLUMNS}
+                columns={partitionColumns(topic)}
                 rows={partitions}
                 keyOf={({ partition }) => String(partition)}
                 sortParam="sortPartitions"
@@ -140,11 +140,19 @@ function InSync({ partition: { leader, isr, replicas } }: { partition: Partition
   );
 }
 
-const PARTITION_COLUMNS: readonly Column<Partition>[] = [
+const partitionColumns = (topic: string): Column<Partition>[] => [
   {
     title: 'Partition',
     width: 76,
-    cell: ({ partition }) => partition,
+    cell: ({ partition }) => (
+      <a
+        class="partition-link"
+        href={href('messages', { topic, partition })}
+        title={`Messages of partition ${partition}`}
+      >
+        {partition}
+      </a>
+    ),
     sortBy: ({ partition }) => partition,
   },
   {

@@ -1,6 +1,6 @@
 /** The figures that both the list and the detail of a topic show. */
 import { formatNumber, formatRounded } from '../../lib/format';
-import { Badge, Num, type Point, Sparkline, Unknown } from '../../ui';
+import { Badge, Num, Unknown } from '../../ui';
 import type { Reader, Topic } from './data';
 
 export const WHY_ABOUT =
@@ -32,10 +32,6 @@ export function Rate({ value, format = formatRounded }: RateProps) {
     );
   return <span class={value === 0 ? 'number muted' : 'number'}>{format(value)}/s</span>;
 }
-
-/** A flat line at 0 in every row would only be noise. */
-export const Trend = ({ points = [] }: { points: readonly Point[] | undefined }) =>
-  points.length > 1 && points.some(([, value]) => value) ? <Sparkline points={points} /> : null;
 
 export function Lag({ reader: { lag, isCaughtUp } }: { reader: Reader }) {
   if (lag === null) return <Unknown why="The group has not committed, or a leader is missing." />;

@@ -22,12 +22,13 @@ import {
   ottlaCommand,
   Page,
   Search,
+  Sparkline,
   Table,
   Unknown,
 } from '../../ui';
 import { behind, type Readers, type Topic, useReaders, useTopics } from './data';
 import { TopicDetail } from './detail';
-import { Health, Lag, Messages, Rate, Trend, WHY_ABOUT } from './figures';
+import { Health, Lag, Messages, Rate, WHY_ABOUT } from './figures';
 import { CreateTopic } from './forms';
 
 /** The parameters that open a topic, and close what belonged to the one before. */
@@ -143,17 +144,17 @@ export default function Topics() {
 }
 
 const NoTopics = () => (
-  <Empty title="There are no topics yet">
-    <p>
-      Point a client at <code>{info().bootstrapServers}</code>, or create a topic and write to it:
-    </p>
+  <Empty title="No topics yet">
+    <p>Point a client at this address:</p>
+    <Code text={info().bootstrapServers} label="Copy the address" />
+    <p>Or create a topic and write to it from a terminal:</p>
     <Code
       label="Copy the commands"
       text={[
         ['topics', 'create', 'orders'],
         ['produce', 'orders', 'hello'],
       ]
-        .map(ottlaCommand)
+        .map((words) => `npx ${ottlaCommand(words)}`)
         .join('\n')}
     />
   </Empty>
@@ -200,7 +201,7 @@ function columnsFor(readers: Readers | undefined, hasTraffic: boolean): (Column<
         if (worst === undefined) return readers?.isComplete ? <None /> : readers && <Unknown />;
         return (
           <span class="cell">
-            <Trend points={readers?.trends.get(one.topic)} />
+            <Sparkline points={readers?.trends.get(one.topic)} />
             <Lag reader={worst} />
           </span>
         );
@@ -217,7 +218,7 @@ function columnsFor(readers: Readers | undefined, hasTraffic: boolean): (Column<
       width: 136,
       cell: ({ rates, trend }) => (
         <span class="cell">
-          <Trend points={trend} />
+          <Sparkline points={trend} />
           <Rate value={rates.messagesIn} />
         </span>
       ),
