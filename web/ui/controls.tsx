@@ -122,7 +122,11 @@ export function Search({ label, value, onInput, onEnter }: SearchProps) {
     if (event.key === 'Enter') onEnter?.();
     else if (event.key === 'Escape' && value !== '') onInput('');
     else if (event.key !== 'ArrowDown') return;
-    else input.current?.closest('.detail, .page')?.querySelector<HTMLElement>('table')?.focus();
+    else
+      input.current
+        ?.closest('.section, .detail, .page')
+        ?.querySelector<HTMLElement>('table')
+        ?.focus();
     event.preventDefault();
   };
   return (

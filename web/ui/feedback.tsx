@@ -18,7 +18,7 @@ export function ErrorBox({ error }: { error: Error | undefined }) {
   const name = error instanceof RequestError ? error.kafkaError : undefined;
   return (
     <Notice tone="danger">
-      <strong class={name && 'mono'}>{name ?? 'Error'}</strong>{' '}
+      <strong class={name ? 'error-name mono' : 'error-name'}>{name ?? 'Error'}</strong>{' '}
       {visible(error.message.replace(` (${name})`, '').slice(0, 2000))}
     </Notice>
   );

@@ -257,7 +257,7 @@ function RequestFacts(props: { request: Request; connections: readonly Connectio
     (one) => one.nodeId === nodeId && one.connectionId === connectionId,
   );
   return (
-    <section class="card client-card" aria-label="Request">
+    <section class="card client-card client-request" aria-label="Request">
       <div class="row">
         <strong>
           {api} v{version}

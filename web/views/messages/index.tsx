@@ -128,17 +128,22 @@ function widthFor(lengths: readonly number[], least: number, most: number): numb
 
 /** The columns leave as much as they can to the value. The key says more than the position. */
 function columnsOf(rows: readonly Row[], hasPane: boolean): (Column<Row> | false)[] {
-  const fields = columnsInUrl().map((pointer, at) => ({
+  const share = Math.max(120, Math.round(windowWidth.value * (hasPane ? 0.11 : 0.19)));
+  const lengths = (of: (row: Row) => string) => rows.map((row) => of(row).length);
+  const fields = columnsInUrl().map((pointer, at) => {
     // The space keeps the title of a field apart from those of the other columns.
-    title: `${fieldName(pointer)} `,
-    cell: ({ fields }: Row) =>
-      fields?.[at] ? <span class="preview">{visible(fields[at])}</span> : <None />,
-  }));
+    const title = `${fieldName(pointer)} `;
+    return {
+      title,
+      width: widthFor([title.length, ...lengths(({ fields }) => fields?.[at] ?? '')], 64, share),
+      cell: ({ fields }: Row) =>
+        fields?.[at] ? <span class="preview">{visible(fields[at])}</span> : <None />,
+    };
+  });
   const today = new Date(info().nowMs).toDateString();
   const hasDates = rows.some(
     ({ timestamp }) => timestamp !== '-1' && new Date(Number(timestamp)).toDateString() !== today,
   );
-  const lengths = (of: (row: Row) => string) => rows.map((row) => of(row).length);
   // Bytes take three characters each, after a badge.
   const keyLengths = rows.map(({ key }) => (key?.encoding === 'bytes' ? 24 : (key?.size ?? 0)));
   const topicLengths = lengths(({ topic }) => topic);
@@ -150,7 +155,6 @@ function columnsOf(rows: readonly Row[], hasPane: boolean): (Column<Row> | false
     isMinor: true,
     cell: (row: Row) => <Num value={row[name]} />,
   });
-  const share = Math.max(120, Math.round(windowWidth.value * (hasPane ? 0.11 : 0.19)));
   return [
     param('topic') === undefined && {
       title: 'Topic',
@@ -175,7 +179,7 @@ function columnsOf(rows: readonly Row[], hasPane: boolean): (Column<Row> | false
         ),
     },
     ...fields,
-    { title: 'Value', minWidth: 240, cell: (row) => <Value row={row} /> },
+    { title: 'Value', minWidth: 200, cell: (row) => <Value row={row} /> },
   ];
 }
 

@@ -1,6 +1,6 @@
 /** One topic: its figures, partitions, groups and settings. */
 import type { topicDetail } from '../../../src/console/topics/detail';
-import type { Answer } from '../../lib/api';
+import { type Answer, RequestError } from '../../lib/api';
 import { formatBytes, formatNumber } from '../../lib/format';
 import { type Read, useRead } from '../../lib/hooks';
 import { go, href, param, setParams } from '../../lib/route';
@@ -125,6 +125,9 @@ export function TopicDetail({ topic, listed, onClose }: Props) {
           </>
         )}
       </Loaded>
+      {read.error instanceof RequestError && read.error.status === 404 && (
+        <p class="muted">Check the name. The topic appears here as soon as someone creates it.</p>
+      )}
     </Detail>
   );
 }
