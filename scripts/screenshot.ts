@@ -38,8 +38,8 @@ async function main(): Promise<void> {
     }
   }
   await using browser = await chromium.launch({ executablePath });
-  const viewport = { width: 1400, height: 760 };
-  const page = await browser.newPage({ viewport, deviceScaleFactor: 1.5, timezoneId: 'UTC' });
+  const viewport = { width: 1280, height: 730 };
+  const page = await browser.newPage({ viewport, timezoneId: 'UTC' });
   await page.goto(String(broker.consoleUrl));
   await page
     .getByRole('row')

@@ -19,7 +19,7 @@ export interface Column<Row> {
   readonly isNumber?: boolean;
   /** If space is short, such columns disappear, the last one first. */
   readonly isOptional?: boolean;
-  /** Such a column disappears before all optional ones. */
+  /** Such columns disappear together, before any optional one. */
   readonly isMinor?: boolean;
   /** Explains the title. */
   readonly hint?: string;
@@ -241,9 +241,11 @@ function inEarlierOrder<Row>(
 }
 
 function fitting<Row>(columns: Column<Row>[], width: number): Column<Row>[] {
-  const minor = columns.findLastIndex(({ isMinor }) => isMinor);
-  const last = minor >= 0 ? minor : columns.findLastIndex(({ isOptional }) => isOptional);
-  if (last < 0 || widthOf(columns, 1) <= width) return columns;
+  if (widthOf(columns, 1) <= width) return columns;
+  const major = columns.filter(({ isMinor }) => !isMinor);
+  if (major.length < columns.length) return fitting(major, width);
+  const last = columns.findLastIndex(({ isOptional }) => isOptional);
+  if (last < 0) return columns;
   return fitting(columns.toSpliced(last, 1), width);
 }
 

@@ -1,5 +1,5 @@
 /** The controls that choose which records the list shows. */
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useState } from 'preact/hooks';
 import { timeParts, visible, zoneAt } from '../../lib/format';
 import { info } from '../../lib/info';
 import { type Params, param, setParams } from '../../lib/route';
@@ -36,7 +36,8 @@ function useTyped(
   apply: (typed: string) => Params,
 ): [string, (typed: string) => void] {
   const [typed, setTyped] = useState(value);
-  useEffect(() => setTyped(value), [value]);
+  // A later effect would overwrite what the user types in the meantime.
+  useLayoutEffect(() => setTyped(value), [value]);
   useEffect(() => {
     if (typed === value) return undefined;
     const timer = setTimeout(() => setParams(apply(typed), { replace: value !== '' }), TYPING_MS);
