@@ -118,7 +118,9 @@ describe('sources', () => {
 
   test('contain no notes about unfinished work', () => {
     const marks = /\b(T[O]DO|F[I]XME|X[X]X)\b/;
-    const left = PROJECT.flatMap(filesBelow).filter((path) => marks.test(read(path)));
+    // The bytes of a picture can spell such a word by chance.
+    const texts = PROJECT.flatMap(filesBelow).filter((path) => !path.endsWith('.png'));
+    const left = texts.filter((path) => marks.test(read(path)));
     expect(left).toEqual([]);
   });
 });
