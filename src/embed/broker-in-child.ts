@@ -60,6 +60,9 @@ export async function startBrokerInChild({ onLog, ...given }: Options): Promise<
   );
   const { OTTLA_URL, OTTLA_TOKEN, ...env } = remote.env;
   return {
+    // JSON leaves out what is undefined.
+    httpUrl: undefined,
+    consoleUrl: undefined,
     ...fields,
     ...remote,
     ...(options.control !== true && { controlUrl: undefined, controlToken: undefined, env }),
