@@ -129,8 +129,7 @@ export class LogCleaner {
   async #findDueLogs(): Promise<CleaningPlan[]> {
     const { clock } = this.#context;
     const due: CleaningPlan[] = [];
-    const logs = [...this.#targets.logs()].filter((log) => this.#isCleanable(log));
-    for (const [at, log] of logs.entries()) {
+    for (const [at, log] of [...this.#targets.logs()].entries()) {
       if (at > 0 && at % LOGS_PER_TURN === 0) await nextTurn(clock);
       if (!this.#isCleanable(log)) continue;
       try {
