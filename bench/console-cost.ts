@@ -15,9 +15,9 @@ const CONNECTIONS = 32;
 /** A number, not a time, so that Node.js has compiled the hot code on a busy machine too. */
 const WARM_UP_REQUESTS = 100_000;
 const WARM_UP_DEPTH = 8;
-/** Many short turns, so that all brokers meet the same noise. */
-const SECONDS = 0.25;
-const ROUNDS_PER_REPETITION = 4;
+/** Many short turns in changing order, so that all brokers meet the same noise. */
+const SECONDS = 0.04;
+const ROUNDS_PER_REPETITION = 25;
 
 interface Side {
   readonly name: string;
@@ -72,7 +72,10 @@ async function compare(load: LoadProcess, sides: readonly Side[], index: number,
   }
   const times = sides.map((): number[] => []);
   for (let round = 0; round < count; round++) {
-    for (const [at, side] of sides.entries()) times[at]?.push((await run(side)).micros);
+    for (const step of sides.keys()) {
+      const at = (round + step) % sides.length;
+      times[at]?.push((await run(sides[at] as Side)).micros);
+    }
   }
   return times.map((own, at) => {
     const percent = 100 * median(own.map((time, round) => time / (times[0]?.[round] ?? 0) - 1));

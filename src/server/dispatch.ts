@@ -74,7 +74,8 @@ export class Dispatcher {
     connection: RequestConnection,
     receivedAtMs: MonotonicMs,
   ): InFlightRequest {
-    const { authenticator, listenerType } = connection.session;
+    const { session } = connection;
+    const { authenticator, listenerType } = session;
     if (authenticator?.expectsRawMessage === true) {
       const message = Buffer.from(buffer.subarray(start, end));
       return this.#authenticate(authenticator, message, connection, receivedAtMs);
@@ -84,9 +85,11 @@ export class Dispatcher {
     const decode = isLoggingIn ? decodeRequest : decodeWithinBudget;
     const reader = this.#reader.reset(buffer, start, end).limit(maxItems);
     const { api, requestApiVersion, correlationId, clientId } = readRequestHeader(reader);
-    connection.session.clientId = clientId ?? '';
-    connection.session.deniedCount = 0;
-    connection.session.isConsole ||= isConsoleClientId(clientId, this.#services());
+    session.deniedCount = 0;
+    if (clientId !== session.clientId) {
+      session.clientId = clientId ?? '';
+      session.isConsole ||= isConsoleClientId(clientId, this.#services());
+    }
     // An Envelope must hold any request within the budget, or a client could get it refused.
     if (api === Envelope && !isLoggingIn) reader.limit(2 * Math.max(maxItems, DEFAULT_MAX_ITEMS));
     const isAllowed = authenticator?.allows(api) ?? true;
@@ -127,7 +130,7 @@ export class Dispatcher {
     request.stopwatch = this.#services().quotas?.startStopwatch();
     if (!isSupported) request.result = unsupportedVersion(handler);
     else if (isAllowed) {
-      if (connection.session.isBootstrapping) this.addresses?.observe(request, this.#services());
+      if (session.isBootstrapping) this.addresses?.observe(request, this.#services());
       request.result = encodeIfLarge(api, this.#handle(request), request, this.#services());
     } else request.result = authenticator?.refuse(api, request.body, request);
     request.stopwatch?.stop();
@@ -179,9 +182,9 @@ export class Dispatcher {
     if (response instanceof EncodedResponse) response.writeFrame(this.#writer);
     else if (response !== undefined)
       writeResponseFrame(this.#writer, handler.api, apiVersion, correlationId, response);
-    this.activity?.consumers.onResponse(request, request.largeResponse ?? response);
     const responseBytes = this.#writer.length - bytesBefore;
-    this.activity?.onResponse(request, request.largeResponse ?? result, responseBytes);
+    const { largeResponse: large } = request;
+    this.activity?.onResponse(request, large ?? result, large ?? response, responseBytes);
   }
 
   /** The number of encoded bytes that `take` would return. */

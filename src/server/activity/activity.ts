@@ -91,15 +91,19 @@ export class Activity implements SessionObserver {
     this.#log?.onClosed(session);
   }
 
-  /** `response` is undefined for a request that gets none. */
-  onResponse(request: FinishedRequest, response: unknown, responseBytes: number): void {
+  /**
+   * `result` is what the handler has returned, and `sent` is what a quota has made of it. Both are
+   * undefined for a request without a response.
+   */
+  onResponse(request: FinishedRequest, result: unknown, sent: unknown, sentBytes: number): void {
     if (request.session.isConsole) return;
     const { api } = request.handler;
     const nowMs = this.clock.monotonicMs();
     const counters = this.counters.ofApi(api);
     counters.add(nowMs - request.receivedAtMs);
-    const error = findErrors(api, request.apiVersion, response, counters.errors);
-    this.#log?.onResponse(request, response, responseBytes, nowMs, error);
+    const error = findErrors(api, request.apiVersion, result, counters.errors);
+    if (api.name !== 'Produce') this.consumers.onResponse(request, sent, nowMs);
+    this.#log?.onResponse(request, result, sentBytes, nowMs, error);
   }
 
   /** A partition has not accepted records. `isFailure`: see `failedProduceRequests`. */

@@ -1,7 +1,7 @@
 /**
  * Notes what the connections of consumers ask for and get, so that `admin/explain/` can say why one
- * gets nothing. This is always on: a Fetch costs two lookups for each partition, and allocates
- * nothing. `inspection/consumers.ts` reports the notes.
+ * gets nothing. This is always on: a Fetch costs at most two lookups for each partition, and
+ * allocates nothing. `inspection/consumers.ts` reports the notes.
  */
 import { MAX_TOPIC_LENGTH, type Offset } from '../../base/ids';
 import type { MetadataImage } from '../../metadata/image/image';
@@ -76,6 +76,7 @@ export class ConnectionNotes {
   isCommitted = false;
   fullFetches = 0;
   isFetching = false;
+  hadFetchError = false;
   fetchedMs = NONE;
   throttledUntilMs = NONE;
   commitSum = NONE;
@@ -143,9 +144,8 @@ export class ConsumerTraces {
   }
 
   /** Call it with the response that the client gets, after faults and quotas. */
-  onResponse(request: TracedRequest, response: unknown): void {
+  onResponse(request: TracedRequest, response: unknown, nowMs: number): void {
     const { name } = request.handler.api;
-    if (name === 'Produce' || request.session.isConsole) return;
     if (response === undefined || response instanceof EncodedResponse) return;
     if (name === 'Metadata') this.#onMetadata(request, response as ResponseDraft<typeof Metadata>);
     if (name === 'ListOffsets') {
@@ -153,11 +153,12 @@ export class ConsumerTraces {
     }
     const notes = this.#open.get(request.session);
     if (notes === undefined) return;
+    if (name === 'Fetch') {
+      this.#onFetched(notes, response as ResponseDraft<typeof Fetch>, nowMs);
+      return;
+    }
     const { errorCode = Errors.NONE } = response as { errorCode?: number };
     switch (name) {
-      case 'Fetch':
-        this.#onFetched(notes, response as ResponseDraft<typeof Fetch>);
-        break;
       case 'OffsetFetch':
         this.#onCommitted(notes, response as ResponseDraft<typeof OffsetFetch>);
         break;
@@ -249,18 +250,19 @@ export class ConsumerTraces {
     }
   }
 
-  #onFetched(notes: ConnectionNotes, response: ResponseDraft<typeof Fetch>): void {
-    const nowMs = this.clock.monotonicMs();
+  #onFetched(notes: ConnectionNotes, response: ResponseDraft<typeof Fetch>, nowMs: number): void {
     notes.isFetching = false;
     notes.fetchedMs = nowMs;
     if (response.throttleTimeMs) notes.throttledUntilMs = nowMs + response.throttleTimeMs;
     for (const topic of response.responses) {
-      const known = notes.topics.get(topicName(topic, this.image()));
-      if (known === undefined) continue;
+      let known: Map<number, PartitionNotes> | undefined;
       for (const { partitionIndex, errorCode, records } of topic.partitions) {
-        const one = known.get(partitionIndex);
+        if (errorCode) notes.hadFetchError = true;
+        // Most partitions of most responses are empty, and change no note.
+        if (!notes.hadFetchError && !records?.length) continue;
+        known ??= notes.topics.get(topicName(topic, this.image()));
+        const one = known?.get(partitionIndex);
         if (one === undefined) continue;
-        one.fetchedMs = nowMs;
         one.wasDenied = errorCode === Errors.TOPIC_AUTHORIZATION_FAILED;
         one.isLost = errorCode === Errors.OFFSET_OUT_OF_RANGE;
         if (one.isLost) one.lost = one.offset;

@@ -32,6 +32,7 @@ const MAX_TOPICS = 3;
 /** A request that has its response. */
 export interface FinishedRequest {
   readonly session: Session;
+  readonly clientId: string | null;
   readonly handler: { readonly api: AnyApi };
   readonly apiVersion: number;
   readonly body: unknown;

@@ -1,5 +1,8 @@
 /** Finds the error codes of a response, wherever its API has them. */
-import type { AnyApi } from '../../protocol/api';
+import type { AnyApi, ResponseDraft } from '../../protocol/api';
+import type { Fetch } from '../../protocol/apis/fetch';
+import type { Heartbeat } from '../../protocol/apis/heartbeat';
+import type { Produce } from '../../protocol/apis/produce';
 import { decodeResponse } from '../../protocol/codec/codec';
 import { Reader } from '../../protocol/codec/reader';
 import { Errors } from '../../protocol/errors';
@@ -39,12 +42,27 @@ export function findErrors(
   counts?: Map<number, number>,
 ): FirstError | undefined {
   const response = result instanceof EncodedResponse ? decoded(api, version, result) : result;
-  if (response === undefined) return undefined;
+  if (response === undefined || isFreeOfErrors(api, response)) return undefined;
   placesOfApis[api.key] ??= [];
   const ofApi = placesOfApis[api.key] as Places[];
   ofApi[version] ??= placesOf(api.response.shape, version);
   return search(response as Struct, ofApi[version], undefined, counts);
 }
+
+/** A shortcut for the most frequent responses, because `search` finds their fields by name. */
+function isFreeOfErrors({ name }: AnyApi, response: unknown): boolean {
+  if (name === 'Fetch') {
+    const { errorCode, responses } = response as ResponseDraft<typeof Fetch>;
+    return !errorCode && responses.every(({ partitions }) => partitions.every(isWell));
+  }
+  if (name === 'Produce') {
+    const { responses } = response as ResponseDraft<typeof Produce>;
+    return responses.every(({ partitionResponses }) => partitionResponses.every(isWell));
+  }
+  return name === 'Heartbeat' && isWell(response as ResponseDraft<typeof Heartbeat>);
+}
+
+const isWell = ({ errorCode }: { readonly errorCode?: number | undefined }): boolean => !errorCode;
 
 function search(
   struct: Struct,
