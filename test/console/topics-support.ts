@@ -29,14 +29,14 @@ export function callerOf(link: string | undefined) {
   };
 }
 
-/** Commits an offset in partition 0 for a group without members. */
+/** Commits an offset in each of the first partitions, for a group without members. */
 export async function commitFor(
-  broker: RunningBroker,
+  broker: Pick<RunningBroker, 'bootstrapServers'>,
   groupId: string,
   topic: string,
-  offset: number,
+  ...offsets: number[]
 ) {
   const groups = new GroupClient(broker);
-  await groups.commit(groupId, topic, offset);
+  await groups.commit(groupId, topic, ...offsets);
   groups.client.close();
 }

@@ -1,7 +1,7 @@
 import { startBroker, startCluster } from '../../src';
 import { PARTITIONS_PER_TURN } from '../../src/admin/partition-contents';
 import { eventually } from '../support/eventually';
-import { callerOf } from './topics-support';
+import { callerOf, commitFor } from './topics-support';
 
 test('many topics arrive in small lines, each topic once', async () => {
   const names = Array.from({ length: 2 * PARTITIONS_PER_TURN + 1 }, (_, index) => `topic-${index}`);
@@ -29,6 +29,7 @@ test('after a node is killed, the figures of its partitions are unknown and the 
   await call.post('/topics/create', { topic: 'single', partitions: 3, replicas: 1 });
   await call.post('/topics/create', { topic: 'copied', partitions: 3, replicas: 3 });
   await cluster.produce('copied', [{ value: 'a' }]);
+  await commitFor(cluster, 'billing', 'single', 0, 0, 0);
   await cluster.node(2).kill();
   await eventually(async () => {
     const rows = (await call.lines('/topics')).flatMap(({ topics }) => topics);
@@ -36,6 +37,8 @@ test('after a node is killed, the figures of its partitions are unknown and the 
       single: { offline: 1, underReplicated: 0, messages: null, bytes: null },
       copied: { offline: 0, underReplicated: 3, messages: 1 },
     });
+    const readers = (await call.lines('/topics/readers')).flatMap((line) => line.readers);
+    expect(readers).toMatchObject([{ group: 'billing', topic: 'single', lag: null }]);
     return true;
   });
   const { body } = await call.get('/topics/detail', { topic: 'single' });

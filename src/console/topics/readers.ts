@@ -32,11 +32,11 @@ export const topicReaders = stream(
         return wanted.flatMap((topic) => {
           characters += group.length + topic.length + ROW_CHARACTERS;
           if (characters > MAX_CHARACTERS) return [];
-          const { lag, isCaughtUp } = summaryOf(
-            { ...progress, partitions: read.get(topic) ?? [] },
-            now(),
-          );
-          return { topic, group, state, lag, isCaughtUp };
+          const partitions = read.get(topic) ?? [];
+          const { lag, isCaughtUp } = summaryOf({ ...progress, partitions }, now());
+          // The sum of the other partitions could be a false 0.
+          const isKnown = partitions.every(({ end }) => end !== null);
+          return { topic, group, state, lag: isKnown ? lag : null, isCaughtUp };
         });
       });
       yield { readers, isComplete: characters <= MAX_CHARACTERS };
