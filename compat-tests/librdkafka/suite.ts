@@ -19,8 +19,11 @@ const ON_ONE_NODE = ['0090', '0094', '0129'];
 const ON_THREE_NODES = [
   ...['0001', '0005', '0008', '0011', '0012', '0013', '0015', '0017', '0030', '0031', '0033'],
   ...['0034', '0041', '0054', '0059', '0061', '0073', '0077', '0090', '0094', '0098', '0099'],
-  ...['0102', '0103', '0109', '0112', '0115', '0119', '0129', '0130', '0140'],
+  ...['0103', '0109', '0112', '0115', '0119', '0129', '0130', '0140'],
 ];
+/** It fails if one of its two consumers gets an assignment before the other one has joined. */
+const WITH_INITIAL_DELAY = ['0102'];
+const KAFKAS_INITIAL_DELAY = ['--set', 'group.initial.rebalance.delay.ms=3000'];
 /** It gives a new client one second to write a record, so it runs when the others have ended. */
 const WITHOUT_LOAD = '0001';
 /** These use old message formats only if the broker is older than Kafka 4. */
@@ -46,6 +49,7 @@ export const suite: ClientTestsSuite = {
     // The tests mostly wait, so several clusters run at the same time.
     const groups = await Promise.all([
       runOnOneNode(ON_ONE_NODE.filter(isWanted)),
+      runOnOneNode(WITH_INITIAL_DELAY.filter(isWanted), KAFKAS_INITIAL_DELAY),
       runOnThreeNodes((test) => isWanted(test) && ON_THREE_NODES.includes(test)),
       runOnThreeNodes((test) => isWanted(test) && !ON_THREE_NODES.includes(test)),
     ]);
@@ -58,10 +62,13 @@ export const suite: ClientTestsSuite = {
   },
 };
 
-async function runOnOneNode(tests: readonly string[]): Promise<TestResult[]> {
+async function runOnOneNode(
+  tests: readonly string[],
+  args?: readonly string[],
+): Promise<TestResult[]> {
   if (tests.length === 0) return [];
   const folder = temporaryFolder();
-  const ottla = await startOttla(join(folder.path, 'data'));
+  const ottla = await startOttla(join(folder.path, 'data'), args);
   try {
     return await runTests(tests, { 'bootstrap.servers': ottla.bootstrapServers }, folder.path);
   } finally {
