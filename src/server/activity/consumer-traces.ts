@@ -23,6 +23,8 @@ import { topicName } from './request-names';
 
 /** For all connections together, about 30 MB. */
 const MAX_PARTITIONS = 200_000;
+/** A Fetch is handled in one turn, which notes about more partitions would make too long. */
+const MAX_FETCHED_PARTITIONS = 20_000;
 /** A consumer that is refused often exits, so its notes outlive the connection. */
 const MAX_CLOSED = 200;
 const MAX_CLOSED_PARTITIONS = 200;
@@ -232,7 +234,13 @@ export class ConsumerTraces {
         if (one !== undefined) Object.assign(one, { fullFetch: NONE, fetchedMs: nowMs });
       }
     }
+    let room = MAX_FETCHED_PARTITIONS;
     for (const topic of body.topics) {
+      room -= topic.partitions.length;
+      if (room < 0) {
+        notes.isComplete = false;
+        return;
+      }
       const name = topicName(topic, image);
       for (const { partition, fetchOffset } of topic.partitions) {
         const one = this.#partition(notes, name, partition, image);
@@ -254,7 +262,10 @@ export class ConsumerTraces {
     notes.isFetching = false;
     notes.fetchedMs = nowMs;
     if (response.throttleTimeMs) notes.throttledUntilMs = nowMs + response.throttleTimeMs;
+    let room = MAX_FETCHED_PARTITIONS;
     for (const topic of response.responses) {
+      room -= topic.partitions.length;
+      if (room < 0) return;
       let known: Map<number, PartitionNotes> | undefined;
       for (const { partitionIndex, errorCode, records } of topic.partitions) {
         if (errorCode) notes.hadFetchError = true;

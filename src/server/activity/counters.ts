@@ -58,6 +58,9 @@ export class ApiCounters {
 export class Counters {
   readonly #topics = new Map<string, TopicCounters>();
   #ofDeletedTopics = new TopicCounters();
+  /** A request asks for the same topic once for each of its partitions. */
+  #lastName = '';
+  #last: TopicCounters | undefined;
   /** By API key. */
   #apis: (ApiCounters | undefined)[] = [];
 
@@ -83,11 +86,14 @@ export class Counters {
 
   /** Undefined if the topic does not exist, so that clients cannot fill the memory with names. */
   ofTopic(name: string): TopicCounters | undefined {
+    if (name === this.#lastName && this.#last !== undefined) return this.#last;
     let counters = this.#topics.get(name);
     if (counters === undefined && this.image().topicByName(name) !== undefined) {
       counters = new TopicCounters();
       this.#topics.set(name, counters);
     }
+    this.#lastName = name;
+    this.#last = counters;
     return counters;
   }
 
@@ -101,11 +107,13 @@ export class Counters {
       const counters = this.#topics.get(name);
       if (counters !== undefined) this.#ofDeletedTopics.add(counters);
       this.#topics.delete(name);
+      this.#last = undefined;
     }
   }
 
   reset(): void {
     this.#topics.clear();
+    this.#last = undefined;
     this.#ofDeletedTopics = new TopicCounters();
     this.#apis = [];
   }
