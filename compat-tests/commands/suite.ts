@@ -1,7 +1,5 @@
 /** ottla's admin commands, from the command line. The same steps run against ottla and Kafka. */
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { Kafka, logLevel } from 'kafkajs';
 import { checked } from '../../src/admin/cluster-client';
 import { describeGroup } from '../../src/admin/groups';
@@ -9,15 +7,8 @@ import { lagOf } from '../../src/admin/lag';
 import { unreadOf } from '../../src/admin/unread';
 import { clientOf } from '../../src/cli/admin/run';
 import { ConsumerGroupHeartbeat } from '../../src/protocol/apis';
-import {
-  formatKafka,
-  freePort,
-  kafkaProperties,
-  missingKafka,
-  startKafka,
-  untilOpen,
-} from '../support/apache-kafka';
-import { COMMAND, temporaryFolder } from '../support/ottla';
+import { missingKafka, withNewKafka } from '../support/apache-kafka';
+import { COMMAND } from '../support/ottla';
 import { runWell } from '../support/process';
 import type { ForeignSuite, OwnBrokersSuite } from '../support/suite';
 
@@ -42,22 +33,9 @@ const withKafka: OwnBrokersSuite = {
 
 export const suites = [withOttla, withKafka];
 
-async function stepsWithKafka(): Promise<void> {
-  const folder = temporaryFolder();
-  const file = join(folder.path, 'server.properties');
-  const [port, controllerPort] = [await freePort(), await freePort()];
-  const node = { folder: join(folder.path, 'data'), port, controllerPort, hasStaticVoters: true };
+function stepsWithKafka(): Promise<void> {
   const small = 'offsets.topic.num.partitions=1\ntransaction.state.log.num.partitions=1\n';
-  writeFileSync(file, kafkaProperties(node) + small);
-  await formatKafka(file);
-  const server = startKafka(file);
-  try {
-    await untilOpen(port, server);
-    await steps(`localhost:${port}`, /Apache Kafka only logs it/);
-  } finally {
-    await server.stop('SIGKILL');
-    folder.end();
-  }
+  return withNewKafka(small, (address) => steps(address, /Apache Kafka only logs it/));
 }
 
 async function steps(address: string, explanation: RegExp): Promise<void> {

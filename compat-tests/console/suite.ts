@@ -1,20 +1,11 @@
 /** `ottla console -b` shows and changes a cluster of Apache Kafka. */
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { Kafka, logLevel, Partitioners } from 'kafkajs';
 import { chromium } from 'playwright-core';
 import { tokenIn } from '../../src/console/link';
 import { findChromium } from '../../test/web/browser';
-import {
-  formatKafka,
-  freePort,
-  kafkaProperties,
-  missingKafka,
-  startKafka,
-  untilOpen,
-} from '../support/apache-kafka';
-import { COMMAND, temporaryFolder } from '../support/ottla';
+import { missingKafka, withNewKafka } from '../support/apache-kafka';
+import { COMMAND } from '../support/ottla';
 import { runWell, Server } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';
 
@@ -40,36 +31,30 @@ export const suite: OwnBrokersSuite = {
   name: 'console',
   broker: 'own',
   missing: async () => (findChromium() === undefined ? 'Chromium is missing' : missingKafka()),
-  cases: [{ name: 'the console works with Apache Kafka, without the inside views', run }],
+  cases: [
+    {
+      name: 'the console works with Apache Kafka, without the inside views',
+      run: () => withNewKafka(MORE_SETTINGS, check),
+    },
+  ],
 };
 
-async function run(): Promise<void> {
-  const folder = temporaryFolder();
-  const [port, controllerPort] = [await freePort(), await freePort()];
-  const file = join(folder.path, 'server.properties');
-  const node = { folder: join(folder.path, 'data'), port, controllerPort, hasStaticVoters: true };
-  writeFileSync(file, kafkaProperties(node) + MORE_SETTINGS);
-  await formatKafka(file);
-  const kafka = startKafka(file);
-  let server: Server | undefined;
+async function check(address: string): Promise<void> {
+  const args = [COMMAND, 'console', '-b', address, '--timeout', '60', '--json'];
+  const server = new Server(process.execPath, args);
   try {
-    await untilOpen(port, kafka);
-    const args = [COMMAND, 'console', '-b', `localhost:${port}`, '--timeout', '60', '--json'];
-    server = new Server(process.execPath, args);
     await server.until(/consoleUrl.*\n/);
     const { consoleUrl } = JSON.parse(server.stdout) as { consoleUrl: string };
-    await fill(consoleUrl, port);
+    await fill(consoleUrl, address);
     await look(consoleUrl);
     assert.equal(server.stderr, '');
   } finally {
-    await server?.stop();
-    await kafka.stop('SIGKILL');
-    folder.end();
+    await server.stop();
   }
 }
 
 /** Changes the cluster through the console, and lets kafkajs check the result. */
-async function fill(link: string, port: number): Promise<void> {
+async function fill(link: string, address: string): Promise<void> {
   const ask = async (path: string, body?: object): Promise<string> => {
     const response = await fetch(new URL(`/api${path}`, link), {
       headers: { authorization: `Bearer ${tokenIn(link)}` },
@@ -80,7 +65,7 @@ async function fill(link: string, port: number): Promise<void> {
     return text;
   };
   const client = new Kafka({
-    brokers: [`localhost:${port}`],
+    brokers: [address],
     logLevel: logLevel.NOTHING,
     retry: { retries: 10 },
   });
@@ -102,7 +87,7 @@ async function fill(link: string, port: number): Promise<void> {
       'orders',
       '--execute',
     ];
-    await runWell(process.execPath, [COMMAND, ...commit, '-b', `localhost:${port}`]);
+    await runWell(process.execPath, [COMMAND, ...commit, '-b', address]);
     const { moves } = JSON.parse(await ask('/groups/reset-preview?group=billing&to=earliest'));
     await ask('/groups/reset', { group: 'billing', moves });
     const [committed] = await admin.fetchOffsets({ groupId: 'billing', topics: ['orders'] });

@@ -7,6 +7,7 @@ import { connect, createServer } from 'node:net';
 import { delimiter, join, resolve } from 'node:path';
 import { cacheFolder } from './cache';
 import { JavaTools } from './java-tools';
+import { temporaryFolder } from './ottla';
 import { isInstalled, type RunOptions, runWell, Server, wellFinished } from './process';
 
 const VERSION = '4.4.0';
@@ -136,6 +137,27 @@ export type JavaClass = (className: string, args: readonly string[]) => string[]
 /** Starts a node of Apache Kafka with these properties. Its folder must be formatted. */
 export function startKafka(propertiesFile: string, heap: readonly string[] = ['-Xmx512m']): Server {
   return new Server('java', java(heap, 'kafka.Kafka', [propertiesFile]));
+}
+
+/** Runs `use` while a new single node runs. `settings` are more lines for its properties. */
+export async function withNewKafka(
+  settings: string,
+  use: (address: string) => Promise<void>,
+): Promise<void> {
+  const folder = temporaryFolder();
+  const file = join(folder.path, 'server.properties');
+  const [port, controllerPort] = [await freePort(), await freePort()];
+  const node = { folder: join(folder.path, 'data'), port, controllerPort, hasStaticVoters: true };
+  writeFileSync(file, kafkaProperties(node) + settings);
+  await formatKafka(file);
+  const server = startKafka(file);
+  try {
+    await untilOpen(port, server);
+    await use(`localhost:${port}`);
+  } finally {
+    await server.stop('SIGKILL');
+    folder.end();
+  }
 }
 
 /** Resolves when the port accepts connections. Rejects if the server ends before that. */
