@@ -28,7 +28,7 @@ export type Probe = PartitionState & { readonly offset: Offset; readonly end: Of
 const PARTITION_BYTES = 16 * 1024;
 const RESPONSE_BYTES = 512 * 1024;
 
-/** Reads at most about 8 MiB with 256 requests in its life. Then it finds out nothing new. */
+/** One reader sends at most 256 requests and reads about 8 MiB. After that, it stops reading. */
 export class BacklogReader {
   /** Undefined if the partition had an error. */
   readonly #known = new Map<string, Backlog | undefined>();

@@ -74,7 +74,7 @@ export function portSettings({ platform, properties, embedded }: HttpPortOptions
   }
   return {
     ...address,
-    /** Whoever names a port will use it. Its code loads before there are clients to delay. */
+    /** If the user has set a port, its code loads at the start, where it delays no client. */
     isEager: staticSetting(properties, 'ottla.http.port') !== null,
     /** Null leaves it to `isProtected`. */
     hasConsole: staticSetting(properties, 'ottla.console.enable'),

@@ -33,7 +33,8 @@ export function serveConnections(server: http.Server, limit: number, handle: Han
       return;
     }
     response.once('close', () => requests.delete(request));
-    // A response that waits for its turn would not learn that the client has left.
+    // A pipelined request waits until its response has the socket. Before that, the response
+    // would not notice that the client has left.
     if (response.socket === null) response.once('socket', () => handle(request, response));
     else handle(request, response);
   });

@@ -86,7 +86,7 @@ export function Table<Row>(props: TableProps<Row>) {
   const reveal = (index: number) => {
     const element = box.current;
     if (element === null || index < 0) return;
-    // The titles cover one row.
+    // The row of column titles hides one row at the top.
     const lowest = (index + 2) * ROW_HEIGHT - element.clientHeight;
     element.scrollTop = Math.min(index * ROW_HEIGHT, Math.max(element.scrollTop, lowest));
   };

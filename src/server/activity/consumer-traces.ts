@@ -23,7 +23,7 @@ import { topicName } from './request-names';
 
 /** For all connections together, about 30 MB. */
 const MAX_PARTITIONS = 200_000;
-/** A Fetch is handled in one turn, which notes about more partitions would make too long. */
+/** A Fetch is handled in one turn. Taking notes about more partitions would make it too long. */
 const MAX_FETCHED_PARTITIONS = 20_000;
 /** A consumer that is refused often exits, so its notes outlive the connection. */
 const MAX_CLOSED = 200;
