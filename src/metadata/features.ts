@@ -5,6 +5,8 @@ export const METADATA_VERSION = 'metadata.version';
 export const KRAFT_VERSION = 'kraft.version';
 export const TRANSACTION_VERSION = 'transaction.version';
 export const GROUP_VERSION = 'group.version';
+export const SHARE_VERSION = 'share.version';
+export const STREAMS_VERSION = 'streams.version';
 export const ELIGIBLE_LEADER_REPLICAS_VERSION = 'eligible.leader.replicas.version';
 
 /** A level of `metadata.version`. */
@@ -63,8 +65,8 @@ export const FEATURES: readonly Feature[] = [
   { name: TRANSACTION_VERSION, bootstrapFrom: [24, 24], requires: [0, 0] },
   { name: GROUP_VERSION, bootstrapFrom: [22], requires: [0] },
   { name: ELIGIBLE_LEADER_REPLICAS_VERSION, bootstrapFrom: [26], requires: [23] },
-  { name: 'share.version', bootstrapFrom: [28, 31], requires: [0, 0] },
-  { name: 'streams.version', bootstrapFrom: [29], requires: [0] },
+  { name: SHARE_VERSION, bootstrapFrom: [28, 31], requires: [0, 0] },
+  { name: STREAMS_VERSION, bootstrapFrom: [29], requires: [0] },
 ];
 
 /**
@@ -77,6 +79,8 @@ export const SUPPORTED_FEATURES: ReadonlyMap<string, FeatureRange> = new Map([
   [TRANSACTION_VERSION, { min: 0, max: 2 }],
   [GROUP_VERSION, { min: 0, max: 1 }],
   [ELIGIBLE_LEADER_REPLICAS_VERSION, { min: 0, max: 1 }],
+  [SHARE_VERSION, { min: 0, max: 2 }],
+  [STREAMS_VERSION, { min: 0, max: 1 }],
 ]);
 
 /** `SUPPORTED_FEATURES` as brokers and controllers send them when they register. */

@@ -204,12 +204,10 @@ const notServed = (reason: string, clientId: string | null, fix: string): CloseC
   new CloseConnection(reason, { fields: { clientId, fix } });
 
 /** What a client can do if a listener does not serve an API. */
-function insteadOf({ name, listeners }: AnyApi, listener: ApiListener): string {
+function insteadOf({ listeners }: AnyApi, listener: ApiListener): string {
   if (!listeners.includes(listener)) {
     return `connect to the port for ${listener === 'broker' ? 'controllers' : 'clients'}`;
   }
-  if (name.startsWith('Streams')) return 'set group.protocol=classic in Kafka Streams';
-  if (name.includes('Share')) return 'use a consumer group, because ottla has no share groups';
   return 'use only the APIs in docs/apis.md';
 }
 
@@ -221,12 +219,27 @@ export function handleRequest(
   services: Services,
 ): unknown {
   try {
+    const fix = handler.enabledBy?.(services);
+    if (fix !== undefined) return disabled(handler.api, body, context, services, fix);
     if (handler.requires !== undefined) checkAcls(handler, body, context);
     checkChanges(handler.api, body, services);
     return handler.handle(body, context, services);
   } catch (error) {
     return errorResponse(handler, body, context, error, services);
   }
+}
+
+/** Kafka's response has no message, and clients report little, so only the log can tell the fix. */
+function disabled(
+  api: AnyApi,
+  body: unknown,
+  { session, clientId, apiVersion }: RequestContext,
+  { logger }: Services,
+  fix: string,
+): unknown {
+  const fields = { ...session.logFields, clientId, api: api.name, fix };
+  logger.warnOncePerMinute('client needs a feature that is disabled', fields, fix);
+  return api.errorResponse(body, Errors.UNSUPPORTED_VERSION, apiVersion);
 }
 
 /** Throws an ApiError if the client may not send the request at all. */

@@ -2,6 +2,7 @@
 import type { AnyApi, ApiListener, RequestOf, ResponseDraft, Versions } from '../protocol/api';
 import type { AclOperation } from '../security/authorizer/operations';
 import type { RequestContext } from './context';
+import type { Requirement } from './features';
 import type { EncodedResponse } from './forwarding/encoded-response';
 import type { Services } from './services';
 
@@ -32,6 +33,11 @@ export interface Handler<A extends AnyApi> {
   readonly advertised?: Versions | 'never';
   /** Types of listeners that serve the API. Default: `api.listeners`. */
   readonly listeners?: readonly ApiListener[];
+  /**
+   * What must be enabled. Otherwise the dispatcher answers UNSUPPORTED_VERSION before it checks any
+   * ACL, as Kafka does, and logs how to enable it.
+   */
+  readonly enabledBy?: Requirement;
   readonly requires?: RequiredAcls;
   /**
    * The ACLs that the handler checks itself with `session.isAllowed`, and what happens without

@@ -51,6 +51,10 @@ import { delegationTokens } from './security/delegation-tokens';
 import { describeUserScramCredentials } from './security/describe-user-scram-credentials';
 import { saslAuthenticate } from './security/sasl-authenticate';
 import { saslHandshake } from './security/sasl-handshake';
+import { shareDeliveryApis } from './share/delivery-apis';
+import { shareGroupApis } from './share/group-apis';
+import { shareStateApis } from './share/state-apis';
+import { streamsApis } from './streams/apis';
 import { getTelemetrySubscriptions } from './telemetry/get-telemetry-subscriptions';
 import { pushTelemetry } from './telemetry/push-telemetry';
 import { createPartitions } from './topics/create-partitions';
@@ -101,6 +105,11 @@ export const handlers: readonly AnyHandler[] = [
   describeGroups,
   listGroups,
   deleteGroups,
+
+  ...shareGroupApis,
+  ...shareDeliveryApis,
+  ...shareStateApis,
+  ...streamsApis,
 
   initProducerId,
   addPartitionsToTxn,
