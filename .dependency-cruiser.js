@@ -11,6 +11,7 @@ const allowed = {
   controller: ['base', 'settings', 'protocol', 'machine', 'metadata', 'security'],
   group: ['base', 'settings', 'protocol', 'machine', 'metadata'],
   transaction: ['base', 'settings', 'protocol', 'machine', 'metadata'],
+  share: ['base', 'settings', 'protocol', 'machine', 'metadata'],
   client: ['base', 'settings', 'platform', 'protocol', 'security'],
   raft: ['base', 'settings', 'platform', 'protocol', 'storage', 'client'],
   replication: ['base', 'settings', 'platform', 'protocol', 'storage', 'metadata', 'client'],
@@ -49,7 +50,7 @@ const rules = Object.entries(allowed).map(([module, others]) => ({
     pathNot: [
       `^src/(${[module, ...others].join('|')})/`,
       ...(module === 'runners' ? ['^src/(index|embed/child-messages)\\.ts$'] : []),
-      ...(module === 'cli' ? ['^src/[a-z-]+/(share/)?records\\.ts$'] : []),
+      ...(module === 'cli' ? ['^src/[a-z-]+/(coordinator/)?records\\.ts$'] : []),
     ],
   },
 }));

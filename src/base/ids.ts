@@ -29,11 +29,12 @@ export const METADATA_TOPIC = '__cluster_metadata';
 export const METADATA_PARTITION = `${METADATA_TOPIC}-0`;
 export const METADATA_TOPIC_ID: Uuid = 'AAAAAAAAAAAAAAAAAAAAAQ';
 
-/** The logs of the group coordinator and the transaction coordinator. */
+/** The logs of the coordinators of groups, transactions and share partitions. */
 export const OFFSETS_TOPIC = '__consumer_offsets';
 export const TRANSACTIONS_TOPIC = '__transaction_state';
+export const SHARE_STATE_TOPIC = '__share_group_state';
 
-const INTERNAL_TOPICS = new Set([OFFSETS_TOPIC, TRANSACTIONS_TOPIC, '__share_group_state']);
+const INTERNAL_TOPICS = new Set([OFFSETS_TOPIC, TRANSACTIONS_TOPIC, SHARE_STATE_TOPIC]);
 
 /** Clients may read internal topics, but not write to them or delete their records. */
 export const isInternalTopic = (topic: string): boolean => INTERNAL_TOPICS.has(topic);

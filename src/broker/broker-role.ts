@@ -2,7 +2,7 @@
  * Everything that only a node with the broker role has: the replicas of partitions, the
  * coordinators of groups and transactions, and the registration in the cluster.
  */
-import type { BrokerEpoch, Uuid } from '../base/ids';
+import { type BrokerEpoch, SHARE_STATE_TOPIC, type Uuid } from '../base/ids';
 import { supports } from '../metadata/features';
 import type { MetadataDelta } from '../metadata/image/delta';
 import { diff } from '../metadata/image/diff';
@@ -31,6 +31,7 @@ import { BrokerLifecycleManager } from './membership/broker-lifecycle-manager';
 import type { MetadataQuorum } from './metadata-quorum';
 import type { PartitionSettingsCache } from './partition-settings-cache';
 import { createFetcherManager, createReplicaManager } from './replication';
+import type * as Share from './share/share-service';
 
 export interface BrokerRoleOptions {
   readonly platform: Platform;
@@ -60,6 +61,8 @@ export class BrokerRole {
   readonly #incarnationId: Uuid;
   readonly #lifecycle: BrokerLifecycleManager;
   readonly #fetchers: ReplicaFetcherManager;
+  readonly #shareOptions: Share.ShareServiceOptions;
+  #share: Share.ShareService | undefined;
   #isInImage = false;
   #hasStoppedReplication = false;
 
@@ -110,12 +113,27 @@ export class BrokerRole {
       groups,
       takeProducerId: () => producerIds.nextIfAvailable(),
     });
+    this.#shareOptions = { ...shared, platform, purgatory, clients, controller, logger: log };
 
     logs.onFolderOffline(({ path }) => {
       replicas.folderFailed(path);
       lifecycle.sendHeartbeat();
     });
     metadata.subscribe((newImage, delta) => this.#onMetadataUpdate(newImage, delta));
+  }
+
+  /** The first use loads the code of share groups. */
+  get share(): Share.ShareService {
+    if (this.#share !== undefined) return this.#share;
+    const { ShareService }: typeof Share = require('./share/share-service');
+    const logger = this.#shareOptions.logger.with({ module: 'share' });
+    this.#share = new ShareService({ ...this.#shareOptions, logger });
+    return this.#share;
+  }
+
+  /** Undefined while nothing has used share groups on this broker. */
+  get loadedShare(): Share.ShareService | undefined {
+    return this.#share;
   }
 
   /** -1 until the broker is registered. */
@@ -169,6 +187,7 @@ export class BrokerRole {
   stopCoordinators(): void {
     this.groups.close();
     this.transactions.close();
+    this.#share?.close();
   }
 
   /** Call it after the controller client is closed, or it waits for the controller's response. */
@@ -194,6 +213,8 @@ export class BrokerRole {
     this.groups.onMetadataUpdate(image, changes);
     this.clientMetrics.onMetadataUpdate(image, changes);
     this.transactions.coordinator.onMetadataUpdate(image, changes);
+    const hasShareState = image.topicByName(SHARE_STATE_TOPIC) !== undefined;
+    (hasShareState ? this.share : this.#share)?.onMetadataUpdate(image, changes);
   }
 
   #updateCordons({ metadataVersion }: MetadataImage): void {

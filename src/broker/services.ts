@@ -80,6 +80,9 @@ export function createServices(context: ServicesContext): Services {
     get clientMetrics() {
       return broker().clientMetrics;
     },
+    get share() {
+      return broker().share;
+    },
     apiVersionManager: {
       apis: (listener, isOldClient) =>
         supportedApis(registry.advertised(listener, isOldClient), listener, controller),

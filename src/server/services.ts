@@ -18,6 +18,7 @@ import type { Purgatory } from '../replication/purgatory';
 import type { ReplicaManager } from '../replication/replica-manager';
 import type { Authorizer } from '../security/authorizer/authorizer';
 import type { Settings } from '../settings/settings';
+import type { DeadLetters, Persister } from '../share/persister';
 import type { Activity } from './activity/activity';
 import type { RequestContext } from './context';
 import type { GroupCoordinator, TransactionCoordinator } from './coordinators';
@@ -60,6 +61,13 @@ export interface Services {
   readonly groups: GroupCoordinator;
   readonly transactions: TransactionServices;
   readonly clientMetrics: ClientMetricsManager;
+  /** Reading it loads the code of share groups. */
+  readonly share: ShareServices;
+}
+
+export interface ShareServices {
+  readonly persister: Persister;
+  readonly deadLetters: DeadLetters;
 }
 
 /**

@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { GROUP_RECORDS } from '../../src/group/records';
-import { SHARE_RECORDS } from '../../src/group/share/records';
 import { type RecordOf, type RecordTable, recordCodec } from '../../src/machine/record-codec';
 import type { AnyMessage } from '../../src/protocol/api';
 import { MalformedFrameError } from '../../src/protocol/errors';
+import { SHARE_RECORDS } from '../../src/share/coordinator/records';
 import { TRANSACTION_RECORDS } from '../../src/transaction/records';
 import { valuesOf } from '../support/message-values';
 import { versionsOf } from '../support/messages';

@@ -1,11 +1,11 @@
 /** All messages that ottla defines. */
 import { GROUP_RECORDS } from '../../src/group/records';
-import { SHARE_RECORDS } from '../../src/group/share/records';
 import { METADATA_RECORDS } from '../../src/metadata/records/schemas';
 import type { AnyMessage } from '../../src/protocol/api';
 import { APIS } from '../../src/protocol/apis';
 import { RequestHeader, ResponseHeader } from '../../src/protocol/header';
 import * as data from '../../src/protocol/messages';
+import { SHARE_RECORDS } from '../../src/share/coordinator/records';
 import { TRANSACTION_RECORDS } from '../../src/transaction/records';
 
 export const ALL_MESSAGES: readonly AnyMessage[] = [

@@ -1,0 +1,97 @@
+/**
+ * What the leader of a partition and the group coordinator need from the share coordinator, which
+ * can run on any broker (KIP-932).
+ */
+import type { LeaderEpoch, Offset, Uuid } from '../base/ids';
+import type { ErrorCode } from '../protocol/errors';
+
+/** One partition of a topic, as one share group consumes it. */
+export interface SharePartitionKey {
+  readonly groupId: string;
+  readonly topicId: Uuid;
+  readonly partition: number;
+}
+
+/** The key for FindCoordinator. Its hash selects the partition of `__share_group_state`. */
+export const coordinatorKey = ({ groupId, topicId, partition }: SharePartitionKey): string =>
+  `${groupId}:${topicId}:${partition}`;
+
+/** The state of the records from `firstOffset` to `lastOffset`, including both. */
+export interface StateBatch {
+  readonly firstOffset: Offset;
+  readonly lastOffset: Offset;
+  /** 0 is available, 2 acknowledged, 3 archiving and 4 archived. */
+  readonly deliveryState: number;
+  readonly deliveryCount: number;
+}
+
+export interface StoredState {
+  readonly stateEpoch: number;
+  /** -1 if the leader must choose it by `share.auto.offset.reset`. */
+  readonly startOffset: Offset;
+  /** In ascending order and without overlaps. The records between them are available. */
+  readonly stateBatches: readonly StateBatch[];
+}
+
+export interface StateChange {
+  /** As `read` returned it. */
+  readonly stateEpoch: number;
+  readonly leaderEpoch: LeaderEpoch;
+  /** The stored start offset never falls. */
+  readonly startOffset: Offset;
+  /** How many records above the start offset are acknowledged or archived. */
+  readonly deliveryCompleteCount: number;
+  /** Only what changed. For each record the higher count wins, and then the higher state. */
+  readonly stateBatches: readonly StateBatch[];
+}
+
+/** The start offset and the count are -1 while they are unknown. */
+export type StateSummary = Omit<StateChange, 'stateBatches'>;
+
+export interface PersisterError {
+  readonly errorCode: ErrorCode;
+  readonly errorMessage: string | null;
+}
+
+/** Use `'errorCode' in result` to tell the two apart. */
+export type Persisted<Result = { readonly isStored: true }> = Result | PersisterError;
+
+/**
+ * No method rejects. Each resolves when the result is replicated. It tries again for a limited time
+ * while the coordinator moves, loads or cannot be reached, and then resolves with the last error.
+ * After such an error, a change may or may not be stored. Calls for one key take effect in order.
+ */
+export interface Persister {
+  /** Forgets all states of records. FENCED_STATE_EPOCH if the stored epoch is higher. */
+  initialize(key: SharePartitionKey, stateEpoch: number, startOffset: Offset): Promise<Persisted>;
+  /**
+   * Also fences leaders with older epochs. INVALID_REQUEST if the key is not initialized,
+   * FENCED_LEADER_EPOCH if a newer leader has read the state.
+   */
+  read(key: SharePartitionKey, leaderEpoch: LeaderEpoch): Promise<Persisted<StoredState>>;
+  /** Fails like `read`, and with FENCED_STATE_EPOCH if the key was initialized again. */
+  write(key: SharePartitionKey, change: StateChange): Promise<Persisted>;
+  /** Succeeds if the key has no state. */
+  delete(key: SharePartitionKey): Promise<Persisted>;
+  /** A key without state has the start offset -1. */
+  readSummary(key: SharePartitionKey): Promise<Persisted<StateSummary>>;
+}
+
+/** Records that a share group gives up, with the number of their deliveries. */
+export interface DeadRange {
+  readonly firstOffset: Offset;
+  readonly lastOffset: Offset;
+  readonly deliveryCount: number;
+  readonly cause: 'rejected' | 'delivery-limit';
+}
+
+/** Writes records that a group could not process to its dead-letter topic (KIP-1191). */
+export interface DeadLetters {
+  /** Whether `share.version` is 2 or higher and the group names a dead-letter topic. */
+  isEnabled(groupId: string): boolean;
+  /**
+   * Call it on the partition's leader, after `archiving` is stored and before `archived` is. Never
+   * rejects: if a record gets no letter, it logs why. It never resolves if the broker stops first.
+   */
+  write(key: SharePartitionKey, ranges: readonly DeadRange[]): Promise<void>;
+}
