@@ -82,10 +82,13 @@ module.exports = {
       name: 'only-migration-knows-both-group-protocols',
       severity: 'error',
       from: {
-        path: '^src/group/(classic|consumer|epochs)/',
+        path: '^src/group/(classic|consumer|share|streams|epochs)/',
         pathNot: '^src/group/consumer/groups\\.ts$',
       },
-      to: { path: '^src/group/(classic|consumer|migration)/', pathNot: '^src/group/$1/' },
+      to: {
+        path: '^src/group/(classic|consumer|share|streams|migration)/',
+        pathNot: '^src/group/$1/',
+      },
     },
     {
       name: 'handlers-never-import-each-other',

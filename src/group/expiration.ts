@@ -164,7 +164,7 @@ function expiredOffsets(
 function retentionStart(group: Group): ((offset: CommittedOffset) => number) | undefined {
   const { protocolType, state, stateSinceMs, subscribedTopics } = group;
   const atCommit = (offset: CommittedOffset) => offset.commitTimestampMs;
-  if (protocolType === null || group.type === 'consumer') return atCommit;
+  if (protocolType === null || group.type !== 'classic') return atCommit;
   if (state === 'Empty') return stateSinceMs === -1 ? atCommit : () => stateSinceMs;
   return state === 'Stable' && subscribedTopics !== undefined ? atCommit : undefined;
 }

@@ -22,7 +22,7 @@ export interface Group {
 }
 
 /** As ListGroups names it. */
-export type GroupType = 'classic' | 'consumer';
+export type GroupType = 'classic' | 'consumer' | 'share' | 'streams';
 
 /** The time at which an input is handled, and what groups read from the rest of the node. */
 export interface GroupNow extends Now {

@@ -30,7 +30,7 @@ import {
   removeOffsetsOfTopics,
   setExpirationTimer,
 } from './expiration';
-import type { Caller, GroupChange, GroupDecision, GroupNow, GroupType } from './group';
+import type { Caller, GroupChange, GroupDecision, GroupNow } from './group';
 import type { ClassicProtocol, GroupKind } from './kind';
 import * as offsets from './offsets';
 import type { GroupRecord } from './records';
@@ -43,7 +43,6 @@ export type ListedGroup = Element<ResponseDraft<typeof ListGroups>['groups']>;
 export class Groups implements Decider<GroupRecord, GroupChange, GroupNow> {
   readonly classic: ClassicGroups;
   readonly consumer: ConsumerGroups;
-  readonly #kinds: Readonly<Record<GroupType, GroupKind>>;
 
   constructor(
     readonly state: GroupState,
@@ -52,12 +51,22 @@ export class Groups implements Decider<GroupRecord, GroupChange, GroupNow> {
   ) {
     this.classic = new ClassicGroups(state, live, settings, (groupId) => this.kindOf(groupId));
     this.consumer = new ConsumerGroups(state, live, settings);
-    this.#kinds = { classic: this.classic, consumer: this.consumer };
+  }
+
+  /** Like streams groups, their code loads with the first request or record that needs it. */
+  get share(): GroupKind {
+    return this.classic;
+  }
+
+  // Streams groups.
+
+  get streams(): GroupKind {
+    return this.classic;
   }
 
   /** The kind that the group belongs to. A group that does not exist yet is a classic one. */
   kindOf(groupId: string): GroupKind {
-    return this.#kinds[this.state.epochGroup(groupId)?.type ?? 'classic'];
+    return this[this.state.epochGroup(groupId)?.type ?? 'classic'];
   }
 
   /** Who answers JoinGroup, SyncGroup, Heartbeat and LeaveGroup for the group. */
@@ -178,10 +187,11 @@ export class Groups implements Decider<GroupRecord, GroupChange, GroupNow> {
   }
 
   onLoaded(now: GroupNow): GroupDecision {
+    const kinds = new Set(Array.from(this.state.groupIds(), (groupId) => this.kindOf(groupId)));
     return combine([
       setExpirationTimer(now, this.settings.get('offsets.retention.check.interval.ms')),
       warningOf(this.state.unsupportedTypes),
-      ...Object.values(this.#kinds).map((kind) => kind.onLoaded(now)),
+      ...Array.from(kinds, (kind) => kind.onLoaded(now)),
     ]);
   }
 

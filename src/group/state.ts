@@ -17,8 +17,17 @@ import { currentFormat, type OffsetCommitRecord, offsetFromRecord } from './offs
 import { RebalanceHistory } from './rebalance-history';
 import type { GroupRecord } from './records';
 
-/** The kinds of groups that write each step, and how the names of their records start. */
-const EPOCH_KINDS = [{ type: 'consumer', prefix: 'ConsumerGroup', GroupClass: ConsumerGroup }];
+interface EpochKind {
+  readonly type: EpochGroup['type'];
+  /** How the names of its records start. */
+  readonly prefix: string;
+  readonly create: (groupId: string) => EpochGroup;
+}
+
+/** The kinds of groups that write each step. The code of a rare kind loads with its first record. */
+const EPOCH_KINDS: readonly EpochKind[] = [
+  { type: 'consumer', prefix: 'ConsumerGroup', create: (groupId) => new ConsumerGroup(groupId) },
+];
 
 interface StoredGroup {
   /** Null for a group that has only committed offsets (a simple consumer). */
@@ -119,7 +128,7 @@ export class GroupState implements State<GroupRecord> {
     const stored = this.epochGroup(groupId);
     const known = stored?.type === kind.type ? stored : undefined;
     if (known === undefined && record.value === null) return;
-    const group: EpochGroup = known ?? new kind.GroupClass(groupId);
+    const group: EpochGroup = known ?? kind.create(groupId);
     group.replay(record);
     const isRemoved = record.type === `${kind.prefix}Metadata` && record.value === null;
     this.#store(groupId, isRemoved ? null : group, offset);

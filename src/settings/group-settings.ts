@@ -1,5 +1,5 @@
 /** The settings of groups: the table, and their validation. */
-import { defaultFromBroker } from './broker-settings';
+import { type BrokerSettingName, defaultFromBroker } from './broker-settings';
 import {
   atLeast,
   invalidSetting,
@@ -13,6 +13,7 @@ import {
   type SettingValues,
   settingOfType,
 } from './definition';
+import type { Settings } from './settings';
 
 const bool = settingOfType('boolean');
 const string = settingOfType('string');
@@ -148,6 +149,37 @@ const BOUNDS: readonly { readonly name: string; readonly min?: string; readonly 
   { name: 'streams.task.offset.interval.ms', min: 'group.streams.min.task.offset.interval.ms' },
   { name: 'streams.num.warmup.replicas', max: 'group.streams.max.warmup.replicas' },
 ];
+
+const BOUNDS_BY_NAME = new Map(BOUNDS.map((row) => [row.name, row]));
+
+/** The group settings whose default is the broker's setting `group.NAME`. */
+type NameWithDefault<Name = BrokerSettingName> = Name extends `group.${infer Rest}` ? Rest : never;
+
+/**
+ * The number in force for a group that has the settings `own`: its own value, or else the broker's.
+ * The broker's limits may have changed since the group got its value, so they apply again.
+ */
+export function groupNumber(
+  own: ReadonlyMap<string, string>,
+  name: NameWithDefault,
+  settings: Settings,
+): number {
+  const ofBroker = (setting: string) => Number(settings.get(setting as BrokerSettingName));
+  if (!own.has(name)) return ofBroker(`group.${name}`);
+  const { min, max } = BOUNDS_BY_NAME.get(name) ?? {};
+  const value = Math.max(Number(own.get(name)), min === undefined ? -Infinity : ofBroker(min));
+  return Math.min(value, max === undefined ? Infinity : ofBroker(max));
+}
+
+/** The boolean in force for a group that has the settings `own`. */
+export function groupFlag(
+  own: ReadonlyMap<string, string>,
+  name: string,
+  otherwise: boolean,
+): boolean {
+  const text = own.get(name);
+  return text === undefined ? otherwise : text.trim().toLowerCase() === 'true';
+}
 
 /**
  * Validates the settings that a group would have after a change. `brokerValue` returns a broker

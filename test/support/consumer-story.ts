@@ -4,12 +4,11 @@
  */
 import { ZERO_UUID } from '../../src/base/ids';
 import type { JoinResponse, LeaveResponse, SyncResponse } from '../../src/group/classic/messages';
-import { computeTargets } from '../../src/group/consumer/assignors/compute';
-import type { AssignorInput } from '../../src/group/consumer/assignors/input';
 import type { ConsumerGroup } from '../../src/group/consumer/group';
 import type { ConsumerHeartbeatResponse } from '../../src/group/consumer/heartbeat';
 import { MemberState } from '../../src/group/consumer/member';
 import { listOf, type PartitionList } from '../../src/group/epochs/partitions';
+import type { AssignorRun } from '../../src/group/epochs/update';
 import type { CommitResponse, FetchResponse } from '../../src/group/offsets';
 import { GROUP_RECORDS, type GroupRecord } from '../../src/group/records';
 import { GroupState } from '../../src/group/state';
@@ -130,7 +129,8 @@ export class ConsumerStory {
   #finishJob(verb: string): void {
     const job = this.#base.context.sender.sends.shift();
     if (job === undefined) throw new Error('the worker has no job');
-    const response = computeTargets(structuredClone(job.effect.request) as AssignorInput);
+    const { task, input } = job.effect.request as AssignorRun;
+    const response = task.work(structuredClone(input) as never);
     job.done(
       verb === 'fails' ? { kind: 'failed', reason: 'test' } : { kind: 'response', response },
     );

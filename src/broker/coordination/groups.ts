@@ -4,8 +4,7 @@ import { OFFSETS_TOPIC } from '../../base/ids';
 import { nextTurn } from '../../base/next-turn';
 import { OneAtATime } from '../../base/one-at-a-time';
 import { errorMessage } from '../../base/system-error';
-import { computeTargetsTask } from '../../group/consumer/assignors/compute';
-import type { AssignorInput } from '../../group/consumer/assignors/input';
+import type { AssignorRun } from '../../group/epochs/update';
 import type { GroupChange, GroupNow } from '../../group/group';
 import { type Groups, groupMachine } from '../../group/groups';
 import { GROUP_RECORDS } from '../../group/records';
@@ -102,7 +101,8 @@ export class GroupCoordinatorService extends CoordinatorRuntime<
 /** All that groups send are large assignments for the worker thread. */
 const assignorThread = (offload: Offload): Sender => ({
   send({ request }, done) {
-    offload.run(computeTargetsTask, request as AssignorInput).then(
+    const { task, input } = request as AssignorRun;
+    offload.run(task, input as never).then(
       (response) => done({ kind: 'response', response }),
       (error) => done({ kind: 'failed', reason: errorMessage(error) }),
     );

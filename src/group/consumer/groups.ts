@@ -52,7 +52,7 @@ export class ConsumerGroups extends EpochGroups<ConsumerGroupUpdate> implements 
     const handle = (update: ConsumerGroupUpdate) => {
       checkHeartbeat(request, caller.apiVersion, this.settings);
       if (this.find(groupId) === undefined) {
-        if (request.memberEpoch !== JOIN_EPOCH) {
+        if (request.memberEpoch !== JOIN_EPOCH || this.state.epochGroup(groupId) !== undefined) {
           throw new ApiError(Errors.GROUP_ID_NOT_FOUND, this.notFoundMessage(groupId));
         }
         const classic = this.live.classicGroup(groupId);

@@ -3,14 +3,12 @@ import type { PartitionList } from '../epochs/partitions';
 import { type AssignorRun, EpochGroupUpdate } from '../epochs/update';
 import type { RebalanceCause } from '../rebalance-history';
 import { assignorInput, metadataHashOf, sizeOf } from './assignment-input';
-import { computeTargets } from './assignors/compute';
-import { groupConfig } from './config';
+import { computeTargetsTask } from './assignors/compute';
 import type { ConsumerGroup } from './group';
 import { epochRecord, targetEpochRecord, targetRecord } from './record';
 import { type ConsumerSoftState, NO_SOFT_STATE } from './soft-state';
 
 export class ConsumerGroupUpdate extends EpochGroupUpdate<ConsumerGroup, ConsumerSoftState> {
-  readonly config = groupConfig(this.groupId, this.now.image, this.settings);
   readonly noSoft = NO_SOFT_STATE;
 
   metadataHash(): bigint {
@@ -19,25 +17,18 @@ export class ConsumerGroupUpdate extends EpochGroupUpdate<ConsumerGroup, Consume
 
   prepareAssignor(): AssignorRun {
     const input = assignorInput(this);
-    return { input, size: sizeOf(input), compute: () => computeTargets(input) };
+    return { task: computeTargetsTask, input, size: sizeOf(input) };
   }
 
-  /** Each member that joins or leaves starts a rebalance of its own. */
   override reportRebalance(cause: RebalanceCause, fields: Record<string, number>): void {
     // If a member that held up the previous rebalance is removed, the wait belongs to that one.
     this.#reportRevoked();
     super.reportRebalance(cause, fields);
-    const { kind, member } = cause;
-    if (member === undefined) return;
-    if (kind === 'member_joined') this.addToTimeline({ joined: [member] });
-    else if (!this.group.members.has(member.memberId)) this.addToTimeline({ left: [member] });
   }
 
-  reportProgress(): void {
+  override reportProgress(): void {
     this.#reportRevoked();
-    const { state, epoch, members } = this.group;
-    if (state !== 'Stable' && state !== 'Empty') return;
-    this.addToTimeline({ result: { epoch, members: members.size } });
+    super.reportProgress();
   }
 
   /** Members wait only for those that must give up partitions. */

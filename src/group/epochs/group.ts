@@ -19,7 +19,7 @@ export const FIRST_EPOCH = 1;
 
 /** `Target` is what the assignor gives to one member. Only `replay` may change the fields. */
 export abstract class EpochGroup<Member extends EpochMember = EpochMember, Target = unknown> {
-  abstract readonly type: 'consumer';
+  abstract readonly type: 'consumer' | 'share' | 'streams';
   abstract readonly protocolType: string;
   abstract readonly state: string;
   readonly stateSinceMs = -1;

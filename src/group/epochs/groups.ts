@@ -41,7 +41,7 @@ export abstract class EpochGroups<Update extends EpochGroupUpdate> {
   }
 
   remove(groupId: string, event: string, fields: Readonly<Record<string, unknown>>): GroupDecision {
-    invariant(this.isUnused(groupId), 'only a group without members is removed');
+    invariant(this.find(groupId)?.members.size === 0, 'only a group without members is removed');
     return {
       records: this.tombstones(groupId),
       soft: [{ kind: 'group', groupId, group: undefined }],

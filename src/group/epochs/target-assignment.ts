@@ -45,9 +45,10 @@ export function updateTargets(update: EpochGroupUpdate): void {
   // The age is negative if the clock of the previous coordinator was ahead.
   const isRecent = ageMs >= 0 && ageMs < config.assignmentIntervalMs;
   if (isRecent && group.assignmentTimestampMs !== 0) return;
-  const { input, size, compute } = update.prepareAssignor();
-  if (config.mayUseWorker && size > MAX_INLINE_SIZE) {
-    update.sendToWorker({ id: now.newUuid(), groupEpoch: group.epoch, compute }, input);
+  const run = update.prepareAssignor();
+  const compute = () => run.task.work(run.input as never);
+  if (config.mayUseWorker && run.size > MAX_INLINE_SIZE) {
+    update.sendToWorker({ id: now.newUuid(), groupEpoch: group.epoch, compute }, run);
   } else {
     storeTargets(update, group.epoch, compute());
   }

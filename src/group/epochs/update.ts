@@ -3,26 +3,18 @@ import type { Settings } from '../../settings/settings';
 import type { GroupNow } from '../group';
 import type { RebalanceCause } from '../rebalance-history';
 import { GroupUpdate } from '../update';
+import { type GroupConfig, groupConfig } from './config';
 import type { EpochGroup, EpochRecord } from './group';
 import type { AssignmentJob, EpochSoftState, NewTargets } from './soft-state';
 
-/** The settings in force for one group. */
-export interface GroupConfig {
-  readonly sessionTimeoutMs: number;
-  readonly heartbeatIntervalMs: number;
-  readonly assignmentIntervalMs: number;
-  readonly mayUseWorker: boolean;
-  /** The assignor if no member asks for one; undefined for the broker's default. */
-  readonly assignor: string | undefined;
-}
-
 /** A run of the assignor that has not started yet. */
 export interface AssignorRun {
-  /** Plain data for the worker thread. */
+  /** The worker thread finds the task by its name: list it in `broker/offload-worker.ts`. */
+  readonly task: { readonly name: string; work(input: never): NewTargets };
+  /** The argument of the task: plain data, so that it can go to another thread. */
   readonly input: unknown;
   /** About how many steps the assignor takes. */
   readonly size: number;
-  readonly compute: () => NewTargets;
 }
 
 /**
@@ -34,7 +26,7 @@ export abstract class EpochGroupUpdate<
   Group extends EpochGroup = EpochGroup,
   Soft extends EpochSoftState = EpochSoftState,
 > extends GroupUpdate {
-  abstract readonly config: GroupConfig;
+  readonly config: GroupConfig;
   /** Set this if the group needs a new target assignment. `updateEpoch` acts on it. */
   cause: RebalanceCause | undefined;
   /** The soft state of a group without members. */
@@ -49,14 +41,13 @@ export abstract class EpochGroupUpdate<
     settings: Settings,
   ) {
     super(before.groupId, now, settings);
+    this.config = groupConfig(before, now.image, settings);
     this.#soft = soft;
   }
 
   /** Changes when anything but the members requires a new assignment. */
   abstract metadataHash(): bigint;
   abstract prepareAssignor(): AssignorRun;
-  /** Adds to the timeline what the records of this update mean for the running rebalance. */
-  abstract reportProgress(): void;
   abstract writeEpoch(epoch: number, metadataHash: bigint): void;
   abstract writeTarget(memberId: string, target: unknown): void;
   abstract writeAssignmentEpoch(assignmentEpoch: number, assignmentTimestamp: number): void;
@@ -81,10 +72,26 @@ export abstract class EpochGroupUpdate<
     this.changes.push({ kind: 'epochs', groupId: this.groupId, soft: this.#soft });
   }
 
+  /** Each member that joins or leaves starts a rebalance of its own. */
+  override reportRebalance(cause: RebalanceCause, fields: Record<string, number>): void {
+    super.reportRebalance(cause, fields);
+    const { kind, member } = cause;
+    if (member === undefined) return;
+    if (kind === 'member_joined') this.addToTimeline({ joined: [member] });
+    else if (!this.group.members.has(member.memberId)) this.addToTimeline({ left: [member] });
+  }
+
+  /** Adds to the timeline what the records of this update mean for the running rebalance. */
+  reportProgress(): void {
+    const { state, epoch, members } = this.group;
+    if (state !== 'Stable' && state !== 'Empty') return;
+    this.addToTimeline({ result: { epoch, members: members.size } });
+  }
+
   /** The result comes back as the input `GroupKind.onAssigned`. */
-  sendToWorker(job: AssignmentJob, input: unknown): void {
+  sendToWorker(job: AssignmentJob, run: AssignorRun): void {
     this.changeSoft({ job });
     const id = JSON.stringify([this.groupId, job.id]);
-    this.effects.push({ kind: 'send', id, to: { kind: 'worker' }, request: input });
+    this.effects.push({ kind: 'send', id, to: { kind: 'worker' }, request: run });
   }
 }
