@@ -31,6 +31,17 @@ export class TopicCounters {
   }
 }
 
+/** What has become of the records of share groups in the partitions that this broker leads. */
+export class DeliveryCounters {
+  /** Offsets by the type of their acknowledgement: gap, accept, release, reject and renew. */
+  readonly acknowledged = [0, 0, 0, 0, 0];
+  /** Offsets whose lock has expired. */
+  lockTimeouts = 0;
+  deadLetters = 0;
+  /** Records that were archived without their dead letter, because it could not be written. */
+  lostDeadLetters = 0;
+}
+
 /** The upper bounds of the buckets for durations, inclusive: 1, 2, 4, … 32,768. */
 export const DURATION_BOUNDS_MS: readonly number[] = Array.from({ length: 16 }, (_, at) => 2 ** at);
 
@@ -56,6 +67,8 @@ export class ApiCounters {
 }
 
 export class Counters {
+  /** `reset` replaces this object, so do not keep it. */
+  deliveries = new DeliveryCounters();
   readonly #topics = new Map<string, TopicCounters>();
   #ofDeletedTopics = new TopicCounters();
   /** A request asks for the same topic once for each of its partitions. */
@@ -116,5 +129,6 @@ export class Counters {
     this.#last = undefined;
     this.#ofDeletedTopics = new TopicCounters();
     this.#apis = [];
+    this.deliveries = new DeliveryCounters();
   }
 }
