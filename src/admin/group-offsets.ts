@@ -8,7 +8,7 @@ import { OffsetFetch } from '../protocol/apis/offset-fetch';
 import { Errors } from '../protocol/errors';
 import { byTopic, type ClusterClient, checked, partitionName } from './cluster-client';
 import type { GroupDescription, GroupType } from './groups';
-import { commitOffsets } from './offsets';
+import { commitOffsets, committedOffsets } from './offsets';
 
 export interface GroupOffset extends TopicPartition {
   /** For a share group, the first offset that is not finished. */
@@ -23,6 +23,8 @@ export interface GroupOffsets {
   readonly errorCode: number;
   readonly offsets: readonly GroupOffset[];
 }
+
+type NamedGroup = Pick<GroupDescription, 'group' | 'type'>;
 
 /** The first version of OffsetFetch that takes several groups. */
 const BATCH_VERSION = 8;
@@ -96,7 +98,7 @@ function offsetsIn(
 /** By `partitionName`. */
 export async function offsetsOfGroup(
   client: ClusterClient,
-  { group, type }: GroupDescription,
+  { group, type }: NamedGroup,
 ): Promise<Map<string, GroupOffset>> {
   const { id } = await client.coordinatorOf('group', group);
   const [found] = await offsetsOfGroups(client, id, type, [group]);
@@ -106,10 +108,23 @@ export async function offsetsOfGroup(
   return byName;
 }
 
-/** The group must have no members. */
+/** As `committedOffsets`, but a share group has its start offsets instead, with their lag. */
+export async function currentOffsets(
+  client: ClusterClient,
+  named: NamedGroup,
+): Promise<Map<string, TopicPartition & Pick<GroupOffset, 'lag'> & { readonly offset: Offset }>> {
+  if (named.type !== 'share') return committedOffsets(client, named.group);
+  await client.metadata([]);
+  const offsets = await offsetsOfGroup(client, named);
+  return new Map(
+    Array.from(offsets, ([name, one]) => [name, { ...one, offset: Number(one.committed) }]),
+  );
+}
+
+/** The group must have no members. If it does not exist, it is created. */
 export async function setOffsets(
   client: ClusterClient,
-  { group, type }: GroupDescription,
+  { group, type }: NamedGroup,
   offsets: readonly (TopicPartition & { readonly newOffset: Offset })[],
 ): Promise<void> {
   if (type !== 'share') return commitOffsets(client, group, offsets);

@@ -32,6 +32,23 @@ export interface GroupDescription {
   readonly assignmentEpoch?: number;
   /** Only ottla reports it, and only since the current coordinator took over. */
   readonly lastRebalance: ResponseOf<typeof DescribeGroups>['groups'][number]['lastRebalance'];
+  /** Only streams groups have one. */
+  readonly topology?: { readonly epoch: number; readonly subtopologies: readonly Subtopology[] };
+}
+
+/** A part of the application that has one task for each partition of its inputs (KIP-1071). */
+export interface Subtopology {
+  readonly id: string;
+  readonly sources: readonly string[];
+  readonly repartitionSources: readonly string[];
+  readonly repartitionSinks: readonly string[];
+  readonly changelogs: readonly string[];
+}
+
+/** The tasks of a member, with the names that Kafka Streams logs: `0_3` is subtopology 0, partition 3. */
+export interface Tasks {
+  readonly active: readonly string[];
+  readonly standby: readonly string[];
 }
 
 export interface Member {
@@ -50,6 +67,12 @@ export interface Member {
   readonly targetAssignment?: readonly TopicPartition[];
   /** Whether the member still uses the classic protocol. Brokers before Kafka 4.0 do not say it. */
   readonly isClassic?: boolean;
+  /** Only in streams groups. The threads of one instance have the same process id. */
+  readonly processId?: string;
+  /** `host:port` for interactive queries, if the application has `application.server`. */
+  readonly endpoint?: string | null;
+  readonly tasks?: Tasks;
+  readonly targetTasks?: Tasks;
 }
 
 /** The groups of all kinds, sorted by id. */
@@ -207,13 +230,18 @@ export const DESCRIBE: Readonly<
   async streams(send, groupIds) {
     const request = { groupIds, includeAuthorizedOperations: false };
     return (await send(StreamsGroupDescribe, request)).groups.map((found) => {
+      const subtopologies = (found.topology?.subtopologies ?? []).map((one) => ({
+        id: one.subtopologyId,
+        sources: one.sourceTopics,
+        repartitionSources: one.repartitionSourceTopics.map(({ name }) => name),
+        repartitionSinks: one.repartitionSinkTopics,
+        changelogs: one.stateChangelogTopics.map(({ name }) => name),
+      }));
       const inputs = new Map(
-        found.topology?.subtopologies?.map((one) => [
-          one.subtopologyId,
-          [...one.sourceTopics, ...one.repartitionSourceTopics.map(({ name }) => name)],
-        ]),
+        subtopologies.map((one) => [one.id, [...one.sources, ...one.repartitionSources]]),
       );
-      const readBy = ({ activeTasks }: (typeof found.members)[number]['assignment']) =>
+      const subscribedTopics = [...new Set([...inputs.values()].flat())];
+      const readBy = ({ activeTasks }: TaskAssignment) =>
         activeTasks.flatMap(({ subtopologyId, partitions }) =>
           partitionsIn(
             (inputs.get(subtopologyId) ?? []).map((topicName) => ({ topicName, partitions })),
@@ -226,17 +254,35 @@ export const DESCRIBE: Readonly<
         members: found.members.map((member) => ({
           ...clientOf(member),
           instanceId: member.instanceId,
-          subscribedTopics: [...inputs.values()].flat(),
+          subscribedTopics,
           subscribedPattern: null,
           assignment: readBy(member.assignment),
           epoch: member.memberEpoch,
           targetAssignment: readBy(member.targetAssignment),
+          processId: member.processId,
+          endpoint:
+            member.userEndpoint && `${member.userEndpoint.host}:${member.userEndpoint.port}`,
+          tasks: tasksIn(member.assignment),
+          targetTasks: tasksIn(member.targetAssignment),
         })),
         lastRebalance: null,
+        topology: { epoch: found.topology?.epoch ?? 0, subtopologies },
       });
     });
   },
 };
+
+type TaskAssignment = ResponseOf<
+  typeof StreamsGroupDescribe
+>['groups'][number]['members'][number]['assignment'];
+
+function tasksIn({ activeTasks, standbyTasks }: TaskAssignment): Tasks {
+  const namesOf = (tasks: typeof activeTasks) =>
+    sortedBy(tasks, ({ subtopologyId }) => subtopologyId).flatMap(({ subtopologyId, partitions }) =>
+      partitions.toSorted((one, other) => one - other).map((one) => `${subtopologyId}_${one}`),
+    );
+  return { active: namesOf(activeTasks), standby: namesOf(standbyTasks) };
+}
 
 const described = (
   found: Omit<Described, 'description'> & Record<'groupId' | 'groupState', string>,

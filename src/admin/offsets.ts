@@ -55,14 +55,16 @@ export async function pendingOffsets(
 /**
  * The offsets that would move a group to `position`, by default in all partitions in which it has
  * committed. A relative position counts from the committed offset, or else from the start.
+ * `current` replaces the committed offsets.
  */
 export async function planOffsets(
   client: ClusterClient,
   group: string,
   position: Position,
   chosen?: readonly PartitionState[],
+  current?: ReadonlyMap<string, TopicPartition & { readonly offset: Offset }>,
 ) {
-  const offsets = await committedOffsets(client, group);
+  const offsets = current ?? (await committedOffsets(client, group));
   const committedIn = (one: TopicPartition) => offsets.get(partitionName(one))?.offset ?? null;
   const topics = [...offsets.values()].map(({ topic }) => topic);
   const partitions =

@@ -68,6 +68,7 @@ export class ShareConsumer {
   readonly #sessions = new Map<NodeId, Session>();
   #turn = 0;
   #isIdle = false;
+  #busyAtMs = 0;
 
   constructor(
     private readonly client: ClusterClient,
@@ -75,6 +76,11 @@ export class ShareConsumer {
     private readonly topics: readonly string[],
   ) {
     this.memberId = client.platform.random.bytes(16).toString('base64url');
+  }
+
+  /** For how long it has had partitions, and their leaders have handed out nothing. */
+  get idleMs(): number {
+    return this.client.platform.clock.monotonicMs() - this.#busyAtMs;
   }
 
   /**
@@ -90,6 +96,7 @@ export class ShareConsumer {
       // With Kafka, the first heartbeat of a new group brings no partitions.
       this.#heartbeatAtMs = 0;
       await clock.sleep(MAX_WAIT_MS);
+      this.#busyAtMs = clock.monotonicMs();
       return [];
     }
     // Each lock uses up an attempt. So the leaders share `max`, and take turns if it is too small.
@@ -103,6 +110,7 @@ export class ShareConsumer {
     const failure = results.flat().find(isRequestError);
     const deliveries = results.flat().filter((one): one is Delivery => !isRequestError(one));
     this.#isIdle = deliveries.length === 0;
+    if (!this.#isIdle || failure !== undefined) this.#busyAtMs = clock.monotonicMs();
     // The next heartbeat also looks for the leaders again.
     if (failure !== undefined) this.#heartbeatAtMs = 0;
     if (failure !== undefined && this.#isIdle) throw failure;
@@ -167,6 +175,7 @@ export class ShareConsumer {
       return this.#heartbeat();
     }
     const { memberEpoch, heartbeatIntervalMs, assignment } = checked(response, `group ${group}`);
+    if (memberEpoch !== this.#memberEpoch) this.#busyAtMs = client.platform.clock.monotonicMs();
     this.#memberEpoch = memberEpoch;
     this.#assignment = assignment?.topicPartitions ?? this.#assignment;
     this.#sources = (await client.metadata(topics)).topics.flatMap((topic) => {
@@ -217,6 +226,7 @@ export class ShareConsumer {
         results.push(isRequestError(read) ? [read] : read);
       }
     }
+    if (gaps.length > 0) this.#busyAtMs = this.client.platform.clock.monotonicMs();
     const failure = await orError(() => this.#acknowledge(gaps, 'gap'));
     return [...results.flat(), ...(isRequestError(failure) ? [failure] : [])];
   }

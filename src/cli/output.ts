@@ -32,6 +32,16 @@ export async function write(data: string | Buffer): Promise<void> {
   if (!process.stdout.write(data)) await once(process.stdout, 'drain');
 }
 
+/** Resolves when the operating system has the data. Rejects if the output does not take it. */
+export const writeFully = (data: string | Buffer): Promise<void> =>
+  new Promise((resolve, reject) => {
+    process.stdout.write(data, (error) => (error ? reject(error) : resolve()));
+  });
+
+/** Windows has the second code. */
+export const isClosedPipe = (error: unknown): boolean =>
+  /^(EPIPE|EOF)$/.test(systemErrorCode(error) ?? '');
+
 /** A reader such as `head` closes the pipe when it has enough. */
 export function exitWhenOutputCloses(): void {
   process.stdout.on('error', (error) =>

@@ -53,6 +53,27 @@ export function stopOnSignals(): Signals {
   };
 }
 
+/**
+ * For commands without a node. Signals end the process until the returned function gets a `stop`.
+ * From then on, the first one calls `stop`, and only the second one ends the process.
+ */
+export function handleSignals(): (stop: (exitCode: number) => void) => void {
+  let stop: (exitCode: number) => void = (exitCode) => process.exit(exitCode);
+  let firstAtMs: number | undefined;
+  for (const signal of STOP_SIGNALS) {
+    const exitCode = 128 + constants.signals[signal];
+    process.on(signal, () => {
+      if (firstAtMs === undefined) {
+        firstAtMs = performance.now();
+        stop(exitCode);
+      } else if (performance.now() - firstAtMs >= ECHO_MS) process.exit(exitCode);
+    });
+  }
+  return (ofCommand) => {
+    stop = ofCommand;
+  };
+}
+
 /** From now on, a bug or a failed disk ends the process with a report. */
 export function exitOnFailure({ failed }: Pick<KafkaNode, 'failed'>): void {
   process.on('uncaughtException', (error) => process.exit(reportCrash(error)));

@@ -160,7 +160,7 @@ test('a reset changes offsets only with --execute, and stays within the partitio
   expect(await json(GROUPS.describe, { group })).toMatchObject({ state: 'Empty', lag: 1 });
   expect(await run(GROUPS.list, {})).toMatch(/^billing +classic/m);
   await run(GROUPS.delete, { groups: [group] });
-  await expect(run(GROUPS.describe, { group })).rejects.toThrow('no consumer group billing');
+  await expect(run(GROUPS.describe, { group })).rejects.toThrow('no group billing');
 });
 
 test('a group with members is described and explained, but neither reset nor deleted', async () => {

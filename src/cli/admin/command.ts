@@ -21,8 +21,10 @@ export interface AdminContext {
   readonly isJson: boolean;
   /** Standard input. */
   input(): AsyncIterable<Buffer>;
-  /** Writes to standard output. Resolves when the reader is ready for more. */
+  /** Writes to standard output. Resolves when the data has left the process. */
   write(data: string | Buffer): Promise<void>;
+  /** From now on, the first SIGINT or SIGTERM calls `stop` instead of ending the process. */
+  onStop?(stop: () => void): void;
   /** Prints `json` as one line with `--json`, otherwise the paragraphs that are not empty. */
   print(json: unknown, ...paragraphs: readonly string[]): Promise<void>;
 }

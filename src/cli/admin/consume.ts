@@ -16,9 +16,11 @@ import {
   text,
   timeOf,
 } from './command';
+import { checkShareOptions, consumeShared } from './consume-shared';
 
 interface ConsumeArgs {
   topic: string;
+  shareGroup?: string;
   from?: string;
   follow?: boolean;
   partition?: string;
@@ -28,6 +30,9 @@ interface ConsumeArgs {
   encoding?: BufferEncoding;
 }
 
+/** Only a share group counts deliveries. */
+type Printed = Message & { readonly deliveryCount?: number };
+
 const NEWLINE = Buffer.from('\n');
 /** The widths are fixed, because later rows are not known yet. */
 const COLUMNS = { PARTITION: 9, OFFSET: 8, TIME: 24, KEY: 12, VALUE: 0 };
@@ -36,39 +41,49 @@ export const CONSUME: AdminCommand<ConsumeArgs> = {
   usage: 'consume <topic>',
   describe: 'print the messages of a topic',
   options: {
+    'share-group': text('take the messages from this share group (a queue), and accept them'),
     from: text(`${POSITIONS}; earliest by default`),
     follow: { ...flag('wait for new messages instead of stopping at the end'), alias: 'f' },
     partition: { ...text('only this partition'), alias: 'p' },
-    max: { ...text('stop after this many messages'), alias: 'n' },
+    max: { ...text('stop after this many messages'), alias: ['n', 'max-messages'] },
     uncommitted: flag('also print messages of open and aborted transactions'),
     table: { ...flag('also print partition, offset, time and key'), conflicts: 'json' },
     encoding: { ...text('of keys, values and headers (utf8)'), choices: ['utf8', 'base64', 'hex'] },
   },
-  async run(args, { client, isJson, write }) {
-    const { topic } = args;
+  async run(args, context) {
+    const { client, isJson, write } = context;
+    const { topic, shareGroup } = args;
+    checkShareOptions(args);
     let remaining = optionalNumber('--max', args.max, 1) ?? Number.POSITIVE_INFINITY;
+    const partition = optionalNumber('--partition', args.partition);
+    const from = positionOf('--from', args.from ?? 'earliest');
+    const print = (messages: readonly Printed[]) =>
+      write(Buffer.concat(messages.flatMap((one) => [lineOf(one, args, isJson), NEWLINE])));
     await prepareZstd();
+    if (args.table === true) await write(`${row(Object.keys(COLUMNS))}\n`);
+    if (shareGroup !== undefined) {
+      const follows = args.follow === true;
+      return consumeShared(context, { group: shareGroup, topic, max: remaining, follows, print });
+    }
     const batches = consume(client, {
       topic,
-      partition: optionalNumber('--partition', args.partition),
-      from: positionOf('--from', args.from ?? 'earliest'),
+      partition,
+      from,
       follows: args.follow === true,
       isCommitted: args.uncommitted !== true,
       lostPosition: (partition, offset) =>
         printError(`ottla: ${topic}-${partition} has no offset ${offset}: reading from its start.`),
     });
-    if (args.table === true) await write(`${row(Object.keys(COLUMNS))}\n`);
     for await (const messages of batches) {
-      const lines = messages.slice(0, remaining).map((one) => lineOf(one, args, isJson));
-      await write(Buffer.concat(lines.flatMap((line) => [line, NEWLINE])));
-      remaining -= lines.length;
-      if (remaining === 0) return;
+      await print(messages.slice(0, remaining));
+      remaining -= messages.length;
+      if (remaining <= 0) return;
     }
   },
 };
 
 function lineOf(
-  { partition, offset, timestamp, key, value, headers }: Message,
+  { partition, offset, timestamp, key, value, headers, deliveryCount }: Printed,
   { topic, table, encoding }: ConsumeArgs,
   isJson: boolean,
 ): Uint8Array {
@@ -81,7 +96,7 @@ function lineOf(
   // Without this, an import would take the digits for the text of the message.
   const note = encoding === 'utf8' ? {} : { encoding };
   return Buffer.from(
-    JSON.stringify({ ...message, headers: headersByName(headers, textOf), ...note }),
+    JSON.stringify({ ...message, headers: headersByName(headers, textOf), deliveryCount, ...note }),
   );
 }
 

@@ -1,17 +1,20 @@
 /** `ottla groups`. */
 import { type ClusterClient, NotFoundError, partitionName } from '../../admin/cluster-client';
 import { explainGroup } from '../../admin/explain/explain';
+import { currentOffsets, setOffsets } from '../../admin/group-offsets';
 import {
   addressOf,
   deleteGroup,
-  describeGroup,
+  describeAnyGroup,
   type GroupDescription,
+  type GroupType,
   hasGroups,
   listGroups,
   type Member,
 } from '../../admin/groups';
+import { inspect } from '../../admin/inspect';
 import { lagOf } from '../../admin/lag';
-import { commitOffsets, planOffsets } from '../../admin/offsets';
+import { planOffsets } from '../../admin/offsets';
 import { partitionsOf } from '../../admin/partitions';
 import { ExitError, FAILED, USAGE } from '../output';
 import {
@@ -49,13 +52,17 @@ const describe: AdminCommand<{ group: string }> = {
   async run({ group }, { client, print }) {
     const found = await existingGroup(client, group);
     const { lag, partitions } = await client.retry(() => lagOf(client, found));
-    const members = found.members.map((one) => ({ ...one, assignment: assignmentOf(one) }));
-    const summary = { ...found, members: members.length, lag };
+    const summary = { ...found, members: found.members.length, lag };
+    const rows = partitions.map((one) => ({ ...one, startOffset: one.committed }));
     await print(
       { ...found, lag, partitions },
       table([summary], ['group', 'type', 'state', 'assignor', 'members', 'lag']),
-      table(partitions, ['topic', 'partition', 'committed', 'end', 'lag', 'clientId']),
-      members.length === 0 ? '' : table(members, ['clientId', 'host', 'memberId', 'assignment']),
+      // The members of a share group read the same partitions, so none has a client of its own.
+      found.type === 'share'
+        ? table(rows, ['topic', 'partition', 'startOffset', 'end', 'lag'])
+        : table(rows, ['topic', 'partition', 'committed', 'end', 'lag', 'clientId']),
+      memberTable(found),
+      topologyTable(found),
       lastRebalanceOf(found) ?? '',
     );
   },
@@ -72,7 +79,7 @@ const explain: AdminCommand<{ group: string; follow?: boolean }> = {
     const names = parts.filter((part) => typeof part !== 'string');
     // Without a coordinator nobody can tell more, and without groups asking would create a topic.
     const hasGroup = cause !== 'no-coordinator' && (await client.retry(() => hasGroups(client)));
-    const found = hasGroup ? await client.retry(() => describeGroup(client, group)) : undefined;
+    const found = hasGroup ? await lookUp(client, group) : undefined;
     const { state = null, members = [], lastRebalance = null } = found ?? {};
     await print(
       { group, cause, isProblem, sentence, names, state, members: members.length, lastRebalance },
@@ -99,6 +106,7 @@ interface ResetArgs {
   to: string;
   topic?: string[];
   execute?: boolean;
+  share?: boolean;
 }
 
 const reset: AdminCommand<ResetArgs> = {
@@ -108,17 +116,25 @@ const reset: AdminCommand<ResetArgs> = {
     to: { ...text(POSITIONS), demandOption: true },
     topic: texts('name or name:0,1 for some partitions; can be repeated (all with an offset)'),
     execute: flag('commit the offsets'),
+    share: flag('if the group does not exist yet, make it a share group'),
   },
   async run(args, { client, print }) {
     const { group, execute = false } = args;
-    const offsets = await client.retry(() => planReset(client, args));
-    const isActive = !!(await client.retry(() => describeGroup(client, group)))?.members.length;
+    const found = await client.retry(() => describeAnyGroup(client, group));
+    const type = found?.type ?? (args.share ? 'share' : 'classic');
+    if (args.share && type !== 'share') {
+      throw new ExitError(FAILED, `ottla: ${group} is a ${type} group, not a share group.`);
+    }
+    const offsets = await client.retry(() => planReset(client, type, args));
+    const rows = offsets.map((one) => ({ ...one, startOffset: one.committed }));
+    const old = type === 'share' ? 'startOffset' : 'committed';
+    const isActive = !!found?.members.length;
     if (execute && isActive) throw hasMembers(group);
-    if (execute) await client.retry(() => commitOffsets(client, group, offsets));
+    if (execute) await client.retry(() => setOffsets(client, { group, type }, offsets));
     const next = isActive ? 'Stop the consumers and add --execute' : 'Add --execute';
     await print(
       { group, executed: execute, offsets },
-      table(offsets, ['topic', 'partition', 'committed', 'newOffset', 'newLag']),
+      table(rows, ['topic', 'partition', old, 'newOffset', 'newLag']),
       execute ? 'Committed the new offsets.' : `This is a preview. ${next} to commit the offsets.`,
     );
   },
@@ -141,9 +157,47 @@ const hasMembers = (group: string): ExitError =>
   new ExitError(FAILED, `ottla: the group ${group} has members: stop its consumers first.`);
 
 async function existingGroup(client: ClusterClient, group: string): Promise<GroupDescription> {
-  const found = await client.retry(() => describeGroup(client, group));
-  if (found === undefined) throw new NotFoundError(`there is no consumer group ${group}`);
+  const found = await lookUp(client, group);
+  if (found === undefined) throw new NotFoundError(`there is no group ${group}`);
   return found;
+}
+
+/** Share groups and streams groups have their last rebalance only in the coordinator's timeline. */
+const lookUp = (client: ClusterClient, group: string) =>
+  client.retry(async (): Promise<GroupDescription | undefined> => {
+    const found = await describeAnyGroup(client, group);
+    if (found?.type !== 'share' && found?.type !== 'streams') return found;
+    await client.metadata([]);
+    const { id } = await client.coordinatorOf('group', group);
+    const timeline = await inspect(client, id, { kind: 'rebalances', groupId: group });
+    const last = timeline?.rebalances.at(-1);
+    if (last === undefined) return found;
+    const { memberId = '', clientId = '', clientHost = '' } = last.causedBy ?? {};
+    const { startMs: timestampMs, reason } = last;
+    return { ...found, lastRebalance: { timestampMs, reason, memberId, clientId, clientHost } };
+  });
+
+function memberTable({ members, type }: GroupDescription): string {
+  if (members.length === 0) return '';
+  const rows = members.map((one) => ({
+    ...one,
+    assignment: assignmentOf(one),
+    activeTasks: one.tasks?.active,
+    standbyTasks: one.tasks?.standby,
+  }));
+  return type === 'streams'
+    ? table(rows, ['clientId', 'host', 'memberId', 'activeTasks', 'standbyTasks'])
+    : table(rows, ['clientId', 'host', 'memberId', 'assignment']);
+}
+
+function topologyTable({ topology }: GroupDescription): string {
+  const rows = topology?.subtopologies.map((one) => ({
+    subtopology: one.id,
+    reads: [...one.sources, ...one.repartitionSources],
+    repartitionsTo: one.repartitionSinks,
+    changelogs: one.changelogs,
+  }));
+  return rows ? table(rows, ['subtopology', 'reads', 'repartitionsTo', 'changelogs']) : '';
 }
 
 /** For example `orders:0,1 events:2`. */
@@ -183,10 +237,12 @@ function changes(before: GroupDescription, now: GroupDescription): string[] {
   ].map(cell);
 }
 
-async function planReset(client: ClusterClient, { group, to, topic = [] }: ResetArgs) {
+async function planReset(client: ClusterClient, type: GroupType, args: ResetArgs) {
+  const { group, to, topic = [] } = args;
   const position = positionOf('--to', to);
   const named = topic.length > 0 ? await namedPartitions(client, topic) : undefined;
-  const offsets = await planOffsets(client, group, position, named);
+  const current = await currentOffsets(client, { group, type });
+  const offsets = await planOffsets(client, group, position, named, current);
   if (offsets.length === 0) {
     throw new NotFoundError(`the group ${group} has no offsets: choose topics with --topic`);
   }

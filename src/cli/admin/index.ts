@@ -1,6 +1,7 @@
 /** Adds the admin commands to yargs. They work with any Kafka cluster. */
 import type { Argv } from 'yargs';
-import { ExitError, exitWhenOutputCloses, printError, USAGE, write } from '../output';
+import { ExitError, isClosedPipe, printError, USAGE, writeFully } from '../output';
+import { handleSignals } from '../signals';
 import { ACLS } from './acls';
 import type { AdminCommand } from './command';
 import { CONFIGS } from './configs';
@@ -66,8 +67,14 @@ function add(yargs: Argv, command: AdminCommand, isDefault: boolean): void {
         throw new ExitError(USAGE, `ottla: --${name} can be used only once.`);
       }
       addRest(args, /(\w+)\.\./.exec(usage)?.[1]);
-      exitWhenOutputCloses();
-      await runAdmin(command, args as never, { input, write });
+      // The write that has failed reports the error, so that the command can clean up.
+      process.stdout.on('error', () => undefined);
+      try {
+        await runAdmin(command, args as never, { input, write: writeFully, onStop });
+      } catch (error) {
+        // A reader such as `head` closes the pipe when it has enough.
+        if (!isClosedPipe(error)) throw error;
+      }
     },
   );
 }
@@ -78,6 +85,13 @@ function addRest(args: Record<string, unknown>, list: string | undefined): void 
   if (!Array.isArray(rest) || rest.length === 0) return;
   if (list === undefined) throw new ExitError(USAGE, `ottla: unknown argument: ${rest[0]}`);
   args[list] = [args[list] ?? [], rest].flat();
+}
+
+function onStop(stop: () => void): void {
+  handleSignals()((exitCode) => {
+    process.exitCode = exitCode;
+    stop();
+  });
 }
 
 function input(): AsyncIterable<Buffer> {

@@ -38,15 +38,15 @@ export const COMMON_OPTIONS = {
 export async function runAdmin<Args>(
   command: AdminCommand<Args>,
   given: Args & CommonArgs,
-  { input, write }: Pick<AdminContext, 'input' | 'write'>,
+  terminal: Pick<AdminContext, 'input' | 'write' | 'onStop'>,
 ): Promise<void> {
   const args = { ...given, commandConfig: given.commandConfig ?? commandConfigOfExec(given) };
   const client = clientOf(args);
   const isJson = args.json === true;
   const print: AdminContext['print'] = (json, ...paragraphs) =>
-    write(`${isJson ? JSON.stringify(json) : paragraphs.filter(Boolean).join('\n\n')}\n`);
+    terminal.write(`${isJson ? JSON.stringify(json) : paragraphs.filter(Boolean).join('\n\n')}\n`);
   try {
-    await keepProcessAlive(() => command.run(args, { client, isJson, input, write, print }));
+    await keepProcessAlive(() => command.run(args, { ...terminal, client, isJson, print }));
   } catch (error) {
     const sentence = explain(error, client, args);
     throw sentence === undefined ? error : new ExitError(FAILED, `ottla: ${sentence}.`);

@@ -1,8 +1,6 @@
 /** Gives a tool the streams and signals of this process. */
-import { constants } from 'node:os';
-import { systemErrorCode } from '../../base/system-error';
-import { printError, reportFailure } from '../output';
-import { ECHO_MS, STOP_SIGNALS } from '../signals';
+import { isClosedPipe, printError, reportFailure } from '../output';
+import { handleSignals } from '../signals';
 import type { Terminal } from './tool';
 
 export function processTerminal(): Terminal {
@@ -27,27 +25,7 @@ export function processTerminal(): Terminal {
     write,
     isOutputClosed: () => isOutputClosed,
     warn: printError,
+    // Every tool needs handlers, because the first process of a container has no default ones.
     onStop: handleSignals(),
-  };
-}
-
-/** Windows has the second code. */
-const isClosedPipe = (error: Error): boolean => /^(EPIPE|EOF)$/.test(systemErrorCode(error) ?? '');
-
-/** Every tool needs handlers, because the first process of a container has no default ones. */
-function handleSignals(): Terminal['onStop'] {
-  let stop: (exitCode: number) => void = (exitCode) => process.exit(exitCode);
-  let firstAtMs: number | undefined;
-  for (const signal of STOP_SIGNALS) {
-    const exitCode = 128 + constants.signals[signal];
-    process.on(signal, () => {
-      if (firstAtMs === undefined) {
-        firstAtMs = performance.now();
-        stop(exitCode);
-      } else if (performance.now() - firstAtMs >= ECHO_MS) process.exit(exitCode);
-    });
-  }
-  return (ofTool) => {
-    stop = ofTool;
   };
 }
