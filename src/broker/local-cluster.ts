@@ -72,6 +72,8 @@ export function clusterNodeProperties(plan: ClusterPlan, node: ClusterNodePlan):
     ['offsets.topic.replication.factor', replicas],
     ['transaction.state.log.replication.factor', replicas],
     ['transaction.state.log.min.isr', minInsyncReplicas],
+    ['share.coordinator.state.topic.replication.factor', replicas],
+    ['share.coordinator.state.topic.min.isr', minInsyncReplicas],
     // All nodes start at the same time, so the first election can be quick.
     ['controller.quorum.election.timeout.ms', '250'],
   ]);

@@ -37,6 +37,8 @@ export function singleNodeProperties(node: SingleNodeOptions): Properties {
     ['offsets.topic.replication.factor', '1'],
     ['transaction.state.log.replication.factor', '1'],
     ['transaction.state.log.min.isr', '1'],
+    ['share.coordinator.state.topic.replication.factor', '1'],
+    ['share.coordinator.state.topic.min.isr', '1'],
   ]);
 }
 

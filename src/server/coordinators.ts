@@ -1,9 +1,11 @@
-/** How handlers reach the coordinators of groups and transactions that run on this node. */
+/** How handlers reach the coordinators that run on this node. */
 import type { GroupChange, GroupNow } from '../group/group';
 import type { Groups } from '../group/groups';
 import type { GroupRecord } from '../group/records';
 import type { Decision, Marker, Now, Ticket } from '../machine/machine';
 import type { ErrorCode } from '../protocol/errors';
+import type { FieldsOf, Operation, ResultOf } from '../share/coordinator/coordinator';
+import type { SharePartitionKey } from '../share/persister';
 import type { TransactionChange } from '../transaction/state';
 import type { TransactionRecord } from '../transaction/transaction-record';
 import type { Transactions } from '../transaction/transactions';
@@ -16,6 +18,15 @@ export type TransactionCoordinator = Coordinators<
   TransactionChange,
   TransactionNow
 >;
+
+export interface ShareCoordinators extends Pick<GroupCoordinator, 'topic' | 'partitionFor'> {
+  /** Asks the coordinator of the key. The result has NOT_COORDINATOR if it runs on another node. */
+  call<Name extends Operation>(
+    operation: Name,
+    key: SharePartitionKey,
+    fields: FieldsOf<Name>,
+  ): ResultOf<Name> | Promise<ResultOf<Name>>;
+}
 
 /** One coordinator for each partition of an internal topic that this node leads. */
 export interface Coordinators<D, R, S, N extends Now> {

@@ -21,7 +21,7 @@ import type { Settings } from '../settings/settings';
 import type { DeadLetters, Persister } from '../share/persister';
 import type { Activity } from './activity/activity';
 import type { RequestContext } from './context';
-import type { GroupCoordinator, TransactionCoordinator } from './coordinators';
+import type { GroupCoordinator, ShareCoordinators, TransactionCoordinator } from './coordinators';
 import type { EncodedResponse } from './forwarding/encoded-response';
 import type { ClientQuotas } from './quotas/client-quotas';
 import type { ClientMetricsManager } from './telemetry/client-metrics-manager';
@@ -66,6 +66,7 @@ export interface Services {
 }
 
 export interface ShareServices {
+  readonly coordinator: ShareCoordinators;
   readonly persister: Persister;
   readonly deadLetters: DeadLetters;
 }

@@ -64,6 +64,12 @@ export const FAST_DEFAULTS: readonly FastDefault[] = [
     use: 'tests with one broker in memory',
     kafka: '`__transaction_state` has 50 partitions.',
   },
+  {
+    setting: 'share.coordinator.state.topic.num.partitions',
+    value: '1',
+    use: 'tests with one broker in memory',
+    kafka: '`__share_group_state` has 50 partitions.',
+  },
 ];
 
 /** For code that has only the properties of a node. Other code asks `Settings.forgives`. */

@@ -5,10 +5,13 @@ import type { Platform } from '../../platform/platform';
 import type { Purgatory } from '../../replication/purgatory';
 import type { ShareServices } from '../../server/services';
 import type { Settings } from '../../settings/settings';
-import type { DeadLetters, Persister } from '../../share/persister';
+import type { DeadLetters } from '../../share/persister';
 import type { ClientFactory } from '../connections/client-factory';
 import type { ControllerClient } from '../connections/controller-client';
+import type { InterBrokerClient } from '../connections/inter-broker-client';
 import type { CoordinatorContext } from '../coordination/runtime';
+import { ShareCoordinatorService } from './coordinator';
+import { StatePersister } from './persister';
 
 export interface ShareServiceOptions extends CoordinatorContext {
   readonly platform: Platform;
@@ -19,12 +22,37 @@ export interface ShareServiceOptions extends CoordinatorContext {
 }
 
 export class ShareService implements ShareServices {
-  declare readonly persister: Persister;
+  readonly coordinator: ShareCoordinatorService;
+  readonly persister: StatePersister;
   declare readonly deadLetters: DeadLetters;
+  readonly #clients: InterBrokerClient[] = [];
 
-  constructor(readonly options: ShareServiceOptions) {}
+  constructor(readonly options: ShareServiceOptions) {
+    this.coordinator = new ShareCoordinatorService(options, options.settings);
+    this.persister = new StatePersister(options, this.coordinator, this.#newClient('state'));
+  }
 
-  onMetadataUpdate(_image: MetadataImage, _delta: MetadataDelta): void {}
+  onMetadataUpdate(image: MetadataImage, delta: MetadataDelta): void {
+    this.coordinator.onMetadataUpdate(image, delta);
+  }
 
-  close(): void {}
+  close(): void {
+    this.persister.close();
+    this.coordinator.close();
+    for (const client of this.#clients) client.close();
+  }
+
+  /** Responses arrive in the order of requests, so each purpose has its own connections. */
+  #newClient(purpose: string): InterBrokerClient {
+    const { clients, settings } = this.options;
+    const client = clients.toBrokers({
+      clientId: `broker-${settings.nodeId}-share-${purpose}`,
+      // A broker that is frozen or cut off must leave time to ask its successor.
+      requestTimeoutMs: settings.get('share.coordinator.write.timeout.ms') + 2_000,
+      reconnectBackoffMs: 50,
+      reconnectBackoffMaxMs: 1_000,
+    });
+    this.#clients.push(client);
+    return client;
+  }
 }

@@ -12,8 +12,12 @@ import { hasTlsListener } from '../container/listeners';
 import { variablesAsSettings } from '../container/variables';
 import type { Service } from './file';
 
-/** If these are too high, the node still works. Only transactions or new topics fail. */
-const OTHER_FACTORS = ['transaction.state.log.replication.factor', 'default.replication.factor'];
+/** If these are too high, only transactions, share groups or new topics fail. */
+const OTHER_FACTORS = [
+  'transaction.state.log.replication.factor',
+  'share.coordinator.state.topic.replication.factor',
+  'default.replication.factor',
+];
 
 const settingOf = (variable: string): string | undefined =>
   [...variablesAsSettings({ [variable]: '1' }).keys()][0];

@@ -105,11 +105,11 @@ function defaultsOf(given: Properties, brokers: number, clusterId: string): Prop
       ? []
       : [['inter.broker.listener.name', first] as const]),
     ['offsets.topic.replication.factor', String(replicas)],
-    ['transaction.state.log.replication.factor', String(replicas)],
-    [
-      'transaction.state.log.min.isr',
-      Number(given.get('transaction.state.log.replication.factor') ?? replicas) >= 3 ? '2' : '1',
-    ],
+    ...['transaction.state.log', 'share.coordinator.state.topic'].flatMap((topic) => {
+      const factor = `${topic}.replication.factor`;
+      const minIsr = Number(given.get(factor) ?? replicas) >= 3 ? '2' : '1';
+      return [[factor, String(replicas)] as const, [`${topic}.min.isr`, minIsr] as const];
+    }),
     // All nodes start at the same time, so the first election can be quick.
     ['controller.quorum.election.timeout.ms', '250'],
   ]);

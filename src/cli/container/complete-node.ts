@@ -23,6 +23,8 @@ export const OF_INTERNAL_TOPICS = [
   'offsets.topic.replication.factor',
   'transaction.state.log.replication.factor',
   'transaction.state.log.min.isr',
+  'share.coordinator.state.topic.replication.factor',
+  'share.coordinator.state.topic.min.isr',
 ];
 
 /** Also creates the data folders. Rejects with an OperatorError if they cannot be used. */

@@ -1,50 +1,66 @@
 /**
- * FindCoordinator 0–6: the broker that coordinates a group or a transactional id, or several of
- * them from version 4 on (KIP-699). The first request creates the internal topic. Not supported:
- * share groups.
+ * FindCoordinator 0–6: the broker that coordinates a group, a transactional id or a share partition
+ * (KIP-932), or several of them from version 4 on (KIP-699). The first request creates the internal
+ * topic.
  */
 import type { Topic } from '../../../metadata/image/topics';
 import { FindCoordinator } from '../../../protocol/apis/find-coordinator';
 import { type ErrorCode, Errors } from '../../../protocol/errors';
+import { CLUSTER } from '../../../security/authorizer/operations';
 import { ACL_ERRORS } from '../../acl-errors';
 import type { RequestContext } from '../../context';
-import type { GroupCoordinator, TransactionCoordinator } from '../../coordinators';
 import { serve } from '../../handler';
 import type { Services } from '../../services';
 import { mapInTurns } from '../../turns';
 import { coordinatorTopic } from '../topics/auto-topic-creation';
 
-const GROUP = 0;
-const TRANSACTION = 1;
+/** By their numbers in the request. */
+const KEY_TYPES = ['group', 'transactionalId', 'share'] as const;
+const FIRST_WITH_SHARE_KEYS = 6;
+/** The group id may contain colons, but not only white space. */
+const SHARE_KEY = /^\s*\S.*:[\w-]{22}:-?\d{1,10}$/s;
+const INVALID_SHARE_KEY = {
+  errorCode: Errors.INVALID_REQUEST,
+  errorMessage: 'The key must be groupId:topicId:partition.',
+};
 
 export const findCoordinator = serve({
   api: FindCoordinator,
   checks: {
     'DESCRIBE on the group': 'GROUP_AUTHORIZATION_FAILED',
     'DESCRIBE on the transactional id': 'TRANSACTIONAL_ID_AUTHORIZATION_FAILED',
+    'CLUSTER_ACTION on the cluster, for a share partition': 'CLUSTER_AUTHORIZATION_FAILED',
   },
   async handle(request, context, services) {
-    const { apiVersion } = context;
-    const coordinator = coordinatorFor(request.keyType, services);
-    if (coordinator === undefined) {
-      const message = 'Only groups and transactional ids have coordinators.';
-      return FindCoordinator.errorResponse(request, Errors.INVALID_REQUEST, apiVersion, message);
+    const { apiVersion, session } = context;
+    const refuse = (errorCode: ErrorCode, message: string) =>
+      FindCoordinator.errorResponse(request, errorCode, apiVersion, message);
+    const type = KEY_TYPES[request.keyType];
+    if (type === undefined || (type === 'share' && apiVersion < FIRST_WITH_SHARE_KEYS)) {
+      return refuse(Errors.INVALID_REQUEST, 'This version has no such type of coordinator.');
     }
-    const type = request.keyType === GROUP ? 'group' : 'transactionalId';
-    const isAllowed = (name: string) => context.session.isAllowed('describe', { type, name });
+    if (type === 'share' && !session.isAllowed('clusterAction', CLUSTER)) {
+      return refuse(ACL_ERRORS.cluster.errorCode, ACL_ERRORS.cluster.errorMessage);
+    }
+    const problemOf = (name: string) => {
+      if (type === 'share') return SHARE_KEY.test(name) ? undefined : INVALID_SHARE_KEY;
+      return session.isAllowed('describe', { type, name }) ? undefined : ACL_ERRORS[type];
+    };
+    const coordinator = coordinatorFor(type, services);
     const keys = apiVersion < 4 ? [request.key] : request.coordinatorKeys;
     const isMissing = services.image().topicByName(coordinator.topic.name) === undefined;
     // Looking must not create the topic. Without it, there is no group or transaction to look at.
-    if (isMissing && context.session.isConsole) {
+    if (isMissing && session.isConsole) {
       const code = type === 'group' ? Errors.GROUP_ID_NOT_FOUND : Errors.TRANSACTIONAL_ID_NOT_FOUND;
-      return FindCoordinator.errorResponse(request, code, apiVersion, 'It does not exist.');
+      return refuse(code, 'It does not exist.');
     }
     const isTooEarly = isMissing && !services.settings.forgives('coordinator-at-once');
-    const topic = keys.some(isAllowed)
+    const topic = keys.some((key) => problemOf(key) === undefined)
       ? await coordinatorTopic(coordinator.topic.name, services)
       : undefined;
     const find = (key: string): CoordinatorNode => {
-      if (!isAllowed(key)) return { ...NOT_AVAILABLE, ...ACL_ERRORS[type] };
+      const problem = problemOf(key);
+      if (problem !== undefined) return { ...NOT_AVAILABLE, ...problem };
       if (topic === undefined || isTooEarly) return NOT_AVAILABLE;
       return leaderOf(topic, coordinator.partitionFor(key), context, services);
     };
@@ -60,12 +76,9 @@ export const findCoordinator = serve({
   },
 });
 
-function coordinatorFor(
-  keyType: number,
-  { groups, transactions }: Services,
-): GroupCoordinator | TransactionCoordinator | undefined {
-  if (keyType === GROUP) return groups;
-  return keyType === TRANSACTION ? transactions.coordinator : undefined;
+function coordinatorFor(type: (typeof KEY_TYPES)[number], services: Services) {
+  if (type === 'group') return services.groups;
+  return type === 'share' ? services.share.coordinator : services.transactions.coordinator;
 }
 
 interface CoordinatorNode {

@@ -1,15 +1,17 @@
 /** Creates topics when a client needs them: regular ones for Metadata, and internal ones. */
 import {
-  isInternalTopic,
   METADATA_TOPIC,
   OFFSETS_TOPIC,
+  SHARE_STATE_TOPIC,
   TRANSACTIONS_TOPIC,
 } from '../../../base/ids';
+import { invariant } from '../../../base/invariant';
 import { topicNameError } from '../../../controller/topic-names';
 import type { Topic } from '../../../metadata/image/topics';
-import type { RequestDraft, ResponseOf } from '../../../protocol/api';
+import type { RequestDraft } from '../../../protocol/api';
 import { CreateTopics } from '../../../protocol/apis/create-topics';
 import { type ErrorCode, Errors, errorName } from '../../../protocol/errors';
+import type { BrokerSettingName } from '../../../settings/broker-settings';
 import type { RequestContext } from '../../context';
 import type { CoordinatorTopic } from '../../coordinators';
 import type { Services } from '../../services';
@@ -29,21 +31,10 @@ export type TopicCreationErrors = ReadonlyMap<string, ErrorCode>;
  * Creates topics for a client. The controller's settings decide how many partitions and replicas
  * they have, unless the properties of this broker contain these settings.
  */
-export function createMissingTopics(
+export async function createMissingTopics(
   names: readonly string[],
   context: RequestContext,
   services: Services,
-): Promise<TopicCreationErrors> {
-  const version = CreateTopics.servedVersions[1];
-  return createWith(names, services, (request) =>
-    services.controller.send(CreateTopics, request, context, services, version),
-  );
-}
-
-async function createWith(
-  names: readonly string[],
-  services: Services,
-  send: (request: RequestDraft<typeof CreateTopics>) => Promise<ResponseOf<typeof CreateTopics>>,
 ): Promise<TopicCreationErrors> {
   const errors = new Map<string, ErrorCode>();
   const topics = [];
@@ -53,8 +44,15 @@ async function createWith(
     else if (topics.push(topic) === MAX_TOPICS_PER_REQUEST) break;
   }
   if (topics.length === 0) return errors;
-  const timeoutMs = services.settings.get('request.timeout.ms');
-  const response = await send({ topics, timeoutMs, validateOnly: false });
+  const request = requestFor(topics, services);
+  const version = CreateTopics.servedVersions[1];
+  const response = await services.controller.send(
+    CreateTopics,
+    request,
+    context,
+    services,
+    version,
+  );
   for (const { name, errorCode } of response.topics) {
     const code = metadataError(errorCode);
     if (code !== Errors.NONE) errors.set(name, code);
@@ -62,31 +60,47 @@ async function createWith(
   return errors;
 }
 
-function newTopic(
-  name: string,
-  services: Services,
-): (CoordinatorTopic & { readonly assignments: readonly never[] }) | ErrorCode {
-  const { groups, transactions, settings } = services;
-  if (topicNameError(name) !== undefined) return Errors.INVALID_TOPIC_EXCEPTION;
-  const assignments: readonly never[] = [];
-  const internal = (topic: CoordinatorTopic, kind: 'offsets.topic' | 'transaction.state.log') => {
+type TopicCreator = Pick<Services, 'clock' | 'logger' | 'settings' | 'image' | 'controller'>;
+
+/** The settings with the replication factors of internal topics. */
+const REPLICATION_FACTORS = new Map<string, BrokerSettingName>([
+  [OFFSETS_TOPIC, 'offsets.topic.replication.factor'],
+  [TRANSACTIONS_TOPIC, 'transaction.state.log.replication.factor'],
+  [SHARE_STATE_TOPIC, 'share.coordinator.state.topic.replication.factor'],
+]);
+
+function requestFor(
+  wanted: readonly CoordinatorTopic[],
+  { settings, image }: TopicCreator,
+): RequestDraft<typeof CreateTopics> {
+  const topics = wanted.map((topic) => {
+    const setting = REPLICATION_FACTORS.get(topic.name);
     const mayShrink =
+      setting !== undefined &&
       settings.get('ottla.internal.topics.fit.cluster') &&
-      !settings.isSet(`${kind}.replication.factor`);
-    const most = mayShrink ? services.image().brokers.size : topic.replicationFactor;
-    return { ...topic, replicationFactor: Math.min(topic.replicationFactor, most), assignments };
-  };
-  if (name === OFFSETS_TOPIC) return internal(groups.topic, 'offsets.topic');
-  if (name === TRANSACTIONS_TOPIC) {
-    return internal(transactions.coordinator.topic, 'transaction.state.log');
-  }
-  // Other internal topics need settings that only their own coordinators know.
-  if (isInternalTopic(name) || name === METADATA_TOPIC) return Errors.UNKNOWN_TOPIC_OR_PARTITION;
+      !settings.isSet(setting);
+    const most = mayShrink ? image().brokers.size : topic.replicationFactor;
+    return {
+      ...topic,
+      replicationFactor: Math.min(topic.replicationFactor, most),
+      assignments: [],
+    };
+  });
+  return { topics, timeoutMs: settings.get('request.timeout.ms'), validateOnly: false };
+}
+
+function newTopic(name: string, services: Services): CoordinatorTopic | ErrorCode {
+  const { settings } = services;
+  if (topicNameError(name) !== undefined) return Errors.INVALID_TOPIC_EXCEPTION;
+  if (name === OFFSETS_TOPIC) return services.groups.topic;
+  if (name === TRANSACTIONS_TOPIC) return services.transactions.coordinator.topic;
+  if (name === SHARE_STATE_TOPIC) return services.share.coordinator.topic;
+  if (name === METADATA_TOPIC) return Errors.UNKNOWN_TOPIC_OR_PARTITION;
   const ifSet = (setting: 'num.partitions' | 'default.replication.factor'): number =>
     settings.isSet(setting) ? settings.get(setting) : DEFAULT_OF_CONTROLLER;
   const numPartitions = ifSet('num.partitions');
   const replicationFactor = ifSet('default.replication.factor');
-  return { name, assignments, numPartitions, replicationFactor, configs: [] };
+  return { name, numPartitions, replicationFactor, configs: [] };
 }
 
 /** Converts an error of CreateTopics to one that clients expect from Metadata. */
@@ -118,15 +132,24 @@ export async function coordinatorTopic(
   name: string,
   services: Services,
 ): Promise<Topic | undefined> {
-  const { clock, logger } = services;
   const existing = services.image().topicByName(name);
   if (existing !== undefined) return existing;
-  const createAsNode = () =>
-    createWith([name], services, (request) =>
-      services.controller.sendAsNode(CreateTopics, request, 'client'),
-    );
-  const errorCode = (await createAsNode()).get(name);
-  if (errorCode !== undefined) {
+  const topic = newTopic(name, services);
+  invariant(typeof topic !== 'number', 'the topic of a coordinator can be created');
+  return createCoordinatorTopic(topic, services);
+}
+
+/** The same for a topic that this node has not seen yet. */
+export async function createCoordinatorTopic(
+  wanted: CoordinatorTopic,
+  services: TopicCreator,
+): Promise<Topic | undefined> {
+  const { clock, logger, controller } = services;
+  const { name } = wanted;
+  const request = requestFor([wanted], services);
+  const { topics } = await controller.sendAsNode(CreateTopics, request, 'client');
+  const errorCode = metadataError(topics[0]?.errorCode ?? Errors.NONE);
+  if (errorCode !== Errors.NONE) {
     const fields = { topic: name, error: errorName(errorCode) };
     logger.recurring('warn', 'could not create internal topic', fields, `${name} ${errorCode}`);
     return undefined;
