@@ -21,8 +21,6 @@ import { TOPIC_SETTINGS } from '../src/settings/topic-settings';
 export const NOT_SERVED: Readonly<Record<string, string>> = {
   ShareGroupHeartbeat: 'share groups are not served yet',
   ShareGroupDescribe: 'share groups are not served yet',
-  ShareFetch: 'share groups are not served yet',
-  ShareAcknowledge: 'share groups are not served yet',
   DescribeShareGroupOffsets: 'share groups are not served yet',
   AlterShareGroupOffsets: 'share groups are not served yet',
   DeleteShareGroupOffsets: 'share groups are not served yet',

@@ -10,6 +10,7 @@ import type { AnyApi } from '../protocol/api';
 import { Fetch } from '../protocol/apis/fetch';
 import { FetchSnapshot } from '../protocol/apis/fetch-snapshot';
 import { Produce } from '../protocol/apis/produce';
+import { ShareFetch } from '../protocol/apis/share-fetch';
 import { maxBytesFor, OverBudgetError } from '../protocol/codec/budget';
 import { decodeRequest } from '../protocol/codec/codec';
 import { LargeMessageEncoder } from '../protocol/codec/large-message';
@@ -107,7 +108,7 @@ export function encodeIfLarge(
   services: Services,
 ): unknown {
   // Their records are not copied and have limits of their own, and the rest has a fixed size.
-  if (api === Produce || api === Fetch || api === FetchSnapshot) return result;
+  if (api === Produce || api === Fetch || api === FetchSnapshot || api === ShareFetch) return result;
   if (isPromise(result)) {
     return result.then((response) => encodeIfLarge(api, response, context, services));
   }

@@ -24,6 +24,7 @@ import type { RequestContext } from './context';
 import type { GroupCoordinator, ShareCoordinators, TransactionCoordinator } from './coordinators';
 import type { EncodedResponse } from './forwarding/encoded-response';
 import type { ClientQuotas } from './quotas/client-quotas';
+import type { ShareLeader } from './share/share-leader';
 import type { ClientMetricsManager } from './telemetry/client-metrics-manager';
 
 export interface Services {
@@ -69,6 +70,7 @@ export interface ShareServices {
   readonly coordinator: ShareCoordinators;
   readonly persister: Persister;
   readonly deadLetters: DeadLetters;
+  readonly leader: ShareLeader;
 }
 
 /**

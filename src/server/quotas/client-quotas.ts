@@ -126,6 +126,14 @@ export class ClientQuotas {
     return throttleTimeMs;
   }
 
+  /**
+   * Counts the records of a ShareFetch response, which are locked and so are always sent. Returns
+   * how long the client has to wait.
+   */
+  recordShareFetch(context: RequestContext, recordBytes: number): number {
+    return this.#fetch.record(clientOf(context), recordBytes);
+  }
+
   /** A larger response to a Fetch request would certainly exceed the client's quota. */
   maxFetchBytes(context: RequestContext): number {
     return Math.floor(this.#fetch.greatestValue(clientOf(context)));

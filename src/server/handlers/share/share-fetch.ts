@@ -1,0 +1,326 @@
+/**
+ * ShareFetch 1–2: acknowledges records, and then acquires new ones from all partitions of the
+ * member's session (KIP-932). Supports exact record limits (KIP-1206) and renewing (KIP-1222).
+ */
+import type { RequestOf, ResponseDraft } from '../../../protocol/api';
+import type { ShareFetch } from '../../../protocol/apis/share-fetch';
+import { ApiError, Errors } from '../../../protocol/errors';
+import { NO_BYTES } from '../../../protocol/schema';
+import { storageErrorCode } from '../../../replication/partition/reads';
+import { sizeOf } from '../../../share/acknowledgements';
+import type { Handler } from '../../handler';
+import { maxItemsOf } from '../../request-budget';
+import type { Delivery, LedPartition } from '../../share/led-partition';
+import {
+  CLOSING_EPOCH,
+  OPENING_EPOCH,
+  partitionKey,
+  type SessionPartition,
+  type ShareSession,
+  type TopicIdPartition,
+} from '../../share/sessions';
+import { mapInTurns } from '../../turns';
+import { type AcknowledgeResult, byTopic, DeliveryRequest } from './delivery-request';
+
+type Request = RequestOf<typeof ShareFetch>;
+type Response = ResponseDraft<typeof ShareFetch>;
+
+const WHOLE_BATCHES = 0;
+const RECORD_LIMIT = 1;
+/** After this time, a response that has records counts as full. The next one gets the others. */
+const MAX_READ_MS = 5;
+
+export const shareFetch: Handler<typeof ShareFetch>['handle'] = (request, context, services) => {
+  const delivery = new DeliveryRequest(request, context, services);
+  const { groupId, memberId, listed } = delivery;
+  const { sessions } = services.share.leader;
+  const epoch = request.shareSessionEpoch;
+  const hasAcknowledgements = listed.some(({ batches }) => batches.length > 0);
+  checkOptions(request, hasAcknowledgements);
+  const maxSessions = services.settings.get('group.share.max.share.sessions');
+  const session =
+    epoch === OPENING_EPOCH
+      ? sessions.open(groupId, memberId, context, maxSessions)
+      : sessions.continue(groupId, memberId, epoch);
+  if (session === undefined) return refuseSession(request, delivery);
+  return new SessionFetch(request, delivery, session).run(hasAcknowledgements);
+};
+
+function checkOptions(request: Request, hasAcknowledgements: boolean): void {
+  const invalid = (message: string) => new ApiError(Errors.INVALID_REQUEST, message);
+  if (request.isRenewAck) {
+    const wrong = (['maxBytes', 'minBytes', 'maxRecords', 'maxWaitMs'] as const)
+      .filter((name) => request[name] !== 0)
+      .map((name) => `${name} must be set to 0, `);
+    if (wrong.length > 0) throw invalid(`${wrong.join('')}if isRenewAck is true.`);
+  }
+  if (request.shareAcquireMode !== WHOLE_BATCHES && request.shareAcquireMode !== RECORD_LIMIT) {
+    throw invalid(`Unknown share acquire mode: ${request.shareAcquireMode}.`);
+  }
+  if (request.shareSessionEpoch === OPENING_EPOCH && hasAcknowledgements) {
+    throw invalid('The request that opens a share session cannot acknowledge records.');
+  }
+}
+
+/** The error comes after the wait, because clients try again at once. */
+function refuseSession({ maxWaitMs }: Request, { context, services }: DeliveryRequest) {
+  return new Promise<Response>((_resolve, reject) => {
+    const timer = services.clock.setTimer(Math.max(0, maxWaitMs), () => {
+      stopListening();
+      reject(new ApiError(Errors.SHARE_SESSION_LIMIT_REACHED));
+    });
+    const stopListening = context.onClosed(() => timer.cancel());
+  });
+}
+
+/** A partition of the session, and what this request has found there. */
+interface Source {
+  readonly wanted: SessionPartition;
+  /** Undefined if there is an error. */
+  led: LedPartition | undefined;
+  errorCode: number;
+  delivery: Delivery | undefined;
+}
+
+interface PartitionResult extends TopicIdPartition {
+  readonly source?: Source;
+  acknowledged?: AcknowledgeResult;
+}
+
+class SessionFetch {
+  #sources: readonly Source[] = [];
+  #bytes = 0;
+  /** The session has ended, or has a newer fetch. */
+  #isEnded = false;
+  #stopWaiting: (() => void) | undefined;
+
+  constructor(
+    private readonly request: Request,
+    private readonly delivery: DeliveryRequest,
+    private readonly session: ShareSession,
+  ) {}
+
+  async run(hasAcknowledgements: boolean): Promise<Response> {
+    const { request, delivery, session } = this;
+    const { context, services } = delivery;
+    const { sessions } = services.share.leader;
+    const isClosing = request.shareSessionEpoch === CLOSING_EPOCH;
+    session.endFetch?.();
+    session.endFetch = this.#end;
+    this.#isEnded = !sessions.isOpen(session);
+    // The session may have been opened on another connection.
+    const stopListening = context.onClosed(this.#end);
+    try {
+      // Acknowledging comes first, because it moves the window and can make records available.
+      const acknowledged = hasAcknowledgements ? await delivery.acknowledge() : [];
+      if (isClosing) sessions.close(session);
+      else await this.#updateSession();
+      // A client above its quota acquires nothing, so that no record loses an attempt by that.
+      const waitMs = services.quotas?.recordShareFetch(context, 0) ?? 0;
+      if (waitMs === 0 && !request.isRenewAck) await this.#fetch();
+      const throttleTimeMs = services.quotas?.recordShareFetch(context, this.#bytes) ?? 0;
+      return this.#response(acknowledged, throttleTimeMs);
+    } finally {
+      stopListening();
+      if (session.endFetch === this.#end) session.endFetch = undefined;
+    }
+  }
+
+  readonly #end = (): void => {
+    this.#isEnded = true;
+    this.#stopWaiting?.();
+  };
+
+  async #updateSession(): Promise<void> {
+    const { request, session } = this;
+    const { listed, services } = this.delivery;
+    const { sessions } = services.share.leader;
+    const maxPartitions = maxItemsOf(services);
+    await mapInTurns(listed, services.clock, (added) => {
+      if (!this.#isEnded) sessions.add(session, added, maxPartitions);
+    });
+    if (request.shareSessionEpoch === OPENING_EPOCH) return;
+    const forgotten = request.forgottenTopicsData.flatMap(({ topicId, partitions }) =>
+      partitions.map((partition) => ({ topicId, partition })),
+    );
+    await mapInTurns(forgotten, services.clock, (one) => {
+      if (!this.#isEnded) sessions.forget(session, one);
+    });
+  }
+
+  async #fetch(): Promise<void> {
+    const { request } = this;
+    const { clock, settings } = this.delivery.services;
+    const all = [...this.session.partitions.values()];
+    // Each request starts with another partition, so that a full one cannot starve the others.
+    const first = Math.max(0, request.shareSessionEpoch) % Math.max(1, all.length);
+    const rotated = first === 0 ? all : all.slice(first).concat(all.slice(0, first));
+    this.#sources = await mapInTurns(rotated, clock, (wanted) =>
+      this.#open({ wanted, led: undefined, errorCode: Errors.NONE, delivery: undefined }),
+    );
+    if (this.#isEnded || !this.#wantsRecords || this.#attempt(request.minBytes)) return;
+    const isLoading = this.#sources.some(({ led }) => led?.isReady === false);
+    // The first records of a group should not need a second request.
+    const limitMs = isLoading ? Infinity : settings.get('ottla.fetch.max.wait.ms');
+    const waitMs = Math.min(request.maxWaitMs, limitMs);
+    if (waitMs > 0) await this.#wait(waitMs);
+    else this.#attempt(0);
+  }
+
+  get #wantsRecords(): boolean {
+    return this.request.maxRecords > 0 && this.request.maxBytes > 0;
+  }
+
+  /** Finds the share partition, or the reason why the member cannot have it. */
+  #open(source: Source): Source {
+    const { replicas, share } = this.delivery.services;
+    const topic = this.delivery.topicOf(source.wanted);
+    source.led = undefined;
+    if (typeof topic !== 'string') source.errorCode = topic;
+    else if (this.#wantsRecords && !this.#isEnded) {
+      const partition = replicas.get(topic, source.wanted.partition);
+      if (partition?.topicId === source.wanted.topicId) {
+        source.led = share.leader.use(this.session, partition);
+      }
+      if (source.led === undefined) source.errorCode = Errors.NOT_LEADER_OR_FOLLOWER;
+    }
+    return source;
+  }
+
+  #wait(waitMs: number): Promise<void> {
+    return new Promise((resolve) => {
+      const timer = this.delivery.services.clock.setTimer(waitMs, () => {
+        this.#attempt(0);
+        this.#stopWaiting?.();
+      });
+      this.#stopWaiting = () => {
+        this.#stopWaiting = undefined;
+        timer.cancel();
+        for (const { led } of this.#sources) led?.waiting.delete(this.#retry);
+        resolve();
+      };
+      for (const { led } of this.#sources) led?.waiting.add(this.#retry);
+    });
+  }
+
+  #isAttempting = false;
+
+  readonly #retry = (): void => {
+    // A partition that an attempt closes calls all fetches that wait for it, including this one.
+    if (this.#isAttempting || this.#stopWaiting === undefined) return;
+    if (this.#attempt(this.request.minBytes)) this.#stopWaiting?.();
+  };
+
+  /** Acquires records if there are `minBytes` of them. Returns whether to respond now. */
+  #attempt(minBytes: number): boolean {
+    const { context, services, rules } = this.delivery;
+    const maxBytes = Math.min(
+      this.request.maxBytes,
+      services.settings.get('fetch.max.bytes'),
+      services.quotas?.maxFetchBytes(context) ?? Infinity,
+    );
+    const needed = Math.max(1, Math.min(minBytes, maxBytes));
+    let available = 0;
+    let isAnyOpen = false;
+    let hasNews = false;
+    this.#isAttempting = true;
+    for (const source of this.#sources) {
+      if (available < needed) available += source.led?.availableBytes(needed, rules) ?? 0;
+      if (source.led?.closedWith !== undefined) this.#onClosed(source, source.led.closedWith);
+      isAnyOpen ||= source.errorCode === Errors.NONE;
+      const { errorCode, wanted } = source;
+      hasNews ||= errorCode === Errors.NOT_LEADER_OR_FOLLOWER && errorCode !== wanted.reported;
+    }
+    const hasResult = available >= needed && this.#acquire(maxBytes);
+    this.#isAttempting = false;
+    return hasResult || hasNews || !isAnyOpen;
+  }
+
+  #onClosed(source: Source, errorCode: number): void {
+    source.led = undefined;
+    // Clients treat errors of coordinators as fatal. The next request loads the state again.
+    if (errorCode === Errors.COORDINATOR_NOT_AVAILABLE) return;
+    const topic = this.delivery.topicOf(source.wanted);
+    source.errorCode = typeof topic === 'string' ? errorCode : topic;
+    if (source.errorCode !== Errors.NONE) return;
+    const { led } = this.#open(source);
+    if (this.#stopWaiting !== undefined) led?.waiting.add(this.#retry);
+  }
+
+  /** Returns whether a partition has records or an error. */
+  #acquire(maxBytes: number): boolean {
+    const { memberId, rules, services } = this.delivery;
+    const { batchSize, shareAcquireMode } = this.request;
+    const isExact = shareAcquireMode === RECORD_LIMIT;
+    const untilMs = services.clock.monotonicMs() + MAX_READ_MS;
+    let { maxRecords } = this.request;
+    let hasResult = false;
+    for (const source of this.#sources) {
+      // The first batch is returned even if it exceeds the limit (KIP-74).
+      const limit = { maxBytes: maxBytes - this.#bytes, atLeastOneBatch: this.#bytes === 0 };
+      try {
+        const wanted = { memberId, maxRecords, isExact, batchSize };
+        source.delivery = source.led?.acquire(wanted, limit, rules);
+      } catch (error) {
+        source.errorCode = storageErrorCode(error);
+        hasResult = true;
+      }
+      if (source.delivery === undefined) continue;
+      hasResult = true;
+      this.#bytes += source.delivery.records?.length ?? 0;
+      for (const range of source.delivery.acquiredRecords) maxRecords -= sizeOf(range);
+      if (maxRecords <= 0 || this.#bytes >= maxBytes) break;
+      if (services.clock.monotonicMs() >= untilMs) break;
+    }
+    return hasResult;
+  }
+
+  /** Lists the partitions that are new, or that have records, errors or acknowledgements. */
+  #response(acknowledged: readonly AcknowledgeResult[], throttleTimeMs: number): Response {
+    const { delivery } = this;
+    const results = new Map<string, PartitionResult>();
+    for (const source of this.#sources) {
+      const { wanted, errorCode, led } = source;
+      const isNews = wanted.reported !== Errors.NONE && led?.isReady === true;
+      if (source.delivery === undefined && errorCode === Errors.NONE && !isNews) continue;
+      wanted.reported = errorCode;
+      const { topicId, partition } = wanted;
+      results.set(partitionKey(wanted), { topicId, partition, source });
+    }
+    for (const one of acknowledged) {
+      const key = partitionKey(one);
+      const result = results.get(key) ?? { topicId: one.topicId, partition: one.partition };
+      results.set(key, result);
+      // If a request names a partition twice, a success must not hide an error.
+      if (!result.acknowledged?.errorCode) result.acknowledged = one;
+    }
+    const responses = byTopic(results.values(), (result) => this.#partitionResponse(result));
+    return {
+      throttleTimeMs,
+      errorCode: Errors.NONE,
+      acquisitionLockTimeoutMs: delivery.rules.lockDurationMs,
+      responses,
+      nodeEndpoints: delivery.endpoints.list(),
+    };
+  }
+
+  #partitionResponse(result: PartitionResult) {
+    const { source, acknowledged } = result;
+    const errorCode = source?.errorCode ?? Errors.NONE;
+    const acknowledgeErrorCode = acknowledged?.errorCode ?? Errors.NONE;
+    const records = source?.delivery?.records;
+    const topic = source?.led?.partition.topic;
+    if (topic !== undefined) {
+      this.delivery.services.activity.onFetched(topic, errorCode, records?.length ?? 0, false);
+    }
+    return {
+      partitionIndex: result.partition,
+      errorCode,
+      acknowledgeErrorCode,
+      acknowledgeErrorMessage: acknowledged?.errorMessage ?? null,
+      currentLeader: this.delivery.currentLeader(result, errorCode, acknowledgeErrorCode),
+      records: records ?? NO_BYTES,
+      acquiredRecords: source?.delivery?.acquiredRecords ?? [],
+    };
+  }
+}

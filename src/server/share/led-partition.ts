@@ -1,0 +1,442 @@
+/**
+ * A share partition that this broker leads. It connects the states of the records to the log, the
+ * share coordinator, the clock and the fetches that wait.
+ */
+import { deferred } from '../../base/deferred';
+import type { LeaderEpoch, Offset } from '../../base/ids';
+import type { Timer } from '../../platform/platform';
+import { type ErrorCode, Errors, errorName } from '../../protocol/errors';
+import type { Partition } from '../../replication/partition/partition';
+import { Change } from '../../replication/purgatory';
+import type { Acknowledgement } from '../../share/acknowledgements';
+import type {
+  DeadLetters,
+  DeadRange,
+  Persister,
+  PersisterError,
+  SharePartitionKey,
+} from '../../share/persister';
+import type { ShareRules } from '../../share/rules';
+import {
+  type AcquiredRecords,
+  type AcquireRequest,
+  SharePartition,
+} from '../../share/share-partition';
+import type { FileSlice } from '../../storage/log/log';
+import type { Services } from '../services';
+import { chooseStartOffset, readSpans } from './log-reads';
+
+/** How long a response of the coordinator proves that nobody has replaced the stored state. */
+const CONFIRMED_FOR_MS = 1000;
+const FETCHES_PER_TURN = 50;
+
+export interface LeaderContext extends Pick<Services, 'clock' | 'logger' | 'offload'> {
+  readonly persister: Persister;
+  readonly deadLetters: DeadLetters;
+  rulesOf(groupId: string): ShareRules;
+  onLockTimeouts(count: number): void;
+  onClosed(partition: LedPartition): void;
+  /** Called for a bug. */
+  failed(error: unknown): void;
+}
+
+export interface Delivery {
+  readonly acquiredRecords: readonly AcquiredRecords[];
+  /** The batches from the first acquired record to the last. The caller must release the slice. */
+  readonly records: FileSlice | undefined;
+}
+
+export class LedPartition {
+  /** The members whose sessions use this partition. Without any, it is dropped from memory. */
+  readonly #members = new Set<string>();
+  /** Fetches in the order of their arrival. Each one tries to acquire records when it is called. */
+  readonly waiting = new Set<() => void>();
+  /** Undefined while the state loads, and after `close`. */
+  records: SharePartition | undefined;
+  /** Set by `close`. NONE means that a fetch should load the partition again. */
+  closedWith: ErrorCode | undefined;
+
+  /** The coordinator fences leaders with this epoch. */
+  readonly #leaderEpoch: LeaderEpoch;
+  #latestLeaderEpoch: LeaderEpoch;
+  #stateEpoch = 0;
+  /** The stored start offset is between these two. They differ while a write is in doubt. */
+  #storedOffset: Offset = -1;
+  #sentOffset: Offset = -1;
+  #confirmedAtMs = -Infinity;
+  #confirmation: 'valid' | 'asking' | 'failed' = 'valid';
+  #isWriting = false;
+  /** Acknowledgements that arrive during a write share the next one. */
+  #nextWrite: ReturnType<typeof deferred<ErrorCode>> | undefined;
+  readonly #tasks = new Set<Promise<void>>();
+  #timer: Timer | undefined;
+  #timerAtMs = Infinity;
+  #willWake = false;
+  readonly #stopListening: () => void;
+
+  constructor(
+    readonly key: SharePartitionKey,
+    readonly partition: Partition,
+    private readonly context: LeaderContext,
+  ) {
+    this.#leaderEpoch = partition.leaderEpoch;
+    this.#latestLeaderEpoch = partition.leaderEpoch;
+    const always = Change.role | Change.logStart;
+    const readable = Change.highWatermark | Change.lastStable;
+    this.#stopListening = partition.watchers.addListener(
+      (changes) => ((changes & always) === 0 ? this.wake() : this.#onPartitionChanged()),
+      (changes) => (changes & (this.waiting.size > 0 ? always | readable : always)) !== 0,
+    );
+    this.#run(this.#load());
+  }
+
+  get rules(): ShareRules {
+    return this.context.rulesOf(this.key.groupId);
+  }
+
+  /** Whether members can acquire records now, if there are any. */
+  get isReady(): boolean {
+    return this.records !== undefined && this.#confirmation === 'valid';
+  }
+
+  /** No load, write or dead letter is under way. */
+  get isIdle(): boolean {
+    return this.#tasks.size === 0;
+  }
+
+  /** Closes the partition if another broker leads it, or may have led it since it was loaded. */
+  checkLeader(): void {
+    const { isLeader, leaderEpoch } = this.partition;
+    if (!isLeader) this.close(Errors.NOT_LEADER_OR_FOLLOWER);
+    else if (leaderEpoch > this.#latestLeaderEpoch + 1) this.close(Errors.NONE);
+    this.#latestLeaderEpoch = leaderEpoch;
+  }
+
+  /** A member fetches from the partition. */
+  use(memberId: string): void {
+    const isNew = !this.#members.has(memberId);
+    this.#members.add(memberId);
+    const ageMs = this.context.clock.monotonicMs() - this.#confirmedAtMs;
+    if (isNew || ageMs > CONFIRMED_FOR_MS || this.#confirmation === 'failed') this.confirm();
+  }
+
+  /** The member's session has ended, or no longer has the partition. Releases its records. */
+  leave(memberId: string): void {
+    this.#members.delete(memberId);
+    this.records?.release(memberId, this.rules);
+    this.#afterChange();
+    this.wake();
+    this.#closeIfUnused();
+  }
+
+  /**
+   * Asks the coordinator whether the stored state is still ours, and delivers nothing until it has
+   * responded. Nobody tells a leader when an operator resets the offsets or deletes the group.
+   */
+  confirm(): void {
+    if (this.records === undefined || this.#confirmation === 'asking') return;
+    this.#confirmation = 'asking';
+    this.#run(this.#compareWithStored());
+  }
+
+  async #compareWithStored(): Promise<void> {
+    const atLeast = this.#storedOffset;
+    const askedAtMs = this.context.clock.monotonicMs();
+    const stored = await this.context.persister.readSummary(this.key);
+    if ('errorCode' in stored) {
+      this.#confirmation = 'failed';
+      return this.#report('read', stored);
+    }
+    if (stored.leaderEpoch > this.#latestLeaderEpoch) {
+      return this.close(Errors.NOT_LEADER_OR_FOLLOWER);
+    }
+    // A group that was deleted and created again can have the same state epoch as before.
+    const isOurOffset = stored.startOffset >= atLeast && stored.startOffset <= this.#sentOffset;
+    if (stored.stateEpoch !== this.#stateEpoch || !isOurOffset) return this.close(Errors.NONE);
+    this.#confirmation = 'valid';
+    this.#confirmedAtMs = askedAtMs;
+    this.wake();
+  }
+
+  /** About how many bytes a member could get now. Exact only up to `minBytes`. */
+  availableBytes(minBytes: number, rules: ShareRules): number {
+    const from = this.#nextOffset(rules);
+    if (from === undefined) return 0;
+    if (minBytes <= 1) return 1;
+    return this.partition.readableBytes({
+      fetchOffset: BigInt(from),
+      leaderEpoch: -1,
+      lastFetchedEpoch: -1,
+      isLeaderRequired: true,
+      minBytes,
+      upTo: rules.isReadCommitted ? 'last-stable' : 'high-watermark',
+    });
+  }
+
+  /** Undefined if the member gets no records. Throws StorageError or CorruptLogError. */
+  acquire(
+    request: AcquireRequest,
+    limit: { readonly maxBytes: number; readonly atLeastOneBatch: boolean },
+    rules: ShareRules,
+  ): Delivery | undefined {
+    const from = this.#nextOffset(rules);
+    const { records } = this;
+    const { log } = this.partition;
+    if (from === undefined || records === undefined || log === undefined) return undefined;
+    const spans = readSpans(log, {
+      from,
+      lastWanted: records.lastWantedOffset(request.maxRecords, rules),
+      until: this.#readableUntil(rules),
+      maxBytes: limit.maxBytes,
+      atLeastOneBatch: limit.atLeastOneBatch,
+      isReadCommitted: rules.isReadCommitted,
+    });
+    const nowMs = this.context.clock.monotonicMs();
+    const acquiredRecords = records.acquire(spans, request, rules, nowMs);
+    this.#afterChange();
+    const [first] = acquiredRecords;
+    const last = acquiredRecords.at(-1);
+    if (first === undefined || last === undefined) {
+      // All records were skipped, and more may follow.
+      if (spans.length > 0) this.#wakeInNextTurn();
+      return undefined;
+    }
+    const lastBatch = spans.find(({ lastOffset }) => lastOffset >= last.lastOffset) ?? last;
+    const until = lastBatch.lastOffset + 1;
+    const read = log.read(first.firstOffset, { maxBytes: Infinity, until });
+    return { acquiredRecords, records: read?.slice };
+  }
+
+  /** Returns the result when it is stored. Throws an ApiError if the member may not do this. */
+  acknowledge(
+    memberId: string,
+    acknowledgements: readonly Acknowledgement[],
+    rules: ShareRules,
+  ): ErrorCode | Promise<ErrorCode> {
+    const { records } = this;
+    if (records === undefined) return Errors.UNKNOWN_TOPIC_OR_PARTITION;
+    const nowMs = this.context.clock.monotonicMs();
+    const needsWrite = records.acknowledge(memberId, acknowledgements, rules, nowMs);
+    if (needsWrite) this.#nextWrite ??= deferred<ErrorCode>();
+    const result = needsWrite ? this.#nextWrite?.promise : undefined;
+    this.#afterChange();
+    return result ?? Errors.NONE;
+  }
+
+  /** Resolves when the locks that have expired by that are stored. */
+  async ageLocks(byMs: number): Promise<void> {
+    this.records?.ageLocks(byMs);
+    this.#expireLocks();
+    while (!this.isIdle) await Promise.all(this.#tasks);
+  }
+
+  /** Lets waiting fetches acquire records, but only as many as there are records for. */
+  wake(): void {
+    if (this.waiting.size === 0) return;
+    const { rules } = this;
+    let served = 0;
+    for (const fetch of this.waiting) {
+      if (this.#nextOffset(rules) === undefined) return;
+      fetch();
+      if (!this.waiting.has(fetch)) served += 1;
+      // The fetch may have found only skipped records. Then the next turn goes on with them.
+      else if (this.#willWake) return;
+      if (served === FETCHES_PER_TURN) return this.#wakeInNextTurn();
+    }
+  }
+
+  /** Drops the state without storing anything. Waiting requests end with the error. */
+  close(errorCode: ErrorCode): void {
+    if (this.closedWith !== undefined) return;
+    this.closedWith = errorCode;
+    this.records = undefined;
+    this.#stopListening();
+    this.#timer?.cancel();
+    this.#nextWrite?.resolve(errorCode === Errors.NONE ? Errors.NOT_LEADER_OR_FOLLOWER : errorCode);
+    this.context.onClosed(this);
+    for (const fetch of [...this.waiting]) fetch();
+  }
+
+  async #load(): Promise<void> {
+    const { persister, clock } = this.context;
+    const askedAtMs = clock.monotonicMs();
+    const stored = await persister.read(this.key, this.#leaderEpoch);
+    if (this.closedWith !== undefined) return;
+    if ('errorCode' in stored) return this.#failToLoad(stored);
+    let { startOffset } = stored;
+    this.#stateEpoch = stored.stateEpoch;
+    if (startOffset < 0) {
+      const chosen = await chooseStartOffset(this.partition, this.rules.offsetReset, this.context);
+      if (this.closedWith !== undefined) return;
+      if (chosen.kind === 'rejected') return this.close(chosen.errorCode as ErrorCode);
+      startOffset = chosen.value;
+      // Otherwise the next load would choose again, and skip the records that came in between.
+      const written = await this.#store({ startOffset, deliveryCompleteCount: 0, stateBatches: [] });
+      if (this.closedWith !== undefined) return;
+      if ('errorCode' in written) return this.#failToLoad(written);
+    }
+    this.#storedOffset = startOffset;
+    this.#sentOffset = startOffset;
+    this.#confirmedAtMs = askedAtMs;
+    this.records = new SharePartition(startOffset, stored.stateBatches, this.rules);
+    this.#onPartitionChanged();
+  }
+
+  #failToLoad(error: PersisterError): void {
+    this.#report('read', error);
+    this.close(errorForClient(error.errorCode));
+  }
+
+  #onPartitionChanged(): void {
+    this.checkLeader();
+    this.records?.skipTo(this.partition.startOffset);
+    this.#afterChange();
+    this.wake();
+  }
+
+  /** The next record that a member can get. Undefined if there is none now. */
+  #nextOffset(rules: ShareRules): Offset | undefined {
+    this.checkLeader();
+    const { records } = this;
+    if (records === undefined || !this.isReady) return undefined;
+    records.skipTo(this.partition.startOffset);
+    const next = records.nextOffset(rules);
+    return next < this.#readableUntil(rules) ? next : undefined;
+  }
+
+  #readableUntil({ isReadCommitted }: ShareRules): Offset {
+    return isReadCommitted ? this.partition.lastStableOffset : this.partition.highWatermark;
+  }
+
+  /** Starts whatever the records need now: a write, dead letters, or the timer for their locks. */
+  #afterChange(): void {
+    const { records } = this;
+    if (records === undefined) return;
+    if (!this.#isWriting) {
+      const dead = records.takeDeadRanges();
+      if (dead.length > 0) this.#run(this.#writeDeadLetters(dead));
+      const change = records.takeWrite();
+      if (change !== undefined) this.#run(this.#write(change));
+      // The log start has passed the acknowledged records, and that is stored already.
+      else this.#takeNextWrite()?.resolve(Errors.NONE);
+    }
+    const { nextExpiryMs } = records;
+    // A timer that fires too early costs less than a new timer for each acknowledgement.
+    if (nextExpiryMs >= this.#timerAtMs) return;
+    const { clock } = this.context;
+    this.#timer?.cancel();
+    this.#timerAtMs = nextExpiryMs;
+    this.#timer = clock.setTimer(Math.max(0, nextExpiryMs - clock.monotonicMs()), () => {
+      this.#timerAtMs = Infinity;
+      this.#expireLocks();
+    });
+  }
+
+  #expireLocks(): void {
+    const count = this.records?.expireLocks(this.rules, this.context.clock.monotonicMs()) ?? 0;
+    this.context.onLockTimeouts(count);
+    this.#afterChange();
+    this.wake();
+  }
+
+  async #write(change: RecordChanges): Promise<void> {
+    const acknowledged = this.#takeNextWrite();
+    this.#isWriting = true;
+    const sentAtMs = this.context.clock.monotonicMs();
+    this.#sentOffset = Math.max(this.#sentOffset, change.startOffset);
+    const result = await this.#store(change);
+    this.#isWriting = false;
+    const isStored = !('errorCode' in result);
+    const errorCode = isStored ? Errors.NONE : errorForClient(result.errorCode);
+    acknowledged?.resolve(errorCode);
+    this.records?.finishWrite(isStored);
+    if (isStored) {
+      this.#storedOffset = change.startOffset;
+      this.#confirmedAtMs = sentAtMs;
+      this.#afterChange();
+      return this.wake();
+    }
+    this.#report('written', result);
+    if (result.errorCode === Errors.FENCED_LEADER_EPOCH) this.close(errorCode);
+    else if (STATE_IS_GONE.includes(result.errorCode)) this.close(Errors.NONE);
+    else this.#expireLocks();
+  }
+
+  #takeNextWrite() {
+    const next = this.#nextWrite;
+    this.#nextWrite = undefined;
+    return next;
+  }
+
+  #store(change: RecordChanges) {
+    const epochs = { stateEpoch: this.#stateEpoch, leaderEpoch: this.#leaderEpoch };
+    return this.context.persister.write(this.key, { ...epochs, ...change });
+  }
+
+  async #writeDeadLetters(dead: readonly DeadRange[]): Promise<void> {
+    await this.context.deadLetters.write(this.key, dead);
+    this.records?.archive(dead);
+    this.#afterChange();
+    this.wake();
+  }
+
+  #run(work: Promise<void>): void {
+    const task = work
+      .then(() => {
+        this.#tasks.delete(task);
+        this.#closeIfUnused();
+      })
+      .catch((error: unknown) => this.context.failed(error));
+    this.#tasks.add(task);
+  }
+
+  #closeIfUnused(): void {
+    if (this.#members.size === 0 && this.isIdle) this.close(Errors.NONE);
+  }
+
+  #wakeInNextTurn(): void {
+    if (this.#willWake) return;
+    this.#willWake = true;
+    this.context.clock.nextTurn(() => {
+      this.#willWake = false;
+      this.wake();
+    });
+  }
+
+  #report(action: 'read' | 'written', { errorCode, errorMessage }: PersisterError): void {
+    if (this.closedWith !== undefined) return;
+    const { topic, index: partition } = this.partition;
+    const error = errorName(errorCode);
+    const fields = { groupId: this.key.groupId, topic, partition, error, errorMessage };
+    const event = `the state of a share partition could not be ${action}`;
+    this.context.logger.warnOncePerMinute(event, fields, error);
+  }
+}
+
+type RecordChanges = NonNullable<ReturnType<SharePartition['takeWrite']>>;
+
+/** An operator has reset the offsets, or has deleted them, the group or the topic. */
+const STATE_IS_GONE: readonly ErrorCode[] = [
+  Errors.FENCED_STATE_EPOCH,
+  Errors.INVALID_REQUEST,
+  Errors.GROUP_ID_NOT_FOUND,
+  Errors.UNKNOWN_TOPIC_OR_PARTITION,
+];
+
+function errorForClient(ofCoordinator: ErrorCode): ErrorCode {
+  switch (ofCoordinator) {
+    case Errors.FENCED_LEADER_EPOCH:
+    case Errors.FENCED_STATE_EPOCH:
+      return Errors.NOT_LEADER_OR_FOLLOWER;
+    case Errors.NOT_COORDINATOR:
+    case Errors.COORDINATOR_NOT_AVAILABLE:
+    case Errors.COORDINATOR_LOAD_IN_PROGRESS:
+    case Errors.NETWORK_EXCEPTION:
+    case Errors.REQUEST_TIMED_OUT:
+      return Errors.COORDINATOR_NOT_AVAILABLE;
+    case Errors.UNKNOWN_TOPIC_OR_PARTITION:
+      return ofCoordinator;
+    default:
+      return Errors.UNKNOWN_SERVER_ERROR;
+  }
+}

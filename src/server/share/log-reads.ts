@@ -1,0 +1,117 @@
+/** What a share partition needs from the log: where its batches are, and where a group starts. */
+import { groupBy } from '../../base/group-by';
+import type { Offset } from '../../base/ids';
+import type { Clock, Offload } from '../../platform/platform';
+import { isTransactional, magic, producerId } from '../../protocol/records/batch';
+import { CorruptRecordError } from '../../protocol/records/corrupt-record-error';
+import type { Partition } from '../../replication/partition/partition';
+import { ok, type Result } from '../../replication/partition/reads';
+import { resetDurationMs } from '../../share/rules';
+import type { LogSpan } from '../../share/share-partition';
+import {
+  type AbortedTransaction,
+  EARLIEST_TIMESTAMP,
+  LATEST_TIMESTAMP,
+  type Log,
+} from '../../storage/log/log';
+import { findRecordTask } from '../../storage/log/read';
+import type { BatchIterator } from '../../storage/segment/batch-iterator';
+
+/** Reading this many headers takes about a millisecond if the batches are small. */
+const MAX_BATCHES = 2000;
+
+export interface SpanRequest {
+  readonly from: Offset;
+  /** The spans end with the batch that has this offset, unless all of them are skipped. */
+  readonly lastWanted: Offset;
+  /** Exclusive. It must be above `from`. */
+  readonly until: Offset;
+  readonly maxBytes: number;
+  readonly atLeastOneBatch: boolean;
+  readonly isReadCommitted: boolean;
+}
+
+/**
+ * Describes the log from `from` on, without holes, and reads only the headers of batches for that.
+ * The batches are in one segment. Throws StorageError or CorruptLogError.
+ */
+export function readSpans(log: Log, request: SpanRequest): readonly LogSpan[] {
+  const { from, lastWanted, until } = request;
+  const read = log.read(from, request);
+  read?.slice?.release();
+  if (read === undefined || read.isFirstBatchTooLarge) return [];
+  if (read.sizeInBytes === 0) return [skipped(from, until)];
+  const { segments } = log;
+  const spans: LogSpan[] = [];
+  const aborted = request.isReadCommitted ? abortedByProducer(log, from, read.nextOffset) : NONE;
+  try {
+    const batches = segments.at(segments.indexOf(read.baseOffset)).batchesFrom(read.baseOffset);
+    let hasRecords = false;
+    for (let next = from; spans.length < MAX_BATCHES && batches.next(); ) {
+      const { baseOffset, lastOffset } = batches;
+      if (lastOffset < next) continue;
+      if (lastOffset >= read.nextOffset) break;
+      // The header of a compressed batch in an old format does not tell where the batch starts.
+      if (baseOffset > next && magic(batches.header, 0) >= 2) {
+        spans.push(skipped(next, baseOffset));
+        next = baseOffset;
+      }
+      const isSkipped = aborted.size > 0 && isAborted(batches, aborted);
+      spans.push({ firstOffset: next, lastOffset, isSkipped });
+      hasRecords ||= !isSkipped;
+      if (hasRecords && lastOffset >= lastWanted) break;
+      next = lastOffset + 1;
+    }
+  } catch (error) {
+    throw log.folder.toStorageError(`reading ${log.path}`, error);
+  }
+  return spans;
+}
+
+const skipped = (firstOffset: Offset, until: Offset): LogSpan => ({
+  firstOffset,
+  lastOffset: until - 1,
+  isSkipped: true,
+});
+
+/** The transactions of each producer, with the earliest at the end. */
+type Aborted = ReadonlyMap<number, AbortedTransaction[]>;
+const NONE: Aborted = new Map();
+
+function abortedByProducer(log: Log, from: Offset, until: Offset): Aborted {
+  const all = [...log.abortedTransactions(from, until)].reverse();
+  return groupBy(all, (transaction) => transaction.producerId);
+}
+
+/** Markers are not skipped: as in Kafka, a member acquires them and reports them as gaps. */
+function isAborted({ header, baseOffset, isControl, hasProducerId }: BatchIterator, all: Aborted) {
+  if (!hasProducerId || isControl || !isTransactional(header, 0)) return false;
+  const ofProducer = all.get(producerId(header, 0)) ?? [];
+  while ((ofProducer.at(-1)?.lastOffset ?? Infinity) < baseOffset) ofProducer.pop();
+  return (ofProducer.at(-1)?.firstOffset ?? Infinity) <= baseOffset;
+}
+
+/** Applies `share.auto.offset.reset`. If no record is young enough, the group starts at the end. */
+export async function chooseStartOffset(
+  partition: Partition,
+  offsetReset: string,
+  { clock, offload }: { readonly clock: Clock; readonly offload: Offload },
+): Promise<Result<Offset>> {
+  let timestamp = offsetReset === 'earliest' ? EARLIEST_TIMESTAMP : LATEST_TIMESTAMP;
+  if (offsetReset.startsWith('by_duration')) {
+    timestamp = Math.max(0, clock.wallMs() - resetDurationMs(offsetReset));
+  }
+  const expected = { leaderEpoch: -1, isLeaderRequired: true };
+  const found = partition.offsetForTimestamp(timestamp, 'high-watermark', expected);
+  if (found.kind === 'rejected') return found;
+  if (found.value?.unfinished === undefined) {
+    return ok(found.value?.offset ?? partition.highWatermark);
+  }
+  // If the batch cannot be searched, the group starts with its first record and so misses none.
+  const { offset, unfinished } = found.value;
+  const record = await offload.run(findRecordTask, unfinished).catch((error: unknown) => {
+    if (error instanceof CorruptRecordError) return undefined;
+    throw error;
+  });
+  return ok(typeof record === 'object' ? record.offset : offset);
+}

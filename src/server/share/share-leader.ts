@@ -1,0 +1,89 @@
+/** What this broker does for share groups as the leader of partitions (KIP-932). */
+import { SHARE_VERSION } from '../../metadata/features';
+import type { MetadataDelta } from '../../metadata/image/delta';
+import type { MetadataImage } from '../../metadata/image/image';
+import { Errors } from '../../protocol/errors';
+import type { Partition } from '../../replication/partition/partition';
+import { coordinatorKey, type SharePartitionKey } from '../../share/persister';
+import { type ShareRules, shareRules } from '../../share/rules';
+import type { Services } from '../services';
+import { type LeaderContext, LedPartition } from './led-partition';
+import { partitionKey, type ShareSession, ShareSessions } from './sessions';
+
+export type ShareLeaderOptions = Omit<LeaderContext, 'rulesOf' | 'onClosed'> &
+  Pick<Services, 'settings' | 'image'>;
+
+export class ShareLeader {
+  readonly sessions = new ShareSessions();
+  /** Only partitions that a session uses, or whose last changes are being stored. */
+  readonly #partitions = new Map<string, LedPartition>();
+  readonly #context: LeaderContext;
+  #isStopped = false;
+
+  constructor(private readonly options: ShareLeaderOptions) {
+    this.#context = {
+      ...options,
+      rulesOf: (groupId) => this.rulesOf(groupId),
+      onClosed: ({ key }) => this.#partitions.delete(coordinatorKey(key)),
+    };
+  }
+
+  get partitions(): readonly LedPartition[] {
+    return [...this.#partitions.values()];
+  }
+
+  /** No load, write or dead letter is under way. */
+  get isIdle(): boolean {
+    return this.partitions.every(({ isIdle }) => isIdle);
+  }
+
+  /** Each request reads them again, so a changed setting applies to the next one. */
+  rulesOf(groupId: string): ShareRules {
+    const { image, settings, deadLetters } = this.options;
+    return shareRules(groupId, image(), settings, deadLetters.isEnabled(groupId));
+  }
+
+  /** Undefined if the partition is not in memory, or if its state is out of date. */
+  find(key: SharePartitionKey): LedPartition | undefined {
+    const led = this.#partitions.get(coordinatorKey(key));
+    led?.checkLeader();
+    return led?.closedWith === undefined ? led : undefined;
+  }
+
+  /** Starts to load the share partition if necessary. Undefined if this broker is not the leader. */
+  use(session: ShareSession, partition: Partition): LedPartition | undefined {
+    if (!partition.isLeader || this.#isStopped) return undefined;
+    const key = { groupId: session.groupId, topicId: partition.topicId, partition: partition.index };
+    let led = this.find(key);
+    if (led === undefined) {
+      led = new LedPartition(key, partition, this.#context);
+      this.#partitions.set(coordinatorKey(key), led);
+    }
+    session.used.set(partitionKey(key), led);
+    led.use(session.memberId);
+    return led;
+  }
+
+  /** Drops all share partitions and stores nothing. The sessions stay, and load them again. */
+  forgetAll(): void {
+    for (const led of this.partitions) led.close(Errors.COORDINATOR_NOT_AVAILABLE);
+  }
+
+  /** Makes all locks older. Resolves when those that have expired by that are stored. */
+  async ageLocks(byMs: number): Promise<void> {
+    await Promise.all(this.partitions.map((led) => led.ageLocks(byMs)));
+  }
+
+  onMetadataUpdate(image: MetadataImage, { features, configs }: MetadataDelta): void {
+    if (features.has(SHARE_VERSION) && image.featureLevel(SHARE_VERSION) === 0) {
+      this.sessions.closeAll();
+    }
+    // A larger window or another isolation level can give waiting fetches their records.
+    if (configs.size > 0) for (const led of this.partitions) led.wake();
+  }
+
+  close(): void {
+    this.#isStopped = true;
+    for (const led of this.partitions) led.close(Errors.NOT_LEADER_OR_FOLLOWER);
+  }
+}

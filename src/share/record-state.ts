@@ -1,0 +1,64 @@
+/** The states of a record in a share group, and the events that change them (KIP-932). */
+
+/** The numbers are those that the share coordinator stores. It never stores `acquired`. */
+export const RecordState = {
+  available: 0,
+  acquired: 1,
+  acknowledged: 2,
+  /** The group has given the record up, and its dead letter is not written yet (KIP-1191). */
+  archiving: 3,
+  archived: 4,
+} as const;
+export type RecordState = (typeof RecordState)[keyof typeof RecordState];
+
+/** What a member says about a record, in the order of the numbers in requests. */
+export const ACKNOWLEDGE_TYPES = ['gap', 'accept', 'release', 'reject', 'renew'] as const;
+export type AcknowledgeType = (typeof ACKNOWLEDGE_TYPES)[number];
+
+export interface DeliveryRules {
+  readonly deliveryCountLimit: number;
+  readonly hasDeadLetters: boolean;
+}
+
+/** The start offset passes a record when it is finished. */
+export const isFinished = (state: RecordState): boolean =>
+  state === RecordState.acknowledged || state === RecordState.archived;
+
+/**
+ * What becomes of an acquired record. An expired lock and the end of the member's session count as
+ * `release`. No event here changes the delivery count: only acquiring a record raises it.
+ */
+export function stateAfter(
+  event: AcknowledgeType,
+  deliveryCount: number,
+  { deliveryCountLimit, hasDeadLetters }: DeliveryRules,
+): RecordState {
+  const givenUp = hasDeadLetters ? RecordState.archiving : RecordState.archived;
+  switch (event) {
+    case 'accept':
+      return RecordState.acknowledged;
+    case 'release':
+      return deliveryCount < deliveryCountLimit ? RecordState.available : givenUp;
+    case 'reject':
+      return givenUp;
+    case 'gap':
+      return RecordState.archived;
+    case 'renew':
+      return RecordState.acquired;
+  }
+}
+
+/** Whether the next delivery of a record is its last one, and must contain no other record. */
+export const comesAlone = (deliveryCount: number, { deliveryCountLimit }: DeliveryRules): boolean =>
+  deliveryCountLimit > 2 && deliveryCount >= deliveryCountLimit - 1;
+
+/**
+ * One bad record can make a member fail with all records of a response. So records that have used
+ * half of their attempts come in smaller and smaller parts of the `size` in which they came first.
+ * Returns how many records such a response may have, or Infinity if the record is not failing.
+ */
+export function isolationLimit(deliveryCount: number, size: number, rules: DeliveryRules): number {
+  const halvings = deliveryCount - Math.max(2, Math.ceil(rules.deliveryCountLimit / 2)) + 1;
+  if (halvings <= 0) return Infinity;
+  return comesAlone(deliveryCount, rules) ? 1 : Math.max(1, Math.floor(size / 2 ** halvings));
+}

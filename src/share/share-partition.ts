@@ -1,0 +1,460 @@
+/**
+ * The states of the records of one partition for one share group, as its leader keeps them
+ * (KIP-932). Neighbours with the same state form one range, so the work depends on the number of
+ * ranges and not on the number of records.
+ */
+import type { Offset } from '../base/ids';
+import type { MonotonicMs } from '../base/times';
+import { ApiError, Errors } from '../protocol/errors';
+import { type Acknowledgement, type OffsetRange, sizeOf } from './acknowledgements';
+import type { DeadRange, StateBatch, StateChange } from './persister';
+import { comesAlone, isFinished, isolationLimit, RecordState, stateAfter } from './record-state';
+import type { ShareRules } from './rules';
+
+/** A batch of the log, or offsets that have none. */
+export interface LogSpan extends OffsetRange {
+  /** Nobody may get these offsets: compaction has removed them, or their transaction is aborted. */
+  readonly isSkipped: boolean;
+}
+
+export interface AcquireRequest {
+  readonly memberId: string;
+  readonly maxRecords: number;
+  /** If not, `maxRecords` is rounded up to the end of a batch (KIP-1206). */
+  readonly isExact: boolean;
+  /** New records are split into ranges of at least this size, at the borders of batches. */
+  readonly batchSize: number;
+}
+
+export interface AcquiredRecords extends OffsetRange {
+  readonly deliveryCount: number;
+}
+
+export interface Lock extends AcquiredRecords {
+  readonly memberId: string;
+  readonly lockedUntilMs: MonotonicMs;
+}
+
+interface Range {
+  firstOffset: Offset;
+  lastOffset: Offset;
+  state: RecordState;
+  deliveryCount: number;
+  /** Shared by the records that were first delivered together. Isolation halves its size. */
+  readonly origin: { size: number };
+  /** These two mean something only while the records are acquired. */
+  memberId: string;
+  lockedUntilMs: MonotonicMs;
+  /** The state that an acknowledgement asks for. The records stay acquired until it is stored. */
+  pending: RecordState | undefined;
+  /** Whether the coordinator must still be told, or the write that tells it is under way. */
+  write: 'due' | 'sent' | undefined;
+  /** Set until `takeDeadRanges` has returned the records. */
+  cause: DeadRange['cause'] | undefined;
+}
+
+export class SharePartition {
+  /** The window: all offsets from the start offset to the end offset, without holes. */
+  #ranges: Range[] = [];
+  #startOffset: Offset;
+  #writtenStartOffset: Offset;
+
+  /** `stored` is in ascending order. The records between its batches are available. */
+  constructor(startOffset: Offset, stored: readonly StateBatch[], rules: ShareRules) {
+    this.#startOffset = startOffset;
+    this.#writtenStartOffset = startOffset;
+    for (const { firstOffset, lastOffset, deliveryState, deliveryCount } of stored) {
+      if (lastOffset < this.endOffset) continue;
+      if (firstOffset > this.endOffset) this.#append(firstOffset - 1);
+      const range = this.#append(lastOffset);
+      range.deliveryCount = deliveryCount;
+      range.state = STORED_STATES.find((state) => state === deliveryState) ?? RecordState.available;
+      if (range.state !== RecordState.archiving) continue;
+      // The cause is not stored.
+      range.cause = deliveryCount >= rules.deliveryCountLimit ? 'delivery-limit' : 'rejected';
+    }
+    this.#tidy();
+  }
+
+  /** The first record that is not finished. */
+  get startOffset(): Offset {
+    return this.#startOffset;
+  }
+
+  /** The first offset after the window. */
+  get endOffset(): Offset {
+    const last = this.#ranges.at(-1);
+    return last === undefined ? this.#startOffset : last.lastOffset + 1;
+  }
+
+  /** The records that members hold and have not acknowledged. */
+  get locks(): readonly Lock[] {
+    return this.#ranges.filter(isLocked);
+  }
+
+  /** When `expireLocks` has work. Infinity if there are no locks. */
+  get nextExpiryMs(): MonotonicMs {
+    let earliest = Infinity;
+    for (const range of this.#ranges) {
+      if (isLocked(range)) earliest = Math.min(earliest, range.lockedUntilMs);
+    }
+    return earliest;
+  }
+
+  /** Includes the records whose acknowledgement is not stored yet. */
+  holdsAny(memberId: string): boolean {
+    return this.#ranges.some(
+      (range) => range.state === RecordState.acquired && range.memberId === memberId,
+    );
+  }
+
+  isWindowFull(rules: ShareRules): boolean {
+    return this.#room(rules) <= 0;
+  }
+
+  /** The lowest offset that a member can get, if the log has it. Infinity if there is none. */
+  nextOffset(rules: ShareRules): Offset {
+    const available = this.#ranges.find(isAvailable);
+    return available?.firstOffset ?? (this.isWindowFull(rules) ? Infinity : this.endOffset);
+  }
+
+  /** Up to which offset the log must be read to find `maxRecords`. */
+  lastWantedOffset(maxRecords: number, rules: ShareRules): Offset {
+    let left = maxRecords;
+    let last = -1;
+    for (const range of this.#ranges) {
+      if (!isAvailable(range)) continue;
+      if (sizeOf(range) >= left) return range.firstOffset + left - 1;
+      left -= sizeOf(range);
+      last = range.lastOffset;
+    }
+    const room = this.#room(rules);
+    return room > 0 ? this.endOffset + Math.min(left, room) - 1 : last;
+  }
+
+  /**
+   * Locks the lowest available records for a member, and archives the skipped ones. `log` must
+   * cover all offsets from `nextOffset` on, as far as it goes.
+   */
+  acquire(
+    log: readonly LogSpan[],
+    request: AcquireRequest,
+    rules: ShareRules,
+    nowMs: MonotonicMs,
+  ): readonly AcquiredRecords[] {
+    for (const [range] of this.#cut(log.filter(({ isSkipped }) => isSkipped))) {
+      if (isAvailable(range)) change(range, RecordState.archived);
+    }
+    let again = 0;
+    for (const range of this.#ranges) if (isAvailable(range)) again += sizeOf(range);
+    const maxRecords = Math.min(request.maxRecords, again + Math.max(0, this.#room(rules)));
+    const isIsolating = this.#ranges.some(
+      (range) => isAvailable(range) && limitOf(range, rules) < Infinity,
+    );
+    if (!isIsolating) this.#extend(log, maxRecords - again, request);
+    const chosen = this.#choose(log, maxRecords, request.isExact, rules);
+    const acquired = this.#cut(chosen).map(([range]) => {
+      range.state = RecordState.acquired;
+      range.deliveryCount += 1;
+      range.memberId = request.memberId;
+      range.lockedUntilMs = nowMs + rules.lockDurationMs;
+      const { firstOffset, lastOffset, deliveryCount } = range;
+      return { firstOffset, lastOffset, deliveryCount };
+    });
+    this.#tidy();
+    return acquired;
+  }
+
+  /** Adds whole batches to the window, until it has `count` more records. */
+  #extend(log: readonly LogSpan[], count: number, { isExact, batchSize }: AcquireRequest): void {
+    let left = count;
+    let growing: Range | undefined;
+    for (const { lastOffset, isSkipped } of log) {
+      if (left <= 0) return;
+      const size = lastOffset - this.endOffset + 1;
+      if (size <= 0) continue;
+      if (isSkipped) {
+        change(this.#append(lastOffset), RecordState.archived);
+        growing = undefined;
+        continue;
+      }
+      left -= size;
+      if (growing !== undefined && (isExact || growing.origin.size < batchSize)) {
+        growing.lastOffset = lastOffset;
+        growing.origin.size += size;
+      } else growing = this.#append(lastOffset);
+    }
+  }
+
+  /** The available records for one response. */
+  #choose(log: readonly LogSpan[], maxRecords: number, isExact: boolean, rules: ShareRules) {
+    const chosen: OffsetRange[] = [];
+    const lastRead = log.at(-1)?.lastOffset ?? -1;
+    let count = 0;
+    let isolated = Infinity;
+    let firstOrigin: Range['origin'] | undefined;
+    for (const range of this.#ranges) {
+      const { firstOffset, origin } = range;
+      if (count >= maxRecords || firstOffset > lastRead) break;
+      if (!isAvailable(range)) continue;
+      firstOrigin ??= origin;
+      if (isolated === Infinity) isolated = limitOf(range, rules);
+      // Failing records share a response only with those that they first came with.
+      if (count >= isolated || (isolated < Infinity && origin !== firstOrigin)) break;
+      if (count > 0 && comesAlone(range.deliveryCount, rules)) break;
+      let lastOffset = firstOffset + maxRecords - count - 1;
+      if (!isExact && lastOffset < range.lastOffset) lastOffset = endOfBatch(log, lastOffset);
+      const lastIsolated = firstOffset + isolated - count - 1;
+      lastOffset = Math.min(lastOffset, lastIsolated, range.lastOffset, lastRead);
+      chosen.push({ firstOffset, lastOffset });
+      count += lastOffset - firstOffset + 1;
+    }
+    return chosen;
+  }
+
+  /**
+   * Applies all acknowledgements, or throws an ApiError and applies none. Offsets below the start
+   * offset succeed. Returns whether the result depends on the next write.
+   */
+  acknowledge(
+    memberId: string,
+    acknowledgements: readonly Acknowledgement[],
+    rules: ShareRules,
+    nowMs: MonotonicMs,
+  ): boolean {
+    if ((acknowledgements.at(-1)?.lastOffset ?? -1) >= this.endOffset) {
+      if (this.#ranges.length === 0) throw invalidState(NOT_IN_WINDOW);
+      throw new ApiError(Errors.INVALID_REQUEST, PAST_WINDOW);
+    }
+    const parts = this.#cut(acknowledgements);
+    try {
+      for (const [range, { type }] of parts) {
+        if (!isLocked(range) || range.lockedUntilMs <= nowMs) throw invalidState(NOT_ACQUIRED);
+        if (range.memberId !== memberId) throw invalidState(NOT_OWNER);
+        if (type === 'renew' && !rules.mayRenew) throw invalidState(NO_RENEWING);
+      }
+      for (const [range, { type }] of parts) {
+        if (type === 'renew') range.lockedUntilMs = nowMs + rules.lockDurationMs;
+        else {
+          range.pending = stateAfter(type, range.deliveryCount, rules);
+          range.cause = causeOf(range.pending, type);
+          range.write = 'due';
+        }
+      }
+      return parts.some(([, { type }]) => type !== 'renew');
+    } finally {
+      this.#tidy();
+    }
+  }
+
+  /** Releases the records of a member. Those that it has acknowledged follow if their write fails. */
+  release(memberId: string, rules: ShareRules): void {
+    for (const range of this.#ranges) {
+      if (range.memberId === memberId) range.lockedUntilMs = -Infinity;
+    }
+    this.expireLocks(rules, -Infinity);
+  }
+
+  /** Returns how many records have lost their lock. That holds even if its write fails. */
+  expireLocks(rules: ShareRules, nowMs: MonotonicMs): number {
+    let count = 0;
+    for (const range of this.#ranges) {
+      if (!isLocked(range) || range.lockedUntilMs > nowMs) continue;
+      change(range, stateAfter('release', range.deliveryCount, rules));
+      range.cause = causeOf(range.state, 'release');
+      count += sizeOf(range);
+    }
+    this.#tidy();
+    return count;
+  }
+
+  /** Makes all locks older, for tests that advance the time. */
+  ageLocks(byMs: number): void {
+    for (const range of this.#ranges) range.lockedUntilMs -= byMs;
+  }
+
+  /** Forgets the records below the start of the log, including locked ones. */
+  skipTo(logStartOffset: Offset): void {
+    if (logStartOffset <= this.#startOffset) return;
+    this.#ranges = this.#ranges.filter(({ lastOffset }) => lastOffset >= logStartOffset);
+    if (this.#ranges[0] !== undefined) this.#ranges[0].firstOffset = logStartOffset;
+    this.#startOffset = logStartOffset;
+    this.#tidy();
+  }
+
+  /** The records whose dead letters are due, each of them once. Call `archive` afterwards. */
+  takeDeadRanges(): readonly DeadRange[] {
+    const dead: DeadRange[] = [];
+    for (const range of this.#ranges) {
+      const { firstOffset, lastOffset, deliveryCount, cause, state, write } = range;
+      if (cause === undefined || state !== RecordState.archiving || write !== undefined) continue;
+      dead.push({ firstOffset, lastOffset, deliveryCount, cause });
+      range.cause = undefined;
+    }
+    return dead;
+  }
+
+  archive(dead: readonly DeadRange[]): void {
+    for (const [range] of this.#cut(dead)) change(range, RecordState.archived);
+    this.#tidy();
+  }
+
+  /**
+   * All changes since the last write, or undefined if there are none. The start offset is the one
+   * that holds when they are stored. Call `finishWrite` before you take the next write.
+   */
+  takeWrite(): Omit<StateChange, 'stateEpoch' | 'leaderEpoch'> | undefined {
+    const stateBatches: StateBatch[] = [];
+    let startOffset = this.#startOffset;
+    let deliveryCompleteCount = 0;
+    let isDue = startOffset > this.#writtenStartOffset;
+    for (const range of this.#ranges) {
+      const { firstOffset, lastOffset } = range;
+      const state = range.pending ?? range.state;
+      if (isFinished(state) && firstOffset === startOffset) startOffset = lastOffset + 1;
+      else if (isFinished(state)) deliveryCompleteCount += sizeOf(range);
+      if (range.write !== 'due') continue;
+      range.write = 'sent';
+      isDue = true;
+      if (lastOffset < startOffset) continue;
+      // The records were acquired again before their release could be stored.
+      const isAcquired = state === RecordState.acquired;
+      const deliveryState = isAcquired ? RecordState.available : state;
+      const deliveryCount = range.deliveryCount - (isAcquired ? 1 : 0);
+      stateBatches.push({ firstOffset, lastOffset, deliveryState, deliveryCount });
+    }
+    if (!isDue) return undefined;
+    this.#writtenStartOffset = startOffset;
+    return { startOffset, deliveryCompleteCount, stateBatches };
+  }
+
+  /** If the write has failed, its acknowledgements are undone, and their locks go on. */
+  finishWrite(isStored: boolean): void {
+    for (const range of this.#ranges) {
+      if (range.write !== 'sent') continue;
+      range.write = undefined;
+      if (range.pending === undefined) continue;
+      if (isStored) range.state = range.pending;
+      else range.cause = undefined;
+      range.pending = undefined;
+    }
+    this.#tidy();
+    this.#writtenStartOffset = Math.min(this.#writtenStartOffset, this.#startOffset);
+  }
+
+  /** How many more offsets the window may get. */
+  #room({ windowSize }: ShareRules): number {
+    return windowSize - (this.endOffset - this.#startOffset);
+  }
+
+  /** Extends the window with available records. */
+  #append(lastOffset: Offset): Range {
+    const firstOffset = this.endOffset;
+    const range: Range = {
+      firstOffset,
+      lastOffset,
+      state: RecordState.available,
+      deliveryCount: 0,
+      origin: { size: lastOffset - firstOffset + 1 },
+      memberId: '',
+      lockedUntilMs: 0,
+      pending: undefined,
+      write: undefined,
+      cause: undefined,
+    };
+    this.#ranges.push(range);
+    return range;
+  }
+
+  /** Splits ranges at the borders of `spans`, which ascend. Returns those inside, with their span. */
+  #cut<Span extends OffsetRange>(spans: readonly Span[]): readonly (readonly [Range, Span])[] {
+    if (spans.length === 0) return [];
+    const all: Range[] = [];
+    const inside: [Range, Span][] = [];
+    let at = 0;
+    for (const whole of this.#ranges) {
+      for (let range: Range | undefined = whole; range !== undefined; ) {
+        while ((spans[at]?.lastOffset ?? Infinity) < range.firstOffset) at++;
+        all.push(range);
+        const span = spans[at];
+        if (span === undefined) break;
+        const isInside: boolean = span.firstOffset <= range.firstOffset;
+        if (isInside) inside.push([range, span]);
+        range = splitOff(range, isInside ? span.lastOffset + 1 : span.firstOffset);
+      }
+    }
+    this.#ranges = all;
+    return inside;
+  }
+
+  /** Moves the start offset past finished records, and joins neighbours that are alike. */
+  #tidy(): void {
+    const ranges = this.#ranges;
+    let count = 0;
+    for (const range of ranges) {
+      const previous = count === 0 ? undefined : ranges[count - 1];
+      if (previous === undefined && isFinished(range.state)) {
+        this.#startOffset = range.lastOffset + 1;
+      } else if (previous !== undefined && areAlike(previous, range)) {
+        previous.lastOffset = range.lastOffset;
+      } else ranges[count++] = range;
+    }
+    ranges.length = count;
+  }
+}
+
+const STORED_STATES = [RecordState.acknowledged, RecordState.archiving, RecordState.archived];
+
+const isAvailable = ({ state }: Range): boolean => state === RecordState.available;
+
+const isLocked = ({ state, pending }: Range): boolean =>
+  state === RecordState.acquired && pending === undefined;
+
+const limitOf = ({ deliveryCount, origin }: Range, rules: ShareRules): number =>
+  isolationLimit(deliveryCount, origin.size, rules);
+
+const endOfBatch = (log: readonly LogSpan[], offset: Offset): Offset =>
+  log.find(({ lastOffset }) => lastOffset >= offset)?.lastOffset ?? offset;
+
+function causeOf(state: RecordState, type: Acknowledgement['type']): Range['cause'] {
+  if (state !== RecordState.archiving) return undefined;
+  return type === 'reject' ? 'rejected' : 'delivery-limit';
+}
+
+/** A change that no member waits for. It takes effect at once, and is stored afterwards. */
+function change(range: Range, state: RecordState): void {
+  range.state = state;
+  range.write = 'due';
+}
+
+/** Ends the range before `offset`, and returns the rest of it if there is one. */
+function splitOff(range: Range, offset: Offset): Range | undefined {
+  if (offset > range.lastOffset) return undefined;
+  const rest = { ...range, firstOffset: offset };
+  range.lastOffset = offset - 1;
+  return rest;
+}
+
+function areAlike(one: Range, other: Range): boolean {
+  if (one.write !== other.write) return false;
+  // Nothing more happens to finished records that are stored.
+  if (one.write === undefined && isFinished(one.state)) return isFinished(other.state);
+  if (one.state !== other.state || one.deliveryCount !== other.deliveryCount) return false;
+  if (one.origin !== other.origin || one.cause !== other.cause) return false;
+  return (
+    one.state !== RecordState.acquired ||
+    (one.memberId === other.memberId &&
+      one.lockedUntilMs === other.lockedUntilMs &&
+      one.pending === other.pending)
+  );
+}
+
+// Kafka's messages.
+const NOT_IN_WINDOW =
+  'Batch record not found. The request batch offsets are not found in the cache.';
+const PAST_WINDOW = 'Batch record not found. The last offset in request is past acquired records.';
+const NOT_ACQUIRED = 'The batch cannot be acknowledged. The batch is not in the acquired state.';
+const NOT_OWNER = 'Member is not the owner of batch record';
+const NO_RENEWING = 'Renewing acquisition locks is not enabled for the group.';
+
+const invalidState = (message: string) => new ApiError(Errors.INVALID_RECORD_STATE, message);
