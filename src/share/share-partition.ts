@@ -300,14 +300,14 @@ export class SharePartition {
   }
 
   /**
-   * All changes since the last write, or undefined if there are none. The start offset is the one
-   * that holds when they are stored. Call `finishWrite` before you take the next write.
+   * All changes since the last write, or undefined if there are none and no write `isNeeded`. The
+   * start offset is the one that holds when they are stored. Call `finishWrite` before the next.
    */
-  takeWrite(): Omit<StateChange, 'stateEpoch' | 'leaderEpoch'> | undefined {
+  takeWrite(isNeeded: boolean): Omit<StateChange, 'stateEpoch' | 'leaderEpoch'> | undefined {
     const stateBatches: StateBatch[] = [];
     let startOffset = this.#startOffset;
     let deliveryCompleteCount = 0;
-    let isDue = startOffset > this.#writtenStartOffset;
+    let isDue = isNeeded || startOffset > this.#writtenStartOffset;
     for (const range of this.#ranges) {
       const { firstOffset, lastOffset } = range;
       const state = range.pending ?? range.state;

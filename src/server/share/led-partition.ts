@@ -34,6 +34,10 @@ export interface LeaderContext extends Pick<Services, 'clock' | 'logger' | 'offl
   readonly persister: Persister;
   readonly deadLetters: DeadLetters;
   rulesOf(groupId: string): ShareRules;
+  /** Rises with each call, and so tells which of two events came first. */
+  nextTick(): number;
+  /** Whether the cluster has another broker, which could have taken over a partition. */
+  hasOtherBrokers(): boolean;
   onLockTimeouts(count: number): void;
   onClosed(partition: LedPartition): void;
   /** Called for a bug. */
@@ -66,6 +70,9 @@ export class LedPartition {
   #confirmedAtMs = -Infinity;
   #confirmation: 'valid' | 'asking' | 'failed' = 'valid';
   #isWriting = false;
+  /** When the latest write started, and when the latest one that has succeeded did. */
+  #sentTick = 0;
+  #storedTick = 0;
   /** Acknowledgements that arrive during a write share the next one. */
   #nextWrite: ReturnType<typeof deferred<ErrorCode>> | undefined;
   readonly #tasks = new Set<Promise<void>>();
@@ -155,13 +162,32 @@ export class LedPartition {
     if (stored.stateEpoch !== this.#stateEpoch || !isOurOffset) return this.close(Errors.NONE);
     this.#confirmation = 'valid';
     this.#confirmedAtMs = askedAtMs;
-    this.wake();
+    this.#wakeAll();
   }
 
-  /** About how many bytes a member could get now. Exact only up to `minBytes`. */
-  availableBytes(minBytes: number, rules: ShareRules): number {
+  /** Whether a fetch from `tick` waits only for the coordinator, and not for new records. */
+  isPreparing(tick: number, rules: ShareRules): boolean {
+    if (this.closedWith !== undefined || this.#confirmation === 'failed') return false;
+    return !this.isReady || (!this.#isProven(tick) && this.#nextOffset(rules) !== undefined);
+  }
+
+  /**
+   * A broker may not know yet that another one leads, and has confirmed acknowledgements. But the
+   * coordinator refuses its writes by then. So a fetch gets records only after a write that has
+   * started after its arrival. That of its own acknowledgements counts.
+   */
+  #isProven(tick: number): boolean {
+    return this.#storedTick > tick || !this.context.hasOtherBrokers();
+  }
+
+  /** About how many bytes a fetch that arrived at `tick` could get now, up to `minBytes`. */
+  availableBytes(tick: number, minBytes: number, rules: ShareRules): number {
     const from = this.#nextOffset(rules);
     if (from === undefined) return 0;
+    if (!this.#isProven(tick)) {
+      if (this.#sentTick < tick) void this.#requestWrite();
+      return 0;
+    }
     if (minBytes <= 1) return 1;
     return this.partition.readableBytes({
       fetchOffset: BigInt(from),
@@ -176,13 +202,14 @@ export class LedPartition {
   /** Undefined if the member gets no records. Throws StorageError or CorruptLogError. */
   acquire(
     request: AcquireRequest,
-    limit: { readonly maxBytes: number; readonly atLeastOneBatch: boolean },
+    limit: { readonly tick: number; readonly maxBytes: number; readonly atLeastOneBatch: boolean },
     rules: ShareRules,
   ): Delivery | undefined {
     const from = this.#nextOffset(rules);
     const { records } = this;
     const { log } = this.partition;
     if (from === undefined || records === undefined || log === undefined) return undefined;
+    if (!this.#isProven(limit.tick)) return undefined;
     const spans = readSpans(log, {
       from,
       lastWanted: records.lastWantedOffset(request.maxRecords, rules),
@@ -216,11 +243,11 @@ export class LedPartition {
     const { records } = this;
     if (records === undefined) return Errors.UNKNOWN_TOPIC_OR_PARTITION;
     const nowMs = this.context.clock.monotonicMs();
-    const needsWrite = records.acknowledge(memberId, acknowledgements, rules, nowMs);
-    if (needsWrite) this.#nextWrite ??= deferred<ErrorCode>();
-    const result = needsWrite ? this.#nextWrite?.promise : undefined;
+    if (records.acknowledge(memberId, acknowledgements, rules, nowMs)) return this.#requestWrite();
+    // Offsets below the start offset succeed, and so they must stay below it after a crash.
+    if (this.#storedOffset < records.startOffset) return this.#requestWrite();
     this.#afterChange();
-    return result ?? Errors.NONE;
+    return Errors.NONE;
   }
 
   /** Resolves when the locks that have expired by that are stored. */
@@ -254,7 +281,7 @@ export class LedPartition {
     this.#timer?.cancel();
     this.#nextWrite?.resolve(errorCode === Errors.NONE ? Errors.NOT_LEADER_OR_FOLLOWER : errorCode);
     this.context.onClosed(this);
-    for (const fetch of [...this.waiting]) fetch();
+    this.#wakeAll();
   }
 
   async #load(): Promise<void> {
@@ -280,6 +307,7 @@ export class LedPartition {
     this.#confirmedAtMs = askedAtMs;
     this.records = new SharePartition(startOffset, stored.stateBatches, this.rules);
     this.#onPartitionChanged();
+    this.#wakeAll();
   }
 
   #failToLoad(error: PersisterError): void {
@@ -315,10 +343,8 @@ export class LedPartition {
     if (!this.#isWriting) {
       const dead = records.takeDeadRanges();
       if (dead.length > 0) this.#run(this.#writeDeadLetters(dead));
-      const change = records.takeWrite();
+      const change = records.takeWrite(this.#nextWrite !== undefined);
       if (change !== undefined) this.#run(this.#write(change));
-      // The log start has passed the acknowledged records, and that is stored already.
-      else this.#takeNextWrite()?.resolve(Errors.NONE);
     }
     const { nextExpiryMs } = records;
     // A timer that fires too early costs less than a new timer for each acknowledgement.
@@ -340,7 +366,9 @@ export class LedPartition {
   }
 
   async #write(change: RecordChanges): Promise<void> {
-    const acknowledged = this.#takeNextWrite();
+    const acknowledged = this.#nextWrite;
+    this.#nextWrite = undefined;
+    this.#sentTick = this.context.nextTick();
     this.#isWriting = true;
     const sentAtMs = this.context.clock.monotonicMs();
     this.#sentOffset = Math.max(this.#sentOffset, change.startOffset);
@@ -352,20 +380,24 @@ export class LedPartition {
     this.records?.finishWrite(isStored);
     if (isStored) {
       this.#storedOffset = change.startOffset;
+      this.#storedTick = this.#sentTick;
       this.#confirmedAtMs = sentAtMs;
       this.#afterChange();
       return this.wake();
     }
     this.#report('written', result);
+    this.#confirmation = 'failed';
     if (result.errorCode === Errors.FENCED_LEADER_EPOCH) this.close(errorCode);
     else if (STATE_IS_GONE.includes(result.errorCode)) this.close(Errors.NONE);
     else this.#expireLocks();
   }
 
-  #takeNextWrite() {
-    const next = this.#nextWrite;
-    this.#nextWrite = undefined;
-    return next;
+  /** Resolves with the result of a write that starts now, or after the one that is under way. */
+  #requestWrite(): Promise<ErrorCode> {
+    this.#nextWrite ??= deferred<ErrorCode>();
+    const { promise } = this.#nextWrite;
+    this.#afterChange();
+    return promise;
   }
 
   #store(change: RecordChanges) {
@@ -392,6 +424,11 @@ export class LedPartition {
 
   #closeIfUnused(): void {
     if (this.#members.size === 0 && this.isIdle) this.close(Errors.NONE);
+  }
+
+  /** For news that can end a fetch without records. */
+  #wakeAll(): void {
+    for (const fetch of [...this.waiting]) fetch();
   }
 
   #wakeInNextTurn(): void {

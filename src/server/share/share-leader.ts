@@ -10,7 +10,7 @@ import type { Services } from '../services';
 import { type LeaderContext, LedPartition } from './led-partition';
 import { partitionKey, type ShareSession, ShareSessions } from './sessions';
 
-export type ShareLeaderOptions = Omit<LeaderContext, 'rulesOf' | 'onClosed'> &
+export type ShareLeaderOptions = Omit<LeaderContext, 'rulesOf' | 'nextTick' | 'hasOtherBrokers' | 'onClosed'> &
   Pick<Services, 'settings' | 'image'>;
 
 export class ShareLeader {
@@ -19,11 +19,14 @@ export class ShareLeader {
   readonly #partitions = new Map<string, LedPartition>();
   readonly #context: LeaderContext;
   #isStopped = false;
+  #tick = 0;
 
   constructor(private readonly options: ShareLeaderOptions) {
     this.#context = {
       ...options,
       rulesOf: (groupId) => this.rulesOf(groupId),
+      nextTick: () => this.nextTick(),
+      hasOtherBrokers: () => options.image().brokers.size > 1,
       onClosed: ({ key }) => this.#partitions.delete(coordinatorKey(key)),
     };
   }
@@ -35,6 +38,10 @@ export class ShareLeader {
   /** No load, write or dead letter is under way. */
   get isIdle(): boolean {
     return this.partitions.every(({ isIdle }) => isIdle);
+  }
+
+  nextTick(): number {
+    return ++this.#tick;
   }
 
   /** Each request reads them again, so a changed setting applies to the next one. */

@@ -29,6 +29,8 @@ const WHOLE_BATCHES = 0;
 const RECORD_LIMIT = 1;
 /** After this time, a response that has records counts as full. The next one gets the others. */
 const MAX_READ_MS = 5;
+/** How much longer than it has asked a fetch waits if only the coordinator keeps it waiting. */
+const GRACE_MS = 500;
 
 export const shareFetch: Handler<typeof ShareFetch>['handle'] = (request, context, services) => {
   const delivery = new DeliveryRequest(request, context, services);
@@ -93,12 +95,18 @@ class SessionFetch {
   /** The session has ended, or has a newer fetch. */
   #isEnded = false;
   #stopWaiting: (() => void) | undefined;
+  /** MaxWaitMs is over. */
+  #isOverdue = false;
+  #isAttempting = false;
+  readonly #tick: number;
 
   constructor(
     private readonly request: Request,
     private readonly delivery: DeliveryRequest,
     private readonly session: ShareSession,
-  ) {}
+  ) {
+    this.#tick = delivery.services.share.leader.nextTick();
+  }
 
   async run(hasAcknowledgements: boolean): Promise<Response> {
     const { request, delivery, session } = this;
@@ -158,13 +166,11 @@ class SessionFetch {
     this.#sources = await mapInTurns(rotated, clock, (wanted) =>
       this.#open({ wanted, led: undefined, errorCode: Errors.NONE, delivery: undefined }),
     );
-    if (this.#isEnded || !this.#wantsRecords || this.#attempt(request.minBytes)) return;
-    const isLoading = this.#sources.some(({ led }) => led?.isReady === false);
-    // The first records of a group should not need a second request.
-    const limitMs = isLoading ? Infinity : settings.get('ottla.fetch.max.wait.ms');
-    const waitMs = Math.min(request.maxWaitMs, limitMs);
-    if (waitMs > 0) await this.#wait(waitMs);
-    else this.#attempt(0);
+    if (this.#isEnded || !this.#wantsRecords || this.#attempt()) return;
+    const waitMs = Math.min(request.maxWaitMs, settings.get('ottla.fetch.max.wait.ms'));
+    if (waitMs > 0 && (await this.#wait(waitMs))) return;
+    this.#isOverdue = true;
+    if (!this.#isEnded && !this.#attempt()) await this.#wait(GRACE_MS);
   }
 
   get #wantsRecords(): boolean {
@@ -187,53 +193,52 @@ class SessionFetch {
     return source;
   }
 
-  #wait(waitMs: number): Promise<void> {
+  /** Resolves with false if the time is over before there is a reason to respond. */
+  #wait(waitMs: number): Promise<boolean> {
     return new Promise((resolve) => {
-      const timer = this.delivery.services.clock.setTimer(waitMs, () => {
-        this.#attempt(0);
-        this.#stopWaiting?.();
-      });
-      this.#stopWaiting = () => {
+      const stop = (isDone: boolean): void => {
         this.#stopWaiting = undefined;
         timer.cancel();
         for (const { led } of this.#sources) led?.waiting.delete(this.#retry);
-        resolve();
+        resolve(isDone);
       };
+      const timer = this.delivery.services.clock.setTimer(waitMs, () => stop(false));
+      this.#stopWaiting = () => stop(true);
       for (const { led } of this.#sources) led?.waiting.add(this.#retry);
     });
   }
 
-  #isAttempting = false;
-
   readonly #retry = (): void => {
     // A partition that an attempt closes calls all fetches that wait for it, including this one.
     if (this.#isAttempting || this.#stopWaiting === undefined) return;
-    if (this.#attempt(this.request.minBytes)) this.#stopWaiting?.();
+    if (this.#attempt()) this.#stopWaiting?.();
   };
 
-  /** Acquires records if there are `minBytes` of them. Returns whether to respond now. */
-  #attempt(minBytes: number): boolean {
+  /** Acquires records if there are enough of them. Returns whether to respond now. */
+  #attempt(): boolean {
     const { context, services, rules } = this.delivery;
     const maxBytes = Math.min(
       this.request.maxBytes,
       services.settings.get('fetch.max.bytes'),
       services.quotas?.maxFetchBytes(context) ?? Infinity,
     );
-    const needed = Math.max(1, Math.min(minBytes, maxBytes));
+    const needed = this.#isOverdue ? 1 : Math.max(1, Math.min(this.request.minBytes, maxBytes));
     let available = 0;
     let isAnyOpen = false;
     let hasNews = false;
     this.#isAttempting = true;
     for (const source of this.#sources) {
-      if (available < needed) available += source.led?.availableBytes(needed, rules) ?? 0;
+      available += source.led?.availableBytes(this.#tick, needed, rules) ?? 0;
       if (source.led?.closedWith !== undefined) this.#onClosed(source, source.led.closedWith);
       isAnyOpen ||= source.errorCode === Errors.NONE;
       const { errorCode, wanted } = source;
       hasNews ||= errorCode === Errors.NOT_LEADER_OR_FOLLOWER && errorCode !== wanted.reported;
     }
     const hasResult = available >= needed && this.#acquire(maxBytes);
+    const isOver =
+      this.#isOverdue && !this.#sources.some(({ led }) => led?.isPreparing(this.#tick, rules));
     this.#isAttempting = false;
-    return hasResult || hasNews || !isAnyOpen;
+    return hasResult || hasNews || isOver || !isAnyOpen;
   }
 
   #onClosed(source: Source, errorCode: number): void {
@@ -257,7 +262,8 @@ class SessionFetch {
     let hasResult = false;
     for (const source of this.#sources) {
       // The first batch is returned even if it exceeds the limit (KIP-74).
-      const limit = { maxBytes: maxBytes - this.#bytes, atLeastOneBatch: this.#bytes === 0 };
+      const atLeastOneBatch = this.#bytes === 0;
+      const limit = { tick: this.#tick, maxBytes: maxBytes - this.#bytes, atLeastOneBatch };
       try {
         const wanted = { memberId, maxRecords, isExact, batchSize };
         source.delivery = source.led?.acquire(wanted, limit, rules);
