@@ -13,6 +13,7 @@ import { FetchSessionCache } from '../replication/fetch-session-cache';
 import type { ReplicaFetcherManager } from '../replication/fetching/replica-fetcher-manager';
 import { Purgatory } from '../replication/purgatory';
 import type { ReplicaManager } from '../replication/replica-manager';
+import type { Activity } from '../server/activity/activity';
 import { ClientMetricsManager } from '../server/telemetry/client-metrics-manager';
 import { isCordoned } from '../settings/cordoned-folders';
 import type { ListenerConfig } from '../settings/listeners';
@@ -42,6 +43,7 @@ export interface BrokerRoleOptions {
   readonly clients: ClientFactory;
   readonly quorum: MetadataQuorum;
   readonly controller: ControllerClient;
+  readonly activity: Activity;
   /** The listeners to register, with their real ports. */
   readonly listeners: readonly ListenerConfig[];
   /** Called for a bug. */
@@ -113,7 +115,7 @@ export class BrokerRole {
       groups,
       takeProducerId: () => producerIds.nextIfAvailable(),
     });
-    this.#shareOptions = { ...shared, platform, purgatory, clients, controller, logger: log };
+    this.#shareOptions = { ...options, ...shared, purgatory, logger: log };
 
     logs.onFolderOffline(({ path }) => {
       replicas.folderFailed(path);

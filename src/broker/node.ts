@@ -354,6 +354,7 @@ export class KafkaNode implements TestableNode {
     if (settings.hasRole('broker')) {
       this.#brokerRole = new BrokerRole({
         ...context,
+        activity: this.activity,
         logs: this.#logs,
         partitionSettings: this.#partitionSettings,
         listeners: clientListeners

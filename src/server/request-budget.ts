@@ -108,7 +108,8 @@ export function encodeIfLarge(
   services: Services,
 ): unknown {
   // Their records are not copied and have limits of their own, and the rest has a fixed size.
-  if (api === Produce || api === Fetch || api === FetchSnapshot || api === ShareFetch) return result;
+  if (api === Produce || api === Fetch || api === FetchSnapshot || api === ShareFetch)
+    return result;
   if (isPromise(result)) {
     return result.then((response) => encodeIfLarge(api, response, context, services));
   }

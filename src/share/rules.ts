@@ -33,7 +33,12 @@ export function shareRules(
   };
 }
 
-const UNIT_MS: Readonly<Record<string, number>> = { d: 86_400_000, h: 3_600_000, m: 60_000, s: 1000 };
+const UNIT_MS: Readonly<Record<string, number>> = {
+  d: 86_400_000,
+  h: 3_600_000,
+  m: 60_000,
+  s: 1000,
+};
 
 /** How far back a valid `by_duration:PnDTnHnMn.nS` reaches. */
 export function resetDurationMs(offsetReset: string): number {

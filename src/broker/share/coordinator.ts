@@ -30,7 +30,12 @@ export class ShareCoordinatorService
   /** Undefined once the service is closed. */
   #pruning: Timer | undefined;
 
-  constructor(context: CoordinatorContext, settings: Settings) {
+  /** `onReplaced` learns of each request that initializes or deletes a state. */
+  constructor(
+    context: CoordinatorContext,
+    settings: Settings,
+    private readonly onReplaced: (key: SharePartitionKey) => void,
+  ) {
     super({
       context,
       topic: stateTopic(settings),
@@ -55,11 +60,13 @@ export class ShareCoordinatorService
     const id = coordinatorKey(key);
     // The partitions of a new topic open one after another. This one opens now.
     this.#context.replicas.get(SHARE_STATE_TOPIC, this.partitionFor(id) ?? -1);
-    return this.handle<ResultOf<Name>>(
+    const result = this.handle<ResultOf<Name>>(
       id,
       (coordinator, ticket, now) => coordinator.handle(operation, key, fields, ticket, now),
       coordinatorError,
     );
+    if (operation === 'initialize' || operation === 'delete') this.onReplaced(key);
+    return result;
   }
 
   /** Also removes the state of deleted topics. A coordinator that is loading does that later. */

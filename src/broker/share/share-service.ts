@@ -3,7 +3,9 @@ import type { MetadataDelta } from '../../metadata/image/delta';
 import type { MetadataImage } from '../../metadata/image/image';
 import type { Platform } from '../../platform/platform';
 import type { Purgatory } from '../../replication/purgatory';
+import type { Activity } from '../../server/activity/activity';
 import type { ShareServices } from '../../server/services';
+import { ShareLeader } from '../../server/share/share-leader';
 import type { Settings } from '../../settings/settings';
 import type { DeadLetters } from '../../share/persister';
 import type { ClientFactory } from '../connections/client-factory';
@@ -17,6 +19,7 @@ export interface ShareServiceOptions extends CoordinatorContext {
   readonly platform: Platform;
   readonly settings: Settings;
   readonly purgatory: Purgatory;
+  readonly activity: Activity;
   readonly clients: ClientFactory;
   readonly controller: ControllerClient;
 }
@@ -25,18 +28,29 @@ export class ShareService implements ShareServices {
   readonly coordinator: ShareCoordinatorService;
   readonly persister: StatePersister;
   declare readonly deadLetters: DeadLetters;
+  readonly leader: ShareLeader;
   readonly #clients: InterBrokerClient[] = [];
 
   constructor(readonly options: ShareServiceOptions) {
-    this.coordinator = new ShareCoordinatorService(options, options.settings);
+    this.coordinator = new ShareCoordinatorService(options, options.settings, (key) =>
+      this.leader.find(key)?.confirm(),
+    );
     this.persister = new StatePersister(options, this.coordinator, this.#newClient('state'));
+    this.leader = new ShareLeader({
+      ...options,
+      offload: options.platform.offload,
+      persister: this.persister,
+      deadLetters: this.deadLetters,
+    });
   }
 
   onMetadataUpdate(image: MetadataImage, delta: MetadataDelta): void {
     this.coordinator.onMetadataUpdate(image, delta);
+    this.leader.onMetadataUpdate(image, delta);
   }
 
   close(): void {
+    this.leader.close();
     this.persister.close();
     this.coordinator.close();
     for (const client of this.#clients) client.close();

@@ -30,7 +30,7 @@ import { chooseStartOffset, readSpans } from './log-reads';
 const CONFIRMED_FOR_MS = 1000;
 const FETCHES_PER_TURN = 50;
 
-export interface LeaderContext extends Pick<Services, 'clock' | 'logger' | 'offload'> {
+export interface LeaderContext extends Pick<Services, 'clock' | 'logger' | 'offload' | 'activity'> {
   readonly persister: Persister;
   readonly deadLetters: DeadLetters;
   rulesOf(groupId: string): ShareRules;
@@ -38,7 +38,6 @@ export interface LeaderContext extends Pick<Services, 'clock' | 'logger' | 'offl
   nextTick(): number;
   /** Whether the cluster has another broker, which could have taken over a partition. */
   hasOtherBrokers(): boolean;
-  onLockTimeouts(count: number): void;
   onClosed(partition: LedPartition): void;
   /** Called for a bug. */
   failed(error: unknown): void;
@@ -298,7 +297,11 @@ export class LedPartition {
       if (chosen.kind === 'rejected') return this.close(chosen.errorCode as ErrorCode);
       startOffset = chosen.value;
       // Otherwise the next load would choose again, and skip the records that came in between.
-      const written = await this.#store({ startOffset, deliveryCompleteCount: 0, stateBatches: [] });
+      const written = await this.#store({
+        startOffset,
+        deliveryCompleteCount: 0,
+        stateBatches: [],
+      });
       if (this.closedWith !== undefined) return;
       if ('errorCode' in written) return this.#failToLoad(written);
     }
@@ -360,7 +363,7 @@ export class LedPartition {
 
   #expireLocks(): void {
     const count = this.records?.expireLocks(this.rules, this.context.clock.monotonicMs()) ?? 0;
-    this.context.onLockTimeouts(count);
+    this.context.activity.counters.deliveries.lockTimeouts += count;
     this.#afterChange();
     this.wake();
   }

@@ -10,7 +10,10 @@ import type { Services } from '../services';
 import { type LeaderContext, LedPartition } from './led-partition';
 import { partitionKey, type ShareSession, ShareSessions } from './sessions';
 
-export type ShareLeaderOptions = Omit<LeaderContext, 'rulesOf' | 'nextTick' | 'hasOtherBrokers' | 'onClosed'> &
+export type ShareLeaderOptions = Omit<
+  LeaderContext,
+  'rulesOf' | 'nextTick' | 'hasOtherBrokers' | 'onClosed'
+> &
   Pick<Services, 'settings' | 'image'>;
 
 export class ShareLeader {
@@ -60,7 +63,11 @@ export class ShareLeader {
   /** Starts to load the share partition if necessary. Undefined if this broker is not the leader. */
   use(session: ShareSession, partition: Partition): LedPartition | undefined {
     if (!partition.isLeader || this.#isStopped) return undefined;
-    const key = { groupId: session.groupId, topicId: partition.topicId, partition: partition.index };
+    const key = {
+      groupId: session.groupId,
+      topicId: partition.topicId,
+      partition: partition.index,
+    };
     let led = this.find(key);
     if (led === undefined) {
       led = new LedPartition(key, partition, this.#context);
