@@ -19,11 +19,6 @@ import { TOPIC_SETTINGS } from '../src/settings/topic-settings';
 
 /** The APIs of Kafka 4.4 that ottla does not support, with the reasons. */
 export const NOT_SERVED: Readonly<Record<string, string>> = {
-  ShareGroupHeartbeat: 'share groups are not served yet',
-  ShareGroupDescribe: 'share groups are not served yet',
-  DescribeShareGroupOffsets: 'share groups are not served yet',
-  AlterShareGroupOffsets: 'share groups are not served yet',
-  DeleteShareGroupOffsets: 'share groups are not served yet',
   StreamsGroupHeartbeat: 'streams groups are not served yet',
   StreamsGroupDescribe: 'streams groups are not served yet',
   StreamsGroupTopologyDescriptionUpdate: 'streams groups are not served yet',

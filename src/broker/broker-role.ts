@@ -115,7 +115,7 @@ export class BrokerRole {
       groups,
       takeProducerId: () => producerIds.nextIfAvailable(),
     });
-    this.#shareOptions = { ...options, ...shared, purgatory, logger: log };
+    this.#shareOptions = { ...options, ...shared, groups, purgatory, logger: log };
 
     logs.onFolderOffline(({ path }) => {
       replicas.folderFailed(path);

@@ -1,13 +1,14 @@
 /** The program of the worker thread. */
 import { exportTask, scanTask } from '../admin/browse/scan';
 import { parseLinesTask } from '../admin/message-json';
+import { assignSharesTask } from '../group/share/assignor';
 import { serveOffload } from '../platform/offload-worker';
 import { collectIfDue } from '../protocol/records/compression/garbage';
 import { prepareBoundedZstd } from '../protocol/records/compression/zstd';
 import { offloadTasks } from './offload-tasks';
 
-// The console's tasks are not in `offloadTasks`, because every broker loads that file.
-const tasks = [...offloadTasks, scanTask, exportTask, parseLinesTask];
+// These tasks are rare. They are not in `offloadTasks`, because every broker loads that file.
+const tasks = [...offloadTasks, scanTask, exportTask, parseLinesTask, assignSharesTask];
 
 // Tasks wait in the thread's queue until it has loaded zstd.
 void prepareBoundedZstd().then(() => serveOffload(tasks, () => collectIfDue('major')));

@@ -1,8 +1,9 @@
 /** What settings must be together, each by itself being valid. */
 
 import { OperatorError } from '../base/operator-error';
+import type { BrokerSettingName as Name } from '../settings/broker-settings';
 import { cordonProblem } from '../settings/cordoned-folders';
-import { assignorNames } from '../settings/group-settings';
+import { assignorNames, GROUP_BOUNDS } from '../settings/group-settings';
 import { ignoredSecurityProblem } from '../settings/ignored-security';
 import { securityProtocolOf, usesTls } from '../settings/listeners';
 import type { Settings } from '../settings/settings';
@@ -20,7 +21,8 @@ export function checkSettings(settings: Settings): void {
   const folders = settings.get('log.dirs') ?? settings.get('log.dir');
   const problem = cordonProblem(settings.get('cordoned.log.dirs'), folders);
   if (problem !== undefined) throw new OperatorError(problem);
-  checkConsumerGroups(settings);
+  checkAssignors(settings);
+  checkGroupLimits(settings);
 }
 
 /** Whether this node's roles go with what is said of the controllers. */
@@ -62,34 +64,43 @@ function checkRetention(settings: Settings): void {
   throw new OperatorError(`${inForce} is 0: give at least 1, or -1 to keep records for ever.`);
 }
 
-function checkConsumerGroups(settings: Settings): void {
+function checkAssignors(settings: Settings): void {
   const assignors = assignorNames(settings.get('group.consumer.assignors'));
   if (assignors.length === 0 || assignors.some((name) => name !== 'uniform' && name !== 'range')) {
     throw new OperatorError(
       `group.consumer.assignors is '${assignors}': list uniform, range or both.`,
     );
   }
-  const intervalMs = settings.get('group.consumer.heartbeat.interval.ms');
-  const timeoutMs = settings.get('group.consumer.session.timeout.ms');
-  if (intervalMs >= timeoutMs) {
+  const ofShares = assignorNames(settings.get('group.share.assignors'));
+  if (ofShares.join() !== 'simple') {
+    throw new OperatorError(`group.share.assignors is '${ofShares}': set it to simple.`);
+  }
+}
+
+function checkGroupLimits(settings: Settings): void {
+  for (const kind of ['consumer', 'share', 'streams'] as const) {
+    const interval = `group.${kind}.heartbeat.interval.ms` as const;
+    const timeout = `group.${kind}.session.timeout.ms` as const;
+    if (settings.get(interval) < settings.get(timeout)) continue;
     throw new OperatorError(
-      `group.consumer.heartbeat.interval.ms is ${intervalMs}: it must be less than ` +
-        `group.consumer.session.timeout.ms, which is ${timeoutMs}.`,
+      `${interval} is ${settings.get(interval)}: it must be less than ` +
+        `${timeout}, which is ${settings.get(timeout)}.`,
     );
   }
-  for (const name of ['heartbeat.interval', 'session.timeout', 'assignment.interval'] as const) {
-    const [min, max] = [`group.consumer.min.${name}.ms`, `group.consumer.max.${name}.ms`] as const;
-    const value = settings.get(`group.consumer.${name}.ms`);
-    // Unlike in Kafka, a test can shorten a time without also changing the default of its limit.
-    const checksDefaults = !settings.forgives('intervals-beyond-limits');
-    const isTooLow = (checksDefaults || settings.isSet(min)) && value < settings.get(min);
-    const isTooHigh = (checksDefaults || settings.isSet(max)) && value > settings.get(max);
-    if (!isTooLow && !isTooHigh) continue;
-    const limit = isTooLow ? min : max;
-    throw new OperatorError(
-      `group.consumer.${name}.ms is ${value}, but ${limit} is ${settings.get(limit)}: change one.`,
-    );
+  // Unlike in Kafka, a test can shorten a time without also changing the default of its limit.
+  const checksDefaults = !settings.forgives('intervals-beyond-limits');
+  const check = (name: string, limit: string | undefined, sign: 1 | -1): void => {
+    if (limit === undefined || !(checksDefaults || settings.isSet(limit as Name))) return;
+    const [value, bound] = [settings.get(name as Name), settings.get(limit as Name)];
+    if (sign * (Number(value) - Number(bound)) <= 0) return;
+    throw new OperatorError(`${name} is ${value}, but ${limit} is ${bound}: change one.`);
+  };
+  for (const { name, min, max } of GROUP_BOUNDS) {
+    check(`group.${name}`, min, -1);
+    check(`group.${name}`, max, 1);
   }
+  // Each member needs a session on each broker.
+  check('group.share.max.share.sessions', 'group.share.max.size', -1);
 }
 
 /**

@@ -34,13 +34,18 @@ import type { Caller, GroupChange, GroupDecision, GroupNow } from './group';
 import type { ClassicProtocol, GroupKind } from './kind';
 import * as offsets from './offsets';
 import type { GroupRecord } from './records';
+import type * as Share from './share/groups';
 import { GroupState, LiveGroups } from './state';
 import { EXPIRATION_TIMER, parseGroupTimer } from './timers';
 import { combine } from './update';
 
 export type ListedGroup = Element<ResponseDraft<typeof ListGroups>['groups']>;
 
+/** A share group remains until the share coordinator has deleted its state. */
+export type Deletion = ErrorCode | 'has-share-state';
+
 export class Groups implements Decider<GroupRecord, GroupChange, GroupNow> {
+  #share: Share.ShareGroups | undefined;
   readonly classic: ClassicGroups;
   readonly consumer: ConsumerGroups;
 
@@ -54,8 +59,11 @@ export class Groups implements Decider<GroupRecord, GroupChange, GroupNow> {
   }
 
   /** Like streams groups, their code loads with the first request or record that needs it. */
-  get share(): GroupKind {
-    return this.classic;
+  get share(): Share.ShareGroups {
+    if (this.#share !== undefined) return this.#share;
+    const { ShareGroups }: typeof Share = require('./share/groups');
+    this.#share = new ShareGroups(this.state, this.live, this.settings);
+    return this.#share;
   }
 
   // Streams groups.
@@ -121,7 +129,8 @@ export class Groups implements Decider<GroupRecord, GroupChange, GroupNow> {
     if (groupId === '') {
       return respond(ticket, { errorCode: Errors.INVALID_GROUP_ID, topics: [] });
     }
-    const group = this.live.find(groupId);
+    const found = this.live.find(groupId);
+    const group = found?.type === 'share' ? undefined : found;
     const errorCode =
       group === undefined ? Errors.GROUP_ID_NOT_FOUND : offsets.deleteOffsetsError(group);
     if (group === undefined || errorCode !== Errors.NONE) {
@@ -157,12 +166,15 @@ export class Groups implements Decider<GroupRecord, GroupChange, GroupNow> {
     return this.live.rebalances.timelineOf(groupId, this.kindOf(groupId).awaited(groupId));
   }
 
-  /** One group of a DeleteGroups request. Responds with an error code. */
+  /** One group of a DeleteGroups request. Responds with a `Deletion`. */
   delete(groupId: string, ticket: Ticket): GroupDecision {
     const group = this.live.find(groupId);
     if (group?.state !== 'Empty') {
       const errorCode = group === undefined ? Errors.GROUP_ID_NOT_FOUND : Errors.NON_EMPTY_GROUP;
       return respond(ticket, errorCode, this.state.metadataOffsetOf(groupId));
+    }
+    if (this.#share?.find(groupId)?.topics.size) {
+      return respond(ticket, 'has-share-state', this.state.metadataOffsetOf(groupId));
     }
     const records = removeAllOffsets(this.state.offsets, groupId);
     const fields = { offsets: records.length };
@@ -175,14 +187,16 @@ export class Groups implements Decider<GroupRecord, GroupChange, GroupNow> {
   }
 
   /**
-   * Topics were deleted: removes the offsets that groups have committed for them. If the response
-   * is true, there are more offsets to remove, so call this again.
+   * Topics were deleted: groups forget them and the offsets that they have committed for them. If
+   * the response is true, there is more to remove, so call this again.
    */
   onTopicsDeleted(
     topics: readonly { readonly name: string; readonly id: Uuid }[],
     ticket: Ticket,
     now: GroupNow,
   ): GroupDecision {
+    const records = this.#share?.forgetTopics(new Set(topics.map(({ id }) => id)), now) ?? [];
+    if (records.length > 0) return { ...respond(ticket, true), records, isPart: true };
     return removeOffsetsOfTopics(this.state, topics, ticket, now);
   }
 

@@ -27,6 +27,14 @@ interface EpochKind {
 /** The kinds of groups that write each step. The code of a rare kind loads with its first record. */
 const EPOCH_KINDS: readonly EpochKind[] = [
   { type: 'consumer', prefix: 'ConsumerGroup', create: (groupId) => new ConsumerGroup(groupId) },
+  {
+    type: 'share',
+    prefix: 'ShareGroup',
+    create(groupId) {
+      const { ShareGroup }: typeof import('./share/group') = require('./share/group');
+      return new ShareGroup(groupId);
+    },
+  },
 ];
 
 interface StoredGroup {

@@ -25,6 +25,7 @@ import type { GroupCoordinator, ShareCoordinators, TransactionCoordinator } from
 import type { EncodedResponse } from './forwarding/encoded-response';
 import type { ClientQuotas } from './quotas/client-quotas';
 import type { ShareLeader } from './share/share-leader';
+import type { EndOffsets, GroupStates } from './share/group-states';
 import type { ClientMetricsManager } from './telemetry/client-metrics-manager';
 
 export interface Services {
@@ -68,6 +69,8 @@ export interface Services {
 
 export interface ShareServices {
   readonly coordinator: ShareCoordinators;
+  readonly groupStates: GroupStates;
+  readonly endOffsets: EndOffsets;
   readonly persister: Persister;
   readonly deadLetters: DeadLetters;
   readonly leader: ShareLeader;

@@ -293,7 +293,7 @@ const ROWS = [
     { valid: atLeast(1) }),
   int('group.share.initialize.retry.interval.ms', '30000', 'low',
     'How long a group coordinator waits before it tries again to initialize a partition of a ' +
-    'share group.', { valid: atLeast(1), isInternal: true }),
+    'share group.', { valid: atLeast(1), isInternal: true, isIgnored: true }),
   int('group.share.max.assignment.interval.ms', '15000', 'medium',
     'The highest value that a share group may have for `share.assignment.interval.ms`.',
     { valid: atLeast(0) }),

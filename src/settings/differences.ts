@@ -44,6 +44,20 @@ export const FAST_DEFAULTS: readonly FastDefault[] = [
     use: 'tests',
     kafka: 'A KIP-848 group gets a new assignment at most once a second.',
   },
+  ...(['share', 'streams'] as const).flatMap((kind): FastDefault[] => [
+    {
+      setting: `group.${kind}.heartbeat.interval.ms`,
+      value: '100',
+      use: 'tests',
+      kafka: `Members of ${kind} groups learn of a new assignment with a heartbeat every 5 s.`,
+    },
+    {
+      setting: `group.${kind}.assignment.interval.ms`,
+      value: '0',
+      use: 'tests',
+      kafka: `A ${kind} group gets a new assignment at most once a second.`,
+    },
+  ]),
   {
     setting: 'ottla.fetch.max.wait.ms',
     value: '50',
@@ -113,6 +127,14 @@ export const FORGIVEN = {
     kafka: 'A static KIP-848 member that joins again without leaving gets UNRELEASED_INSTANCE_ID.',
     ottla: 'It may join if it has the same member id.',
   },
+  'share-assignment-at-once': {
+    kafka: 'A member of a new share group gets its partitions with a later heartbeat, after 5 s.',
+    ottla: 'A member gets them in the response to the heartbeat that names its topics.',
+  },
+  'share-start-at-assignment': {
+    kafka: 'With `latest`, a share group skips what is written before its first fetch.',
+    ottla: 'It gets all records that are written after a member has got the partition.',
+  },
   'slow-sync': {
     kafka: 'A member that sends no SyncGroup within the rebalance timeout is removed.',
     ottla: 'It has at least its session timeout.',
@@ -126,7 +148,7 @@ export const FORGIVEN = {
     ottla: 'The limit is the size of a segment.',
   },
   'intervals-beyond-limits': {
-    kafka: 'The broker does not start if a `group.consumer.*` time is outside its `min` and `max`.',
+    kafka: 'The broker does not start if a default for groups is outside its `min` and `max`.',
     ottla: 'Only the limits that are set count, not their defaults.',
   },
   'move-spares-offset-fetch': {
@@ -200,6 +222,18 @@ export const KEPT: readonly (Difference & { readonly reason: string })[] = [
       'They complete: see [transactions](compatibility.md#differences-from-kafka) and ' +
       '[groups](consumer-groups.md#differences-from-apache-kafka-44).',
     reason: 'They depend on races or failures inside Kafka, which no test can rely on.',
+  },
+  {
+    kafka: 'AlterShareGroupOffsets accepts offsets below -1 and beyond the end of the partition.',
+    ottla: 'They get OFFSET_OUT_OF_RANGE.',
+    reason: 'The group would skip records that are not written yet, and show a negative lag.',
+  },
+  {
+    kafka:
+      'If the initialization of a share group is interrupted, it is repeated after 30 s, and ' +
+      'then starts at offset 0 whatever `share.auto.offset.reset` says.',
+    ottla: 'The next heartbeat repeats it, and the setting applies.',
+    reason: 'This depends on a failure inside Kafka, which no test can rely on.',
   },
   {
     kafka: "A group with librdkafka's `cooperative-sticky` cannot be upgraded to KIP-848.",

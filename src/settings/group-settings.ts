@@ -132,7 +132,11 @@ export const GROUP_SETTINGS = new SettingsTable<SettingDefinition>([
 ]);
 
 /** The broker settings that limit the values of group settings. */
-const BOUNDS: readonly { readonly name: string; readonly min?: string; readonly max?: string }[] = [
+export const GROUP_BOUNDS: readonly {
+  readonly name: string;
+  readonly min?: string;
+  readonly max?: string;
+}[] = [
   bounds('consumer', 'heartbeat.interval.ms'),
   bounds('consumer', 'session.timeout.ms'),
   bounds('consumer', 'assignment.interval.ms'),
@@ -150,7 +154,7 @@ const BOUNDS: readonly { readonly name: string; readonly min?: string; readonly 
   { name: 'streams.num.warmup.replicas', max: 'group.streams.max.warmup.replicas' },
 ];
 
-const BOUNDS_BY_NAME = new Map(BOUNDS.map((row) => [row.name, row]));
+const BOUNDS_BY_NAME = new Map(GROUP_BOUNDS.map((row) => [row.name, row]));
 
 /** The group settings whose default is the broker's setting `group.NAME`. */
 type NameWithDefault<Name = BrokerSettingName> = Name extends `group.${infer Rest}` ? Rest : never;
@@ -226,7 +230,7 @@ function boundsProblem(
   values: SettingValues,
   brokerValue: (name: string) => string,
 ): SettingProblem | undefined {
-  for (const { name, min, max } of BOUNDS) {
+  for (const { name, min, max } of GROUP_BOUNDS) {
     const value = values.get(name);
     if (value === undefined) continue;
     const least = min === undefined ? Number.NEGATIVE_INFINITY : Number(brokerValue(min));

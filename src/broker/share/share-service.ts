@@ -1,10 +1,12 @@
-/** All parts of share groups on this broker, except the members. It is loaded on first use. */
+/** All parts of share groups on this broker, except their members. It is loaded on first use. */
 import type { MetadataDelta } from '../../metadata/image/delta';
 import type { MetadataImage } from '../../metadata/image/image';
 import type { Platform } from '../../platform/platform';
 import type { Purgatory } from '../../replication/purgatory';
 import type { Activity } from '../../server/activity/activity';
+import type { GroupCoordinator } from '../../server/coordinators';
 import type { ShareServices } from '../../server/services';
+import { type EndOffsets, GroupStates } from '../../server/share/group-states';
 import { ShareLeader } from '../../server/share/share-leader';
 import type { Settings } from '../../settings/settings';
 import type { DeadLetters } from '../../share/persister';
@@ -13,9 +15,11 @@ import type { ControllerClient } from '../connections/controller-client';
 import type { InterBrokerClient } from '../connections/inter-broker-client';
 import type { CoordinatorContext } from '../coordination/runtime';
 import { ShareCoordinatorService } from './coordinator';
+import { endOffsetsFinder } from './end-offsets';
 import { StatePersister } from './persister';
 
 export interface ShareServiceOptions extends CoordinatorContext {
+  readonly groups: GroupCoordinator;
   readonly platform: Platform;
   readonly settings: Settings;
   readonly purgatory: Purgatory;
@@ -25,6 +29,8 @@ export interface ShareServiceOptions extends CoordinatorContext {
 }
 
 export class ShareService implements ShareServices {
+  readonly groupStates: GroupStates;
+  readonly endOffsets: EndOffsets;
   readonly coordinator: ShareCoordinatorService;
   readonly persister: StatePersister;
   declare readonly deadLetters: DeadLetters;
@@ -42,6 +48,10 @@ export class ShareService implements ShareServices {
       persister: this.persister,
       deadLetters: this.deadLetters,
     });
+    const { persister } = this;
+    const endOffsets = endOffsetsFinder(options, this.#newClient('offsets'));
+    this.endOffsets = endOffsets;
+    this.groupStates = new GroupStates({ ...options, persister, endOffsets });
   }
 
   onMetadataUpdate(image: MetadataImage, delta: MetadataDelta): void {

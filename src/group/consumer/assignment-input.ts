@@ -1,6 +1,7 @@
 /** What the target assignment of a consumer group depends on. */
-import { createHash } from 'node:crypto';
+
 import { assignorNames } from '../../settings/group-settings';
+import { hashOf } from '../epochs/target-assignment';
 import type { EpochGroupUpdate } from '../epochs/update';
 import type { AssignorInput, AssignorTopic } from './assignors/input';
 import type { ConsumerGroup } from './group';
@@ -50,10 +51,7 @@ export function sizeOf({ topics, members }: AssignorInput): number {
   return topics.reduce((size, { partitionCount }) => size + partitionCount + members.length, 0);
 }
 
-/** Kafka uses another function, so a group that moves between Kafka and ottla gets a new epoch. */
 export function metadataHashOf(update: Update): bigint {
   const topics = topicsToAssign(update);
-  if (topics.length === 0) return 0n;
-  const text = JSON.stringify([assignorOf(update), topics]);
-  return createHash('sha256').update(text).digest().readBigInt64BE();
+  return topics.length === 0 ? 0n : hashOf([assignorOf(update), topics]);
 }

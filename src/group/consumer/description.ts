@@ -4,7 +4,7 @@ import type { ResponseDraft } from '../../protocol/api';
 import type { ConsumerGroupDescribe } from '../../protocol/apis/consumer-group-describe';
 import { Errors } from '../../protocol/errors';
 import type { Element } from '../../protocol/schema';
-import { listOf, type PartitionList } from '../epochs/partitions';
+import { listOf, withNames } from '../epochs/partitions';
 import type { ConsumerGroup } from './group';
 import { ownedKeys } from './member';
 
@@ -61,10 +61,3 @@ export const describeError = (
   assignorName: '',
   members: [],
 });
-
-/** Leaves out topics that were deleted. */
-export const withNames = (list: PartitionList, image: MetadataImage) =>
-  list.flatMap(({ topicId, partitions }) => {
-    const topicName = image.topicById(topicId)?.name;
-    return topicName === undefined ? [] : [{ topicId, topicName, partitions }];
-  });

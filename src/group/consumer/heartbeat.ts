@@ -7,13 +7,14 @@ import { assignorNames } from '../../settings/group-settings';
 import type { Settings } from '../../settings/settings';
 import { hasAny, listOf } from '../epochs/partitions';
 import { AWAY_EPOCH, checkEpoch, identify, JOIN_EPOCH } from '../epochs/sessions';
+import { checkedTopicNames } from '../epochs/subscription';
 import { updateEpoch, updateTargets } from '../epochs/target-assignment';
 import type { Caller } from '../group';
 import type { Member } from './member';
 import { admit, checkReleased, extendSession, leaveTemporarily, removeMember } from './membership';
 import { reconcile } from './reconciliation';
 import { resolveRegex } from './regex';
-import { checkedTopicNames, updateMember } from './subscription';
+import { updateMember } from './subscription';
 import type { ConsumerGroupUpdate } from './update';
 
 export type ConsumerHeartbeatRequest = RequestOf<typeof ConsumerGroupHeartbeat>;

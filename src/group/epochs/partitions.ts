@@ -1,6 +1,7 @@
 /** Sets of partitions: as lists by topic in messages and records, and as keys in maps. */
 import { addTo } from '../../base/group-by';
 import type { Uuid } from '../../base/ids';
+import type { MetadataImage } from '../../metadata/image/image';
 
 export type PartitionList = readonly {
   readonly topicId: Uuid;
@@ -42,3 +43,10 @@ export function areSame(one: Iterable<string>, other: Iterable<string>): boolean
   const [first, second] = [new Set(one), new Set(other)];
   return first.size === second.size && [...first].every((item) => second.has(item));
 }
+
+/** Leaves out topics that were deleted. */
+export const withNames = (list: PartitionList, image: MetadataImage) =>
+  list.flatMap(({ topicId, partitions }) => {
+    const topicName = image.topicById(topicId)?.name;
+    return topicName === undefined ? [] : [{ topicId, topicName, partitions }];
+  });

@@ -2,6 +2,7 @@
  * A change to a group raises its epoch. The assignor then computes a target for each member, and
  * that epoch becomes the assignment epoch.
  */
+import { createHash } from 'node:crypto';
 import { invariant } from '../../base/invariant';
 import type { SendResult } from '../../machine/machine';
 import type { NewTargets } from './soft-state';
@@ -28,6 +29,10 @@ export function updateEpoch(update: EpochGroupUpdate): void {
   update.changeSoft(update.noSoft);
 }
 
+/** Kafka uses another function, so a group that moves between Kafka and ottla gets a new epoch. */
+export const hashOf = (metadata: unknown): bigint =>
+  createHash('sha256').update(JSON.stringify(metadata)).digest().readBigInt64BE();
+
 /** Successive images share the parts that did not change. */
 function hasNewMetadata({ soft: { checkedImage }, now: { image } }: EpochGroupUpdate): boolean {
   return (
@@ -38,13 +43,13 @@ function hasNewMetadata({ soft: { checkedImage }, now: { image } }: EpochGroupUp
 }
 
 /** Computes new targets if the group needs them and the assignment interval is over. */
-export function updateTargets(update: EpochGroupUpdate): void {
+export function updateTargets(update: EpochGroupUpdate, ignoresInterval = false): void {
   const { group, config, now } = update;
   if (group.assignmentEpoch >= group.epoch || update.soft.job !== undefined) return;
   const ageMs = now.wallMs - group.assignmentTimestampMs;
   // The age is negative if the clock of the previous coordinator was ahead.
   const isRecent = ageMs >= 0 && ageMs < config.assignmentIntervalMs;
-  if (isRecent && group.assignmentTimestampMs !== 0) return;
+  if (isRecent && group.assignmentTimestampMs !== 0 && !ignoresInterval) return;
   const run = update.prepareAssignor();
   const compute = () => run.task.work(run.input as never);
   if (config.mayUseWorker && run.size > MAX_INLINE_SIZE) {

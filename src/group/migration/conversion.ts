@@ -8,11 +8,10 @@ import {
 import { ConsumerProtocolAssignment } from '../../protocol/messages';
 import type { Settings } from '../../settings/settings';
 import type { ClassicMember } from '../classic/group';
-import { withNames } from '../consumer/description';
 import { type Member, newMember } from '../consumer/member';
-import { checkedTopicNames } from '../consumer/subscription';
 import type { ConsumerGroupUpdate } from '../consumer/update';
-import { listOf, type PartitionKey, type PartitionList } from '../epochs/partitions';
+import { listOf, type PartitionKey, type PartitionList, withNames } from '../epochs/partitions';
+import { checkedTopicNames } from '../epochs/subscription';
 
 export function policyAllows(settings: Settings, direction: 'upgrade' | 'downgrade'): boolean {
   const policy = settings.get('group.consumer.migration.policy').toLowerCase();

@@ -1,0 +1,186 @@
+/** Share groups (KIP-932): turns each request and timer of a group into a decision. */
+import type { Uuid } from '../../base/ids';
+import { PART_BYTES, respond, type Ticket } from '../../machine/machine';
+import type { ResponseDraft } from '../../protocol/api';
+import type { ShareGroupDescribe } from '../../protocol/apis/share-group-describe';
+import { ShareGroupHeartbeat } from '../../protocol/apis/share-group-heartbeat';
+import { ApiError, type ErrorCode, Errors } from '../../protocol/errors';
+import type { Element } from '../../protocol/schema';
+import { EpochGroups } from '../epochs/groups';
+import { withNames } from '../epochs/partitions';
+import { JOIN_EPOCH, restartSession } from '../epochs/sessions';
+import type { Caller, GroupDecision, GroupNow } from '../group';
+import type { GroupKind } from '../kind';
+import type { GroupTimer } from '../timers';
+import { ASSIGNOR_NAME } from './assignor';
+import { ShareGroup } from './group';
+import {
+  checkHeartbeat,
+  type HeartbeatResult,
+  heartbeat,
+  removeMember,
+  type ShareHeartbeatRequest,
+  type Urgency,
+} from './heartbeat';
+import { groupTombstones, type ShareRecord, topicsRecord } from './record';
+import type { ChangedTopic } from './state-changes';
+import { ShareGroupUpdate, type ShareSoftState } from './update';
+
+export type DescribedShareGroup = Element<ResponseDraft<typeof ShareGroupDescribe>['groups']>;
+
+/** Roughly the size of a topic in the group's record, without its name and partitions. */
+const TOPIC_BYTES = 24;
+
+export class ShareGroups extends EpochGroups<ShareGroupUpdate> implements GroupKind {
+  protected readonly type = 'share';
+  protected readonly tombstones = groupTombstones;
+
+  /** ShareGroupHeartbeat. Responds with a `HeartbeatResult`. A member that joins creates a group. */
+  heartbeat(
+    request: ShareHeartbeatRequest,
+    caller: Caller,
+    urgency: Urgency,
+    ticket: Ticket,
+    now: GroupNow,
+  ): GroupDecision {
+    const { groupId, memberEpoch } = request;
+    const handle = (update: ShareGroupUpdate): HeartbeatResult => {
+      checkHeartbeat(request);
+      if (memberEpoch > JOIN_EPOCH && !this.state.has(groupId)) {
+        throw new ApiError(Errors.GROUP_ID_NOT_FOUND, `Share group ${groupId} not found.`);
+      }
+      this.#checkExists(groupId, memberEpoch === JOIN_EPOCH);
+      return heartbeat(update, request, caller, urgency);
+    };
+    return this.request(groupId, ticket, now, handle, (code, message) => ({
+      response: ShareGroupHeartbeat.errorResponse(request, code, caller.apiVersion, message),
+    }));
+  }
+
+  /**
+   * Runs a function of `state-changes.ts`. Responds with its result, or with an `ApiError`. Unless
+   * the step `mayCreate` the group, that must exist.
+   */
+  changeState<Result>(
+    groupId: string,
+    step: (update: ShareGroupUpdate) => Result,
+    mayCreate: boolean,
+    ticket: Ticket,
+    now: GroupNow,
+  ): GroupDecision {
+    const handle = (update: ShareGroupUpdate): Result | ApiError => {
+      this.#checkExists(groupId, mayCreate);
+      return step(update);
+    };
+    return this.request(groupId, ticket, now, handle, (code, text) => new ApiError(code, text));
+  }
+
+  /** Responds with a `DescribedShareGroup`. */
+  describe(groupId: string, ticket: Ticket, { image }: GroupNow): GroupDecision {
+    const group = this.find(groupId);
+    const response: DescribedShareGroup =
+      group === undefined
+        ? describeError(groupId, Errors.GROUP_ID_NOT_FOUND, this.notFoundMessage(groupId))
+        : {
+            errorCode: Errors.NONE,
+            groupId,
+            groupState: group.state,
+            groupEpoch: group.epoch,
+            assignmentEpoch: group.assignmentEpoch,
+            assignorName: ASSIGNOR_NAME,
+            members: group.members.values().map(({ instanceId: _, ...member }) => {
+              const { memberEpoch, assignedPartitions } = group.assignmentOf(member.memberId);
+              const assignment = { topicPartitions: withNames(assignedPartitions, image) };
+              return { ...member, memberEpoch, assignment };
+            }),
+          };
+    return respond(ticket, response, this.state.metadataOffsetOf(groupId));
+  }
+
+  /** Responds with the `ChangedTopic`s that have state; with none if this is no share group. */
+  initialized(groupId: string, ticket: Ticket): GroupDecision {
+    const topics: ChangedTopic[] = [...(this.find(groupId)?.topics ?? [])].flatMap(
+      ([topicId, { topicName, initialized: partitions }]) =>
+        partitions.length === 0 ? [] : { topicId, topicName, partitions },
+    );
+    return respond(ticket, topics, this.state.metadataOffsetOf(groupId));
+  }
+
+  /**
+   * The records with which some of the groups forget deleted topics. There are none once all have.
+   * The share coordinator removes its state by itself.
+   */
+  forgetTopics(topicIds: ReadonlySet<Uuid>, { partBytes = PART_BYTES }: GroupNow): ShareRecord[] {
+    const records: ShareRecord[] = [];
+    let bytes = 0;
+    for (const groupId of this.state.groupIds()) {
+      const topics = [...(this.find(groupId)?.topics ?? [])];
+      const kept = topics.filter(([topicId]) => !topicIds.has(topicId));
+      if (kept.length === topics.length) continue;
+      records.push(topicsRecord(groupId, new Map(kept)));
+      bytes += groupId.length + TOPIC_BYTES;
+      for (const [, { topicName, initialized, initializing }] of kept) {
+        bytes += TOPIC_BYTES + topicName.length + 4 * (initialized.length + initializing.length);
+      }
+      if (bytes >= partBytes) break;
+    }
+    return records;
+  }
+
+  /** A share group has no committed offsets. */
+  commitError(): ErrorCode {
+    return Errors.GROUP_ID_NOT_FOUND;
+  }
+
+  fetchError(): ErrorCode {
+    return Errors.NONE;
+  }
+
+  awaited(): undefined {
+    return undefined;
+  }
+
+  /** As in Kafka, a share group never expires and never becomes a group of another kind. */
+  override isUnused(): boolean {
+    return false;
+  }
+
+  /** Its only timers are those of the sessions. */
+  onTimer(timer: GroupTimer, now: GroupNow): GroupDecision {
+    const update = this.update(timer.groupId, now);
+    const member = timer.kind === 'session' ? update.group.members.get(timer.memberId) : undefined;
+    const reason = 'session of member timed out';
+    if (member !== undefined) removeMember(update, member, { kind: 'member_timed_out', reason });
+    return this.finish(update);
+  }
+
+  protected startTimers(update: ShareGroupUpdate): void {
+    for (const memberId of update.group.members.keys()) restartSession(update, memberId);
+  }
+
+  protected update(groupId: string, now: GroupNow): ShareGroupUpdate {
+    const group = this.find(groupId);
+    const soft = group && this.live.softStateOf<ShareSoftState>(groupId);
+    return new ShareGroupUpdate(group ?? new ShareGroup(groupId), soft, now, this.settings);
+  }
+
+  #checkExists(groupId: string, mayCreate: boolean): void {
+    if (this.find(groupId) !== undefined || (mayCreate && !this.state.has(groupId))) return;
+    throw new ApiError(Errors.GROUP_ID_NOT_FOUND, this.notFoundMessage(groupId));
+  }
+}
+
+export const describeError = (
+  groupId: string,
+  errorCode: number,
+  errorMessage: string | null = null,
+): DescribedShareGroup => ({
+  errorCode,
+  errorMessage,
+  groupId,
+  groupState: '',
+  groupEpoch: 0,
+  assignmentEpoch: 0,
+  assignorName: '',
+  members: [],
+});

@@ -1,0 +1,90 @@
+/** ShareGroupHeartbeat 1 and ShareGroupDescribe 1: the members of share groups (KIP-932). */
+import { type DescribedShareGroup, describeError } from '../../../group/share/groups';
+import type { HeartbeatResult, Urgency } from '../../../group/share/heartbeat';
+import type { Clock } from '../../../platform/platform';
+import type { ShareGroupDescribe } from '../../../protocol/apis/share-group-describe';
+import { ShareGroupHeartbeat } from '../../../protocol/apis/share-group-heartbeat';
+import { ApiError, Errors, errorCodeOf } from '../../../protocol/errors';
+import { groupNumber } from '../../../settings/group-settings';
+import type { Handler } from '../../handler';
+import { mapInTurns } from '../../turns';
+import { callerOf } from '../groups/caller';
+
+/** The length of a UUID as text. */
+const MAX_MEMBER_ID_LENGTH = 36;
+/** How long a response waits for the state of partitions. Later, a heartbeat brings them. */
+const MAX_WAIT_MS = 3_000;
+
+export const heartbeat: Handler<typeof ShareGroupHeartbeat>['handle'] = async (
+  request,
+  context,
+  services,
+) => {
+  const { groupId, memberId, subscribedTopicNames: names } = request;
+  const { groups, settings, clock } = services;
+  const refusal = (code: Parameters<typeof ShareGroupHeartbeat.errorResponse>[1]) =>
+    ShareGroupHeartbeat.errorResponse(request, code, context.apiVersion);
+  if (memberId === '' || memberId.length > MAX_MEMBER_ID_LENGTH) {
+    throw new ApiError(Errors.INVALID_REQUEST, 'Invalid member id in the request.');
+  }
+  if (names?.some((name) => !context.session.isAllowed('describe', { type: 'topic', name }))) {
+    return refusal(Errors.TOPIC_AUTHORIZATION_FAILED);
+  }
+  const send = (urgency: Urgency) =>
+    groups.handle<HeartbeatResult>(
+      groupId,
+      (all, ticket, now) => all.share.heartbeat(request, callerOf(context), urgency, ticket, now),
+      (code) => ({ response: refusal(code) }),
+    );
+  const isUrgent = names !== null && settings.forgives('share-assignment-at-once');
+  const { response, lacksState } = await send(isUrgent ? 'with-state' : 'in-turn');
+  if (!lacksState) return response;
+  const initialized = services.share.groupStates.initialize(groupId);
+  if (response !== undefined) return response;
+  // The member's session must not end while it waits.
+  const own = services.image().configOf({ type: 'group', name: groupId });
+  const sessionMs = groupNumber(own, 'share.session.timeout.ms', settings);
+  await atMost(Math.min(MAX_WAIT_MS, sessionMs / 2), initialized, clock);
+  return (await send('now')).response;
+};
+
+/** Resolves when `work` does, or when the time is over. */
+function atMost(timeMs: number, work: Promise<void>, clock: Clock): Promise<void> {
+  return new Promise((resolve) => {
+    const timer = clock.setTimer(timeMs, resolve);
+    void work.then(() => {
+      timer.cancel();
+      resolve();
+    });
+  });
+}
+
+export const describeGroups: Handler<typeof ShareGroupDescribe>['handle'] = async (
+  request,
+  { session },
+  { groups, clock },
+) => {
+  const describe = async (groupId: string): Promise<DescribedShareGroup> => {
+    const resource = { type: 'group', name: groupId } as const;
+    if (!session.isAllowed('describe', resource)) {
+      return describeError(groupId, Errors.GROUP_AUTHORIZATION_FAILED);
+    }
+    if (groupId === '') return describeError(groupId, Errors.INVALID_GROUP_ID);
+    const group = await groups
+      .request<DescribedShareGroup>(groupId, (all, ticket, now) =>
+        all.share.describe(groupId, ticket, now),
+      )
+      .catch((error) => describeError(groupId, errorCodeOf(error)));
+    if (group.errorCode !== Errors.NONE) return group;
+    const assigned = group.members.flatMap(({ assignment }) => assignment.topicPartitions);
+    const names = [...new Set(assigned.map(({ topicName }) => topicName))];
+    if (names.some((name) => !session.isAllowed('describe', { type: 'topic', name }))) {
+      const message =
+        'The group has described topic(s) that the client is not authorized to describe.';
+      return describeError(groupId, Errors.TOPIC_AUTHORIZATION_FAILED, message);
+    }
+    if (!request.includeAuthorizedOperations) return group;
+    return { ...group, authorizedOperations: session.authorizedOperations(resource) };
+  };
+  return { groups: await mapInTurns([...new Set(request.groupIds)], clock, describe) };
+};

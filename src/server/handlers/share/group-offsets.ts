@@ -1,0 +1,186 @@
+/**
+ * DescribeShareGroupOffsets 0–1, AlterShareGroupOffsets 0 and DeleteShareGroupOffsets 0: the start
+ * offsets of share groups (KIP-932). Version 1 adds the lag (KIP-1226).
+ */
+import { groupBy } from '../../../base/group-by';
+import { type Offset, type Uuid, ZERO_UUID } from '../../../base/ids';
+import type { ChangedTopic } from '../../../group/share/state-changes';
+import type { RequestOf } from '../../../protocol/api';
+import type { AlterShareGroupOffsets } from '../../../protocol/apis/alter-share-group-offsets';
+import type { DeleteShareGroupOffsets } from '../../../protocol/apis/delete-share-group-offsets';
+import type { DescribeShareGroupOffsets } from '../../../protocol/apis/describe-share-group-offsets';
+import { ApiError, type ErrorCode, Errors, errorCodeOf } from '../../../protocol/errors';
+import type { PersisterError } from '../../../share/persister';
+import type { RequestContext } from '../../context';
+import type { Handler } from '../../handler';
+import type { Services } from '../../services';
+import { mapInTurns, mapPartitionsInTurns } from '../../turns';
+
+type AskedGroup = RequestOf<typeof DescribeShareGroupOffsets>['groups'][number];
+
+const problem = (errorCode: ErrorCode, errorMessage: string | null): PersisterError => ({
+  errorCode,
+  errorMessage,
+});
+
+const NO_PROBLEM = problem(Errors.NONE, null);
+const DENIED = problem(Errors.TOPIC_AUTHORIZATION_FAILED, 'Topic authorization failed.');
+const UNKNOWN = problem(
+  Errors.UNKNOWN_TOPIC_OR_PARTITION,
+  'This server does not host this topic-partition.',
+);
+const NO_STATE = problem(
+  Errors.UNKNOWN_TOPIC_OR_PARTITION,
+  'There is no offset information to delete.',
+);
+const OUT_OF_RANGE = problem(
+  Errors.OFFSET_OUT_OF_RANGE,
+  'The start offset must be between 0 and the end offset, or -1 for share.auto.offset.reset.',
+);
+
+const NO_SUMMARY = { startOffset: -1, leaderEpoch: 0, deliveryCompleteCount: -1 };
+
+export const describeOffsets: Handler<typeof DescribeShareGroupOffsets>['handle'] = async (
+  request,
+  context,
+  services,
+) => {
+  const describe = async (group: AskedGroup) => {
+    const { groupId } = group;
+    if (!context.session.isAllowed('describe', { type: 'group', name: groupId })) {
+      return { groupId, topics: [], errorCode: Errors.GROUP_AUTHORIZATION_FAILED };
+    }
+    return describeGroup(group, context, services).then(
+      (topics) => ({ groupId, topics, errorCode: Errors.NONE }),
+      (error) => ({ groupId, topics: [], errorCode: errorCodeOf(error) }),
+    );
+  };
+  // A few bytes ask for all partitions of a group, so the request must not repeat that.
+  const seen = new Set<string>();
+  const groups = request.groups.filter(
+    ({ groupId, topics }) => topics !== null || (!seen.has(groupId) && seen.add(groupId)),
+  );
+  return { groups: await mapInTurns(groups, services.clock, describe) };
+};
+
+/** As in OffsetFetch, a partition without state has the offset -1 and no error. */
+async function describeGroup(
+  { groupId, topics: named }: AskedGroup,
+  { session, apiVersion }: RequestContext,
+  { groups, share, clock, image }: Services,
+) {
+  const resourceOf = (name: string) => ({ type: 'topic', name }) as const;
+  const topics =
+    named ??
+    (
+      await groups.request<ChangedTopic[]>(groupId, (all, ticket) =>
+        all.share.initialized(groupId, ticket),
+      )
+    ).filter(
+      ({ topicId, topicName }) =>
+        image().topicById(topicId) && session.isAllowedSilently('describe', resourceOf(topicName)),
+    );
+  const asked = topics.map(({ topicName: name, partitions }) => ({ name, partitions }));
+  const stored = await mapPartitionsInTurns(asked, clock, async (name, partition) => {
+    const none = { topic: name, partition, ...NO_SUMMARY, ...NO_PROBLEM };
+    if (!session.isAllowed('describe', resourceOf(name))) return { ...none, ...DENIED };
+    const topic = image().topicByName(name);
+    if (topic?.partitions.get(partition) === undefined) return none;
+    const key = { groupId, topicId: topic.id, partition };
+    return { ...none, ...(await share.persister.readSummary(key)) };
+  });
+
+  const withLag = stored
+    .flatMap(({ partitions }) => partitions)
+    .filter((one) => apiVersion >= 1 && one.startOffset >= 0 && one.deliveryCompleteCount >= 0);
+  const ends = await share.endOffsets(withLag);
+  const endOf = new Map(withLag.map((one, index) => [one, ends[index]]));
+  return mapInTurns(stored, clock, ({ name, partitions }) => ({
+    topicName: name,
+    topicId: visibleId(name, session.isAllowedSilently('describe', resourceOf(name)), image),
+    partitions: partitions.map((one) => {
+      const { partition: partitionIndex, startOffset, leaderEpoch, errorMessage } = one;
+      const end = endOf.get(one);
+      const errorCode = end?.errorCode ?? one.errorCode;
+      const lag =
+        end?.errorCode === Errors.NONE
+          ? Math.max(0, end.offset - startOffset - one.deliveryCompleteCount)
+          : -1;
+      return { partitionIndex, startOffset, leaderEpoch, lag, errorCode, errorMessage };
+    }),
+  }));
+}
+
+export const alterOffsets: Handler<typeof AlterShareGroupOffsets>['handle'] = async (
+  { groupId, topics },
+  { session },
+  { share, clock, image },
+) => {
+  if (groupId === '') throw new ApiError(Errors.INVALID_GROUP_ID, 'The group id is invalid.');
+  const asked = topics.map(({ topicName: name, partitions }) => ({ name, partitions }));
+  const checked = await mapPartitionsInTurns(asked, clock, (name, one) => {
+    const { partitionIndex: partition } = one;
+    const startOffset: Offset = Number(one.startOffset);
+    const topic = image().topicByName(name);
+    let error: PersisterError | undefined;
+    if (!session.isAllowed('read', { type: 'topic', name })) error = DENIED;
+    else if (topic?.partitions.get(partition) === undefined) error = UNKNOWN;
+    else if (startOffset < -1 || !Number.isSafeInteger(startOffset)) error = OUT_OF_RANGE;
+    const topicId = error === DENIED ? ZERO_UUID : (topic?.id ?? ZERO_UUID);
+    return { topic: name, topicId, partition, startOffset, error };
+  });
+  const all = checked.flatMap(({ partitions }) => partitions);
+  // The group would skip the records up to an offset beyond the end. If the leader cannot tell its
+  // end, the reset still works, as in Kafka.
+  const doubtful = all.filter(({ error, startOffset }) => error === undefined && startOffset > 0);
+  const ends = await share.endOffsets(doubtful);
+  doubtful.forEach((one, index) => {
+    const end = ends[index];
+    if (end?.errorCode === Errors.NONE && one.startOffset > end.offset) one.error = OUT_OF_RANGE;
+  });
+
+  const valid = all.filter(({ error }) => error === undefined);
+  const startOffsets = new Map<Uuid, ReadonlyMap<number, Offset>>();
+  const changed: ChangedTopic[] = [];
+  for (const [topicId, ofTopic] of groupBy(valid, (one) => one.topicId)) {
+    const offsets = new Map(ofTopic.map((one) => [one.partition, one.startOffset]));
+    startOffsets.set(topicId, offsets);
+    changed.push({ topicId, topicName: ofTopic[0]?.topic ?? '', partitions: [...offsets.keys()] });
+  }
+  const errors = await share.groupStates.reset(groupId, changed, startOffsets);
+  const responses = await mapInTurns(checked, clock, ({ name, partitions }) => ({
+    topicName: name,
+    topicId: partitions[0]?.topicId ?? ZERO_UUID,
+    partitions: partitions.map(({ topicId, partition, error }) => ({
+      partitionIndex: partition,
+      ...(error ?? errors.get(topicId)?.get(partition) ?? NO_PROBLEM),
+    })),
+  }));
+  return { errorCode: Errors.NONE, responses };
+};
+
+export const deleteOffsets: Handler<typeof DeleteShareGroupOffsets>['handle'] = async (
+  { groupId, topics },
+  { session },
+  { share, clock, image },
+) => {
+  if (groupId === '') throw new ApiError(Errors.INVALID_GROUP_ID, 'The group id is invalid.');
+  const names = [...new Set(topics.map(({ topicName }) => topicName))];
+  const checked = await mapInTurns(names, clock, (topicName) => {
+    const isAllowed = session.isAllowed('read', { type: 'topic', name: topicName });
+    return { topicName, topicId: visibleId(topicName, isAllowed, image), isAllowed };
+  });
+  const topicIds = checked.map(({ topicId }) => topicId).filter((id) => id !== ZERO_UUID);
+  const deleted = await share.groupStates.deleteTopics(groupId, topicIds);
+  const responses = await mapInTurns(checked, clock, ({ topicName, topicId, isAllowed }) => {
+    if (deleted.has(topicId))
+      return { topicName, topicId, ...(deleted.get(topicId) ?? NO_PROBLEM) };
+    const error = topicId === ZERO_UUID ? UNKNOWN : NO_STATE;
+    return { topicName, topicId: ZERO_UUID, ...(isAllowed ? error : DENIED) };
+  });
+  return { errorCode: Errors.NONE, responses };
+};
+
+/** A client without access must not learn whether the topic exists. */
+const visibleId = (name: string, isAllowed: boolean, image: Services['image']): Uuid =>
+  (isAllowed ? image().topicByName(name)?.id : undefined) ?? ZERO_UUID;
