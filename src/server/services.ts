@@ -24,8 +24,8 @@ import type { RequestContext } from './context';
 import type { GroupCoordinator, ShareCoordinators, TransactionCoordinator } from './coordinators';
 import type { EncodedResponse } from './forwarding/encoded-response';
 import type { ClientQuotas } from './quotas/client-quotas';
-import type { ShareLeader } from './share/share-leader';
 import type { EndOffsets, GroupStates } from './share/group-states';
+import type { ShareLeader } from './share/share-leader';
 import type { ClientMetricsManager } from './telemetry/client-metrics-manager';
 
 export interface Services {

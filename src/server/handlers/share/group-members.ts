@@ -45,7 +45,9 @@ export const heartbeat: Handler<typeof ShareGroupHeartbeat>['handle'] = async (
   const own = services.image().configOf({ type: 'group', name: groupId });
   const sessionMs = groupNumber(own, 'share.session.timeout.ms', settings);
   await atMost(Math.min(MAX_WAIT_MS, sessionMs / 2), initialized, clock);
-  return (await send('now')).response;
+  const repeated = await send('now');
+  if (repeated.lacksState) void services.share.groupStates.initialize(groupId);
+  return repeated.response;
 };
 
 /** Resolves when `work` does, or when the time is over. */
