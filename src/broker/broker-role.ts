@@ -40,10 +40,10 @@ export interface BrokerRoleOptions {
   readonly clusterId: string;
   readonly logs: LogManager;
   readonly partitionSettings: PartitionSettingsCache;
+  readonly activity: Activity;
   readonly clients: ClientFactory;
   readonly quorum: MetadataQuorum;
   readonly controller: ControllerClient;
-  readonly activity: Activity;
   /** The listeners to register, with their real ports. */
   readonly listeners: readonly ListenerConfig[];
   /** Called for a bug. */

@@ -5,10 +5,18 @@ import { assignSharesTask } from '../group/share/assignor';
 import { serveOffload } from '../platform/offload-worker';
 import { collectIfDue } from '../protocol/records/compression/garbage';
 import { prepareBoundedZstd } from '../protocol/records/compression/zstd';
+import { buildLettersTask } from '../share/dead-letters';
 import { offloadTasks } from './offload-tasks';
 
 // These tasks are rare. They are not in `offloadTasks`, because every broker loads that file.
-const tasks = [...offloadTasks, scanTask, exportTask, parseLinesTask, assignSharesTask];
+const tasks = [
+  ...offloadTasks,
+  scanTask,
+  exportTask,
+  parseLinesTask,
+  assignSharesTask,
+  buildLettersTask,
+];
 
 // Tasks wait in the thread's queue until it has loaded zstd.
 void prepareBoundedZstd().then(() => serveOffload(tasks, () => collectIfDue('major')));

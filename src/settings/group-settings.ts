@@ -124,11 +124,9 @@ export const GROUP_SETTINGS = new SettingsTable<SettingDefinition>([
     'The assignor of the streams group; if not set, the first one in `group.streams.assignors`.',
     { synonyms: [{ name: 'group.streams.assignors' }], isIgnored: true }),
   string('errors.deadletterqueue.topic.name', '', 'medium',
-    'The topic to which the share group writes undelivered records; if empty, they are dropped.',
-    { isIgnored: true }),
+    'The topic to which the share group writes undelivered records; if empty, they are dropped.'),
   bool('errors.deadletterqueue.copy.record.enable', 'false', 'medium',
-    'Whether an undelivered record is copied in full, or only its topic, partition and offset.',
-    { isIgnored: true }),
+    'Whether an undelivered record is copied in full, or only its topic, partition and offset.'),
 ]);
 
 /** The broker settings that limit the values of group settings. */

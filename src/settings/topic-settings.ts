@@ -153,8 +153,7 @@ const ROWS = [
     'Whether the segments in remote storage are deleted when `remote.storage.enable` becomes ' +
     'false.', { isIgnored: true }),
   bool('errors.deadletterqueue.group.enable', 'false', 'medium',
-    'Whether share groups can write their undelivered records to this topic.',
-    { isIgnored: true }),
+    'Whether share groups can write their undelivered records to this topic.'),
   int('internal.segment.bytes', null, 'medium',
     'Replaces `segment.bytes` in tests, which need smaller segments than Kafka allows.',
     { isInternal: true }),

@@ -91,7 +91,7 @@ export interface DeadLetters {
   isEnabled(groupId: string): boolean;
   /**
    * Call it on the partition's leader, after `archiving` is stored and before `archived` is. Never
-   * rejects: if a record gets no letter, it logs why. It never resolves if the broker stops first.
+   * rejects: if a record gets no letter, it logs why.
    */
   write(key: SharePartitionKey, ranges: readonly DeadRange[]): Promise<void>;
 }

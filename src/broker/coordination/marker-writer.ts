@@ -3,12 +3,12 @@ import type { TopicPartition } from '../../base/ids';
 import { isInternalTopic } from '../../base/ids';
 import type { Clock } from '../../platform/platform';
 import { type ErrorCode, Errors, errorCodeOf } from '../../protocol/errors';
-import type { Partition } from '../../replication/partition/partition';
 import {
   appendTransactionMarker,
   type TxnMarkerEntry,
 } from '../../replication/partition/transaction-marker';
-import { Change, type Purgatory } from '../../replication/purgatory';
+import { whenReplicated } from '../../replication/partition/when-replicated';
+import type { Purgatory } from '../../replication/purgatory';
 import type { ReplicaManager } from '../../replication/replica-manager';
 import type { GroupCoordinator } from '../../server/coordinators';
 import type { TransactionMarkers } from '../../server/services';
@@ -42,7 +42,7 @@ export class MarkerWriter implements TransactionMarkers {
     if (isInternalTopic(topic)) return Errors.INVALID_TOPIC_EXCEPTION;
     const outcome = appendTransactionMarker(partition, marker, clock.wallMs());
     if (outcome.kind === 'rejected') return outcome.errorCode as ErrorCode;
-    return this.#replicated(partition, outcome.lastOffset);
+    return whenReplicated(partition, outcome.lastOffset, this.#options);
   }
 
   async #writeToGroups(marker: TxnMarkerEntry, partition: number): Promise<ErrorCode> {
@@ -53,22 +53,6 @@ export class MarkerWriter implements TransactionMarkers {
       const code = errorCodeOf(error);
       return COORDINATOR_ERRORS.has(code) ? Errors.NOT_LEADER_OR_FOLLOWER : code;
     }
-  }
-
-  /** Resolves when all in-sync replicas have the marker, or when they can no longer get it. */
-  #replicated(partition: Partition, lastOffset: number): ErrorCode | Promise<ErrorCode> {
-    const result = (): number | undefined => partition.allAcksResult(lastOffset);
-    const known = result();
-    if (known !== undefined) return known as ErrorCode;
-    const { purgatory, timeoutMs } = this.#options;
-    return new Promise((resolve) => {
-      const operation = purgatory.newOperation(1, timeoutMs, () =>
-        resolve((result() ?? Errors.REQUEST_TIMED_OUT) as ErrorCode),
-      );
-      const changes = Change.highWatermark | Change.role;
-      operation.watch(partition.watchers, changes, () => (result() === undefined ? 0 : 1));
-      operation.start();
-    });
   }
 }
 

@@ -3,13 +3,7 @@ import { type LeaderEpoch, type Offset, SHARE_STATE_TOPIC } from '../../base/ids
 import { after } from '../../base/times';
 import { type ErrorCode, Errors, errorName } from '../../protocol/errors';
 import { createCoordinatorTopic } from '../../server/handlers/topics/auto-topic-creation';
-import {
-  type FieldsOf,
-  furthest,
-  MAX_STATE_BATCHES,
-  type Operation,
-  type ResultOf,
-} from '../../share/coordinator/coordinator';
+import type { FieldsOf, Operation, ResultOf } from '../../share/coordinator/coordinator';
 import {
   coordinatorKey,
   type Persisted,
@@ -35,21 +29,15 @@ const TEMPORARY: ReadonlySet<ErrorCode> = new Set([
   Errors.UNKNOWN_TOPIC_OR_PARTITION,
 ]);
 
-/** The newest call for a key. Each call waits for the one before it. */
-interface LastCall {
-  readonly result: Promise<unknown>;
-  /** Set while the call is a write that has not begun. Later writes join it. */
-  waitingWrite?: { -readonly [Field in keyof StateChange]: StateChange[Field] } | undefined;
-}
-
 export class StatePersister implements Persister {
   readonly #remote: RemoteCoordinators;
-  readonly #lastCalls = new Map<string, LastCall>();
+  /** The newest call for each key. Each call waits for the one before it. */
+  readonly #lastCalls = new Map<string, Promise<unknown>>();
   #topicCreation: Promise<unknown> | undefined;
   #isClosed = false;
 
   constructor(
-    private readonly options: Omit<ShareServiceOptions, 'clients'>,
+    private readonly options: ShareServiceOptions,
     private readonly coordinator: ShareCoordinatorService,
     client: InterBrokerClient,
   ) {
@@ -64,22 +52,8 @@ export class StatePersister implements Persister {
     return this.#enqueue('read', key, { leaderEpoch });
   }
 
-  /** While one write is replicated, the next ones become a single write. */
-  write(key: SharePartitionKey, change: StateChange): Promise<Persisted> {
-    const last = this.#lastCalls.get(coordinatorKey(key));
-    const waiting = last?.waitingWrite;
-    const canJoin =
-      waiting?.stateEpoch === change.stateEpoch &&
-      waiting.leaderEpoch === change.leaderEpoch &&
-      waiting.stateBatches.length + change.stateBatches.length <= MAX_STATE_BATCHES / 10;
-    if (last === undefined || !canJoin) {
-      const own = { ...change };
-      return this.#enqueue('write', key, own, own);
-    }
-    const { startOffset, deliveryCompleteCount } = furthest(waiting, change);
-    const stateBatches = waiting.stateBatches.concat(change.stateBatches);
-    Object.assign(waiting, { startOffset, deliveryCompleteCount, stateBatches });
-    return last.result as Promise<Persisted>;
+  write(key: SharePartitionKey, change: StateChange) {
+    return this.#enqueue('write', key, change);
   }
 
   async delete(key: SharePartitionKey): Promise<Persisted> {
@@ -107,7 +81,6 @@ export class StatePersister implements Persister {
     operation: Name,
     key: SharePartitionKey,
     fields: FieldsOf<Name>,
-    write?: LastCall['waitingWrite'],
   ): Promise<ResultOf<Name>> {
     const { clock, logger, failed } = this.options;
     const id = coordinatorKey(key);
@@ -119,10 +92,7 @@ export class StatePersister implements Persister {
       !this.#isClosed;
     const previous = this.#lastCalls.get(id);
     const run = async (): Promise<ResultOf<Name>> => {
-      if (previous !== undefined) {
-        await previous.result;
-        call.waitingWrite = undefined;
-      }
+      if (previous !== undefined) await previous;
       const attempt = () => this.#attempt(operation, key, fields);
       const result = await withRetries(clock, untilMs, attempt, isTemporary).catch((bug) => {
         failed(bug);
@@ -136,10 +106,9 @@ export class StatePersister implements Persister {
       }
       return result;
     };
-    const result = run();
-    const call: LastCall = { result, waitingWrite: previous === undefined ? undefined : write };
+    const call = run();
     this.#lastCalls.set(id, call);
-    return result;
+    return call;
   }
 
   async #attempt<Name extends Operation>(

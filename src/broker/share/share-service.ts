@@ -9,12 +9,13 @@ import type { ShareServices } from '../../server/services';
 import { type EndOffsets, GroupStates } from '../../server/share/group-states';
 import { ShareLeader } from '../../server/share/share-leader';
 import type { Settings } from '../../settings/settings';
-import type { DeadLetters } from '../../share/persister';
 import type { ClientFactory } from '../connections/client-factory';
 import type { ControllerClient } from '../connections/controller-client';
 import type { InterBrokerClient } from '../connections/inter-broker-client';
 import type { CoordinatorContext } from '../coordination/runtime';
+import type { PartitionSettingsCache } from '../partition-settings-cache';
 import { ShareCoordinatorService } from './coordinator';
+import { DeadLetterWriter, PRODUCE_TIMEOUT_MS } from './dead-letters';
 import { endOffsetsFinder } from './end-offsets';
 import { StatePersister } from './persister';
 
@@ -22,6 +23,7 @@ export interface ShareServiceOptions extends CoordinatorContext {
   readonly groups: GroupCoordinator;
   readonly platform: Platform;
   readonly settings: Settings;
+  readonly partitionSettings: PartitionSettingsCache;
   readonly purgatory: Purgatory;
   readonly activity: Activity;
   readonly clients: ClientFactory;
@@ -33,7 +35,7 @@ export class ShareService implements ShareServices {
   readonly endOffsets: EndOffsets;
   readonly coordinator: ShareCoordinatorService;
   readonly persister: StatePersister;
-  declare readonly deadLetters: DeadLetters;
+  readonly deadLetters: DeadLetterWriter;
   readonly leader: ShareLeader;
   readonly #clients: InterBrokerClient[] = [];
 
@@ -41,7 +43,11 @@ export class ShareService implements ShareServices {
     this.coordinator = new ShareCoordinatorService(options, options.settings, (key) =>
       this.leader.find(key)?.confirm(),
     );
-    this.persister = new StatePersister(options, this.coordinator, this.#newClient('state'));
+    const writeTimeoutMs = options.settings.get('share.coordinator.write.timeout.ms');
+    const stateClient = this.#newClient('state', writeTimeoutMs);
+    this.persister = new StatePersister(options, this.coordinator, stateClient);
+    const lettersClient = this.#newClient('letters', PRODUCE_TIMEOUT_MS);
+    this.deadLetters = new DeadLetterWriter(options, lettersClient);
     this.leader = new ShareLeader({
       ...options,
       offload: options.platform.offload,
@@ -49,7 +55,7 @@ export class ShareService implements ShareServices {
       deadLetters: this.deadLetters,
     });
     const { persister } = this;
-    const endOffsets = endOffsetsFinder(options, this.#newClient('offsets'));
+    const endOffsets = endOffsetsFinder(options, this.#newClient('offsets', writeTimeoutMs));
     this.endOffsets = endOffsets;
     this.groupStates = new GroupStates({ ...options, persister, endOffsets });
   }
@@ -62,17 +68,18 @@ export class ShareService implements ShareServices {
   close(): void {
     this.leader.close();
     this.persister.close();
+    this.deadLetters.close();
     this.coordinator.close();
     for (const client of this.#clients) client.close();
   }
 
   /** Responses arrive in the order of requests, so each purpose has its own connections. */
-  #newClient(purpose: string): InterBrokerClient {
+  #newClient(purpose: string, replicationTimeoutMs: number): InterBrokerClient {
     const { clients, settings } = this.options;
     const client = clients.toBrokers({
       clientId: `broker-${settings.nodeId}-share-${purpose}`,
       // A broker that is frozen or cut off must leave time to ask its successor.
-      requestTimeoutMs: settings.get('share.coordinator.write.timeout.ms') + 2_000,
+      requestTimeoutMs: replicationTimeoutMs + 2_000,
       reconnectBackoffMs: 50,
       reconnectBackoffMaxMs: 1_000,
     });

@@ -264,7 +264,7 @@ export class ShareCoordinator implements Decider<ShareRecord, never, ShareNow> {
 type Progress = Pick<StateChange, 'startOffset' | 'deliveryCompleteCount'>;
 
 /** Writes can arrive out of order. The count is relative to the start offset that it came with. */
-export function furthest(one: Progress, other: Progress): Progress {
+function furthest(one: Progress, other: Progress): Progress {
   const lead =
     one.startOffset - other.startOffset || one.deliveryCompleteCount - other.deliveryCompleteCount;
   return lead > 0 ? one : other;

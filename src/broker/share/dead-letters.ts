@@ -1,0 +1,278 @@
+/** Writes dead letters to their topic (KIP-1191), whichever broker leads its partition. */
+import { deferred } from '../../base/deferred';
+import type { Offset } from '../../base/ids';
+import { nextTurn } from '../../base/next-turn';
+import { errorMessage } from '../../base/system-error';
+import { after } from '../../base/times';
+import { ChannelError } from '../../client/channel';
+import { topicNameError } from '../../controller/topic-names';
+import { SHARE_VERSION } from '../../metadata/features';
+import type { Topic } from '../../metadata/image/topics';
+import { WorkerLostError } from '../../platform/worker-lost-error';
+import { Produce } from '../../protocol/apis/produce';
+import { Errors, errorName, isRetriable } from '../../protocol/errors';
+import { asBuffer } from '../../protocol/records/bytes';
+import {
+  receiveOffloaded,
+  validateAppend,
+  validateAppendTask,
+} from '../../protocol/records/validate';
+import { storageErrorCode } from '../../replication/partition/reads';
+import { whenReplicated } from '../../replication/partition/when-replicated';
+import { createCoordinatorTopic } from '../../server/handlers/topics/auto-topic-creation';
+import { groupFlag } from '../../settings/group-settings';
+import {
+  buildLetters,
+  buildLettersTask,
+  type DeadRecord,
+  type Letters,
+} from '../../share/dead-letters';
+import {
+  coordinatorKey,
+  type DeadLetters,
+  type DeadRange,
+  type SharePartitionKey,
+} from '../../share/persister';
+import type { InterBrokerClient } from '../connections/inter-broker-client';
+import { withRetries } from './retries';
+import type { ShareServiceOptions } from './share-service';
+
+/** Longer than a follower that has crashed stays in the ISR. */
+export const PRODUCE_TIMEOUT_MS = 12_000;
+/** Meanwhile the start offset cannot pass the records, so the group may stand still. */
+const RETRY_FOR_MS = 60_000;
+/** So many letters without copies take about 5 ms to build. */
+const LETTERS_PER_BATCH = 500;
+const SOURCE_READ_BYTES = 256 * 1024;
+const ENABLED_ON_TOPIC = 'errors.deadletterqueue.group.enable';
+
+/** Why there are no letters. */
+interface Failure {
+  readonly reason: string;
+  readonly isTemporary: boolean;
+}
+
+const unsuitable = (reason: string): Failure => ({ reason, isTemporary: false });
+const failureOf = (errorCode: number): Failure => ({
+  reason: errorName(errorCode),
+  isTemporary: isRetriable(errorCode),
+});
+
+/** The ranges that wait while earlier ones of their share partition are written. */
+interface Waiting {
+  ranges: readonly DeadRange[];
+  readonly done: ReturnType<typeof deferred<void>>;
+}
+
+export class DeadLetterWriter implements DeadLetters {
+  /** Has an entry for each share partition whose letters are being written. */
+  readonly #waiting = new Map<string, Waiting | undefined>();
+  #isClosed = false;
+
+  constructor(
+    private readonly options: ShareServiceOptions,
+    private readonly client: InterBrokerClient,
+  ) {}
+
+  isEnabled(groupId: string): boolean {
+    return this.options.image().featureLevel(SHARE_VERSION) >= 2 && this.#topicOf(groupId) !== '';
+  }
+
+  /** A share partition writes one batch at a time. That limits memory and keeps the order. */
+  write(key: SharePartitionKey, ranges: readonly DeadRange[]): Promise<void> {
+    const id = coordinatorKey(key);
+    const isWriting = this.#waiting.has(id);
+    const waiting = this.#waiting.get(id) ?? { ranges: [], done: deferred() };
+    waiting.ranges = waiting.ranges.concat(ranges);
+    this.#waiting.set(id, waiting);
+    const writeAll = async (): Promise<void> => {
+      for (let next = this.#waiting.get(id); next !== undefined; next = this.#waiting.get(id)) {
+        this.#waiting.set(id, undefined);
+        await this.#writeRanges(key, next.ranges);
+        next.done.resolve();
+      }
+      this.#waiting.delete(id);
+    };
+    if (!isWriting) writeAll().catch(this.options.failed);
+    return waiting.done.promise;
+  }
+
+  /** Close the persister first. Then the records stay `archiving`, and the next leader resumes. */
+  close(): void {
+    this.#isClosed = true;
+  }
+
+  async #writeRanges(key: SharePartitionKey, unsorted: readonly DeadRange[]): Promise<void> {
+    const { clock, logger, activity, image } = this.options;
+    const { groupId, topicId, partition } = key;
+    const topic = image().topicById(topicId)?.name ?? topicId;
+    const ranges = [...unsorted].sort((one, other) => one.firstOffset - other.firstOffset);
+    const isTemporary = (result: Letters | Failure): boolean =>
+      'reason' in result && result.isTemporary && !this.#isClosed;
+    for (let records = recordsFrom(ranges, 0); records[0] !== undefined; ) {
+      const attempt = () => this.#attempt(key, topic, records);
+      const untilMs = after(clock.monotonicMs(), RETRY_FOR_MS);
+      const result = await withRetries(clock, untilMs, attempt, isTemporary);
+      if (this.#isClosed) return;
+      const { offset } = records[0];
+      const fields = { groupId, topic, partition, offset, deadLetterTopic: this.#topicOf(groupId) };
+      if ('reason' in result) {
+        const count = countFrom(ranges, offset);
+        activity.counters.deliveries.lostDeadLetters += count;
+        const lost = { ...fields, count, reason: result.reason };
+        logger.recurring('warn', 'records are archived without a dead letter', lost, groupId);
+        return;
+      }
+      activity.counters.deliveries.deadLetters += result.count;
+      if (result.missingCopies > 0) {
+        const event = 'dead letters lack their key and value, which are gone or too large';
+        logger.recurring('warn', event, { ...fields, count: result.missingCopies }, groupId);
+      }
+      records = recordsFrom(ranges, (records[result.count - 1] as DeadRecord).offset + 1);
+      if (records.length > 0) await nextTurn(clock);
+    }
+  }
+
+  /** Writes one batch, with letters for the first of the records. */
+  async #attempt(
+    key: SharePartitionKey,
+    topic: string,
+    records: readonly DeadRecord[],
+  ): Promise<Letters | Failure> {
+    if (this.#isClosed) return unsuitable('the broker stops');
+    const destination = await this.#destinationOf(key.groupId);
+    if ('reason' in destination) return destination;
+    try {
+      const letters = await this.#build(key, topic, records, destination);
+      const index = key.partition % destination.partitions.length;
+      const errorCode = await this.#produce(destination, index, asBuffer(letters.batch));
+      return errorCode === Errors.NONE ? letters : failureOf(errorCode);
+    } catch (error) {
+      if (!(error instanceof ChannelError || error instanceof WorkerLostError)) throw error;
+      return { reason: errorMessage(error), isTemporary: true };
+    }
+  }
+
+  #topicOf(groupId: string): string {
+    const own = this.options.image().configOf({ type: 'group', name: groupId });
+    return own.get('errors.deadletterqueue.topic.name')?.trim() ?? '';
+  }
+
+  /**
+   * The broker writes with its own rights. The prefix and the topic's setting keep whoever may
+   * configure a group from writing to any topic.
+   */
+  async #destinationOf(groupId: string): Promise<Topic | Failure> {
+    const { settings, image } = this.options;
+    const name = this.#topicOf(groupId);
+    const prefix = settings.get('errors.deadletterqueue.topic.name.prefix');
+    if (name === '') return unsuitable('the group no longer has a dead-letter topic');
+    if (name.startsWith('__') || topicNameError(name) !== undefined) {
+      return unsuitable('the name of the topic is not allowed');
+    }
+    if (!name.startsWith(prefix)) return unsuitable(`the topic's name must start with ${prefix}`);
+    let topic = image().topicByName(name);
+    if (topic === undefined) {
+      const setting = 'errors.deadletterqueue.auto.create.topics.enable';
+      if (!settings.get(setting)) return unsuitable(`the topic is missing and ${setting} is false`);
+      const configs = [
+        { name: ENABLED_ON_TOPIC, value: 'true' },
+        { name: 'message.timestamp.type', value: 'CreateTime' },
+      ];
+      const wanted = { name, numPartitions: -1, replicationFactor: -1, configs };
+      topic = await createCoordinatorTopic(wanted, this.options);
+      if (topic === undefined) return { reason: 'the topic cannot be created', isTemporary: true };
+    }
+    const isEnabled = groupFlag(image().configOf({ type: 'topic', name }), ENABLED_ON_TOPIC, false);
+    return isEnabled ? topic : unsuitable(`the topic needs ${ENABLED_ON_TOPIC}=true`);
+  }
+
+  #build(
+    key: SharePartitionKey,
+    topic: string,
+    records: readonly DeadRecord[],
+    destination: Topic,
+  ): Letters | Promise<Letters> {
+    const { clock, platform, partitionSettings, image } = this.options;
+    const { groupId, partition } = key;
+    const maxBytes = partitionSettings.get(destination.name, image()).validation.maxMessageBytes;
+    const input = { groupId, topic, partition, records, timestamp: clock.wallMs(), maxBytes };
+    const own = image().configOf({ type: 'group', name: groupId });
+    if (!groupFlag(own, 'errors.deadletterqueue.copy.record.enable', false)) {
+      return buildLetters({ ...input, source: undefined });
+    }
+    const read = this.#readSource(key, topic, (records[0] as DeadRecord).offset);
+    if (read === undefined) return buildLetters({ ...input, source: new Uint8Array() });
+    const covered = records.filter(({ offset }, at) => at === 0 || offset < read.nextOffset);
+    return platform.offload.run(buildLettersTask, {
+      ...input,
+      records: covered,
+      source: read.bytes,
+    });
+  }
+
+  /** Also works if this broker has just become a follower. Undefined if the log is gone. */
+  #readSource({ topicId, partition: index }: SharePartitionKey, topic: string, from: Offset) {
+    const partition = this.options.replicas.get(topic, index);
+    const log = partition?.topicId === topicId ? partition.log : undefined;
+    try {
+      const options = { maxBytes: SOURCE_READ_BYTES, until: log?.endOffset ?? 0 };
+      return log?.readBytes(Math.max(from, log.startOffset), { ...options, atLeastOneBatch: true });
+    } catch (error) {
+      // The letters go out without copies, and that is logged.
+      storageErrorCode(error);
+      return undefined;
+    }
+  }
+
+  /** With acks=all. Resolves with the error code. Rejects if the leader cannot be reached. */
+  async #produce(topic: Topic, index: number, records: Buffer): Promise<number> {
+    const { settings, replicas, purgatory, clock, platform } = this.options;
+    const { name, id: topicId } = topic;
+    const leader = topic.partitions.get(index)?.leader ?? -1;
+    const timeoutMs = PRODUCE_TIMEOUT_MS;
+    if (leader < 0) return Errors.LEADER_NOT_AVAILABLE;
+    if (leader !== settings.nodeId) {
+      const topicData = [{ name, topicId, partitionData: [{ index, records }] }];
+      const response = await this.client.request(leader, Produce, {
+        acks: -1,
+        timeoutMs,
+        topicData,
+      });
+      return response.responses[0]?.partitionResponses[0]?.errorCode ?? Errors.UNKNOWN_SERVER_ERROR;
+    }
+    const partition = replicas.get(name, index);
+    if (partition?.topicId !== topicId) return Errors.NOT_LEADER_OR_FOLLOWER;
+    // This also compresses the batch and sets its time, if the topic's settings say so.
+    const input = { records, settings: partition.settings.validation, nowMs: clock.wallMs() };
+    const inline = validateAppend(records, input.settings, input.nowMs);
+    const validated =
+      inline.outcome === 'offload'
+        ? receiveOffloaded(await platform.offload.run(validateAppendTask, input))
+        : inline;
+    if (validated.outcome === 'rejected') return validated.errorCode;
+    const appended = partition.appendAsLeader(validated.batch, true);
+    if (appended.kind === 'rejected') return appended.errorCode;
+    return whenReplicated(partition, appended.lastOffset, { purgatory, timeoutMs });
+  }
+}
+
+/** The records for the next batch: the first ones at or above `from`. */
+function recordsFrom(ranges: readonly DeadRange[], from: Offset): DeadRecord[] {
+  const records: DeadRecord[] = [];
+  for (const { firstOffset, lastOffset, deliveryCount, cause } of ranges) {
+    for (let offset = Math.max(firstOffset, from); offset <= lastOffset; offset++) {
+      if (records.push({ offset, deliveryCount, cause }) === LETTERS_PER_BATCH) return records;
+    }
+    // Ranges can overlap, if the partition was loaded again while its letters waited.
+    from = Math.max(from, lastOffset + 1);
+  }
+  return records;
+}
+
+const countFrom = (ranges: readonly DeadRange[], from: Offset): number =>
+  ranges.reduce(
+    (sum, { firstOffset, lastOffset }) =>
+      sum + Math.max(0, lastOffset + 1 - Math.max(firstOffset, from)),
+    0,
+  );

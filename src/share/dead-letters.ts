@@ -1,0 +1,126 @@
+/** Builds the records for a dead-letter topic (KIP-1191). */
+import type { Offset } from '../base/ids';
+import * as batch from '../protocol/records/batch';
+import { walkBatches } from '../protocol/records/batches';
+import { buildBatch, type RecordIn } from '../protocol/records/builder';
+import { CorruptRecordError } from '../protocol/records/corrupt-record-error';
+import { type BatchRecord, readRecords } from '../protocol/records/record';
+import type { DeadRange } from './persister';
+
+/** One record that a group has given up. */
+export type DeadRecord = Pick<DeadRange, 'deliveryCount' | 'cause'> & { readonly offset: Offset };
+
+export interface LettersInput {
+  readonly groupId: string;
+  /** Where the records come from. */
+  readonly topic: string;
+  readonly partition: number;
+  /** At least one, in ascending order. */
+  readonly records: readonly DeadRecord[];
+  /** The batches from which keys and values are copied. Undefined if the group wants no copies. */
+  readonly source: Uint8Array | undefined;
+  readonly timestamp: number;
+  /** The `max.message.bytes` of the dead-letter topic. It also limits decompression. */
+  readonly maxBytes: number;
+}
+
+export interface Letters {
+  /** One batch, with a letter for each of the first `count` records. */
+  readonly batch: Uint8Array;
+  readonly count: number;
+  /** How many letters lack their key and value, because the original is gone or too large. */
+  readonly missingCopies: number;
+}
+
+const MESSAGES = {
+  rejected: 'Offset rejected by client.',
+  'delivery-limit': 'Offset delivery count exceeded the threshold.',
+} as const;
+
+/** Several letters share a batch only up to this size, even if the topic allows more. */
+const SHARED_BATCH_BYTES = 1024 * 1024;
+/** At least the bytes for the lengths and deltas of a letter and its six headers. */
+const LETTER_OVERHEAD = 48;
+
+/** Copying can decompress large batches, so it belongs on the worker thread. */
+export const buildLettersTask = { name: 'build-dead-letters', work: buildLetters } as const;
+
+export function buildLetters(input: LettersInput): Letters {
+  const { records, source, timestamp, maxBytes } = input;
+  const originals = source && originalsIn(source, input);
+  const letters: RecordIn[] = [];
+  let missingCopies = 0;
+  let bytes = batch.BATCH_OVERHEAD;
+  for (const record of records) {
+    const headers = headersOf(record, input);
+    const original = originals?.take(record.offset);
+    const copy = original && { timestamp, headers, key: original.key, value: original.value };
+    const fits = copy !== undefined && fitsAlone(copy, maxBytes);
+    const letter = fits ? copy : { timestamp, headers, key: null, value: null };
+    bytes += sizeOf(letter);
+    if (letters.length > 0 && bytes > Math.min(maxBytes, SHARED_BATCH_BYTES)) break;
+    letters.push(letter);
+    if (source !== undefined && !fits) missingCopies++;
+  }
+  return { batch: buildBatch(letters), count: letters.length, missingCopies };
+}
+
+/** The original's own headers are never copied, as in Kafka. */
+function headersOf({ offset, deliveryCount, cause }: DeadRecord, from: LettersInput) {
+  const values = {
+    topic: from.topic,
+    partition: from.partition,
+    offset,
+    group: from.groupId,
+    'delivery.count': deliveryCount,
+    message: MESSAGES[cause],
+  };
+  return Object.entries(values).map(([name, value]) => ({
+    key: `__dlq.errors.${name}`,
+    value: Buffer.from(String(value)),
+  }));
+}
+
+type Letter = Pick<BatchRecord, 'timestamp' | 'key' | 'value' | 'headers'>;
+
+/** Slightly more than the encoded size. */
+const sizeOf = ({ key, value, headers }: Letter): number =>
+  headers.reduce(
+    (sum, header) => sum + header.key.length + (header.value?.length ?? 0),
+    LETTER_OVERHEAD + (key?.length ?? 0) + (value?.length ?? 0),
+  );
+
+const fitsAlone = (letter: Letter, maxBytes: number): boolean =>
+  batch.BATCH_OVERHEAD + sizeOf(letter) <= maxBytes || buildBatch([letter]).length <= maxBytes;
+
+/** Finds records by ascending offsets. Decompresses only the batches that have one of them. */
+function originalsIn(source: Uint8Array, { maxBytes }: LettersInput) {
+  const positions: number[] = [];
+  walkBatches(source, 0, source.length, (position) => positions.push(position));
+  positions.reverse();
+  let records: Iterator<BatchRecord, void> | undefined;
+  let current: BatchRecord | undefined;
+  return {
+    take(offset: Offset): BatchRecord | undefined {
+      let position = positions.at(-1);
+      while (position !== undefined && batch.lastOffset(source, position) < offset) {
+        positions.pop();
+        position = positions.at(-1);
+        records = undefined;
+      }
+      if (position === undefined || batch.isControl(source, position)) return undefined;
+      records ??= readRecords(source, position, maxBytes);
+      try {
+        while (current === undefined || current.offset < offset) {
+          const next = records.next();
+          if (next.done === true) return undefined;
+          current = next.value;
+        }
+      } catch (error) {
+        // The batch is damaged or decompresses beyond the limit. The caller reports that.
+        if (!(error instanceof CorruptRecordError)) throw error;
+      }
+      return current?.offset === offset ? current : undefined;
+    },
+  };
+}
