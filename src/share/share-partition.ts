@@ -1,10 +1,9 @@
 /**
  * The states of the records of one partition for one share group, as its leader keeps them
  * (KIP-932). Neighbours with the same state form one range, so the work depends on the number of
- * ranges and not on the number of records.
+ * ranges and not on the number of records. Times are those of the monotonic clock.
  */
 import type { Offset } from '../base/ids';
-import type { MonotonicMs } from '../base/times';
 import { ApiError, Errors } from '../protocol/errors';
 import { type Acknowledgement, type OffsetRange, sizeOf } from './acknowledgements';
 import type { DeadRange, StateBatch, StateChange } from './persister';
@@ -32,7 +31,7 @@ export interface AcquiredRecords extends OffsetRange {
 
 export interface Lock extends AcquiredRecords {
   readonly memberId: string;
-  readonly lockedUntilMs: MonotonicMs;
+  readonly lockedUntilMs: number;
 }
 
 interface Range {
@@ -44,7 +43,7 @@ interface Range {
   readonly origin: { size: number };
   /** These two mean something only while the records are acquired. */
   memberId: string;
-  lockedUntilMs: MonotonicMs;
+  lockedUntilMs: number;
   /** The state that an acknowledgement asks for. The records stay acquired until it is stored. */
   pending: RecordState | undefined;
   /** Whether the coordinator must still be told, or the write that tells it is under way. */
@@ -93,7 +92,7 @@ export class SharePartition {
   }
 
   /** When `expireLocks` has work. Infinity if there are no locks. */
-  get nextExpiryMs(): MonotonicMs {
+  get nextExpiryMs(): number {
     let earliest = Infinity;
     for (const range of this.#ranges) {
       if (isLocked(range)) earliest = Math.min(earliest, range.lockedUntilMs);
@@ -140,7 +139,7 @@ export class SharePartition {
     log: readonly LogSpan[],
     request: AcquireRequest,
     rules: ShareRules,
-    nowMs: MonotonicMs,
+    nowMs: number,
   ): readonly AcquiredRecords[] {
     for (const [range] of this.#cut(log.filter(({ isSkipped }) => isSkipped))) {
       if (isAvailable(range)) change(range, RecordState.archived);
@@ -220,7 +219,7 @@ export class SharePartition {
     memberId: string,
     acknowledgements: readonly Acknowledgement[],
     rules: ShareRules,
-    nowMs: MonotonicMs,
+    nowMs: number,
   ): boolean {
     if ((acknowledgements.at(-1)?.lastOffset ?? -1) >= this.endOffset) {
       if (this.#ranges.length === 0) throw invalidState(NOT_IN_WINDOW);
@@ -256,7 +255,7 @@ export class SharePartition {
   }
 
   /** Returns how many records have lost their lock. That holds even if its write fails. */
-  expireLocks(rules: ShareRules, nowMs: MonotonicMs): number {
+  expireLocks(rules: ShareRules, nowMs: number): number {
     let count = 0;
     for (const range of this.#ranges) {
       if (!isLocked(range) || range.lockedUntilMs > nowMs) continue;

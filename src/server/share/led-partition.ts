@@ -265,9 +265,8 @@ export class LedPartition {
       if (this.#nextOffset(rules) === undefined) return;
       fetch();
       if (!this.waiting.has(fetch)) served += 1;
-      // The fetch may have found only skipped records. Then the next turn goes on with them.
-      else if (this.#willWake) return;
-      if (served === FETCHES_PER_TURN) return this.#wakeInNextTurn();
+      if (served === FETCHES_PER_TURN) this.#wakeInNextTurn();
+      if (this.#willWake) return;
     }
   }
 

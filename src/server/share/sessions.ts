@@ -32,6 +32,7 @@ export class ShareSession {
   readonly used = new Map<string, LedPartition>();
   /** Ends the fetch that is under way, which then acquires nothing. */
   endFetch: (() => void) | undefined;
+  /** Each opening sets a new function. */
   leaveConnection: (() => void) | undefined;
 
   constructor(
@@ -107,6 +108,14 @@ export class ShareSessions {
     this.#detach(session);
     for (const led of session.used.values()) led.leave(session.memberId);
     session.used.clear();
+  }
+
+  /** For the last request. The member may open the session again while its changes are stored. */
+  async closeAfter<Result>(session: ShareSession, work: Result | Promise<Result>): Promise<Result> {
+    const { leaveConnection } = session;
+    const result = await work;
+    if (session.leaveConnection === leaveConnection) this.close(session);
+    return result;
   }
 
   closeAll(): void {

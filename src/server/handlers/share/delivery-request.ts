@@ -90,7 +90,7 @@ export class DeliveryRequest {
       this.context.session.isAllowed('read', { type: 'topic', name });
     this.#allowedTopics.set(name, isAllowed);
     if (!isAllowed) return Errors.TOPIC_AUTHORIZATION_FAILED;
-    return topic.partitions.has(partition) ? name : Errors.UNKNOWN_TOPIC_OR_PARTITION;
+    return topic.partitions.get(partition) === undefined ? Errors.UNKNOWN_TOPIC_OR_PARTITION : name;
   }
 
   /** The result for each listed partition, when its acknowledgements are stored. */

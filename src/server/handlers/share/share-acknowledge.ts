@@ -16,8 +16,9 @@ export const shareAcknowledge: Handler<typeof ShareAcknowledge>['handle'] = (
   if (epoch === OPENING_EPOCH) throw new ApiError(Errors.INVALID_SHARE_SESSION_EPOCH);
   const { sessions } = services.share.leader;
   const session = sessions.continue(delivery.groupId, delivery.memberId, epoch);
-  return whenReady(delivery.acknowledge(), (results) => {
-    if (epoch === CLOSING_EPOCH) sessions.close(session);
+  const acknowledged = delivery.acknowledge();
+  const done = epoch === CLOSING_EPOCH ? sessions.closeAfter(session, acknowledged) : acknowledged;
+  return whenReady(done, (results) => {
     const responses = byTopic(results, (result) => ({
       partitionIndex: result.partition,
       errorCode: result.errorCode,

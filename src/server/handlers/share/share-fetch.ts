@@ -8,6 +8,7 @@ import { ApiError, Errors } from '../../../protocol/errors';
 import { NO_BYTES } from '../../../protocol/schema';
 import { storageErrorCode } from '../../../replication/partition/reads';
 import { sizeOf } from '../../../share/acknowledgements';
+import type { ShareRules } from '../../../share/rules';
 import type { Handler } from '../../handler';
 import { maxItemsOf } from '../../request-budget';
 import type { Delivery, LedPartition } from '../../share/led-partition';
@@ -82,6 +83,8 @@ interface Source {
   led: LedPartition | undefined;
   errorCode: number;
   delivery: Delivery | undefined;
+  /** What the share partition calls while the fetch waits. */
+  onChanged: (() => void) | undefined;
 }
 
 interface PartitionResult extends TopicIdPartition {
@@ -98,6 +101,8 @@ class SessionFetch {
   /** MaxWaitMs is over. */
   #isOverdue = false;
   #isAttempting = false;
+  /** The partitions that wait for the coordinator. */
+  readonly #preparing = new Set<Source>();
   readonly #tick: number;
 
   constructor(
@@ -112,7 +117,6 @@ class SessionFetch {
     const { request, delivery, session } = this;
     const { context, services } = delivery;
     const { sessions } = services.share.leader;
-    const isClosing = request.shareSessionEpoch === CLOSING_EPOCH;
     session.endFetch?.();
     session.endFetch = this.#end;
     this.#isEnded = !sessions.isOpen(session);
@@ -120,9 +124,12 @@ class SessionFetch {
     const stopListening = context.onClosed(this.#end);
     try {
       // Acknowledging comes first, because it moves the window and can make records available.
-      const acknowledged = hasAcknowledgements ? await delivery.acknowledge() : [];
-      if (isClosing) sessions.close(session);
-      else await this.#updateSession();
+      const acknowledging = hasAcknowledgements ? delivery.acknowledge() : [];
+      if (request.shareSessionEpoch === CLOSING_EPOCH) {
+        return this.#response(await sessions.closeAfter(session, acknowledging), 0);
+      }
+      const acknowledged = await acknowledging;
+      await this.#updateSession();
       // A client above its quota acquires nothing, so that no record loses an attempt by that.
       const waitMs = services.quotas?.recordShareFetch(context, 0) ?? 0;
       if (waitMs === 0 && !request.isRenewAck) await this.#fetch();
@@ -161,10 +168,16 @@ class SessionFetch {
     const { clock, settings } = this.delivery.services;
     const all = [...this.session.partitions.values()];
     // Each request starts with another partition, so that a full one cannot starve the others.
-    const first = Math.max(0, request.shareSessionEpoch) % Math.max(1, all.length);
+    const first = request.shareSessionEpoch % Math.max(1, all.length);
     const rotated = first === 0 ? all : all.slice(first).concat(all.slice(0, first));
     this.#sources = await mapInTurns(rotated, clock, (wanted) =>
-      this.#open({ wanted, led: undefined, errorCode: Errors.NONE, delivery: undefined }),
+      this.#open({
+        wanted,
+        led: undefined,
+        errorCode: Errors.NONE,
+        delivery: undefined,
+        onChanged: undefined,
+      }),
     );
     if (this.#isEnded || !this.#wantsRecords || this.#attempt()) return;
     const waitMs = Math.min(request.maxWaitMs, settings.get('ottla.fetch.max.wait.ms'));
@@ -199,20 +212,41 @@ class SessionFetch {
       const stop = (isDone: boolean): void => {
         this.#stopWaiting = undefined;
         timer.cancel();
-        for (const { led } of this.#sources) led?.waiting.delete(this.#retry);
+        for (const { led, onChanged } of this.#sources)
+          if (onChanged) led?.waiting.delete(onChanged);
         resolve(isDone);
       };
       const timer = this.delivery.services.clock.setTimer(waitMs, () => stop(false));
       this.#stopWaiting = () => stop(true);
-      for (const { led } of this.#sources) led?.waiting.add(this.#retry);
+      for (const source of this.#sources) this.#watch(source);
     });
   }
 
-  readonly #retry = (): void => {
+  #watch(source: Source): void {
+    source.onChanged ??= () => this.#onChanged(source);
+    source.led?.waiting.add(source.onChanged);
+  }
+
+  /** A session can have thousands of partitions, so it looks at the others only if it may end. */
+  #onChanged(source: Source): void {
     // A partition that an attempt closes calls all fetches that wait for it, including this one.
     if (this.#isAttempting || this.#stopWaiting === undefined) return;
-    if (this.#attempt()) this.#stopWaiting?.();
-  };
+    const wasPreparing = this.#preparing.has(source);
+    this.#isAttempting = true;
+    const bytes = this.#examine(source, 1, this.delivery.rules);
+    this.#isAttempting = false;
+    const hasSettled = wasPreparing ? this.#preparing.size === 0 : source.led === undefined;
+    if ((bytes > 0 || hasSettled) && this.#attempt()) this.#stopWaiting?.();
+  }
+
+  /** Returns how many bytes the partition has, up to `needed`. */
+  #examine(source: Source, needed: number, rules: ShareRules): number {
+    const bytes = source.led?.availableBytes(this.#tick, needed, rules) ?? 0;
+    if (source.led?.closedWith !== undefined) this.#onClosed(source, source.led.closedWith);
+    if (source.led?.isPreparing(this.#tick, rules) === true) this.#preparing.add(source);
+    else this.#preparing.delete(source);
+    return bytes;
+  }
 
   /** Acquires records if there are enough of them. Returns whether to respond now. */
   #attempt(): boolean {
@@ -228,15 +262,13 @@ class SessionFetch {
     let hasNews = false;
     this.#isAttempting = true;
     for (const source of this.#sources) {
-      available += source.led?.availableBytes(this.#tick, needed, rules) ?? 0;
-      if (source.led?.closedWith !== undefined) this.#onClosed(source, source.led.closedWith);
+      available += this.#examine(source, needed, rules);
       isAnyOpen ||= source.errorCode === Errors.NONE;
       const { errorCode, wanted } = source;
       hasNews ||= errorCode === Errors.NOT_LEADER_OR_FOLLOWER && errorCode !== wanted.reported;
     }
     const hasResult = available >= needed && this.#acquire(maxBytes);
-    const isOver =
-      this.#isOverdue && !this.#sources.some(({ led }) => led?.isPreparing(this.#tick, rules));
+    const isOver = this.#isOverdue && this.#preparing.size === 0;
     this.#isAttempting = false;
     return hasResult || hasNews || isOver || !isAnyOpen;
   }
@@ -248,8 +280,8 @@ class SessionFetch {
     const topic = this.delivery.topicOf(source.wanted);
     source.errorCode = typeof topic === 'string' ? errorCode : topic;
     if (source.errorCode !== Errors.NONE) return;
-    const { led } = this.#open(source);
-    if (this.#stopWaiting !== undefined) led?.waiting.add(this.#retry);
+    this.#open(source);
+    if (this.#stopWaiting !== undefined) this.#watch(source);
   }
 
   /** Returns whether a partition has records or an error. */
