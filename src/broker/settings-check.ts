@@ -92,6 +92,8 @@ function checkGroupLimits(settings: Settings): void {
   const check = (name: string, limit: string | undefined, sign: 1 | -1): void => {
     if (limit === undefined || !(checksDefaults || settings.isSet(limit as Name))) return;
     const [value, bound] = [settings.get(name as Name), settings.get(limit as Name)];
+    // A setting that ottla ignores has no value.
+    if (value === undefined || bound === undefined) return;
     if (sign * (Number(value) - Number(bound)) <= 0) return;
     throw new OperatorError(`${name} is ${value}, but ${limit} is ${bound}: change one.`);
   };
