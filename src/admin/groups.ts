@@ -279,7 +279,7 @@ type TaskAssignment = ResponseOf<
 function tasksIn({ activeTasks, standbyTasks }: TaskAssignment): Tasks {
   const namesOf = (tasks: typeof activeTasks) =>
     sortedBy(tasks, ({ subtopologyId }) => subtopologyId).flatMap(({ subtopologyId, partitions }) =>
-      partitions.toSorted((one, other) => one - other).map((one) => `${subtopologyId}_${one}`),
+      [...partitions].sort((one, other) => one - other).map((one) => `${subtopologyId}_${one}`),
     );
   return { active: namesOf(activeTasks), standby: namesOf(standbyTasks) };
 }

@@ -29,6 +29,7 @@ const LABELS: Partial<Record<Explanation['cause'], string>> = {
   'similar-topic': 'mistyped topic?',
   'starts-at-latest': 'skipped records',
   'open-transaction': 'open transaction',
+  'full-window': 'blocked by a record',
   'only-aborted': 'only aborted',
   throttled: 'throttled',
 };

@@ -59,6 +59,10 @@ export interface Trace {
   readonly committedAgoMs: number | null;
   /** The last injected fault that has hit it, unless that fault is over. */
   readonly fault: { readonly name: string; readonly api: string } | null;
+  /** Whether a ShareFetch has given it records. */
+  readonly hasAcquired: boolean;
+  /** What its coordinator has last told a member of a streams group (KIP-1071). */
+  readonly statuses: readonly { readonly code: number; readonly detail: string }[];
   readonly partitions: readonly PartitionTrace[];
 }
 

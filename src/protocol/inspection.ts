@@ -25,6 +25,8 @@ export interface Inspections {
     query: { positions: readonly { topic: string; partition: number; offset: number }[] };
     answer: { agesMs: readonly (number | null)[] };
   };
+  /** The locks of a share group in the partitions that the broker leads, up to a limit. */
+  recordLocks: { query: { groupId: string }; answer: { readonly locks: readonly ShareLock[] } };
   rates: { query: object; answer: TopicTotals };
   /** The first of these two makes the broker keep requests. Both need ALTER on the cluster. */
   clients: { query: object; answer: ClientsAnswer };
@@ -36,6 +38,21 @@ export interface Inspections {
       readonly requests: readonly LoggedRequest[];
     };
   };
+}
+
+/** Offsets that a member of a share group has acquired and not yet acknowledged. */
+export interface ShareLock {
+  readonly topic: string;
+  readonly partition: number;
+  readonly memberId: string;
+  readonly firstOffset: number;
+  readonly lastOffset: number;
+  readonly deliveryCount: number;
+  readonly remainingMs: number;
+  /** Since the member has acquired or renewed it. */
+  readonly heldMs: number;
+  /** The group gets no new records from the partition until `firstOffset` is finished. */
+  readonly isBlocking: boolean;
 }
 
 /** For one query `recordAges`. Each costs a few small reads. */

@@ -1,4 +1,4 @@
-/** Groups that only other brokers have. */
+/** How the responses about each kind of group become one description. */
 import { ClusterClient } from '../../src/admin/cluster-client';
 import { offsetsOfGroups } from '../../src/admin/group-offsets';
 import { describeAnyGroup } from '../../src/admin/groups';
@@ -36,8 +36,11 @@ test('a member of a streams group has the partitions that its active tasks read'
   const subtopologies = [
     { subtopologyId: '0', sourceTopics: ['in'], repartitionSourceTopics: [] },
     { subtopologyId: '1', sourceTopics: [], repartitionSourceTopics: [{ name: 'by-key' }] },
-  ];
-  const tasks = (subtopologyId: string) => ({ activeTasks: [{ subtopologyId, partitions: [2] }] });
+  ].map((one) => ({ ...one, stateChangelogTopics: [] }));
+  const tasks = (subtopologyId: string) => ({
+    activeTasks: [{ subtopologyId, partitions: [2] }],
+    standbyTasks: [{ subtopologyId, partitions: [10, 9] }],
+  });
   const members = [{ ...MEMBER, assignment: tasks('0'), targetAssignment: tasks('1') }];
   const client = await clientOf({
     StreamsGroupDescribe: () => ({ groups: [{ ...GROUP, topology: { subtopologies }, members }] }),
@@ -47,6 +50,7 @@ test('a member of a streams group has the partitions that its active tasks read'
     members: [
       {
         host: '127.0.0.1',
+        tasks: { active: ['0_2'], standby: ['0_9', '0_10'] },
         assignment: [{ topic: 'in', partition: 2 }],
         targetAssignment: [{ topic: 'by-key', partition: 2 }],
       },

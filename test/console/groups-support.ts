@@ -1,11 +1,14 @@
 /** Members of groups that do only what a test tells them. */
 import { ClusterClient, checked } from '../../src/admin/cluster-client';
+import { alterConfigs } from '../../src/admin/configs';
+import { type Delivery, ShareConsumer } from '../../src/admin/share-consumer';
 import { networkTransport } from '../../src/admin/transport';
 import { nodePlatform } from '../../src/platform/node';
 import { ConsumerGroupHeartbeat } from '../../src/protocol/apis/consumer-group-heartbeat';
 import { JoinGroup } from '../../src/protocol/apis/join-group';
 import { LeaveGroup } from '../../src/protocol/apis/leave-group';
 import { OffsetCommit } from '../../src/protocol/apis/offset-commit';
+import { StreamsGroupHeartbeat } from '../../src/protocol/apis/streams-group-heartbeat';
 import { SyncGroup } from '../../src/protocol/apis/sync-group';
 import { encodeAssignment, encodeSubscription } from '../../src/protocol/consumer-protocol';
 import { Errors } from '../../src/protocol/errors';
@@ -17,6 +20,12 @@ export const PATIENT_GROUPS = {
   'group.consumer.session.timeout.ms': 600_000,
   'group.consumer.max.session.timeout.ms': 600_000,
   'group.consumer.assignment.interval.ms': 0,
+  'group.share.session.timeout.ms': 600_000,
+  'group.share.max.session.timeout.ms': 600_000,
+  'group.share.record.lock.duration.ms': 600_000,
+  'group.share.max.record.lock.duration.ms': 600_000,
+  'group.streams.session.timeout.ms': 600_000,
+  'group.streams.max.session.timeout.ms': 600_000,
 };
 
 export class GroupClient {
@@ -67,6 +76,64 @@ export class GroupClient {
     await client.retry(async () =>
       checked(
         await client.toCoordinator('group', groupId, ConsumerGroupHeartbeat, request),
+        groupId,
+      ),
+    );
+  }
+
+  configure(name: string, settings: Record<string, string>): Promise<void> {
+    return alterConfigs(this.client, { type: 'group', name }, new Map(Object.entries(settings)));
+  }
+
+  /** Joins a share group, and fetches until it holds `count` records. */
+  async borrow(group: string, topic: string, count: number) {
+    const consumer = new ShareConsumer(this.client, group, [topic]);
+    const held: Delivery[] = [];
+    do held.push(...(await this.client.retry(() => consumer.fetch(count - held.length))));
+    while (held.length < count);
+    return { consumer, held };
+  }
+
+  /**
+   * Joins a streams group that counts the records of `source` by a new key, and returns the
+   * response. With the epoch -1, it leaves.
+   */
+  stream(groupId: string, source: string, { memberEpoch = 0, replicationFactor = 0 } = {}) {
+    const internal = (name: string) => [
+      { name: `${groupId}-${name}`, partitions: 0, replicationFactor, topicConfigs: [] },
+    ];
+    const empty = {
+      ...{ sourceTopics: [], sourceTopicRegex: [], copartitionGroups: [] },
+      ...{ repartitionSinkTopics: [], repartitionSourceTopics: [], stateChangelogTopics: [] },
+    };
+    const subtopologies = [
+      {
+        ...empty,
+        subtopologyId: '0',
+        sourceTopics: [source],
+        repartitionSinkTopics: [`${groupId}-repartition`],
+      },
+      {
+        ...empty,
+        subtopologyId: '1',
+        repartitionSourceTopics: internal('repartition'),
+        stateChangelogTopics: internal('changelog'),
+      },
+    ];
+    const request = {
+      ...{ groupId, memberId: `${this.clientId}-Qx7f`, memberEpoch, endpointInformationEpoch: 0 },
+      ...(memberEpoch === 0 && {
+        ...{ activeTasks: [], standbyTasks: [], warmupTasks: [] },
+        rebalanceTimeoutMs: 5 * TIMEOUT_MS,
+        processId: `process-of-${this.clientId}`,
+        userEndpoint: { host: this.clientId, port: 8080 },
+        topology: { epoch: 0, subtopologies },
+      }),
+    };
+    const { client } = this;
+    return client.retry(async () =>
+      checked(
+        await client.toCoordinator('group', groupId, StreamsGroupHeartbeat, request),
         groupId,
       ),
     );

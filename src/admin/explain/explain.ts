@@ -28,6 +28,12 @@ export interface Explanation extends Finding {
 const MAX_GROUPS = 50;
 const MAX_CLIENTS = 5;
 
+/** The members of other protocols, such as Connect, have assignments that only they can read. */
+const EXPLAINED_PROTOCOLS = [CONSUMER_PROTOCOL_TYPE, 'share', 'streams'];
+
+const shareGroups = (): typeof import('./share-groups') => require('./share-groups');
+const streamsGroups = (): typeof import('./streams-groups') => require('./streams-groups');
+
 /** Without these, the rest cannot be asked or means nothing. The first that applies counts. */
 const BLOCKERS = [
   members.refused,
@@ -50,7 +56,12 @@ const REASONS = [
   positions.onlyAborted,
 ];
 /** An injected fault can be the cause of these. */
-const SYMPTOMS: readonly the.Cause[] = ['member-gone', 'rebalance', 'not-committed'];
+const SYMPTOMS: readonly the.Cause[] = [
+  'member-gone',
+  'rebalance',
+  'not-committed',
+  'not-acknowledged',
+];
 
 /**
  * Explains a group, also one that does not exist. It changes nothing in the cluster. Rejects with a
@@ -68,7 +79,7 @@ export async function explainAll(client: ClusterClient) {
   const connections = await Connections.ask(client, { group: null, clientIds: [], topics: [] });
   const refused = connections.all.filter(isRecent);
   const active = (await listGroupsUnsorted(client))
-    .filter(({ protocol, state }) => protocol === CONSUMER_PROTOCOL_TYPE && state !== 'Empty')
+    .filter(({ protocol, state }) => EXPLAINED_PROTOCOLS.includes(protocol) && state !== 'Empty')
     .map(({ group }) => group);
   const groups = [...new Set([...refused.flatMap(({ group }) => group ?? []), ...active.sort()])];
   const explanations: Explanation[] = [];
@@ -119,9 +130,11 @@ async function findingFor(client: ClusterClient, group: string): Promise<Finding
   }
   if (description === undefined || description.members.length === 0) {
     const connections = await Connections.ask(client, { group, clientIds: [], topics: [] });
-    return explainAbsence(client, group, description, connections);
+    const absence = await explainAbsence(client, group, description, connections);
+    if (description?.type !== 'streams' || absence.cause !== 'no-members') return absence;
+    return (await streamsGroups().explainTopology(client, description, connections)) ?? absence;
   }
-  if (description.protocol !== CONSUMER_PROTOCOL_TYPE) {
+  if (!EXPLAINED_PROTOCOLS.includes(description.protocol)) {
     return found(
       'unknown',
       false,
@@ -135,10 +148,16 @@ async function findingFor(client: ClusterClient, group: string): Promise<Finding
 }
 
 async function findingIn(facts: GroupFacts): Promise<Finding> {
+  const { client, description, connections } = facts;
+  if (description.type === 'streams') {
+    const finding = await streamsGroups().explainTopology(client, description, connections);
+    if (finding !== undefined) return finding;
+  }
   for (const check of BLOCKERS) {
     const finding = await check(facts);
     if (finding !== undefined) return finding;
   }
+  if (description.type === 'share') return shareGroups().explainShareGroup(facts);
   const partitions = await partitionFacts(facts);
   let harmless: Finding | undefined;
   for (const check of REASONS) {

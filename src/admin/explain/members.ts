@@ -153,7 +153,8 @@ export function idleMembers({ description, states, isPartial }: GroupFacts): Fin
   const idle = members
     .filter(({ assignment }) => assignment.length === 0)
     .sort((one, other) => (one.memberId < other.memberId ? -1 : 1));
-  if (idle.length === 0 || isPartial) return undefined;
+  // A thread of a streams application can hold standby tasks, or wait as a spare.
+  if (idle.length === 0 || isPartial || description.type === 'streams') return undefined;
   const names = the.listOf(idle, (one) => memberName(one, description));
   const who = say`${names} ${idle.length === 1 ? 'gets' : 'get'} nothing`;
   const size = say`The group ${the.group(group)} has ${the.counted(members.length, 'member')}`;

@@ -90,7 +90,7 @@ export function outOfRange(facts: GroupFacts, all: All): Finding | undefined {
   return undefined;
 }
 
-const rewind = ({ description: { group } }: GroupFacts, { topic }: PartitionFacts) =>
+export const rewind = ({ description: { group } }: GroupFacts, { topic }: PartitionFacts) =>
   the.command('groups', 'reset', group, '--topic', topic, '--to', 'earliest', '--execute');
 
 export function throttled(facts: GroupFacts, all: All): Finding | undefined {
@@ -114,29 +114,35 @@ export async function openTransaction(facts: GroupFacts, all: All): Promise<Find
     const isHeld = isKnown(one)
       ? one.read?.connection.isCommitted && position >= one.stable
       : position <= one.stable && (await hasNoMessages(facts, one, position, one.stable));
-    const held = isHeld ? await transactionAt(facts.client, one, one.stable) : undefined;
-    if (held === undefined) continue;
-    const { transactionalId: id, producerId, startMs } = held;
-    const ms = startMs === undefined ? undefined : facts.connections.nowMs - startMs;
-    const which =
-      id === undefined
-        ? say`an open transaction of the producer ${String(producerId)}`
-        : say`the transaction ${the.transaction(id)}, which has been open for
-          ${the.duration(ms ?? 0)}`;
-    const abort = id === undefined ? 'abort it' : say`run ${the.command('txns', 'abort', id)}`;
     const level = the.code('read_committed');
     const group = the.group(facts.description.group);
     const who = isKnown(one)
       ? say`The group ${group} reads with ${level} and`
       : say`If the group ${group} reads with ${level}, which the broker does not tell, it`;
-    return found(
-      'open-transaction',
-      (ms ?? Infinity) >= LONG_TRANSACTION_MS,
-      say`${who} is held back in ${the.partition(one)} by ${which}: commit it in its producer, or
-        ${abort}${ending(one)}`,
-    );
+    const finding = isHeld ? await heldBack(facts, one, who) : undefined;
+    if (finding !== undefined) return finding;
   }
   return undefined;
+}
+
+/** Names the transaction at the last stable offset, if it is still open. `who` is the subject. */
+export async function heldBack(facts: GroupFacts, one: PartitionFacts, who: Phrase) {
+  const held = await transactionAt(facts.client, one, one.stable);
+  if (held === undefined) return undefined;
+  const { transactionalId: id, producerId, startMs } = held;
+  const ms = startMs === undefined ? undefined : facts.connections.nowMs - startMs;
+  const which =
+    id === undefined
+      ? say`an open transaction of the producer ${String(producerId)}`
+      : say`the transaction ${the.transaction(id)}, which has been open for
+        ${the.duration(ms ?? 0)}`;
+  const abort = id === undefined ? 'abort it' : say`run ${the.command('txns', 'abort', id)}`;
+  return found(
+    'open-transaction',
+    (ms ?? Infinity) >= LONG_TRANSACTION_MS,
+    say`${who} is held back in ${the.partition(one)} by ${which}: commit it in its producer, or
+      ${abort}${ending(one)}`,
+  );
 }
 
 export async function notFetching(facts: GroupFacts, all: All): Promise<Finding | undefined> {

@@ -113,14 +113,23 @@ export function injectedFault({ clientId, fault }: Trace): Finding | undefined {
   );
 }
 
+const JOIN_REMEDIES: Readonly<Record<string, string>> = {
+  GROUP_ID_NOT_FOUND:
+    'a group of another kind has this id, so choose another id or delete the group',
+  INVALID_REQUEST:
+    'its log has the reason, for example a topology that differs from that of its streams group',
+};
+
 function cannotJoin({ clientId, group, joinError }: Trace): Finding | undefined {
   if (group === null || joinError === null) return undefined;
   const who = say`The client ${the.client(clientId)} cannot join the group ${the.group(group)}`;
+  const remedy =
+    JOIN_REMEDIES[joinError] ??
+    'check its group settings against those of the broker and the other members';
   return found(
     'cannot-join',
     true,
-    say`${who}, because it gets ${the.code(joinError)}: check its group settings against those of
-      the broker and the other members.`,
+    say`${who}, because it gets ${the.code(joinError)}: ${remedy}.`,
   );
 }
 

@@ -14,7 +14,9 @@ import type { ListOffsets } from '../../protocol/apis/list-offsets';
 import type { Metadata } from '../../protocol/apis/metadata';
 import type { OffsetCommit } from '../../protocol/apis/offset-commit';
 import type { OffsetFetch } from '../../protocol/apis/offset-fetch';
-import { MAX_TRACED_ID } from '../../protocol/consumer-traces';
+import type { ShareFetch } from '../../protocol/apis/share-fetch';
+import type { StreamsGroupHeartbeat } from '../../protocol/apis/streams-group-heartbeat';
+import { MAX_TRACED_ID, type Trace } from '../../protocol/consumer-traces';
 import { Errors } from '../../protocol/errors';
 import type { AclClient } from '../../security/authorizer/authorizer';
 import { EncodedResponse } from '../forwarding/encoded-response';
@@ -30,6 +32,7 @@ const MAX_CLOSED = 200;
 const MAX_CLOSED_PARTITIONS = 200;
 const MAX_GROUP_LENGTH = 1000;
 const MAX_LOOKED_UP = 20;
+const MAX_STATUS_LENGTH = 400;
 const NONE = -1;
 const LATEST = -1n;
 
@@ -69,6 +72,8 @@ export class ConnectionNotes {
   group: string | null = null;
   memberId: string | null = null;
   groupError: number = Errors.NONE;
+  /** Its request to join was wrong in itself, or the group is of another kind. */
+  isRefusedJoin = false;
   /** It has asked about a group. Unless it has joined, it is probably no consumer. */
   isTool = false;
   lookup: { readonly failed: string[]; readonly found: string[] } | undefined;
@@ -83,6 +88,8 @@ export class ConnectionNotes {
   throttledUntilMs = NONE;
   commitSum = NONE;
   committedMs = NONE;
+  hasAcquired = false;
+  statuses: Trace['statuses'] = [];
   /** The latest injected fault that has hit it. */
   hit: { readonly fault: InjectedFault; readonly api: string } | undefined;
 
@@ -127,6 +134,8 @@ export class ConsumerTraces {
       case 'JoinGroup':
       case 'SyncGroup':
       case 'Heartbeat':
+      case 'ShareGroupHeartbeat':
+      case 'StreamsGroupHeartbeat':
       case 'ConsumerGroupHeartbeat': {
         const { groupId, memberId } = body as { groupId: string; memberId: string };
         const notes = this.#notesOf(request);
@@ -134,12 +143,17 @@ export class ConsumerTraces {
         notes.memberId = shortened(memberId);
         break;
       }
+      case 'ShareFetch':
+        setGroup(this.#notesOf(request), (body as RequestOf<typeof ShareFetch>).groupId ?? '');
+        break;
       case 'OffsetCommit':
         this.#onCommit(request, body as RequestOf<typeof OffsetCommit>);
         break;
       case 'OffsetFetch':
       case 'DescribeGroups':
       case 'ConsumerGroupDescribe':
+      case 'ShareGroupDescribe':
+      case 'StreamsGroupDescribe':
       case 'DeleteGroups':
         this.#notesOf(request).isTool = true;
     }
@@ -170,14 +184,17 @@ export class ConsumerTraces {
         if (code === Errors.GROUP_AUTHORIZATION_FAILED) notes.groupError = code;
         break;
       }
+      case 'ShareFetch':
+        this.#onShareFetched(notes, response as ResponseDraft<typeof ShareFetch>);
+        break;
       case 'JoinGroup':
       case 'Heartbeat':
-      case 'ConsumerGroupHeartbeat':
         notes.groupError = errorCode;
-        if (errorCode === Errors.TOPIC_AUTHORIZATION_FAILED) {
-          const { subscribedTopicNames } = request.body as RequestOf<typeof ConsumerGroupHeartbeat>;
-          notes.lookup = { failed: someTopics(subscribedTopicNames ?? []), found: [] };
-        }
+        break;
+      case 'ConsumerGroupHeartbeat':
+      case 'ShareGroupHeartbeat':
+      case 'StreamsGroupHeartbeat':
+        onHeartbeat(notes, request.body as Heartbeat, response as HeartbeatResponse);
     }
   }
 
@@ -215,6 +232,8 @@ export class ConsumerTraces {
       notes.isComplete = true;
       notes.lookup = undefined;
       notes.groupError = Errors.NONE;
+      notes.isRefusedJoin = notes.hasAcquired = false;
+      notes.statuses = [];
       if (notes.memberId === null) notes.group = null;
     }
   }
@@ -279,6 +298,18 @@ export class ConsumerTraces {
         if (one.isLost) one.lost = one.offset;
         if (records?.length) one.hasReceived = true;
       }
+    }
+  }
+
+  #onShareFetched(notes: ConnectionNotes, { responses }: ResponseDraft<typeof ShareFetch>): void {
+    const image = this.image();
+    for (const topic of responses.slice(0, MAX_FETCHED_PARTITIONS)) {
+      notes.hasAcquired ||= topic.partitions.some((one) => one.acquiredRecords.length > 0);
+      // An ACL is about a whole topic, so one note for each topic is enough.
+      const wasDenied = topic.partitions[0]?.errorCode === Errors.TOPIC_AUTHORIZATION_FAILED;
+      if (!wasDenied && notes.topics.size === 0) continue;
+      const one = this.#partition(notes, topicName(topic, image), 0, image);
+      if (one !== undefined) one.wasDenied = wasDenied;
     }
   }
 
@@ -379,15 +410,41 @@ export function deniedTopics({ topics }: ConnectionNotes): string[] {
   return denied;
 }
 
+/** The fields that the heartbeats of consumer, share and streams groups can have. */
+type Heartbeat = Partial<
+  RequestOf<typeof ConsumerGroupHeartbeat> & RequestOf<typeof StreamsGroupHeartbeat>
+>;
+type HeartbeatResponse = Pick<ResponseDraft<typeof StreamsGroupHeartbeat>, 'errorCode' | 'status'>;
+
+function onHeartbeat(notes: ConnectionNotes, request: Heartbeat, response: HeartbeatResponse) {
+  const { memberEpoch, subscribedTopicNames, topology } = request;
+  const { errorCode = Errors.NONE, status } = response;
+  notes.groupError = errorCode;
+  notes.isRefusedJoin =
+    memberEpoch === 0 &&
+    (errorCode === Errors.INVALID_REQUEST || errorCode === Errors.GROUP_ID_NOT_FOUND);
+  if (errorCode === Errors.TOPIC_AUTHORIZATION_FAILED) {
+    const sources = topology?.subtopologies.flatMap(({ sourceTopics }) => sourceTopics);
+    notes.lookup = { failed: someTopics(subscribedTopicNames ?? sources ?? []), found: [] };
+  }
+  // The status for which an application leaves must outlive its last heartbeat.
+  if (!status || (memberEpoch ?? 0) < 0) return;
+  notes.statuses = status.map(({ statusCode, statusDetail }) => ({
+    code: statusCode,
+    detail: shortened(statusDetail, MAX_STATUS_LENGTH),
+  }));
+}
+
 function setGroup(notes: ConnectionNotes, group: string): void {
   if (group === notes.group) return;
   notes.group = group.length > MAX_GROUP_LENGTH ? null : group;
   notes.groupError = Errors.NONE;
+  notes.isRefusedJoin = false;
 }
 
 /** Makes a copy, because a slice would keep the whole string in memory. */
-const shortened = (id: string): string =>
-  id.length > MAX_TRACED_ID ? [...id.slice(0, MAX_TRACED_ID)].join('') : id;
+const shortened = (text: string, max = MAX_TRACED_ID): string =>
+  text.length > max ? [...text.slice(0, max)].join('') : text;
 
 const someTopics = (names: readonly (string | null | undefined)[]): string[] =>
   names

@@ -7,6 +7,7 @@ import type { Clock } from '../../platform/platform';
 import type { AnyApi, RequestOf, ResponseDraft } from '../../protocol/api';
 import type { Fetch } from '../../protocol/apis/fetch';
 import type { Produce } from '../../protocol/apis/produce';
+import type { ShareFetch } from '../../protocol/apis/share-fetch';
 import type { ConnectionSummary, LoggedRequest } from '../../protocol/client-activity';
 import { Errors, errorName } from '../../protocol/errors';
 import { principalText } from '../../security/principal';
@@ -28,6 +29,9 @@ const MAX_DETAILED_CONNECTIONS = 1_000;
 /** This many closed connections without a problem stay, and as many with one. */
 const MAX_CLOSED = 100;
 const MAX_TOPICS = 3;
+const HEARTBEATS = new Set(
+  ['', 'ConsumerGroup', 'ShareGroup', 'StreamsGroup'].map((kind) => `${kind}Heartbeat`),
+);
 
 /** A request that has its response. */
 export interface FinishedRequest {
@@ -66,8 +70,8 @@ class ConnectionLog {
     this.recent[this.#next] = entry;
     this.#next = (this.#next + 1) % MAX_REQUESTS;
     if (!entry.isIdle) this.idleFetch = this.heartbeat = undefined;
-    else if (api.name === 'Fetch') this.idleFetch = entry;
-    else this.heartbeat = entry;
+    else if (HEARTBEATS.has(api.name)) this.heartbeat = entry;
+    else this.idleFetch = entry;
   }
 
   /** Returns the entry that counts for `entry`: an equal one if there is one. */
@@ -192,9 +196,8 @@ export class RequestLog {
     error: FirstError | undefined,
     nowMs: number,
   ): LoggedRequest {
-    const fetched =
-      api.name === 'Fetch' && error === undefined ? topicsWithRecords(response) : undefined;
-    const isHeartbeat = api.name === 'Heartbeat' || api.name === 'ConsumerGroupHeartbeat';
+    const fetched = error === undefined ? fetchedTopics(api, body, response) : undefined;
+    const isHeartbeat = fetched === undefined && HEARTBEATS.has(api.name);
     const isIdle = error === undefined && (isHeartbeat || fetched?.length === 0);
     const earlier = isHeartbeat ? log.heartbeat : log.idleFetch;
     if (isIdle && earlier !== undefined) return earlier;
@@ -240,6 +243,17 @@ function isFailure(api: AnyApi, error: FirstError | undefined): boolean {
   if (error === undefined) return false;
   if (error.code === Errors.UNSUPPORTED_VERSION) return api.name !== 'ApiVersions';
   return error.code !== Errors.MEMBER_ID_REQUIRED && error.code !== Errors.REBALANCE_IN_PROGRESS;
+}
+
+/** Undefined unless the request is a fetch. Empty if it had nothing to do. */
+function fetchedTopics(api: AnyApi, request: unknown, response: unknown) {
+  if (api.name === 'Fetch') return topicsWithRecords(response);
+  if (api.name !== 'ShareFetch') return undefined;
+  const withRecords = topicsWithRecords(response);
+  if (withRecords.length > 0) return withRecords;
+  return (request as RequestOf<typeof ShareFetch>).topics.filter(({ partitions }) =>
+    partitions.some(({ acknowledgementBatches }) => acknowledgementBatches.length > 0),
+  );
 }
 
 type FetchedTopic = NonNullable<ResponseDraft<typeof Fetch>['responses']>[number];

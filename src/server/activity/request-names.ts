@@ -7,6 +7,7 @@ export type NamedTopic =
   | {
       readonly name?: string | null | undefined;
       readonly topic?: string | undefined;
+      readonly topicName?: string | undefined;
       readonly topicId?: string | undefined;
     };
 
@@ -14,7 +15,10 @@ export type NamedTopic =
 export const topicName = (named: NamedTopic, image: MetadataImage): string =>
   typeof named === 'string'
     ? named
-    : named.name || named.topic || (image.topicById(named.topicId ?? '')?.name ?? '');
+    : named.name ||
+      named.topic ||
+      named.topicName ||
+      (image.topicById(named.topicId ?? '')?.name ?? '');
 
 /** The fields in which the requests of all APIs have their names. Those not sent are empty. */
 export interface Names {

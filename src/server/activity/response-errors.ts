@@ -21,6 +21,8 @@ export interface FirstError {
 /** Where a struct has error codes. Every response is searched, so the search skips the rest. */
 interface Places {
   readonly codeField: string | undefined;
+  /** ShareFetch has a second code in each partition, for the acknowledgements. */
+  readonly hasAcknowledgeCode: boolean;
   readonly isTopic: boolean;
   readonly arrays: readonly { readonly field: string; readonly places: Places }[];
 }
@@ -66,12 +68,13 @@ const isWell = ({ errorCode }: { readonly errorCode?: number | undefined }): boo
 
 function search(
   struct: Struct,
-  { codeField, isTopic, arrays }: Places,
+  { codeField, hasAcknowledgeCode, isTopic, arrays }: Places,
   outerTopic: Struct | undefined,
   counts: Map<number, number> | undefined,
 ): FirstError | undefined {
   const topic = isTopic ? struct : outerTopic;
-  const code = codeField === undefined ? undefined : (struct[codeField] as number | undefined);
+  let code = codeField === undefined ? undefined : (struct[codeField] as number | undefined);
+  if (hasAcknowledgeCode) code ||= struct.acknowledgeErrorCode as number | undefined;
   let first: FirstError | undefined;
   if (code !== undefined && code !== Errors.NONE) {
     counts?.set(code, (counts.get(code) ?? 0) + 1);
@@ -92,6 +95,7 @@ function placesOf(shape: Shape, version: number, arrayName = ''): Places {
   const fields = Object.entries(shape).filter(([, { spec }]) => isPresent(spec, version));
   return {
     codeField: fields.find(([name]) => name === 'errorCode' || name === 'partitionErrorCode')?.[0],
+    hasAcknowledgeCode: 'acknowledgeErrorCode' in shape,
     isTopic: ['topics', 'responses', 'resultsByTopicV3AndBelow'].includes(arrayName),
     arrays: fields.flatMap(([field, { spec }]) => {
       const { type } = spec;

@@ -30,6 +30,7 @@ const JOIN_ERRORS: readonly number[] = [
   Errors.UNSUPPORTED_ASSIGNOR,
   Errors.UNSUPPORTED_VERSION,
   Errors.INVALID_REGULAR_EXPRESSION,
+  Errors.STREAMS_INVALID_TOPOLOGY,
 ];
 
 export const consumers: Inspector<'consumers'> = async (query, { session }, services) => {
@@ -75,7 +76,8 @@ export const consumers: Inspector<'consumers'> = async (query, { session }, serv
     }
     room -= size;
     const partitions = used.flatMap((topic) => partitionsOf(notes, topic, clock.monotonicMs()));
-    traces.push({ ...trace, partitions });
+    // The text of a status can name any topic.
+    traces.push({ ...trace, partitions, statuses: seesAll ? trace.statuses : [] });
   }
   const logins = seesAll ? failedLogins(services) : [];
   return { nowMs: clock.wallMs(), traces, failedLogins: logins, isComplete };
@@ -129,7 +131,8 @@ function traceOf(notes: ConnectionNotes, services: Services): Omit<Trace, 'parti
     closedAgoMs: ago(notes.closedMs, nowMs),
     group,
     memberId,
-    joinError: JOIN_ERRORS.includes(groupError) ? errorName(groupError) : null,
+    joinError:
+      JOIN_ERRORS.includes(groupError) || notes.isRefusedJoin ? errorName(groupError) : null,
     denials,
     isAllowedNow: refused[0]?.type === 'group' && denials[0]?.type !== 'group',
     missingTopics: lookup?.failed.filter(isMissing) ?? [],
@@ -137,6 +140,8 @@ function traceOf(notes: ConnectionNotes, services: Services): Omit<Trace, 'parti
     isCommitted: notes.isCommitted,
     isThrottled: notes.throttledUntilMs >= 0 && nowMs < notes.throttledUntilMs + THROTTLE_MEMORY_MS,
     committedAgoMs: ago(notes.committedMs, nowMs),
+    hasAcquired: notes.hasAcquired,
+    statuses: notes.statuses,
     fault: hit === undefined || hit.fault.isOver ? null : { name: hit.fault.name, api: hit.api },
   };
 }

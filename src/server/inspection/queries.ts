@@ -9,12 +9,14 @@ import type { Arguments, Inspector } from './query';
 import { rates } from './rates';
 import { rebalances } from './rebalances';
 import { recordAges } from './record-ages';
+import { recordLocks } from './record-locks';
 
 const INSPECTORS: { readonly [Kind in InspectionKind]: Inspector<Kind> } = {
   consumers,
   rates,
   rebalances,
   recordAges,
+  recordLocks,
   clients,
   requests,
 };

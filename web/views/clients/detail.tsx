@@ -159,7 +159,7 @@ const REQUEST_COLUMNS: Column<Request>[] = [
           {api}{' '}
           <small>
             v{version}
-            {isIdle && api === 'Fetch' && ' empty'}
+            {isIdle && api.endsWith('Fetch') && ' empty'}
           </small>
         </span>
         {count > 1 && <Badge>×{formatNumber(count)}</Badge>}

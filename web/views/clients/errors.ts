@@ -6,6 +6,8 @@ const MOVED = 'The client asks again by itself. If this goes on, check that all 
 const KICKED_OUT =
   'The group went on without this member. ' +
   'Poll more often, or raise max.poll.interval.ms and session.timeout.ms.';
+const NEW_SESSION =
+  'The share session has ended, and its records were released. The client opens a new one.';
 const FENCED =
   'A newer producer has the same transactional.id, or the transaction timed out. ' +
   'Give each producer its own id.';
@@ -41,6 +43,15 @@ const MEANINGS: Readonly<Partial<Record<ErrorName, string>>> = {
   INVALID_SESSION_TIMEOUT:
     'Keep session.timeout.ms between group.min.session.timeout.ms and ' +
     'group.max.session.timeout.ms.',
+  GROUP_ID_NOT_FOUND: 'The group does not exist, or a group of another kind has this id.',
+  INVALID_RECORD_STATE:
+    'The member no longer held the record, so it can be delivered again. ' +
+    'Acknowledge sooner, renew the lock, or raise share.record.lock.duration.ms of the group.',
+  SHARE_SESSION_NOT_FOUND: NEW_SESSION,
+  INVALID_SHARE_SESSION_EPOCH: NEW_SESSION,
+  SHARE_SESSION_LIMIT_REACHED:
+    'The broker has too many share consumers. Raise group.share.max.share.sessions.',
+  STREAMS_INVALID_TOPOLOGY: "The broker refused the topology. The client's log has the reason.",
   PRODUCER_FENCED: FENCED,
   INVALID_PRODUCER_EPOCH: FENCED,
   OUT_OF_ORDER_SEQUENCE_NUMBER: 'An earlier batch of this producer is missing. Check its errors.',

@@ -1,0 +1,55 @@
+/** The reasons why the members of a streams group get no tasks (KIP-1071). */
+import { Errors } from '../../protocol/errors';
+import type { ClusterClient } from '../cluster-client';
+import type { GroupDescription } from '../groups';
+import type { Connections } from './connections';
+import { missingTopic } from './refusals';
+import * as the from './sentence';
+import { type Finding, found, say } from './sentence';
+
+const MAX_TOPICS = 200;
+
+/** By the code of a status in StreamsGroupHeartbeat. Other codes do not keep tasks from a member. */
+const STATUSES: Readonly<Record<number, { isProblem: boolean; remedy: string }>> = {
+  2: {
+    isProblem: true,
+    remedy:
+      'give joined topics the same number of partitions, and if an input has grown, stop the ' +
+      'application and delete its internal topics',
+  },
+  3: {
+    isProblem: true,
+    remedy: 'if it lasts, check the replication factor, and that the application may create topics',
+  },
+  4: { isProblem: true, remedy: 'stop all its instances, fix the error in its log, and start it' },
+  5: { isProblem: false, remedy: 'wait a few seconds' },
+};
+
+/** Also for a group without members, because an application ends when a source topic is missing. */
+export async function explainTopology(
+  client: ClusterClient,
+  { group, state, topology }: GroupDescription,
+  connections: Connections,
+): Promise<Finding | undefined> {
+  const subject = say`The streams group ${the.group(group)}`;
+  const sources = new Set(topology?.subtopologies.flatMap((one) => one.sources));
+  const { topics } = await client.metadata([...sources].slice(0, MAX_TOPICS));
+  const missing = topics.find(({ errorCode }) => errorCode === Errors.UNKNOWN_TOPIC_OR_PARTITION);
+  if (missing?.name) return missingTopic(client, say`${subject} has as its source`, missing.name);
+  // Open connections come first, and then the newest. A status of an earlier run may be outdated.
+  const latest = connections.all.find((one) => one.group === group && one.memberId !== null);
+  for (const { code, detail } of state === 'Stable' ? [] : (latest?.statuses ?? [])) {
+    const { isProblem = false, remedy } = STATUSES[code] ?? {};
+    if (remedy === undefined || (state === 'Empty' && code !== 2)) continue;
+    const status = detail.replace(/\.$/, '');
+    const has = state === 'Empty' ? 'has ended without' : 'has no';
+    return found('not-ready', isProblem, say`${subject} ${has} tasks (${status}): ${remedy}.`);
+  }
+  if (state !== 'NotReady') return undefined;
+  return found(
+    'not-ready',
+    true,
+    say`${subject} has no tasks, because its topics are not ready: an internal topic may be missing,
+      or the numbers of partitions may not fit. The log of the application has the reason.`,
+  );
+}
