@@ -1,6 +1,6 @@
 /** `kafka-consumer-groups --describe`. */
 import { type ClusterClient, partitionName, ResponseError } from '../../admin/cluster-client';
-import type { GroupDescription, Member } from '../../admin/groups';
+import { describeAnyGroup, type GroupDescription, type Member } from '../../admin/groups';
 import { lagOf } from '../../admin/lag';
 import { committedOffsets } from '../../admin/offsets';
 import type { TopicPartition } from '../../base/ids';
@@ -23,7 +23,9 @@ export async function describeGroups(
   for (const group of groups) {
     const found = await consumerGroup(client, group);
     if (found === undefined) {
-      throw new ResponseError(Errors.GROUP_ID_NOT_FOUND, group, `Group ${group} not found.`);
+      const isOther = await client.retry(() => describeAnyGroup(client, group));
+      const reason = `Group ${group} ${isOther ? 'is not a consumer group' : 'not found'}.`;
+      throw new ResponseError(Errors.GROUP_ID_NOT_FOUND, group, reason);
     }
     all.push(found);
   }

@@ -5,6 +5,7 @@ import { commitOffsets, planOffsets } from '../../admin/offsets';
 import { type PartitionState, type Position, partitionsOf } from '../../admin/partitions';
 import { groupBy } from '../../base/group-by';
 import { errorMessage } from '../../base/system-error';
+import { ApiError, Errors } from '../../protocol/errors';
 import { topicSelections } from '../admin/command';
 import { type Arguments, flag, integerOf, text, UsageError } from './arguments';
 import { columns, consumerGroup, errorLine, type GroupAction } from './groups-shared';
@@ -57,7 +58,7 @@ export function resetOf(args: Arguments, { print, warn }: ToolContext): GroupAct
       }
       const plan = inHashOrder(await planOf(client, group), partitionHash);
       if (args.has('execute') && plan.length > 0) {
-        await client.retry(() => commitOffsets(client, group, plan));
+        await commit(client, group, plan);
       }
       for (const one of plan) rows.push({ group, ...one });
     }
@@ -76,6 +77,18 @@ export function resetOf(args: Arguments, { print, warn }: ToolContext): GroupAct
     ]);
     await print('', ...table);
   };
+}
+
+/** As in the original, a share group, or a streams group with members, only shows up here. */
+async function commit(client: ClusterClient, group: string, plan: Readonly<Plan>): Promise<void> {
+  try {
+    await client.retry(() => commitOffsets(client, group, plan));
+  } catch (error) {
+    const codes: number[] = [Errors.GROUP_ID_NOT_FOUND, Errors.UNKNOWN_MEMBER_ID];
+    if (!(error instanceof ApiError && codes.includes(error.code))) throw error;
+    const names = plan.map(partitionName).join(', ');
+    throw new ToolError(`Failed altering group offsets for the following partitions: [${names}]`);
+  }
 }
 
 function positionPlanner(args: Arguments, print: ToolContext['print']): Planner {
