@@ -29,6 +29,57 @@ const rowOf = (page: Page, table: string, text: string | RegExp) =>
   page.getByRole('grid', { name: table }).getByRole('row').filter({ hasText: text });
 
 describeInBrowser('the view Groups', () => {
+  test('shows the locks of a share group, and resets its start offsets', async () => {
+    await using broker = await brokerWithOrders();
+    using client = new GroupClient(broker, 'worker-1');
+    await client.configure('workers', { 'share.auto.offset.reset': 'earliest' });
+    const { consumer, held } = await client.borrow('workers', 'orders', 1500);
+    const isOpen = ({ partition, offset }: (typeof held)[0]) => partition === 1 && offset >= 480;
+    await consumer.acknowledge(
+      held.filter((one) => !isOpen(one)),
+      'accept',
+    );
+    const page = await openPage(broker.consoleUrl, '#/groups?group=workers');
+    await rowOf(page, 'Partitions', /orders.*1.*20.*20.*480.*500/).waitFor();
+    await page
+      .getByText(/to acknowledge offset 480/)
+      .first()
+      .waitFor();
+    await screenshots(page, 'group-share');
+    await page.getByRole('tab', { name: /Locks/ }).click();
+    await rowOf(page, 'Locks', /orders.*1.*480–499.*worker-1/).waitFor();
+    await expectAccessible(page);
+    await screenshots(page, 'group-share-locks');
+
+    await consumer.close();
+    await page.getByRole('button', { name: 'Reset offsets' }).click();
+    await page.getByText('Moves 3 partitions back by 1,480 records').waitFor();
+    await screenshots(page, 'group-share-reset');
+    await page.getByRole('button', { name: 'Commit the new offsets' }).click();
+    await rowOf(page, 'Groups', /workers.*1,500/).waitFor();
+  });
+
+  test('shows the tasks and the topology of a streams group, and what it lacks', async () => {
+    await using broker = await brokerWithOrders();
+    using client = new GroupClient(broker, 'counter-1');
+    await client.stream('counts', 'orders');
+    await client.stream('totals', 'odrers');
+    const page = await openPage(broker.consoleUrl, '#/groups?group=counts&tab=members');
+    await page.getByRole('list', { name: 'Members' }).getByText('1_2').waitFor();
+    await expectAccessible(page);
+    await screenshots(page, 'group-streams');
+    await rowOf(page, 'Groups', /totals.*unknown topic/).click();
+    await page.getByRole('tab', { name: /Topology/ }).click();
+    const parts = page.getByRole('list', { name: 'Subtopologies' }).getByRole('listitem');
+    await parts.filter({ hasText: /Subtopology 0.*odrers.*does not exist/ }).waitFor();
+    await page
+      .getByText(/has as its source the topic odrers/)
+      .first()
+      .waitFor();
+    await expectAccessible(page);
+    await screenshots(page, 'group-streams-topology');
+  });
+
   test('says how to get a group, then shows each kind with its lag and its trouble', async () => {
     await using broker = await brokerWithOrders();
     const page = await openPage(broker.consoleUrl, '#/groups');

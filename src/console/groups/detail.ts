@@ -7,8 +7,8 @@ import {
 } from '../../admin/cluster-client';
 import { offsetsOfGroup } from '../../admin/group-offsets';
 import { ProgressReader } from '../../admin/group-progress';
-import { findGroup, type GroupDescription, type Member } from '../../admin/groups';
-import { inspect } from '../../admin/inspect';
+import { findGroup, type GroupDescription, type Member, type Tasks } from '../../admin/groups';
+import { inspect, inspectAll } from '../../admin/inspect';
 import { groupBy } from '../../base/group-by';
 import type { TopicPartition } from '../../base/ids';
 import { sortInTurns } from '../../base/steps';
@@ -19,6 +19,9 @@ import { isHeldBack, summaryOf } from './summary';
 
 const MAX_PARTITIONS = 1_000;
 const MAX_MEMBERS = 500;
+const MAX_LOCKS = 500;
+const MAX_SUBTOPOLOGIES = 50;
+const MAX_TASKS = 100;
 /** For each list of a member. */
 const MAX_TOPICS = 20;
 const MAX_MEMBER_CHARACTERS = 1_000_000;
@@ -38,7 +41,7 @@ export type GroupDetail = NonNullable<Awaited<ReturnType<typeof groupDetail.hand
 export const groupDetail = read('/groups/detail', async ({ client, now }, { query }) => {
   const description = await findGroup(client, text(query, 'group'));
   if (description === undefined) return null;
-  const { members, lastRebalance: _, ...rest } = description;
+  const { members, lastRebalance: _, topology, ...rest } = description;
   const { id: coordinator } = await client.coordinatorOf('group', description.group);
   const timeline = await orError(() =>
     inspect(client, coordinator, { kind: 'rebalances', groupId: description.group }),
@@ -50,6 +53,7 @@ export const groupDetail = read('/groups/detail', async ({ client, now }, { quer
   ]);
   const { partitions, missingTopics } = progress;
   const shownMembers = membersOf(members);
+  const locks = await locksOf(client, description);
   const owners = groupBy(
     members
       .slice(0, shownMembers.length)
@@ -71,6 +75,13 @@ export const groupDetail = read('/groups/detail', async ({ client, now }, { quer
     oldestMs: times.length === 0 ? null : Math.min(...times),
     missingTopics: missingTopics.slice(0, MAX_TOPICS),
     members: shownMembers,
+    /** Null unless it is a share group of ottla. `member` is an index into `members`, or -1. */
+    locks:
+      locks?.slice(0, MAX_LOCKS).map(({ memberId, ...lock }) => ({
+        ...lock,
+        member: shownMembers.findIndex((one) => one.memberId === memberId),
+      })) ?? null,
+    topology: topology && (await topologyOf(client, topology)),
     partitionCount: partitions.length,
     /** If there are too many, those with the most lag. `owners` are indexes into `members`. */
     partitions: byLag.slice(0, MAX_PARTITIONS).map((one) => ({
@@ -82,26 +93,67 @@ export const groupDetail = read('/groups/detail', async ({ client, now }, { quer
   };
 });
 
+/** Those that expire first come first. */
+async function locksOf(client: ClusterClient, { group, type }: GroupDescription) {
+  if (type !== 'share') return undefined;
+  const { answers } = await inspectAll(client, { kind: 'recordLocks', groupId: group });
+  if (answers.length === 0) return undefined;
+  const locks = answers.flatMap(({ answer }) => answer.locks);
+  return locks.sort((one, other) => one.remainingMs - other.remainingMs);
+}
+
+/** Each topic has its number of partitions, or null if it does not exist. */
+async function topologyOf(
+  client: ClusterClient,
+  { epoch, subtopologies }: NonNullable<GroupDescription['topology']>,
+) {
+  const shown = [];
+  for (const one of subtopologies.slice(0, MAX_SUBTOPOLOGIES)) {
+    const { id, ...roles } = one;
+    const names = Object.values(roles).flatMap((all) => all.slice(0, MAX_TOPICS));
+    const { topics } = await client.metadata([...new Set(names)]);
+    const sizes = new Map(topics.map(({ name, partitions }) => [name, partitions.length]));
+    const sized = (all: readonly string[]) => ({
+      topics: all
+        .slice(0, MAX_TOPICS)
+        .map((topic) => ({ topic, partitions: sizes.get(topic) || null })),
+      topicCount: all.length,
+    });
+    shown.push({
+      id,
+      reads: sized([...one.sources, ...one.repartitionSources]),
+      repartitionsTo: sized(one.repartitionSinks),
+      changelogs: sized(one.changelogs),
+    });
+  }
+  return { epoch, subtopologies: shown, subtopologyCount: subtopologies.length };
+}
+
 /** Clients choose how long their names are, so there is also a limit for all texts together. */
 function membersOf(members: readonly Member[]) {
   const shown = [];
   let characters = 0;
-  for (const { assignment, targetAssignment, subscribedTopics, ...rest } of members.slice(
-    0,
-    MAX_MEMBERS,
-  )) {
+  for (const one of members.slice(0, MAX_MEMBERS)) {
+    const { assignment, targetAssignment, subscribedTopics, tasks, targetTasks, ...rest } = one;
     const member = {
       ...rest,
       subscribedTopics: subscribedTopics.slice(0, MAX_TOPICS),
       subscribedCount: subscribedTopics.length,
       assignment: compact(assignment),
       targetAssignment: targetAssignment && compact(targetAssignment),
+      tasks: tasks && someTasks(tasks),
+      targetTasks: targetTasks && someTasks(targetTasks),
     };
     characters += JSON.stringify(member).length;
     if (characters > MAX_MEMBER_CHARACTERS) break;
     shown.push(member);
   }
   return shown;
+}
+
+function someTasks({ active, standby }: Tasks) {
+  const some = (all: readonly string[]) => ({ names: all.slice(0, MAX_TASKS), count: all.length });
+  return { active: some(active), standby: some(standby) };
 }
 
 /** The partitions of each topic are a text such as `0–3, 7`. */

@@ -21,10 +21,12 @@ import {
 import { Explanation } from './explanation';
 import { type Group, groupCommand, kindOf, Lag } from './labels';
 import { forgetLag, recordLag } from './lag-history';
+import { Locks } from './locks';
 import { Members } from './members';
 import { Partitions } from './partitions';
 import { ResetForm } from './reset';
 import { Timeline } from './timeline';
+import { Topology } from './topology';
 
 const start = (action: string | undefined) => setParams({ action }, { replace: true });
 
@@ -56,7 +58,7 @@ export function GroupPane({ name, onClose }: { name: string; onClose: () => void
 }
 
 function Content({ group, onDeleted }: { group: Group; onDeleted: () => void }) {
-  const { summary, timeline, oldestMs, nowMs, type } = group;
+  const { summary, timeline, oldestMs, nowMs, locks, topology } = group;
   const action = param('action');
   const counted = (title: string, count: number | undefined) => (
     <>
@@ -66,12 +68,14 @@ function Content({ group, onDeleted }: { group: Group; onDeleted: () => void }) 
   const tabs = {
     lag: counted('Partitions', group.partitionCount),
     members: counted('Members', summary.members),
+    ...(locks && { locks: counted('Locks', locks.length) }),
+    ...(topology && { topology: counted('Topology', topology.subtopologyCount) }),
     ...(timeline && {
       rebalances: counted('Rebalances', 'total' in timeline ? timeline.total : undefined),
     }),
   };
   const tab = Object.keys(tabs).find((one) => one === param('tab')) ?? 'lag';
-  const command = ['classic', 'consumer'].includes(type) && groupCommand('describe', group.group);
+  const command = groupCommand('describe', group.group);
   return (
     <>
       <IfWritable>
@@ -106,6 +110,8 @@ function Content({ group, onDeleted }: { group: Group; onDeleted: () => void }) 
       />
       {tab === 'lag' && <Partitions group={group} />}
       {tab === 'members' && <Members group={group} />}
+      {tab === 'locks' && <Locks group={group} />}
+      {tab === 'topology' && <Topology group={group} />}
       {tab === 'rebalances' && <Timeline group={group} />}
       {command && tab !== 'rebalances' && (
         <div>

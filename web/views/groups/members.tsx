@@ -38,6 +38,8 @@ function MemberCard({ member, group }: { member: Member; group: Group }) {
     subscribedPattern,
     subscribedCount,
     instanceId,
+    tasks,
+    targetTasks,
   } = member;
   // Only the members of other protocols, such as Connect, understand what they are assigned.
   // A classic group does not report assignments during a rebalance.
@@ -71,7 +73,25 @@ function MemberCard({ member, group }: { member: Member; group: Group }) {
             <Name text={instanceId} />
           </Line>
         )}
-        {subscribedCount > 0 && (
+        {member.processId !== undefined && (
+          <Line label="Process id">
+            <Name text={member.processId} />
+          </Line>
+        )}
+        {member.endpoint && (
+          <Line label="Endpoint">
+            <Name text={member.endpoint} />
+          </Line>
+        )}
+        {tasks && <Tasks label="Active tasks" tasks={tasks.active} />}
+        {tasks && <Tasks label="Standby tasks" tasks={tasks.standby} />}
+        {targetTasks && JSON.stringify(targetTasks) !== JSON.stringify(tasks) && (
+          <>
+            <Tasks label="Next active" tasks={targetTasks.active} />
+            <Tasks label="Next standby" tasks={targetTasks.standby} />
+          </>
+        )}
+        {subscribedCount > 0 && !tasks && (
           <Line label="Subscription">
             {member.subscribedTopics.map((topic) => (
               <span key={topic} class="cell">
@@ -90,7 +110,7 @@ function MemberCard({ member, group }: { member: Member; group: Group }) {
           </Line>
         )}
         {isReadable && <Assignment label="Assignment" assignment={assignment} />}
-        {isMoving && <Assignment label="Target" assignment={target} />}
+        {isMoving && !tasks && <Assignment label="Target" assignment={target} />}
       </dl>
     </li>
   );
@@ -109,6 +129,18 @@ function Assignment({ label, assignment }: { label: string; assignment: Member['
       ))}
       {assignment.topicCount === 0 && <span class="muted">no partitions</span>}
       <More count={assignment.topicCount - assignment.topics.length} />
+    </Line>
+  );
+}
+
+function Tasks({ label, tasks }: { label: string; tasks: NonNullable<Member['tasks']>['active'] }) {
+  return (
+    <Line label={label}>
+      {tasks.names.map((name) => (
+        <Name key={name} text={name} />
+      ))}
+      {tasks.count === 0 && <span class="muted">none</span>}
+      <More count={tasks.count - tasks.names.length} />
     </Line>
   );
 }

@@ -28,15 +28,23 @@ export function Partitions({ group }: { group: Group }) {
       cell: ({ lag, committed }) => (committed === null ? <None /> : <Num value={lag} />),
       sortBy: ({ lag }) => lag,
     },
-    {
-      title: 'Behind by',
-      width: 124,
-      hint: 'The age of the oldest record that the group has not committed',
-      cell: (one) => <Behind partition={one} nowMs={nowMs} />,
-    },
+    group.type === 'share'
+      ? {
+          title: 'Locked',
+          width: 76,
+          isNumber: true,
+          hint: 'The records that members have received and not yet acknowledged',
+          cell: (one) => <Num value={lockedIn(group, one)} />,
+        }
+      : {
+          title: 'Behind by',
+          width: 124,
+          hint: 'The age of the oldest record that the group has not committed',
+          cell: (one) => <Behind partition={one} nowMs={nowMs} />,
+        },
     {
       title: group.type === 'share' ? 'Start offset' : 'Committed',
-      width: 90,
+      width: group.type === 'share' ? 104 : 90,
       isNumber: true,
       isOptional: true,
       cell: ({ committed }) =>
@@ -94,6 +102,12 @@ export function Partitions({ group }: { group: Group }) {
     </>
   );
 }
+
+/** Undefined if the brokers do not tell. */
+const lockedIn = ({ locks }: Group, { topic, partition }: Partition): number | undefined =>
+  locks
+    ?.filter((one) => one.topic === topic && one.partition === partition)
+    .reduce((sum, one) => sum + one.lastOffset - one.firstOffset + 1, 0);
 
 function Behind({ partition, nowMs }: { partition: Partition; nowMs: number }) {
   const { committed, end, lag, backlog } = partition;

@@ -82,7 +82,6 @@ export function ResetForm({ group, onClose }: { group: Group; onClose: () => voi
     setText(next === 'timestampMs' ? `${now?.date}T${now?.time.slice(0, 8)}` : '');
   };
   const scope = topic === '' ? [] : [`--topic=${topic}${partitions && `:${partitions}`}`];
-  const hasCommand = isMoving && group.type !== 'share';
   return (
     <Form
       submit="Commit the new offsets"
@@ -90,7 +89,7 @@ export function ResetForm({ group, onClose }: { group: Group; onClose: () => voi
       isDisabled={members > 0 || !isMoving}
       effect={error === undefined && preview && effectOf(moves)}
       command={
-        hasCommand
+        isMoving
           ? groupCommand('reset', group.group, `--to=${wordOf(to, value)}`, ...scope, '--execute')
           : undefined
       }
@@ -102,6 +101,11 @@ export function ResetForm({ group, onClose }: { group: Group; onClose: () => voi
           <strong>The group has {plural(members, 'member')}.</strong> Kafka accepts a reset only
           while it has none, so stop the consumers first.
         </Notice>
+      )}
+      {group.type === 'share' && (
+        <p class="muted">
+          The group also forgets which later records it has finished, and their delivery counts.
+        </p>
       )}
       <div class="row">
         <Field label="Move to">
