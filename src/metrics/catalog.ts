@@ -56,6 +56,25 @@ const BROKER = {
     'Fetch requests, once for each partition. Without a topic, the total.', 'topic'),
   kafka_server_brokertopicmetrics_failedfetchrequests_total: counter(
     'Those fetch requests that failed.', 'topic'),
+  kafka_server_group_coordinator_metrics_group_count: gauge(
+    'Groups that this broker coordinates: classic, consumer, share or streams.', 'protocol'),
+  kafka_server_group_coordinator_metrics_classic_group_count: gauge(
+    'Its classic groups by state.', 'state'),
+  kafka_server_group_coordinator_metrics_consumer_group_count: gauge(
+    'Its consumer groups (KIP-848) by state.', 'state'),
+  kafka_server_group_coordinator_metrics_share_group_count: gauge(
+    'Its share groups by state.', 'state'),
+  kafka_server_group_coordinator_metrics_streams_group_count: gauge(
+    'Its streams groups by state.', 'state'),
+  kafka_server_sharesessioncache_sharesessionscount: gauge('Open share sessions.'),
+  kafka_server_sharegroupmetrics_recordacknowledgements_total: counter(
+    'Records that share consumers have acknowledged: Accept, Release, Reject or Renew.', 'ackType'),
+  kafka_server_sharepartitionmetrics_acquisitionlocktimeout_total: counter(
+    'Records of share groups whose lock has expired.'),
+  kafka_server_sharegroupmetrics_deadletterqueuerecordcount_count: counter(
+    'Records that this broker has written to dead-letter topics.'),
+  ottla_lost_dead_letters_total: counter(
+    'Records that were archived without their dead letter, because it could not be written.'),
   ottla_oldest_open_transaction_age_seconds: gauge(
     'Age of the oldest open transaction that this broker coordinates. 0 if there is none.'),
 };
@@ -96,6 +115,13 @@ const COORDINATOR = {
   ottla_consumergroup_lag_seconds: gauge(
     'Age of the oldest batch that is next after a committed offset. 0 if there is none.',
     'consumergroup', 'topic'),
+  ottla_sharegroup_lag: gauge(
+    'Records in the topic that the share group has not finished.', 'consumergroup', 'topic'),
+  ottla_sharegroup_partition_lag: gauge(
+    'Records in the partition that the share group has not finished.',
+    'consumergroup', ...PARTITION),
+  ottla_sharegroup_start_offset: gauge(
+    'The first offset that the share group has not finished.', 'consumergroup', ...PARTITION),
   ottla_consumergroup_rebalances_total: counter(
     'Rebalances since this broker became the coordinator.', 'consumergroup', 'cause'),
 };

@@ -1,8 +1,11 @@
 /** The series of the groups and transactions that this broker coordinates. */
+import type { GroupOffsets } from '../admin/group-offsets';
+import { groupBy } from '../base/group-by';
 import type { NodeId, Offset } from '../base/ids';
 import type { Steps } from '../base/steps';
 import type { KafkaNode } from '../broker/node';
 import type { OffsetsByPartition } from '../group/committed-offsets';
+import type { GroupType } from '../group/group';
 import { isForOtherTopic } from '../group/offsets';
 import type { MetadataImage } from '../metadata/image/image';
 import { NO_LEADER, type Topic } from '../metadata/image/topics';
@@ -10,6 +13,14 @@ import { CAUSE_KINDS } from '../protocol/rebalances';
 import { isEnding } from '../transaction/transaction';
 import type { Exposition } from './exposition';
 import type { ReadPartition } from './leaders';
+
+/** Each has its series from the start, so that an alert sees the first group enter it. */
+const STATES: Readonly<Record<GroupType, readonly string[]>> = {
+  classic: ['Empty', 'PreparingRebalance', 'CompletingRebalance', 'Stable'],
+  consumer: ['Empty', 'Assigning', 'Reconciling', 'Stable'],
+  share: ['Empty', 'Stable'],
+  streams: ['Empty', 'NotReady', 'Assigning', 'Reconciling', 'Stable'],
+};
 
 /** What one group has committed in one topic, by partition. */
 interface TopicCommits {
@@ -22,6 +33,8 @@ interface TopicCommits {
 /** A copy of the committed offsets, because groups go on while their leaders are asked. */
 export class Commits {
   readonly all: TopicCommits[] = [];
+  /** Their offsets are with the share coordinators, so a request has to collect them. */
+  readonly shareGroupIds: string[] = [];
   readonly byLeader = new Map<NodeId, ReadPartition[]>();
   readonly #byTopic = new Map<Topic, Map<number, ReadPartition>>();
 
@@ -57,13 +70,18 @@ export function* groupSeries(
   image: MetadataImage,
 ): Steps<Commits> {
   const commits = new Commits();
+  const byState = new Map<string, number>();
   for (const { decider, runner } of [...node.brokerRole.groups.terms.values()]) {
     const { state, live } = decider;
     // A copy, because a group that is deleted and created meanwhile would come again.
     for (const groupId of runner.phase === 'leading' ? [...state.groupIds()] : []) {
       yield;
       const group = live.find(groupId);
-      if (group === undefined || runner.phase !== 'leading' || out.isFull) continue;
+      if (group === undefined || runner.phase !== 'leading') continue;
+      const key = `${group.type} ${group.state}`;
+      byState.set(key, (byState.get(key) ?? 0) + 1);
+      if (out.isFull) continue;
+      if (group.type === 'share') commits.shareGroupIds.push(groupId);
       out.add('kafka_consumergroup_members', group.members.size, groupId);
       const counts = live.rebalances.countsOf(groupId);
       for (const cause of CAUSE_KINDS) {
@@ -75,7 +93,32 @@ export function* groupSeries(
       }
     }
   }
+  for (const type of Object.keys(STATES) as GroupType[]) {
+    let total = 0;
+    for (const state of STATES[type]) {
+      const count = byState.get(`${type} ${state}`) ?? 0;
+      out.add(`kafka_server_group_coordinator_metrics_${type}_group_count`, count, state);
+      total += count;
+    }
+    out.add('kafka_server_group_coordinator_metrics_group_count', total, type);
+  }
   return commits;
+}
+
+/** A partition has no series until the group has a start offset there. */
+export function* shareLagSeries(out: Exposition, groups: readonly GroupOffsets[]): Steps {
+  for (const { groupId, offsets } of groups) {
+    for (const [topic, partitions] of groupBy(offsets, (one) => one.topic)) {
+      let sum = 0;
+      for (const { partition, committed, lag } of partitions) {
+        out.add('ottla_sharegroup_start_offset', Number(committed), groupId, topic, partition);
+        out.add('ottla_sharegroup_partition_lag', lag ?? undefined, groupId, topic, partition);
+        sum += lag ?? Number.NaN;
+        yield;
+      }
+      out.add('ottla_sharegroup_lag', ifKnown(sum), groupId, topic);
+    }
+  }
 }
 
 /** A sum or maximum is unknown if one of its parts is: too low a lag would end an alert. */

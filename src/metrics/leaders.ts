@@ -1,5 +1,6 @@
 /** Asks the leaders of partitions how far behind the committed offsets are. */
 import { type ClusterClient, isRequestError } from '../admin/cluster-client';
+import { type GroupOffsets, offsetsOfGroups } from '../admin/group-offsets';
 import { inspect } from '../admin/inspect';
 import { LATEST, offsetsOnLeader } from '../admin/partitions';
 import type { LeaderEpoch, NodeId, Offset, TopicPartition } from '../base/ids';
@@ -20,24 +21,53 @@ export interface ReadPartition extends TopicPartition {
 const TIMEOUT_MS = 2_000;
 /** Encoding and decoding cannot pause, so a request must be small. */
 const PARTITIONS_PER_REQUEST = 250;
+const GROUPS_PER_REQUEST = 20;
 
 export class Leaders {
   /** Those that have not answered an earlier scrape yet. They do not delay this one too. */
-  readonly #busy = new Set<NodeId>();
+  readonly #busy = new Set<Asked>();
 
   constructor(private readonly client: ClusterClient) {}
 
   /** Changes nothing after it has resolved, which is within two seconds. */
   async ask(byLeader: ReadonlyMap<NodeId, readonly ReadPartition[]>): Promise<void> {
+    await this.#inTime((scrape) =>
+      Promise.all(
+        Array.from(byLeader, ([leader, partitions]) =>
+          this.#unlessBusy(leader, () => this.#askOne(leader, partitions, scrape)),
+        ),
+      ),
+    );
+  }
+
+  /** What the coordinator of these share groups can collect within two seconds. */
+  async shareOffsets(coordinator: NodeId, groupIds: readonly string[]): Promise<GroupOffsets[]> {
+    const { client } = this;
+    const found: GroupOffsets[] = [];
+    if (groupIds.length === 0) return found;
+    await this.#inTime((scrape) =>
+      this.#unlessBusy('share groups', async () => {
+        for (const some of inParts(groupIds, GROUPS_PER_REQUEST, scrape)) {
+          await nextTurn(client.platform.clock);
+          found.push(...(await offsetsOfGroups(client, coordinator, 'share', some)));
+        }
+      }),
+    );
+    // A late answer would still be added to `found`.
+    return [...found];
+  }
+
+  close(): void {
+    this.client.close();
+  }
+
+  async #inTime(ask: (scrape: Scrape) => Promise<unknown>): Promise<void> {
     const scrape = { isOver: false };
-    const asked = [...byLeader]
-      .filter(([leader]) => !this.#busy.has(leader))
-      .map(([leader, partitions]) => this.#askOne(leader, partitions, scrape));
     let timer: Timer | undefined;
     try {
       await new Promise((resolve, reject) => {
         timer = this.client.platform.clock.setTimer(TIMEOUT_MS, () => resolve(undefined));
-        Promise.all(asked).then(resolve, reject);
+        ask(scrape).then(resolve, reject);
       });
     } finally {
       timer?.cancel();
@@ -45,32 +75,35 @@ export class Leaders {
     }
   }
 
-  close(): void {
-    this.client.close();
-  }
-
-  async #askOne(leader: NodeId, all: readonly ReadPartition[], scrape: Scrape): Promise<void> {
-    const { client } = this;
-    this.#busy.add(leader);
+  async #unlessBusy(asked: Asked, ask: () => Promise<void>): Promise<void> {
+    if (this.#busy.has(asked)) return;
+    this.#busy.add(asked);
     try {
-      await client.metadata([]);
-      // First all high watermarks, because the ages matter less if the time runs out.
-      for (const partitions of inParts(all, PARTITIONS_PER_REQUEST, scrape)) {
-        await nextTurn(client.platform.clock);
-        await askHighWatermarks(client, leader, partitions, scrape);
-      }
-      for (const positions of inParts(positionsBehind(all), MAX_AGE_POSITIONS, scrape)) {
-        await nextTurn(client.platform.clock);
-        await askAges(client, leader, positions, scrape);
-      }
+      await this.client.metadata([]);
+      await ask();
     } catch (error) {
       // The lag stays unknown. Other metrics show that the leader is gone.
       if (!isRequestError(error)) throw error;
     } finally {
-      this.#busy.delete(leader);
+      this.#busy.delete(asked);
+    }
+  }
+
+  async #askOne(leader: NodeId, all: readonly ReadPartition[], scrape: Scrape): Promise<void> {
+    const { client } = this;
+    // First all high watermarks, because the ages matter less if the time runs out.
+    for (const partitions of inParts(all, PARTITIONS_PER_REQUEST, scrape)) {
+      await nextTurn(client.platform.clock);
+      await askHighWatermarks(client, leader, partitions, scrape);
+    }
+    for (const positions of inParts(positionsBehind(all), MAX_AGE_POSITIONS, scrape)) {
+      await nextTurn(client.platform.clock);
+      await askAges(client, leader, positions, scrape);
     }
   }
 }
+
+type Asked = NodeId | 'share groups';
 
 interface Scrape {
   readonly isOver: boolean;

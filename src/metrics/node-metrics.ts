@@ -8,9 +8,16 @@ import type { HttpResponse } from '../http/types';
 import type { Clock, Platform } from '../platform/platform';
 import { ProcessMonitor } from '../platform/process-usage';
 import { Exposition } from './exposition';
-import { groupSeries, lagSeries, partitionLagSeries, transactionSeries } from './group-series';
+import {
+  groupSeries,
+  lagSeries,
+  partitionLagSeries,
+  shareLagSeries,
+  transactionSeries,
+} from './group-series';
 import { Leaders } from './leaders';
 import {
+  addDeliveries,
   addDisk,
   addProcess,
   addQuorum,
@@ -77,6 +84,7 @@ export class NodeMetrics {
 
     const image = node.services.image();
     const { hasSession } = node.brokerRole;
+    addDeliveries(out, node);
     await run(replicaSeries(out, node, image, hasSession));
     await run(trafficSeries(out, node, image));
     // The others have replaced a broker without a session, and report what it would.
@@ -85,8 +93,12 @@ export class NodeMetrics {
     await run(clusterSeries(out, node.nodeId, image));
     await run(transactionSeries(out, node));
     const commits = await run(groupSeries(out, node, image));
-    await this.#leaders.ask(commits.byLeader);
+    const [shareOffsets] = await Promise.all([
+      this.#leaders.shareOffsets(node.nodeId, commits.shareGroupIds),
+      this.#leaders.ask(commits.byLeader),
+    ]);
     await run(lagSeries(out, commits));
+    await run(shareLagSeries(out, shareOffsets));
     if (hasPartitions) await run(partitionLagSeries(out, commits));
     return out.finish();
   }

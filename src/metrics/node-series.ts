@@ -95,6 +95,26 @@ export function* requestSeries(out: Exposition, { activity, listeners }: KafkaNo
   }
 }
 
+/** By the number of the type. As in Kafka, gaps are left out, because they are no records. */
+const ACKNOWLEDGE_TYPES = { Accept: 1, Release: 2, Reject: 3, Renew: 4 };
+
+export function addDeliveries(out: Exposition, { activity, brokerRole }: KafkaNode): void {
+  const { acknowledged, lockTimeouts, deadLetters, lostDeadLetters } = activity.counters.deliveries;
+  for (const [name, type] of Object.entries(ACKNOWLEDGE_TYPES)) {
+    out.add(
+      'kafka_server_sharegroupmetrics_recordacknowledgements_total',
+      acknowledged[type],
+      name,
+    );
+  }
+  out.add('kafka_server_sharepartitionmetrics_acquisitionlocktimeout_total', lockTimeouts);
+  out.add('kafka_server_sharegroupmetrics_deadletterqueuerecordcount_count', deadLetters);
+  out.add('ottla_lost_dead_letters_total', lostDeadLetters);
+  // A scrape must not load the code of share groups.
+  const sessions = brokerRole.loadedShare?.leader.sessions.size ?? 0;
+  out.add('kafka_server_sharesessioncache_sharesessionscount', sessions);
+}
+
 const TOPIC_COUNTERS = [
   ['bytesin', 'bytesIn'],
   ['bytesout', 'bytesOut'],

@@ -39,7 +39,7 @@ test('a broker that nobody has used has every metric but those of groups, with 0
   const response = await fetch(`${broker.httpUrl}/metrics`);
   expect(response.headers.get('content-type')).toBe('text/plain; version=0.0.4; charset=utf-8');
   const text = await response.text();
-  const optional = /consumergroup|ottla_connections|_fds|linux/;
+  const optional = /consumergroup|ottla_sharegroup|ottla_connections|_fds|linux/;
   const missing = Object.keys(METRICS).filter((name) => !text.includes(`# TYPE ${name} `));
   expect(missing.filter((name) => !optional.test(name))).toEqual([]);
   expect(text.includes('\nprocess_open_fds ')).toBe(process.platform === 'linux');
