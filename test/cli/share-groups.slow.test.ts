@@ -1,0 +1,163 @@
+/** `ottla consume --share-group`, and the other commands with share and streams groups. */
+import { Readable } from 'node:stream';
+import { Kafka, logLevel } from 'kafkajs';
+import { Server } from '../../compat-tests/support/process';
+import { type RunningCluster, startCluster } from '../../src';
+import type { AdminCommand, AdminContext } from '../../src/cli/admin/command';
+import { CONFIGS } from '../../src/cli/admin/configs';
+import { CONSUME } from '../../src/cli/admin/consume';
+import { GROUPS } from '../../src/cli/admin/groups';
+import { type CommonArgs, runAdmin } from '../../src/cli/admin/run';
+import { GroupClient, PATIENT_GROUPS } from '../console/groups-support';
+import { COMMAND, ENV, Workplace } from './command';
+
+const place = new Workplace();
+let cluster: RunningCluster;
+
+beforeAll(async () => {
+  const settings = {
+    ...PATIENT_GROUPS,
+    'offsets.topic.num.partitions': 3,
+    'transaction.state.log.num.partitions': 1,
+    'share.coordinator.state.topic.num.partitions': 3,
+  };
+  cluster = await startCluster({ settings });
+});
+afterAll(async () => {
+  await cluster.stop();
+  await place.end();
+});
+
+async function run<Args>(
+  command: AdminCommand<Args>,
+  args: NoInfer<Args> & CommonArgs,
+  onOutput?: AdminContext['write'],
+): Promise<string> {
+  let output = '';
+  const write: AdminContext['write'] = async (data) => {
+    await onOutput?.(data);
+    output += data;
+  };
+  const { bootstrapServers: bootstrapServer } = cluster;
+  const input = () => Readable.from([]);
+  await runAdmin(command, { bootstrapServer, timeout: '60', ...args }, { input, write });
+  return output;
+}
+
+/** Creates a topic, and a group of the same name that will begin at its start. */
+async function queue(name: string, partitions: number, count: number) {
+  await cluster.createTopics([{ topic: name, partitions }]);
+  const messages = Array.from({ length: count }, (_, at) => ({
+    value: `${at}`,
+    partition: at % partitions,
+  }));
+  if (count > 0) await cluster.produce(name, messages);
+  await run(CONFIGS.set, { type: 'group', name, settings: ['share.auto.offset.reset=earliest'] });
+  return { topic: name, shareGroup: name, json: true };
+}
+
+const parsed = (output: string): { value: string; deliveryCount: number }[] =>
+  output.match(/.+/g)?.map((line) => JSON.parse(line)) ?? [];
+const describeGroup = async (group: string) =>
+  JSON.parse(await run(GROUPS.describe, { group, json: true }));
+
+test('--max takes only so many messages from all leaders, and uses no attempt of the others', async () => {
+  const args = await queue('exact', 3, 30);
+  const taken = [];
+  for (const max of [1, 2, 7, 20]) {
+    const messages = parsed(await run(CONSUME, { ...args, follow: true, max: `${max}` }));
+    expect(messages).toHaveLength(max);
+    taken.push(...messages);
+  }
+  expect(new Set(taken.map(({ value }) => value)).size).toBe(30);
+  expect(taken.filter(({ deliveryCount }) => deliveryCount !== 1)).toEqual([]);
+  expect(await describeGroup('exact')).toMatchObject({ type: 'share', state: 'Empty', lag: 0 });
+});
+
+test('a message that the output has not taken is delivered again', async () => {
+  const args = { ...(await queue('full-disk', 1, 1)), follow: true, max: '1' };
+  await expect(run(CONSUME, args, () => Promise.reject(new Error('full')))).rejects.toThrow('full');
+  expect(await describeGroup('full-disk')).toMatchObject({ state: 'Empty', lag: 1 });
+  expect(parsed(await run(CONSUME, args))).toMatchObject([{ value: '0', deliveryCount: 2 }]);
+});
+
+test('the markers of transactions are not printed, and leave no lag', async () => {
+  const args = await queue('markers', 1, 0);
+  const kafka = new Kafka({ brokers: cluster.brokers, logLevel: logLevel.NOTHING });
+  const producer = kafka.producer({ transactionalId: 'markers', retry: { retries: 20 } });
+  await producer.connect();
+  for (const value of ['a', 'b']) {
+    const transaction = await producer.transaction();
+    await transaction.send({ topic: 'markers', messages: [{ value }] });
+    await transaction.commit();
+  }
+  await producer.disconnect();
+  await cluster.waitForMessages('markers', 2);
+  expect(await run(CONSUME, { ...args, json: false })).toBe('a\nb\n');
+  expect(await describeGroup('markers')).toMatchObject({ lag: 0, partitions: [{ committed: 4 }] });
+});
+
+test('it goes on with the new leader, and loses nothing that the old one had locked', async () => {
+  const args = { ...(await queue('moving', 1, 1)), follow: true, max: '2' };
+  let hasMoved = false;
+  const output = await run(CONSUME, args, async () => {
+    if (!hasMoved) await cluster.moveLeader('moving', 0);
+    hasMoved = true;
+  });
+  expect(parsed(output).map(({ value }) => value)).toEqual(['0', '0']);
+  expect(await describeGroup('moving')).toMatchObject({ lag: 0 });
+});
+
+(process.platform === 'win32' ? test.skip : test)('Ctrl-C accepts and leaves', async () => {
+  await queue('stopped', 1, 3);
+  const words = ['consume', 'stopped', '--share-group', 'stopped', '-f'];
+  const command = [COMMAND, ...words, '-b', cluster.bootstrapServers];
+  const consumer = new Server(process.execPath, command, ENV);
+  await consumer.until(/^2$/m);
+  await consumer.stop('SIGINT');
+  expect([consumer.exitCode, consumer.stderr]).toEqual([130, '']);
+  expect(await describeGroup('stopped')).toMatchObject({ state: 'Empty', lag: 0 });
+});
+
+test.each([
+  [{ from: 'earliest' }, 'ottla groups reset g --topic t --to=earliest --execute --share'],
+  [{ partition: '0' }, 'the broker assigns the partitions'],
+  [{ uncommitted: true }, 'share.isolation.level'],
+  [{ shareGroup: '' }, 'needs the name of a group'],
+  [{}, 'the topic t does not exist'],
+])('--share-group with %j is refused with a remedy', async (more, words) => {
+  await expect(run(CONSUME, { topic: 't', shareGroup: 'g', ...more })).rejects.toThrow(words);
+});
+
+test('a share group can be created by a reset, moved, explained and deleted', async () => {
+  const { topic } = await queue('rewound', 1, 5);
+  const group = 'made';
+  const take = () => run(CONSUME, { topic, shareGroup: group, follow: true, max: '1' });
+  await run(GROUPS.reset, { group, to: '3', topic: [topic], share: true, execute: true });
+  expect(await take()).toBe('3\n');
+  expect(await run(GROUPS.describe, { group })).toMatch(/START-OFFSET.*\nrewound +0 +4 +5 +1\n/);
+  await run(GROUPS.reset, { group, to: '-3', execute: true });
+  expect(await take()).toBe('1\n');
+  expect(await run(GROUPS.explain, { group })).toMatch(/has no members.*Last rebalance/s);
+
+  const script = ['kafka-consumer-groups', '--bootstrap-server', cluster.bootstrapServers];
+  const { stdout } = await place.run(...script, '--describe', '--group', group);
+  expect(stdout).toMatch('Group made is not a consumer group.');
+  await run(GROUPS.delete, { groups: [group] });
+  await expect(describeGroup(group)).rejects.toThrow('there is no group made');
+});
+
+test('a streams group shows its tasks and its topology, and cannot be reset while it runs', async () => {
+  await cluster.createTopics([{ topic: 'words', partitions: 2 }]);
+  using member = new GroupClient(cluster, 'counter');
+  await member.stream('counts', 'words');
+  const output = await run(GROUPS.describe, { group: 'counts' });
+  expect(output).toMatch(/counter-Qx7f +0_0,0_1,1_0,1_1 +-\n/);
+  expect(output).toMatch(/\n1 +counts-repartition +- +counts-changelog\n/);
+  const reset = { group: 'counts', to: 'earliest', topic: ['words'], execute: true };
+  await expect(run(GROUPS.reset, reset)).rejects.toThrow('has members');
+  await expect(run(GROUPS.reset, { ...reset, share: true })).rejects.toThrow('is a streams group');
+  await member.stream('counts', 'words', { memberEpoch: -1 });
+  await run(GROUPS.reset, reset);
+  expect(await describeGroup('counts')).toMatchObject({ type: 'streams', lag: 0 });
+});
