@@ -1,0 +1,245 @@
+/** StreamsGroupHeartbeat: a member joins, gets tasks and leaves. */
+import type { ResponseDraft } from '../../protocol/api';
+import type { StreamsGroupHeartbeat } from '../../protocol/apis/streams-group-heartbeat';
+import { ApiError, Errors } from '../../protocol/errors';
+import { AWAY_EPOCH, checkEpoch, identify, JOIN_EPOCH, restartSession } from '../epochs/sessions';
+import { updateEpoch, updateTargets } from '../epochs/target-assignment';
+import type { Caller } from '../group';
+import { endpointsOf } from './description';
+import { areSameTasks, hasTask, type Member, type Tasks } from './member';
+import { admit, leaveTemporarily, removeMember, updateMember } from './membership';
+import { reconcile } from './reconciliation';
+import { topologyRecord } from './record';
+import { type StreamsHeartbeatRequest, UNCHANGED_TIMEOUT } from './request';
+import { type Status, StatusCode, statusOf } from './status';
+import { listsOf, taskOf, tasksOf } from './tasks';
+import { NO_TOPOLOGY, Topology } from './topology';
+import type { StreamsGroupUpdate } from './update';
+
+export type StreamsHeartbeatResponse = ResponseDraft<typeof StreamsGroupHeartbeat>;
+
+const KAFKA_HEARTBEAT_INTERVAL_MS = 5_000;
+
+/** The request has passed `checkHeartbeat`. Throws an ApiError if the group rejects the member. */
+export function heartbeat(
+  update: StreamsGroupUpdate,
+  request: StreamsHeartbeatRequest,
+  caller: Caller,
+): StreamsHeartbeatResponse {
+  const { memberId } = request;
+  if (request.shutdownApplication && update.soft.shutdownRequester === undefined) {
+    update.changeSoft({ shutdownRequester: memberId });
+    update.log('info', 'member asks the application to shut down', { memberId });
+  }
+  if (request.memberEpoch < JOIN_EPOCH) return leave(update, request);
+  const isJoin = request.memberEpoch === JOIN_EPOCH;
+  const owned = ownedTasksOf(request);
+  const known = senderOf(update, request, owned);
+  const before = update.group.assignmentOf(memberId);
+  const member = withChanges(known, request, caller);
+  updateMember(update, known, member);
+  acceptTopology(update, request);
+  checkOwnedTasks(update, request);
+  storeOffsets(update, request);
+  restartSession(update, memberId);
+
+  updateEpoch(update);
+  if (!update.soft.isDelayed) updateTargets(update);
+  reconcile(update, member, owned);
+
+  const { group, settings } = update;
+  const { memberEpoch, assigned } = group.assignmentOf(memberId);
+  const hasChanged = !areSameTasks(before.assigned, assigned);
+  if (hasChanged && member.userEndpoint !== null) update.raiseEndpointEpoch();
+  // After a lost response the client lists its tasks. It would never learn of the others.
+  const hasMissedTasks =
+    owned !== null &&
+    group.epoch === group.assignmentEpoch &&
+    settings.forgives('lost-tasks') &&
+    !areSameTasks(owned, assigned);
+  const needsTasks = isJoin || hasChanged || hasMissedTasks;
+  const status = statusesOf(update, member, caller.apiVersion);
+  return {
+    errorCode: Errors.NONE,
+    memberId,
+    memberEpoch,
+    heartbeatIntervalMs: intervalOf(update, status),
+    acceptableRecoveryLagLegacy: 0,
+    taskOffsetIntervalMs: update.number('task.offset.interval.ms'),
+    acceptableRecoveryLag: Math.min(update.number('acceptable.recovery.lag'), 2 ** 53 - 1),
+    status,
+    ...(needsTasks ? listsOf(assigned.active.keys(), assigned.standby) : {}),
+    endpointInformationEpoch: update.soft.endpointEpoch,
+    partitionsByUserEndpoint: newEndpoints(update, request),
+  };
+}
+
+/** Null if the client does not list them. It does not know their epochs. */
+function ownedTasksOf({ activeTasks, standbyTasks }: StreamsHeartbeatRequest): Tasks | null {
+  if (activeTasks === null || standbyTasks === null) return null;
+  const active = new Map(tasksOf(activeTasks).map((task) => [task, JOIN_EPOCH]));
+  return { active, standby: new Set(tasksOf(standbyTasks)) };
+}
+
+function senderOf(
+  update: StreamsGroupUpdate,
+  { memberId, instanceId, memberEpoch, warmupTasks }: StreamsHeartbeatRequest,
+  owned: Tasks | null,
+): Member {
+  if (memberEpoch === JOIN_EPOCH) return admit(update, memberId, instanceId);
+  const member = identify(update.group, memberId, instanceId);
+  const current = update.group.assignmentOf(memberId);
+  const ownsOnlyAssigned = (): boolean =>
+    owned !== null &&
+    [...owned.active.keys()].every((task) => current.assigned.active.has(task)) &&
+    [...owned.standby].every((task) => current.assigned.standby.has(task)) &&
+    tasksOf(warmupTasks ?? []).length === 0;
+  checkEpoch(update.group, current, memberEpoch, ownsOnlyAssigned);
+  return member;
+}
+
+/** Clients leave out the fields that have not changed. Only a join can remove the endpoint. */
+function withChanges(member: Member, request: StreamsHeartbeatRequest, caller: Caller): Member {
+  const { rebalanceTimeoutMs: timeoutMs, memberEpoch, userEndpoint } = request;
+  return {
+    memberId: member.memberId,
+    instanceId: request.instanceId ?? member.instanceId,
+    rackId: request.rackId ?? member.rackId,
+    clientId: caller.clientId,
+    clientHost: caller.clientHost,
+    rebalanceTimeoutMs: timeoutMs === UNCHANGED_TIMEOUT ? member.rebalanceTimeoutMs : timeoutMs,
+    topologyEpoch: request.topology?.epoch ?? member.topologyEpoch,
+    processId: request.processId ?? member.processId,
+    userEndpoint: memberEpoch === JOIN_EPOCH ? userEndpoint : (userEndpoint ?? member.userEndpoint),
+    clientTags: request.clientTags ?? member.clientTags,
+  };
+}
+
+/** Stores the topology of the first member. Later ones must have the same, or an older one. */
+function acceptTopology(update: StreamsGroupUpdate, { topology }: StreamsHeartbeatRequest): void {
+  const stored = update.group.topology;
+  if (topology !== null && stored === NO_TOPOLOGY) {
+    update.write(topologyRecord(update.groupId, topology));
+  } else if (topology && topology.epoch >= stored.epoch && !stored.equals(new Topology(topology))) {
+    throw new ApiError(
+      Errors.INVALID_REQUEST,
+      'Topology updates are not supported yet. Use another application.id, or stop all instances ' +
+        'and delete the group. That also deletes its committed offsets.',
+    );
+  }
+  const { problem } = update.layout;
+  if (problem instanceof ApiError) throw problem;
+}
+
+/** A task that the member was given is fine, even if its topic is now a new and smaller one. */
+function checkOwnedTasks(update: StreamsGroupUpdate, request: StreamsHeartbeatRequest): void {
+  const { problem, taskCounts } = update.layout;
+  if (problem !== undefined) return;
+  const { assigned, revoking } = update.group.assignmentOf(request.memberId);
+  const lists = [request.activeTasks, request.standbyTasks, request.warmupTasks];
+  for (const { subtopologyId: id, partitions } of lists.flatMap((list) => list ?? [])) {
+    const count = taskCounts.get(id);
+    if (count === undefined) {
+      const message = `Subtopology ${id} does not exist in the topology.`;
+      throw new ApiError(Errors.INVALID_REQUEST, message);
+    }
+    for (const partition of partitions) {
+      if (partition >= 0 && partition < count) continue;
+      if ([assigned, revoking].some((tasks) => hasTask(tasks, taskOf(id, partition)))) continue;
+      throw new ApiError(
+        Errors.INVALID_REQUEST,
+        `Task ${partition} for subtopology ${id} is invalid. ` +
+          `Number of tasks for this subtopology: ${count}`,
+      );
+    }
+  }
+}
+
+/** A state directory can have tasks of an earlier topology. They are of no use. */
+function storeOffsets(update: StreamsGroupUpdate, request: StreamsHeartbeatRequest): void {
+  const { subtopologies } = update.group.topology;
+  for (const field of ['taskOffsets', 'taskEndOffsets'] as const) {
+    const known = request[field]?.filter((one) => subtopologies.has(one.subtopologyId));
+    if (known === undefined) continue;
+    const offsets = new Map(known.map((one) => [taskOf(one.subtopologyId, one.partition), one]));
+    update.setReport(request.memberId, { ...update.reportOf(request.memberId), [field]: offsets });
+  }
+}
+
+/** In Kafka's order. The list is never null, because the client would keep the previous one. */
+function statusesOf(update: StreamsGroupUpdate, member: Member, apiVersion: number): Status[] {
+  const { group, soft, layout } = update;
+  const statuses: Status[] = [];
+  const add = (...status: Parameters<typeof statusOf>) => statuses.push(statusOf(...status));
+  if (member.topologyEpoch < group.topology.epoch) {
+    add(
+      'staleTopology',
+      `The member's topology epoch ${member.topologyEpoch} is behind ` +
+        `the group's topology epoch ${group.topology.epoch}.`,
+    );
+  }
+  if (group.assignmentEpoch < group.epoch && soft.job === undefined) {
+    const setting = soft.isDelayed ? 'initial rebalance delay' : 'assignment interval';
+    add('assignmentDelayed', `Assignment delayed due to the configured ${setting}.`);
+  }
+  if (layout.problem && !(layout.problem instanceof ApiError)) statuses.push(layout.problem);
+  if (soft.shutdownRequester !== undefined) {
+    add(
+      'shutdownApplication',
+      `Streams group member ${soft.shutdownRequester} encountered a fatal error ` +
+        'and requested a shutdown for the entire application.',
+    );
+  }
+  const missing = update.requiredTags.filter(
+    (tag) => !member.clientTags.some(({ key }) => key === tag),
+  );
+  if (missing.length > 0 && apiVersion >= 1) {
+    add(
+      'missingClientTags',
+      `Missing required client tags for rack-aware standby assignment: [${missing.join(', ')}]. ` +
+        "Configure them via 'client.tag.<tagKey>' in your Streams config.",
+    );
+  }
+  return statuses;
+}
+
+/**
+ * The Java client fails if a source topic is missing for two heartbeat intervals. A broker with a
+ * short interval must not fail an application whose topics would come in time on Kafka.
+ */
+function intervalOf({ config, own, settings }: StreamsGroupUpdate, statuses: Status[]): number {
+  const { heartbeatIntervalMs, sessionTimeoutMs } = config;
+  const isPatient =
+    statuses.some(({ statusCode }) => statusCode === StatusCode.missingSourceTopics) &&
+    !own.has('streams.heartbeat.interval.ms') &&
+    settings.forgives('late-source-topics');
+  const longestMs = Math.min(KAFKA_HEARTBEAT_INTERVAL_MS, Math.floor(sessionTimeoutMs / 3));
+  return isPatient ? Math.max(heartbeatIntervalMs, longestMs) : heartbeatIntervalMs;
+}
+
+/** Null if the client's list is up to date. One that joins can have the number of an older list. */
+function newEndpoints({ group, soft, now }: StreamsGroupUpdate, request: StreamsHeartbeatRequest) {
+  const isKnown = request.endpointInformationEpoch === soft.endpointEpoch;
+  if (isKnown && request.memberEpoch !== JOIN_EPOCH) return null;
+  const endpoints = endpointsOf(group, now.image);
+  return isKnown && endpoints.length === 0 ? null : endpoints;
+}
+
+function leave(
+  update: StreamsGroupUpdate,
+  { memberId, instanceId, memberEpoch }: StreamsHeartbeatRequest,
+): StreamsHeartbeatResponse {
+  const member = identify(update.group, memberId, instanceId);
+  if (memberEpoch === AWAY_EPOCH) leaveTemporarily(update, member);
+  else removeMember(update, member, { kind: 'member_left', reason: 'member left' });
+  return {
+    errorCode: Errors.NONE,
+    memberId,
+    memberEpoch,
+    heartbeatIntervalMs: 0,
+    acceptableRecoveryLagLegacy: 0,
+    taskOffsetIntervalMs: 0,
+    status: [],
+    endpointInformationEpoch: 0,
+  };
+}

@@ -1,0 +1,207 @@
+/** From a topology and the topics that exist to the tasks, and to the sizes of internal topics. */
+import { addTo } from '../../base/group-by';
+import type { MetadataImage } from '../../metadata/image/image';
+import { ApiError, Errors } from '../../protocol/errors';
+import { firstFew, type Status, statusOf } from './status';
+import {
+  type InternalTopic,
+  inKafkaOrder,
+  inputsOf,
+  internalTopicsOf,
+  type Subtopology,
+  type Topology,
+} from './topology';
+
+/** The group is ready if there is no `problem`. */
+export interface Layout {
+  /** An ApiError if the topology can never work, and a status if other topics would help. */
+  readonly problem: Status | ApiError | undefined;
+  /** By subtopology id. Empty unless the group is ready. */
+  readonly taskCounts: ReadonlyMap<string, number>;
+  /** The internal topics that must be created, each with its number of partitions. */
+  readonly missingTopics: readonly InternalTopic[];
+}
+
+/**
+ * A few bytes of a topology can ask for billions of tasks. Each task counts once for each of its
+ * inputs, because the list of endpoints names them all.
+ */
+export const MAX_INPUT_PARTITIONS = 25_000;
+
+/** The number of partitions of a topic; undefined if it does not exist. */
+export type SizeOf = (topic: string) => number | undefined;
+type Sizes = Map<string, number>;
+
+/** Each heartbeat needs the layout, and it changes only with the topics. */
+const cache = new WeakMap<MetadataImage['topicsById'], WeakMap<Topology, Layout>>();
+
+export function layoutIn(image: MetadataImage, topology: Topology): Layout {
+  const layouts = cache.get(image.topicsById) ?? new WeakMap<Topology, Layout>();
+  const layout =
+    layouts.get(topology) ??
+    layoutOf(topology, (name) => image.topicByName(name)?.partitions.length);
+  cache.set(image.topicsById, layouts.set(topology, layout));
+  return layout;
+}
+
+export function layoutOf(topology: Topology, existing: SizeOf): Layout {
+  const all = inKafkaOrder([...topology.subtopologies.values()], (one) => one.subtopologyId);
+  const sources = new Set(all.flatMap(({ sourceTopics }) => sourceTopics));
+  const missing = [...sources].filter((name) => existing(name) === undefined).sort();
+  if (missing.length > 0) {
+    const detail = `Source topics ${firstFew(missing, 'additional topics')} are missing.`;
+    return notReady(statusOf('missingSourceTopics', detail));
+  }
+  try {
+    return withSources(all, existing);
+  } catch (error) {
+    if (error instanceof ApiError) return notReady(error);
+    if (!(error instanceof WrongSize)) throw error;
+    return notReady(statusOf('incorrectlyPartitionedTopics', error.message));
+  }
+}
+
+class WrongSize extends Error {}
+
+const invalid = (message: string) => new ApiError(Errors.STREAMS_INVALID_TOPOLOGY, message);
+
+const notReady = (problem: Status | ApiError): Layout => ({
+  problem,
+  taskCounts: new Map(),
+  missingTopics: [],
+});
+
+function withSources(all: readonly Subtopology[], existing: SizeOf): Layout {
+  const repartitions = all.flatMap((one) => one.repartitionSourceTopics);
+  const fixed: Sizes = new Map(
+    repartitions.flatMap(({ name, partitions }) => (partitions === 0 ? [] : [[name, partitions]])),
+  );
+  const wanted = repartitionSizes(all, fixed, existing);
+  const names = new Set(repartitions.map(({ name }) => name));
+  if ([...names].some((name) => !wanted.has(name))) {
+    throw invalid(`${NO_SIZES}, because a repartition source topic is never used as a sink topic.`);
+  }
+  const sizeOf = (name: string): number => existing(name) ?? wanted.get(name) ?? 0;
+  for (const group of all.flatMap(copartitionGroupsOf)) {
+    const size = commonSize(group, names, fixed, sizeOf);
+    for (const name of group) if (names.has(name)) wanted.set(name, size);
+  }
+
+  const taskCounts: Sizes = new Map();
+  let inputPartitions = 0;
+  for (const one of all) {
+    const inputs = inputsOf(one);
+    if (inputs.length === 0) {
+      throw invalid(`No source topics found for subtopology ${one.subtopologyId}`);
+    }
+    const count = Math.max(...inputs.map(sizeOf));
+    taskCounts.set(one.subtopologyId, count);
+    inputPartitions += count * inputs.length;
+    for (const { name } of one.stateChangelogTopics) wanted.set(name, count);
+  }
+  if (inputPartitions > MAX_INPUT_PARTITIONS) {
+    throw new WrongSize(
+      `The tasks would read ${inputPartitions} partitions, and the limit is ${MAX_INPUT_PARTITIONS}.`,
+    );
+  }
+
+  const missingTopics = missingOf(all, wanted, existing);
+  if (missingTopics.length === 0) return { problem: undefined, taskCounts, missingTopics };
+  const listed = firstFew(
+    missingTopics.map(({ name }) => name),
+    'additional topics',
+  );
+  const status = statusOf('missingInternalTopics', `Internal topics are missing: ${listed}`);
+  return { ...notReady(status), missingTopics };
+}
+
+const NO_SIZES = 'Failed to compute number of partitions for all repartition topics';
+
+/**
+ * A repartition topic gets the size of the largest input of the subtopology that writes to it.
+ * Kafka goes round the subtopologies, and counts only the inputs whose size it knows by then. The
+ * order here is the same, so that each broker accepts the topics that the other has created.
+ */
+function repartitionSizes(all: readonly Subtopology[], fixed: Sizes, existing: SizeOf): Sizes {
+  const sizes = new Map(fixed);
+  const readers = new Map<string, number[]>();
+  all.forEach(({ repartitionSourceTopics }, index) => {
+    for (const { name } of repartitionSourceTopics) addTo(readers, name, index);
+  });
+  const largestInput = ({ sourceTopics, repartitionSourceTopics }: Subtopology): number =>
+    Math.max(
+      0,
+      ...sourceTopics.map((name) => existing(name) ?? 0),
+      ...repartitionSourceTopics.map(({ name }) => sizes.get(name) ?? 0),
+    );
+  const steps = all.map((one) => (largestInput(one) > 0 ? 'due' : 'waiting') as string);
+  for (let at = steps.indexOf('due'); at >= 0; ) {
+    const writer = all[at] as Subtopology;
+    const size = largestInput(writer);
+    steps[at] = 'done';
+    for (const name of writer.repartitionSinkTopics) {
+      if (sizes.has(name)) continue;
+      sizes.set(name, size);
+      for (const index of readers.get(name) ?? []) {
+        if (steps[index] === 'waiting') steps[index] = 'due';
+      }
+    }
+    const next = steps.indexOf('due', at);
+    at = next >= 0 ? next : steps.indexOf('due');
+  }
+  if (all.every((one) => one.repartitionSinkTopics.every((name) => sizes.has(name)))) return sizes;
+  throw invalid(`${NO_SIZES}. There may be loops in the topology that cannot be resolved.`);
+}
+
+/** The names of the topics that the subtopology joins. The groups have indexes into its lists. */
+const copartitionGroupsOf = (one: Subtopology): string[][] =>
+  one.copartitionGroups.map((group) => [
+    ...group.sourceTopics.flatMap((index) => one.sourceTopics[index] ?? []),
+    ...group.repartitionSourceTopics.flatMap((at) => one.repartitionSourceTopics[at]?.name ?? []),
+  ]);
+
+/** Source topics decide, or else repartition topics with a fixed size, or else the largest. */
+function commonSize(
+  group: readonly string[],
+  repartitions: ReadonlySet<string>,
+  fixed: Sizes,
+  sizeOf: (name: string) => number,
+): number {
+  const sources = group.filter((name) => !repartitions.has(name));
+  const withFixedSize = group.filter((name) => fixed.has(name));
+  const deciding = sources.length > 0 ? sources : withFixedSize;
+  if (deciding.length === 0) return Math.max(...group.map(sizeOf));
+  const size = sizeOf(deciding[0] as string);
+  if (deciding.some((name) => sizeOf(name) !== size)) {
+    const names = [...new Set(sources.length > 0 ? sources : group)].sort().slice(0, 100);
+    const sizes = names.map((name) => `${name}=${sizeOf(name)}`).join(', ');
+    throw new WrongSize(`Following topics do not have the same number of partitions: [{${sizes}}]`);
+  }
+  const other = withFixedSize.find((name) => sizeOf(name) !== size);
+  if (other === undefined) return size;
+  throw new WrongSize(
+    `Number of partitions [${sizeOf(other)}] of repartition topic [${other}] ` +
+      `doesn't match number of partitions [${size}] of the source topic.`,
+  );
+}
+
+/** A topic that exists is never resized, because its keys would move to other partitions. */
+function missingOf(
+  all: readonly Subtopology[],
+  wanted: Sizes,
+  existing: SizeOf,
+): readonly InternalTopic[] {
+  const missing = new Map<string, InternalTopic>();
+  for (const topic of all.flatMap(internalTopicsOf)) {
+    const { name } = topic;
+    const [partitions, found] = [topic.partitions || (wanted.get(name) ?? 0), existing(name)];
+    if (found === undefined) missing.set(name, { ...topic, partitions });
+    else if (found !== partitions) {
+      throw new WrongSize(
+        `Existing topic ${name} has different number of partitions: ` +
+          `expected ${partitions}, found ${found}`,
+      );
+    }
+  }
+  return inKafkaOrder([...missing.values()], ({ name }) => name);
+}

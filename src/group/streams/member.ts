@@ -1,0 +1,69 @@
+/** A member of a streams group is one stream thread. It and its tasks are immutable values. */
+import type { MessageOf } from '../../protocol/api';
+import { areSame } from '../epochs/partitions';
+import { JOIN_EPOCH } from '../epochs/sessions';
+import type { GROUP_RECORDS } from '../records';
+import type { Task } from './tasks';
+
+/** The threads of one instance of the application have the same `processId`. */
+export type Member = MessageOf<(typeof GROUP_RECORDS)['StreamsGroupMemberMetadata']['value']> & {
+  readonly memberId: string;
+};
+
+/** The numbers are those of Kafka's records. They differ from those of consumer groups. */
+export const MemberState = {
+  /** It has all tasks of its epoch. */
+  stable: 1,
+  /** It must give up tasks before it gets the next epoch. */
+  unrevoked: 2,
+  /** It waits for tasks that other members still have. */
+  unreleased: 3,
+} as const;
+
+export interface Tasks {
+  /** Each task with the member epoch in which the member got it. */
+  readonly active: ReadonlyMap<Task, number>;
+  readonly standby: ReadonlySet<Task>;
+}
+
+/** The current assignment of a member. */
+export interface Assignment {
+  readonly memberEpoch: number;
+  readonly previousMemberEpoch: number;
+  /** One of `MemberState`. */
+  readonly state: number;
+  readonly assigned: Tasks;
+  /** The member was told to give these up. It has them until it confirms that. */
+  readonly revoking: Tasks;
+}
+
+export const NO_TASKS: Tasks = { active: new Map(), standby: new Set() };
+
+export const FIRST_ASSIGNMENT: Assignment = {
+  memberEpoch: JOIN_EPOCH,
+  previousMemberEpoch: JOIN_EPOCH,
+  state: MemberState.stable,
+  assigned: NO_TASKS,
+  revoking: NO_TASKS,
+};
+
+export const hasTask = ({ active, standby }: Tasks, task: Task): boolean =>
+  active.has(task) || standby.has(task);
+
+/** Ignores the epochs. */
+export const areSameTasks = (one: Tasks, other: Tasks): boolean =>
+  one === other ||
+  (areSame(one.active.keys(), other.active.keys()) && areSame(one.standby, other.standby));
+
+export const newMember = (memberId: string): Member => ({
+  memberId,
+  instanceId: null,
+  rackId: null,
+  clientId: '',
+  clientHost: '',
+  rebalanceTimeoutMs: -1,
+  topologyEpoch: -1,
+  processId: '',
+  userEndpoint: null,
+  clientTags: [],
+});

@@ -1,0 +1,117 @@
+/**
+ * Mistakes in a StreamsGroupHeartbeat itself, whatever the state of the group. Where Kafka has the
+ * same check, the message is Kafka's.
+ */
+import type { RequestOf } from '../../protocol/api';
+import type { StreamsGroupHeartbeat } from '../../protocol/apis/streams-group-heartbeat';
+import { ApiError, Errors } from '../../protocol/errors';
+import { AWAY_EPOCH, JOIN_EPOCH } from '../epochs/sessions';
+import { MAX_INPUT_PARTITIONS } from './layout';
+import type { TopologyValue } from './record';
+import { internalTopicsOf, type Subtopology } from './topology';
+
+export type StreamsHeartbeatRequest = RequestOf<typeof StreamsGroupHeartbeat>;
+
+export const UNCHANGED_TIMEOUT = -1;
+
+/** Kafka has none of these limits. The id of a subtopology is part of the key of each task. */
+const MAX_ID_LENGTH = 255;
+const MAX_SUBTOPOLOGIES = 2_000;
+const MAX_TOPOLOGY_ITEMS = 10_000;
+const MAX_CLIENT_TAGS = 100;
+
+/** Throws if the request is so large that the other checks would take long. */
+export function checkSize(request: StreamsHeartbeatRequest): void {
+  const subtopologies = request.topology?.subtopologies ?? [];
+  const limit = (what: string, count: number, max: number, code: ApiError['code']): void => {
+    if (count > max) throw new ApiError(code, `There are ${count} ${what}; the limit is ${max}.`);
+  };
+  const { STREAMS_INVALID_TOPOLOGY, INVALID_REQUEST } = Errors;
+  limit('subtopologies', subtopologies.length, MAX_SUBTOPOLOGIES, STREAMS_INVALID_TOPOLOGY);
+  const items = sum(subtopologies, itemsOf);
+  limit('topics and topic settings', items, MAX_TOPOLOGY_ITEMS, STREAMS_INVALID_TOPOLOGY);
+  limit('client tags', request.clientTags?.length ?? 0, MAX_CLIENT_TAGS, INVALID_REQUEST);
+  const lists = [request.activeTasks, request.standbyTasks, request.warmupTasks];
+  const tasks = sum(lists, (list) => sum(list ?? [], (one) => one.partitions.length || 1));
+  limit('tasks', tasks, MAX_INPUT_PARTITIONS, INVALID_REQUEST);
+  for (const offsets of [request.taskOffsets, request.taskEndOffsets]) {
+    limit('task offsets', offsets?.length ?? 0, MAX_INPUT_PARTITIONS, INVALID_REQUEST);
+  }
+  for (const list of [subtopologies, ...lists]) {
+    for (const { subtopologyId: id } of list ?? []) {
+      limit('characters in the id of a subtopology', id.length, MAX_ID_LENGTH, INVALID_REQUEST);
+    }
+  }
+}
+
+const sum = <T>(items: readonly T[], sizeOf: (item: T) => number): number =>
+  items.reduce((total, item) => total + sizeOf(item), 0);
+
+const itemsOf = (one: Subtopology): number =>
+  one.sourceTopics.length +
+  one.repartitionSinkTopics.length +
+  sum(internalTopicsOf(one), ({ topicConfigs }) => 1 + topicConfigs.length) +
+  sum(one.copartitionGroups, (group) => 1 + sum(Object.values(group), ({ length }) => length));
+
+/** Throws INVALID_REQUEST or STREAMS_INVALID_TOPOLOGY. */
+export function checkHeartbeat(request: StreamsHeartbeatRequest): void {
+  const problem = problemOf(request);
+  if (problem !== undefined) throw new ApiError(Errors.INVALID_REQUEST, problem);
+  const flaw = request.topology === null ? undefined : flawOf(request.topology);
+  if (flaw !== undefined) throw new ApiError(Errors.STREAMS_INVALID_TOPOLOGY, flaw);
+}
+
+function problemOf(request: StreamsHeartbeatRequest): string | undefined {
+  const { memberEpoch, topology } = request;
+  if (topology?.subtopologies.some(({ sourceTopicRegex }) => sourceTopicRegex.length > 0)) {
+    return 'Regular expressions for source topics are not supported yet.';
+  }
+  for (const field of ['memberId', 'groupId', 'instanceId', 'rackId'] as const) {
+    if (request[field]?.trim() === '') return `${capitalized(field)} can't be empty.`;
+  }
+  if (memberEpoch < AWAY_EPOCH) {
+    return `MemberEpoch is ${memberEpoch}, but must be greater than or equal to -2.`;
+  }
+  if (memberEpoch === AWAY_EPOCH && request.instanceId === null) return "InstanceId can't be null.";
+  const lists = ['activeTasks', 'standbyTasks', 'warmupTasks'] as const;
+  if (memberEpoch !== JOIN_EPOCH) {
+    if (new Set(lists.map((field) => request[field] === null)).size > 1) {
+      return 'If one task-type is non-null, all must be non-null.';
+    }
+    return topology === null ? undefined : 'Topology can only be provided when (re-)joining.';
+  }
+  if (request.rebalanceTimeoutMs === UNCHANGED_TIMEOUT) {
+    return 'RebalanceTimeoutMs must be provided in first request.';
+  }
+  const filled = lists.find((field) => request[field]?.length !== 0);
+  if (filled !== undefined) return `${capitalized(filled)} must be empty when (re-)joining.`;
+  return topology === null ? 'Topology must be non-null when (re-)joining.' : undefined;
+}
+
+const capitalized = (name: string): string => name.charAt(0).toUpperCase() + name.slice(1);
+
+/** Kafka checks only the changelogs. It answers the other flaws with UNKNOWN_SERVER_ERROR. */
+function flawOf({ epoch, subtopologies }: TopologyValue): string | undefined {
+  if (epoch < 0) return 'The epoch of the topology is negative.';
+  const ids = new Set<string>();
+  for (const one of subtopologies) {
+    const id = one.subtopologyId;
+    if (ids.has(id)) return `Two subtopologies have the id ${id}.`;
+    ids.add(id);
+    const changelog = one.stateChangelogTopics.find(({ partitions }) => partitions !== 0);
+    if (changelog !== undefined) {
+      return (
+        `Changelog topic ${changelog.name} must have an undefined partition count, ` +
+        `but it is set to ${changelog.partitions}.`
+      );
+    }
+    const negative = one.repartitionSourceTopics.find(({ partitions }) => partitions < 0);
+    if (negative !== undefined) return `Topic ${negative.name} has a negative partition count.`;
+    for (const list of ['sourceTopics', 'repartitionSourceTopics'] as const) {
+      const isKnown = (index: number): boolean => index in one[list];
+      if (one.copartitionGroups.every((group) => group[list].every(isKnown))) continue;
+      return `A copartition group of subtopology ${id} refers to a topic that it does not have.`;
+    }
+  }
+  return undefined;
+}

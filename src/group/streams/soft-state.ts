@@ -1,0 +1,36 @@
+/** What the coordinator knows about a streams group besides its records. A crash may lose it. */
+import type { EpochSoftState } from '../epochs/soft-state';
+import type { Task } from './tasks';
+
+export interface StreamsSoftState extends EpochSoftState {
+  /** The first assignment still waits for `streams.initial.rebalance.delay.ms`. */
+  readonly isDelayed: boolean;
+  /** The id of the first member that has asked all others to shut down. */
+  readonly shutdownRequester: string | undefined;
+  /** A member that knows another number gets the list of endpoints. */
+  readonly endpointEpoch: number;
+  /** By member id. */
+  readonly reports: ReadonlyMap<string, Report>;
+}
+
+/** For each task, the sums of the offsets and of the end offsets of its changelogs. */
+export type Report = Readonly<
+  Record<'taskOffsets' | 'taskEndOffsets', ReadonlyMap<Task, TaskOffset>>
+>;
+
+export interface TaskOffset {
+  readonly subtopologyId: string;
+  readonly partition: number;
+  readonly offset: bigint;
+}
+
+export const NO_REPORT: Report = { taskOffsets: new Map(), taskEndOffsets: new Map() };
+
+export const NO_SOFT_STATE: StreamsSoftState = {
+  checkedImage: undefined,
+  job: undefined,
+  isDelayed: false,
+  shutdownRequester: undefined,
+  endpointEpoch: 0,
+  reports: new Map(),
+};

@@ -1,0 +1,220 @@
+/**
+ * The assignor `sticky`. The members get the same number of active tasks, give or take one. Within
+ * that limit, a task stays where its state is. It runs on the main thread or on the worker thread.
+ */
+import { addTo } from '../../base/group-by';
+import { invariant } from '../../base/invariant';
+import { areSame } from '../epochs/partitions';
+import type { NewTargets } from '../epochs/soft-state';
+import { listsOf, type Task, type TaskLists, taskOf, tasksOf } from './tasks';
+
+/** Plain data, so that it can go to another thread. */
+export interface StickyInput {
+  readonly subtopologies: readonly {
+    readonly id: string;
+    readonly taskCount: number;
+    readonly isStateful: boolean;
+  }[];
+  readonly members: readonly StickyMember[];
+  /** How many standby copies each stateful task should have. */
+  readonly standbys: number;
+}
+
+export interface StickyMember {
+  readonly memberId: string;
+  readonly instanceId: string | null;
+  readonly processId: string;
+  /** Its target so far; undefined for a new member. */
+  readonly target: TaskLists | undefined;
+  /** How far the state on its disk has come, as it has reported it. */
+  readonly offsets: ReadonlyMap<Task, { readonly offset: bigint }>;
+}
+
+interface Thread {
+  readonly member: StickyMember;
+  readonly process: Process;
+  readonly active: Task[];
+  readonly standby: Task[];
+}
+
+interface Process {
+  readonly threads: Thread[];
+  /** In any role. Its threads share a state directory, so it cannot have a task twice. */
+  readonly tasks: Set<Task>;
+}
+
+/** A thread that has state of a task. */
+interface Holder {
+  readonly thread: Thread;
+  /** One of `CLAIMS`. */
+  readonly claim: number;
+  readonly offset: bigint;
+}
+
+const CLAIMS = { active: 2, standby: 1, onDisk: 0 };
+
+export function assignTasks(input: StickyInput): NewTargets<TaskLists> {
+  const processes = new Map<string, Process>();
+  const threads = input.members.map((member) => {
+    const process = processes.get(member.processId) ?? { threads: [], tasks: new Set<Task>() };
+    const thread: Thread = { member, process, active: [], standby: [] };
+    processes.set(member.processId, process);
+    process.threads.push(thread);
+    return thread;
+  });
+  if (threads.length === 0) return [];
+  const dealer = new Dealer(threads, [...processes.values()]);
+  const all = ordersOf(input.subtopologies);
+  dealer.dealActive(all);
+  const copies = Math.min(input.standbys, processes.size - 1);
+  const stateful = ordersOf(input.subtopologies.filter(({ isStateful }) => isStateful));
+  dealer.dealStandbys(stateful, copies, all.byPartition.length);
+
+  return threads.flatMap(({ member: { memberId, instanceId, target }, active, standby }) => {
+    const isSame =
+      target !== undefined &&
+      areSame(tasksOf(target.activeTasks), active) &&
+      areSame(tasksOf(target.standbyTasks), standby);
+    return isSame ? [] : [{ memberId, instanceId, target: listsOf(active, standby) }];
+  });
+}
+
+export const assignTasksTask = { name: 'assign-tasks', work: assignTasks };
+
+/** About how many steps `assignTasks` takes. For each task, it may look at the load of each thread. */
+export function stepsOf({ subtopologies, members, standbys }: StickyInput): number {
+  const tasks = subtopologies.reduce((sum, { taskCount }) => sum + taskCount, 0);
+  const reports = members.reduce((sum, { offsets }) => sum + offsets.size + 1, 0);
+  return tasks * (1 + standbys) * Math.ceil(members.length / 32) + reports;
+}
+
+/**
+ * Threads keep their tasks by partition, and get new ones by subtopology. In both ways they end up
+ * with some tasks of each subtopology, which matters because some subtopologies do more work.
+ */
+type Orders = Readonly<Record<'byPartition' | 'bySubtopology', readonly Task[]>>;
+
+function ordersOf(subtopologies: StickyInput['subtopologies']): Orders {
+  const byPartition = new Map<number, Task[]>();
+  const bySubtopology: Task[] = [];
+  for (const { id, taskCount } of subtopologies) {
+    for (let partition = 0; partition < taskCount; partition++) {
+      const task = taskOf(id, partition);
+      bySubtopology.push(task);
+      addTo(byPartition, partition, task);
+    }
+  }
+  return { byPartition: [...byPartition.values()].flat(), bySubtopology };
+}
+
+class Dealer {
+  /** For each task, the best claim comes first. */
+  readonly #holders = new Map<Task, Holder[]>();
+  /** Each thread may have `#share` tasks, and `#extra` further threads may have one more. */
+  #share = 0;
+  #extra = 0;
+
+  constructor(
+    private readonly threads: readonly Thread[],
+    private readonly processes: readonly Process[],
+  ) {
+    for (const thread of threads) {
+      const { target, offsets } = thread.member;
+      const add = (tasks: Iterable<Task>, claim: number): void => {
+        for (const task of tasks) {
+          addTo(this.#holders, task, { thread, claim, offset: offsets.get(task)?.offset ?? 0n });
+        }
+      };
+      add(tasksOf(target?.activeTasks ?? []), CLAIMS.active);
+      add(tasksOf(target?.standbyTasks ?? []), CLAIMS.standby);
+      add(offsets.keys(), CLAIMS.onDisk);
+    }
+    for (const holders of this.#holders.values()) holders.sort(byClaim);
+  }
+
+  dealActive({ byPartition, bySubtopology }: Orders): void {
+    this.#setQuota(byPartition.length);
+    const open = new Set(bySubtopology);
+    // All owners keep what they can, before any other thread takes a task for its state.
+    for (const minClaim of [CLAIMS.active, CLAIMS.onDisk]) {
+      for (const task of byPartition) {
+        const thread = open.has(task) ? this.#bestHolder(task, minClaim) : undefined;
+        if (thread === undefined) continue;
+        this.#give(thread, task, 'active');
+        open.delete(task);
+      }
+    }
+    for (const task of open) this.#give(this.#leastLoaded(task, true), task, 'active');
+  }
+
+  /** There must be more processes than `copies`. */
+  dealStandbys({ byPartition, bySubtopology }: Orders, copies: number, activeCount: number): void {
+    this.#setQuota(activeCount + copies * byPartition.length);
+    const open = new Map(bySubtopology.map((task) => [task, copies]));
+    for (const task of byPartition) {
+      for (let left = copies; left > 0; open.set(task, --left)) {
+        const thread = this.#bestHolder(task, CLAIMS.onDisk);
+        if (thread === undefined) break;
+        this.#give(thread, task, 'standby');
+      }
+    }
+    // The only process that may take a copy can be full. A copy is worth more than the balance.
+    for (const [task, left] of open) {
+      for (let copy = 0; copy < left; copy++) {
+        this.#give(this.#leastLoaded(task, false), task, 'standby');
+      }
+    }
+  }
+
+  #setQuota(total: number): void {
+    const { threads } = this;
+    this.#share = Math.floor(total / threads.length);
+    const taken = threads.filter((thread) => countOf(thread) > this.#share).length;
+    this.#extra = (total % threads.length) - taken;
+  }
+
+  #hasRoom(thread: Thread): boolean {
+    return countOf(thread) < this.#share + (this.#extra > 0 ? 1 : 0);
+  }
+
+  #give(thread: Thread, task: Task, role: 'active' | 'standby'): void {
+    if (countOf(thread) === this.#share) this.#extra--;
+    thread[role].push(task);
+    thread.process.tasks.add(task);
+  }
+
+  /** All threads of a process report the same state on disk. Among equals, the load decides. */
+  #bestHolder(task: Task, minClaim: number): Thread | undefined {
+    let best: Holder | undefined;
+    for (const holder of this.#holders.get(task) ?? []) {
+      const { thread, claim } = holder;
+      if (claim < minClaim || (best !== undefined && byClaim(best, holder) < 0)) break;
+      if (thread.process.tasks.has(task) || !this.#hasRoom(thread)) continue;
+      if (best === undefined || isLighter(thread, best.thread)) best = holder;
+    }
+    return best?.thread;
+  }
+
+  #leastLoaded(task: Task, needsRoom: boolean): Thread {
+    let best: Thread | undefined;
+    for (const process of this.processes) {
+      const isHeavier = best !== undefined && loadOf(process) > loadOf(best.process);
+      if (isHeavier || process.tasks.has(task)) continue;
+      for (const thread of process.threads) {
+        if (needsRoom && !this.#hasRoom(thread)) continue;
+        if (best === undefined || isLighter(thread, best)) best = thread;
+      }
+    }
+    invariant(best !== undefined, 'there is a place for each task and each of its copies');
+    return best;
+  }
+}
+
+const byClaim = (a: Holder, b: Holder): number => b.claim - a.claim || Number(b.offset - a.offset);
+
+const countOf = ({ active, standby }: Thread): number => active.length + standby.length;
+
+const loadOf = ({ tasks, threads }: Process): number => tasks.size / threads.length;
+
+const isLighter = (a: Thread, b: Thread): boolean =>
+  (loadOf(a.process) - loadOf(b.process) || countOf(a) - countOf(b)) < 0;

@@ -1,0 +1,61 @@
+/** The topology of an application: which topics each of its subtopologies reads and writes. */
+import { inHashMapOrder, javaHash, tableSize } from '../../base/java-hash-map';
+import type { Element } from '../../protocol/schema';
+import type { TopologyValue } from './record';
+
+export type Subtopology = Element<TopologyValue['subtopologies']>;
+/** A changelog or repartition topic. The number 0 means that the broker decides. */
+export type InternalTopic = Element<Subtopology['stateChangelogTopics']>;
+
+type TopicsOfSubtopology = Omit<Subtopology, 'copartitionGroups' | 'sourceTopicRegex'>;
+
+/** The topics that the tasks of the subtopology read. */
+export const inputsOf = (subtopology: TopicsOfSubtopology): string[] => [
+  ...subtopology.sourceTopics,
+  ...subtopology.repartitionSourceTopics.map(({ name }) => name),
+];
+
+export const internalTopicsOf = (subtopology: TopicsOfSubtopology): InternalTopic[] => [
+  ...subtopology.repartitionSourceTopics,
+  ...subtopology.stateChangelogTopics,
+];
+
+/** All topics that the subtopologies name, each once. */
+export function topicsOf(subtopologies: readonly TopicsOfSubtopology[]): string[] {
+  const names = subtopologies.flatMap((one) => [
+    ...one.sourceTopics,
+    ...one.repartitionSinkTopics,
+    ...internalTopicsOf(one).map(({ name }) => name),
+  ]);
+  return [...new Set(names)];
+}
+
+/** Kafka keeps subtopologies and topics in hash maps, and their order shows in its results. */
+export const inKafkaOrder = <T>(items: readonly T[], keyOf: (item: T) => string): readonly T[] =>
+  inHashMapOrder(items, (item) => javaHash(keyOf(item)), tableSize(items.length, 16));
+
+/** Immutable. */
+export class Topology {
+  readonly epoch: number;
+  /** By id, and in the order of the ids. */
+  readonly subtopologies: ReadonlyMap<string, Subtopology>;
+  /** For each source and repartition topic, the id of the subtopology that reads it. */
+  readonly readers = new Map<string, string>();
+
+  constructor({ epoch, subtopologies }: TopologyValue) {
+    this.epoch = epoch;
+    const sorted = subtopologies.toSorted((a, b) => (a.subtopologyId < b.subtopologyId ? -1 : 1));
+    this.subtopologies = new Map(sorted.map((one) => [one.subtopologyId, one]));
+    for (const one of sorted) {
+      for (const name of inputsOf(one)) this.readers.set(name, one.subtopologyId);
+    }
+  }
+
+  equals(other: Topology): boolean {
+    const textOf = (one: Topology) => JSON.stringify([one.epoch, ...one.subtopologies.values()]);
+    return textOf(this) === textOf(other);
+  }
+}
+
+/** That of a group before its first record. */
+export const NO_TOPOLOGY = new Topology({ epoch: -1, subtopologies: [] });

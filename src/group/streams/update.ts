@@ -1,0 +1,120 @@
+/** Collects what one input changes in a streams group. */
+import { createHash } from 'node:crypto';
+import { groupNumber } from '../../settings/group-settings';
+import { readList } from '../../settings/values';
+import type { AssignorRun } from '../epochs/update';
+import { RevokingGroupUpdate } from '../epochs/revoking';
+import type { StreamsGroup } from './group';
+import { type Layout, layoutIn } from './layout';
+import { epochRecord, targetEpochRecord, targetRecord } from './record';
+import { NO_REPORT, NO_SOFT_STATE, type Report, type StreamsSoftState } from './soft-state';
+import { assignTasksTask, type StickyInput, stepsOf } from './sticky';
+import type { TaskLists } from './tasks';
+import { topicsOf } from './topology';
+
+type NumberSetting =
+  | 'num.standby.replicas'
+  | 'initial.rebalance.delay.ms'
+  | 'task.offset.interval.ms'
+  | 'acceptable.recovery.lag';
+
+export class StreamsGroupUpdate extends RevokingGroupUpdate<StreamsGroup, StreamsSoftState> {
+  readonly noSoft = NO_SOFT_STATE;
+  /** The settings that the group has of its own. */
+  readonly own = this.now.image.configOf({ type: 'group', name: this.groupId });
+
+  /** The group's setting `streams.NAME`, or else the broker's. */
+  number(name: NumberSetting): number {
+    return groupNumber(this.own, `streams.${name}`, this.settings);
+  }
+
+  /** The client tags that each member should have. The assignor does not use them yet. */
+  get requiredTags(): readonly string[] {
+    const text = this.own.get('streams.rack.aware.assignment.tags');
+    return text === undefined
+      ? this.settings.get('group.streams.rack.aware.assignment.tags')
+      : readList(text.trim());
+  }
+
+  get layout(): Layout {
+    return layoutIn(this.now.image, this.group.topology);
+  }
+
+  reportOf(memberId: string): Report {
+    return this.soft.reports.get(memberId) ?? NO_REPORT;
+  }
+
+  /** Undefined forgets the report. */
+  setReport(memberId: string, report: Report | undefined): void {
+    const reports = new Map(this.soft.reports);
+    if (report === undefined) reports.delete(memberId);
+    else reports.set(memberId, report);
+    this.changeSoft({ reports });
+  }
+
+  raiseEndpointEpoch(): void {
+    this.changeSoft({ endpointEpoch: (this.soft.endpointEpoch + 1) % 2 ** 31 });
+  }
+
+  /** Kafka uses another function, so a group that moves between Kafka and ottla gets a new epoch. */
+  metadataHash(): bigint {
+    const topics = topicsOf([...this.group.topology.subtopologies.values()]).map((name) => {
+      const topic = this.now.image.topicByName(name);
+      return [topic?.id, topic?.partitions.length];
+    });
+    const text = JSON.stringify([this.#assignmentConfigs(), topics]);
+    return createHash('sha256').update(text).digest().readBigInt64BE();
+  }
+
+  /** While the group is not ready, there are no tasks. So all members lose theirs. */
+  prepareAssignor(): AssignorRun {
+    const { group } = this;
+    const { taskCounts } = this.layout;
+    const input: StickyInput = {
+      subtopologies: Array.from(group.topology.subtopologies, ([id, subtopology]) => ({
+        id,
+        taskCount: taskCounts.get(id) ?? 0,
+        isStateful: subtopology.stateChangelogTopics.length > 0,
+      })),
+      members: group.members.values().map(({ memberId, instanceId, processId }) => ({
+        memberId,
+        instanceId,
+        processId,
+        target: group.targets.get(memberId),
+        offsets: this.reportOf(memberId).taskOffsets,
+      })),
+      standbys: this.number('num.standby.replicas'),
+    };
+    return { task: assignTasksTask, input, size: stepsOf(input) };
+  }
+
+  writeEpoch(epoch: number, metadataHash: bigint): void {
+    const { topology, metadata } = this.group;
+    const value = {
+      epoch,
+      metadataHash,
+      validatedTopologyEpoch: this.layout.problem === undefined ? topology.epoch : -1,
+      lastAssignmentConfigs: this.#assignmentConfigs(),
+      // A Kafka with a plug-in for topology descriptions needs these when it gets the group back.
+      storedDescriptionTopologyEpoch: metadata?.storedDescriptionTopologyEpoch ?? -1,
+      failedDescriptionTopologyEpoch: metadata?.failedDescriptionTopologyEpoch ?? -1,
+    };
+    this.write(epochRecord(this.groupId, value));
+  }
+
+  writeTarget(memberId: string, target: TaskLists): void {
+    this.write(targetRecord(this.groupId, memberId, target));
+  }
+
+  writeAssignmentEpoch(assignmentEpoch: number, assignmentTimestamp: number): void {
+    this.write(targetEpochRecord(this.groupId, { assignmentEpoch, assignmentTimestamp }));
+  }
+
+  #assignmentConfigs(): { key: string; value: string }[] {
+    const tags = this.requiredTags.join();
+    return [
+      { key: 'num.standby.replicas', value: String(this.number('num.standby.replicas')) },
+      ...(tags === '' ? [] : [{ key: 'rack.aware.assignment.tags', value: tags }]),
+    ];
+  }
+}

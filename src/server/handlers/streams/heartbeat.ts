@@ -1,0 +1,71 @@
+/**
+ * StreamsGroupHeartbeat 0–1: a stream thread joins a streams group, gets its tasks, or leaves
+ * (KIP-1071). The broker creates the internal topics of the topology on the way.
+ */
+import { isInternalTopic } from '../../../base/ids';
+import { topicNameError } from '../../../controller/topic-names';
+import { JOIN_EPOCH } from '../../../group/epochs/sessions';
+import type { HeartbeatResult } from '../../../group/streams/groups';
+import { checkHeartbeat, checkSize } from '../../../group/streams/request';
+import { StatusCode } from '../../../group/streams/status';
+import { topicsOf } from '../../../group/streams/topology';
+import { StreamsGroupHeartbeat } from '../../../protocol/apis/streams-group-heartbeat';
+import { ApiError, type ErrorCode, Errors } from '../../../protocol/errors';
+import type { Handler } from '../../handler';
+import { callerOf } from '../groups/caller';
+import { createInternalTopics } from './internal-topics';
+
+export const streamsGroupHeartbeat: Handler<typeof StreamsGroupHeartbeat>['handle'] = async (
+  request,
+  context,
+  services,
+) => {
+  const { groupId } = request;
+  const failure = (code: ErrorCode) =>
+    StreamsGroupHeartbeat.errorResponse(request, code, context.apiVersion, null);
+  checkSize(request);
+  const topics = topicsOf(request.topology?.subtopologies ?? []);
+  checkNames(topics);
+  if (topics.some((name) => !context.session.isAllowed('describe', { type: 'topic', name }))) {
+    return failure(Errors.TOPIC_AUTHORIZATION_FAILED);
+  }
+  checkHeartbeat(request);
+
+  let topicsFirst =
+    request.memberEpoch === JOIN_EPOCH && services.settings.forgives('internal-topics-at-once');
+  for (; ; topicsFirst = false) {
+    const { response, missingTopics } = await services.groups.handle<HeartbeatResult>(
+      groupId,
+      (all, ticket, now) =>
+        all.streams.streamsHeartbeat(request, callerOf(context), ticket, now, topicsFirst),
+      (code) => ({ response: failure(code), missingTopics: [] }),
+    );
+    if (response !== undefined && missingTopics.length === 0) return response;
+    const creation = createInternalTopics(groupId, missingTopics, context, services);
+    if (response === undefined) {
+      await creation.done;
+      continue;
+    }
+    const status = response.status?.map(({ statusCode, statusDetail }) => {
+      const isExplained = creation.problem && statusCode === StatusCode.missingInternalTopics;
+      return {
+        statusCode,
+        statusDetail: statusDetail + (isExplained ? `; ${creation.problem}` : ''),
+      };
+    });
+    return { ...response, status: status ?? [] };
+  }
+};
+
+/** Throws STREAMS_INVALID_TOPOLOGY with Kafka's messages. */
+function checkNames(topics: readonly string[]): void {
+  const internal = topics.filter(isInternalTopic);
+  const invalid = topics.filter((name) => topicNameError(name) !== undefined).slice(0, 100);
+  if (internal.length + invalid.length === 0) return;
+  throw new ApiError(
+    Errors.STREAMS_INVALID_TOPOLOGY,
+    internal.length > 0
+      ? `Use of Kafka internal topics ${internal} in a Kafka Streams topology is prohibited.`
+      : `Topic names ${invalid} are not valid topic names.`,
+  );
+}

@@ -1,0 +1,98 @@
+/** Creates the changelog and repartition topics of streams groups, with the rights of the client. */
+import { errorMessage } from '../../../base/system-error';
+import { firstFew } from '../../../group/streams/status';
+import type { InternalTopic } from '../../../group/streams/topology';
+import { CreateTopics } from '../../../protocol/apis/create-topics';
+import { Errors, errorName } from '../../../protocol/errors';
+import { groupNumber } from '../../../settings/group-settings';
+import type { RequestContext } from '../../context';
+import type { Services } from '../../services';
+
+export interface Creation {
+  /** Never rejects. */
+  done: Promise<void> | undefined;
+  /** Why the topics were not created, for the status of the heartbeat. */
+  problem?: string;
+}
+
+/** A join may wait this long. Clients give a request 30 s. */
+const TIMEOUT_MS = 5_000;
+/** Beyond this number, the oldest attempt is forgotten, and its group may try again sooner. */
+const MAX_ATTEMPTS = 1_000;
+const MAX_REASON_LENGTH = 1_000;
+
+/** For each broker and group, the attempt that runs or has failed, and when the next may start. */
+const attemptsOf = new WeakMap<Services['groups'], Map<string, Creation & { retryMs: number }>>();
+
+/**
+ * Starts to create the topics, unless an attempt for the group is running, or has failed within two
+ * heartbeat intervals. Otherwise each heartbeat of each member would reach the controller.
+ */
+export function createInternalTopics(
+  groupId: string,
+  topics: readonly InternalTopic[],
+  context: RequestContext,
+  services: Services,
+): Creation {
+  const denied = deniedTopics(topics, context);
+  if (denied.length > 0) {
+    const problem = `Unauthorized to CREATE on topics ${denied.slice(0, 100).join(', ')}.`;
+    return { done: undefined, problem };
+  }
+  const { clock, groups, logger, settings } = services;
+  const attempts = attemptsOf.get(groups) ?? new Map<string, Creation & { retryMs: number }>();
+  attemptsOf.set(groups, attempts);
+  const previous = attempts.get(groupId);
+  if (previous !== undefined && clock.monotonicMs() < previous.retryMs) return previous;
+
+  // The status keeps the last reason while the next attempt runs.
+  const attempt = { ...previous, done: undefined as Creation['done'], retryMs: Infinity };
+  attempts.delete(groupId);
+  attempts.set(groupId, attempt);
+  const [oldest = ''] = attempts.keys();
+  if (attempts.size > MAX_ATTEMPTS) attempts.delete(oldest);
+  attempt.done = failuresOf(topics, context, services).then((failures) => {
+    if (failures.length === 0) return void attempts.delete(groupId);
+    const own = services.image().configOf({ type: 'group', name: groupId });
+    const intervalMs = groupNumber(own, 'streams.heartbeat.interval.ms', settings);
+    attempt.retryMs = clock.monotonicMs() + 2 * intervalMs;
+    attempt.problem = `Creation failed: ${firstFew(failures, 'more')}.`;
+    const fields = { group: groupId, reason: attempt.problem };
+    logger.warnOncePerMinute('could not create the internal topics of a group', fields, groupId);
+  });
+  return attempt;
+}
+
+function deniedTopics(topics: readonly InternalTopic[], { session }: RequestContext): string[] {
+  if (session.isAllowedSilently('create', CLUSTER)) return [];
+  const names = topics.map(({ name }) => name);
+  return names.filter((name) => !session.isAllowed('create', { type: 'topic', name }));
+}
+
+/** Each topic that could not be created, with the reason in parentheses. */
+async function failuresOf(
+  missing: readonly InternalTopic[],
+  context: RequestContext,
+  services: Services,
+): Promise<string[]> {
+  const topics = missing.map(({ name, partitions, replicationFactor, topicConfigs }) => ({
+    name,
+    numPartitions: partitions,
+    // In CreateTopics, -1 asks for the default.
+    replicationFactor: replicationFactor || -1,
+    assignments: [],
+    configs: topicConfigs.map(({ key, value }) => ({ name: key, value })),
+  }));
+  const request = { topics, timeoutMs: TIMEOUT_MS, validateOnly: false };
+  const failure = (name: string, reason: string) =>
+    `${name} (${reason.slice(0, MAX_REASON_LENGTH)})`;
+  const version = CreateTopics.servedVersions[1];
+  try {
+    const response = await services.controller.send(CreateTopics, request, context, services, version);
+    return response.topics
+      .filter(({ errorCode: code }) => code !== Errors.NONE && code !== Errors.TOPIC_ALREADY_EXISTS)
+      .map((one) => failure(one.name, one.errorMessage || errorName(one.errorCode)));
+  } catch (error) {
+    return topics.map(({ name }) => failure(name, errorMessage(error)));
+  }
+}
