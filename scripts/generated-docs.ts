@@ -19,9 +19,6 @@ import { TOPIC_SETTINGS } from '../src/settings/topic-settings';
 
 /** The APIs of Kafka 4.4 that ottla does not support, with the reasons. */
 export const NOT_SERVED: Readonly<Record<string, string>> = {
-  StreamsGroupHeartbeat: 'streams groups are not served yet',
-  StreamsGroupDescribe: 'streams groups are not served yet',
-  StreamsGroupTopologyDescriptionUpdate: 'streams groups are not served yet',
 };
 
 /** Fills each code block after `<!-- examples/FILE -->` with that file, which CI runs. */

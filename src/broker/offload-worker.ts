@@ -2,6 +2,7 @@
 import { exportTask, scanTask } from '../admin/browse/scan';
 import { parseLinesTask } from '../admin/message-json';
 import { assignSharesTask } from '../group/share/assignor';
+import { assignTasksTask } from '../group/streams/sticky';
 import { serveOffload } from '../platform/offload-worker';
 import { collectIfDue } from '../protocol/records/compression/garbage';
 import { prepareBoundedZstd } from '../protocol/records/compression/zstd';
@@ -15,6 +16,7 @@ const tasks = [
   exportTask,
   parseLinesTask,
   assignSharesTask,
+  assignTasksTask,
   buildLettersTask,
 ];
 

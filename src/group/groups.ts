@@ -36,6 +36,7 @@ import * as offsets from './offsets';
 import type { GroupRecord } from './records';
 import type * as Share from './share/groups';
 import { GroupState, LiveGroups } from './state';
+import type { StreamsGroups } from './streams/groups';
 import { EXPIRATION_TIMER, parseGroupTimer } from './timers';
 import { combine } from './update';
 
@@ -48,6 +49,7 @@ export class Groups implements Decider<GroupRecord, GroupChange, GroupNow> {
   #share: Share.ShareGroups | undefined;
   readonly classic: ClassicGroups;
   readonly consumer: ConsumerGroups;
+  #streams: StreamsGroups | undefined;
 
   constructor(
     readonly state: GroupState,
@@ -66,10 +68,12 @@ export class Groups implements Decider<GroupRecord, GroupChange, GroupNow> {
     return this.#share;
   }
 
-  // Streams groups.
-
-  get streams(): GroupKind {
-    return this.classic;
+  get streams(): StreamsGroups {
+    if (this.#streams === undefined) {
+      const { StreamsGroups }: typeof import('./streams/groups') = require('./streams/groups');
+      this.#streams = new StreamsGroups(this.classic, this.state, this.live, this.settings);
+    }
+    return this.#streams;
   }
 
   /** The kind that the group belongs to. A group that does not exist yet is a classic one. */

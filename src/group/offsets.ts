@@ -193,9 +193,8 @@ export function isSubscribedTo(group: Group, topic: string): boolean {
   return group.protocolType === CONSUMER_PROTOCOL_TYPE;
 }
 
-/** A group that is not a consumer group must have no members. */
+/** A group whose members are neither consumers nor stream threads must have no members. */
 export function deleteOffsetsError(group: Group): ErrorCode {
-  return group.state !== 'Empty' && group.protocolType !== CONSUMER_PROTOCOL_TYPE
-    ? Errors.NON_EMPTY_GROUP
-    : Errors.NONE;
+  const readsTopics = group.protocolType === CONSUMER_PROTOCOL_TYPE || group.type === 'streams';
+  return group.state === 'Empty' || readsTopics ? Errors.NONE : Errors.NON_EMPTY_GROUP;
 }

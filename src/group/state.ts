@@ -35,6 +35,14 @@ const EPOCH_KINDS: readonly EpochKind[] = [
       return new ShareGroup(groupId);
     },
   },
+  {
+    type: 'streams',
+    prefix: 'StreamsGroup',
+    create(groupId) {
+      const { StreamsGroup }: typeof import('./streams/group') = require('./streams/group');
+      return new StreamsGroup(groupId);
+    },
+  },
 ];
 
 interface StoredGroup {

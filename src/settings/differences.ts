@@ -33,6 +33,12 @@ export const FAST_DEFAULTS: readonly FastDefault[] = [
     kafka: 'The first rebalance of a classic group waits 3 s for more members.',
   },
   {
+    setting: 'group.streams.initial.rebalance.delay.ms',
+    value: '0',
+    use: 'development',
+    kafka: 'The first assignment of a streams group waits 3 s for more members.',
+  },
+  {
     setting: 'group.consumer.heartbeat.interval.ms',
     value: '100',
     use: 'tests',
@@ -124,7 +130,7 @@ export const FORGIVEN = {
     ottla: 'Brokers for tests tell the member to join again.',
   },
   'static-member-rejoins': {
-    kafka: 'A static KIP-848 member that joins again without leaving gets UNRELEASED_INSTANCE_ID.',
+    kafka: 'A static KIP-848 or streams member that joins again without leaving gets UNRELEASED_INSTANCE_ID.',
     ottla: 'It may join if it has the same member id.',
   },
   'share-assignment-at-once': {
@@ -134,6 +140,14 @@ export const FORGIVEN = {
   'share-start-at-assignment': {
     kafka: 'With `latest`, a share group skips what is written before its first fetch.',
     ottla: 'It gets all records that are written after a member has got the partition.',
+  },
+  'internal-topics-at-once': {
+    kafka: 'A new streams group gets its tasks one heartbeat after its internal topics exist.',
+    ottla: 'The first heartbeat waits for the topics, and returns the tasks.',
+  },
+  'late-source-topics': {
+    kafka: 'Kafka Streams fails if a source topic is missing for two heartbeat intervals.',
+    ottla: "Meanwhile the broker's interval is at least 5 s, so a short one does not fail it sooner.",
   },
   'slow-sync': {
     kafka: 'A member that sends no SyncGroup within the rebalance timeout is removed.',
@@ -234,6 +248,13 @@ export const KEPT: readonly (Difference & { readonly reason: string })[] = [
       'then starts at offset 0 whatever `share.auto.offset.reset` says.',
     ottla: 'The next heartbeat repeats it, and the setting applies.',
     reason: 'This depends on a failure inside Kafka, which no test can rely on.',
+  },
+  {
+    kafka:
+      'A member of a streams group can miss its tasks after a lost response, keep the endpoint of ' +
+      'a member that has left, or get UNKNOWN_SERVER_ERROR for a missing source topic.',
+    ottla: 'It gets the [right answer](streams-groups.md#differences-from-apache-kafka-44).',
+    reason: 'These are faults, and no application can rely on them.',
   },
   {
     kafka: "A group with librdkafka's `cooperative-sticky` cannot be upgraded to KIP-848.",

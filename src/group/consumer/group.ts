@@ -1,59 +1,38 @@
 /** A consumer group (KIP-848) as its records describe it. */
 
 import { CONSUMER_PROTOCOL_TYPE } from '../../protocol/consumer-protocol';
-import { EpochGroup, FIRST_EPOCH } from '../epochs/group';
-import type { PartitionList } from '../epochs/partitions';
+import { FIRST_EPOCH } from '../epochs/group';
+import type { Committer } from '../epochs/offset-fencing';
+import { type PartitionList, partitionKey } from '../epochs/partitions';
+import { RevokingGroup } from '../epochs/revoking';
 import { Counts, Table } from '../epochs/table';
 import { type Assignment, FIRST_ASSIGNMENT, type Member, MemberState, ownedKeys } from './member';
 import { assignmentFromRecord, type ConsumerRecord } from './record';
 
-export class ConsumerGroup extends EpochGroup<Member, PartitionList> {
+export class ConsumerGroup extends RevokingGroup<Member, PartitionList, Assignment> {
   readonly type = 'consumer';
   readonly protocolType = CONSUMER_PROTOCOL_TYPE;
 
-  /** By member id. */
-  readonly #assignments: Table<Assignment>;
   /** The names of the topics that match each regular expression. */
   readonly regexTopics: Table<readonly string[]>;
 
-  /** The partitions that have an owner. */
-  readonly owned: Counts;
   /** How many members use each regular expression, assignor, rack and group protocol. */
   readonly regexes: Counts;
   readonly assignors: Counts;
   readonly racks: Counts;
   readonly protocols: Counts;
-  /** How many members have all partitions of their epoch, by that epoch. */
-  readonly #settled: Counts;
 
   constructor(groupId: string, base?: ConsumerGroup) {
     super(groupId, base);
-    this.#assignments = new Table(base === undefined ? base : base.#assignments);
     this.regexTopics = new Table(base?.regexTopics);
-    this.owned = new Counts(base?.owned);
     this.regexes = new Counts(base?.regexes);
     this.assignors = new Counts(base?.assignors);
     this.racks = new Counts(base?.racks);
     this.protocols = new Counts(base?.protocols);
-    this.#settled = new Counts(base === undefined ? base : base.#settled);
   }
 
   draft(): ConsumerGroup {
     return new ConsumerGroup(this.groupId, this);
-  }
-
-  get state(): 'Empty' | 'Assigning' | 'Reconciling' | 'Stable' {
-    if (this.members.size === 0) return 'Empty';
-    if (this.epoch > this.assignmentEpoch) return 'Assigning';
-    return this.#settled.get(String(this.assignmentEpoch)) === this.members.size
-      ? 'Stable'
-      : 'Reconciling';
-  }
-
-  /** Whether the member has reached its target. */
-  isReconciled(memberId: string): boolean {
-    const { state, memberEpoch } = this.assignmentOf(memberId);
-    return state === MemberState.stable && memberEpoch === this.assignmentEpoch;
   }
 
   isRevoking(memberId: string): boolean {
@@ -61,7 +40,21 @@ export class ConsumerGroup extends EpochGroup<Member, PartitionList> {
   }
 
   assignmentOf(memberId: string): Assignment {
-    return this.#assignments.get(memberId) ?? FIRST_ASSIGNMENT;
+    return this.assignments.get(memberId) ?? FIRST_ASSIGNMENT;
+  }
+
+  committer(memberId: string): Committer | undefined {
+    const member = this.members.get(memberId);
+    if (member === undefined) return undefined;
+    const { memberEpoch, assigned, revoking } = this.assignmentOf(memberId);
+    return {
+      memberEpoch,
+      isClassic: member.classicMemberMetadata !== null,
+      ownedSince({ topicId }, partition) {
+        const key = partitionKey(topicId, partition);
+        return assigned.get(key) ?? revoking.get(key);
+      },
+    };
   }
 
   targetOf(memberId: string): PartitionList {
@@ -95,9 +88,7 @@ export class ConsumerGroup extends EpochGroup<Member, PartitionList> {
         this.targets.set(key.memberId, value?.topicPartitions);
         break;
       case 'ConsumerGroupCurrentMemberAssignment':
-        this.#countAssignment(key.memberId, -1);
-        this.#assignments.set(key.memberId, value ? assignmentFromRecord(value) : undefined);
-        this.#countAssignment(key.memberId, 1);
+        this.setAssignment(key.memberId, value ? assignmentFromRecord(value) : undefined);
         break;
       case 'ConsumerGroupRegularExpression':
         this.subscribedTopics.add(this.regexTopics.get(key.regularExpression) ?? [], -1);
@@ -110,12 +101,12 @@ export class ConsumerGroup extends EpochGroup<Member, PartitionList> {
     }
   }
 
-  #countAssignment(memberId: string, change: 1 | -1): void {
-    const assignment = this.#assignments.get(memberId);
-    if (assignment === undefined) return;
-    this.owned.add(ownedKeys(assignment), change);
-    if (assignment.state === MemberState.stable)
-      this.#settled.add([String(assignment.memberEpoch)], change);
+  protected isSettled({ state }: Assignment): boolean {
+    return state === MemberState.stable;
+  }
+
+  protected ownedBy(assignment: Assignment): readonly string[] {
+    return ownedKeys(assignment);
   }
 
   #count(member: Member | undefined, change: 1 | -1): void {

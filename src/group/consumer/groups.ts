@@ -2,7 +2,7 @@
 
 import { respond, type Ticket } from '../../machine/machine';
 import { ConsumerGroupHeartbeat } from '../../protocol/apis/consumer-group-heartbeat';
-import { ApiError, type ErrorCode, Errors } from '../../protocol/errors';
+import { ApiError, Errors } from '../../protocol/errors';
 import {
   type HeartbeatRequest,
   type JoinRequest,
@@ -11,33 +11,25 @@ import {
   type SyncRequest,
   syncError,
 } from '../classic/messages';
-import { EpochGroups } from '../epochs/groups';
+import { RevokingGroups, TIMEOUT_CAUSES } from '../epochs/revoking';
 import { JOIN_EPOCH } from '../epochs/sessions';
 import type { Caller, GroupDecision, GroupNow } from '../group';
 import type { ClassicProtocol } from '../kind';
 import * as classicMembers from '../migration/classic-members';
 import { downgrade, shouldDowngrade } from '../migration/downgrade';
 import { upgrade } from '../migration/upgrade';
-import type { CommitRequest, FetchRequest } from '../offsets';
-import type { Awaited } from '../rebalance-history';
 import type { GroupTimer } from '../timers';
 import { assignorOf } from './assignment-input';
 import { describeError, describeGroup } from './description';
 import { ConsumerGroup } from './group';
 import { type ConsumerHeartbeatRequest, checkHeartbeat, heartbeat } from './heartbeat';
 import { extendSession, removeMember, startRebalanceTimer } from './membership';
-import { commitError, fetchError } from './offset-fencing';
 import { groupTombstones } from './record';
 import { continueSearch } from './regex';
 import type { ConsumerSoftState } from './soft-state';
 import { ConsumerGroupUpdate } from './update';
 
-const TIMEOUT_REASONS = {
-  session: 'session of member timed out',
-  rebalance: 'member did not finish the rebalance within its rebalance timeout',
-};
-
-export class ConsumerGroups extends EpochGroups<ConsumerGroupUpdate> implements ClassicProtocol {
+export class ConsumerGroups extends RevokingGroups<ConsumerGroupUpdate> implements ClassicProtocol {
   protected readonly type = 'consumer';
   protected readonly tombstones = groupTombstones;
 
@@ -103,29 +95,12 @@ export class ConsumerGroups extends EpochGroups<ConsumerGroupUpdate> implements 
     return this.finish(update);
   }
 
-  awaited(groupId: string): Awaited {
-    const group = this.#group(groupId);
-    return {
-      step: 'revoke',
-      members: group.members.values().filter(({ memberId }) => group.isRevoking(memberId)),
-    };
-  }
-
-  commitError(request: CommitRequest, caller: Caller, isTransactional: boolean): ErrorCode {
-    return commitError(this.#group(request.groupId), request, caller.apiVersion, isTransactional);
-  }
-
-  fetchError(request: FetchRequest): ErrorCode {
-    return fetchError(this.#group(request.groupId), request);
-  }
-
   onTimer(timer: GroupTimer, now: GroupNow): GroupDecision {
     const update = this.update(timer.groupId, now);
     if (timer.kind === 'regex') continueSearch(update, timer.regex);
     else if (timer.kind === 'session' || timer.kind === 'rebalance') {
       const member = update.group.members.get(timer.memberId);
-      const reason = TIMEOUT_REASONS[timer.kind];
-      if (member !== undefined) removeMember(update, member, { kind: 'member_timed_out', reason });
+      if (member !== undefined) removeMember(update, member, TIMEOUT_CAUSES[timer.kind]);
     }
     return this.finish(update);
   }
@@ -147,11 +122,10 @@ export class ConsumerGroups extends EpochGroups<ConsumerGroupUpdate> implements 
 
   protected update(groupId: string, now: GroupNow): ConsumerGroupUpdate {
     const soft = this.live.softStateOf<ConsumerSoftState>(groupId);
-    return new ConsumerGroupUpdate(this.#group(groupId), soft, now, this.settings);
+    return new ConsumerGroupUpdate(this.group(groupId), soft, now, this.settings);
   }
 
-  /** An empty group if there is none yet. */
-  #group(groupId: string): ConsumerGroup {
+  protected group(groupId: string): ConsumerGroup {
     return this.find(groupId) ?? new ConsumerGroup(groupId);
   }
 }

@@ -1,12 +1,13 @@
 /** A streams group (KIP-1071) as its records describe it. */
-import { EpochGroup, FIRST_EPOCH } from '../epochs/group';
-import { Counts, Table } from '../epochs/table';
+import { FIRST_EPOCH } from '../epochs/group';
+import type { Committer } from '../epochs/offset-fencing';
+import { RevokingGroup } from '../epochs/revoking';
 import { type Assignment, FIRST_ASSIGNMENT, type Member, MemberState } from './member';
 import { assignmentFromRecord, type EpochValue, type StreamsRecord } from './record';
-import { NO_TASK_LISTS, type TaskLists } from './tasks';
+import { NO_TASK_LISTS, type TaskLists, taskOf } from './tasks';
 import { NO_TOPOLOGY, Topology } from './topology';
 
-export class StreamsGroup extends EpochGroup<Member, TaskLists> {
+export class StreamsGroup extends RevokingGroup<Member, TaskLists, Assignment> {
   readonly type = 'streams';
   readonly protocolType = 'streams';
 
@@ -15,39 +16,19 @@ export class StreamsGroup extends EpochGroup<Member, TaskLists> {
   /** The newest record with the group epoch. */
   metadata: EpochValue | null;
 
-  /** By member id. */
-  readonly #assignments: Table<Assignment>;
-  /** The tasks that are active on a member, also if it must revoke them. */
-  readonly running: Counts;
-  /** How many members have all tasks of their epoch, by that epoch. */
-  readonly #settled: Counts;
-
   constructor(groupId: string, base?: StreamsGroup) {
     super(groupId, base);
     this.topology = base?.topology ?? NO_TOPOLOGY;
     this.metadata = base?.metadata ?? null;
-    this.#assignments = new Table(base === undefined ? base : base.#assignments);
-    this.running = new Counts(base?.running);
-    this.#settled = new Counts(base === undefined ? base : base.#settled);
   }
 
   draft(): StreamsGroup {
     return new StreamsGroup(this.groupId, this);
   }
 
-  get state(): 'Empty' | 'NotReady' | 'Assigning' | 'Reconciling' | 'Stable' {
-    if (this.members.size === 0) return 'Empty';
-    if (this.metadata?.validatedTopologyEpoch !== this.topology.epoch) return 'NotReady';
-    if (this.epoch > this.assignmentEpoch) return 'Assigning';
-    return this.#settled.get(String(this.assignmentEpoch)) === this.members.size
-      ? 'Stable'
-      : 'Reconciling';
-  }
-
-  /** Whether the member has reached its target. */
-  isReconciled(memberId: string): boolean {
-    const { state, memberEpoch } = this.assignmentOf(memberId);
-    return state === MemberState.stable && memberEpoch === this.assignmentEpoch;
+  override get state(): string {
+    const isReady = this.metadata?.validatedTopologyEpoch === this.topology.epoch;
+    return isReady || this.members.size === 0 ? super.state : 'NotReady';
   }
 
   isRevoking(memberId: string): boolean {
@@ -56,7 +37,20 @@ export class StreamsGroup extends EpochGroup<Member, TaskLists> {
   }
 
   assignmentOf(memberId: string): Assignment {
-    return this.#assignments.get(memberId) ?? FIRST_ASSIGNMENT;
+    return this.assignments.get(memberId) ?? FIRST_ASSIGNMENT;
+  }
+
+  /** A partition belongs to the member on which its task is active. */
+  committer(memberId: string): Committer | undefined {
+    if (!this.members.has(memberId)) return undefined;
+    const { memberEpoch, assigned, revoking } = this.assignmentOf(memberId);
+    const ownedSince: Committer['ownedSince'] = ({ name }, partition) => {
+      const subtopologyId = this.topology.readers.get(name);
+      if (subtopologyId === undefined) return undefined;
+      const task = taskOf(subtopologyId, partition);
+      return assigned.active.get(task) ?? revoking.active.get(task);
+    };
+    return { memberEpoch, isClassic: false, ownedSince };
   }
 
   targetOf(memberId: string): TaskLists {
@@ -85,9 +79,7 @@ export class StreamsGroup extends EpochGroup<Member, TaskLists> {
         this.targets.set(key.memberId, value ?? undefined);
         break;
       case 'StreamsGroupCurrentMemberAssignment':
-        this.#countAssignment(key.memberId, -1);
-        this.#assignments.set(key.memberId, value ? assignmentFromRecord(value) : undefined);
-        this.#countAssignment(key.memberId, 1);
+        this.setAssignment(key.memberId, value ? assignmentFromRecord(value) : undefined);
         break;
     }
     if (subscribed === this.#subscribed) return;
@@ -100,11 +92,11 @@ export class StreamsGroup extends EpochGroup<Member, TaskLists> {
     return this.members.size === 0 ? NO_TOPOLOGY : this.topology;
   }
 
-  #countAssignment(memberId: string, change: 1 | -1): void {
-    const assignment = this.#assignments.get(memberId);
-    if (assignment === undefined) return;
-    const { assigned, revoking, state, memberEpoch } = assignment;
-    for (const { active } of [assigned, revoking]) this.running.add(active.keys(), change);
-    if (state === MemberState.stable) this.#settled.add([String(memberEpoch)], change);
+  protected isSettled({ state }: Assignment): boolean {
+    return state === MemberState.stable;
+  }
+
+  protected ownedBy({ assigned, revoking }: Assignment): readonly string[] {
+    return [...assigned.active.keys(), ...revoking.active.keys()];
   }
 }

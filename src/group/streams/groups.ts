@@ -1,15 +1,12 @@
 /** The streams protocol (KIP-1071): turns each request and timer of a group into a decision. */
 import { respond, type Ticket } from '../../machine/machine';
 import { StreamsGroupHeartbeat } from '../../protocol/apis/streams-group-heartbeat';
-import { ApiError, type ErrorCode, Errors } from '../../protocol/errors';
-import { EpochGroups } from '../epochs/groups';
-import { commitError, fetchError, type FindCommitter } from '../epochs/offset-fencing';
-import { awaitedBy, timeoutCause } from '../epochs/revoking';
+import { ApiError, Errors } from '../../protocol/errors';
+import { RevokingGroups, TIMEOUT_CAUSES } from '../epochs/revoking';
 import { JOIN_EPOCH, restartSession } from '../epochs/sessions';
 import { updateEpoch, updateTargets } from '../epochs/target-assignment';
 import type { Caller, GroupDecision, GroupNow } from '../group';
-import type { CommitRequest, FetchRequest } from '../offsets';
-import type { Awaited } from '../rebalance-history';
+import type { GroupKind } from '../kind';
 import type { GroupTimer } from '../timers';
 import { describeError, describeGroup } from './description';
 import { StreamsGroup } from './group';
@@ -18,7 +15,6 @@ import { removeMember, startRebalanceTimer } from './membership';
 import { groupTombstones } from './record';
 import type { StreamsHeartbeatRequest } from './request';
 import type { StreamsSoftState } from './soft-state';
-import { taskOf } from './tasks';
 import type { InternalTopic } from './topology';
 import { StreamsGroupUpdate } from './update';
 
@@ -29,9 +25,17 @@ export interface HeartbeatResult {
   readonly missingTopics: readonly InternalTopic[];
 }
 
-export class StreamsGroups extends EpochGroups<StreamsGroupUpdate> {
+export class StreamsGroups extends RevokingGroups<StreamsGroupUpdate> {
   protected readonly type = 'streams';
   protected readonly tombstones = groupTombstones;
+
+  /** `classic` removes an empty classic group whose id a streams group takes over. */
+  constructor(
+    private readonly classic: Pick<GroupKind, 'remove'>,
+    ...shared: ConstructorParameters<typeof RevokingGroups>
+  ) {
+    super(...shared);
+  }
 
   /**
    * StreamsGroupHeartbeat, after `checkSize` and `checkHeartbeat`. Responds with a
@@ -72,24 +76,11 @@ export class StreamsGroups extends EpochGroups<StreamsGroupUpdate> {
     return respond(ticket, response, this.state.metadataOffsetOf(groupId));
   }
 
-  awaited(groupId: string): Awaited {
-    return awaitedBy(this.#group(groupId));
-  }
-
-  commitError(request: CommitRequest, caller: Caller, isTransactional: boolean): ErrorCode {
-    const group = this.#group(request.groupId);
-    return commitError(group, committerIn, request, caller.apiVersion, isTransactional);
-  }
-
-  fetchError(request: FetchRequest): ErrorCode {
-    return fetchError(this.#group(request.groupId), committerIn, request);
-  }
-
   onTimer(timer: GroupTimer, now: GroupNow): GroupDecision {
     const update = this.update(timer.groupId, now);
     if (timer.kind === 'session' || timer.kind === 'rebalance') {
       const member = update.group.members.get(timer.memberId);
-      if (member !== undefined) removeMember(update, member, timeoutCause(timer.kind));
+      if (member !== undefined) removeMember(update, member, TIMEOUT_CAUSES[timer.kind]);
     } else if (timer.kind === 'join' && update.soft.isDelayed) {
       update.changeSoft({ isDelayed: false });
       updateEpoch(update);
@@ -132,24 +123,7 @@ export class StreamsGroups extends EpochGroups<StreamsGroupUpdate> {
     throw new ApiError(Errors.GROUP_ID_NOT_FOUND, message);
   }
 
-  /** An empty group if there is none yet. */
-  #group(groupId: string): StreamsGroup {
+  protected group(groupId: string): StreamsGroup {
     return this.find(groupId) ?? new StreamsGroup(groupId);
   }
 }
-
-/** A partition belongs to the member on which its task is active. */
-const committerIn: FindCommitter<StreamsGroup> = (group, memberId) => {
-  if (!group.members.has(memberId)) return undefined;
-  const { memberEpoch, assigned, revoking } = group.assignmentOf(memberId);
-  return {
-    memberEpoch,
-    isClassic: false,
-    ownedSince({ name }, partition) {
-      const subtopologyId = group.topology.readers.get(name);
-      if (subtopologyId === undefined) return undefined;
-      const task = taskOf(subtopologyId, partition);
-      return assigned.active.get(task) ?? revoking.active.get(task);
-    },
-  };
-};

@@ -8,7 +8,7 @@ import type { Caller } from '../group';
 import { endpointsOf } from './description';
 import { areSameTasks, hasTask, type Member, type Tasks } from './member';
 import { admit, leaveTemporarily, removeMember, updateMember } from './membership';
-import { reconcile } from './reconciliation';
+import { dropTasksOfOtherThreads, reconcile } from './reconciliation';
 import { topologyRecord } from './record';
 import { type StreamsHeartbeatRequest, UNCHANGED_TIMEOUT } from './request';
 import { type Status, StatusCode, statusOf } from './status';
@@ -38,6 +38,7 @@ export function heartbeat(
   const before = update.group.assignmentOf(memberId);
   const member = withChanges(known, request, caller);
   updateMember(update, known, member);
+  if (isJoin && member.processId !== known.processId) dropTasksOfOtherThreads(update, member);
   acceptTopology(update, request);
   checkOwnedTasks(update, request);
   storeOffsets(update, request);
@@ -47,17 +48,11 @@ export function heartbeat(
   if (!update.soft.isDelayed) updateTargets(update);
   reconcile(update, member, owned);
 
-  const { group, settings } = update;
-  const { memberEpoch, assigned } = group.assignmentOf(memberId);
+  const { memberEpoch, assigned } = update.group.assignmentOf(memberId);
   const hasChanged = !areSameTasks(before.assigned, assigned);
   if (hasChanged && member.userEndpoint !== null) update.raiseEndpointEpoch();
-  // After a lost response the client lists its tasks. It would never learn of the others.
-  const hasMissedTasks =
-    owned !== null &&
-    group.epoch === group.assignmentEpoch &&
-    settings.forgives('lost-tasks') &&
-    !areSameTasks(owned, assigned);
-  const needsTasks = isJoin || hasChanged || hasMissedTasks;
+  const isNews = isJoin || hasChanged || request.memberEpoch !== before.memberEpoch;
+  const needsTasks = mustSendTasks(update, memberId, owned, isNews);
   const status = statusesOf(update, member, caller.apiVersion);
   return {
     errorCode: Errors.NONE,
@@ -79,6 +74,26 @@ function ownedTasksOf({ activeTasks, standbyTasks }: StreamsHeartbeatRequest): T
   if (activeTasks === null || standbyTasks === null) return null;
   const active = new Map(tasksOf(activeTasks).map((task) => [task, JOIN_EPOCH]));
   return { active, standby: new Set(tasksOf(standbyTasks)) };
+}
+
+/**
+ * After a lost response, the client lists its tasks once. If they are not the assigned ones, it
+ * gets these again, or it might never start them. That can wait while a new assignment is due.
+ */
+function mustSendTasks(
+  update: StreamsGroupUpdate,
+  memberId: string,
+  owned: Tasks | null,
+  isNews: boolean,
+): boolean {
+  const { group } = update;
+  const report = update.reportOf(memberId);
+  const { assigned } = group.assignmentOf(memberId);
+  const differs = owned === null ? report.isOutOfDate : !areSameTasks(owned, assigned);
+  const mustSend = isNews || (differs && group.epoch === group.assignmentEpoch);
+  const isOutOfDate = differs && !mustSend;
+  if (isOutOfDate !== report.isOutOfDate) update.setReport(memberId, { ...report, isOutOfDate });
+  return mustSend;
 }
 
 function senderOf(

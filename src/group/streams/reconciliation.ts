@@ -34,11 +34,27 @@ export function reconcile(update: StreamsGroupUpdate, member: Member, owned: Tas
   // Commits are fenced by epoch and owner. Otherwise a record could be processed twice.
   invariant(next.memberEpoch >= current.memberEpoch, 'the epoch of a member never falls');
   for (const task of next.assigned.active.keys()) {
-    const isOnlyOwner = update.group.running.get(task) === 1;
+    const isOnlyOwner = update.group.owned.get(task) === 1;
     invariant(isOnlyOwner || current.assigned.active.has(task), 'a member gets only free tasks');
   }
   if (next.state === MemberState.unrevoked) startRebalanceTimer(update, member);
   else stopRebalanceTimer(update, memberId);
+}
+
+/**
+ * A member that joins with another process id inherits the tasks of its predecessor. The threads of
+ * its new process may have some of them. It has not started any yet, so it need not revoke them.
+ */
+export function dropTasksOfOtherThreads(update: StreamsGroupUpdate, member: Member): void {
+  const current = update.group.assignmentOf(member.memberId);
+  const taken = tasksOfOtherThreads(update.group, member);
+  const assigned = {
+    active: new Map([...current.assigned.active].filter(([task]) => !taken.has(task))),
+    standby: new Set([...current.assigned.standby].filter((task) => !taken.has(task))),
+  };
+  if (areSameTasks(assigned, current.assigned)) return;
+  const next = { ...current, assigned, state: MemberState.unreleased };
+  update.write(assignmentRecord(update.groupId, member.memberId, next));
 }
 
 /**
@@ -73,7 +89,7 @@ function nextAssignment(group: StreamsGroup, member: Member, owned: Tasks | null
   const memberEpoch = group.assignmentEpoch;
   const inOtherThreads = tasksOfOtherThreads(group, member);
   for (const task of targetActive) {
-    const isRunning = group.running.has(task) && !current.revoking.active.has(task);
+    const isRunning = group.owned.has(task) && !current.revoking.active.has(task);
     if (isRunning || inOtherThreads.has(task)) continue;
     assigned.active.set(task, memberEpoch);
     assigned.standby.delete(task);

@@ -13,18 +13,22 @@ export interface StreamsSoftState extends EpochSoftState {
   readonly reports: ReadonlyMap<string, Report>;
 }
 
-/** For each task, the sums of the offsets and of the end offsets of its changelogs. */
-export type Report = Readonly<
-  Record<'taskOffsets' | 'taskEndOffsets', ReadonlyMap<Task, TaskOffset>>
->;
+/** What a member has said about its tasks. */
+export interface Report {
+  /** For each task, the sums of the offsets and of the end offsets of its changelogs. */
+  readonly taskOffsets: ReadonlyMap<Task, TaskOffset>;
+  readonly taskEndOffsets: ReadonlyMap<Task, TaskOffset>;
+  /** It has listed other tasks than it was given, and has not been told again yet. */
+  readonly isOutOfDate: boolean;
+}
 
-export interface TaskOffset {
+interface TaskOffset {
   readonly subtopologyId: string;
   readonly partition: number;
   readonly offset: bigint;
 }
 
-export const NO_REPORT: Report = { taskOffsets: new Map(), taskEndOffsets: new Map() };
+export const NO_REPORT: Report = { taskOffsets: new Map(), taskEndOffsets: new Map(), isOutOfDate: false };
 
 export const NO_SOFT_STATE: StreamsSoftState = {
   checkedImage: undefined,

@@ -1,7 +1,7 @@
 /** Collects what one input changes in a streams group. */
 import { createHash } from 'node:crypto';
 import { groupNumber } from '../../settings/group-settings';
-import { readList } from '../../settings/values';
+import { readList } from '../../settings/definition';
 import type { AssignorRun } from '../epochs/update';
 import { RevokingGroupUpdate } from '../epochs/revoking';
 import type { StreamsGroup } from './group';

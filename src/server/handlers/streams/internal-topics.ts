@@ -4,6 +4,7 @@ import { firstFew } from '../../../group/streams/status';
 import type { InternalTopic } from '../../../group/streams/topology';
 import { CreateTopics } from '../../../protocol/apis/create-topics';
 import { Errors, errorName } from '../../../protocol/errors';
+import { CLUSTER } from '../../../security/authorizer/operations';
 import { groupNumber } from '../../../settings/group-settings';
 import type { RequestContext } from '../../context';
 import type { Services } from '../../services';
