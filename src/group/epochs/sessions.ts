@@ -17,7 +17,10 @@ export const findMember = <Member extends EpochMember>(
 ): Member | undefined =>
   instanceId === null ? group.members.get(memberId) : group.staticMember(instanceId);
 
-/** The member that a client claims to be. Throws UNKNOWN_MEMBER_ID or FENCED_INSTANCE_ID. */
+/**
+ * The member that a client claims to be. Throws UNKNOWN_MEMBER_ID or FENCED_INSTANCE_ID. The
+ * messages in this file are Kafka's, because its tests compare them.
+ */
 export function identify<Member extends EpochMember>(
   group: EpochGroup<Member>,
   memberId: string,
@@ -25,16 +28,18 @@ export function identify<Member extends EpochMember>(
 ): Member {
   const member = findMember(group, memberId, instanceId);
   if (member === undefined) {
-    const id = instanceId === null ? `id ${memberId}` : `instance id ${instanceId}`;
     throw new ApiError(
       Errors.UNKNOWN_MEMBER_ID,
-      `Group ${group.groupId} has no member with the ${id}.`,
+      instanceId === null
+        ? `Member ${memberId} is not a member of group ${group.groupId}.`
+        : `Instance id ${instanceId} is unknown.`,
     );
   }
   if (member.memberId !== memberId) {
     throw new ApiError(
       Errors.FENCED_INSTANCE_ID,
-      `The instance id ${instanceId} now belongs to member ${member.memberId}.`,
+      `Static member ${memberId} with instance id ${instanceId} was fenced by member ` +
+        `${member.memberId}.`,
     );
   }
   return member;
@@ -48,13 +53,16 @@ export function checkEpoch(
   { memberEpoch, previousMemberEpoch }: Record<'memberEpoch' | 'previousMemberEpoch', number>,
   epoch: number,
   ownsOnlyAssigned: () => boolean,
+  type: EpochGroup['type'] = 'consumer',
 ): void {
   if (epoch === memberEpoch) return;
   const isOneBehind = epoch < memberEpoch && epoch === previousMemberEpoch;
   if (isOneBehind && ownsOnlyAssigned()) return;
   throw new ApiError(
     Errors.FENCED_MEMBER_EPOCH,
-    `The member's epoch is ${memberEpoch}, not ${epoch}. Give up all partitions and rejoin.`,
+    `The ${type} group member has a ${epoch > memberEpoch ? 'greater' : 'smaller'} member epoch ` +
+      `(${epoch}) than the one known by the group coordinator (${memberEpoch}). ` +
+      'The member must abandon all its partitions and rejoin.',
   );
 }
 

@@ -109,7 +109,7 @@ function senderOf(
     [...owned.active.keys()].every((task) => current.assigned.active.has(task)) &&
     [...owned.standby].every((task) => current.assigned.standby.has(task)) &&
     tasksOf(warmupTasks ?? []).length === 0;
-  checkEpoch(update.group, current, memberEpoch, ownsOnlyAssigned);
+  checkEpoch(current, memberEpoch, ownsOnlyAssigned, 'streams');
   return member;
 }
 

@@ -28,7 +28,11 @@ interface TaskOffset {
   readonly offset: bigint;
 }
 
-export const NO_REPORT: Report = { taskOffsets: new Map(), taskEndOffsets: new Map(), isOutOfDate: false };
+export const NO_REPORT: Report = {
+  taskOffsets: new Map(),
+  taskEndOffsets: new Map(),
+  isOutOfDate: false,
+};
 
 export const NO_SOFT_STATE: StreamsSoftState = {
   checkedImage: undefined,

@@ -1,9 +1,9 @@
 /** Collects what one input changes in a streams group. */
 import { createHash } from 'node:crypto';
-import { groupNumber } from '../../settings/group-settings';
 import { readList } from '../../settings/definition';
-import type { AssignorRun } from '../epochs/update';
+import { groupNumber } from '../../settings/group-settings';
 import { RevokingGroupUpdate } from '../epochs/revoking';
+import type { AssignorRun } from '../epochs/update';
 import type { StreamsGroup } from './group';
 import { type Layout, layoutIn } from './layout';
 import { epochRecord, targetEpochRecord, targetRecord } from './record';

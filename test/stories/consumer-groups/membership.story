@@ -53,7 +53,7 @@
   info rebalance started: session of member timed out (B)
   g is Assigning 4/3 [A@3 t:0+1]
 > B pings
-  B: UNKNOWN_MEMBER_ID: Group g has no member with the id B.
+  B: UNKNOWN_MEMBER_ID: Member B is not a member of group g.
 > A pings
   A: epoch 4, gets t:0+1+2+3
   g is Stable 4/4 [A@4 t:0+1+2+3]
@@ -100,11 +100,11 @@
   info rebalance started: member joined (A)
   g is Stable 2/2 [A@2 t:0+1+2+3]
 > B pings epoch=2
-  B: UNKNOWN_MEMBER_ID: Group g has no member with the id B.
+  B: UNKNOWN_MEMBER_ID: Member B is not a member of group g.
 > B exits
-  B: UNKNOWN_MEMBER_ID: Group g has no member with the id B.
+  B: UNKNOWN_MEMBER_ID: Member B is not a member of group g.
 > C pings epoch=2 instance=c
-  C: UNKNOWN_MEMBER_ID: Group g has no member with the instance id c.
+  C: UNKNOWN_MEMBER_ID: Instance id c is unknown.
 
 # a full group admits only its own members
 > set group.consumer.max.size=1
@@ -134,14 +134,14 @@
   A: epoch -2
   g is Reconciling 2/2 [A@-2 t:0+1+2+3]
 > A pings epoch=2
-  A: FENCED_MEMBER_EPOCH: The member's epoch is -2, not 2. Give up all partitions and rejoin.
+  A: FENCED_MEMBER_EPOCH: The consumer group member has a greater member epoch (2) than the one known by the group coordinator (-2). The member must abandon all its partitions and rejoin.
 > B enters
   B: epoch 2, gets t:0+1+2+3
   g is Stable 2/2 [B@2 t:0+1+2+3]
 > A pings epoch=2
-  A: FENCED_INSTANCE_ID: The instance id a now belongs to member B.
+  A: FENCED_INSTANCE_ID: Static member A with instance id a was fenced by member B.
 > A exits
-  A: FENCED_INSTANCE_ID: The instance id a now belongs to member B.
+  A: FENCED_INSTANCE_ID: Static member A with instance id a was fenced by member B.
 > B exits
   B: epoch -1
   info rebalance started: member left (B)

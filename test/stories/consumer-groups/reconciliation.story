@@ -158,7 +158,7 @@
   info rebalance started: member did not finish the rebalance within its rebalance timeout (A)
   g is Assigning 4/3 [B@3 nothing waits -> t:2+3]
 > A confirms
-  A: UNKNOWN_MEMBER_ID: Group g has no member with the id A.
+  A: UNKNOWN_MEMBER_ID: Member A is not a member of group g.
 > B pings
   B: epoch 4, gets t:0+1+2+3
   g is Stable 4/4 [B@4 t:0+1+2+3]
@@ -223,12 +223,12 @@
   B: epoch 3, gets t:2+3
   g is Stable 3/3 [A@3 t:0+1; B@3 t:2+3]
 > A pings epoch=4
-  A: FENCED_MEMBER_EPOCH: The member's epoch is 3, not 4. Give up all partitions and rejoin.
+  A: FENCED_MEMBER_EPOCH: The consumer group member has a greater member epoch (4) than the one known by the group coordinator (3). The member must abandon all its partitions and rejoin.
 > A pings epoch=1 owns=
-  A: FENCED_MEMBER_EPOCH: The member's epoch is 3, not 1. Give up all partitions and rejoin.
+  A: FENCED_MEMBER_EPOCH: The consumer group member has a smaller member epoch (1) than the one known by the group coordinator (3). The member must abandon all its partitions and rejoin.
 > A pings epoch=2
-  A: FENCED_MEMBER_EPOCH: The member's epoch is 3, not 2. Give up all partitions and rejoin.
+  A: FENCED_MEMBER_EPOCH: The consumer group member has a smaller member epoch (2) than the one known by the group coordinator (3). The member must abandon all its partitions and rejoin.
 > A pings epoch=2 owns=t:0+2
-  A: FENCED_MEMBER_EPOCH: The member's epoch is 3, not 2. Give up all partitions and rejoin.
+  A: FENCED_MEMBER_EPOCH: The consumer group member has a smaller member epoch (2) than the one known by the group coordinator (3). The member must abandon all its partitions and rejoin.
 > A enters
   A: epoch 3, gets t:0+1

@@ -89,7 +89,13 @@ async function failuresOf(
     `${name} (${reason.slice(0, MAX_REASON_LENGTH)})`;
   const version = CreateTopics.servedVersions[1];
   try {
-    const response = await services.controller.send(CreateTopics, request, context, services, version);
+    const response = await services.controller.send(
+      CreateTopics,
+      request,
+      context,
+      services,
+      version,
+    );
     return response.topics
       .filter(({ errorCode: code }) => code !== Errors.NONE && code !== Errors.TOPIC_ALREADY_EXISTS)
       .map((one) => failure(one.name, one.errorMessage || errorName(one.errorCode)));
