@@ -49,8 +49,8 @@ function describeTopology({ group: { topology }, layout, now }: StreamsGroupUpda
       .sort((a, b) => (a.name < b.name ? -1 : 1));
   const subtopologies = Array.from(topology.subtopologies.values(), (one) => ({
     subtopologyId: one.subtopologyId,
-    sourceTopics: one.sourceTopics.toSorted(),
-    repartitionSinkTopics: one.repartitionSinkTopics.toSorted(),
+    sourceTopics: [...one.sourceTopics].sort(),
+    repartitionSinkTopics: [...one.repartitionSinkTopics].sort(),
     stateChangelogTopics: sized(one.stateChangelogTopics),
     repartitionSourceTopics: sized(one.repartitionSourceTopics),
   }));

@@ -44,7 +44,7 @@ export class Topology {
 
   constructor({ epoch, subtopologies }: TopologyValue) {
     this.epoch = epoch;
-    const sorted = subtopologies.toSorted((a, b) => (a.subtopologyId < b.subtopologyId ? -1 : 1));
+    const sorted = [...subtopologies].sort((a, b) => (a.subtopologyId < b.subtopologyId ? -1 : 1));
     this.subtopologies = new Map(sorted.map((one) => [one.subtopologyId, one]));
     for (const one of sorted) {
       for (const name of inputsOf(one)) this.readers.set(name, one.subtopologyId);
