@@ -75,6 +75,10 @@ function checkAssignors(settings: Settings): void {
   if (ofShares.join() !== 'simple') {
     throw new OperatorError(`group.share.assignors is '${ofShares}': set it to simple.`);
   }
+  const ofStreams = assignorNames(settings.get('group.streams.assignors'));
+  if (ofStreams.join() !== 'sticky') {
+    throw new OperatorError(`group.streams.assignors is '${ofStreams}': set it to sticky.`);
+  }
 }
 
 function checkGroupLimits(settings: Settings): void {

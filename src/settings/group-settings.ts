@@ -249,7 +249,7 @@ function assignorProblem(
   const name = 'streams.assignor.name';
   const chosen = values.get(name);
   if (chosen === undefined) return undefined;
-  const known = readList(brokerValue('group.streams.assignors'));
+  const known = assignorNames(readList(brokerValue('group.streams.assignors')));
   if (known.includes(String(chosen))) return undefined;
   return invalidSetting(
     `${name} '${String(chosen)}' is not a registered task assignor. ` +
@@ -261,7 +261,8 @@ function assignorProblem(
 export const assignorNames = (listed: readonly string[]): readonly string[] =>
   listed.map((name) => KAFKA_ASSIGNOR.exec(name)?.[1]?.toLowerCase() ?? name);
 
-const KAFKA_ASSIGNOR = /^org\.apache\.kafka\.coordinator\.group\.assignor\.(\w+)Assignor$/;
+const KAFKA_ASSIGNOR =
+  /^org\.apache\.kafka\.coordinator\.group\.(?:streams\.)?assignor\.(\w+?)(?:Task)?Assignor$/;
 
 function consumerAssignorProblem(
   values: SettingValues,
