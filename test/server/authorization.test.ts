@@ -7,19 +7,24 @@ import { createTopics } from '../../src/embed/topics';
 import { memoryDisk } from '../../src/platform/memory-disk';
 import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCES } from '../../src/protocol/acl-codes';
 import type { AnyApi, ApiListener, RequestDraft } from '../../src/protocol/api';
+import { AlterShareGroupOffsets } from '../../src/protocol/apis/alter-share-group-offsets';
 import { ConsumerGroupDescribe } from '../../src/protocol/apis/consumer-group-describe';
 import { ConsumerGroupHeartbeat } from '../../src/protocol/apis/consumer-group-heartbeat';
 import { CreateAcls } from '../../src/protocol/apis/create-acls';
 import { CreateTopics } from '../../src/protocol/apis/create-topics';
 import { DeleteAcls } from '../../src/protocol/apis/delete-acls';
+import { DeleteShareGroupOffsets } from '../../src/protocol/apis/delete-share-group-offsets';
 import { DeleteTopics } from '../../src/protocol/apis/delete-topics';
 import { DescribeAcls } from '../../src/protocol/apis/describe-acls';
+import { DescribeShareGroupOffsets } from '../../src/protocol/apis/describe-share-group-offsets';
 import { DescribeTopicPartitions } from '../../src/protocol/apis/describe-topic-partitions';
 import { Envelope } from '../../src/protocol/apis/envelope';
 import { FindCoordinator } from '../../src/protocol/apis/find-coordinator';
 import { InitProducerId } from '../../src/protocol/apis/init-producer-id';
 import { Metadata } from '../../src/protocol/apis/metadata';
 import { OffsetCommit } from '../../src/protocol/apis/offset-commit';
+import { ShareGroupDescribe } from '../../src/protocol/apis/share-group-describe';
+import { ShareGroupHeartbeat } from '../../src/protocol/apis/share-group-heartbeat';
 import { decodeResponse, encodeBytes } from '../../src/protocol/codec/codec';
 import { Reader } from '../../src/protocol/codec/reader';
 import { type ErrorName, errorName } from '../../src/protocol/errors';
@@ -134,6 +139,11 @@ const ERRORS: Readonly<Record<string, ErrorName>> = {
   StreamsGroupHeartbeat: 'GROUP_AUTHORIZATION_FAILED',
   StreamsGroupDescribe: 'GROUP_AUTHORIZATION_FAILED',
   StreamsGroupTopologyDescriptionUpdate: 'GROUP_AUTHORIZATION_FAILED',
+  ShareGroupHeartbeat: 'GROUP_AUTHORIZATION_FAILED',
+  ShareGroupDescribe: 'GROUP_AUTHORIZATION_FAILED',
+  DescribeShareGroupOffsets: 'GROUP_AUTHORIZATION_FAILED',
+  AlterShareGroupOffsets: 'GROUP_AUTHORIZATION_FAILED',
+  DeleteShareGroupOffsets: 'GROUP_AUTHORIZATION_FAILED',
   DeleteGroups: 'GROUP_AUTHORIZATION_FAILED',
   InitProducerId: 'TRANSACTIONAL_ID_AUTHORIZATION_FAILED',
   AddPartitionsToTxn: 'TRANSACTIONAL_ID_AUTHORIZATION_FAILED',
@@ -409,6 +419,43 @@ describe('a client with some ACLs', () => {
     expect(errorsIn(await describe())).toEqual([]);
     await join(admin, byName);
     expect(errorsIn(await describe())).toEqual(['TOPIC_AUTHORIZATION_FAILED']);
+  });
+
+  test('sees and changes the offsets of a share group only for its own topics', async () => {
+    const groupId = 'queue';
+    await permit(allow('group', groupId, 'read'), allow('group', groupId, 'delete'));
+    await cluster.ask(client, FindCoordinator, { keyType: 0, coordinatorKeys: [groupId] });
+    const names = ['visible', 'hidden'];
+    const heartbeat = (from: TestMachine, memberEpoch: number) =>
+      cluster.ask(from, ShareGroupHeartbeat, {
+        ...{ groupId, memberId: 'A', memberEpoch },
+        subscribedTopicNames: names,
+      });
+    const denied = ['TOPIC_AUTHORIZATION_FAILED'];
+    expect(errorsIn(await heartbeat(client, 0))).toEqual(denied);
+    await heartbeat(admin, 0);
+    const describe = { groupIds: [groupId], includeAuthorizedOperations: false };
+    expect(errorsIn(await cluster.ask(client, ShareGroupDescribe, describe))).toEqual(denied);
+    await heartbeat(admin, -1);
+
+    const listed = async (from: TestMachine) => {
+      const request = { groups: [{ groupId, topics: null }] };
+      const { groups } = await cluster.ask(from, DescribeShareGroupOffsets, request);
+      return groups[0]?.topics.map(({ topicName }) => topicName);
+    };
+    expect(await listed(client)).toEqual(['visible']);
+    const partitions = [{ partitionIndex: 0, startOffset: 0n }];
+    const topics = names.map((topicName) => ({ topicName, partitions }));
+    const asked = [{ groupId, topics: names.map((topicName) => ({ topicName, partitions: [0] })) }];
+    for (const results of [
+      (await cluster.ask(client, DescribeShareGroupOffsets, { groups: asked })).groups[0]?.topics,
+      (await cluster.ask(client, AlterShareGroupOffsets, { groupId, topics })).responses,
+      (await cluster.ask(client, DeleteShareGroupOffsets, { groupId, topics })).responses,
+    ]) {
+      expect(results?.map((topic) => errorsIn(topic))).toEqual([[], denied]);
+      expect(results?.[1]?.topicId).toBe(ZERO_UUID);
+    }
+    expect(await listed(admin)).toEqual(['hidden']);
   });
 
   test('gets a producer id as soon as it may write to any topic', async () => {

@@ -25,6 +25,7 @@ import {
 import { FAST_DEFAULTS, type Forgiven } from '../../src/settings/differences';
 import { ask, connect } from '../embed/cluster-requests';
 import { startSaslNode } from '../server/support/sasl-node';
+import { ShareGroupNode } from '../server/support/share-group-node';
 import { WholeNode } from '../server/support/whole-node';
 import { BrokerCluster } from '../support/broker-cluster';
 
@@ -173,6 +174,28 @@ const CASES: Readonly<Record<Forgiven, Case>> = {
     usual: ['NONE', 'NONE'],
     strict: ['NONE', 'UNRELEASED_INSTANCE_ID'],
   },
+  'share-assignment-at-once': {
+    async observe(settings) {
+      const group = await ShareGroupNode.start(settings);
+      const responses = [await group.join(), await group.heartbeat('A', 2)];
+      return responses.map((one) => [one.memberEpoch, one.assignment?.topicPartitions.length]);
+    },
+    // biome-ignore format: a table
+    usual: [[2, 1], [2, undefined]],
+    // biome-ignore format: a table
+    strict: [[2, 0], [3, 1]],
+  },
+  'share-start-at-assignment': {
+    async observe(settings) {
+      const group = await ShareGroupNode.start(settings);
+      await group.write(1);
+      await group.join();
+      await group.write(2);
+      return group.offsets();
+    },
+    usual: ['t-0: start 1, lag 2'],
+    strict: ['t-0: start -1, lag -1'],
+  },
   'slow-sync': {
     async observe(settings) {
       const node = await withGroups(settings);
@@ -316,6 +339,10 @@ describe('the defaults that make tests fast', () => {
     'group.initial.rebalance.delay.ms': '3000',
     'group.consumer.heartbeat.interval.ms': '5000',
     'group.consumer.assignment.interval.ms': '1000',
+    'group.share.heartbeat.interval.ms': '5000',
+    'group.share.assignment.interval.ms': '1000',
+    'group.streams.heartbeat.interval.ms': '5000',
+    'group.streams.assignment.interval.ms': '1000',
     'ottla.fetch.max.wait.ms': '2147483647',
     'offsets.topic.num.partitions': '50',
     'transaction.state.log.num.partitions': '50',

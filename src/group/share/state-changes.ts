@@ -61,10 +61,12 @@ export function beginDeletion(
   checkEmpty(update);
   const known = update.group.topics;
   const topics = (topicIds ?? [...known.keys()]).flatMap((topicId) => {
-    const topicName = known.get(topicId)?.topicName;
-    // The share coordinator itself removes the state of a deleted topic.
-    const count = update.now.image.topicById(topicId)?.partitions.length ?? 0;
-    return topicName === undefined ? [] : { topicId, topicName, partitions: range(count) };
+    const topic = known.get(topicId);
+    if (topic === undefined) return [];
+    // An earlier deletion has dropped the lists, and the image may not have all partitions yet.
+    const existing = range(update.now.image.topicById(topicId)?.partitions.length ?? 0);
+    const partitions = union(existing, [...topic.initialized, ...topic.initializing]);
+    return { topicId, topicName: topic.topicName, partitions };
   });
   const change = begin(update, 'delete', topics);
   changeTopics(update, topics, ({ topicName }) => ({ ...newTopic(topicName), isDeleting: true }));

@@ -108,6 +108,13 @@ test.each([
 test.each([
   [{ 'group.consumer.assignors': 'com.example.Assignor' }, 'list uniform, range or both'],
   [{ 'group.consumer.session.timeout.ms': '5000' }, 'must be less than'],
+  [{ 'group.share.session.timeout.ms': '5000' }, 'must be less than'],
+  [{ 'group.share.assignors': 'simple,other' }, 'set it to simple'],
+  [
+    { 'group.share.min.delivery.count.limit': '4', 'group.share.delivery.count.limit': '3' },
+    'change one',
+  ],
+  [{ 'group.share.max.size': '3', 'group.share.max.share.sessions': '2' }, 'change one'],
   [{ 'group.consumer.min.session.timeout.ms': '50000' }, 'change one'],
 ])('a node does not start with %j', async (settings, message) => {
   await expect(start(settings)).rejects.toThrow(message);

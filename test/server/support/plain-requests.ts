@@ -74,6 +74,17 @@ export const VALID_FOR: Readonly<Record<string, Values>> = {
     subscribedTopicNames: 'topic',
     topicPartitions: [],
   },
+  ShareGroupHeartbeat: {
+    groupId: 'sharers',
+    memberId: 'member',
+    memberEpoch: 0,
+    rackId: null,
+    subscribedTopicNames: 'topic',
+  },
+  // The group has no members, so that these requests get as far as the share coordinator.
+  AlterShareGroupOffsets: { groupId: 'queue' },
+  DeleteShareGroupOffsets: { groupId: 'queue' },
+  DescribeShareGroupOffsets: { groupId: 'queue' },
   CreateTopics: { name: 'new', assignments: [], configs: [] },
   DeleteTopics: { name: 'gone', topicNames: 'gone' },
   CreatePartitions: { assignments: [] },
