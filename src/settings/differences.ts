@@ -240,6 +240,21 @@ export const KEPT: readonly (Difference & { readonly reason: string })[] = [
     reason: 'They depend on races or failures inside Kafka, which no test can rely on.',
   },
   {
+    kafka:
+      'The start offset of a share group is stored late, so `latest` can skip records. An offset ' +
+      'reset is ignored while a connection of the group stays open.',
+    ottla: 'The start offset is stored at once, and a reset takes effect at once.',
+    reason: 'These are faults that lose records or changes.',
+  },
+  {
+    kafka:
+      'A share consumer can get deleted records, get accepted ones from a former leader, lose an ' +
+      'attempt to its quota, keep locks after its session, or get OFFSET_NOT_AVAILABLE with ' +
+      '`by_duration`.',
+    ottla: '[None of this happens](share-groups.md#differences-from-apache-kafka-44).',
+    reason: 'These are faults, and no application can rely on them.',
+  },
+  {
     kafka: 'AlterShareGroupOffsets accepts offsets below -1 and beyond the end of the partition.',
     ottla: 'They get OFFSET_OUT_OF_RANGE.',
     reason: 'The group would skip records that are not written yet, and show a negative lag.',

@@ -23,6 +23,8 @@ import { FindCoordinator } from '../../src/protocol/apis/find-coordinator';
 import { InitProducerId } from '../../src/protocol/apis/init-producer-id';
 import { Metadata } from '../../src/protocol/apis/metadata';
 import { OffsetCommit } from '../../src/protocol/apis/offset-commit';
+import { ShareAcknowledge } from '../../src/protocol/apis/share-acknowledge';
+import { ShareFetch } from '../../src/protocol/apis/share-fetch';
 import { ShareGroupDescribe } from '../../src/protocol/apis/share-group-describe';
 import { ShareGroupHeartbeat } from '../../src/protocol/apis/share-group-heartbeat';
 import { decodeResponse, encodeBytes } from '../../src/protocol/codec/codec';
@@ -38,6 +40,7 @@ import { startSoleNode } from '../support/sole-node';
 import { type TestMachine, TestWorld } from '../support/world';
 import { request, VALID, VALID_FOR } from './support/plain-requests';
 import { RawClient } from './support/raw-client';
+import { FETCH_DEFAULTS, topicsOf } from './support/share-member';
 
 const AUTHORIZER = {
   'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
@@ -144,6 +147,8 @@ const ERRORS: Readonly<Record<string, ErrorName>> = {
   DescribeShareGroupOffsets: 'GROUP_AUTHORIZATION_FAILED',
   AlterShareGroupOffsets: 'GROUP_AUTHORIZATION_FAILED',
   DeleteShareGroupOffsets: 'GROUP_AUTHORIZATION_FAILED',
+  ShareFetch: 'GROUP_AUTHORIZATION_FAILED',
+  ShareAcknowledge: 'GROUP_AUTHORIZATION_FAILED',
   DeleteGroups: 'GROUP_AUTHORIZATION_FAILED',
   InitProducerId: 'TRANSACTIONAL_ID_AUTHORIZATION_FAILED',
   AddPartitionsToTxn: 'TRANSACTIONAL_ID_AUTHORIZATION_FAILED',
@@ -346,6 +351,21 @@ describe('a client with some ACLs', () => {
       ...expected,
       visible: 'TOPIC_AUTHORIZATION_FAILED',
     });
+  });
+
+  test('fetches and acknowledges in a share group only for topics that it may read', async () => {
+    await permit(allow('group', 'queue', 'read'));
+    const topicId = cluster.image.topicByName('hidden')?.id ?? '';
+    const member = { groupId: 'queue', memberId: 'member' };
+    const connection = new RawClient(client.network, 'one', PORTS.broker);
+    const opening = { ...member, shareSessionEpoch: 0, topics: topicsOf(topicId, [0], []) };
+    connection.send(ShareFetch, 2, { ...FETCH_DEFAULTS, ...opening });
+    await world.advance(100);
+    expect(errorsIn(connection.response(ShareFetch, 2))).toEqual(['TOPIC_AUTHORIZATION_FAILED']);
+    const topics = topicsOf(topicId, [0], [['accept', 0, 0]]);
+    const closing = { ...member, shareSessionEpoch: -1, topics };
+    const response = await cluster.ask(client, ShareAcknowledge, closing);
+    expect(errorsIn(response)).toEqual(['TOPIC_AUTHORIZATION_FAILED']);
   });
 
   test('creates a missing topic with Metadata only if it may create topics', async () => {
