@@ -34,7 +34,7 @@ import type { Caller, GroupChange, GroupDecision, GroupNow } from './group';
 import type { ClassicProtocol, GroupKind } from './kind';
 import * as offsets from './offsets';
 import type { GroupRecord } from './records';
-import type * as Share from './share/groups';
+import type { ShareGroups } from './share/groups';
 import { GroupState, LiveGroups } from './state';
 import type { StreamsGroups } from './streams/groups';
 import { EXPIRATION_TIMER, parseGroupTimer } from './timers';
@@ -46,9 +46,9 @@ export type ListedGroup = Element<ResponseDraft<typeof ListGroups>['groups']>;
 export type Deletion = ErrorCode | 'has-share-state';
 
 export class Groups implements Decider<GroupRecord, GroupChange, GroupNow> {
-  #share: Share.ShareGroups | undefined;
   readonly classic: ClassicGroups;
   readonly consumer: ConsumerGroups;
+  #share: ShareGroups | undefined;
   #streams: StreamsGroups | undefined;
 
   constructor(
@@ -60,11 +60,12 @@ export class Groups implements Decider<GroupRecord, GroupChange, GroupNow> {
     this.consumer = new ConsumerGroups(state, live, settings);
   }
 
-  /** Like streams groups, their code loads with the first request or record that needs it. */
-  get share(): Share.ShareGroups {
-    if (this.#share !== undefined) return this.#share;
-    const { ShareGroups }: typeof Share = require('./share/groups');
-    this.#share = new ShareGroups(this.state, this.live, this.settings);
+  /** The code of these two kinds loads with the first request or record that needs it. */
+  get share(): ShareGroups {
+    if (this.#share === undefined) {
+      const { ShareGroups }: typeof import('./share/groups') = require('./share/groups');
+      this.#share = new ShareGroups(this.state, this.live, this.settings);
+    }
     return this.#share;
   }
 
@@ -208,7 +209,6 @@ export class Groups implements Decider<GroupRecord, GroupChange, GroupNow> {
     const kinds = new Set(Array.from(this.state.groupIds(), (groupId) => this.kindOf(groupId)));
     return combine([
       setExpirationTimer(now, this.settings.get('offsets.retention.check.interval.ms')),
-      warningOf(this.state.unsupportedTypes),
       ...Array.from(kinds, (kind) => kind.onLoaded(now)),
     ]);
   }
@@ -252,19 +252,3 @@ function matches(filter: readonly string[], value: string): boolean {
   const lower = value.toLowerCase();
   return filter.length === 0 || filter.some((name) => name.toLowerCase() === lower);
 }
-
-/** Other releases of Kafka support more kinds of groups. Their records stay in the log. */
-const warningOf = (types: ReadonlySet<string>): GroupDecision => ({
-  ...emptyDecision,
-  effects:
-    types.size === 0
-      ? []
-      : [
-          {
-            kind: 'log',
-            level: 'debug',
-            event: 'log contains groups of unsupported types, they are ignored',
-            fields: { records: [...types] },
-          },
-        ],
-});

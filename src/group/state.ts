@@ -5,6 +5,7 @@
  */
 
 import type { Offset, ProducerEpoch, ProducerId } from '../base/ids';
+import { invariant } from '../base/invariant';
 import type { Outcome, ReplayedAt, SoftState, State } from '../machine/machine';
 import { type ClassicGroup, newClassicGroup } from './classic/group';
 import { type GroupMetadataValue, groupFromRecord } from './classic/record';
@@ -58,8 +59,6 @@ export class GroupState implements State<GroupRecord> {
   readonly #lastOffsets = new Map<string, Offset>();
   #lastRemoval: Offset = -1;
   #lastOffset: Offset = -1;
-  /** The types of records that belong to kinds of groups that this release does not support. */
-  readonly unsupportedTypes = new Set<string>();
 
   replay(record: GroupRecord, at: ReplayedAt): void {
     this.#lastOffset = at.offset;
@@ -136,10 +135,7 @@ export class GroupState implements State<GroupRecord> {
   /** After compaction, any record can be the first of its group, and a tombstone the only one. */
   #replayStep(record: EpochRecord, offset: Offset): void {
     const kind = EPOCH_KINDS.find(({ prefix }) => record.type.startsWith(prefix));
-    if (kind === undefined) {
-      this.unsupportedTypes.add(record.type);
-      return;
-    }
+    invariant(kind !== undefined, 'each record with a group id belongs to a kind of group');
     const { groupId } = record.key;
     const stored = this.epochGroup(groupId);
     const known = stored?.type === kind.type ? stored : undefined;

@@ -1,7 +1,6 @@
 import { ZERO_UUID } from '../../src/base/ids';
 import { offsetRecord } from '../../src/group/offset-record';
 import type { GroupRecord } from '../../src/group/records';
-import type { LoadStep } from '../../src/machine/machine';
 import { GroupStory } from '../support/group-story';
 import { testSettings } from '../support/settings';
 
@@ -115,28 +114,4 @@ describe('a log that accepts only small batches', () => {
       expect(story.machine.state.offsets.countOf(groupId)).toBe(0);
     }
   });
-});
-
-test('records of unsupported groups cause one warning', () => {
-  const story = new GroupStory();
-  const foreign: LoadStep<GroupRecord> = {
-    kind: 'records',
-    baseOffset: 0,
-    records: [
-      {
-        offsetDelta: 0,
-        record: {
-          type: 'ShareGroupMetadata',
-          key: { groupId: 'modern' },
-          value: { epoch: 1, metadataHash: 0n },
-        },
-      },
-    ],
-  };
-  story.log.append(foreign.records.map((one) => one.record));
-  story.runner.close();
-  story.begin();
-  expect(story.context.lines.filter((line) => line.includes('unsupported'))).toEqual([
-    'debug log contains groups of unsupported types, they are ignored {"records":["ShareGroupMetadata"]}',
-  ]);
 });

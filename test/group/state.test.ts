@@ -5,6 +5,8 @@ import { groupTombstone } from '../../src/group/classic/record';
 import type { CommittedOffset } from '../../src/group/committed-offsets';
 import { offsetRecord, offsetTombstone } from '../../src/group/offset-record';
 import type { GroupRecord } from '../../src/group/records';
+import type { ShareGroup } from '../../src/group/share/group';
+import { topicsRecord } from '../../src/group/share/record';
 import { GroupState } from '../../src/group/state';
 
 const offset = (value: number, topicId = ZERO_UUID): Omit<CommittedOffset, 'recordOffset'> => ({
@@ -136,14 +138,28 @@ describe('the state that a coordinator reads from its log', () => {
     expect([...state.groupIds()]).toEqual(['h']);
   });
 
-  test('ignores records of unsupported groups', () => {
-    const state = stateOf({
-      type: 'ShareGroupMetadata',
-      key: { groupId: 'modern' },
-      value: { epoch: 1, metadataHash: 0n },
-    });
-    expect([...state.groupIds()]).toEqual([]);
-    expect([...state.unsupportedTypes]).toEqual(['ShareGroupMetadata']);
+  test('finds the same share group in a compacted log, whatever the order of its keys', () => {
+    const groupId = 'queue';
+    const key = { groupId, memberId: 'A' };
+    const topic = { topicId: 'id', topicName: 't' };
+    const client = { rackId: null, clientId: 'c', clientHost: '/h', subscribedTopicNames: ['t'] };
+    // After AlterShareGroupOffsets, Kafka has a partition in both lists.
+    const topics = {
+      initializedTopics: [{ ...topic, partitions: [0] }],
+      initializingTopics: [{ ...topic, partitions: [0, 1] }],
+      deletingTopics: [{ topicId: 'other', topicName: 'u' }],
+    };
+    const records: GroupRecord[] = [
+      { type: 'ShareGroupMemberMetadata', key: { groupId, memberId: 'gone' }, value: null },
+      { type: 'ShareGroupMemberMetadata', key, value: client },
+      { type: 'ShareGroupStatePartitionMetadata', key: { groupId }, value: topics },
+      { type: 'ShareGroupMetadata', key: { groupId }, value: { epoch: 7, metadataHash: 0n } },
+    ];
+    for (const ordered of [records, [...records].reverse()]) {
+      const group = stateOf(...ordered).epochGroup(groupId) as ShareGroup;
+      expect([group.type, group.epoch, group.members.keys()]).toEqual(['share', 7, ['A']]);
+      expect(topicsRecord(groupId, group.topics).value).toEqual(topics);
+    }
   });
 
   test('has no state timestamp for a group that only stores offsets', () => {

@@ -4,7 +4,7 @@ import type { RequestOf, ResponseDraft } from '../../protocol/api';
 import type { ShareGroupHeartbeat } from '../../protocol/apis/share-group-heartbeat';
 import { ApiError, Errors } from '../../protocol/errors';
 import { areSame, keysOf } from '../epochs/partitions';
-import { checkEpoch, endSession, JOIN_EPOCH, restartSession } from '../epochs/sessions';
+import { checkEpoch, endSession, identify, JOIN_EPOCH, restartSession } from '../epochs/sessions';
 import { checkedTopicNames } from '../epochs/subscription';
 import { updateEpoch, updateTargets } from '../epochs/target-assignment';
 import type { Caller } from '../group';
@@ -99,14 +99,11 @@ function senderOf(
   { group, settings }: ShareGroupUpdate,
   { memberId, memberEpoch }: ShareHeartbeatRequest,
 ): Member {
-  const member = group.members.get(memberId);
-  if (member !== undefined) {
-    if (memberEpoch > JOIN_EPOCH) checkEpoch(group.assignmentOf(memberId), memberEpoch, () => true);
+  if (memberEpoch !== JOIN_EPOCH || group.members.has(memberId)) {
+    const member = identify(group, memberId, null);
+    const current = group.assignmentOf(memberId);
+    if (memberEpoch > JOIN_EPOCH) checkEpoch(current, memberEpoch, () => true, 'share');
     return member;
-  }
-  if (memberEpoch !== JOIN_EPOCH) {
-    const message = `Member ${memberId} is not a member of group ${group.groupId}.`;
-    throw new ApiError(Errors.UNKNOWN_MEMBER_ID, message);
   }
   const maxSize = settings.get('group.share.max.size');
   if (group.members.size >= maxSize) {

@@ -1,4 +1,5 @@
 /** The members and start offsets of share groups, on a whole node with its share coordinator. */
+import { deferred } from '../../../src/base/deferred';
 import {
   ConsumerGroupDescribe,
   ConsumerGroupHeartbeat,
@@ -128,6 +129,35 @@ test('a failed initialization is repeated with a higher epoch, and still starts 
   const result = late && persister.initialize(...late);
   expect(await group.offsets()).toEqual(['t-0: start 3, lag 2', 't-1: start 0, lag 0']);
   expect(await result).toMatchObject({ errorCode: Errors.FENCED_STATE_EPOCH });
+});
+
+test('a large assignment comes from the worker thread, with the next heartbeat', async () => {
+  const group = await ShareGroupNode.start();
+  const first = await group.join('A', ['t', ...Array.from({ length: 5_000 }, (_, at) => `t${at}`)]);
+  expect(partitionsOf(first)).toEqual([]);
+  expect(partitionsOf(await group.heartbeat('A', first.memberEpoch))).toEqual([0]);
+});
+
+test('a reset waits for the initialization before it, which therefore cannot undo it', async () => {
+  const group = await ShareGroupNode.start();
+  await group.write(5);
+  const persister = persisterOf(group);
+  const initialize = persister.initialize.bind(persister);
+  const mayGoOn = deferred<void>();
+  jest.spyOn(persister, 'initialize').mockImplementationOnce(async (...args) => {
+    await mayGoOn.promise;
+    return initialize(...args);
+  });
+  const join = { groupId, memberId: 'A', memberEpoch: 0, subscribedTopicNames: ['t'] };
+  const { client, world } = group.node;
+  client.send(ShareGroupHeartbeat, 1, join);
+  await world.advance(4000);
+  expect(partitionsOf(client.response(ShareGroupHeartbeat, 1))).toEqual([]);
+  await group.heartbeat('A', -1);
+  const altered = group.alter(2n);
+  group.node.machine.clock.setTimer(500, () => mayGoOn.resolve());
+  expect(await altered).toBe('NONE');
+  expect(await group.offsets()).toEqual(['t-0: start 2, lag 3']);
 });
 
 test('only an empty group lets its offsets be changed or deleted', async () => {
