@@ -1,5 +1,5 @@
 /** The rows for `kafka-storage`. */
-import { fails, type Row, type Scenario } from './compare';
+import { fails, type Scenario } from './compare';
 
 const node = (folders: string, quorum: string): string =>
   [
@@ -10,11 +10,7 @@ const node = (folders: string, quorum: string): string =>
 const STATIC = 'controller.quorum.voters=1@localhost:9093';
 const ID = '4L6g3nShT-eMCtK--X86sw';
 
-/** ottla has no share groups and streams groups, and it does not print the keys of users. */
-const formats = (options: string): Row => ({
-  line: `kafka-storage format ${options}`,
-  varies: /(?<=version 0\)).+(?=\], metadataVersionLevel)/g,
-});
+const formats = (options: string): string => `kafka-storage format ${options}`;
 
 export const STORAGE: readonly Scenario[] = [
   {
@@ -38,7 +34,13 @@ export const STORAGE: readonly Scenario[] = [
       'kafka-storage format --cluster kraftCluster -c $DIR/$WHO-old.properties -r 3.9',
       fails(`kafka-storage format -t ${ID} -c $DIR/$WHO-dynamic.properties`),
       formats(`-t ${ID} -c $DIR/$WHO-dynamic.properties -s -f group.version=0`),
-      formats(`-t ${ID} -c $DIR/$WHO-scram.properties -S SCRAM-SHA-512=[name=admin,password=a]`),
+      {
+        line: formats(
+          `-t ${ID} -c $DIR/$WHO-scram.properties -S SCRAM-SHA-512=[name=admin,password=a]`,
+        ),
+        // ottla does not print the keys of users.
+        varies: /, ApiMessageAndVersion\(UserScram.+(?=\], metadataVersionLevel)/g,
+      },
       fails('kafka-storage format -c $DIR/$WHO.properties'),
       fails('kafka-storage info'),
     ],

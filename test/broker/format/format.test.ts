@@ -119,6 +119,27 @@ describe('a folder is formatted', () => {
     expect(new Set(ids).size).toBe(3);
   });
 
+  // These are the levels that the formatter of Apache Kafka 4.4.0 prints.
+  test.each([
+    [undefined, 33, { 'share.version': 2, 'streams.version': 1 }],
+    ['4.3', 30, { 'share.version': 1, 'streams.version': 1 }],
+    ['4.2-IV0', 28, { 'share.version': 1 }],
+    ['4.1', 27, {}],
+  ])('with the same features as Kafka for the release %s', async (releaseVersion, level, more) => {
+    const { format, checkpoint } = setUp();
+    await format({ releaseVersion });
+    const levels = {
+      'metadata.version': level,
+      'eligible.leader.replicas.version': 1,
+      'group.version': 1,
+      ...more,
+      'transaction.version': 2,
+    };
+    expect(checkpoint().features.map(([, value]) => value)).toEqual(
+      Object.entries(levels).map(([name, featureLevel]) => ({ name, featureLevel })),
+    );
+  });
+
   test('for an older release', async () => {
     const { format, checkpoint } = setUp();
     await format({ releaseVersion: '4.0' });

@@ -44,7 +44,7 @@ describe('UpdateFeatures', () => {
 
   test.each([
     ['metadata.version', 34, 1, /Local controller 1 only supports versions 7-33/],
-    ['share.version', 1, 1, /Local controller 1 does not support this feature/],
+    ['share.version', 3, 1, /Local controller 1 only supports versions 0-2/],
     ['nonsense', 1, 1, /does not support this feature/],
     ['nonsense', 0, 2, /There is no such feature/],
     ['metadata.version', -1, 1, /cannot be less than 0/],
