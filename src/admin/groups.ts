@@ -107,8 +107,21 @@ export const describeGroup = (client: ClusterClient, group: string) =>
   describeFirst(client, group, ['consumer', 'classic']);
 
 /** As `describeGroup`, but also finds share groups and streams groups. */
-export const describeAnyGroup = (client: ClusterClient, group: string) =>
-  describeFirst(client, group, ['consumer', 'classic', 'share', 'streams']);
+export async function describeAnyGroup(client: ClusterClient, group: string) {
+  const found = await describeGroup(client, group);
+  if (found !== undefined) return found;
+  // Ask for the type first. Describing either kind would make an ottla broker load its code.
+  const types: GroupType[] = ['share', 'streams'];
+  const listed = await client.toCoordinator('group', group, ListGroups, (version) =>
+    version >= 5 ? { typesFilter: types } : {},
+  );
+  const type = groupsIn(listed).find((one) => one.group === group)?.type;
+  return describeFirst(
+    client,
+    group,
+    types.filter((one) => one === type),
+  );
+}
 
 /** As `describeAnyGroup`, but it never makes a broker create `__consumer_offsets`. */
 export const findGroup = async (client: ClusterClient, group: string) =>

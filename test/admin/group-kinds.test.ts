@@ -43,6 +43,7 @@ test('a member of a streams group has the partitions that its active tasks read'
   });
   const members = [{ ...MEMBER, assignment: tasks('0'), targetAssignment: tasks('1') }];
   const client = await clientOf({
+    ListGroups: () => ({ errorCode: 0, groups: [{ ...GROUP, groupType: 'streams' }] }),
     StreamsGroupDescribe: () => ({ groups: [{ ...GROUP, topology: { subtopologies }, members }] }),
   });
   expect(await describeAnyGroup(client, 'g')).toMatchObject({
@@ -65,6 +66,7 @@ test('a share group has start offsets, and a lag only if the broker knows it', a
     { partitionIndex: 2, startOffset: -1, lag: -1, errorCode: 0 },
   ];
   const client = await clientOf({
+    ListGroups: () => ({ errorCode: 0, groups: [{ ...GROUP, groupType: 'share' }] }),
     ShareGroupDescribe: () => ({ groups: [{ ...GROUP, members: [] }] }),
     DescribeShareGroupOffsets: () => ({
       groups: [{ ...GROUP, topics: [{ topicName: 'in', partitions }] }],
