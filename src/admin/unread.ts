@@ -46,10 +46,12 @@ const READ_BYTES = 256 * 1024;
  *
  * The order matters: `lagOf` reads the committed offsets first, and this function then reads the
  * ends. So it also counts what a consumer has written before its commit, such as a retry.
+ *
+ * `readsAborted` says that the group also gets the messages of open and aborted transactions.
  */
 export async function unreadOf(
   client: ClusterClient,
-  group: GroupDescription,
+  group: GroupDescription & { readonly readsAborted?: boolean },
   lags: readonly PartitionLag[],
   starts: readonly ReadStart[],
 ) {
@@ -63,7 +65,8 @@ export async function unreadOf(
   );
   const ranges = await offsetRanges(client, all);
   const logEnds = await logEndOffsets(client, all);
-  const pending = await pendingOffsets(client, group.group, all);
+  const isShare = group.type === 'share';
+  const pending = isShare ? new Set() : await pendingOffsets(client, group.group, all);
 
   const partitions: PartitionProgress[] = [];
   for (const one of all) {
@@ -78,17 +81,25 @@ export async function unreadOf(
       continue;
     }
     const logEnd = logEnds.get(name) ?? 0;
-    const count = ({ from, to }: Range) =>
-      countMessages(client, one, { from: Math.max(from, start), to: Math.min(to, logEnd) }, logEnd);
+    const count = (from: Offset, to: Offset) => {
+      const range = { from: Math.max(from, start), to: Math.min(to, logEnd) };
+      return countMessages(client, one, range, logEnd, group.readsAborted);
+    };
     let skipped = 0;
-    for (const range of startsByName.get(name)?.skipped ?? []) skipped += await count(range);
+    for (const { from, to } of startsByName.get(name)?.skipped ?? []) {
+      // A share group can still get everything from its start offset on.
+      skipped += await count(from, isShare ? Math.min(to, committed ?? 0) : to);
+    }
+    // A share group may have finished some records after its start offset, but never the first.
+    const atMost = isShare && lag !== null ? Math.max(lag + logEnd - figures.end, 1) : Infinity;
     const unknown = (unknownBecause: string) =>
       partitions.push({ ...figures, unread: null, unknownBecause, skipped });
     const from = committed ?? startsByName.get(name)?.offset;
     if (pending.has(name)) unknown('its offset is in an open transaction');
     else if (from === undefined) unknown(clientId == null ? 'not assigned yet' : 'not fetched yet');
     else if (from > logEnd) unknown(`the offset ${from} is beyond the end`);
-    else partitions.push({ ...figures, unread: await count({ from, to: logEnd }), skipped });
+    else
+      partitions.push({ ...figures, unread: Math.min(await count(from, logEnd), atMost), skipped });
   }
   const isKnown =
     SETTLED_STATES.includes(group.state) &&
@@ -122,6 +133,7 @@ export async function countMessages(
   { topic, partition, leader }: PartitionState,
   range: Range,
   logEnd: Offset,
+  countsAborted = false,
 ): Promise<number> {
   const inTransaction = new Map<ProducerId, number>();
   let count = 0;
@@ -141,7 +153,8 @@ export async function countMessages(
       if (batch.isControl(bytes, at)) {
         if (transactionMarkerOf(bytes, at)?.type === 'commit') count += earlier;
         inTransaction.delete(producerId);
-      } else if (!batch.isTransactional(bytes, at)) count += messagesIn(bytes, at, range);
+      } else if (countsAborted || !batch.isTransactional(bytes, at))
+        count += messagesIn(bytes, at, range);
       else if (next < range.to)
         inTransaction.set(producerId, earlier + messagesIn(bytes, at, range));
       next = batch.lastOffset(bytes, at) + 1;

@@ -14,7 +14,7 @@ export interface TestableNode {
   readonly nodeId: NodeId;
   readonly services: Services;
   readonly quorum: Pick<MetadataQuorum, 'metadata' | 'controller' | 'uncleanElections'>;
-  readonly brokerRole: Pick<BrokerRole, 'brokerEpoch' | 'groups' | 'transactions'>;
+  readonly brokerRole: Pick<BrokerRole, 'brokerEpoch' | 'groups' | 'transactions' | 'loadedShare'>;
   readonly replicas: ReplicaManager;
   readonly logs: Pick<LogManager, 'folders' | 'compactNow'>;
   readonly connections: Server['connections'];

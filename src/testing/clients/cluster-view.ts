@@ -1,6 +1,7 @@
 /** What the running nodes know about groups and partitions, without sending a request. */
-import type { Offset } from '../../base/ids';
+import type { Offset, Uuid } from '../../base/ids';
 import type { TestableNode } from '../../broker/testable-node';
+import type { ShareGroup } from '../../group/share/group';
 import type { Partition } from '../../replication/partition/partition';
 
 export class ClusterView {
@@ -19,6 +20,10 @@ export class ClusterView {
     return replicas.find((replica) => replica?.isLeader)?.log?.endOffset;
   }
 
+  hasTopic(name: string): boolean {
+    return this.running().some(({ services }) => services.image().topicByName(name));
+  }
+
   /** For example `Stable`. Undefined if no running coordinator has the group. */
   stateOf(groupId: string): string | undefined {
     return this.#coordinatorOf(groupId)?.live.find(groupId)?.state;
@@ -29,14 +34,27 @@ export class ClusterView {
     return this.#coordinatorOf(groupId)?.live.find(groupId)?.members.has(memberId) !== false;
   }
 
+  /** False also if no coordinator has loaded the group's partition of `__consumer_offsets`. */
+  isNewToShareGroup(groupId: string, topicId: Uuid): boolean {
+    const term = this.#termOf(groupId);
+    if (term?.runner.phase !== 'leading') return false;
+    const group = term.decider.state.group(groupId);
+    if (group === undefined) return true;
+    return group.type === 'share' && !(group as ShareGroup).topics.get(topicId)?.initialized.length;
+  }
+
   committedOffset(groupId: string, topic: string, index: number): Offset | undefined {
     const committed = this.#coordinatorOf(groupId)?.state.offsets.get(groupId, topic, index);
     return committed && Number(committed.offset);
   }
 
   #coordinatorOf(groupId: string) {
+    return this.#termOf(groupId)?.decider;
+  }
+
+  #termOf(groupId: string) {
     return this.running()
       .map(({ brokerRole: { groups } }) => groups.terms.get(groups.partitionFor(groupId) ?? -1))
-      .find((term) => term !== undefined)?.decider;
+      .find((term) => term !== undefined);
   }
 }

@@ -9,6 +9,7 @@ import type { ConsumerGroupHeartbeat } from '../../protocol/apis/consumer-group-
 import type { JoinGroup } from '../../protocol/apis/join-group';
 import type { LeaveGroup } from '../../protocol/apis/leave-group';
 import type { OffsetCommit } from '../../protocol/apis/offset-commit';
+import type { StreamsGroupHeartbeat } from '../../protocol/apis/streams-group-heartbeat';
 import type { SyncGroup } from '../../protocol/apis/sync-group';
 import { decodeSubscribedTopics } from '../../protocol/consumer-protocol';
 import { type ErrorCode, Errors, MalformedFrameError } from '../../protocol/errors';
@@ -21,6 +22,9 @@ import type { Member, MemberIds, Members } from './members';
 
 /** How long a member may take to join after it was told to. Its last Fetch may still wait 5 s. */
 export const REJOIN_MS = 7000;
+
+type HeartbeatResponse = ResponseDraft<typeof ConsumerGroupHeartbeat> &
+  Pick<ResponseDraft<typeof StreamsGroupHeartbeat>, 'activeTasks'>;
 
 export class GroupRequests {
   /** While this is set, requests to join wait for it. */
@@ -93,8 +97,11 @@ export class GroupRequests {
     return runHandler(call);
   }
 
-  /** KIP-848 has one request for everything. The epoch is 0 to join, and negative to leave. */
-  async consumerGroupHeartbeat(call: ClientRequest): Promise<unknown> {
+  /**
+   * Consumer groups (KIP-848), share groups and streams groups have one request for everything. The
+   * epoch is 0 to join, and negative to leave. `prepare` runs just before the coordinator does.
+   */
+  async groupHeartbeat(call: ClientRequest, prepare?: (member: Member) => void): Promise<unknown> {
     const { memberEpoch, memberId } = call.request.body as RequestOf<typeof ConsumerGroupHeartbeat>;
     const member = memberEpoch === 0 ? await this.#admit(call) : this.#senderOf(call);
     if (member === undefined) return runHandler(call);
@@ -103,15 +110,16 @@ export class GroupRequests {
       member.toldAtMs ??= this.clock.monotonicMs();
       return answer(call, Errors.FENCED_MEMBER_EPOCH);
     }
-    const response = (await runHandler(call)) as ResponseDraft<typeof ConsumerGroupHeartbeat>;
+    prepare?.(member);
+    const response = (await runHandler(call)) as HeartbeatResponse;
     this.#forgetIfRefused(member, response);
     if (response.errorCode === Errors.NONE) {
       this.members.setId(member, response.memberId ?? memberId);
       member.isJoining = false;
       member.generation = response.memberEpoch;
-      const { assignment } = response;
+      const assignment = assignmentIn(response, member);
       if (assignment) {
-        member.assign(assignment.topicPartitions, call.services.image());
+        member.assign(assignment, call.services.image());
         this.#forgetReplaced(member);
       }
     }
@@ -144,6 +152,8 @@ export class GroupRequests {
     const { groupId } = call.request.body as MemberIds;
     const member = this.#senderOf(call) ?? this.#addMember(groupId, call);
     member.subscribedTopics = subscribedTopicsIn(call);
+    member.isSharing = call.entry.api === 'ShareGroupHeartbeat';
+    if (call.entry.api === 'StreamsGroupHeartbeat') noteTopology(member, call);
     member.isJoining = true;
     member.isLate = false;
     await this.#hold;
@@ -229,6 +239,29 @@ function subscribedTopicsIn({ request: { body }, entry }: ClientRequest): readon
     throw error;
   }
 }
+
+function noteTopology(member: Member, { request }: ClientRequest): void {
+  const { topology } = request.body as RequestOf<typeof StreamsGroupHeartbeat>;
+  const parts = topology?.subtopologies ?? [];
+  const namesOf = (topics: readonly { name: string }[]) => topics.map(({ name }) => name);
+  member.taskInputs = new Map(
+    parts.map((one) => [
+      one.subtopologyId,
+      [...one.sourceTopics, ...namesOf(one.repartitionSourceTopics)],
+    ]),
+  );
+  member.internalTopics = parts.flatMap((one) =>
+    namesOf([...one.repartitionSourceTopics, ...one.stateChangelogTopics]),
+  );
+  member.subscribedTopics = [...member.taskInputs.values(), member.internalTopics].flat();
+}
+
+/** Undefined if the assignment has not changed. */
+const assignmentIn = ({ assignment, activeTasks }: HeartbeatResponse, { taskInputs }: Member) =>
+  assignment?.topicPartitions ??
+  activeTasks?.flatMap(({ subtopologyId, partitions }) =>
+    (taskInputs.get(subtopologyId) ?? []).map((name) => ({ name, partitions })),
+  );
 
 const joinAs = async (call: ClientRequest, memberId: string) =>
   (await runHandler(call, { ...(call.request.body as MemberIds), memberId })) as ResponseDraft<

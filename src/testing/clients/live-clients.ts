@@ -23,6 +23,7 @@ import { OldPositions } from './old-positions';
 import { Producers } from './producers';
 import { Progress, type SavedProgress } from './progress';
 import { ReadRequests } from './read-requests';
+import type * as Share from './share-requests';
 
 /** How long a reset waits for the next heartbeat of a member. Most send one in 3 s. */
 const HEARTBEAT_MS = 10_000;
@@ -30,6 +31,8 @@ const HEARTBEAT_MS = 10_000;
 const ASSIGNMENT_MS = 25_000;
 /** How long it then waits for the first fetches. A paused consumer sends none. */
 const FIRST_FETCH_MS = 3000;
+/** How long a ShareFetch may delay a reset or a fault. Clients let it wait for 500 ms. */
+const SHARE_FETCH_MS = 5000;
 const POLL_MS = 2;
 
 export class LiveClients {
@@ -40,6 +43,7 @@ export class LiveClients {
   readonly #oldPositions: OldPositions;
   readonly #groups: GroupRequests;
   readonly #reads: ReadRequests;
+  #loadedShares: Share.ShareRequests | undefined;
 
   /** `open` has the open connections of clients. */
   constructor(
@@ -61,12 +65,23 @@ export class LiveClients {
     const releaseMembers = this.#groups.recallMembers();
     try {
       await this.#untilAllAreJoining();
+      await this.endShareFetches();
       await replaceState();
     } finally {
       releaseMembers();
     }
     await this.#untilAllAreAssigned();
     await this.#untilAllHaveFetched();
+  }
+
+  /** Waits for the ShareFetch requests that are running now. */
+  async endShareFetches(): Promise<void> {
+    const fetching = this.#loadedShares?.fetching ?? new Set();
+    const running = [...fetching];
+    const untilMs = this.clock.monotonicMs() + SHARE_FETCH_MS;
+    while (running.some((one) => fetching.has(one)) && this.clock.monotonicMs() < untilMs) {
+      await this.clock.sleep(POLL_MS);
+    }
   }
 
   /** Call it in the same turn in which the logs were replaced. */
@@ -91,6 +106,11 @@ export class LiveClients {
         ...subscribedTopics.flatMap((name) => image.topicByName(name)?.id ?? []),
       ]),
     );
+  }
+
+  /** The topics that the broker has created for running applications of Kafka Streams. */
+  get internalTopics(): Set<string> {
+    return new Set(this.#members.present.flatMap(({ internalTopics }) => internalTopics));
   }
 
   /** Whether a member may have a pattern that it resolved before the topic was created. */
@@ -126,7 +146,16 @@ export class LiveClients {
       case 'LeaveGroup':
         return this.#groups.leaveGroup(call);
       case 'ConsumerGroupHeartbeat':
-        return this.#groups.consumerGroupHeartbeat(call);
+      case 'StreamsGroupHeartbeat':
+        return this.#groups.groupHeartbeat(call);
+      case 'ShareGroupHeartbeat':
+        return this.#groups.groupHeartbeat(call, (one) => this.#shares.onHeartbeat(one, call));
+      case 'ShareFetch':
+        return this.#shares.fetch(call);
+      case 'ShareAcknowledge':
+        return this.#shares.acknowledge(call);
+      case 'AlterShareGroupOffsets':
+        return this.#shares.alterOffsets(call);
       case 'OffsetCommit':
         return this.#groups.offsetCommit(call);
       case 'TxnOffsetCommit':
@@ -149,6 +178,14 @@ export class LiveClients {
       .every(({ isJoining, hasFetchedAll }) => !isJoining && hasFetchedAll);
   }
 
+  get #shares(): Share.ShareRequests {
+    if (this.#loadedShares === undefined) {
+      const { ShareRequests }: typeof Share = require('./share-requests');
+      this.#loadedShares = new ShareRequests(this.#members, this.#cluster, this.progress);
+    }
+    return this.#loadedShares;
+  }
+
   async #untilAllAreJoining(): Promise<void> {
     const late = await this.#waitFor(
       ({ isJoining }) => isJoining,
@@ -160,11 +197,21 @@ export class LiveClients {
 
   async #untilAllAreAssigned(): Promise<void> {
     const late = await this.#waitFor(
-      ({ status, isJoining, groupId }) =>
-        status !== 'outdated' && !isJoining && this.#cluster.stateOf(groupId) === 'Stable',
+      (member) => member.status !== 'outdated' && !member.isJoining && this.#isAssigned(member),
       (_member, startMs) => startMs + ASSIGNMENT_MS,
     );
     giveUp(late, 'got no assignment. Look for an error in its log');
+  }
+
+  #isAssigned({ groupId, isSharing, partitions, subscribedTopics }: Member): boolean {
+    const state = this.#cluster.stateOf(groupId);
+    const existing = subscribedTopics.filter((topic) => this.#cluster.hasTopic(topic));
+    // A share group is stable at once. Each member gets a partition later, if there is any.
+    if (isSharing) return state === 'Stable' && (partitions.size > 0 || existing.length === 0);
+    // A streams group stays in this state as long as a source topic is missing.
+    return (
+      state === 'Stable' || (state === 'NotReady' && existing.length < subscribedTopics.length)
+    );
   }
 
   async #untilAllHaveFetched(): Promise<void> {

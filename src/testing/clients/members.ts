@@ -30,6 +30,12 @@ export class Member {
   partitions = new Map<string, AssignedPartition>();
   /** The topics that it has named in its latest subscription. */
   subscribedTopics: readonly string[] = [];
+  /** Only for Kafka Streams: the topics that each subtopology reads, by its id. */
+  taskInputs: ReadonlyMap<string, readonly string[]> = new Map();
+  /** Only for Kafka Streams: the changelogs and repartition topics. */
+  internalTopics: readonly string[] = [];
+  /** It is in a share group, so it reads with ShareFetch, which names the member. */
+  isSharing = false;
   /** The metadata when it first asked to join. Only set if it may subscribe with a pattern. */
   imageAtStart: MetadataImage | undefined;
   /** True from its request to join until the coordinator has given it an assignment. */
@@ -69,7 +75,7 @@ export class Member {
   }
 
   owns(key: string): boolean {
-    return !this.isBetweenAssignments && this.partitions.has(key);
+    return !this.isSharing && !this.isBetweenAssignments && this.partitions.has(key);
   }
 
   assign(
@@ -79,9 +85,11 @@ export class Member {
     const before = this.partitions;
     this.partitions = new Map();
     for (const named of topics) {
-      const topicId = image.topicByName(topicName(named, image))?.id;
-      if (topicId === undefined) continue;
-      for (const partition of named.partitions) {
+      const topic = image.topicByName(topicName(named, image));
+      if (topic === undefined) continue;
+      const topicId = topic.id;
+      // A task of Kafka Streams can have a partition that only some of its topics have.
+      for (const partition of named.partitions.filter((one) => one < topic.partitions.length)) {
         const key = partitionKey({ topicId, partition });
         const added = { topicId, fetchers: new Set<ClientConnection>(), isFetched: false };
         this.partitions.set(key, before.get(key) ?? added);

@@ -26,6 +26,8 @@ export class OldPositions {
     const staying: string[] = [];
     for (const connection of this.open.values()) {
       const { fetched, oldPositions, lookedUp, nodeId } = connection;
+      for (const key of connection.deliveries) connection.oldDeliveries.add(key);
+      connection.deliveries.clear();
       const keys = [...fetched, ...oldPositions.keys()];
       for (const table of [fetched, oldPositions, lookedUp]) table.clear();
       for (const key of keys.filter((one) => leaders.has(one))) {

@@ -62,3 +62,9 @@ export class Progress {
     }
   }
 }
+
+/** The parts of the ranges that are below the offset. */
+export const below = (ranges: readonly OffsetRange[], offset: Offset): OffsetRange[] =>
+  ranges
+    .filter(({ from }) => from < offset)
+    .map(({ from, to }) => ({ from, to: Math.min(to, offset) }));

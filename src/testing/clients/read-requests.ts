@@ -16,14 +16,14 @@ import { type ClientRequest, runHandler } from '../traffic/traffic';
 import type { ClusterView } from './cluster-view';
 import type { AssignedPartition, Members } from './members';
 import type { OldPositions } from './old-positions';
-import type { OffsetRange, Progress } from './progress';
+import { below, type Progress } from './progress';
 
 type FetchResponse = ResponseDraft<typeof Fetch>;
 type FetchedPartition = FetchResponse['responses'][number]['partitions'][number];
 
 /** Without a wait, a client whose records are withheld would fetch in a tight loop. */
-const WITHHELD_MS = 10;
-const MAX_WAIT_IN_RESET_MS = 100;
+export const WITHHELD_MS = 10;
+export const MAX_WAIT_IN_RESET_MS = 100;
 
 export class ReadRequests {
   /** The partitions that had records right after the last reset, by `partitionKey`. */
@@ -226,9 +226,3 @@ function noteLookUp(
   if (offset >= 0) connection.lookedUp.set(key, Number(offset));
   else connection.lookedUp.delete(key);
 }
-
-/** The parts of the ranges that are below the offset. */
-const below = (ranges: readonly OffsetRange[], offset: Offset): OffsetRange[] =>
-  ranges
-    .filter(({ from }) => from < offset)
-    .map(({ from, to }) => ({ from, to: Math.min(to, offset) }));

@@ -1,6 +1,6 @@
 /** Describes groups for the helpers: their members, their lag, and what they have not read. */
 import { byTopic, type ClusterClient } from '../../admin/cluster-client';
-import { describeGroup, listGroups, type Member } from '../../admin/groups';
+import { describeAnyGroup, listGroups, type Member } from '../../admin/groups';
 import { lagOf } from '../../admin/lag';
 import { byPartition } from '../../admin/partitions';
 import { unreadOf } from '../../admin/unread';
@@ -44,7 +44,7 @@ export class GroupReader {
   }
 
   async #describe(client: ClusterClient, groupId: string): Promise<Group[]> {
-    const group = await describeGroup(client, groupId);
+    const group = await describeAnyGroup(client, groupId);
     if (group === undefined) return [];
     const { lag, partitions: lags } = await lagOf(client, group);
     // A transaction may just have committed these offsets. Its messages must be visible too.
@@ -55,7 +55,11 @@ export class GroupReader {
       ...member,
       subscribedTopics: [...member.subscribedTopics, ...missed],
     }));
-    const progress = await unreadOf(client, { ...group, members }, lags, this.#startsOf(groupId));
+    const settings = this.nodes.image.configOf({ type: 'group', name: groupId });
+    const isolation = settings.get('share.isolation.level') ?? 'read_uncommitted';
+    const readsAborted = group.type === 'share' && isolation === 'read_uncommitted';
+    const reader = { ...group, members, readsAborted };
+    const progress = await unreadOf(client, reader, lags, this.#startsOf(groupId));
     const partitions = progress.partitions.map(({ committed, end, ...rest }) => ({
       ...rest,
       ...(rest.unread === null && missed.includes(rest.topic) && { unknownBecause: MAY_MATCH }),

@@ -6,6 +6,7 @@ import { OperatorError } from '../../base/operator-error';
 import { inTime } from '../../client/channel';
 import type { Clock } from '../../platform/platform';
 import { APIS } from '../../protocol/apis';
+import { Errors } from '../../protocol/errors';
 import { NAME_FIELDS } from '../../server/activity/request-names';
 import { coordinatorTopic } from '../../server/handlers/topics/auto-topic-creation';
 import type { TestCluster } from '../cluster';
@@ -206,7 +207,13 @@ export class LocalHelpers implements MessageSource {
     }
     // Throws if there is no such node.
     if (fault.node !== undefined) this.cluster.node(fault.node);
-    if (fault.staleMetadata !== true) return { id: this.#faults.add({ ...fault }) };
+    if (fault.staleMetadata !== true) {
+      const id = this.#faults.add({ ...fault });
+      // A ShareFetch that already waits would lock the next records in spite of the fault.
+      if ((fault.api ?? 'ShareFetch') === 'ShareFetch')
+        await this.cluster.clients.endShareFetches();
+      return { id };
+    }
     const { api = 'Metadata' } = fault;
     check('inject', 'the api of staleMetadata', api, METADATA);
     return { id: this.#faults.add({ ...fault, api }, { staleImage: this.#nodes.image }) };
@@ -235,6 +242,7 @@ export class LocalHelpers implements MessageSource {
     const wait = this.#wait(`moveLeader('${topic}', ${partition})`, options);
     const to = await this.#move(`leader of ${topic}-${partition}`, topic, partition, wait);
     this.#imitateMove({ topic, error: 'NOT_LEADER_OR_FOLLOWER' }, LEADER_APIS);
+    if (this.#nodes.isSingle) await this.#dropLocks(topic);
     return to;
   }
 
@@ -271,6 +279,16 @@ export class LocalHelpers implements MessageSource {
   /** On a single broker nothing can move, but its clients get the error that a move causes. */
   #imitateMove(fault: Fault, apis: readonly string[]): void {
     if (this.#nodes.isSingle) this.#faults.addForOpenConnections(fault, apis);
+  }
+
+  /** The imitated error also fails acknowledgements. Without this, their records would stay locked. */
+  async #dropLocks(topic: string): Promise<void> {
+    await this.cluster.clients.endShareFetches();
+    for (const { brokerRole } of this.cluster.running) {
+      for (const led of brokerRole.loadedShare?.leader.partitions ?? []) {
+        if (led.partition.topic === topic) led.close(Errors.NONE);
+      }
+    }
   }
 
   async #move(what: string, topic: string, partition: number, wait: Wait & MoveOptions) {

@@ -6,13 +6,15 @@ import type { Nodes } from './nodes';
 import { NotYet, type Wait, waitFor } from './wait';
 
 /** The requests in which a client notices that a leader or a coordinator has moved. */
-export const LEADER_APIS = ['Produce', 'Fetch', 'ListOffsets'];
+export const LEADER_APIS = ['Produce', 'Fetch', 'ListOffsets', 'ShareFetch', 'ShareAcknowledge'];
 /** Only a strict broker adds OffsetFetch. If that request fails, librdkafka may never read. */
 export const GROUP_APIS = [
   'JoinGroup',
   'SyncGroup',
   'Heartbeat',
   'ConsumerGroupHeartbeat',
+  'ShareGroupHeartbeat',
+  'StreamsGroupHeartbeat',
   'OffsetCommit',
   'TxnOffsetCommit',
 ];

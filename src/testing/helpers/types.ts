@@ -152,7 +152,7 @@ export interface MessagesOptions<As extends Decoding = Decoding, Value = AnyJson
 
 export interface Group {
   readonly groupId: string;
-  /** `classic`, or `consumer` for the protocol of KIP-848. */
+  /** `classic`, `consumer` for the protocol of KIP-848, `share` or `streams`. */
   readonly type: string;
   /** Kafka's name, for example `Stable`, `PreparingRebalance` or `Empty`. */
   readonly state: string;
@@ -180,10 +180,14 @@ export interface GroupMember {
 export interface PartitionLag {
   readonly topic: string;
   readonly partition: number;
+  /** For a share group, the first offset that is not finished. */
   readonly committedOffset: number | null;
   /** The high watermark. */
   readonly endOffset: number;
-  /** Kafka's figure: `endOffset` minus `committedOffset`. Null without a commit. */
+  /**
+   * Kafka's figure: `endOffset` minus `committedOffset`. Null without a commit. A share group
+   * also subtracts the later records that it has finished.
+   */
   readonly lag: number | null;
   /**
    * The messages from `committedOffset` on, or else from the first offset that the group fetched.

@@ -40,6 +40,7 @@ export async function advanceTime(
   };
   // Work that is already due must happen before the clock moves.
   await step(0);
+  await nodes.when(obstacle, () => changeAll(parts, (part) => part.advanceOnce?.(durationMs)));
   // Connections close before sessions end. A member whose session has ended looks for its
   // coordinator at once, and kafkajs stops for good if the connection closes during that.
   if (endsSessions) closeIdleConnections(nodes, durationMs);

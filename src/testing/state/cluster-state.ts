@@ -82,7 +82,7 @@ export class ClusterState implements StateHelpers {
     await nodes.until(() => fencedNode(nodes));
     for (const part of parts) await part.prepare?.(savedOf(part));
     await nodes.when(
-      () => this.#obstacle() ?? laggingReplica(nodes),
+      () => obstacleOf(parts, true) ?? laggingReplica(nodes),
       () => changeAll(parts, (part) => part.restore(savedOf(part))),
     );
     // The coordinators still have to read their new logs.

@@ -12,10 +12,14 @@ export interface StatePart<Saved = unknown> {
   readonly initial: Saved;
   /** Why this part cannot be saved, restored or advanced yet. */
   obstacle?(): Obstacle;
+  /** Why it cannot be restored yet, although it could be saved or advanced. */
+  obstacleToRestore?(): Obstacle;
   save(): Saved;
   /** Runs before any part is restored, and may take several turns. */
   prepare?(saved: Saved): Promise<void>;
   restore(saved: Saved): void | Promise<void>;
+  /** Lets the whole time pass before the first step, for timeouts that must happen only once. */
+  advanceOnce?(durationMs: number): Promise<void>;
   /**
    * The moments at which `advanceTime` must pause, in milliseconds from now. At these moments one
    * timeout can start another. For example, offsets begin to age when the last member times out.
@@ -28,9 +32,9 @@ export interface StatePart<Saved = unknown> {
 }
 
 /** The first obstacle that a part reports. */
-export function obstacleOf(parts: readonly StatePart[]): Obstacle {
+export function obstacleOf(parts: readonly StatePart[], isRestoring = false): Obstacle {
   for (const part of parts) {
-    const obstacle = part.obstacle?.();
+    const obstacle = part.obstacle?.() ?? (isRestoring ? part.obstacleToRestore?.() : undefined);
     if (obstacle !== undefined) return obstacle;
   }
   return undefined;

@@ -11,6 +11,7 @@ import { NO_BYTES, type Part } from '../../protocol/schema';
 import { type NamedTopic, topicName } from '../../server/activity/request-names';
 import { EncodedResponse } from '../../server/forwarding/encoded-response';
 import { type FileSlice, takeBytes } from '../../storage/segment/data-file';
+import type * as ShareMessages from './share-messages';
 import type { ClientRequest } from './traffic';
 
 const MESSAGE = 'A test has injected this error.';
@@ -46,6 +47,10 @@ export async function failedResponse(
     topic === undefined || topicName(named, call.services.image()) === topic;
   if (api.name === 'Fetch') {
     return failedFetch(call, (await run()) as ResponseDraft<typeof Fetch>, errorCode, isHit);
+  }
+  if (api.name === 'ShareFetch' || api.name === 'ShareAcknowledge') {
+    const { failedShareResponse }: typeof ShareMessages = require('./share-messages');
+    return failedShareResponse(call, run, errorCode, isHit);
   }
   if (api.name === 'Metadata' && errorCode !== Errors.REBOOTSTRAP_REQUIRED) {
     // The list of brokers stays, or clients would not know whom to ask again.
@@ -120,7 +125,7 @@ export function truncated(call: ClientRequest, response: unknown): EncodedRespon
 
 /** Releases the files of a response that is not sent. */
 export function discard(call: ClientRequest, response: unknown): void {
-  if (call.entry.api !== 'Fetch') return;
+  if (call.entry.api !== 'Fetch' && call.entry.api !== 'ShareFetch') return;
   for (const part of encoded(call, response)) {
     if (!types.isUint8Array(part)) (part as FileSlice).release();
   }

@@ -6,6 +6,7 @@ import { types } from 'node:util';
 import type { RequestOf } from '../../protocol/api';
 import type { Fetch } from '../../protocol/apis/fetch';
 import type { Metadata } from '../../protocol/apis/metadata';
+import type { ShareFetch } from '../../protocol/apis/share-fetch';
 import { decodeAssignment } from '../../protocol/consumer-protocol';
 import { ApiError, errorName, MalformedFrameError } from '../../protocol/errors';
 import { findErrors } from '../../server/activity/response-errors';
@@ -17,7 +18,7 @@ import { ClientConnection } from './client-connection';
 import { Journal, newEntry, type OpenEntry } from './journal';
 
 /** The client ids with which brokers connect to each other, on the listener of clients. */
-const BROKER_CLIENT_ID = /^broker-\d+-(fetcher|transaction)-/;
+const BROKER_CLIENT_ID = /^broker-\d+-(fetcher|transaction|share)-/;
 const PRODUCER_AND_ADMIN_APIS = new Set(['Produce', 'InitProducerId', 'CreateTopics']);
 
 /** A request of a client, before its handler has run. */
@@ -107,12 +108,15 @@ export class Traffic implements RequestInterceptor {
       const fetch = body as RequestOf<typeof Fetch>;
       connection.onFetch(fetch, services.image());
       if (fetch.sessionEpoch > 0) entry.topics = [...connection.fetchOffsets.keys()];
+    } else if (entry.api === 'ShareFetch') {
+      connection.onShareFetch(body as RequestOf<typeof ShareFetch>, services.image());
+      entry.topics = [...new Set([...entry.topics, ...connection.shareSession.keys()])];
     } else if (entry.api === 'Metadata') {
       connection.onMetadata(body as RequestOf<typeof Metadata>, services.image());
     } else if (entry.api === 'JoinGroup' || entry.api === 'Heartbeat') {
       connection.isMember = true;
       connection.groups = entry.groups;
-    } else if (entry.api === 'ConsumerGroupHeartbeat') {
+    } else if (entry.api.endsWith('GroupHeartbeat')) {
       connection.groups = entry.groups;
     } else if (entry.api === 'LeaveGroup') {
       connection.isMember = false;

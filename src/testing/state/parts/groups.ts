@@ -1,18 +1,19 @@
-/** The groups. A snapshot has their committed offsets, but not their members. */
+/** The groups. A snapshot has their offsets and the topics of share groups, but no members. */
 import { OFFSETS_TOPIC } from '../../../base/ids';
-import { after, type WallMs } from '../../../base/times';
+import { after } from '../../../base/times';
 import { offsetRecord } from '../../../group/offset-record';
-import { GROUP_RECORDS } from '../../../group/records';
+import { GROUP_RECORDS, type GroupRecord } from '../../../group/records';
+import type { ShareGroup } from '../../../group/share/group';
+import type * as ShareRecords from '../../../group/share/record';
 import type { GroupState } from '../../../group/state';
 import { EXPIRATION_TIMER } from '../../../group/timers';
 import { recordCodec } from '../../../machine/record-codec';
 import type { NamedTimers } from '../../../machine/timers';
-import { buildBatch } from '../../../protocol/records/builder';
 import type { TestCluster } from '../../cluster';
 import { partitionKey } from '../broker-time';
 import type { StatePart } from '../part';
 import { finishSearch, type RunningNodes } from '../running-nodes';
-import { replaceLogs, type SavedLog, type SavedLogs, segmentOf } from './logs';
+import { logOfRecords, replaceLogs, type SavedLog, type SavedLogs } from './logs';
 
 export const groupsPart = (nodes: RunningNodes, { time }: TestCluster): StatePart<SavedLogs> => ({
   initial: new Map(),
@@ -23,13 +24,14 @@ export const groupsPart = (nodes: RunningNodes, { time }: TestCluster): StatePar
   },
 
   save() {
+    const codec = recordCodec(GROUP_RECORDS);
     const saved = new Map<string, SavedLog>();
     for (const { brokerRole, replicas } of nodes.all) {
       for (const [index, { decider }] of brokerRole.groups.terms) {
         const log = replicas.get(OFFSETS_TOPIC, index)?.log;
         if (log === undefined || log.endOffset === 0) continue;
-        const batches = offsetBatches(decider.state, time.clock.wallMs());
-        saved.set(partitionKey(log), { startOffset: 0, segments: [segmentOf(batches, 0, log)] });
+        const records = Array.from(lastingRecords(decider.state), (one) => codec.encode(one));
+        saved.set(partitionKey(log), logOfRecords(records, log, time.clock.wallMs()));
       }
     }
     return saved;
@@ -65,17 +67,18 @@ export const groupsPart = (nodes: RunningNodes, { time }: TestCluster): StatePar
 const memberTimers = (timers: NamedTimers) =>
   timers.deadlines().filter(([name]) => name !== EXPIRATION_TIMER);
 
-/** One batch for each committed offset. */
-function offsetBatches(state: GroupState, timestamp: WallMs): Buffer[] {
-  const codec = recordCodec(GROUP_RECORDS);
-  const batches: Buffer[] = [];
+/** What remains of the groups without their members. */
+function* lastingRecords(state: GroupState): Iterable<GroupRecord> {
   for (const groupId of state.groupIds()) {
     for (const [topic, partitions] of state.offsets.ofGroup(groupId)) {
-      for (const [partition, offset] of partitions) {
-        const record = codec.encode(offsetRecord(groupId, topic, partition, offset));
-        batches.push(buildBatch([{ timestamp, ...record }], {}));
-      }
+      for (const [index, offset] of partitions) yield offsetRecord(groupId, topic, index, offset);
     }
+    const group = state.epochGroup(groupId);
+    if (group?.type !== 'share') continue;
+    // Without these, the group would replace the restored states of its records with new ones.
+    const { epoch, metadataHash, topics } = group as ShareGroup;
+    const { topicsRecord }: typeof ShareRecords = require('../../../group/share/record');
+    yield { type: 'ShareGroupMetadata', key: { groupId }, value: { epoch, metadataHash } };
+    yield topicsRecord(groupId, topics);
   }
-  return batches;
 }

@@ -6,6 +6,7 @@ import type { TestCluster } from '../../cluster';
 import type { StatePart } from '../part';
 import type { RunningNodes } from '../running-nodes';
 import { clockPart } from './clock';
+import { deliveriesPart } from './deliveries';
 import { groupsPart } from './groups';
 import { logsPart } from './logs';
 import { metadataPart } from './metadata';
@@ -21,6 +22,7 @@ const PARTS = {
   metadata: metadataPart,
   transactions: transactionsPart,
   groups: groupsPart,
+  deliveries: deliveriesPart,
   logs: logsPart,
   clients: (_nodes, { clients }): StatePart<SavedProgress> => ({
     initial: [],
@@ -57,7 +59,7 @@ export function createParts(nodes: RunningNodes, cluster: TestCluster): StatePar
 // biome-ignore format: a table
 ({
   clock: 'clock', groups: 'groups', transactions: 'transactions', quotas: 'quotas',
-  replicas: 'logs', purgatory: 'logs', activity: 'activity',
+  replicas: 'logs', purgatory: 'logs', activity: 'activity', share: 'deliveries',
   image: 'metadata', settings: 'metadata', authorizer: 'metadata', listeners: 'metadata',
   clientMetrics: 'metadata', features: 'metadata', topicsById: 'metadata',
   topicIdsByName: 'metadata', overridesByResource: 'metadata', quotasByEntity: 'metadata',

@@ -3,6 +3,7 @@ import { isInternalTopic, type Offset } from '../../../base/ids';
 import { nextTurn } from '../../../base/next-turn';
 import { type WallMs, wallMs } from '../../../base/times';
 import * as batch from '../../../protocol/records/batch';
+import { buildBatch } from '../../../protocol/records/builder';
 import { buildTransactionMarker } from '../../../protocol/records/control';
 import { appendFetched } from '../../../replication/partition/follower-role';
 import type { Log } from '../../../storage/log/log';
@@ -142,8 +143,18 @@ function fillLog(log: Log, { startOffset, firstDirtyOffset, segments }: SavedLog
   log.removeExpiredProducers(wallMs(Number.MAX_SAFE_INTEGER));
 }
 
+/** A log for a coordinator that has only these records. It can take the place of `log`. */
+export function logOfRecords(
+  records: readonly { readonly key: Uint8Array; readonly value: Uint8Array | null }[],
+  log: Log,
+  timestamp: WallMs,
+): SavedLog {
+  const batches = records.map((record) => buildBatch([{ timestamp, ...record }], {}));
+  return { startOffset: 0, segments: [segmentOf(batches, 0, log)] };
+}
+
 /** Joins batches of one record each, and numbers them from `baseOffset` on. */
-export function segmentOf(batches: readonly Buffer[], baseOffset: Offset, log: Log): Buffer {
+function segmentOf(batches: readonly Buffer[], baseOffset: Offset, log: Log): Buffer {
   for (const [index, bytes] of batches.entries()) {
     batch.setBaseOffset(bytes, 0, baseOffset + index);
     batch.setLeaderEpoch(bytes, 0, log.latestEpoch ?? 0);

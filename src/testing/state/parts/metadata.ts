@@ -54,7 +54,12 @@ export const metadataPart = (
     }
     // A re-created topic keeps its id. In a single write, the brokers would miss its deletion.
     await write(nodes, cluster, (image) => deletionRecords(image, saved));
-    await write(nodes, cluster, (image) => restoringRecords(image, saved));
+    // Kafka Streams has chosen the settings of its internal topics, and will not send them again.
+    const { internalTopics } = cluster.clients;
+    const keepsSettings = new Set(
+      inUse.filter(isNew).flatMap(({ name }) => (internalTopics.has(name) ? name : [])),
+    );
+    await write(nodes, cluster, (image) => restoringRecords(image, saved, keepsSettings));
   },
 
   // The records need several turns to reach all nodes, so `prepare` has done the work.
@@ -111,11 +116,18 @@ function deletionRecords(current: MetadataImage, saved: SavedMetadata): Metadata
 }
 
 /** Creates the topics that are missing, and restores everything else. */
-function restoringRecords(current: MetadataImage, saved: SavedMetadata): MetadataRecord[] {
+function restoringRecords(
+  current: MetadataImage,
+  saved: SavedMetadata,
+  keepsSettings: ReadonlySet<string>,
+): MetadataRecord[] {
   return [
     ...featureRecords(current, saved.image),
     ...topicRecords(current, saved),
-    ...configRecords(current, saved),
+    ...configRecords(current, {
+      ...saved,
+      topics: saved.topics.filter(({ name }) => !keepsSettings.has(name)),
+    }),
     ...quotaRecords(current, saved.image),
     ...accessRecords(current, saved.image),
   ];
