@@ -29,6 +29,7 @@ import { suite as kcat } from './kcat/suite';
 import { suites as librdkafkaGroups } from './librdkafka/consumer-protocol';
 import { suite as librdkafka } from './librdkafka/suite';
 import { suite as mixed } from './mixed/suite';
+import { suites as moving } from './moving/suite';
 import { suite as oldClients } from './old-clients/suite';
 import { suite as prometheus } from './prometheus/suite';
 import { suites as randomResets } from './reset/random';
@@ -67,6 +68,7 @@ const SUITES: readonly AnySuite[] = [
   ...groups,
   ...librdkafkaGroups,
   mixed,
+  ...moving,
   ...security,
   compaction,
   ...kafkaFolders,

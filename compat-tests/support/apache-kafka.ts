@@ -87,7 +87,7 @@ export async function kafkaTool(
 export const finishedKafkaTool: JavaTools['run'] = (...args) => tools.run(...args);
 
 const newTools = (): JavaTools =>
-  new JavaTools(java(['-Xmx256m'], resolve(__dirname, '../java/ToolRunner.java'), []));
+  new JavaTools(javaArguments(['-Xmx256m'], resolve(__dirname, '../java/ToolRunner.java'), []));
 
 const tools = newTools();
 const lasting = newTools();
@@ -136,7 +136,7 @@ export type JavaClass = (className: string, args: readonly string[]) => string[]
 
 /** Starts a node of Apache Kafka with these properties. Its folder must be formatted. */
 export function startKafka(propertiesFile: string, heap: readonly string[] = ['-Xmx512m']): Server {
-  return new Server('java', java(heap, 'kafka.Kafka', [propertiesFile]));
+  return new Server('java', javaArguments(heap, 'kafka.Kafka', [propertiesFile]));
 }
 
 /** Runs `use` while a new single node runs. `settings` are more lines for its properties. */
@@ -221,7 +221,12 @@ export function kafkaProperties(node: {
   ].join('\n');
 }
 
-function java(heap: readonly string[], className: string, args: readonly string[]): string[] {
+/** The arguments of `java` that run a class of Kafka. */
+export function javaArguments(
+  heap: readonly string[],
+  className: string,
+  args: readonly string[],
+): string[] {
   const quick = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC'];
   const isServer = className === 'kafka.Kafka';
   return [

@@ -1,0 +1,193 @@
+/** Follows docs/moving-to-kafka.md while Load.java writes, and reads with all kinds of groups. */
+import { match, strictEqual } from 'node:assert';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { missingStreams } from '../streams/counter';
+import { compileWithKafka, formatKafka, freePort, untilOpen } from '../support/apache-kafka';
+import { LocalCluster } from '../support/local-cluster';
+import { temporaryFolder } from '../support/ottla';
+import { Server } from '../support/process';
+import type { OwnBrokersSuite } from '../support/suite';
+import { Guide } from './guide';
+
+type Kind = 'Kafka' | 'ottla';
+
+interface Node {
+  readonly port: number;
+  readonly propertiesFile: string;
+  server: Server | undefined;
+}
+
+/** With Kafka's 50 partitions each, three JVMs on two cores need minutes for each restart. */
+const FEW_PARTITIONS = {
+  'offsets.topic.num.partitions': '6',
+  'transaction.state.log.num.partitions': '6',
+  'share.coordinator.state.topic.num.partitions': '6',
+};
+/** Load.java gives up sooner, and says what it was waiting for. */
+const TIMEOUT_MS = 600_000;
+
+class Move {
+  readonly #servers: Server[] = [];
+  #load: Server | undefined;
+  #steps = 0;
+
+  constructor(readonly folder: string) {}
+
+  keep(server: Server): Server {
+    this.#servers.push(server);
+    return server;
+  }
+
+  async startLoad(brokers: string, replicationFactor: number): Promise<void> {
+    const java = await compileWithKafka(join(__dirname, 'Load.java'), this.folder);
+    const args = java('Load', [brokers, `${replicationFactor}`, join(this.folder, 'state')]);
+    this.#load = this.keep(new Server('java', args, {}, undefined, 'pipe'));
+    await this.progress();
+  }
+
+  /** Resolves when all groups have processed records that were written after this call. */
+  async progress(): Promise<void> {
+    const step = this.#steps++;
+    await this.#tell(`progress ${step}`, new RegExp(`^done ${step}$`, 'm'));
+  }
+
+  async check(): Promise<void> {
+    process.stdout.write(`  ${await this.#tell('check', /^checked .*\n/m)}`);
+  }
+
+  /** Replaces each node. The clients must make progress while it is down, and afterwards. */
+  async replaceAll(guide: Guide, nodes: readonly Node[], kind: Kind): Promise<void> {
+    const BROKERS = addressesOf(nodes);
+    for (const node of nodes) {
+      strictEqual(await guide.run('check', { BROKERS }), '');
+      await guide.run('stop', { PID: `${node.server?.pid}` });
+      await this.progress();
+      node.server = this.keep(guide.start(`start ${kind}`, { CONFIG: node.propertiesFile }));
+      await untilOpen(node.port, node.server);
+      await guide.run('catch up', { BROKERS });
+      const controllers = await guide.run('show controllers', { BROKERS });
+      strictEqual(controllers.match(/Leader|Follower/g)?.length, nodes.length, controllers);
+      await this.progress();
+    }
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all(this.#servers.map((server) => server.stop('SIGKILL')));
+  }
+
+  /** The last lines of all processes. */
+  get logs(): string {
+    return this.#servers.map(({ output }) => output.slice(-3_000)).join('\n----\n');
+  }
+
+  async #tell(command: string, answer: RegExp): Promise<string> {
+    const load = this.#load as Server;
+    load.write(`${command}\n`);
+    const [line] = await load.until(answer, TIMEOUT_MS).catch(() => {
+      throw new Error(`the clients failed at '${command}'`);
+    });
+    return line;
+  }
+}
+
+const addressesOf = (nodes: readonly Node[]): string =>
+  nodes.map(({ port }) => `localhost:${port}`).join(',');
+
+/** The nodes have the properties files of `ottla cluster`, with a dynamic quorum. */
+async function clusterOfOttla(move: Move): Promise<void> {
+  const { nodes } = await LocalCluster.start(move.folder, { nodes: 3, settings: FEW_PARTITIONS });
+  for (const { server } of nodes) move.keep(server as Server);
+  const guide = new Guide(move.folder);
+  await move.startLoad(addressesOf(nodes), nodes.length);
+  await move.replaceAll(guide, nodes, 'Kafka');
+  await move.replaceAll(guide, nodes, 'ottla');
+}
+
+/** Kafka formats the nodes, with its default features and a static quorum. */
+async function clusterOfKafka(move: Move): Promise<void> {
+  const guide = new Guide(move.folder);
+  const places = [];
+  for (const id of [1, 2, 3]) {
+    places.push({ id, port: await freePort(), controller: `localhost:${await freePort()}` });
+  }
+  const voters = places.map(({ id, controller }) => `${id}@${controller}`).join(',');
+  const nodes: Node[] = [];
+  for (const { id, port, controller } of places) {
+    const propertiesFile = join(move.folder, `${id}.properties`);
+    const properties = Object.entries({
+      'process.roles': 'broker,controller',
+      'node.id': id,
+      listeners: `PLAINTEXT://localhost:${port},CONTROLLER://${controller}`,
+      'controller.listener.names': 'CONTROLLER',
+      'controller.quorum.voters': voters,
+      'log.dirs': join(move.folder, `data-${id}`),
+      'default.replication.factor': 3,
+      'min.insync.replicas': 2,
+      ...FEW_PARTITIONS,
+    });
+    writeFileSync(propertiesFile, properties.map((pair) => `${pair.join('=')}\n`).join(''));
+    await formatKafka(propertiesFile, 'vWQ2Zv5cSfyvN8x_sjnLPA');
+    const server = move.keep(guide.start('start Kafka', { CONFIG: propertiesFile }));
+    nodes.push({ port, propertiesFile, server });
+  }
+  for (const { port, server } of nodes) await untilOpen(port, server as Server);
+  await move.startLoad(addressesOf(nodes), nodes.length);
+  await move.replaceAll(guide, nodes, 'ottla');
+  await move.replaceAll(guide, nodes, 'Kafka');
+}
+
+async function singleNode(move: Move): Promise<void> {
+  const port = await freePort();
+  const guide = new Guide(move.folder, { 9092: port, 9093: await freePort() });
+  const start = async (kind: Kind): Promise<Server> => {
+    const variables = { DATA: join(move.folder, 'data') };
+    const server = move.keep(guide.start(`start a single ${kind}`, variables));
+    await untilOpen(port, server);
+    return server;
+  };
+  let server = await start('ottla');
+  await move.startLoad(`localhost:${port}`, 1);
+  for (const kind of ['Kafka', 'ottla'] as const) {
+    await guide.run('stop', { PID: `${server.pid}` });
+    server = await start(kind);
+    await move.progress();
+  }
+  match(server.output, /^ottla ready/m);
+}
+
+const caseOf = (name: string, steps: (move: Move) => Promise<void>) => ({
+  name: `${name}, and nothing acknowledged is lost or duplicated`,
+  async run() {
+    const folder = temporaryFolder();
+    const move = new Move(folder.path);
+    try {
+      await steps(move);
+      await move.check();
+    } catch (error) {
+      throw new Error(`${error}\n${move.logs}`, { cause: error });
+    } finally {
+      await move.stop();
+      folder.end();
+    }
+  },
+});
+
+export const suites: readonly OwnBrokersSuite[] = [
+  {
+    name: 'moving',
+    broker: 'own',
+    missing: missingStreams,
+    cases: [
+      caseOf('a single node moves to Kafka and back', singleNode),
+      caseOf('three nodes of ottla move to Kafka and back, one by one', clusterOfOttla),
+    ],
+  },
+  {
+    name: 'moving-from-kafka',
+    broker: 'own',
+    isLong: true,
+    missing: missingStreams,
+    cases: [caseOf('three nodes of Kafka move to ottla and back, one by one', clusterOfKafka)],
+  },
+];
