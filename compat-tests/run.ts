@@ -22,6 +22,7 @@ import { suites as groups } from './groups/suite';
 import { suites as image } from './image/suite';
 import { suites as install } from './install/suite';
 import { suite as java } from './java/suite';
+import { suite as shareState } from './kafka-folders/share-state';
 import { suites as kafkaFolders } from './kafka-folders/suite';
 import { suite as kafkaTools } from './kafka-tools/suite';
 import { suite as kafkajs } from './kafkajs/suite';
@@ -72,6 +73,7 @@ const SUITES: readonly AnySuite[] = [
   ...security,
   compaction,
   ...kafkaFolders,
+  shareState,
   streams,
   ...fire,
   ...image,

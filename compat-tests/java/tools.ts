@@ -77,6 +77,9 @@ function flagsFor(partition: string, name: string): string | undefined {
   if (partition.startsWith('__transaction_state-')) {
     return '--deep-iteration --transaction-log-decoder';
   }
+  if (partition.startsWith('__share_group_state-')) {
+    return '--deep-iteration --share-group-state-decoder';
+  }
   return '--deep-iteration --print-data-log';
 }
 

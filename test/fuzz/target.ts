@@ -8,6 +8,7 @@ import { CreateTopics } from '../../src/protocol/apis/create-topics';
 import { Envelope } from '../../src/protocol/apis/envelope';
 import { FindCoordinator } from '../../src/protocol/apis/find-coordinator';
 import { InitProducerId } from '../../src/protocol/apis/init-producer-id';
+import { InitializeShareGroupState } from '../../src/protocol/apis/initialize-share-group-state';
 import { JoinGroup } from '../../src/protocol/apis/join-group';
 import { OffsetCommit } from '../../src/protocol/apis/offset-commit';
 import { Produce } from '../../src/protocol/apis/produce';
@@ -56,6 +57,7 @@ const SETTINGS = {
   'delegation.token.secret.key': 'secret',
   'offsets.topic.num.partitions': '2',
   'transaction.state.log.num.partitions': '2',
+  'share.coordinator.state.topic.num.partitions': '2',
   'group.initial.rebalance.delay.ms': '0',
 };
 
@@ -223,7 +225,12 @@ export class Target {
     for (const keyType of [0, 1]) {
       await this.#ask(FindCoordinator, 4, { keyType, coordinatorKeys: ['any'] });
     }
+    const topicId = topics[0]?.topicId as string;
+    await this.#ask(FindCoordinator, 6, { keyType: 2, coordinatorKeys: [`any:${topicId}:0`] });
     await this.world.advance(500);
+    const states = indexes.map((partition) => ({ partition, stateEpoch: 0, startOffset: 0 }));
+    const initialize = { groupId: 'group', topics: [{ topicId, partitions: states }] };
+    await this.#ask(InitializeShareGroupState, 0, initialize);
     const partitions = indexes.map((partitionIndex) => ({
       partitionIndex,
       committedOffset: 0n,
@@ -264,7 +271,7 @@ export class Target {
     const { image } = this.node.quorum.metadata;
     this.#filledOffset = image.offset;
     this.known = {
-      topicId: topics[0]?.topicId,
+      topicId,
       clusterId: this.node.clusterId,
       brokerId: 1,
       brokerEpoch: image.brokers.get(1)?.epoch,

@@ -346,6 +346,7 @@ describe('the defaults that make tests fast', () => {
     'ottla.fetch.max.wait.ms': '2147483647',
     'offsets.topic.num.partitions': '50',
     'transaction.state.log.num.partitions': '50',
+    'share.coordinator.state.topic.num.partitions': '50',
   };
   const FAST = Object.fromEntries(FAST_DEFAULTS.map(({ setting, value }) => [setting, value]));
 
@@ -364,6 +365,7 @@ describe('the defaults that make tests fast', () => {
       ...FAST,
       'offsets.topic.num.partitions': '50',
       'transaction.state.log.num.partitions': '50',
+      'share.coordinator.state.topic.num.partitions': '50',
     });
   });
 

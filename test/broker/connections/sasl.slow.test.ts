@@ -66,6 +66,20 @@ test('brokers and controllers register their listeners with the security protoco
   expect(ofController?.endpoints).toMatchObject([{ securityProtocol: 'SASL_PLAINTEXT' }]);
 });
 
+test('brokers log in to the share coordinators of other brokers', async () => {
+  const cluster = await startCluster({ 'share.coordinator.state.topic.num.partitions': '1' });
+  await writeToAllNodes(cluster);
+  const topicId = cluster.broker(1).services.image().topicByName('orders')?.id ?? '';
+  for (const { services } of cluster.running) {
+    const stored = services.share.persister.initialize(
+      { groupId: 'g', topicId, partition: 0 },
+      1,
+      0,
+    );
+    expect(await cluster.outcome(stored)).toEqual({ isStored: true });
+  }
+});
+
 test('nodes log in to each other with PLAIN', async () => {
   const cluster = await startCluster();
   expect(await writeToAllNodes(cluster)).toBe(Errors.NONE);
