@@ -15,6 +15,7 @@ import {
 import { COMMAND, startOttla, temporaryFolder } from '../support/ottla';
 import { runWell, Server } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';
+import { compareDumps } from './dumps';
 
 const TIMEOUT_MS = 400_000;
 const SETTINGS = [
@@ -122,6 +123,7 @@ async function inspect(folder: string, hasStreams: boolean): Promise<void> {
     types.filter((type) => !stdout.includes(type)),
     [],
   );
+  if (hasStreams) await compareDumps(folder);
 }
 
 const caseOf = (scenario: Scenario) => ({

@@ -274,6 +274,20 @@ export const KEPT: readonly (Difference & { readonly reason: string })[] = [
     reason: 'These are faults, and no application can rely on them.',
   },
   {
+    kafka:
+      'A dead letter is lost after five attempts, or at once if too few replicas are in sync. A ' +
+      'share partition whose snapshot exceeds `max.message.bytes` can store nothing any more.',
+    ottla: 'It tries for a minute after any temporary error. A snapshot may fill a segment.',
+    reason: 'This depends on a failure inside Kafka, which no test can rely on.',
+  },
+  {
+    kafka:
+      'After an offset reset, a share partition can show leader epoch 0 until its leader changes. ' +
+      'The state of a deleted topic stays if its share coordinator was not running.',
+    ottla: 'The leader stores its epoch again, and the next coordinator removes that state.',
+    reason: 'These are faults, and no application can rely on them.',
+  },
+  {
     kafka: "A group with librdkafka's `cooperative-sticky` cannot be upgraded to KIP-848.",
     ottla: 'It can.',
     reason: 'Try a migration between group protocols with Kafka itself.',
