@@ -55,6 +55,10 @@ export interface ShareLock {
   readonly isBlocking: boolean;
 }
 
+/** The number of offsets in these locks. */
+export const lockedIn = (locks: readonly ShareLock[]): number =>
+  locks.reduce((sum, { firstOffset, lastOffset }) => sum + lastOffset - firstOffset + 1, 0);
+
 /** For one query `recordAges`. Each costs a few small reads. */
 export const MAX_AGE_POSITIONS = 100;
 

@@ -1,6 +1,7 @@
 /** What the explanation, the metrics and the request log tell about share and streams groups. */
 import { Kafka, logLevel } from 'kafkajs';
 import { startBroker } from '../../src';
+import { createAcls } from '../../src/admin/acls';
 import { explainGroup } from '../../src/admin/explain/explain';
 import { inspect } from '../../src/admin/inspect';
 import { addPartitions } from '../../src/admin/topics';
@@ -8,17 +9,21 @@ import { GroupClient, PATIENT_GROUPS, records } from '../console/groups-support'
 import { scrape, valuesOf } from '../metrics/scrape';
 
 const EARLIEST = { 'share.auto.offset.reset': 'earliest' };
+const ACLS = {
+  'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+  'allow.everyone.if.no.acl.found': true,
+};
 
 let broker: Awaited<ReturnType<typeof startBroker>>;
 let worker: GroupClient;
 let tool: GroupClient;
 
-beforeEach(async () => {
-  const settings = { ...PATIENT_GROUPS, 'ottla.http.port': 0 };
+async function start(more = {}) {
+  const settings = { ...PATIENT_GROUPS, 'ottla.http.port': 0, ...more };
   broker = await startBroker({ settings, topics: [{ topic: 'jobs', partitions: 1 }] });
   worker = new GroupClient(broker, 'worker');
   tool = new GroupClient(broker, 'ottla-cli');
-});
+}
 afterEach(() => {
   for (const one of [worker, tool]) one.client.close();
   return broker.stop();
@@ -32,8 +37,43 @@ const expectCause = async (cause: string, isProblem: boolean, words: string) =>
     sentence: expect.stringContaining(words),
   });
 
+const letOnlyDescribe = (resourceType: 'topic' | 'group', name: string, principal: string) =>
+  createAcls(tool.client, [
+    {
+      resourceType,
+      name,
+      patternType: 'literal',
+      principal,
+      host: '*',
+      operation: 'describe',
+      permission: 'allow',
+    },
+  ]);
+
+test('only those who may describe the group and the topic see its locks', async () => {
+  await start(ACLS);
+  await tool.configure('g', EARLIEST);
+  await broker.produce('jobs', records(2));
+  await worker.borrow('g', 'jobs', 2);
+  await tool.client.metadata([]);
+  const ask = () => inspect(tool.client, 1, { kind: 'recordLocks', groupId: 'g' });
+  expect(await ask()).toMatchObject({ locks: [{ firstOffset: 0, lastOffset: 1 }] });
+  await letOnlyDescribe('topic', 'jobs', 'User:other');
+  expect(await ask()).toEqual({ locks: [] });
+  await letOnlyDescribe('group', 'g', 'User:other');
+  await expect(ask()).rejects.toThrow('GROUP_AUTHORIZATION_FAILED');
+});
+
 describe('the explanation of a share group', () => {
+  test('names the ACL that a member lacks to fetch', async () => {
+    await start(ACLS);
+    await letOnlyDescribe('topic', 'jobs', 'User:ANONYMOUS');
+    await expect(worker.borrow('g', 'jobs', 1)).rejects.toThrow('TOPIC_AUTHORIZATION_FAILED');
+    await expectCause('missing-acl', true, 'is not allowed to Read the topic jobs');
+  });
+
   test('says that it has skipped the older records, until it receives one', async () => {
+    await start();
     await broker.produce('jobs', records(3));
     const { consumer } = await worker.borrow('g', 'jobs', 0);
     await consumer.fetch();
@@ -47,6 +87,7 @@ describe('the explanation of a share group', () => {
   });
 
   test('names the record that blocks the window, as a problem once it lasts', async () => {
+    await start();
     await tool.configure('g', { ...EARLIEST, 'share.partition.max.record.locks': '100' });
     for (const count of [100, 50]) await broker.produce('jobs', records(count));
     const { consumer, held } = await worker.borrow('g', 'jobs', 100);
@@ -58,6 +99,7 @@ describe('the explanation of a share group', () => {
   });
 
   test('names the transaction that holds it back', async () => {
+    await start();
     await tool.configure('g', { ...EARLIEST, 'share.isolation.level': 'read_committed' });
     const kafka = new Kafka({ brokers: broker.brokers, logLevel: logLevel.NOTHING });
     const producer = kafka.producer({ transactionalId: 'checkout', transactionTimeout: 900_000 });
@@ -73,6 +115,7 @@ describe('the explanation of a share group', () => {
   });
 
   test('names a topic that does not exist, and a group of another kind', async () => {
+    await start();
     await worker.borrow('g', 'jbos', 0);
     await expectCause('missing-topic', true, 'if it means jobs');
     using other = new GroupClient(broker, 'other');
@@ -84,6 +127,7 @@ describe('the explanation of a share group', () => {
 
 describe('the explanation of a streams group', () => {
   test('names a missing source topic, also after the application has ended', async () => {
+    await start();
     await worker.stream('g', 'jbos');
     await expectCause('missing-topic', true, 'has as its source the topic jbos');
     await worker.stream('g', 'jbos', { memberEpoch: -1 });
@@ -91,11 +135,13 @@ describe('the explanation of a streams group', () => {
   });
 
   test('has the status of its members if an internal topic cannot be created', async () => {
+    await start();
     await worker.stream('g', 'jobs', { replicationFactor: 3 });
     await expectCause('not-ready', true, 'g-changelog');
   });
 
   test('says that an input has grown', async () => {
+    await start();
     const { memberEpoch } = await worker.stream('g', 'jobs');
     await expectCause('empty-topic', false, 'waits for records');
     await addPartitions(tool.client, 'jobs', 2);
@@ -105,6 +151,7 @@ describe('the explanation of a streams group', () => {
 });
 
 test('the metrics count groups, sessions, acknowledgements, expired locks and dead letters', async () => {
+  await start();
   const settings = { 'errors.deadletterqueue.group.enable': 'true' };
   await broker.createTopics([{ topic: 'dlq.jobs', settings }]);
   await tool.configure('g', {
@@ -137,6 +184,7 @@ test('the metrics count groups, sessions, acknowledgements, expired locks and de
 });
 
 test('the request log has one row for empty share fetches, and shows a failed acknowledgement', async () => {
+  await start();
   const requests = async () => {
     await tool.client.metadata([]);
     const query = { kind: 'requests', clientId: 'worker' } as const;

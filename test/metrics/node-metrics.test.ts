@@ -10,6 +10,14 @@ import { eventually } from '../support/eventually';
 import { adminOf, commit } from './admin';
 import { scrape, valuesOf } from './scrape';
 
+// No test here has a share group or a streams group, so no scrape may load their code.
+jest.mock('../../src/broker/share/share-service', () => mockUnused());
+jest.mock('../../src/group/share/groups', () => mockUnused());
+jest.mock('../../src/group/streams/groups', () => mockUnused());
+function mockUnused(): never {
+  throw new Error('a module of share groups or streams groups was loaded');
+}
+
 const HOUR_MS = 3_600_000;
 const MESSAGES_IN = 'kafka_server_brokertopicmetrics_messagesin_total';
 const LAG_SECONDS = 'ottla_consumergroup_lag_seconds';

@@ -1,5 +1,5 @@
 /** The reasons that lie in the records of a share group: where it began, and what is locked. */
-import type { ShareLock } from '../../protocol/inspection';
+import { lockedIn, type ShareLock } from '../../protocol/inspection';
 import { isRequestError, orError, partitionName } from '../cluster-client';
 import { describeConfigs } from '../configs';
 import { currentOffsets } from '../group-offsets';
@@ -80,9 +80,6 @@ const heldByFault = (facts: ShareFacts) =>
 
 const mistyped = (facts: ShareFacts) => similarTopic(facts, facts.all);
 
-const lockedIn = ({ locks }: SharePartition): number =>
-  locks.reduce((sum, { firstOffset, lastOffset }) => sum + lastOffset - firstOffset + 1, 0);
-
 function holderOf({ description }: GroupFacts, { memberId }: ShareLock): Phrase {
   const member = description.members.find((one) => one.memberId === memberId);
   return member
@@ -96,7 +93,7 @@ function fullWindow(facts: ShareFacts): Finding | undefined {
   const size = Number(settings.get(WINDOW));
   for (const one of facts.all) {
     const { committed = one.start, end, lag, locks } = one;
-    if (lag === lockedIn(one)) continue;
+    if (lag === lockedIn(locks)) continue;
     const lock = locks.find(({ isBlocking }) => isBlocking);
     // Apache Kafka only tells how many records after the start offset are finished.
     const isLikely = lag !== null && end - committed > size && end - committed - lag >= size / 2;
@@ -182,7 +179,7 @@ function progress(facts: ShareFacts): Finding {
     );
   }
   const lock = open[0]?.locks[0];
-  if (lock !== undefined && open.every((one) => one.lag === lockedIn(one))) {
+  if (lock !== undefined && open.every((one) => one.lag === lockedIn(one.locks))) {
     return found(
       'not-acknowledged',
       false,

@@ -4,6 +4,7 @@ import {
   isRequestError,
   NotFoundError,
   orError,
+  partitionName,
 } from '../../admin/cluster-client';
 import { offsetsOfGroup } from '../../admin/group-offsets';
 import { ProgressReader } from '../../admin/group-progress';
@@ -12,6 +13,7 @@ import { inspect, inspectAll } from '../../admin/inspect';
 import { groupBy } from '../../base/group-by';
 import type { TopicPartition } from '../../base/ids';
 import { sortInTurns } from '../../base/steps';
+import { lockedIn } from '../../protocol/inspection';
 import { text } from '../arguments';
 import { read } from '../endpoint';
 import { failureOf } from '../failures';
@@ -54,6 +56,7 @@ export const groupDetail = read('/groups/detail', async ({ client, now }, { quer
   const { partitions, missingTopics } = progress;
   const shownMembers = membersOf(members);
   const locks = await locksOf(client, description);
+  const locksByPartition = groupBy(locks ?? [], partitionName);
   const owners = groupBy(
     members
       .slice(0, shownMembers.length)
@@ -87,6 +90,7 @@ export const groupDetail = read('/groups/detail', async ({ client, now }, { quer
     partitions: byLag.slice(0, MAX_PARTITIONS).map((one) => ({
       ...one,
       isHeldBack: isHeldBack(one, now()),
+      locked: locks ? lockedIn(locksByPartition.get(partitionName(one)) ?? []) : null,
       owners: owners.get(`${one.partition} ${one.topic}`)?.map(({ member }) => member) ?? [],
     })),
     timeline: isRequestError(timeline) ? failureOf(timeline) : (timeline ?? null),

@@ -34,7 +34,7 @@ export function Partitions({ group }: { group: Group }) {
           width: 76,
           isNumber: true,
           hint: 'The records that members have received and not yet acknowledged',
-          cell: (one) => <Num value={lockedIn(group, one)} />,
+          cell: ({ locked }) => <Num value={locked} />,
         }
       : {
           title: 'Behind by',
@@ -102,12 +102,6 @@ export function Partitions({ group }: { group: Group }) {
     </>
   );
 }
-
-/** Undefined if the brokers do not tell. */
-const lockedIn = ({ locks }: Group, { topic, partition }: Partition): number | undefined =>
-  locks
-    ?.filter((one) => one.topic === topic && one.partition === partition)
-    .reduce((sum, one) => sum + one.lastOffset - one.firstOffset + 1, 0);
 
 function Behind({ partition, nowMs }: { partition: Partition; nowMs: number }) {
   const { committed, end, lag, backlog } = partition;

@@ -104,7 +104,8 @@ export function ResetForm({ group, onClose }: { group: Group; onClose: () => voi
       )}
       {group.type === 'share' && (
         <p class="muted">
-          The group also forgets which later records it has finished, and their delivery counts.
+          In each partition that moves, the group forgets which records it has finished, and their
+          delivery counts.
         </p>
       )}
       <div class="row">
