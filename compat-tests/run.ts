@@ -36,6 +36,7 @@ import { suite as prometheus } from './prometheus/suite';
 import { suites as randomResets } from './reset/random';
 import { suites as reset } from './reset/suite';
 import { suites as security } from './security/suite';
+import * as streamsGroups from './streams/groups';
 import { suite as streams } from './streams/suite';
 import { commandLine, numberOf } from './support/command-line';
 import { type Command, runSuites } from './support/runner';
@@ -74,6 +75,8 @@ const SUITES: readonly AnySuite[] = [
   compaction,
   ...kafkaFolders,
   shareState,
+  streamsGroups.onOttla,
+  streamsGroups.onKafka,
   streams,
   ...fire,
   ...image,

@@ -130,8 +130,7 @@ export const FORGIVEN = {
     ottla: 'Brokers for tests tell the member to join again.',
   },
   'static-member-rejoins': {
-    kafka:
-      'A static KIP-848 or streams member that joins again without leaving gets UNRELEASED_INSTANCE_ID.',
+    kafka: 'A static member (KIP-848 or streams) that joins again gets UNRELEASED_INSTANCE_ID.',
     ottla: 'It may join if it has the same member id.',
   },
   'share-assignment-at-once': {
@@ -148,8 +147,7 @@ export const FORGIVEN = {
   },
   'late-source-topics': {
     kafka: 'Kafka Streams fails if a source topic is missing for two heartbeat intervals.',
-    ottla:
-      "Meanwhile the broker's interval is at least 5 s, so a short one does not fail it sooner.",
+    ottla: 'Meanwhile the interval is 5 s, also if the broker has a shorter one.',
   },
   'slow-sync': {
     kafka: 'A member that sends no SyncGroup within the rebalance timeout is removed.',

@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { ConsumerStory } from '../support/consumer-story';
 import { GroupStory } from '../support/group-story';
 import { runStories } from '../support/stories';
+import { StreamsStory } from '../support/streams-story';
 
 describe('groups', () => {
   runStories(join(__dirname, '../stories/groups'), () => new GroupStory().runInput);
@@ -9,4 +10,8 @@ describe('groups', () => {
 
 describe('consumer groups', () => {
   runStories(join(__dirname, '../stories/consumer-groups'), () => new ConsumerStory().runInput);
+});
+
+describe('streams groups', () => {
+  runStories(join(__dirname, '../stories/streams-groups'), () => new StreamsStory().runInput);
 });

@@ -27,6 +27,8 @@ import { ShareAcknowledge } from '../../src/protocol/apis/share-acknowledge';
 import { ShareFetch } from '../../src/protocol/apis/share-fetch';
 import { ShareGroupDescribe } from '../../src/protocol/apis/share-group-describe';
 import { ShareGroupHeartbeat } from '../../src/protocol/apis/share-group-heartbeat';
+import { StreamsGroupDescribe } from '../../src/protocol/apis/streams-group-describe';
+import { StreamsGroupHeartbeat } from '../../src/protocol/apis/streams-group-heartbeat';
 import { decodeResponse, encodeBytes } from '../../src/protocol/codec/codec';
 import { Reader } from '../../src/protocol/codec/reader';
 import { type ErrorName, errorName } from '../../src/protocol/errors';
@@ -37,6 +39,7 @@ import { encodeAddress, encodePrincipal } from '../../src/server/forwarding/enve
 import { handlers } from '../../src/server/handlers';
 import { servedVersions } from '../../src/server/registry';
 import { startSoleNode } from '../support/sole-node';
+import { streamsJoin } from '../support/topologies';
 import { type TestMachine, TestWorld } from '../support/world';
 import { request, VALID, VALID_FOR } from './support/plain-requests';
 import { RawClient } from './support/raw-client';
@@ -393,6 +396,36 @@ describe('a client with some ACLs', () => {
     const shown = await create('mine-2');
     expect(shown).toMatchObject({ errorCode: 0, topicConfigErrorCode: 0, numPartitions: 1 });
     expect(shown?.configs?.length).toBeGreaterThan(10);
+  });
+
+  test('uses a streams group only with the rights for all topics of its topology', async () => {
+    await permit(allow('group', 'streams', 'read'));
+    await cluster.ask(client, FindCoordinator, { keyType: 0, coordinatorKeys: ['streams'] });
+    const join = (from: TestMachine) =>
+      cluster.ask(from, StreamsGroupHeartbeat, {
+        ...streamsJoin('visible,+changelog'),
+        groupId: 'streams',
+      });
+    const request = { groupIds: ['streams'], includeAuthorizedOperations: false };
+    const describe = () => cluster.ask(client, StreamsGroupDescribe, request);
+    expect(errorsIn(await join(client))).toEqual(['TOPIC_AUTHORIZATION_FAILED']);
+    await cluster.ask(admin, StreamsGroupHeartbeat, { ...streamsJoin('hidden'), groupId: 'other' });
+    await permit(allow('group', 'other', 'describe'), allow('topic', 'changelog', 'describe'));
+    const other = await cluster.ask(client, StreamsGroupDescribe, {
+      ...request,
+      groupIds: ['other'],
+    });
+    expect(other.groups).toMatchObject([{ topology: null, members: [] }]);
+    expect(errorsIn(other)).toEqual(['TOPIC_AUTHORIZATION_FAILED']);
+
+    expect((await join(client)).status?.at(-1)?.statusDetail).toBe(
+      'Internal topics are missing: changelog; Unauthorized to CREATE on topics changelog.',
+    );
+    expect(cluster.image.topicByName('changelog')).toBeUndefined();
+    await permit(allow('topic', 'changelog', 'create'));
+    await join(client);
+    expect(cluster.image.topicByName('changelog')).toBeDefined();
+    expect(errorsIn(await describe())).toEqual([]);
   });
 
   test('gets the coordinator of a group, although it may not create the internal topic', async () => {

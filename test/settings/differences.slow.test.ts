@@ -12,6 +12,7 @@ import {
   Metadata,
   OffsetFetch,
   SaslAuthenticate,
+  StreamsGroupHeartbeat,
   SyncGroup,
   TxnOffsetCommit,
 } from '../../src/protocol/apis';
@@ -28,6 +29,7 @@ import { startSaslNode } from '../server/support/sasl-node';
 import { ShareGroupNode } from '../server/support/share-group-node';
 import { WholeNode } from '../server/support/whole-node';
 import { BrokerCluster } from '../support/broker-cluster';
+import { streamsJoin } from '../support/topologies';
 
 type Texts = Readonly<Record<string, string>>;
 
@@ -196,6 +198,33 @@ const CASES: Readonly<Record<Forgiven, Case>> = {
     usual: ['t-0: start 1, lag 2'],
     strict: ['t-0: start -1, lag -1'],
   },
+  'internal-topics-at-once': {
+    async observe(settings) {
+      const node = await withGroups({
+        ...settings,
+        'group.streams.initial.rebalance.delay.ms': '0',
+      });
+      const next = async () => {
+        const { status } = await node.ask(StreamsGroupHeartbeat, 1, streamsJoin('t,+store'));
+        return status?.[0]?.statusDetail ?? 'ready';
+      };
+      return [await next(), await next()];
+    },
+    usual: ['ready', 'ready'],
+    strict: ['Internal topics are missing: store', 'ready'],
+  },
+  'late-source-topics': {
+    async observe(settings) {
+      const node = await withGroups({
+        ...settings,
+        'group.streams.heartbeat.interval.ms': '100',
+        'group.streams.min.heartbeat.interval.ms': '100',
+      });
+      return (await node.ask(StreamsGroupHeartbeat, 1, streamsJoin('late'))).heartbeatIntervalMs;
+    },
+    usual: 5000,
+    strict: 100,
+  },
   'slow-sync': {
     async observe(settings) {
       const node = await withGroups(settings);
@@ -337,6 +366,7 @@ describe.each(Object.entries(CASES))('%s', (_name, { observe, usual, strict }) =
 describe('the defaults that make tests fast', () => {
   const KAFKA = {
     'group.initial.rebalance.delay.ms': '3000',
+    'group.streams.initial.rebalance.delay.ms': '3000',
     'group.consumer.heartbeat.interval.ms': '5000',
     'group.consumer.assignment.interval.ms': '1000',
     'group.share.heartbeat.interval.ms': '5000',

@@ -367,7 +367,7 @@ const topicNames = (text: string): string[] =>
   });
 
 /** Encodes the records, and keeps only the newest value of each key before `end`. */
-function replayCompacted(records: readonly GroupRecord[], end: number): GroupState {
+export function replayCompacted(records: readonly GroupRecord[], end: number): GroupState {
   const keys = records.map(({ type, key }) => JSON.stringify([type, key]));
   const state = new GroupState();
   records.forEach((record, offset) => {
@@ -391,10 +391,10 @@ function formatTopics(topics: readonly { topic: string; partitions: readonly num
 const formatCode = (part: { readonly errorCode: number } | undefined): string =>
   format({ errorCode: part?.errorCode });
 
-const formatRecord = ({ type, key, value }: GroupRecord): string =>
+export const formatRecord = ({ type, key, value }: GroupRecord): string =>
   `${value === null ? '-' : '+'} ${type} ${Object.values(key).join(' ')}`;
 
-function formatLogLine(line: string): string {
+export function formatLogLine(line: string): string {
   const start = line.indexOf(' {');
   const { memberId, reason } = JSON.parse(line.slice(start));
   return `${line.slice(0, start)}: ${reason}${memberId ? ` (${memberId})` : ''}`;

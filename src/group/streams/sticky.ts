@@ -64,11 +64,10 @@ export function assignTasks(input: StickyInput): NewTargets<TaskLists> {
   });
   if (threads.length === 0) return [];
   const dealer = new Dealer(threads, [...processes.values()]);
-  const all = ordersOf(input.subtopologies);
-  dealer.dealActive(all);
+  dealer.dealActive(ordersOf(input.subtopologies));
   const copies = Math.min(input.standbys, processes.size - 1);
   const stateful = ordersOf(input.subtopologies.filter(({ isStateful }) => isStateful));
-  dealer.dealStandbys(stateful, copies, all.byPartition.length);
+  dealer.dealStandbys(stateful, copies);
 
   return threads.flatMap(({ member: { memberId, instanceId, target }, active, standby }) => {
     const isSame =
@@ -110,7 +109,7 @@ function ordersOf(subtopologies: StickyInput['subtopologies']): Orders {
 class Dealer {
   /** For each task, the best claim comes first. */
   readonly #holders = new Map<Task, Holder[]>();
-  /** Each thread may have `#share` tasks, and `#extra` further threads may have one more. */
+  /** Each thread may have `#share` active tasks, and `#extra` further threads may have one more. */
   #share = 0;
   #extra = 0;
 
@@ -133,7 +132,8 @@ class Dealer {
   }
 
   dealActive({ byPartition, bySubtopology }: Orders): void {
-    this.#setQuota(byPartition.length);
+    this.#share = Math.floor(byPartition.length / this.threads.length);
+    this.#extra = byPartition.length % this.threads.length;
     const open = new Set(bySubtopology);
     // All owners keep what they can, before any other thread takes a task for its state.
     for (const minClaim of [CLAIMS.active, CLAIMS.onDisk]) {
@@ -144,12 +144,15 @@ class Dealer {
         open.delete(task);
       }
     }
-    for (const task of open) this.#give(this.#leastLoaded(task, true), task, 'active');
+    for (const task of open) this.#give(this.#leastLoaded(task), task, 'active');
   }
 
-  /** There must be more processes than `copies`. */
-  dealStandbys({ byPartition, bySubtopology }: Orders, copies: number, activeCount: number): void {
-    this.#setQuota(activeCount + copies * byPartition.length);
+  /**
+   * There must be more processes than `copies`. A quota cannot work here, because the only process
+   * that may take a copy can be full. So copies stay where they are, and move only if that helps.
+   */
+  dealStandbys({ byPartition, bySubtopology }: Orders, copies: number): void {
+    this.#share = Infinity;
     const open = new Map(bySubtopology.map((task) => [task, copies]));
     for (const task of byPartition) {
       for (let left = copies; left > 0; open.set(task, --left)) {
@@ -158,19 +161,29 @@ class Dealer {
         this.#give(thread, task, 'standby');
       }
     }
-    // The only process that may take a copy can be full. A copy is worth more than the balance.
     for (const [task, left] of open) {
-      for (let copy = 0; copy < left; copy++) {
-        this.#give(this.#leastLoaded(task, false), task, 'standby');
-      }
+      for (let copy = 0; copy < left; copy++) this.#give(this.#leastLoaded(task), task, 'standby');
     }
+    while (this.threads.filter((thread) => this.#shedStandbys(thread)).length > 0);
   }
 
-  #setQuota(total: number): void {
-    const { threads } = this;
-    this.#share = Math.floor(total / threads.length);
-    const taken = threads.filter((thread) => countOf(thread) > this.#share).length;
-    this.#extra = (total % threads.length) - taken;
+  /** Moves standbys to threads that have at least two tasks fewer. Returns whether it moved any. */
+  #shedStandbys(from: Thread): boolean {
+    const { standby, process } = from;
+    const before = standby.length;
+    for (let at = before - 1; at >= 0; at--) {
+      const task = standby[at] as Task;
+      let to = from;
+      for (const thread of this.threads) {
+        if (countOf(thread) >= Math.min(countOf(to), countOf(from) - 1)) continue;
+        if (thread.process === process || !thread.process.tasks.has(task)) to = thread;
+      }
+      if (to === from) continue;
+      standby.splice(at, 1);
+      process.tasks.delete(task);
+      this.#give(to, task, 'standby');
+    }
+    return standby.length < before;
   }
 
   #hasRoom(thread: Thread): boolean {
@@ -195,13 +208,13 @@ class Dealer {
     return best?.thread;
   }
 
-  #leastLoaded(task: Task, needsRoom: boolean): Thread {
+  #leastLoaded(task: Task): Thread {
     let best: Thread | undefined;
     for (const process of this.processes) {
       const isHeavier = best !== undefined && loadOf(process) > loadOf(best.process);
       if (isHeavier || process.tasks.has(task)) continue;
       for (const thread of process.threads) {
-        if (needsRoom && !this.#hasRoom(thread)) continue;
+        if (!this.#hasRoom(thread)) continue;
         if (best === undefined || isLighter(thread, best)) best = thread;
       }
     }

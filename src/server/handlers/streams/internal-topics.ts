@@ -1,9 +1,8 @@
 /** Creates the changelog and repartition topics of streams groups, with the rights of the client. */
-import { errorMessage } from '../../../base/system-error';
 import { firstFew } from '../../../group/streams/status';
 import type { InternalTopic } from '../../../group/streams/topology';
 import { CreateTopics } from '../../../protocol/apis/create-topics';
-import { Errors, errorName } from '../../../protocol/errors';
+import { Errors, errorCodeOf, errorName } from '../../../protocol/errors';
 import { CLUSTER } from '../../../security/authorizer/operations';
 import { groupNumber } from '../../../settings/group-settings';
 import type { RequestContext } from '../../context';
@@ -100,6 +99,6 @@ async function failuresOf(
       .filter(({ errorCode: code }) => code !== Errors.NONE && code !== Errors.TOPIC_ALREADY_EXISTS)
       .map((one) => failure(one.name, one.errorMessage || errorName(one.errorCode)));
   } catch (error) {
-    return topics.map(({ name }) => failure(name, errorMessage(error)));
+    return topics.map(({ name }) => failure(name, errorName(errorCodeOf(error))));
   }
 }

@@ -1,0 +1,123 @@
+/** What the broker makes of a topology, and which requests it refuses outright. */
+import { layoutOf } from '../../../src/group/streams/layout';
+import {
+  checkHeartbeat,
+  checkSize,
+  type StreamsHeartbeatRequest,
+} from '../../../src/group/streams/request';
+import { Topology } from '../../../src/group/streams/topology';
+import { ApiError, errorName } from '../../../src/protocol/errors';
+import { streamsJoin, topologyOf } from '../../support/topologies';
+
+/** The name of a source topic ends with its size. `others` are the internal topics that exist. */
+function outcomeOf(text: string, others: Readonly<Record<string, number>> = {}): string {
+  const sizeOf = (name: string) =>
+    others[name] ?? (Number(/^[a-q](\d+)$/.exec(name)?.[1]) || undefined);
+  const { problem, missingTopics, taskCounts } = layoutOf(new Topology(topologyOf(text)), sizeOf);
+  if (problem instanceof ApiError) return `${errorName(problem.code)} ${problem.message}`;
+  const missing = missingTopics.map(({ name, partitions }) => `${name}:${partitions}`);
+  if (missing.length > 0) return `create ${missing.sort().join(' ')}`;
+  return problem
+    ? `${problem.statusCode} ${problem.statusDetail}`
+    : `tasks ${[...taskCounts.values()]}`;
+}
+
+describe('the layout of a topology', () => {
+  test.each([
+    ['a task for each partition of the largest input', 'a2,b5|c3', 'tasks 5,3'],
+    ['changelogs of that size', 'a2,b5,+s,+u', 'create s:5 u:5'],
+    ['repartition topics as large as their writers', '<u,+s|<r,>u|a2,b5,>r', 'create r:5 s:5 u:5'],
+    ['a fixed size, also further down', 'a2,>r|<r:7,>u|<u', 'create r:7 u:7'],
+    ['the size of a joined source', 'a2,>r|b5,<r,&,+s', 'create r:5 s:5'],
+    ['the largest of joined repartition topics', 'a2,>r|b5,>u|<r,<u,&', 'create r:5 u:5'],
+    ['a fixed size before the largest', 'a2,>r|b5,>u|<r:3,<u,&', 'create r:3 u:3'],
+    ['a loop that a source resolves', 'a2,<r,>r', 'create r:2'],
+    ["Kafka's order, in which a later input does not count", 'a2,<r,>u|b5,>r|<u', 'create r:5 u:2'],
+    ["Kafka's order, in which an earlier input counts", 'b5,>r|a2,<r,>u|<u', 'create r:5 u:5'],
+  ])('has %s', (_, text, outcome) => {
+    expect(outcomeOf(text)).toBe(outcome);
+  });
+
+  test.each([
+    ['a2,b5,&', '2 Following topics do not have the same number of partitions: [{a2=2, b5=5}]'],
+    [
+      'a2,>r,>u|<r:3,<u:4,&',
+      '2 Following topics do not have the same number of partitions: [{r=3, u=4}]',
+    ],
+    ['a2,<r:3,&', "2 Number of partitions [3] of repartition topic [r] doesn't match number of"],
+    ['a2,b5,&|missing', '1 Source topics missing are missing.'],
+    ['a2|+s', 'STREAMS_INVALID_TOPOLOGY No source topics found for subtopology 1'],
+    ['<r:2147483647', '2 The tasks would read 2147483647 partitions, and the limit is 25000.'],
+    ['a20000,b1', '2 The tasks would read 40000 partitions'],
+  ])('of %s has a problem', (text, problem) => {
+    expect(outcomeOf(text)).toContain(problem);
+  });
+
+  test('needs internal topics of the right size', () => {
+    expect(outcomeOf('a2,>r|<r,+s', { r: 2, s: 2 })).toBe('tasks 2,2');
+    expect(outcomeOf('a2,>r|<r,+s', { r: 3 })).toMatch(
+      /^2 Existing topic r .* expected 2, found 3/,
+    );
+  });
+
+  test('is found for the longest chain, and refused for the longest loop', () => {
+    const chain = Array.from({ length: 1999 }, (_, at) => `<r${at + 1},>r${at}`).join('|');
+    expect(outcomeOf(`${chain}|a2,>r1999`).match(/:2\b/g)).toHaveLength(1999);
+    expect(outcomeOf(`${chain}|<r0,>r1999`)).toContain('There may be loops');
+  });
+});
+
+describe('a heartbeat is refused', () => {
+  const many = <T>(length: number, item: T): T[] => Array.from({ length }, () => item);
+  const later = { memberEpoch: 2, topology: null };
+  const task = { subtopologyId: '0', partitions: [0] };
+  const changed = (change: object) => {
+    const subtopologies = topologyOf('t').subtopologies.map((one) => ({ ...one, ...change }));
+    return { topology: { epoch: 0, subtopologies } };
+  };
+  const refusalOf = (change: Partial<StreamsHeartbeatRequest>): string => {
+    const request = { ...streamsJoin('t'), ...change };
+    try {
+      checkSize(request);
+      checkHeartbeat(request);
+      return 'accepted';
+    } catch (error) {
+      return `${errorName((error as ApiError).code)} ${(error as ApiError).message}`;
+    }
+  };
+
+  test.each<[string, Partial<StreamsHeartbeatRequest>]>([
+    ["MemberId can't be empty.", { memberId: ' ' }],
+    ["GroupId can't be empty.", { groupId: '' }],
+    ["InstanceId can't be empty.", { instanceId: '' }],
+    ["RackId can't be empty.", { rackId: '' }],
+    ['MemberEpoch is -3', { ...later, memberEpoch: -3 }],
+    ["InstanceId can't be null.", { ...later, memberEpoch: -2 }],
+    ['RebalanceTimeoutMs must be provided', { rebalanceTimeoutMs: -1 }],
+    ['ActiveTasks must be empty', { activeTasks: [task] }],
+    ['WarmupTasks must be empty', { warmupTasks: null }],
+    ['Topology must be non-null', { topology: null }],
+    ['Topology can only be provided', { memberEpoch: 2 }],
+    ['If one task-type is non-null', { ...later, standbyTasks: null }],
+    ['Regular expressions', changed({ sourceTopicRegex: ['.*'] })],
+    ['There are 25001 tasks', { ...later, activeTasks: many(25_001, task) }],
+    ['There are 101 client tags', { clientTags: many(101, { key: '', value: '' }) }],
+    ['There are 256 characters', changed({ subtopologyId: 'x'.repeat(256) })],
+  ])('with INVALID_REQUEST: %s', (message, change) => {
+    expect(refusalOf(change)).toContain(`INVALID_REQUEST ${message}`);
+  });
+
+  const group = { sourceTopics: [1], sourceTopicRegex: [], repartitionSourceTopics: [] };
+  const twice = [...topologyOf('t').subtopologies, ...topologyOf('u').subtopologies];
+  test.each<[string, Partial<StreamsHeartbeatRequest>]>([
+    ['Changelog topic s must have an undefined', { topology: topologyOf('t,+s:2') }],
+    ['Topic r has a negative', { topology: topologyOf('<r:-1') }],
+    ['The epoch of the topology is negative', { topology: topologyOf('t', -1) }],
+    ['Two subtopologies have the id 0', { topology: { epoch: 0, subtopologies: twice } }],
+    ['A copartition group', changed({ copartitionGroups: [group] })],
+    ['There are 2001 subtopologies', { topology: topologyOf(many(2001, 't').join('|')) }],
+    ['There are 10001 topics', changed({ sourceTopics: many(10_001, 't') })],
+  ])('with STREAMS_INVALID_TOPOLOGY: %s', (message, change) => {
+    expect(refusalOf(change)).toContain(`STREAMS_INVALID_TOPOLOGY ${message}`);
+  });
+});
