@@ -409,11 +409,14 @@ describe('a client with some ACLs', () => {
     const request = { groupIds: ['streams'], includeAuthorizedOperations: false };
     const describe = () => cluster.ask(client, StreamsGroupDescribe, request);
     expect(errorsIn(await join(client))).toEqual(['TOPIC_AUTHORIZATION_FAILED']);
-    await cluster.ask(admin, StreamsGroupHeartbeat, { ...streamsJoin('hidden'), groupId: 'other' });
-    await permit(allow('group', 'other', 'describe'), allow('topic', 'changelog', 'describe'));
+    await cluster.ask(admin, StreamsGroupHeartbeat, {
+      ...streamsJoin('hidden'),
+      groupId: 'secret',
+    });
+    await permit(allow('group', 'secret', 'describe'), allow('topic', 'changelog', 'describe'));
     const other = await cluster.ask(client, StreamsGroupDescribe, {
       ...request,
-      groupIds: ['other'],
+      groupIds: ['secret'],
     });
     expect(other.groups).toMatchObject([{ topology: null, members: [] }]);
     expect(errorsIn(other)).toEqual(['TOPIC_AUTHORIZATION_FAILED']);

@@ -87,24 +87,24 @@
   g is Stable 3/3 [A@3 0_0,0_1,s0_2,s0_3; B@3 0_2,0_3,s0_0,s0_1]
 > C joins process=p
   C: epoch 4, gets nothing
-  g is Reconciling 4/4 [A@3 0_0,0_1,s0_2,s0_3 -> 0_0,0_1,s0_2; B@3 0_2,0_3,s0_0,s0_1 -> 0_2,s0_0,s0_1,s0_3; C@4 nothing waits -> 0_3]
+  g is Reconciling 4/4 [A@3 0_0,0_1,s0_2,s0_3 -> 0_0,0_1; B@3 0_2,0_3,s0_0,s0_1 -> 0_2,s0_0,s0_1,s0_3; C@4 nothing waits -> 0_3,s0_2]
 > B pings
   B: epoch 3, gets 0_2,s0_0,s0_1,s0_3
-  g is Reconciling 4/4 [A@3 0_0,0_1,s0_2,s0_3 -> 0_0,0_1,s0_2; B@3 0_2,s0_0,s0_1,s0_3 revokes 0_3; C@4 nothing waits -> 0_3]
+  g is Reconciling 4/4 [A@3 0_0,0_1,s0_2,s0_3 -> 0_0,0_1; B@3 0_2,s0_0,s0_1,s0_3 revokes 0_3; C@4 nothing waits -> 0_3,s0_2]
 > B confirms
   B: epoch 4
-  g is Reconciling 4/4 [A@3 0_0,0_1,s0_2,s0_3 -> 0_0,0_1,s0_2; B@4 0_2,s0_0,s0_1,s0_3; C@4 nothing waits -> 0_3]
+  g is Reconciling 4/4 [A@3 0_0,0_1,s0_2,s0_3 -> 0_0,0_1; B@4 0_2,s0_0,s0_1,s0_3; C@4 nothing waits -> 0_3,s0_2]
 > C pings
   C: epoch 4
 > A pings
-  A: epoch 3, gets 0_0,0_1,s0_2
-  g is Reconciling 4/4 [A@3 0_0,0_1,s0_2 revokes s0_3; B@4 0_2,s0_0,s0_1,s0_3; C@4 nothing waits -> 0_3]
+  A: epoch 3, gets 0_0,0_1
+  g is Reconciling 4/4 [A@3 0_0,0_1 revokes s0_2,s0_3; B@4 0_2,s0_0,s0_1,s0_3; C@4 nothing waits -> 0_3,s0_2]
 > A confirms
   A: epoch 4
-  g is Reconciling 4/4 [A@4 0_0,0_1,s0_2; B@4 0_2,s0_0,s0_1,s0_3; C@4 nothing waits -> 0_3]
+  g is Reconciling 4/4 [A@4 0_0,0_1; B@4 0_2,s0_0,s0_1,s0_3; C@4 nothing waits -> 0_3,s0_2]
 > C pings
-  C: epoch 4, gets 0_3
-  g is Stable 4/4 [A@4 0_0,0_1,s0_2; B@4 0_2,s0_0,s0_1,s0_3; C@4 0_3]
+  C: epoch 4, gets 0_3,s0_2
+  g is Stable 4/4 [A@4 0_0,0_1; B@4 0_2,s0_0,s0_1,s0_3; C@4 0_3,s0_2]
 > B pings
   B: epoch 4
 

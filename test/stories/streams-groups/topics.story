@@ -150,16 +150,16 @@
   B: epoch 3, gets 0_2,0_3,s0_0,s0_1, endpoints [a t:0+1,u:0, standby t:2+3; b t:2+3, standby t:0+1,u:0]
   g is Stable 3/3 [A@3 0_0,0_1,s0_2,s0_3; B@3 0_2,0_3,s0_0,s0_1]
 > C joins topology=t,u,+store endpoint=c
-  C: epoch 4, gets nothing, endpoints [a t:0+1,u:0, standby t:2+3; b t:2+3, standby t:0+1,u:0; c nothing]
-  g is Reconciling 4/4 [A@3 0_0,0_1,s0_2,s0_3; B@3 0_2,0_3,s0_0,s0_1 -> 0_2,s0_0,s0_1; C@4 nothing waits -> 0_3]
+  C: epoch 4, gets s0_2, endpoints [a t:0+1,u:0, standby t:2+3; b t:2+3, standby t:0+1,u:0; c nothing, standby t:2]
+  g is Reconciling 4/4 [A@3 0_0,0_1,s0_2,s0_3 -> 0_0,0_1,s0_3; B@3 0_2,0_3,s0_0,s0_1 -> 0_2,s0_0,s0_1; C@4 s0_2 waits -> 0_3,s0_2]
 > B pings owns=0_2,0_3,s0_0,s0_1
-  B: epoch 3, gets 0_2,s0_0,s0_1, endpoints [a t:0+1,u:0, standby t:2+3; b t:2, standby t:0+1,u:0; c nothing]
-  g is Reconciling 4/4 [A@3 0_0,0_1,s0_2,s0_3; B@3 0_2,s0_0,s0_1 revokes 0_3; C@4 nothing waits -> 0_3]
+  B: epoch 3, gets 0_2,s0_0,s0_1, endpoints [a t:0+1,u:0, standby t:2+3; b t:2, standby t:0+1,u:0; c nothing, standby t:2]
+  g is Reconciling 4/4 [A@3 0_0,0_1,s0_2,s0_3 -> 0_0,0_1,s0_3; B@3 0_2,s0_0,s0_1 revokes 0_3; C@4 s0_2 waits -> 0_3,s0_2]
 > B pings
   B: epoch 3
 > C leaves
   C: epoch -1
-  g is Assigning 5/4 [A@3 0_0,0_1,s0_2,s0_3; B@3 0_2,s0_0,s0_1 revokes 0_3]
+  g is Assigning 5/4 [A@3 0_0,0_1,s0_2,s0_3 -> 0_0,0_1,s0_3; B@3 0_2,s0_0,s0_1 revokes 0_3]
 > B pings
   B: epoch 3, endpoints [a t:0+1,u:0, standby t:2+3; b t:2, standby t:0+1,u:0]
   g is Reconciling 5/5 [A@3 0_0,0_1,s0_2,s0_3; B@3 0_2,s0_0,s0_1 revokes 0_3 -> 0_2,0_3,s0_0,s0_1]
