@@ -106,12 +106,6 @@ function updateSession(
   { topics, forgottenTopicsData }: SessionChange,
   image: MetadataImage,
 ): void {
-  for (const forgotten of forgottenTopicsData) {
-    const name = topicName(forgotten, image);
-    const offsets = session.get(name);
-    for (const partition of forgotten.partitions) offsets?.delete(partition);
-    if (offsets?.size === 0) session.delete(name);
-  }
   for (const wanted of topics) {
     // Only partitions that exist, so that a client cannot fill the memory.
     const topic = image.topicByName(topicName(wanted, image));
@@ -123,5 +117,12 @@ function updateSession(
       const exists = partition >= 0 && partition < topic.partitions.length;
       if (exists) offsets.set(partition, 'partition' in one ? Number(one.fetchOffset) : 0);
     }
+  }
+  // A share consumer can acknowledge records of a partition in the request that forgets it.
+  for (const forgotten of forgottenTopicsData) {
+    const name = topicName(forgotten, image);
+    const offsets = session.get(name);
+    for (const partition of forgotten.partitions) offsets?.delete(partition);
+    if (offsets?.size === 0) session.delete(name);
   }
 }

@@ -4,6 +4,7 @@ import { connectBroker, startBroker } from '../../../src';
 import { alterConfigs } from '../../../src/admin/configs';
 import { setOffsets } from '../../../src/admin/group-offsets';
 import { type Delivery, ShareConsumer } from '../../../src/admin/share-consumer';
+import { ShareFetch } from '../../../src/protocol/apis';
 import { adminOf } from '../../metrics/admin';
 import { eventually } from '../../support/eventually';
 import {
@@ -262,6 +263,31 @@ describe('an injected error', () => {
     expect(await broker.requests({ api: 'ShareFetch', group: 'g', topic: 't' })).toContainEqual(
       expect.objectContaining({ error, fault: `error ${error}` }),
     );
+  });
+
+  test('does not bring back a partition that one request has named and forgotten', async () => {
+    const broker = await oneBroker({ settings });
+    await (await memberOf(broker)).consumer.close();
+    const client = clientOf(broker);
+    const topicId = (await client.metadata(['t'])).topics[0]?.topicId as string;
+    const topics = [
+      {
+        topicId,
+        partitions: [{ partitionIndex: 0, partitionMaxBytes: 0, acknowledgementBatches: [] }],
+      },
+    ];
+    const limits = { maxWaitMs: 1000, minBytes: 1, maxRecords: 10, batchSize: 10 };
+    let shareSessionEpoch = 0;
+    const fetch = async (more = {}) => {
+      const ids = { groupId: 'g', memberId: 'A', shareSessionEpoch: shareSessionEpoch++ };
+      const request = { ...ids, ...limits, topics: [], forgottenTopicsData: [], ...more };
+      return (await client.toBroker(1, ShareFetch, request)).responses;
+    };
+    await fetch({ topics });
+    await fetch({ topics, forgottenTopicsData: [{ topicId, partitions: [0] }] });
+    await broker.inject({ api: 'ShareFetch', times: 1, error });
+    await broker.produce('t', messages('a'));
+    expect([await fetch(), await fetch()]).toEqual([[], []]);
   });
 
   test('in ShareAcknowledge leaves the record locked, and the session open', async () => {

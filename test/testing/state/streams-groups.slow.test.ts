@@ -1,5 +1,5 @@
 /** The test helpers with streams groups (KIP-1071). */
-import { checked } from '../../../src/admin/cluster-client';
+import { checked, orError } from '../../../src/admin/cluster-client';
 import { describeConfigs } from '../../../src/admin/configs';
 import { commitOffsets, committedOffsets } from '../../../src/admin/offsets';
 import { Fetch, StreamsGroupHeartbeat } from '../../../src/protocol/apis';
@@ -59,16 +59,8 @@ function applicationOf({ brokers }: Target) {
     if (!state.isCommitting) return;
     const member = { memberId: 'A', generationIdOrMemberEpoch: memberEpoch };
     // `advanceTime` can end the session after the heartbeat. The next one then notices that.
-    await commitOffsets(
-      client,
-      'g',
-      [{ topic: 't', partition: 0, newOffset: position }],
-      member,
-    ).catch((error) =>
-      expect([...MUST_JOIN, Errors.NOT_COORDINATOR, Errors.COORDINATOR_LOAD_IN_PROGRESS]).toContain(
-        error.code,
-      ),
-    );
+    const offsets = [{ topic: 't', partition: 0, newOffset: position }];
+    await orError(() => commitOffsets(client, 'g', offsets, member));
   }
 
   const running = (async () => {
