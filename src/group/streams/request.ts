@@ -18,6 +18,7 @@ export const UNCHANGED_TIMEOUT = -1;
 const MAX_ID_LENGTH = 255;
 const MAX_SUBTOPOLOGIES = 2_000;
 const MAX_TOPOLOGY_ITEMS = 10_000;
+const MAX_TOPOLOGY_CHARACTERS = 1_000_000;
 const MAX_CLIENT_TAGS = 100;
 
 /** Throws if the request is so large that the other checks would take long. */
@@ -30,6 +31,13 @@ export function checkSize(request: StreamsHeartbeatRequest): void {
   limit('subtopologies', subtopologies.length, MAX_SUBTOPOLOGIES, STREAMS_INVALID_TOPOLOGY);
   const items = sum(subtopologies, itemsOf);
   limit('topics and topic settings', items, MAX_TOPOLOGY_ITEMS, STREAMS_INVALID_TOPOLOGY);
+  const characters = sum(subtopologies, charactersOf);
+  limit(
+    'characters in the topology',
+    characters,
+    MAX_TOPOLOGY_CHARACTERS,
+    STREAMS_INVALID_TOPOLOGY,
+  );
   limit('client tags', request.clientTags?.length ?? 0, MAX_CLIENT_TAGS, INVALID_REQUEST);
   const lists = [request.activeTasks, request.standbyTasks, request.warmupTasks];
   const tasks = sum(lists, (list) => sum(list ?? [], (one) => one.partitions.length || 1));
@@ -52,6 +60,14 @@ const itemsOf = (one: Subtopology): number =>
   one.repartitionSinkTopics.length +
   sum(internalTopicsOf(one), ({ topicConfigs }) => 1 + topicConfigs.length) +
   sum(one.copartitionGroups, (group) => 1 + sum(Object.values(group), ({ length }) => length));
+
+const charactersOf = (one: Subtopology): number =>
+  sum([...one.sourceTopics, ...one.repartitionSinkTopics], ({ length }) => length) +
+  sum(
+    internalTopicsOf(one),
+    ({ name, topicConfigs }) =>
+      name.length + sum(topicConfigs, ({ key, value }) => key.length + value.length),
+  );
 
 /** Throws INVALID_REQUEST or STREAMS_INVALID_TOPOLOGY. */
 export function checkHeartbeat(request: StreamsHeartbeatRequest): void {

@@ -1,8 +1,8 @@
 /** Collects what one input changes in a streams group. */
-import { createHash } from 'node:crypto';
 import { readList } from '../../settings/definition';
 import { groupNumber } from '../../settings/group-settings';
 import { RevokingGroupUpdate } from '../epochs/revoking';
+import { hashOf } from '../epochs/target-assignment';
 import type { AssignorRun } from '../epochs/update';
 import type { StreamsGroup } from './group';
 import { type Layout, layoutIn } from './layout';
@@ -56,14 +56,13 @@ export class StreamsGroupUpdate extends RevokingGroupUpdate<StreamsGroup, Stream
     this.changeSoft({ endpointEpoch: (this.soft.endpointEpoch + 1) % 2 ** 31 });
   }
 
-  /** Kafka uses another function, so a group that moves between Kafka and ottla gets a new epoch. */
+  /** Whether the group is ready follows from the topics, so the hash covers that too. */
   metadataHash(): bigint {
     const topics = topicsOf([...this.group.topology.subtopologies.values()]).map((name) => {
       const topic = this.now.image.topicByName(name);
       return [topic?.id, topic?.partitions.length];
     });
-    const text = JSON.stringify([this.#assignmentConfigs(), topics]);
-    return createHash('sha256').update(text).digest().readBigInt64BE();
+    return hashOf([this.#assignmentConfigs(), topics]);
   }
 
   /** While the group is not ready, there are no tasks. So all members lose theirs. */

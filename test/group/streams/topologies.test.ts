@@ -116,6 +116,7 @@ describe('a heartbeat is refused', () => {
     ['Two subtopologies have the id 0', { topology: { epoch: 0, subtopologies: twice } }],
     ['A copartition group', changed({ copartitionGroups: [group] })],
     ['There are 2001 subtopologies', { topology: topologyOf(many(2001, 't').join('|')) }],
+    ['There are 1020000 characters', changed({ sourceTopics: many(51, 't'.repeat(20_000)) })],
     ['There are 10001 topics', changed({ sourceTopics: many(10_001, 't') })],
   ])('with STREAMS_INVALID_TOPOLOGY: %s', (message, change) => {
     expect(refusalOf(change)).toContain(`STREAMS_INVALID_TOPOLOGY ${message}`);

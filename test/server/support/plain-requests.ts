@@ -150,6 +150,8 @@ function fieldOf(
   }
   const extreme = EXTREMES[type.kind]?.[change?.extreme ?? -1];
   if (extreme !== undefined && (change?.path ?? path) === path) return extreme;
+  // In a topology, `sourceTopics` is a list of names, and also a list of indexes into it.
+  if (type.kind === 'int16' && typeof plain[name] === 'string') return 0;
   if (name in plain && typeof plain[name] !== 'number') return plain[name];
   const { value } = spec.explicitDefault ?? { value: undefined };
   switch (type.kind) {
