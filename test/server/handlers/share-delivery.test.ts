@@ -2,6 +2,7 @@
 import { wallMs } from '../../../src/base/times';
 import {
   AlterClientQuotas,
+  CreatePartitions,
   DeleteRecords,
   DeleteTopics,
   IncrementalAlterConfigs,
@@ -261,6 +262,27 @@ describe('records', () => {
     expect(textOf(await first.response())).toBe('200-299:1');
   });
 
+  test('MaxRecords spans all partitions, and each request starts with another one', async () => {
+    const queue = await newQueue();
+    const topics = [{ name: queue.name, count: 2, assignments: null }];
+    await shared.node.ask(CreatePartitions, 3, { topics, timeoutMs: 1000 });
+    const { share, replicas } = queue.services;
+    await shared.node.world.outcome(
+      share.persister.initialize({ ...queue.key, partition: 1 }, 1, 0),
+    );
+    const member = queue.member();
+    await member.fetch({ topics: topicsOf(queue.topicId, [0, 1], []) });
+    queue.write(3, 3);
+    for (const _ of [1, 2]) replicas.get(queue.name, 1)?.appendAsLeader(buildBatch([RECORD]), true);
+    expect(await member.fetch({ maxRecords: 1 })).toBe('0-0:1');
+    expect(await member.fetch({ maxRecords: 3 })).toBe('0-2:1');
+    expect(await member.fetch({ maxRecords: 2, shareAcquireMode: 1 })).toBe('1-1:1 3-3:1');
+    // After a pause, both partitions ask the coordinator first. One response still has both.
+    replicas.get(queue.name, 1)?.appendAsLeader(buildBatch([RECORD]), true);
+    await advance(5000);
+    expect(await member.fetch()).toBe('4-5:1 2-2:1');
+  });
+
   test('a lock expires unless it is renewed', async () => {
     const queue = await newQueue({ 'share.record.lock.duration.ms': '15000' });
     const member = queue.member();
@@ -351,6 +373,31 @@ describe('the log', () => {
     await shared.node.ask(DeleteRecords, 2, { topics, timeoutMs: 1000 });
     expect(await queue.stored()).toMatchObject({ startOffset: 7 });
     expect(await member.fetch({}, ['release', 0, 4])).toBe('7-8:1');
+  });
+
+  test('offsets that compaction has removed do not hold the start offset', async () => {
+    const queue = await newQueue();
+    const member = queue.member();
+    const values = { 'cleanup.policy': 'compact', 'segment.ms': '100' };
+    const configs = Object.entries(values).map(([name, value]) => ({
+      name,
+      value,
+      configOperation: 0,
+    }));
+    const resources = [{ resourceType: 2, resourceName: queue.name, configs }];
+    await shared.node.ask(IncrementalAlterConfigs, 1, { resources });
+    const add = (key: string, timestamp: number) =>
+      queue.partition.appendAsLeader(
+        buildBatch([{ ...RECORD, timestamp, key: Buffer.from(key) }]),
+        true,
+      );
+    for (const key of 'abab') add(key, 0);
+    await member.fetch({ maxRecords: 1 });
+    await member.say(['release', 0, 0]);
+    add('c', 1000);
+    await advance(20_000);
+    expect(await member.fetch()).toBe('2-3:1');
+    expect(await queue.stored()).toMatchObject({ startOffset: 2 });
   });
 
   test('a waiting fetch learns that its topic is deleted', async () => {

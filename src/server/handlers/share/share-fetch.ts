@@ -30,6 +30,8 @@ const WHOLE_BATCHES = 0;
 const RECORD_LIMIT = 1;
 /** After this time, a response that has records counts as full. The next one gets the others. */
 const MAX_READ_MS = 5;
+/** How long the partitions that are ready wait for those that need the coordinator first. */
+const GATHERING_MS = 100;
 /** How much longer than it has asked a fetch waits if only the coordinator keeps it waiting. */
 const GRACE_MS = 500;
 
@@ -98,8 +100,8 @@ class SessionFetch {
   /** The session has ended, or has a newer fetch. */
   #isEnded = false;
   #stopWaiting: (() => void) | undefined;
-  /** MaxWaitMs is over. */
-  #isOverdue = false;
+  /** It acquires nothing while it is `gathering`, and is `overdue` after MaxWaitMs. */
+  #phase: 'gathering' | 'waiting' | 'overdue' = 'gathering';
   #isAttempting = false;
   /** The partitions that wait for the coordinator. */
   readonly #preparing = new Set<Source>();
@@ -179,10 +181,15 @@ class SessionFetch {
         onChanged: undefined,
       }),
     );
-    if (this.#isEnded || !this.#wantsRecords || this.#attempt()) return;
-    const waitMs = Math.min(request.maxWaitMs, settings.get('ottla.fetch.max.wait.ms'));
+    if (this.#isEnded || !this.#wantsRecords) return;
+    const maxWaitMs = Math.min(request.maxWaitMs, settings.get('ottla.fetch.max.wait.ms'));
+    const untilMs = clock.monotonicMs() + maxWaitMs;
+    if (all.length > 1 && !this.#attempt()) await this.#wait(GATHERING_MS);
+    this.#phase = 'waiting';
+    if (this.#isEnded || this.#attempt()) return;
+    const waitMs = untilMs - clock.monotonicMs();
     if (waitMs > 0 && (await this.#wait(waitMs))) return;
-    this.#isOverdue = true;
+    this.#phase = 'overdue';
     if (!this.#isEnded && !this.#attempt()) await this.#wait(GRACE_MS);
   }
 
@@ -236,7 +243,8 @@ class SessionFetch {
     const bytes = this.#examine(source, 1, this.delivery.rules);
     this.#isAttempting = false;
     const hasSettled = wasPreparing ? this.#preparing.size === 0 : source.led === undefined;
-    if ((bytes > 0 || hasSettled) && this.#attempt()) this.#stopWaiting?.();
+    const hasRecords = bytes > 0 && this.#phase !== 'gathering';
+    if ((hasRecords || hasSettled) && this.#attempt()) this.#stopWaiting?.();
   }
 
   /** Returns how many bytes the partition has, up to `needed`. */
@@ -248,7 +256,7 @@ class SessionFetch {
     return bytes;
   }
 
-  /** Acquires records if there are enough of them. Returns whether to respond now. */
+  /** Acquires records if there are enough of them. Returns whether the wait is over. */
   #attempt(): boolean {
     const { context, services, rules } = this.delivery;
     const maxBytes = Math.min(
@@ -256,7 +264,8 @@ class SessionFetch {
       services.settings.get('fetch.max.bytes'),
       services.quotas?.maxFetchBytes(context) ?? Infinity,
     );
-    const needed = this.#isOverdue ? 1 : Math.max(1, Math.min(this.request.minBytes, maxBytes));
+    const isOverdue = this.#phase === 'overdue';
+    const needed = isOverdue ? 1 : Math.max(1, Math.min(this.request.minBytes, maxBytes));
     let available = 0;
     let isAnyOpen = false;
     let hasNews = false;
@@ -267,9 +276,10 @@ class SessionFetch {
       const { errorCode, wanted } = source;
       hasNews ||= errorCode === Errors.NOT_LEADER_OR_FOLLOWER && errorCode !== wanted.reported;
     }
-    const hasResult = available >= needed && this.#acquire(maxBytes);
-    const isOver = this.#isOverdue && this.#preparing.size === 0;
+    const isGathering = this.#phase === 'gathering';
+    const hasResult = !isGathering && available >= needed && this.#acquire(maxBytes);
     this.#isAttempting = false;
+    const isOver = (isGathering || isOverdue) && this.#preparing.size === 0;
     return hasResult || hasNews || isOver || !isAnyOpen;
   }
 
