@@ -3,7 +3,8 @@
 import { OperatorError } from '../base/operator-error';
 import type { BrokerSettingName as Name } from '../settings/broker-settings';
 import { cordonProblem } from '../settings/cordoned-folders';
-import { assignorNames, GROUP_BOUNDS } from '../settings/group-settings';
+import { assignorNames } from '../settings/group-settings';
+import { GROUP_BOUNDS } from '../settings/group-values';
 import { ignoredSecurityProblem } from '../settings/ignored-security';
 import { securityProtocolOf, usesTls } from '../settings/listeners';
 import type { Settings } from '../settings/settings';
@@ -101,9 +102,9 @@ function checkGroupLimits(settings: Settings): void {
     if (sign * (Number(value) - Number(bound)) <= 0) return;
     throw new OperatorError(`${name} is ${value}, but ${limit} is ${bound}: change one.`);
   };
-  for (const { name, min, max } of GROUP_BOUNDS) {
-    check(`group.${name}`, min, -1);
-    check(`group.${name}`, max, 1);
+  for (const { ofBroker, min, max } of GROUP_BOUNDS) {
+    check(ofBroker, min, -1);
+    check(ofBroker, max, 1);
   }
   // Each member needs a session on each broker.
   check('group.share.max.share.sessions', 'group.share.max.size', -1);

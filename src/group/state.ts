@@ -25,7 +25,7 @@ interface EpochKind {
   readonly create: (groupId: string) => EpochGroup;
 }
 
-/** The kinds of groups that write each step. The code of a rare kind loads with its first record. */
+/** The kinds of groups that write each step. A rare kind loads with its first record. */
 const EPOCH_KINDS: readonly EpochKind[] = [
   { type: 'consumer', prefix: 'ConsumerGroup', create: (groupId) => new ConsumerGroup(groupId) },
   {

@@ -258,6 +258,11 @@ export const KEPT: readonly (Difference & { readonly reason: string })[] = [
     reason: 'The group would skip records that are not written yet, and show a negative lag.',
   },
   {
+    kafka: 'DescribeShareGroupOffsets shows no offset if the share coordinator does not answer.',
+    ottla: 'The partition gets the error.',
+    reason: 'A monitor would take the group for one that has not started.',
+  },
+  {
     kafka:
       'If the initialization of a share group is interrupted, it is repeated after 30 s, and ' +
       'then starts at offset 0 whatever `share.auto.offset.reset` says.',

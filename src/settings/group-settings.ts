@@ -1,5 +1,5 @@
 /** The settings of groups: the table, and their validation. */
-import { type BrokerSettingName, defaultFromBroker } from './broker-settings';
+import { defaultFromBroker } from './broker-settings';
 import {
   atLeast,
   invalidSetting,
@@ -13,7 +13,7 @@ import {
   type SettingValues,
   settingOfType,
 } from './definition';
-import type { Settings } from './settings';
+import { GROUP_BOUNDS } from './group-values';
 
 const bool = settingOfType('boolean');
 const string = settingOfType('string');
@@ -129,60 +129,6 @@ export const GROUP_SETTINGS = new SettingsTable<SettingDefinition>([
     'Whether an undelivered record is copied in full, or only its topic, partition and offset.'),
 ]);
 
-/** The broker settings that limit the values of group settings. */
-export const GROUP_BOUNDS: readonly {
-  readonly name: string;
-  readonly min?: string;
-  readonly max?: string;
-}[] = [
-  bounds('consumer', 'heartbeat.interval.ms'),
-  bounds('consumer', 'session.timeout.ms'),
-  bounds('consumer', 'assignment.interval.ms'),
-  bounds('share', 'heartbeat.interval.ms'),
-  bounds('share', 'session.timeout.ms'),
-  bounds('share', 'record.lock.duration.ms'),
-  bounds('share', 'delivery.count.limit'),
-  bounds('share', 'partition.max.record.locks'),
-  bounds('share', 'assignment.interval.ms'),
-  bounds('streams', 'heartbeat.interval.ms'),
-  bounds('streams', 'session.timeout.ms'),
-  { name: 'streams.num.standby.replicas', max: 'group.streams.max.standby.replicas' },
-  bounds('streams', 'assignment.interval.ms'),
-  { name: 'streams.task.offset.interval.ms', min: 'group.streams.min.task.offset.interval.ms' },
-  { name: 'streams.num.warmup.replicas', max: 'group.streams.max.warmup.replicas' },
-];
-
-const BOUNDS_BY_NAME = new Map(GROUP_BOUNDS.map((row) => [row.name, row]));
-
-/** The group settings whose default is the broker's setting `group.NAME`. */
-type NameWithDefault<Name = BrokerSettingName> = Name extends `group.${infer Rest}` ? Rest : never;
-
-/**
- * The number in force for a group that has the settings `own`: its own value, or else the broker's.
- * The broker's limits may have changed since the group got its value, so they apply again.
- */
-export function groupNumber(
-  own: ReadonlyMap<string, string>,
-  name: NameWithDefault,
-  settings: Settings,
-): number {
-  const ofBroker = (setting: string) => Number(settings.get(setting as BrokerSettingName));
-  if (!own.has(name)) return ofBroker(`group.${name}`);
-  const { min, max } = BOUNDS_BY_NAME.get(name) ?? {};
-  const value = Math.max(Number(own.get(name)), min === undefined ? -Infinity : ofBroker(min));
-  return Math.min(value, max === undefined ? Infinity : ofBroker(max));
-}
-
-/** The boolean in force for a group that has the settings `own`. */
-export function groupFlag(
-  own: ReadonlyMap<string, string>,
-  name: string,
-  otherwise: boolean,
-): boolean {
-  const text = own.get(name);
-  return text === undefined ? otherwise : text.trim().toLowerCase() === 'true';
-}
-
 /**
  * Validates the settings that a group would have after a change. `brokerValue` returns a broker
  * setting as text.
@@ -206,14 +152,6 @@ export function validateGroupSettings(
     sessionProblem(values, brokerValue) ??
     deadLetterProblem(values)
   );
-}
-
-function bounds(kind: string, rest: string): { name: string; min: string; max: string } {
-  return {
-    name: `${kind}.${rest}`,
-    min: `group.${kind}.min.${rest}`,
-    max: `group.${kind}.max.${rest}`,
-  };
 }
 
 function duplicateTagProblem(group: ReadonlyMap<string, string>): SettingProblem | undefined {

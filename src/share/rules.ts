@@ -1,6 +1,6 @@
 /** The settings of a share group that the leader of a partition applies. */
 import type { MetadataImage } from '../metadata/image/image';
-import { groupFlag, groupNumber } from '../settings/group-settings';
+import { groupFlag, groupNumber } from '../settings/group-values';
 import type { Settings } from '../settings/settings';
 import type { DeliveryRules } from './record-state';
 

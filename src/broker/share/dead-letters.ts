@@ -20,7 +20,7 @@ import {
 import { storageErrorCode } from '../../replication/partition/reads';
 import { whenReplicated } from '../../replication/partition/when-replicated';
 import { createCoordinatorTopic } from '../../server/handlers/topics/auto-topic-creation';
-import { groupFlag } from '../../settings/group-settings';
+import { groupFlag } from '../../settings/group-values';
 import {
   buildLetters,
   buildLettersTask,

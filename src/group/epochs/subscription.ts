@@ -13,12 +13,12 @@ export function checkedTopicNames(
   { group: { subscribedTopics, type }, now, settings }: EpochGroupUpdate,
   names: readonly string[],
 ): string[] {
-  const hasRegex = type === 'consumer';
+  const advice = type === 'consumer' ? ' Subscribe with a regular expression.' : '';
   const size = names.reduce((sum, name) => sum + name.length + 1, 0);
   if (size > settings.get('message.max.bytes')) {
     throw new ApiError(
       Errors.INVALID_REQUEST,
-      `The topic names exceed message.max.bytes.${hasRegex ? ' Subscribe with a regular expression.' : ''}`,
+      `The topic names exceed message.max.bytes.${advice}`,
     );
   }
   const limit = now.image.topicIdsByName.size + MAX_EXTRA_TOPICS;
@@ -26,8 +26,7 @@ export function checkedTopicNames(
   if (added > 0 && subscribedTopics.size + added > limit) {
     throw new ApiError(
       Errors.INVALID_REQUEST,
-      `The group subscribes to over ${MAX_EXTRA_TOPICS} topics that do not exist.` +
-        (hasRegex ? ' Use a regular expression.' : ''),
+      `The group subscribes to over ${MAX_EXTRA_TOPICS} topics that do not exist.${advice}`,
     );
   }
   return [...new Set(names)].sort();

@@ -35,7 +35,7 @@ export class ShareGroups extends EpochGroups<ShareGroupUpdate> implements GroupK
   protected readonly type = 'share';
   protected readonly tombstones = groupTombstones;
 
-  /** ShareGroupHeartbeat. Responds with a `HeartbeatResult`. A member that joins creates a group. */
+  /** ShareGroupHeartbeat. Responds with a `HeartbeatResult`. A join creates the group. */
   heartbeat(
     request: ShareHeartbeatRequest,
     caller: Caller,

@@ -1,6 +1,6 @@
 /** Collects what one input changes in a streams group. */
 import { readList } from '../../settings/definition';
-import { groupNumber } from '../../settings/group-settings';
+import { groupNumber } from '../../settings/group-values';
 import { RevokingGroupUpdate } from '../epochs/revoking';
 import { hashOf } from '../epochs/target-assignment';
 import type { AssignorRun } from '../epochs/update';

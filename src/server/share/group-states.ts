@@ -15,9 +15,12 @@ import {
   type StateChange,
 } from '../../group/share/state-changes';
 import type { ShareGroupUpdate } from '../../group/share/update';
+import type { MetadataImage } from '../../metadata/image/image';
+import type { Clock, Logger } from '../../platform/platform';
 import { ApiError, type ErrorCode, Errors, errorName } from '../../protocol/errors';
+import type { Settings } from '../../settings/settings';
 import type { Persisted, Persister, PersisterError } from '../../share/persister';
-import type { Services } from '../services';
+import type { GroupCoordinator } from '../coordinators';
 import { mapInTurns } from '../turns';
 
 /** The high watermarks of partitions on any broker, in the same order. Never rejects. */
@@ -25,8 +28,12 @@ export type EndOffsets = (
   partitions: readonly TopicPartition[],
 ) => Promise<readonly { readonly errorCode: number; readonly offset: Offset }[]>;
 
-export interface GroupStatesOptions
-  extends Pick<Services, 'groups' | 'clock' | 'logger' | 'settings' | 'image'> {
+export interface GroupStatesOptions {
+  readonly groups: GroupCoordinator;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly settings: Settings;
+  readonly image: () => MetadataImage;
   readonly persister: Persister;
   readonly endOffsets: EndOffsets;
   /** Called for a bug: the node must stop. */

@@ -600,7 +600,7 @@
   info rebalance started: member joined (A-1)
   g is classic, CompletingRebalance 1 [A-1]
 > X enters
-  X: INVALID_REQUEST: The group subscribes to over 10000 topics that do not exist. Use a regular expression.
+  X: INVALID_REQUEST: The group subscribes to over 10000 topics that do not exist. Subscribe with a regular expression.
 
 # the user data of librdkafka's cooperative-sticky assignor does not prevent an upgrade
 > A joins protocol=cooperative-sticky

@@ -178,11 +178,11 @@
   info rebalance started: member joined (A)
   g is Stable 2/2 [A@2 t:0+1+2+3]
 > B enters topics=y
-  B: INVALID_REQUEST: The group subscribes to over 10000 topics that do not exist. Use a regular expression.
+  B: INVALID_REQUEST: The group subscribes to over 10000 topics that do not exist. Subscribe with a regular expression.
 > C joins topics=y
   C: INVALID_REQUEST
 > A pings topics=t,y
-  A: INVALID_REQUEST: The group subscribes to over 10000 topics that do not exist. Use a regular expression.
+  A: INVALID_REQUEST: The group subscribes to over 10000 topics that do not exist. Subscribe with a regular expression.
 > B enters topics=t
   B: epoch 3, gets nothing
   info rebalance started: member joined (B)

@@ -5,7 +5,7 @@ import type { Clock } from '../../../platform/platform';
 import type { ShareGroupDescribe } from '../../../protocol/apis/share-group-describe';
 import { ShareGroupHeartbeat } from '../../../protocol/apis/share-group-heartbeat';
 import { ApiError, Errors, errorCodeOf } from '../../../protocol/errors';
-import { groupNumber } from '../../../settings/group-settings';
+import { groupNumber } from '../../../settings/group-values';
 import type { Handler } from '../../handler';
 import { mapInTurns } from '../../turns';
 import { callerOf } from '../groups/caller';

@@ -6,9 +6,11 @@ import { groupBy } from '../../../base/group-by';
 import { type Offset, type Uuid, ZERO_UUID } from '../../../base/ids';
 import type { ChangedTopic } from '../../../group/share/state-changes';
 import type { RequestOf } from '../../../protocol/api';
-import type { AlterShareGroupOffsets } from '../../../protocol/apis/alter-share-group-offsets';
-import type { DeleteShareGroupOffsets } from '../../../protocol/apis/delete-share-group-offsets';
-import type { DescribeShareGroupOffsets } from '../../../protocol/apis/describe-share-group-offsets';
+import type {
+  AlterShareGroupOffsets,
+  DeleteShareGroupOffsets,
+  DescribeShareGroupOffsets,
+} from '../../../protocol/apis';
 import { ApiError, type ErrorCode, Errors, errorCodeOf } from '../../../protocol/errors';
 import type { PersisterError } from '../../../share/persister';
 import type { RequestContext } from '../../context';

@@ -4,7 +4,7 @@ import type { InternalTopic } from '../../../group/streams/topology';
 import { CreateTopics } from '../../../protocol/apis/create-topics';
 import { Errors, errorCodeOf, errorName } from '../../../protocol/errors';
 import { CLUSTER } from '../../../security/authorizer/operations';
-import { groupNumber } from '../../../settings/group-settings';
+import { groupNumber } from '../../../settings/group-values';
 import type { RequestContext } from '../../context';
 import type { Services } from '../../services';
 
