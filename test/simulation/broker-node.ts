@@ -13,7 +13,7 @@ import { patch } from './planted/plant';
 import type { MetadataLog } from './world/metadata-replay';
 import { CLIENT_PORT, nodeName, type StartNode } from './world/node';
 import { type Scenario, shapeOf } from './world/scenario';
-import type { Shape } from './world/shape';
+import { OFFSETS_PARTITIONS, type Shape } from './world/shape';
 
 const CONTROLLER_PORT = 9093;
 const DATA_FOLDER = '/data';
@@ -21,6 +21,14 @@ const CLUSTER_ID = 'c2ltdWxhdGVkLXdvcmxkLQ';
 
 /** Look for expired transactions more often than every ten seconds. */
 const OFTEN = [['transaction.abort.timed.out.transaction.cleanup.interval.ms', '1000']] as const;
+
+/** The controller replaces an isolated broker soon, and a single node starts with few logs. */
+const NIMBLE = [
+  ['broker.session.timeout.ms', '3000'],
+  ['broker.heartbeat.interval.ms', '1000'],
+  ['offsets.topic.num.partitions', String(OFFSETS_PARTITIONS)],
+  ['transaction.state.log.num.partitions', '3'],
+] as const;
 
 /** The functions that get a node's metadata log, by the disk of the process. */
 const watchers = new WeakMap<Disk, (metadataLog: MetadataLog) => void>();
@@ -57,7 +65,10 @@ export const startBrokerNode: StartNode = async (platform, nodeId, scenario, ope
       ...(isAlone ? soleProperties(nodeId) : clusterProperties(nodeId, scenario)),
       ...(scenario.transactions === undefined ? [] : OFTEN),
       ...compactionProperties(scenario),
-      ...Object.entries(scenario.group?.settings ?? {}),
+      ...(scenario.share || scenario.streams ? NIMBLE : []),
+      ...[scenario.group, scenario.share, scenario.streams].flatMap((plan) =>
+        Object.entries(plan?.settings ?? {}),
+      ),
       ...(flushes(scenario) ? [['log.flush.interval.messages', '1'] as const] : []),
     ]),
     localHost: () => host,
@@ -125,12 +136,13 @@ function clusterProperties(
     ['log.dirs', DATA_FOLDER],
     ['default.replication.factor', replicationFactor],
     ['min.insync.replicas', String(shape.minInsyncReplicas)],
-    // Fewer than Kafka's 50 partitions, because each start syncs all of them.
-    ['offsets.topic.num.partitions', '3'],
+    ['offsets.topic.num.partitions', String(OFFSETS_PARTITIONS)],
     ['offsets.topic.replication.factor', replicationFactor],
     ['transaction.state.log.num.partitions', '3'],
     ['transaction.state.log.replication.factor', replicationFactor],
     ['transaction.state.log.min.isr', String(Math.min(shape.replicationFactor, 2))],
+    ['share.coordinator.state.topic.replication.factor', replicationFactor],
+    ['share.coordinator.state.topic.min.isr', String(shape.minInsyncReplicas)],
     ['group.initial.rebalance.delay.ms', '0'],
     ['metadata.log.max.record.bytes.between.snapshots', String(shape.snapshotBytes)],
     ['metadata.max.retention.bytes', String(shape.metadataRetentionBytes)],

@@ -18,7 +18,7 @@ import { sourceHash } from './source-hash';
 import { searchTransactions, TRANSACTION_SEARCHES } from './transaction-search';
 import type { TransactionCounts } from './transactions/transaction-history';
 import { describeFault } from './world/faults';
-import { USUAL_LIMITS } from './world/scenario';
+import { FOCUSES, type Focus, USUAL_LIMITS } from './world/scenario';
 import type { Story, WorldOptions, WorldReport } from './world/world';
 
 const USAGE = `Usage: npm run simulate -- [options]
@@ -29,6 +29,7 @@ const USAGE = `Usage: npm run simulate -- [options]
                   bugs that are planted on purpose, each of which it has to find
   --replay FILE   runs a recorded story: seed, scenario and faults of a JSON file
   --nodes N       how many nodes a world has; 1 by default, or 1, 3 and 5 in turn with --hours
+  --focus KIND    each world has a group of this kind, share or streams, and few other clients
   --days D        lets three nodes be for D days, and tells what they keep; a week is --days 7
   --plant NAME    plants that bug of planted/ before it runs what else is said
   --compaction    with --seeds: crashes a compacted log at each of its disk operations
@@ -37,9 +38,13 @@ const USAGE = `Usage: npm run simulate -- [options]
 `;
 
 /** The simulations that CI runs, by number of nodes. */
-const CI_WORLDS = [
+const CI_WORLDS: readonly { nodes: number; seeds: number; focus?: Focus }[] = [
   { nodes: 1, seeds: 40 },
   { nodes: 3, seeds: 12 },
+  { nodes: 1, seeds: 3, focus: 'share' },
+  { nodes: 3, seeds: 4, focus: 'share' },
+  { nodes: 1, seeds: 3, focus: 'streams' },
+  { nodes: 3, seeds: 3, focus: 'streams' },
 ];
 
 /** The numbers of nodes, in turn. */
@@ -67,6 +72,7 @@ async function main(): Promise<void> {
       days: { type: 'string' },
       replay: { type: 'string' },
       nodes: { type: 'string' },
+      focus: { type: 'string' },
       plant: { type: 'string' },
       ci: { type: 'boolean', default: false },
       compaction: { type: 'boolean', default: false },
@@ -83,7 +89,8 @@ async function main(): Promise<void> {
   process.exitCode = 1;
   if (values.days !== undefined) return beForDays(numberOf('days', values.days));
   const plant = values.plant === undefined ? undefined : plantOf(values.plant);
-  const search = { ...values, nodes: values.nodes ?? plant?.nodes.toString() };
+  const focus = values.focus === undefined ? plant?.focus : focusOf(values.focus);
+  const search = { ...values, focus, nodes: values.nodes ?? plant?.nodes.toString() };
   const isVerbose = values.seed !== undefined || values.replay !== undefined;
   const run = new Run(!values['no-shrink'], values.twice || values.ci, isVerbose);
   const runAll = async (): Promise<void> => {
@@ -96,11 +103,20 @@ async function main(): Promise<void> {
   run.close();
 }
 
+function focusOf(name: string): Focus {
+  const focus = FOCUSES.find((one) => one === name);
+  if (focus === undefined) throw new Error(`--focus must be ${FOCUSES.join(' or ')}, not ${name}`);
+  return focus;
+}
+
 /**
  * The simulation must find each planted bug, and the transaction model must find no bug in the real
  * coordinator.
  */
 async function runSearches(run: Run): Promise<void> {
+  for (const focus of FOCUSES) {
+    await run.check(`${focus} groups`, async () => run.expectEverythingHappened(focus));
+  }
   for (const plant of PLANTS) {
     await run.check(`planted bug ${plant.name}`, async () => {
       const { seed, failure } = await findPlanted(plant);
@@ -148,12 +164,23 @@ function* worlds(values: {
   readonly hours?: string | undefined;
   readonly replay?: string | undefined;
   readonly nodes: string | undefined;
+  readonly focus: Focus | undefined;
   readonly ci: boolean;
 }): Generator<WorldOptions> {
-  const world = (seed: number, nodes = Number(values.nodes ?? 1)): WorldOptions => ({
+  const world = (
+    seed: number,
+    nodes = Number(values.nodes ?? 1),
+    focus = values.focus,
+  ): WorldOptions => ({
     seed,
     startNode: startBrokerNode,
-    limits: { ...USUAL_LIMITS, nodes, hasCompaction: true },
+    limits: {
+      ...USUAL_LIMITS,
+      nodes,
+      focus,
+      hasCompaction: true,
+      newGroupProbability: values.ci ? 0 : 0.25,
+    },
   });
   if (values.replay !== undefined) {
     const story = JSON.parse(readFileSync(values.replay, 'utf8')) as Story;
@@ -164,8 +191,8 @@ function* worlds(values: {
     const [first = 1, last = first] = values.seeds.split('..').map(Number);
     for (let seed = first; seed <= last; seed += 1) yield world(seed);
   } else if (values.ci) {
-    for (const { nodes, seeds } of CI_WORLDS) {
-      for (let seed = 1; seed <= seeds; seed += 1) yield world(seed, nodes);
+    for (const { nodes, seeds, focus } of CI_WORLDS) {
+      for (let seed = 1; seed <= seeds; seed += 1) yield world(seed, nodes, focus);
     }
   } else {
     const untilMs = performance.now() + Number(values.hours ?? 'Infinity') * 3_600_000;
@@ -193,6 +220,8 @@ class Run {
     transactions: { committed: 0, aborted: 0, unknown: 0, fenced: 0 },
     simulatedMs: 0,
   };
+
+  readonly #groupTotals = { share: new Map<string, number>(), streams: new Map<string, number>() };
 
   constructor(shrinks: boolean, runsTwice: boolean, isVerbose: boolean) {
     this.#shrinks = shrinks;
@@ -230,6 +259,15 @@ class Run {
     }
   }
 
+  /** A check proves nothing if the simulations never came near what it forbids. */
+  expectEverythingHappened(focus: Focus): string {
+    const totals = [...this.#groupTotals[focus]];
+    const missing = totals.filter(([, count]) => count === 0).map(([name]) => name);
+    if (totals.length === 0) throw new Error('no simulation had such a group');
+    if (missing.length > 0) throw new Error(`no simulation had any: ${missing.join(', ')}`);
+    return `all ${totals.length} kinds of events happened`;
+  }
+
   /** Prints the summary and sets the exit code. */
   close(): void {
     const { seeds, runs, failed, events, crashes, acknowledged, commits, simulatedMs } =
@@ -241,6 +279,10 @@ class Run {
         `${this.#totals.cleanings} cleanings, ${commits} commits, ${describeCounts(this.#totals.transactions)}, ${(simulatedMs / 3_600_000).toFixed(1)} simulated hours, ` +
         `${runs} runs, ${(seconds / Math.max(runs, 1)).toFixed(2)} s a run`,
     );
+    for (const focus of FOCUSES) {
+      const counts = Array.from(this.#groupTotals[focus], ([name, count]) => `${count} ${name}`);
+      if (counts.length > 0) print(`${focus} groups: ${counts.join(', ')}`);
+    }
     const { user, system } = process.cpuUsage();
     print(`${((user + system) / 1e6).toFixed(0)} CPU seconds, on src/ ${sourceHash()}`);
     print(`${seeds - failed} passed, ${failed} failed, 0 skipped`);
@@ -259,6 +301,12 @@ class Run {
     for (const key of Object.keys(totals.transactions) as (keyof TransactionCounts)[]) {
       totals.transactions[key] += report.transactions[key];
     }
+    for (const focus of FOCUSES) {
+      const sums = this.#groupTotals[focus];
+      for (const [name, count] of Object.entries(report.groups[focus] ?? {})) {
+        sums.set(name, (sums.get(name) ?? 0) + count);
+      }
+    }
   }
 
   async #tell(options: WorldOptions, failed: WorldReport): Promise<void> {
@@ -275,7 +323,8 @@ class Run {
     for (const fault of report.faults) print(`  ${describeFault(fault)}`);
     print(causes(report.failure).replace(/^/gm, '  '));
     const { nodes } = failed.scenario;
-    const option = nodes === 1 ? '' : ` --nodes ${nodes}`;
+    const focus = options.limits?.focus;
+    const option = `${nodes === 1 ? '' : ` --nodes ${nodes}`}${focus ? ` --focus ${focus}` : ''}`;
     print(`  to see it again: npm run simulate -- --seed ${failed.seed}${option}`);
     const { seed, scenario, faults } = report;
     print(`  as a story:      ${JSON.stringify({ seed, scenario, faults } satisfies Story)}`);

@@ -27,6 +27,7 @@ export function plantedWorld(plant: Plant, seed: number): WorldOptions {
   const limits = {
     ...USUAL_LIMITS,
     nodes: plant.nodes,
+    focus: plant.focus,
     consumerGroupProbability: plant.needsConsumerGroup ? 1 : 0,
   };
   const scenario = drawScenario(new Stream(seed, 'scenario'), limits);
@@ -43,6 +44,10 @@ export async function findPlanted(plant: Plant): Promise<WorldReport> {
   const found = await withPlanted(plant, () =>
     firstFailure(plant.maxSeeds, (seed) => plantedWorld(plant, seed)),
   );
+  const message = found.failure?.message ?? '';
+  if (plant.failure?.test(message) === false) {
+    throw new Error(`seed ${found.seed} reports: ${message}`);
+  }
   const { failure } = await runSeed(plantedWorld(plant, found.seed));
   if (failure !== undefined) {
     throw new Error(`seed ${found.seed} fails without the bug too: ${failure.message}`);

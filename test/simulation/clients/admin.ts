@@ -1,6 +1,7 @@
 /** Administrative requests of the simulation. */
 import { CreateTopics } from '../../../src/protocol/apis';
 import { Errors } from '../../../src/protocol/errors';
+import { DEAD_LETTER_TOPIC } from '../share/plan';
 import type { ReadRecord } from '../world/history';
 import { type Scenario, shapeOf } from '../world/scenario';
 import { type ClusterView, expectNone } from './cluster-view';
@@ -32,6 +33,15 @@ export async function createTopics(cluster: ClusterView, scenario: Scenario): Pr
         { name: 'cleanup.policy', value: 'compact' },
         { name: 'internal.segment.bytes', value: '1000' },
       ],
+    });
+  }
+  if (scenario.share?.hasDeadLetters) {
+    topics.push({
+      name: DEAD_LETTER_TOPIC,
+      numPartitions: 1,
+      replicationFactor: shapeOf(scenario).replicationFactor,
+      assignments: [],
+      configs: [{ name: 'errors.deadletterqueue.group.enable', value: 'true' }],
     });
   }
   await cluster.persist(async () => {

@@ -115,11 +115,16 @@ export class ClusterView {
 
   /** Returns a connection to the leader of a partition. */
   async leader(topic: string, partition: number): Promise<Channel> {
+    const known = this.#leaders.get(`${topic}-${partition}`);
+    return this.channel(known ?? (await this.placeOfLeader(topic, partition)));
+  }
+
+  async placeOfLeader(topic: string, partition: number): Promise<Place> {
     const key = `${topic}-${partition}`;
     if (!this.#leaders.has(key)) await this.#refresh(topic);
     const place = this.#leaders.get(key);
     if (place === undefined) throw new TryAgain(`${key} has no leader`);
-    return this.channel(place);
+    return place;
   }
 
   /** Returns the leader epoch that `leader` found. */

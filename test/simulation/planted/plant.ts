@@ -2,7 +2,7 @@
  * Bugs that are added to the real broker by replacing a method, so `src/` needs no flags for them.
  * `npm run simulate -- --ci` must find each of them.
  */
-import type { Scenario } from '../world/scenario';
+import type { Focus, Scenario } from '../world/scenario';
 
 export interface Plant {
   readonly name: string;
@@ -12,6 +12,10 @@ export interface Plant {
   readonly maxSeeds: number;
   /** Each simulation has a group with the consumer protocol. Otherwise none has, to save time. */
   readonly needsConsumerGroup?: true;
+  /** Each simulation has a group of this kind, and few other clients. */
+  readonly focus?: Focus;
+  /** The violation that the bug must cause. By default, any failure counts. */
+  readonly failure?: RegExp;
   /** Changes the scenario so that the bug has an effect more often. */
   tailor?(scenario: Scenario): Scenario;
   /** Adds the bug to this process, and returns how to remove it. */

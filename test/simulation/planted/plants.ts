@@ -5,6 +5,13 @@ import { keepsEpochAfterTimeout } from './keeps-epoch-after-timeout';
 import { keepsWhatItShouldCut } from './keeps-what-it-should-cut';
 import { marksBeforeDeciding } from './marks-before-deciding';
 import type { Plant } from './plant';
+import {
+  releasesLocksOfOthers,
+  skipsHoles,
+  snapshotsOnlyTheStart,
+  trustsThatItLeads,
+} from './share-groups';
+import { ignoresProcesses, movesRunningTasks } from './streams-groups';
 import { votesTwice } from './votes-twice';
 
 export const PLANTS: readonly Plant[] = [
@@ -14,6 +21,12 @@ export const PLANTS: readonly Plant[] = [
   marksBeforeDeciding,
   keepsEpochAfterTimeout,
   assignsBeforeRevoking,
+  releasesLocksOfOthers,
+  snapshotsOnlyTheStart,
+  skipsHoles,
+  trustsThatItLeads,
+  movesRunningTasks,
+  ignoresProcesses,
 ];
 
 export function plantOf(name: string): Plant {

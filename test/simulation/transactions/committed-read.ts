@@ -153,7 +153,7 @@ async function fetch(
 }
 
 /** The values of transactional producers are short and are not shortened further. */
-function valuesOf(bytes: Buffer, at: number): ReadRecord[] {
+export function valuesOf(bytes: Buffer, at: number): ReadRecord[] {
   if (!batch.hasValidCrc(bytes, at)) throw new Violation('Fetch brought a batch that is corrupt');
   return readAllRecords(bytes, at).map(({ offset, value }) => {
     const text = value?.toString() ?? '';

@@ -52,6 +52,8 @@ export type Fault =
       readonly forMs: number;
       /** Blocks only what the node sends or receives. By default, both. */
       readonly isOneWay?: 'from' | 'to';
+      /** Clients still reach the node. */
+      readonly sparesClients?: true;
     })
   /** All fsyncs of the node take longer for a while. */
   | (OfNode & { readonly kind: 'slow-disk'; readonly factor: number; readonly forMs: number })
@@ -94,6 +96,20 @@ export function drawFaults(chance: Stream, plan: FaultPlan): readonly Fault[] {
   while (atMs < plan.safetyMs) {
     faults.push(drawFault(chance, plan, atMs));
     atMs += chance.between(1, 2 * plan.meanGapMs);
+  }
+  return faults;
+}
+
+/**
+ * Cuts one node after another off from all others, for so long that it is replaced as a leader and
+ * as a coordinator. It does not learn that, and goes on serving clients.
+ */
+export function drawIsolations(chance: Stream, { nodes, safetyMs }: FaultPlan): readonly Fault[] {
+  const faults: Fault[] = [];
+  for (let atMs = chance.between(2000, 8000); nodes > 1 && atMs < safetyMs; ) {
+    const [node, forMs] = [chance.between(1, nodes), chance.between(6000, 12_000)];
+    faults.push({ atMs, node, kind: 'cut', share: 1, seed: 0, forMs, sparesClients: true });
+    atMs += forMs + chance.between(2000, 8000);
   }
   return faults;
 }

@@ -5,6 +5,8 @@ import type { ProducerPlan } from '../clients/producer';
 import type { Stream } from '../engine/seeds';
 import type { CrashKind } from '../engine/simulated-disk';
 import { drawGroup, GROUP, type GroupPlan } from '../groups/plan';
+import { drawShare, QUEUE_TOPIC, type SharePlan } from '../share/plan';
+import { drawStreams, SOURCE_TOPIC, type StreamsPlan } from '../streams/plan';
 import { drawTransactions, type TransactionsPlan } from '../transactions/plan';
 import { brokersOf, drawShape, plainShape, type Shape } from './shape';
 
@@ -28,6 +30,8 @@ export interface Scenario {
   readonly adminPausesMs: readonly number[];
   readonly transactions?: TransactionsPlan;
   readonly group?: GroupPlan;
+  readonly share?: SharePlan;
+  readonly streams?: StreamsPlan;
   /** The usual maximum duration of an fsync. */
   readonly syncUs: number;
   readonly safetyMs: number;
@@ -40,6 +44,8 @@ export interface Scenario {
   readonly compaction?: { readonly segmentMs: number; readonly dedupeBufferBytes: number };
 }
 
+const PLAIN_TOPIC = 'records';
+
 export const shapeOf = ({ nodes, shape }: Scenario): Shape => shape ?? plainShape(nodes);
 
 export interface TopicPlan {
@@ -50,6 +56,9 @@ export interface TopicPlan {
   readonly segmentBytes: number;
 }
 
+export const FOCUSES = ['share', 'streams'] as const;
+export type Focus = (typeof FOCUSES)[number];
+
 export interface ScenarioLimits {
   readonly nodes: number;
   readonly maxMembers: number;
@@ -58,6 +67,10 @@ export interface ScenarioLimits {
   readonly hasCompaction?: boolean;
   /** Of a group with the consumer protocol; 0 by default. */
   readonly consumerGroupProbability?: number;
+  /** Of a share group, and separately of a streams group; 0 by default. */
+  readonly newGroupProbability?: number;
+  /** There is a group of this kind, and no client that it does not need. */
+  readonly focus?: Focus | undefined;
   readonly minSafetyMs: number;
   readonly maxSafetyMs: number;
 }
@@ -73,7 +86,55 @@ export const USUAL_LIMITS: ScenarioLimits = {
 };
 
 export function drawScenario(chance: Stream, limits: ScenarioLimits): Scenario {
-  return withGroup(chance, withCompaction(chance, drawBasics(chance, limits), limits), limits);
+  const basics = withCompaction(chance, drawBasics(chance, limits), limits);
+  if (limits.focus === 'share') return withShare(chance, withOnlyTransactions(basics));
+  if (limits.focus === 'streams') return withStreams(chance, withoutClients(basics));
+  let scenario = withGroup(chance, basics, limits);
+  for (const add of [withShare, withStreams]) {
+    if (chance.chance(limits.newGroupProbability ?? 0)) scenario = add(chance, scenario);
+  }
+  return scenario;
+}
+
+function withoutClients({ transactions: _none, ...scenario }: Scenario): Scenario {
+  return { ...scenario, topics: [], producers: [], consumers: [], members: [], adminPausesMs: [] };
+}
+
+function withOnlyTransactions(scenario: Scenario): Scenario {
+  const { transactions, topics, producers } = scenario;
+  if (transactions === undefined) return withoutClients(scenario);
+  return {
+    ...withoutClients(scenario),
+    transactions: { ...transactions, readers: [], featurePausesMs: [] },
+    topics: topics.filter(({ name }) => name !== PLAIN_TOPIC),
+    producers: producers.filter(({ topic }) => topic !== PLAIN_TOPIC),
+  };
+}
+
+/** The load is small, because consumers judge each record, and some of them several times. */
+function withShare(chance: Stream, scenario: Scenario): Scenario {
+  const partitions = chance.between(1, 2);
+  const topic = { name: QUEUE_TOPIC, partitions, segmentMs: 3000, segmentBytes: 2 ** 20 };
+  const producer = {
+    ...drawProducer(chance, 'pq', { topic: QUEUE_TOPIC, partitions }),
+    maxInFlight: 2,
+    maxPadding: 0,
+    maxPauseMs: chance.pick([300, 1000]),
+  };
+  const output = scenario.transactions?.output;
+  return {
+    ...scenario,
+    share: drawShare(chance, output === undefined ? [topic] : [topic, output]),
+    topics: [...scenario.topics, topic],
+    producers: [...scenario.producers, producer],
+  };
+}
+
+function withStreams(chance: Stream, scenario: Scenario): Scenario {
+  const streams = drawStreams(chance);
+  const { partitions } = streams;
+  const topic = { name: SOURCE_TOPIC, partitions, segmentMs: 60_000, segmentBytes: 2 ** 20 };
+  return { ...scenario, streams, topics: [...scenario.topics, topic] };
 }
 
 function withCompaction(chance: Stream, scenario: Scenario, limits: ScenarioLimits): Scenario {
@@ -93,7 +154,7 @@ function withGroup(chance: Stream, scenario: Scenario, limits: ScenarioLimits): 
 function drawBasics(chance: Stream, limits: ScenarioLimits): Scenario {
   const partitions = chance.between(1, 4);
   const topic = {
-    name: 'records',
+    name: PLAIN_TOPIC,
     partitions,
     segmentMs: chance.pick([500, 3000, 60_000]),
     segmentBytes: chance.pick([50_000, 200_000, 2 ** 20]),

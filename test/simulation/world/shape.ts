@@ -22,6 +22,9 @@ export interface Shape {
   readonly metadataRetentionBytes: number;
 }
 
+/** Of `__consumer_offsets`. Fewer than Kafka's 50, because each start syncs all of them. */
+export const OFFSETS_PARTITIONS = 3;
+
 /** The possible distributions of roles, by number of nodes. */
 const DIVISIONS: ReadonlyMap<number, readonly (readonly [both: number, controllers: number])[]> =
   new Map([

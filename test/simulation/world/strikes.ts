@@ -146,6 +146,7 @@ export class Strikes {
     const name = nodeName(fault.node);
     for (const other of this.#networks.hosts) {
       if (other === name || !chance.chance(fault.share)) continue;
+      if (fault.sparesClients && !this.#nodes.some(({ id }) => nodeName(id) === other)) continue;
       if (fault.isOneWay !== 'to') this.#networks.cutFrom(name, other);
       if (fault.isOneWay !== 'from') this.#networks.cutFrom(other, name);
     }

@@ -161,14 +161,17 @@ export class Watch {
     const known = committed.get(base);
     if (known === text) return;
     const knownEnd = this.#ends.get(name) ?? 0;
-    if (known !== undefined || base < knownEnd) {
+    // A log can be pruned before its first batches are compared, and another replica still has them.
+    const overlaps = ([from, other]: [number, string]): boolean =>
+      from < end && base < Number.parseInt(other, 10);
+    if (base < knownEnd && [...committed].some(overlaps)) {
       throw new Violation(
         `node ${nodeId} has another batch of ${name} at ${base} than was committed there: ` +
           `(end, epoch, checksum) ${text}, and not ${known ?? 'within one'}`,
       );
     }
     committed.set(base, text);
-    this.#ends.set(name, end);
+    this.#ends.set(name, Math.max(end, knownEnd));
   }
 
   #seen(partition: Partition): Seen {

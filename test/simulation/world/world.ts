@@ -21,21 +21,28 @@ import { SimulatedNetworks } from '../engine/simulated-network';
 import { Simulation } from '../engine/simulation';
 import { SimulatedGroup } from '../groups/group';
 import { Ownership } from '../groups/ownership';
+import { configureShareGroup, SimulatedShareGroup } from '../share/group';
+import { Oracle } from '../share/oracle';
+import { QUEUE_TOPIC, STATE_PARTITIONS } from '../share/plan';
+import { RecordLedger } from '../share/record-ledger';
+import { SimulatedStreamsGroup } from '../streams/group';
+import { TaskLedger } from '../streams/task-ledger';
 import type { TransactionCounts } from '../transactions/transaction-history';
 import { WorldTransactions } from '../transactions/world-transactions';
 import { Casualties } from './casualties';
-import { drawFaults, type Fault } from './faults';
+import { drawFaults, drawIsolations, type Fault, type FaultPlan } from './faults';
 import { History, type HistoryCounts, Violation } from './history';
 import type { MetadataLog } from './metadata-replay';
 import { CLIENT_PORT, nodeName, SimulatedNode, type StartNode } from './node';
 import {
   drawScenario,
+  type Focus,
   type Scenario,
   type ScenarioLimits,
   shapeOf,
   USUAL_LIMITS,
 } from './scenario';
-import { brokersOf } from './shape';
+import { brokersOf, OFFSETS_PARTITIONS } from './shape';
 import { Strikes } from './strikes';
 import { Watch } from './watch';
 
@@ -70,6 +77,8 @@ export interface WorldReport extends Story {
   readonly cleanings: number;
   readonly counts: HistoryCounts;
   readonly transactions: TransactionCounts;
+  /** What happened in the share group and the streams group, if the scenario has them. */
+  readonly groups: Readonly<Partial<Record<Focus, Readonly<Record<string, number>>>>>;
 }
 
 const SETUP_LIMIT_MS = 60_000;
@@ -93,6 +102,7 @@ export class World {
   readonly #strikes: Strikes;
   readonly #transactions: WorldTransactions;
   readonly #log: (line: string) => void;
+  readonly #groupCounts: Partial<Record<Focus, Record<string, number>>> = {};
   #machines = 0;
   #cleanings = 0;
   #compareAtMs = 0;
@@ -109,17 +119,7 @@ export class World {
     });
     const scenario = options.scenario ?? drawScenario(this.#simulation.stream('scenario'), limits);
     this.#scenario = scenario;
-    this.#faults =
-      options.faults ??
-      drawFaults(this.#simulation.stream('faults'), {
-        nodes: scenario.nodes,
-        safetyMs: scenario.safetyMs,
-        crashes:
-          scenario.crash === 'process-crash'
-            ? ['process-crash']
-            : ['process-crash', 'power-loss', 'power-loss'],
-        meanGapMs: scenario.meanFaultGapMs,
-      });
+    this.#faults = options.faults ?? this.#drawFaults();
     this.#nodes = range(scenario.nodes).map((index) => this.#makeNode(index + 1, startNode));
     this.#simulation.afterEvent = () => this.#look();
     this.#strikes = new Strikes(
@@ -164,13 +164,28 @@ export class World {
       cleanings: this.#cleanings,
       counts: this.#history.counts,
       transactions: this.#transactions.counts,
+      groups: this.#groupCounts,
     };
+  }
+
+  #drawFaults(): readonly Fault[] {
+    const { nodes, safetyMs, crash, meanFaultGapMs: meanGapMs, share, streams } = this.#scenario;
+    const crashes: FaultPlan['crashes'] =
+      crash === 'process-crash' ? ['process-crash'] : ['process-crash', 'power-loss', 'power-loss'];
+    const plan = { nodes, safetyMs, crashes, meanGapMs };
+    return [
+      ...drawFaults(this.#simulation.stream('faults'), plan),
+      ...(share || streams ? drawIsolations(this.#simulation.stream('isolations'), plan) : []),
+    ].sort((one, other) => one.atMs - other.atMs);
   }
 
   async #phases(): Promise<void> {
     for (const node of this.#nodes) node.boot();
     await this.#until(() => this.#areUp(), SETUP_LIMIT_MS, 'all nodes start');
-    await this.#perform(createTopics(this.#client('admin'), this.#scenario), 'topics are created');
+    const admin = this.#client('admin');
+    const { share } = this.#scenario;
+    if (share) await this.#perform(configureShareGroup(admin, share), 'the group has its settings');
+    await this.#perform(createTopics(admin, this.#scenario), 'topics are created');
 
     const producers = [...this.#producers(), ...this.#tableWriters()];
     const transactors = this.#transactions.transactors();
@@ -205,8 +220,12 @@ export class World {
     const areIdle = (): boolean => clients.every((client) => client.isIdle);
     let committed = this.#transactions.counts.committed;
     const isDone = (): boolean => areIdle() || this.#transactions.counts.committed > committed;
+    const busy = (): string => {
+      const names = clients.filter(({ isIdle }) => !isIdle).map((one) => one.constructor.name);
+      return `all clients come to rest (busy: ${names.join(', ')})`;
+    };
     while (!areIdle()) {
-      await this.#until(isDone, LIVENESS_LIMIT_MS, 'all clients come to rest');
+      await this.#until(isDone, LIVENESS_LIMIT_MS, busy);
       committed = this.#transactions.counts.committed;
     }
   }
@@ -251,11 +270,24 @@ export class World {
   }
 
   #groups(): readonly Client[] {
-    const { group } = this.#scenario;
-    if (group === undefined) return [];
-    const start = (name: string) => this.#clientProcess(name);
-    const failed = (error: unknown) => this.fail(error, 'a client');
-    return [new SimulatedGroup(group, this.#ownership, start, failed)];
+    const { group, share, streams } = this.#scenario;
+    const context = {
+      start: (name: string) => this.#clientProcess(name),
+      failed: (error: unknown) => this.fail(error, 'a client'),
+    };
+    const groups: Client[] = [];
+    if (group !== undefined) groups.push(new SimulatedGroup(group, this.#ownership, context));
+    if (share !== undefined) {
+      const [ledger, oracle] = [new RecordLedger(share), new Oracle(this.#simulation, this.#nodes)];
+      this.#groupCounts.share = ledger.counts;
+      groups.push(new SimulatedShareGroup(share, ledger, oracle, context));
+    }
+    if (streams !== undefined) {
+      const ledger = new TaskLedger();
+      this.#groupCounts.streams = ledger.counts;
+      groups.push(new SimulatedStreamsGroup(streams, ledger, context));
+    }
+    return groups;
   }
 
   #admins(): readonly Client[] {
@@ -263,19 +295,31 @@ export class World {
       const { platform, cluster } = this.#clientProcess(`a${index}`);
       return new SimulatedAdmin(platform, cluster, maxPauseMs, this.#nodes.length === 1);
     });
-    const { moverPauseMs, topics, compaction } = this.#scenario;
+    return [...admins, ...this.#movers()];
+  }
+
+  #movers(): readonly Client[] {
+    const { moverPauseMs, topics, compaction, share, streams } = this.#scenario;
+    if (moverPauseMs === undefined) return [];
     // New replicas of the table copy a log that has gaps.
     const topic = compaction === undefined ? topics[0] : { name: TABLE_TOPIC, partitions: 1 };
-    if (moverPauseMs === undefined || topic === undefined) return admins;
-    const { platform, cluster } = this.#clientProcess('mover');
-    const mover = new SimulatedMover(platform, cluster, {
-      topic: topic.name,
-      partitions: topic.partitions,
-      brokers: this.#brokers().map(({ id }) => id),
-      minReplicas: this.#fewestReplicas(),
-      maxPauseMs: moverPauseMs,
+    const moved = new Set([
+      ...(topic === undefined ? [] : [topic]),
+      ...topics.filter(({ name }) => name === QUEUE_TOPIC),
+      // Coordinators move with the partitions of their logs.
+      ...(share ? [{ name: '__share_group_state', partitions: STATE_PARTITIONS }] : []),
+      ...(share || streams ? [{ name: '__consumer_offsets', partitions: OFFSETS_PARTITIONS }] : []),
+    ]);
+    return Array.from(moved, ({ name, partitions }, index) => {
+      const { platform, cluster } = this.#clientProcess(`mover${index || ''}`);
+      return new SimulatedMover(platform, cluster, {
+        topic: name,
+        partitions,
+        brokers: this.#brokers().map(({ id }) => id),
+        minReplicas: this.#fewestReplicas(),
+        maxPauseMs: moverPauseMs,
+      });
     });
-    return [...admins, mover];
   }
 
   /** If replicas protect each other, their number must not decrease. */
@@ -382,11 +426,17 @@ export class World {
     return this.#nodes.every((node) => node.isUp);
   }
 
-  async #until(condition: () => boolean, limitMs: number, what: string): Promise<void> {
+  async #until(
+    condition: () => boolean,
+    limitMs: number,
+    what: string | (() => string),
+  ): Promise<void> {
     const isDone = (): boolean => this.#failure !== undefined || condition();
     await this.#simulation.run(this.#simulation.nowMs + limitMs, isDone);
     if (this.#failure !== undefined) throw this.#failure;
-    if (!condition()) throw new Violation(`it took more than ${limitMs} ms until ${what}`);
+    if (condition()) return;
+    const goal = typeof what === 'string' ? what : what();
+    throw new Violation(`it took more than ${limitMs} ms until ${goal}`);
   }
 
   async #perform(promise: Promise<unknown>, what: string): Promise<void> {

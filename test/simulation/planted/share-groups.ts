@@ -1,0 +1,108 @@
+/** Bugs in share groups. Each rule of the simulator has at least one that only this rule finds. */
+import { StatePersister } from '../../../src/broker/share/persister';
+import { LedPartition } from '../../../src/server/share/led-partition';
+import { ShareState } from '../../../src/share/coordinator/state';
+import { mergeBatches } from '../../../src/share/coordinator/state-batches';
+import { RecordState } from '../../../src/share/record-state';
+import { SharePartition } from '../../../src/share/share-partition';
+import { type Plant, patch } from './plant';
+
+const ON_ONE_NODE = { nodes: 1, maxSeeds: 20, focus: 'share' } as const;
+
+/** A leader that releases the records of all members when the session of one ends. */
+export const releasesLocksOfOthers: Plant = {
+  ...ON_ONE_NODE,
+  name: 'releases-locks-of-others',
+  failure: /has two valid locks/,
+  plant: () =>
+    patch(
+      SharePartition.prototype,
+      'release',
+      (release) =>
+        function (this: SharePartition, leaving, rules) {
+          const members = new Set([leaving, ...this.locks.map(({ memberId }) => memberId)]);
+          for (const memberId of members) release.call(this, memberId, rules);
+        },
+    ),
+};
+
+/** A share coordinator whose snapshots keep the start offset, but not the states above it. */
+export const snapshotsOnlyTheStart: Plant = {
+  ...ON_ONE_NODE,
+  name: 'snapshots-only-the-start',
+  failure: /its acceptance was confirmed/,
+  plant: () =>
+    patch(
+      ShareState.prototype,
+      'replay',
+      (replay) =>
+        function (this: ShareState, record, at) {
+          if (record.type === 'ShareSnapshot' && record.value !== null) {
+            Object.assign(record.value, { stateBatches: [] });
+          }
+          replay.call(this, record, at);
+        },
+    ),
+};
+
+/** A new leader that takes the holes between the stored ranges for finished records. */
+export const skipsHoles: Plant = {
+  ...ON_ONE_NODE,
+  name: 'skips-holes',
+  failure: /was given up after/,
+  plant: () =>
+    patch(
+      StatePersister.prototype,
+      'read',
+      (read) =>
+        async function (this: StatePersister, ...args) {
+          const stored = await read.apply(this, args);
+          if ('errorCode' in stored) return stored;
+          const { startOffset, stateBatches } = stored;
+          const everything = {
+            firstOffset: startOffset,
+            lastOffset: stateBatches.at(-1)?.lastOffset ?? -2,
+            deliveryState: RecordState.archived,
+            deliveryCount: 0,
+          };
+          return { ...stored, stateBatches: mergeBatches(stateBatches, [everything], startOffset) };
+        },
+    ),
+};
+
+/** A leader that delivers records without asking whether it was deposed, as Kafka's leaders do. */
+export const trustsThatItLeads: Plant = {
+  name: 'trusts-that-it-leads',
+  nodes: 3,
+  maxSeeds: 60,
+  focus: 'share',
+  failure: /by a deposed leader/,
+  // Other faults would mostly end the isolation of a node, or its process.
+  tailor: ({ moverPauseMs: _nobody, ...scenario }) => ({ ...scenario, meanFaultGapMs: 1e6 }),
+  plant() {
+    const { prototype } = LedPartition;
+    // To the leader, each fetch seems to have arrived before its last write.
+    const restorers = [
+      patch(prototype, 'confirm', () => () => undefined),
+      patch(
+        prototype,
+        'availableBytes',
+        (availableBytes) =>
+          function (this: LedPartition, _tick, ...rest) {
+            return availableBytes.call(this, -1, ...rest);
+          },
+      ),
+      patch(
+        prototype,
+        'acquire',
+        (acquire) =>
+          function (this: LedPartition, request, limit, rules) {
+            return acquire.call(this, request, { ...limit, tick: -1 }, rules);
+          },
+      ),
+    ];
+    return () => {
+      for (const restore of restorers) restore();
+    };
+  },
+};

@@ -1,0 +1,30 @@
+/**
+ * Counts how often leaders acquire each record. Consumers cannot do that, because a record also uses
+ * an attempt if the response is lost.
+ */
+import { LedPartition } from '../../../src/server/share/led-partition';
+import { patch } from '../planted/plant';
+import type { RecordLedger } from './record-ledger';
+
+let watcher: RecordLedger | undefined;
+
+patch(
+  LedPartition.prototype,
+  'acquire',
+  (acquire) =>
+    function (this: LedPartition, ...args) {
+      const delivery = acquire.apply(this, args);
+      const { topic, index } = this.partition;
+      for (const { firstOffset, lastOffset } of delivery?.acquiredRecords ?? []) {
+        for (let offset = firstOffset; offset <= lastOffset; offset += 1) {
+          watcher?.attempted(`${topic}-${index}`, offset);
+        }
+      }
+      return delivery;
+    },
+);
+
+/** Replaces the ledger of the previous simulation. Only one runs at a time. */
+export function watchAttempts(ledger: RecordLedger): void {
+  watcher = ledger;
+}
