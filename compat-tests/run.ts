@@ -28,6 +28,7 @@ import { suite as kafkaTools } from './kafka-tools/suite';
 import { suite as kafkajs } from './kafkajs/suite';
 import { suite as kcat } from './kcat/suite';
 import { suites as librdkafkaGroups } from './librdkafka/consumer-protocol';
+import { suites as librdkafkaShare } from './librdkafka/share-consumer';
 import { suite as librdkafka } from './librdkafka/suite';
 import { suite as mixed } from './mixed/suite';
 import { suites as moving } from './moving/suite';
@@ -36,6 +37,7 @@ import { suite as prometheus } from './prometheus/suite';
 import { suites as randomResets } from './reset/random';
 import { suites as reset } from './reset/suite';
 import { suites as security } from './security/suite';
+import { suites as share } from './share/suite';
 import * as streamsGroups from './streams/groups';
 import { suite as streams } from './streams/suite';
 import { commandLine, numberOf } from './support/command-line';
@@ -69,6 +71,8 @@ const SUITES: readonly AnySuite[] = [
   java,
   ...groups,
   ...librdkafkaGroups,
+  ...share,
+  ...librdkafkaShare,
   mixed,
   ...moving,
   ...security,

@@ -23,10 +23,13 @@ const TESTS = [
   // Only for the consumer group protocol.
   ...['0018', '0019', '0026', '0029', '0042', '0045', '0050', '0056', '0069', '0083'],
   ...['0089', '0091', '0093', '0113', '0118', '0122', '0137'],
+  // The share consumer.
+  ...['0170', '0171', '0172', '0173', '0174', '0175', '0176', '0177', '0178', '0179', '0180'],
+  ...['0181', '0184', '0185'],
 ];
 /** Files that all tests need. */
 const COMMON = 'test rusage testcpp tinycthread tinycthread_extra rdlist sockem sockem_ctrl';
-const WITHOUT = 'gssapi curl zlib zstd lz4-ext syslog debug-symbols optimization';
+const WITHOUT = 'gssapi curl lz4-ext syslog debug-symbols optimization';
 const BUILD_TIMEOUT_MS = 900_000;
 const TEST_TIMEOUT_MS = 1_800_000;
 
@@ -34,7 +37,7 @@ const TEST_TIMEOUT_MS = 1_800_000;
 export const SETTINGS_FILE = resolve(__dirname, 'cluster.properties');
 
 const cache = process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache');
-const home = join(cache, `ottla-librdkafka-tests-${VERSION}`);
+const home = join(cache, `ottla-librdkafka-tests-${VERSION}-with-codecs`);
 const tests = join(home, 'tests');
 const overrides = resolve(__dirname, 'overrides.cpp');
 /** The name changes with the contents, so that a runner in the cache never lacks a test. */
@@ -53,6 +56,8 @@ export async function missingTests(): Promise<string | undefined> {
   const headers = [
     ['RapidJSON', 'rapidjson/document.h'],
     ['OpenSSL', 'openssl/ssl.h'],
+    ['zlib', 'zlib.h'],
+    ['zstd', 'zstd.h'],
   ];
   for (const [library, header] of headers) {
     const source = { input: `#include <${header}>\n` };
@@ -96,8 +101,7 @@ export async function runTests(
     timeoutMs: TEST_TIMEOUT_MS,
     env: {
       TESTS: numbers.join(','),
-      // From 4.2 on, the tests use share groups, which ottla does not support yet.
-      TEST_KAFKA_VERSION: '4.1.0',
+      TEST_KAFKA_VERSION: '4.4.0',
       RDKAFKA_TEST_CONF: configuration,
       // The tests run $KAFKA_PATH/bin/kafka-acls.sh and kafka-topics.sh for these brokers.
       KAFKA_PATH: __dirname,
@@ -138,14 +142,17 @@ export function countsOf(results: readonly TestResult[]): Counts {
 }
 
 /** Prints a line for each test, and the settings of the cluster. */
-export function printResults(suite: string, results: readonly TestResult[]): void {
+export function printResults(
+  suite: string,
+  results: readonly TestResult[],
+  settings = neededSettings(SETTINGS_FILE),
+): void {
   for (const { name, state, seconds, message } of results) {
     const verdict = state === 'PASSED' || state === 'FAILED' ? state : `FAILED (${state})`;
     process.stdout.write(`${suite}: ${verdict} ${name} (${seconds} s) ${message}\n`);
   }
   if (results.length === 0) return;
-  const settings = neededSettings(SETTINGS_FILE).join(', ');
-  process.stdout.write(`${suite}: the tests on three nodes need the settings ${settings}\n`);
+  process.stdout.write(`${suite}: the tests need the settings ${settings.join(', ')}\n`);
 }
 
 async function fetchSources(): Promise<void> {
@@ -197,7 +204,7 @@ async function buildTests(): Promise<void> {
     '-Wl,--wrap=test_sub_start,--wrap=SSL_connect,--wrap=sleep,--wrap=test_consumer_subscribe',
   ];
   const libraries = ['-L../src-cpp', '-L../src', '-lrdkafka++', '-lrdkafka'];
-  const system = ['-lssl', '-lcrypto', '-lm', '-ldl', '-lpthread', '-lrt'];
+  const system = ['-lssl', '-lcrypto', '-lz', '-lzstd', '-lm', '-ldl', '-lpthread', '-lrt'];
   await runWell(
     'g++',
     [...link, ...objects, 'overrides.o', ...libraries, ...system, '-o', runner],

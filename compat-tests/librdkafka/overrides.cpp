@@ -1,4 +1,4 @@
-// Leaves out parts of librdkafka's tests that cannot run here, and removes three races.
+// Leaves out the part of librdkafka's tests that needs Java, and removes three races.
 #include <cstdarg>
 #include <cstdio>
 #include <cstring>
@@ -29,6 +29,19 @@ extern "C" unsigned __wrap_sleep(unsigned seconds) {
   return __real_sleep(waits_for_sessions && seconds == 6 ? 7 : seconds);
 }
 
+// Notes when that part of 0081 runs. The linker replaces test_sub_start with this function.
+extern "C" int __real_test_sub_start(const char *, int, int, const char *, ...);
+extern "C" int __wrap_test_sub_start(const char *function, int line, int is_quick,
+                                     const char *format, ...) {
+  waits_for_sessions = strcmp(function, "do_test_DescribeConsumerGroups") == 0;
+  char text[256];
+  va_list arguments;
+  va_start(arguments, format);
+  vsnprintf(text, sizeof(text), format, arguments);
+  va_end(arguments);
+  return __real_test_sub_start(function, line, is_quick, "%s", text);
+}
+
 // 0118 assumes that its second consumer loses partitions only when it closes. With the consumer
 // protocol, that holds only if the first consumer joins first, but both subscribe at the same time.
 extern "C" void __real_test_consumer_subscribe(rd_kafka_t *, const char *);
@@ -39,20 +52,6 @@ extern "C" void __wrap_test_consumer_subscribe(rd_kafka_t *consumer, const char 
     waits = rd_kafka_consumer_group_metadata_generation_id(group) <= 0;
     rd_kafka_consumer_group_metadata_destroy(group);
   }
-}
-
-// ottla does not have share groups yet. The linker replaces test_sub_start with this function.
-extern "C" int __real_test_sub_start(const char *, int, int, const char *, ...);
-extern "C" int __wrap_test_sub_start(const char *function, int line, int is_quick,
-                                     const char *format, ...) {
-  waits_for_sessions = strcmp(function, "do_test_DescribeConsumerGroups") == 0;
-  if (strstr(function, "share") != nullptr) return 0;
-  char text[256];
-  va_list arguments;
-  va_start(arguments, format);
-  vsnprintf(text, sizeof(text), format, arguments);
-  va_end(arguments);
-  return __real_test_sub_start(function, line, is_quick, "%s", text);
 }
 
 // If the broker's certificate arrives during the first call of SSL_connect, librdkafka reports a

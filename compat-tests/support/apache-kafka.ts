@@ -4,7 +4,7 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
-import { delimiter, join, resolve } from 'node:path';
+import { delimiter, dirname, join, resolve } from 'node:path';
 import { cacheFolder } from './cache';
 import { JavaTools } from './java-tools';
 import { temporaryFolder } from './ottla';
@@ -124,7 +124,8 @@ export async function formatKafka(
 /** Compiles a class with Kafka's clients on the class path, and returns how to run it. */
 export async function compileWithKafka(source: string, folder: string): Promise<JavaClass> {
   const libs = [home, extra].map((path) => join(path, 'libs', '*')).join(delimiter);
-  await runWell('javac', ['-cp', libs, '-d', folder, source], { timeoutMs: 120_000 });
+  const paths = ['-cp', libs, '-sourcepath', dirname(source), '-d', folder];
+  await runWell('javac', [...paths, source], { timeoutMs: 120_000 });
   return (className, args) => [
     ...['-Xmx128m', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC'],
     ...['-cp', [folder, libs].join(delimiter), LOGGING_OPTION, className, ...args],

@@ -1,0 +1,72 @@
+/** librdkafka's own tests of its share consumer (KIP-932). */
+import { join } from 'node:path';
+import { missingKafka, withNewKafka } from '../support/apache-kafka';
+import { startOttla, temporaryFolder } from '../support/ottla';
+import type { ClientTestsSuite } from '../support/suite';
+import { countsOf, missingTests, printResults, runTests, type TestResult } from './build';
+
+const QUICK = ['0175'];
+/** These wait for many heartbeats, or for locks to expire. */
+const SLOW = [
+  '0170',
+  '0171',
+  '0172',
+  '0173',
+  '0174',
+  '0176',
+  '0177',
+  '0178',
+  '0179',
+  '0180',
+  '0181',
+  '0184',
+  '0185',
+];
+/** The settings with which librdkafka's project runs its brokers. */
+const SETTINGS = ['num.partitions=4', 'group.share.min.record.lock.duration.ms=1000'];
+
+export const suites: readonly ClientTestsSuite[] = [
+  suiteOf('share', QUICK, withOttla),
+  { ...suiteOf('share-librdkafka', SLOW, withOttla), isLong: true },
+  {
+    ...suiteOf('share-librdkafka-kafka', [...QUICK, ...SLOW], (use) =>
+      withNewKafka(SETTINGS.join('\n'), use),
+    ),
+    isLong: true,
+    missing: async () => (await missingTests()) ?? missingKafka(),
+  },
+];
+
+type WithBroker = (use: (server: string) => Promise<void>) => Promise<void>;
+
+function suiteOf(name: string, tests: readonly string[], withBroker: WithBroker): ClientTestsSuite {
+  return {
+    name,
+    missing: missingTests,
+    runTests: async ({ only = '' }) => {
+      const wanted = tests.filter((test) => new RegExp(only).test(test));
+      if (wanted.length === 0) return countsOf([]);
+      const folder = temporaryFolder();
+      let results: TestResult[] = [];
+      await withBroker(async (server) => {
+        // The tests wait most of the time, so they all run at once.
+        const properties = { 'bootstrap.servers': server };
+        results = await runTests(wanted, properties, folder.path, {}, wanted.length);
+      }).finally(folder.end);
+      printResults(name, results, SETTINGS);
+      return countsOf(results);
+    },
+  };
+}
+
+async function withOttla(use: (server: string) => Promise<void>): Promise<void> {
+  const folder = temporaryFolder();
+  const flags = SETTINGS.flatMap((setting) => ['--set', setting]);
+  const ottla = await startOttla(join(folder.path, 'data'), flags);
+  try {
+    await use(ottla.bootstrapServers);
+  } finally {
+    await ottla.stop();
+    folder.end();
+  }
+}
