@@ -103,8 +103,11 @@ async function split(name, entry, inputs, options) {
     `${name}.lazy.js`,
     required.map((path) => `lazyModules['${path}'] = () => require('./${path}');`),
     {
-      banner: { js: `${start}module.exports = (sharedModules) => { const lazyModules = {};` },
-      footer: { js: 'return lazyModules; };' },
+      // V8 compiles a function in parentheses at once. Otherwise it would parse the file twice.
+      banner: {
+        js: `${start}module.exports = (function (sharedModules) { const lazyModules = {};`,
+      },
+      footer: { js: 'return lazyModules; });' },
       plugins: [replacing((path) => shared.includes(path), sharedModule)],
     },
   );

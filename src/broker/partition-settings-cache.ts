@@ -5,11 +5,15 @@ import { type PartitionSettings, partitionSettings } from '../replication/partit
 import type { Settings } from '../settings/settings';
 import { TopicSettings } from '../settings/topic-settings';
 
+interface Entry {
+  readonly broker: Overrides;
+  readonly cluster: Overrides;
+  readonly of: PartitionSettings;
+}
+
 export class PartitionSettingsCache {
-  /** Most topics have no settings of their own and share this object. */
-  #shared:
-    | { readonly broker: Overrides; readonly cluster: Overrides; readonly of: PartitionSettings }
-    | undefined;
+  /** By the topic's own settings. Most topics have none, and share one entry. */
+  readonly #known = new WeakMap<Overrides, Entry>();
 
   constructor(private readonly settings: Settings) {}
 
@@ -18,16 +22,16 @@ export class PartitionSettingsCache {
     const own = image.configOf({ type: 'topic', name: topic });
     const broker = image.configOf({ type: 'broker', name: String(this.settings.nodeId) });
     const cluster = image.configOf({ type: 'broker', name: '' });
+    const known = this.#known.get(own);
+    if (known?.broker === broker && known.cluster === cluster) return known.of;
     const topicSettings = new TopicSettings({
       topic: own,
       broker,
       cluster,
       static: this.settings.propertiesAndOldDefaults,
     });
-    if (own.size > 0) return partitionSettings(topicSettings);
-    if (this.#shared?.broker !== broker || this.#shared.cluster !== cluster) {
-      this.#shared = { broker, cluster, of: partitionSettings(topicSettings) };
-    }
-    return this.#shared.of;
+    const of = partitionSettings(topicSettings);
+    this.#known.set(own, { broker, cluster, of });
+    return of;
   }
 }

@@ -285,8 +285,8 @@ export const KEPT: readonly (Difference & { readonly reason: string })[] = [
   },
   {
     kafka:
-      'After an offset reset, a share partition can show leader epoch 0 until its leader changes. ' +
-      'The state of a deleted topic stays if its share coordinator was not running.',
+      'After an offset reset, a share partition can show leader epoch 0 until its leader ' +
+      'changes. The state of a deleted topic stays if its share coordinator was not running.',
     ottla: 'The leader stores its epoch again, and the next coordinator removes that state.',
     reason: 'These are faults, and no application can rely on them.',
   },

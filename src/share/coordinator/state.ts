@@ -1,4 +1,4 @@
-/** What the records of one partition of `__share_group_state` say. Kafka reads them the same way. */
+/** What the records of one partition of `__share_group_state` say. Kafka reads them alike. */
 import type { LeaderEpoch, Offset } from '../../base/ids';
 import type { ReplayedAt, State } from '../../machine/machine';
 import type { RecordOf } from '../../machine/record-codec';
