@@ -31,7 +31,7 @@ export async function compareDumps(folder: string): Promise<Set<string>> {
       if (type !== '' && !/^(Share|Streams)/.test(type)) return;
       types.add(type);
       const expected = [keyText, valueText].map((text) =>
-        text === '<DELETE>' ? null : JSON.parse(text).data,
+        text === '<DELETE>' ? null : JSON.parse(withExactNumbers(text)).data,
       );
       deepStrictEqual(withFieldsOf(expected, [key, value]), expected, `${type} differs`);
     });
@@ -50,6 +50,12 @@ async function dumpedRecords(folder: string, partitions: RegExp): Promise<Dumped
   const batches = stdout.split('\n').flatMap((line) => (line === '' ? [] : [JSON.parse(line)]));
   return batches.flatMap(({ isControl, records }) => (isControl ? [] : records));
 }
+
+/** ottla shows numbers beyond 2^53 as strings. */
+const withExactNumbers = (json: string): string =>
+  json.replace(/(?<=":)-?\d{16,}/g, (digits) =>
+    Number.isSafeInteger(Number(digits)) ? digits : `"${digits}"`,
+  );
 
 /** Kafka leaves out tagged fields that have their default. */
 function withFieldsOf(model: unknown, value: unknown): unknown {
