@@ -102,7 +102,7 @@ describe.each(TARGETS)('on %s', (_, start) => {
   });
 
   test('the member survives advanceTime and a move, and returns after its session', async () => {
-    const target = await start();
+    const target = await start({ settings: { 'log.retention.ms': -1 } });
     const { state } = applicationOf(target);
     await target.waitForGroup('g', PATIENT);
     const { joins } = state;
