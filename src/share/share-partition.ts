@@ -246,7 +246,7 @@ export class SharePartition {
     }
   }
 
-  /** Releases the records of a member. Those that it has acknowledged follow if their write fails. */
+  /** Releases the records of a member. Acknowledged ones follow if their write fails. */
   release(memberId: string, rules: ShareRules): void {
     for (const range of this.#ranges) {
       if (range.memberId === memberId) range.lockedUntilMs = -Infinity;
@@ -365,7 +365,7 @@ export class SharePartition {
     return range;
   }
 
-  /** Splits ranges at the borders of `spans`, which ascend. Returns those inside, with their span. */
+  /** Splits ranges at the borders of ascending `spans`. Returns those inside, with their span. */
   #cut<Span extends OffsetRange>(spans: readonly Span[]): readonly (readonly [Range, Span])[] {
     if (spans.length === 0) return [];
     const all: Range[] = [];

@@ -4,7 +4,7 @@
  */
 import { deferred } from '../../base/deferred';
 import type { LeaderEpoch, Offset } from '../../base/ids';
-import type { Timer } from '../../platform/platform';
+import type { Clock, Logger, Offload, Timer } from '../../platform/platform';
 import { type ErrorCode, Errors, errorName } from '../../protocol/errors';
 import type { Partition } from '../../replication/partition/partition';
 import { Change } from '../../replication/purgatory';
@@ -23,14 +23,18 @@ import {
   SharePartition,
 } from '../../share/share-partition';
 import type { FileSlice } from '../../storage/log/log';
-import type { Services } from '../services';
+import type { Activity } from '../activity/activity';
 import { chooseStartOffset, readSpans } from './log-reads';
 
 /** How long a response of the coordinator proves that nobody has replaced the stored state. */
 const CONFIRMED_FOR_MS = 1000;
 const FETCHES_PER_TURN = 50;
 
-export interface LeaderContext extends Pick<Services, 'clock' | 'logger' | 'offload' | 'activity'> {
+export interface LeaderContext {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly offload: Offload;
+  readonly activity: Pick<Activity, 'counters'>;
   readonly persister: Persister;
   readonly deadLetters: DeadLetters;
   rulesOf(groupId: string): ShareRules;

@@ -4,9 +4,9 @@ import type { MetadataDelta } from '../../metadata/image/delta';
 import type { MetadataImage } from '../../metadata/image/image';
 import { Errors } from '../../protocol/errors';
 import type { Partition } from '../../replication/partition/partition';
+import type { Settings } from '../../settings/settings';
 import { coordinatorKey, type SharePartitionKey } from '../../share/persister';
 import { type ShareRules, shareRules } from '../../share/rules';
-import type { Services } from '../services';
 import { type LeaderContext, LedPartition } from './led-partition';
 import { partitionKey, type ShareSession, ShareSessions } from './sessions';
 
@@ -14,7 +14,7 @@ export type ShareLeaderOptions = Omit<
   LeaderContext,
   'rulesOf' | 'nextTick' | 'hasOtherBrokers' | 'onClosed'
 > &
-  Pick<Services, 'settings' | 'image'>;
+  { readonly settings: Settings; image(): MetadataImage };
 
 export class ShareLeader {
   readonly sessions = new ShareSessions();
@@ -60,7 +60,7 @@ export class ShareLeader {
     return led?.closedWith === undefined ? led : undefined;
   }
 
-  /** Starts to load the share partition if necessary. Undefined if this broker is not the leader. */
+  /** Starts to load the share partition if necessary. Undefined if this broker does not lead. */
   use(session: ShareSession, partition: Partition): LedPartition | undefined {
     if (!partition.isLeader || this.#isStopped) return undefined;
     const key = {
