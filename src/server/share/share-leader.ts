@@ -13,8 +13,7 @@ import { partitionKey, type ShareSession, ShareSessions } from './sessions';
 export type ShareLeaderOptions = Omit<
   LeaderContext,
   'rulesOf' | 'nextTick' | 'hasOtherBrokers' | 'onClosed'
-> &
-  { readonly settings: Settings; image(): MetadataImage };
+> & { readonly settings: Settings; image(): MetadataImage };
 
 export class ShareLeader {
   readonly sessions = new ShareSessions();
