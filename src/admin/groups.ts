@@ -45,7 +45,7 @@ export interface Subtopology {
   readonly changelogs: readonly string[];
 }
 
-/** The tasks of a member, with the names that Kafka Streams logs: `0_3` is subtopology 0, partition 3. */
+/** Tasks have the names that Kafka Streams logs: `0_3` is partition 3 of subtopology 0. */
 export interface Tasks {
   readonly active: readonly string[];
   readonly standby: readonly string[];

@@ -118,7 +118,7 @@ async function openTransaction(facts: ShareFacts): Promise<Finding | undefined> 
   return one && heldBack(facts, one, who);
 }
 
-/** Nothing stores where a group began. It is certain only if the brokers have seen its whole life. */
+/** Nothing stores where a group began. Only brokers that have seen its whole life can be sure. */
 async function skipped(facts: ShareFacts): Promise<Finding | undefined> {
   const { client, description, connections, settings, all } = facts;
   const { group } = description;

@@ -9,7 +9,7 @@ import { type Finding, found, say } from './sentence';
 
 const MAX_TOPICS = 200;
 
-/** By the code of a status in StreamsGroupHeartbeat. Other codes do not keep tasks from a member. */
+/** By the code of a status in StreamsGroupHeartbeat. The others do not hold back tasks. */
 const STATUSES: Readonly<Record<number, { isProblem: boolean; remedy: string }>> = {
   2: {
     isProblem: true,

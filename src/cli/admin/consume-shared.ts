@@ -1,4 +1,4 @@
-/** `ottla consume --share-group`: takes messages from a queue, and accepts those that it has printed. */
+/** `ottla consume --share-group`: prints the messages of a queue, and then accepts them. */
 import { type ClusterClient, isRequestError, orError } from '../../admin/cluster-client';
 import { currentOffsets } from '../../admin/group-offsets';
 import { partitionsOf } from '../../admin/partitions';
@@ -85,8 +85,9 @@ export async function consumeShared(
   }
   if (count > 0 || isStopped) return;
   printError(
-    `ottla: the share group ${group} has no messages now. Add --follow to wait for new ones. A new ` +
-      `group skips the older ones by default; to get them, run: ${rewind(group, topic, 'earliest')}`,
+    `ottla: the share group ${group} has no messages now. Add --follow to wait for new ones.\n` +
+      'By default, a new group skips the older ones. To get them, run: ' +
+      rewind(group, topic, 'earliest'),
   );
 }
 

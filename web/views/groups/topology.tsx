@@ -1,5 +1,5 @@
 /** The parts of a streams application, and the topics between them. */
-import { formatNumber, plural } from '../../lib/format';
+import { plural } from '../../lib/format';
 import { Badge, Name, TopicLink } from '../../ui';
 import type { Group } from './labels';
 import { Line, More } from './members';
@@ -32,7 +32,7 @@ export function Topology({ group: { topology } }: { group: Group }) {
       <small>
         The topology has the epoch {epoch}.
         {subtopologies.length < subtopologyCount &&
-          ` These are ${formatNumber(subtopologies.length)} of its ${plural(subtopologyCount, 'part')}.`}
+          ` These are the first ${subtopologies.length} of ${plural(subtopologyCount, 'part')}.`}
       </small>
     </>
   );
