@@ -4,7 +4,7 @@ import { CONSUMER_PROTOCOL_TYPE } from '../../protocol/consumer-protocol';
 import { FIRST_EPOCH } from '../epochs/group';
 import type { Committer } from '../epochs/offset-fencing';
 import { type PartitionList, partitionKey } from '../epochs/partitions';
-import { RevokingGroup } from '../epochs/revoking';
+import { RevokingGroup } from '../epochs/revoking-group';
 import { Counts, Table } from '../epochs/table';
 import { type Assignment, FIRST_ASSIGNMENT, type Member, MemberState, ownedKeys } from './member';
 import { assignmentFromRecord, type ConsumerRecord } from './record';

@@ -1,7 +1,7 @@
 /** A streams group (KIP-1071) as its records describe it. */
 import { FIRST_EPOCH } from '../epochs/group';
 import type { Committer } from '../epochs/offset-fencing';
-import { RevokingGroup } from '../epochs/revoking';
+import { RevokingGroup } from '../epochs/revoking-group';
 import { type Assignment, FIRST_ASSIGNMENT, type Member, MemberState } from './member';
 import { assignmentFromRecord, type EpochValue, type StreamsRecord } from './record';
 import { NO_TASK_LISTS, type TaskLists, taskOf } from './tasks';

@@ -1,0 +1,65 @@
+/** A group in which each partition or active task has one owner, who revokes it for the next. */
+import type { MemberName } from '../../protocol/rebalances';
+import { EpochGroup, type EpochMember } from './group';
+import type { Committer } from './offset-fencing';
+import { Counts, Table } from './table';
+
+interface EpochAssignment {
+  readonly memberEpoch: number;
+}
+
+/** `Assignment` is what one member has now. */
+export abstract class RevokingGroup<
+  Member extends EpochMember & MemberName = EpochMember & MemberName,
+  Target = unknown,
+  Assignment extends EpochAssignment = EpochAssignment,
+> extends EpochGroup<Member, Target> {
+  /** By member id. */
+  protected readonly assignments: Table<Assignment>;
+  /** The partitions or active tasks that have an owner, also if it must revoke them. */
+  readonly owned: Counts;
+  /** How many members have all that their epoch gives them, by that epoch. */
+  readonly #settled: Counts;
+
+  constructor(groupId: string, base?: RevokingGroup<Member, Target, Assignment>) {
+    super(groupId, base);
+    this.assignments = new Table(base?.assignments);
+    this.owned = new Counts(base?.owned);
+    this.#settled = new Counts(base === undefined ? base : base.#settled);
+  }
+
+  abstract assignmentOf(memberId: string): Assignment;
+  abstract isRevoking(memberId: string): boolean;
+  /** Undefined if the group has no such member. */
+  abstract committer(memberId: string): Committer | undefined;
+  /** Whether the member neither revokes nor waits for anything. */
+  protected abstract isSettled(assignment: Assignment): boolean;
+  protected abstract ownedBy(assignment: Assignment): readonly string[];
+
+  get state(): string {
+    if (this.members.size === 0) return 'Empty';
+    if (this.epoch > this.assignmentEpoch) return 'Assigning';
+    return this.#settled.get(String(this.assignmentEpoch)) === this.members.size
+      ? 'Stable'
+      : 'Reconciling';
+  }
+
+  /** Whether the member has reached its target. */
+  isReconciled(memberId: string): boolean {
+    const assignment = this.assignmentOf(memberId);
+    return this.isSettled(assignment) && assignment.memberEpoch === this.assignmentEpoch;
+  }
+
+  /** Undefined removes the assignment. */
+  protected setAssignment(memberId: string, assignment: Assignment | undefined): void {
+    this.#count(this.assignments.get(memberId), -1);
+    this.assignments.set(memberId, assignment);
+    this.#count(assignment, 1);
+  }
+
+  #count(assignment: Assignment | undefined, change: 1 | -1): void {
+    if (assignment === undefined) return;
+    this.owned.add(this.ownedBy(assignment), change);
+    if (this.isSettled(assignment)) this.#settled.add([String(assignment.memberEpoch)], change);
+  }
+}
