@@ -260,7 +260,7 @@ const ROWS = [
     'The largest write buffer that a group coordinator keeps for reuse.',
     { valid: atLeast(524288), update: 'cluster-wide', isIgnored: true }),
   list('group.coordinator.rebalance.protocols', 'classic,consumer,streams', 'medium',
-    'The group protocols that clients can use. Only `consumer` and `streams` can be turned on and off.',
+    'The group protocols that clients can use. Only `consumer` and `streams` can be turned off.',
     { valid: listOf('consumer', 'classic', 'share', 'streams') }),
   int('group.coordinator.threads', '4', 'high',
     'The number of threads of group coordinators.', { valid: atLeast(1), isIgnored: true }),

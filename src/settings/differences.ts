@@ -271,8 +271,8 @@ export const KEPT: readonly (Difference & { readonly reason: string })[] = [
   },
   {
     kafka:
-      'A member of a streams group can miss its tasks after a lost response, keep the endpoint of ' +
-      'a member that has left, or get UNKNOWN_SERVER_ERROR for a missing source topic.',
+      'A member of a streams group can miss its tasks after a lost response, keep the endpoint ' +
+      'of a member that has left, or get UNKNOWN_SERVER_ERROR for a missing source topic.',
     ottla: 'It gets the [right answer](streams-groups.md#differences-from-apache-kafka-44).',
     reason: 'These are faults, and no application can rely on them.',
   },

@@ -101,7 +101,7 @@ function withSources(all: readonly Subtopology[], existing: SizeOf): Layout {
   }
   if (inputPartitions > MAX_INPUT_PARTITIONS) {
     throw new WrongSize(
-      `The tasks would read ${inputPartitions} partitions, and the limit is ${MAX_INPUT_PARTITIONS}.`,
+      `The tasks would read ${inputPartitions} partitions; the limit is ${MAX_INPUT_PARTITIONS}.`,
     );
   }
 

@@ -39,7 +39,8 @@ export function admit(
     );
   }
   // The first assignment waits for more members, because moving a task means moving its state.
-  const delayMs = group.members.size === 0 ? update.number('initial.rebalance.delay.ms') : 0;
+  const delayMs =
+    group.members.size === 0 ? update.number('streams.initial.rebalance.delay.ms') : 0;
   if (delayMs > 0) {
     update.changeSoft({ isDelayed: true });
     update.setTimer(joinTimer(update.groupId), delayMs);

@@ -80,7 +80,7 @@ export function assignTasks(input: StickyInput): NewTargets<TaskLists> {
 
 export const assignTasksTask = { name: 'assign-tasks', work: assignTasks };
 
-/** About how many steps `assignTasks` takes. For each task, it may look at the load of each thread. */
+/** About how many steps `assignTasks` takes. For each task, it may look at each thread. */
 export function stepsOf({ subtopologies, members, standbys }: StickyInput): number {
   const tasks = subtopologies.reduce((sum, { taskCount }) => sum + taskCount, 0);
   const reports = members.reduce((sum, { offsets }) => sum + offsets.size + 1, 0);

@@ -12,20 +12,14 @@ import { assignTasksTask, type StickyInput, stepsOf } from './sticky';
 import type { TaskLists } from './tasks';
 import { topicsOf } from './topology';
 
-type NumberSetting =
-  | 'num.standby.replicas'
-  | 'initial.rebalance.delay.ms'
-  | 'task.offset.interval.ms'
-  | 'acceptable.recovery.lag';
-
 export class StreamsGroupUpdate extends RevokingGroupUpdate<StreamsGroup, StreamsSoftState> {
   readonly noSoft = NO_SOFT_STATE;
   /** The settings that the group has of its own. */
   readonly own = this.now.image.configOf({ type: 'group', name: this.groupId });
 
-  /** The group's setting `streams.NAME`, or else the broker's. */
-  number(name: NumberSetting): number {
-    return groupNumber(this.own, `streams.${name}`, this.settings);
+  /** The group's setting, or else the broker's. */
+  number(name: Parameters<typeof groupNumber>[1]): number {
+    return groupNumber(this.own, name, this.settings);
   }
 
   /** The client tags that each member should have. The assignor does not use them yet. */
@@ -82,7 +76,7 @@ export class StreamsGroupUpdate extends RevokingGroupUpdate<StreamsGroup, Stream
         target: group.targets.get(memberId),
         offsets: this.reportOf(memberId).taskOffsets,
       })),
-      standbys: this.number('num.standby.replicas'),
+      standbys: this.number('streams.num.standby.replicas'),
     };
     return { task: assignTasksTask, input, size: stepsOf(input) };
   }
@@ -112,7 +106,7 @@ export class StreamsGroupUpdate extends RevokingGroupUpdate<StreamsGroup, Stream
   #assignmentConfigs(): { key: string; value: string }[] {
     const tags = this.requiredTags.join();
     return [
-      { key: 'num.standby.replicas', value: String(this.number('num.standby.replicas')) },
+      { key: 'num.standby.replicas', value: String(this.number('streams.num.standby.replicas')) },
       ...(tags === '' ? [] : [{ key: 'rack.aware.assignment.tags', value: tags }]),
     ];
   }

@@ -47,7 +47,7 @@ describe('the layout of a topology', () => {
     ['a2,<r:3,&', "2 Number of partitions [3] of repartition topic [r] doesn't match number of"],
     ['a2,b5,&|missing', '1 Source topics missing are missing.'],
     ['a2|+s', 'STREAMS_INVALID_TOPOLOGY No source topics found for subtopology 1'],
-    ['<r:2147483647', '2 The tasks would read 2147483647 partitions, and the limit is 25000.'],
+    ['<r:2147483647', '2 The tasks would read 2147483647 partitions; the limit is 25000.'],
     ['a20000,b1', '2 The tasks would read 40000 partitions'],
   ])('of %s has a problem', (text, problem) => {
     expect(outcomeOf(text)).toContain(problem);

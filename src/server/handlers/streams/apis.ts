@@ -4,7 +4,7 @@
  */
 import { StreamsGroupDescribe } from '../../../protocol/apis/streams-group-describe';
 import { StreamsGroupHeartbeat } from '../../../protocol/apis/streams-group-heartbeat';
-import { StreamsGroupTopologyDescriptionUpdate } from '../../../protocol/apis/streams-group-topology-description-update';
+import * as update from '../../../protocol/apis/streams-group-topology-description-update';
 import { Errors } from '../../../protocol/errors';
 import { STREAMS_GROUPS } from '../../features';
 import { type AnyHandler, serve } from '../../handler';
@@ -35,7 +35,7 @@ export const streamsApis: readonly AnyHandler[] = [
   // Kafka stores descriptions only with a Java plug-in (KIP-1331), and has none by default. Clients
   // send one only if a heartbeat asks for it.
   serve({
-    api: StreamsGroupTopologyDescriptionUpdate,
+    api: update.StreamsGroupTopologyDescriptionUpdate,
     enabledBy: STREAMS_GROUPS,
     requires: { group: 'read' },
     handle: () => ({

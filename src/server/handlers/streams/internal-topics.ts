@@ -1,4 +1,4 @@
-/** Creates the changelog and repartition topics of streams groups, with the rights of the client. */
+/** Creates the changelog and repartition topics of streams groups, with the client's rights. */
 import { firstFew } from '../../../group/streams/status';
 import type { InternalTopic } from '../../../group/streams/topology';
 import { CreateTopics } from '../../../protocol/apis/create-topics';
