@@ -56,7 +56,7 @@ function* randomRequests(topicId: string, round: number) {
       (firstOffset) => ({
         firstOffset,
         lastOffset: firstOffset + below(6),
-        deliveryState: [0, 2, 3, 4][below(4)],
+        deliveryState: [0, 2, 3, 4][below(4)] as number,
         deliveryCount: 1 + below(3),
       }),
     );

@@ -41,7 +41,7 @@ export interface ShareNow extends Now {
 }
 
 /** What can be done with one share partition. The fields are those of Kafka's APIs 83 to 87. */
-export interface Operations {
+interface Operations {
   initialize: { fields: { stateEpoch: number; startOffset: Offset }; result: { isStored: true } };
   read: { fields: { leaderEpoch: LeaderEpoch }; result: StoredState };
   write: { fields: StateChange; result: { isStored: true } };
