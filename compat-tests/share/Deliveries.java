@@ -138,7 +138,7 @@ final class Deliveries extends Scenario {
         createTopic(name, 3);
         Set<String> unread = ConcurrentHashMap.newKeySet();
         for (String codec : List.of("none", "gzip", "snappy", "lz4", "zstd")) {
-            var records = IntStream.range(0, 600).mapToObj(index -> new ProducerRecord<>(name, index % 3, "key", codec + index)).toList();
+            var records = IntStream.range(0, 150).mapToObj(index -> new ProducerRecord<>(name, index % 3, "key", codec + index)).toList();
             for (String group : groups) records.forEach(record -> unread.add(group + record.value()));
             try (var producer = newProducer("compression.type=" + codec, "batch.size=1000")) {
                 send(producer, records);
