@@ -281,7 +281,7 @@ export class LocalHelpers implements MessageSource {
     if (this.#nodes.isSingle) this.#faults.addForOpenConnections(fault, apis);
   }
 
-  /** The imitated error also fails acknowledgements. Without this, their records would stay locked. */
+  /** The imitated error also fails acknowledgements, whose records would then stay locked. */
   async #dropLocks(topic: string): Promise<void> {
     await this.cluster.clients.endShareFetches();
     for (const { brokerRole } of this.cluster.running) {
