@@ -4,6 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import {
+  formatKafka,
   freePort,
   kafkaProperties,
   kafkaTool,
@@ -15,11 +16,6 @@ import { formatOttla, startOttlaNode, temporaryFolder } from '../support/ottla';
 import type { Server } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';
 
-/** Features that ottla does not support yet are not finalized. */
-const LEVELS = [
-  'metadata.version=33',
-  ...['share', 'streams', 'group'].map((feature) => `${feature}.version=0`),
-];
 const PARTITIONS = 3;
 const IDS = [1, 2, 3] as const;
 
@@ -128,9 +124,7 @@ class MixedCluster {
     const port = this.#ports.get(1) ?? 0;
     const place = { folder: this.#data(1), port, controllerPort, hasStaticVoters: true };
     writeFileSync(this.#file(1), kafkaProperties(place));
-    const features = LEVELS.flatMap((level) => ['--feature', level]);
-    const format = ['format', '-t', clusterId, '-c', this.#file(1), ...features];
-    await kafkaTool('kafka.tools.StorageTool', format);
+    await formatKafka(this.#file(1), clusterId);
     const kafka = startKafka(this.#file(1));
     this.#servers.set(1, kafka);
     await untilOpen(port, kafka);

@@ -37,8 +37,6 @@ const USERS = ['node', 'alice'].flatMap((name) => [
   '--add-scram',
   `SCRAM-SHA-512=[name=${name},password=${PASSWORD}]`,
 ]);
-/** Features that ottla does not support yet are not finalized. */
-const FEATURES = ['metadata.version=33', 'share.version=0', 'streams.version=0'];
 const TIMEOUT_MS = 120_000;
 
 export async function useMixedCluster(folder: string, security: MixedSecurity): Promise<void> {
@@ -109,8 +107,7 @@ const settingsOf = ({ controllerProtocol, brokerMechanism }: MixedSecurity): str
 ];
 
 async function runKafka(file: string, port: number): Promise<Server> {
-  const features = FEATURES.flatMap((level) => ['--feature', level]);
-  const args = ['format', '-t', CLUSTER_ID, '-c', file, ...features, ...USERS];
+  const args = ['format', '-t', CLUSTER_ID, '-c', file, ...USERS];
   await kafkaTool('kafka.tools.StorageTool', args, {
     toleratesWarnings: true,
     timeoutMs: TIMEOUT_MS,
