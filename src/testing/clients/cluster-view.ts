@@ -1,7 +1,6 @@
 /** What the running nodes know about groups and partitions, without sending a request. */
 import type { Offset, Uuid } from '../../base/ids';
 import type { TestableNode } from '../../broker/testable-node';
-import type { ShareGroup } from '../../group/share/group';
 import type { Partition } from '../../replication/partition/partition';
 
 export class ClusterView {
@@ -38,9 +37,10 @@ export class ClusterView {
   isNewToShareGroup(groupId: string, topicId: Uuid): boolean {
     const term = this.#termOf(groupId);
     if (term?.runner.phase !== 'leading') return false;
-    const group = term.decider.state.group(groupId);
-    if (group === undefined) return true;
-    return group.type === 'share' && !(group as ShareGroup).topics.get(topicId)?.initialized.length;
+    const { state, share } = term.decider;
+    const group = share.find(groupId);
+    if (group === undefined) return !state.has(groupId);
+    return !group.topics.get(topicId)?.initialized.length;
   }
 
   committedOffset(groupId: string, topic: string, index: number): Offset | undefined {
