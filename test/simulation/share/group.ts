@@ -18,6 +18,7 @@ import { ShareConsumer } from './consumer';
 import type { Oracle } from './oracle';
 import { DEAD_LETTER_TOPIC, type QueuePartition, SHARE_GROUP, type SharePlan } from './plan';
 import type { RecordLedger } from './record-ledger';
+import { straggle } from './straggler';
 
 const GROUP_RESOURCE = 32;
 
@@ -53,6 +54,7 @@ export class SimulatedShareGroup extends RestlessGroup {
     const partitions = (await cluster.persist(() => this.#findPartitions())) ?? [];
     watchAttempts(ledger);
     const context = { partitions, ledger, oracle, failed: this.context.failed };
+    straggle(this.context.start('straggler'), context, () => this.isFinishing).catch(context.failed);
     const consumers = await Promise.all(
       this.plan.slots.map((slot) =>
         this.runSlot(slot.name, (process) => new ShareConsumer(process, slot, context)),

@@ -29,6 +29,12 @@ export class Oracle {
     };
   }
 
+  /** The hosts that still believe that they lead the partition. */
+  deposedLeaders(partition: QueuePartition): readonly string[] {
+    const hosts = this.nodes.map(({ machine }) => machine.name);
+    return hosts.filter((host) => this.leadership(host, partition).isDeposed);
+  }
+
   countInStateLogs() {
     const logs = this.nodes.flatMap((node) =>
       replicasOn(node).filter((one) => one.topic === SHARE_STATE_TOPIC && one.leaderId === node.id),

@@ -69,10 +69,15 @@ export class RecordLedger {
     'changes of a share coordinator': 0,
   };
   readonly #fates = new Map<string, Fate>();
+  readonly #startedPartitions = new Set<string>();
 
   constructor(
     private readonly plan: Pick<SharePlan, 'lockMs' | 'deliveryLimit' | 'isReadCommitted'>,
   ) {}
+
+  hasDelivered(partition: string): boolean {
+    return this.#startedPartitions.has(partition);
+  }
 
   attempted(partition: string, offset: number): void {
     this.#fate(partition, offset).attempts += 1;
@@ -92,6 +97,7 @@ export class RecordLedger {
       throw new Violation(`${what} with delivery count ${count}`);
     }
     const before = fate.locks.at(-1)?.grant;
+    this.#startedPartitions.add(grant.partition);
     this.counts.deliveries += 1;
     if (before !== undefined) {
       this.counts.redeliveries += 1;
