@@ -18,7 +18,7 @@ import { sourceHash } from './source-hash';
 import { searchTransactions, TRANSACTION_SEARCHES } from './transaction-search';
 import type { TransactionCounts } from './transactions/transaction-history';
 import { describeFault } from './world/faults';
-import { FOCUSES, type Focus, USUAL_LIMITS } from './world/scenario';
+import { FOCUSES, type Focus, type ScenarioLimits, USUAL_LIMITS } from './world/scenario';
 import type { Story, WorldOptions, WorldReport } from './world/world';
 
 const USAGE = `Usage: npm run simulate -- [options]
@@ -30,6 +30,7 @@ const USAGE = `Usage: npm run simulate -- [options]
   --replay FILE   runs a recorded story: seed, scenario and faults of a JSON file
   --nodes N       how many nodes a world has; 1 by default, or 1, 3 and 5 in turn with --hours
   --focus KIND    each world has a group of this kind, share or streams, and few other clients
+  --plain         no world has a share group or a streams group
   --days D        lets three nodes be for D days, and tells what they keep; a week is --days 7
   --plant NAME    plants that bug of planted/ before it runs what else is said
   --compaction    with --seeds: crashes a compacted log at each of its disk operations
@@ -41,11 +42,13 @@ const USAGE = `Usage: npm run simulate -- [options]
 const CI_WORLDS: readonly { nodes: number; seeds: number; focus?: Focus }[] = [
   { nodes: 1, seeds: 40 },
   { nodes: 3, seeds: 12 },
-  { nodes: 1, seeds: 3, focus: 'share' },
-  { nodes: 3, seeds: 4, focus: 'share' },
-  { nodes: 1, seeds: 3, focus: 'streams' },
-  { nodes: 3, seeds: 3, focus: 'streams' },
+  { nodes: 1, seeds: 1, focus: 'share' },
+  { nodes: 1, seeds: 2, focus: 'streams' },
 ];
+
+/** Today, the seeds from here on need the least time until everything has happened. */
+const FIRST_COVER_SEED = 3;
+const MAX_COVER_SEEDS = 30;
 
 /** The numbers of nodes, in turn. */
 const NODES = [1, 3, 1, 3, 1, 5];
@@ -75,6 +78,7 @@ async function main(): Promise<void> {
       focus: { type: 'string' },
       plant: { type: 'string' },
       ci: { type: 'boolean', default: false },
+      plain: { type: 'boolean', default: false },
       compaction: { type: 'boolean', default: false },
       twice: { type: 'boolean', default: false },
       'no-shrink': { type: 'boolean', default: false },
@@ -115,7 +119,7 @@ function focusOf(name: string): Focus {
  */
 async function runSearches(run: Run): Promise<void> {
   for (const focus of FOCUSES) {
-    await run.check(`${focus} groups`, async () => run.expectEverythingHappened(focus));
+    await run.check(`${focus} groups`, () => cover(run, focus));
   }
   for (const plant of PLANTS) {
     await run.check(`planted bug ${plant.name}`, async () => {
@@ -145,6 +149,24 @@ async function runSearches(run: Run): Promise<void> {
   }
 }
 
+/**
+ * A check proves nothing if no simulation comes near what it forbids. So this runs clusters until
+ * each kind of event has happened.
+ */
+async function cover(run: Run, focus: Focus): Promise<string> {
+  for (let seed = FIRST_COVER_SEED; seed < FIRST_COVER_SEED + MAX_COVER_SEEDS; seed += 1) {
+    await run.world(worldOf(seed, { nodes: 3, focus }));
+    if (run.missingEvents(focus).length === 0) return `everything has happened by seed ${seed}`;
+  }
+  throw new Error(`no simulation had any ${run.missingEvents(focus).join(', ')}`);
+}
+
+const worldOf = (seed: number, limits: Partial<ScenarioLimits>): WorldOptions => ({
+  seed,
+  startNode: startBrokerNode,
+  limits: { ...USUAL_LIMITS, hasCompaction: true, ...limits },
+});
+
 const crashCompaction = (run: Run, seed: number): Promise<void> =>
   run.check(`compaction, seed ${seed}`, async () => `${await searchCrashes(seed)} crashes`);
 
@@ -166,22 +188,12 @@ function* worlds(values: {
   readonly nodes: string | undefined;
   readonly focus: Focus | undefined;
   readonly ci: boolean;
+  readonly plain: boolean;
 }): Generator<WorldOptions> {
-  const world = (
-    seed: number,
-    nodes = Number(values.nodes ?? 1),
-    focus = values.focus,
-  ): WorldOptions => ({
-    seed,
-    startNode: startBrokerNode,
-    limits: {
-      ...USUAL_LIMITS,
-      nodes,
-      focus,
-      hasCompaction: true,
-      newGroupProbability: values.ci ? 0 : 0.25,
-    },
-  });
+  // CI has its own simulations for share groups and streams groups.
+  const newGroupProbability = values.ci || values.plain ? 0 : 0.25;
+  const world = (seed: number, nodes = Number(values.nodes ?? 1), focus = values.focus) =>
+    worldOf(seed, { nodes, focus, newGroupProbability });
   if (values.replay !== undefined) {
     const story = JSON.parse(readFileSync(values.replay, 'utf8')) as Story;
     yield { ...world(story.seed), ...story };
@@ -259,13 +271,9 @@ class Run {
     }
   }
 
-  /** A check proves nothing if the simulations never came near what it forbids. */
-  expectEverythingHappened(focus: Focus): string {
-    const totals = [...this.#groupTotals[focus]];
-    const missing = totals.filter(([, count]) => count === 0).map(([name]) => name);
-    if (totals.length === 0) throw new Error('no simulation had such a group');
-    if (missing.length > 0) throw new Error(`no simulation had any: ${missing.join(', ')}`);
-    return `all ${totals.length} kinds of events happened`;
+  /** The kinds of events that no simulation with such a group has had so far. */
+  missingEvents(focus: Focus): readonly string[] {
+    return [...this.#groupTotals[focus]].filter(([, count]) => count === 0).map(([name]) => name);
   }
 
   /** Prints the summary and sets the exit code. */
@@ -325,7 +333,9 @@ class Run {
     const { nodes } = failed.scenario;
     const focus = options.limits?.focus;
     const option = `${nodes === 1 ? '' : ` --nodes ${nodes}`}${focus ? ` --focus ${focus}` : ''}`;
-    print(`  to see it again: npm run simulate -- --seed ${failed.seed}${option}`);
+    const isPlain = focus === undefined && options.limits?.newGroupProbability === 0;
+    const plain = isPlain ? ' --plain' : '';
+    print(`  to see it again: npm run simulate -- --seed ${failed.seed}${option}${plain}`);
     const { seed, scenario, faults } = report;
     print(`  as a story:      ${JSON.stringify({ seed, scenario, faults } satisfies Story)}`);
   }

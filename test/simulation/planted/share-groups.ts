@@ -5,9 +5,24 @@ import { ShareState } from '../../../src/share/coordinator/state';
 import { mergeBatches } from '../../../src/share/coordinator/state-batches';
 import { RecordState } from '../../../src/share/record-state';
 import { SharePartition } from '../../../src/share/share-partition';
+import { QUEUE_TOPIC, type SharePlan } from '../share/plan';
+import type { Scenario } from '../world/scenario';
+import { plainShape } from '../world/shape';
 import { type Plant, patch } from './plant';
 
-const ON_ONE_NODE = { nodes: 1, maxSeeds: 20, focus: 'share' } as const;
+/** These bugs need no transactions, which take most of the time. */
+function onlyQueue({
+  transactions: _none,
+  moverPauseMs: _nobody,
+  ...scenario
+}: Scenario): Scenario {
+  const share = scenario.share as SharePlan;
+  const topics = scenario.topics.filter(({ name }) => name === QUEUE_TOPIC);
+  const producers = scenario.producers.filter(({ topic }) => topic === QUEUE_TOPIC);
+  return { ...scenario, topics, producers, share: { ...share, topics } };
+}
+
+const ON_ONE_NODE = { nodes: 1, maxSeeds: 20, focus: 'share', tailor: onlyQueue } as const;
 
 /** A leader that releases the records of all members when the session of one ends. */
 export const releasesLocksOfOthers: Plant = {
@@ -77,8 +92,13 @@ export const trustsThatItLeads: Plant = {
   maxSeeds: 60,
   focus: 'share',
   failure: /by a deposed leader/,
-  // Other faults would mostly end the isolation of a node, or its process.
-  tailor: ({ moverPauseMs: _nobody, ...scenario }) => ({ ...scenario, meanFaultGapMs: 1e6 }),
+  // Each node can be replaced, and no other fault ends its isolation.
+  tailor: (scenario) => ({
+    ...onlyQueue(scenario),
+    shape: plainShape(3),
+    safetyMs: 20_000,
+    meanFaultGapMs: 1e6,
+  }),
   plant() {
     const { prototype } = LedPartition;
     // To the leader, each fetch seems to have arrived before its last write.

@@ -54,7 +54,9 @@ export class SimulatedShareGroup extends RestlessGroup {
     const partitions = (await cluster.persist(() => this.#findPartitions())) ?? [];
     watchAttempts(ledger);
     const context = { partitions, ledger, oracle, failed: this.context.failed };
-    straggle(this.context.start('straggler'), context, () => this.isFinishing).catch(context.failed);
+    straggle(this.context.start('straggler'), context, () => this.isFinishing).catch(
+      context.failed,
+    );
     const consumers = await Promise.all(
       this.plan.slots.map((slot) =>
         this.runSlot(slot.name, (process) => new ShareConsumer(process, slot, context)),
