@@ -22,6 +22,23 @@ function onlyQueue({
   return { ...scenario, topics, producers, share: { ...share, topics } };
 }
 
+/** Consumers always hold records and more are waiting. The only faults are isolated nodes. */
+function withBacklog(drawn: Scenario): Scenario {
+  const scenario = onlyQueue(drawn);
+  const share = scenario.share as SharePlan;
+  const slow = { acquireMode: 1, maxRecords: 3, maxPauseMs: 600 } as const;
+  const slots = ['s0', 's1', 's2', 's3'].map((name) => ({ name, ...slow }));
+  const busy = { maxRecordsPerBatch: 10, maxPauseMs: 500 };
+  return {
+    ...scenario,
+    share: { ...share, slots, meanCalmMs: 1500 },
+    producers: scenario.producers.map((producer) => ({ ...producer, ...busy })),
+    shape: plainShape(drawn.nodes),
+    safetyMs: 12_000,
+    meanFaultGapMs: 1e6,
+  };
+}
+
 const ON_ONE_NODE = { nodes: 1, maxSeeds: 20, focus: 'share', tailor: onlyQueue } as const;
 
 /** A leader that releases the records of all members when the session of one ends. */
@@ -29,6 +46,7 @@ export const releasesLocksOfOthers: Plant = {
   ...ON_ONE_NODE,
   name: 'releases-locks-of-others',
   failure: /has two valid locks/,
+  tailor: withBacklog,
   plant: () =>
     patch(
       SharePartition.prototype,
@@ -92,13 +110,7 @@ export const trustsThatItLeads: Plant = {
   maxSeeds: 60,
   focus: 'share',
   failure: /by a deposed leader/,
-  // Each node can be replaced, and no other fault ends its isolation.
-  tailor: (scenario) => ({
-    ...onlyQueue(scenario),
-    shape: plainShape(3),
-    safetyMs: 20_000,
-    meanFaultGapMs: 1e6,
-  }),
+  tailor: withBacklog,
   plant() {
     const { prototype } = LedPartition;
     // To the leader, each fetch seems to have arrived before its last write.

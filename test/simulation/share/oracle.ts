@@ -29,10 +29,14 @@ export class Oracle {
     };
   }
 
-  /** The hosts that still believe that they lead the partition. */
-  deposedLeaders(partition: QueuePartition): readonly string[] {
+  /** The hosts that believe that they lead the partition. The one that is right comes first. */
+  leaders(partition: QueuePartition): readonly string[] {
     const hosts = this.nodes.map(({ machine }) => machine.name);
-    return hosts.filter((host) => this.leadership(host, partition).isDeposed);
+    return hosts
+      .map((host) => ({ host, ...this.leadership(host, partition) }))
+      .filter(({ leader }) => leader !== undefined)
+      .sort((one, other) => Number(one.isDeposed) - Number(other.isDeposed))
+      .map(({ host }) => host);
   }
 
   countInStateLogs() {

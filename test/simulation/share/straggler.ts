@@ -1,15 +1,17 @@
 /**
- * A consumer with outdated metadata, which fetches only from deposed leaders. Other consumers rarely
- * do, because they wait for their acknowledgements until the leader has learned the truth.
+ * A consumer that acts only while a partition has two leaders. It accepts records at the new one,
+ * and then fetches from the deposed one. Other consumers rarely do that, because they wait for their
+ * acknowledgements until the deposed leader has learned the truth.
  */
 import type { ClientProcess } from '../clients/client';
 import { isPassing } from '../clients/cluster-view';
 import { CLIENT_PORT } from '../world/node';
 import type { ConsumerContext } from './consumer';
 import type { QueuePartition } from './plan';
+import type { Lock } from './record-ledger';
 import { ShareSession } from './session';
 
-const SLOT = { name: 'straggler', acquireMode: 1, maxRecords: 5, maxPauseMs: 0 } as const;
+const SLOT = { name: 'straggler', acquireMode: 1, maxRecords: 50, maxPauseMs: 0 } as const;
 const PAUSE_MS = 400;
 
 export async function straggle(
@@ -17,7 +19,7 @@ export async function straggle(
   { partitions, ledger, oracle }: ConsumerContext,
   isOver: () => boolean,
 ): Promise<void> {
-  const fetchOnce = async (host: string, partition: QueuePartition): Promise<void> => {
+  const fetchOnce = async (host: string, partition: QueuePartition, accepts: boolean): Promise<void> => {
     const wanted = [partition];
     const owner = {
       memberId: cluster.clientId,
@@ -26,7 +28,7 @@ export async function straggle(
       ledger,
       oracle,
       wantedFrom: () => wanted.splice(0),
-      judge: () => undefined,
+      judge: ({ isGap }: Lock) => (accepts && !isGap ? ('accept' as const) : undefined),
       work: async () => undefined,
     };
     try {
@@ -38,7 +40,10 @@ export async function straggle(
   while (!isOver()) {
     // Before its first delivery, a partition may have no state yet.
     for (const partition of partitions.filter(({ name }) => ledger.hasDelivered(name))) {
-      for (const host of oracle.deposedLeaders(partition)) await fetchOnce(host, partition);
+      const [current, deposed] = oracle.leaders(partition);
+      if (current === undefined || deposed === undefined) continue;
+      await fetchOnce(current, partition, true);
+      await fetchOnce(deposed, partition, false);
     }
     await platform.clock.sleep(PAUSE_MS);
   }
