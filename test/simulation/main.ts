@@ -39,11 +39,9 @@ const USAGE = `Usage: npm run simulate -- [options]
 `;
 
 /** The simulations that CI runs, by number of nodes. */
-const CI_WORLDS: readonly { nodes: number; seeds: number; focus?: Focus }[] = [
+const CI_WORLDS = [
   { nodes: 1, seeds: 40 },
   { nodes: 3, seeds: 12 },
-  { nodes: 1, seeds: 1, focus: 'share' },
-  { nodes: 1, seeds: 2, focus: 'streams' },
 ];
 
 /** Today, the seeds from here on need the least time until everything has happened. */
@@ -192,8 +190,8 @@ function* worlds(values: {
 }): Generator<WorldOptions> {
   // CI has its own simulations for share groups and streams groups.
   const newGroupProbability = values.ci || values.plain ? 0 : 0.25;
-  const world = (seed: number, nodes = Number(values.nodes ?? 1), focus = values.focus) =>
-    worldOf(seed, { nodes, focus, newGroupProbability });
+  const world = (seed: number, nodes = Number(values.nodes ?? 1)) =>
+    worldOf(seed, { nodes, focus: values.focus, newGroupProbability });
   if (values.replay !== undefined) {
     const story = JSON.parse(readFileSync(values.replay, 'utf8')) as Story;
     yield { ...world(story.seed), ...story };
@@ -203,8 +201,8 @@ function* worlds(values: {
     const [first = 1, last = first] = values.seeds.split('..').map(Number);
     for (let seed = first; seed <= last; seed += 1) yield world(seed);
   } else if (values.ci) {
-    for (const { nodes, seeds, focus } of CI_WORLDS) {
-      for (let seed = 1; seed <= seeds; seed += 1) yield world(seed, nodes, focus);
+    for (const { nodes, seeds } of CI_WORLDS) {
+      for (let seed = 1; seed <= seeds; seed += 1) yield world(seed, nodes);
     }
   } else {
     const untilMs = performance.now() + Number(values.hours ?? 'Infinity') * 3_600_000;

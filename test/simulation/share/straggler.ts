@@ -19,7 +19,11 @@ export async function straggle(
   { partitions, ledger, oracle }: ConsumerContext,
   isOver: () => boolean,
 ): Promise<void> {
-  const fetchOnce = async (host: string, partition: QueuePartition, accepts: boolean): Promise<void> => {
+  const fetchOnce = async (
+    host: string,
+    partition: QueuePartition,
+    accepts: boolean,
+  ): Promise<void> => {
     const wanted = [partition];
     const owner = {
       memberId: cluster.clientId,
