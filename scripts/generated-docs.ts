@@ -17,10 +17,6 @@ import { FAST_DEFAULTS, FORGIVEN, KEPT } from '../src/settings/differences';
 import { GROUP_SETTINGS } from '../src/settings/group-settings';
 import { TOPIC_SETTINGS } from '../src/settings/topic-settings';
 
-/** The APIs of Kafka 4.4 that ottla does not support, with the reasons. */
-export const NOT_SERVED: Readonly<Record<string, string>> = {
-};
-
 /** Fills each code block after `<!-- examples/FILE -->` with that file, which CI runs. */
 function withExamples(document: string): string {
   const read = (path: string): string => readFileSync(join(__dirname, '..', path), 'utf8');
@@ -81,7 +77,7 @@ function apisText(): string {
 
 function here(api: AnyApi): string {
   const handler = handlers.find((one) => one.api.key === api.key);
-  if (handler === undefined) return NOT_SERVED[api.name] ?? '';
+  if (handler === undefined) throw new Error(`${api.name} has no handler`);
   if (handler.advertised === 'never') return `${range(servedVersions(handler))}, not advertised`;
   return range(servedVersions(handler));
 }

@@ -1,7 +1,7 @@
 /** The project's rules that no compiler checks. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import { generatedDocs, NOT_SERVED } from '../scripts/generated-docs';
+import { generatedDocs } from '../scripts/generated-docs';
 import { APIS } from '../src/protocol/apis';
 import { handlers } from '../src/server/handlers';
 import { BROKER_SETTINGS } from '../src/settings/broker-settings';
@@ -145,19 +145,9 @@ describe('the sources of the page', () => {
   });
 });
 
-describe('every API of Kafka', () => {
+test('every API of Kafka has a handler', () => {
   const served = new Set(handlers.map(({ api }) => api.name));
-
-  test('is either supported, or listed with a reason', () => {
-    const unclear = APIS.filter(({ name }) => served.has(name) === name in NOT_SERVED);
-    expect(unclear.map(({ name }) => name)).toEqual([]);
-  });
-
-  test('that is listed exists and has a reason', () => {
-    const names = APIS.map(({ name }) => name);
-    expect(Object.keys(NOT_SERVED).filter((name) => !names.includes(name))).toEqual([]);
-    expect(Object.values(NOT_SERVED).filter((reason) => reason.length < 20)).toEqual([]);
-  });
+  expect(APIS.map(({ name }) => name).filter((name) => !served.has(name))).toEqual([]);
 });
 
 describe('every setting', () => {
