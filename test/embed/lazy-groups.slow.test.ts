@@ -44,7 +44,10 @@ test('a broker loads no code of a kind of group before a client uses that kind',
     await broker.moveLeader('t');
     await broker.inject({ latency: 1 });
     expect(await (await fetch(`${broker.httpUrl}/metrics`)).text()).toContain('classic');
-    await ask(port, DeleteTopics, { topics: [{ name: 'u', topicId: ZERO_UUID }], timeoutMs: 30_000 });
+    await ask(port, DeleteTopics, {
+      topics: [{ name: 'u', topicId: ZERO_UUID }],
+      timeoutMs: 30_000,
+    });
     await ask(port, DeleteGroups, { groupsNames: ['consumer', 'unknown'] });
     await broker.restore(await broker.snapshot());
     await Promise.all([consumer.disconnect(), producer.disconnect()]);
@@ -58,7 +61,12 @@ test('a broker loads no code of a kind of group before a client uses that kind',
     await ask(port, ShareGroupHeartbeat, { groupId: 'share', ...join, ...subscription });
     expect(loaded(SHARE)).toContain('group/share/group.ts');
     expect(loaded(STREAMS)).toEqual([]);
-    const tasks = { activeTasks: [], standbyTasks: [], warmupTasks: [], endpointInformationEpoch: 0 };
+    const tasks = {
+      activeTasks: [],
+      standbyTasks: [],
+      warmupTasks: [],
+      endpointInformationEpoch: 0,
+    };
     const topology = { epoch: 0, subtopologies: [] };
     await ask(port, StreamsGroupHeartbeat, { groupId: 'streams', ...join, ...tasks, topology });
     expect(loaded(STREAMS)).toContain('group/streams/group.ts');
