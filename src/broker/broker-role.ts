@@ -32,6 +32,7 @@ import { BrokerLifecycleManager } from './membership/broker-lifecycle-manager';
 import type { MetadataQuorum } from './metadata-quorum';
 import type { PartitionSettingsCache } from './partition-settings-cache';
 import { createFetcherManager, createReplicaManager } from './replication';
+import type { ShareServiceOptions } from './share/options';
 import type * as Share from './share/share-service';
 
 export interface BrokerRoleOptions {
@@ -63,7 +64,7 @@ export class BrokerRole {
   readonly #incarnationId: Uuid;
   readonly #lifecycle: BrokerLifecycleManager;
   readonly #fetchers: ReplicaFetcherManager;
-  readonly #shareOptions: Share.ShareServiceOptions;
+  readonly #shareOptions: ShareServiceOptions;
   #share: Share.ShareService | undefined;
   #isInImage = false;
   #hasStoppedReplication = false;

@@ -34,8 +34,8 @@ import {
   type SharePartitionKey,
 } from '../../share/persister';
 import type { InterBrokerClient } from '../connections/inter-broker-client';
+import type { ShareServiceOptions } from './options';
 import { withRetries } from './retries';
-import type { ShareServiceOptions } from './share-service';
 
 /** Longer than a follower that has crashed stays in the ISR. */
 export const PRODUCE_TIMEOUT_MS = 12_000;

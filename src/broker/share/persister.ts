@@ -13,9 +13,9 @@ import {
 } from '../../share/persister';
 import type { InterBrokerClient } from '../connections/inter-broker-client';
 import { coordinatorError, type ShareCoordinatorService } from './coordinator';
+import type { ShareServiceOptions } from './options';
 import { RemoteCoordinators } from './remote-coordinators';
 import { withRetries } from './retries';
-import type { ShareServiceOptions } from './share-service';
 
 /** Longer than a failover, and shorter than the 30 s that clients wait for a response. */
 const RETRY_FOR_MS = 15_000;

@@ -1,34 +1,15 @@
 /** All parts of share groups on this broker, except their members. It is loaded on first use. */
 import type { MetadataDelta } from '../../metadata/image/delta';
 import type { MetadataImage } from '../../metadata/image/image';
-import type { Platform } from '../../platform/platform';
-import type { Purgatory } from '../../replication/purgatory';
-import type { Activity } from '../../server/activity/activity';
-import type { GroupCoordinator } from '../../server/coordinators';
 import type { ShareServices } from '../../server/services';
 import { type EndOffsets, GroupStates } from '../../server/share/group-states';
 import { ShareLeader } from '../../server/share/share-leader';
-import type { Settings } from '../../settings/settings';
-import type { ClientFactory } from '../connections/client-factory';
-import type { ControllerClient } from '../connections/controller-client';
 import type { InterBrokerClient } from '../connections/inter-broker-client';
-import type { CoordinatorContext } from '../coordination/runtime';
-import type { PartitionSettingsCache } from '../partition-settings-cache';
 import { ShareCoordinatorService } from './coordinator';
 import { DeadLetterWriter, PRODUCE_TIMEOUT_MS } from './dead-letters';
 import { endOffsetsFinder } from './end-offsets';
+import type { ShareServiceOptions } from './options';
 import { StatePersister } from './persister';
-
-export interface ShareServiceOptions extends CoordinatorContext {
-  readonly groups: GroupCoordinator;
-  readonly platform: Platform;
-  readonly settings: Settings;
-  readonly partitionSettings: PartitionSettingsCache;
-  readonly purgatory: Purgatory;
-  readonly activity: Activity;
-  readonly clients: ClientFactory;
-  readonly controller: ControllerClient;
-}
 
 export class ShareService implements ShareServices {
   readonly groupStates: GroupStates;

@@ -1,0 +1,21 @@
+/** What the parts of share groups need from the rest of the broker. */
+import type { Platform } from '../../platform/platform';
+import type { Purgatory } from '../../replication/purgatory';
+import type { Activity } from '../../server/activity/activity';
+import type { GroupCoordinator } from '../../server/coordinators';
+import type { Settings } from '../../settings/settings';
+import type { ClientFactory } from '../connections/client-factory';
+import type { ControllerClient } from '../connections/controller-client';
+import type { CoordinatorContext } from '../coordination/runtime';
+import type { PartitionSettingsCache } from '../partition-settings-cache';
+
+export interface ShareServiceOptions extends CoordinatorContext {
+  readonly groups: GroupCoordinator;
+  readonly platform: Platform;
+  readonly settings: Settings;
+  readonly partitionSettings: PartitionSettingsCache;
+  readonly purgatory: Purgatory;
+  readonly activity: Activity;
+  readonly clients: ClientFactory;
+  readonly controller: ControllerClient;
+}
