@@ -45,6 +45,8 @@ export const GROUP_BOUNDS = [
     'group.streams.min.task.offset.interval.ms'),
   row('streams.num.warmup.replicas', 'group.streams.num.warmup.replicas',
     undefined, 'group.streams.max.warmup.replicas'),
+  row('streams.initial.rebalance.delay.ms', 'group.streams.initial.rebalance.delay.ms'),
+  row('streams.acceptable.recovery.lag', 'group.streams.acceptable.recovery.lag'),
 ];
 
 const BOUNDS_BY_NAME = new Map(GROUP_BOUNDS.map((bounds) => [bounds.name as string, bounds]));
