@@ -35,6 +35,17 @@ export interface TransactionJob {
   readonly batchBytes: number;
 }
 
+/** Reads partition 0 of a topic from offset 0 on, as described in bench/share-consumers.ts. */
+export interface ShareJob {
+  readonly port: number;
+  readonly consumers: number;
+  readonly groupId: string;
+  readonly topic: string;
+  /** The consumers stop fetching after this time, or when they have reached `untilOffset`. */
+  readonly seconds: number;
+  readonly untilOffset: number;
+}
+
 export interface JobReport {
   readonly requests: number;
   readonly receivedBytes: number;

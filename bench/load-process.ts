@@ -7,7 +7,8 @@
 import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect as connectTls } from 'node:tls';
-import { type Job, type JobReport, percentiles, type TransactionJob } from './job';
+import { type Job, type JobReport, percentiles, type ShareJob, type TransactionJob } from './job';
+import { runShareConsumers } from './share-consumers';
 import { runTransactions } from './transactions';
 import { cpuSeconds } from './usage';
 
@@ -17,11 +18,15 @@ const ACCEPT_MS = 1000;
 /** A connection handles what it has read before the next one reads. */
 const READ_BUFFER = Buffer.allocUnsafe(1 << 18);
 
-process.on('message', (job: Job | TransactionJob) => {
-  const running = 'producers' in job ? runTransactions(job) : run(job);
-  void running.then((report) => process.send?.(report));
+process.on('message', (job: Job | ShareJob | TransactionJob) => {
+  void start(job).then((report) => process.send?.(report));
 });
 process.on('disconnect', () => process.exit(0));
+
+function start(job: Job | ShareJob | TransactionJob): Promise<JobReport> {
+  if ('consumers' in job) return runShareConsumers(job);
+  return 'producers' in job ? runTransactions(job) : run(job);
+}
 
 class Load {
   readonly frames: readonly Buffer[];

@@ -1,7 +1,7 @@
 /** Runs jobs in the load process. */
 import { type ChildProcess, fork } from 'node:child_process';
 import { join } from 'node:path';
-import type { Job, JobReport, TransactionJob } from './job';
+import type { Job, JobReport, ShareJob, TransactionJob } from './job';
 
 export class LoadProcess {
   readonly #child: ChildProcess = fork(join(__dirname, 'load-process.ts'), {
@@ -9,7 +9,7 @@ export class LoadProcess {
   });
 
   /** Runs one job at a time. Rejects if a response contained an error. */
-  run(job: Job | TransactionJob): Promise<JobReport> {
+  run(job: Job | ShareJob | TransactionJob): Promise<JobReport> {
     return new Promise((resolve, reject) => {
       this.#child.once('message', (report: JobReport) => {
         const errors = Object.keys(report.errors);

@@ -22,6 +22,7 @@ import { parseOptions, type RowsCommand, USAGE } from './options';
 import { type Figure, type Row, replicatedRows, rows, tlsRows } from './rows';
 import { measureScrape, SCRAPE_ROW } from './scrape';
 import { measureSearch } from './search';
+import { measureFirstRecord, shareRows } from './share-rows';
 import { startAndMeasure } from './start';
 import { measureStorage } from './storage';
 import { KAFKA, OTTLA, type Target, type TargetKind } from './targets';
@@ -37,6 +38,8 @@ interface Series {
 }
 
 const START_ROW = 'footprint: start on an empty folder';
+const FIRST_SHARE_GROUP_ROW = 'share group: first record of the first group on an empty folder';
+const NEW_PROCESSES = 'none, because each start is a new process';
 const VALIDATION_ROW = 'validation of batches';
 const WARM_UP_PERIOD_SECONDS = 5;
 
@@ -86,16 +89,21 @@ async function measureRows(command: RowsCommand): Promise<void> {
     const alone = rows(second).filter(named);
     const encrypted = tlsRows().filter(named);
     const replicated = replicatedRows().filter(named);
+    const shared = shareRows().filter(named);
     // Only ottla gets the hostile requests, so they are no part of a comparison.
     const hostile = isBesideKafka ? [] : hostileRows().filter(isSelected);
-    const others = [START_ROW, VALIDATION_ROW, SCRAPE_ROW].filter(isSelected);
-    if ([alone, encrypted, replicated, hostile, others].flat().length === 0) {
+    const others = [START_ROW, FIRST_SHARE_GROUP_ROW, VALIDATION_ROW, SCRAPE_ROW].filter(
+      isSelected,
+    );
+    if ([alone, encrypted, replicated, shared, hostile, others].flat().length === 0) {
       throw new Error('--only selects no row');
     }
     if (isSelected(START_ROW)) await measureStarts(kinds, repetitions, load);
     await measureAll(kinds, alone, command, load);
     await measureAll(kinds.map(withTls), encrypted, command, load);
     await measureAll(clusters, replicated, command, load);
+    await measureAll(kinds, shared, command, load);
+    if (isSelected(FIRST_SHARE_GROUP_ROW)) await measureFirstShareGroups(kinds, repetitions);
     if (isSelected(VALIDATION_ROW)) await measureValidation(say);
     if (isSelected(SCRAPE_ROW)) await measureScrape(repetitions, say);
     if (hostile.length > 0) await measureHostile(isSelected);
@@ -118,7 +126,7 @@ async function measureAll(
     for (const kind of kinds) targets.push(await (await kind.prepare())());
     for (const row of wanted) {
       const warmUps: string[] = [];
-      for (const target of targets) {
+      for (const target of row.noWarmUp === undefined ? targets : []) {
         // The row itself is the warm-up. So it runs the same code, and leaves no data behind.
         const rate = async () => (await row.run(target, load))[0]?.value ?? Number.NaN;
         warmUps.push(
@@ -129,7 +137,7 @@ async function measureAll(
       for (let round = 0; round < repetitions; round++) {
         for (const target of targets) note(series, target.name, await row.run(target, load));
       }
-      print(row.name, warmUps.join(', '), series);
+      print(row.name, row.noWarmUp ?? warmUps.join(', '), series);
     }
   } finally {
     for (const target of targets) await target.stop();
@@ -153,7 +161,22 @@ async function measureStarts(
     const value = kind === KAFKA ? folderMebibytes(kafkaJars) : await installedPackageMebibytes();
     note(series, kind.name, [{ name: 'install size', unit: 'MiB', value, isBetterWhen: 'less' }]);
   }
-  print(START_ROW, 'none, because each start is a new process', series);
+  print(START_ROW, NEW_PROCESSES, series);
+}
+
+/** The broker must first create `__consumer_offsets` and `__share_group_state`. */
+async function measureFirstShareGroups(
+  kinds: readonly TargetKind[],
+  repetitions: number,
+): Promise<void> {
+  const series = new Map<string, Series>();
+  for (let round = 0; round < repetitions; round++) {
+    for (const kind of kinds) {
+      const target = await (await kind.prepare())();
+      note(series, kind.name, await measureFirstRecord(target).finally(() => target.stop()));
+    }
+  }
+  print(FIRST_SHARE_GROUP_ROW, NEW_PROCESSES, series);
 }
 
 function note(series: Map<string, Series>, target: string, figures: readonly Figure[]): void {

@@ -29,6 +29,8 @@ export interface Row {
   readonly name: string;
   /** The warm-up repeats this until the first figure is steady. */
   run(target: Target, load: LoadProcess): Promise<readonly Figure[]>;
+  /** Set if the row has no warm-up of its own. The report prints this text instead. */
+  readonly noWarmUp?: string;
 }
 
 const PARTITIONS = 4;
@@ -102,7 +104,7 @@ async function measure(target: Target, load: LoadProcess, job: Load): Promise<Me
 }
 
 /** Near 100 %, the figures show the limit of the load process and not that of the broker. */
-const loadFigure = ({ cpuSeconds: cpu, seconds }: JobReport): Figure => ({
+export const loadFigure = ({ cpuSeconds: cpu, seconds }: JobReport): Figure => ({
   name: 'load process',
   unit: '% of a core',
   value: (100 * cpu) / seconds,
