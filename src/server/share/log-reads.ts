@@ -19,6 +19,8 @@ import type { BatchIterator } from '../../storage/segment/batch-iterator';
 
 /** Reading this many headers takes about a millisecond if the batches are small. */
 const MAX_BATCHES = 2000;
+/** How many offsets after the wanted ones are searched for a record that is not skipped. */
+const LOOK_AHEAD = 100_000;
 
 export interface SpanRequest {
   readonly from: Offset;
@@ -36,21 +38,25 @@ export interface SpanRequest {
  * The batches are in one segment. Throws StorageError or CorruptLogError.
  */
 export function readSpans(log: Log, request: SpanRequest): readonly LogSpan[] {
-  const { from, lastWanted, until } = request;
-  const read = log.read(from, request);
-  read?.slice?.release();
-  if (read === undefined || read.isFirstBatchTooLarge) return [];
-  if (read.sizeInBytes === 0) return [skipped(from, until)];
+  const { from, lastWanted, until, maxBytes } = request;
+  // With `maxBytes`, the log would look for a batch that is 50 MiB ahead, perhaps on the disk.
+  const first = log.read(from, { until, maxBytes: 0, atLeastOneBatch: true });
+  first?.slice?.release();
+  if (first === undefined || (first.sizeInBytes > maxBytes && !request.atLeastOneBatch)) return [];
+  if (first.sizeInBytes === 0) return [skipped(from, until)];
+  const end = Math.max(first.nextOffset, Math.min(until, lastWanted + LOOK_AHEAD));
   const { segments } = log;
   const spans: LogSpan[] = [];
-  const aborted = request.isReadCommitted ? abortedByProducer(log, from, read.nextOffset) : NONE;
+  const aborted = request.isReadCommitted ? abortedByProducer(log, from, end) : NONE;
   try {
-    const batches = segments.at(segments.indexOf(read.baseOffset)).batchesFrom(read.baseOffset);
+    const batches = segments.at(segments.indexOf(first.baseOffset)).batchesFrom(first.baseOffset);
     let hasRecords = false;
+    let bytes = 0;
     for (let next = from; spans.length < MAX_BATCHES && batches.next(); ) {
       const { baseOffset, lastOffset } = batches;
       if (lastOffset < next) continue;
-      if (lastOffset >= read.nextOffset) break;
+      bytes += batches.size;
+      if (lastOffset >= until || baseOffset >= end || (bytes > maxBytes && spans.length > 0)) break;
       // The header of a compressed batch in an old format does not tell where the batch starts.
       if (baseOffset > next && magic(batches.header, 0) >= 2) {
         spans.push(skipped(next, baseOffset));
