@@ -74,7 +74,7 @@ function countAccepted(members: readonly ShareMember[]): number {
   return next;
 }
 
-/** Reads partition 0 of one topic on a single node. Its methods reject if the broker reports an error. */
+/** Reads partition 0 of a topic on a single node. Rejects if the broker reports an error. */
 export class ShareMember {
   /** The records whose acceptance the broker has confirmed. */
   readonly accepted: OffsetRange[] = [];

@@ -1,4 +1,4 @@
-/** The rows for share groups (KIP-932): how fast they read one partition, and how soon they start. */
+/** The rows for share groups (KIP-932): how fast they read, and how soon they start. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { AlterShareGroupOffsets } from '../src/protocol/apis/alter-share-group-offsets';
 import { FindCoordinator } from '../src/protocol/apis/find-coordinator';
@@ -19,7 +19,7 @@ const BACKLOG = 'share-backlog';
 const BACKLOG_BATCHES = 32_768;
 /** If a fetch found no more records, it would wait and so delay the confirmation. */
 const SPARE_BATCHES = 200;
-const SECONDS = 2;
+const SECONDS = 1;
 const WRITE_INTERVAL_MS = 2;
 const GROUP_RESOURCE = 32;
 
