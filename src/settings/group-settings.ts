@@ -13,6 +13,7 @@ import {
   type SettingValues,
   settingOfType,
 } from './definition';
+import { isoDurationMs } from '../base/iso-duration';
 import { GROUP_BOUNDS } from './group-values';
 
 const bool = settingOfType('boolean');
@@ -236,15 +237,12 @@ function deadLetterProblem(values: SettingValues): SettingProblem | undefined {
   return invalidSetting(`${name}: DLQ topic name must not start with '__'`);
 }
 
-/** An ISO 8601 duration in days, hours, minutes and seconds, as Java's `Duration` parses it. */
-const DURATION = /^P(?:\d+D)?(?:T(?=\d)(?:\d+H)?(?:\d+M)?(?:\d+(?:[.,]\d{0,9})?S)?)?$/i;
-
 function offsetResetProblem(name: string, value: SettingValue): string | undefined {
   const text = String(value);
   const lower = text.toLowerCase();
   if (lower === 'earliest' || lower === 'latest') return undefined;
   const duration = /^by_duration:(.+)$/i.exec(text)?.[1];
-  if (duration !== undefined && DURATION.test(duration) && /\d/.test(duration)) return undefined;
+  if (duration !== undefined && isoDurationMs(duration) !== undefined) return undefined;
   return (
     `Invalid value \`${text}\` for configuration ${name}. The value must be either ` +
     "'earliest', 'latest' or of the format 'by_duration:<PnDTnHnMn.nS>'."

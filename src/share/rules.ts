@@ -32,19 +32,3 @@ export function shareRules(
     offsetReset: word('share.auto.offset.reset') ?? 'latest',
   };
 }
-
-const UNIT_MS: Readonly<Record<string, number>> = {
-  d: 86_400_000,
-  h: 3_600_000,
-  m: 60_000,
-  s: 1000,
-};
-
-/** How far back a valid `by_duration:PnDTnHnMn.nS` reaches. */
-export function resetDurationMs(offsetReset: string): number {
-  let sum = 0;
-  for (const [, amount = '', unit = ''] of offsetReset.matchAll(/([\d.,]+)([dhms])/g)) {
-    sum += Number(amount.replace(',', '.')) * (UNIT_MS[unit] ?? 0);
-  }
-  return Math.floor(sum);
-}

@@ -4,6 +4,7 @@ import { type ClusterClient, NotFoundError, partitionName } from '../../admin/cl
 import { commitOffsets, planOffsets } from '../../admin/offsets';
 import { type PartitionState, type Position, partitionsOf } from '../../admin/partitions';
 import { groupBy } from '../../base/group-by';
+import { isoDurationMs } from '../../base/iso-duration';
 import { errorMessage } from '../../base/system-error';
 import { ApiError, Errors } from '../../protocol/errors';
 import { topicSelections } from '../admin/command';
@@ -133,18 +134,10 @@ function timestampMs(time: string): number {
   throw new UsageError(`--to-datetime needs a time such as 2026-01-31T12:00:00.000, not '${time}'`);
 }
 
-/** ISO 8601, with days as the largest unit. */
 function durationMs(duration: string): number {
-  const match = /^P(?=.)(?:(\d+)D)?(?:T(?=.)(?:(\d+)H)?(?:(\d+)M)?(?:(\d+\.?\d*)S)?)?$/i.exec(
-    duration,
-  );
-  if (match === null) {
-    throw new UsageError(`--by-duration needs a duration such as P1DT2H30M, not '${duration}'`);
-  }
-  return [864e5, 36e5, 6e4, 1e3].reduce(
-    (ms, unit, at) => ms + unit * Number(match[at + 1] ?? 0),
-    0,
-  );
+  const ms = isoDurationMs(duration);
+  if (ms !== undefined) return ms;
+  throw new UsageError(`--by-duration needs a duration such as P1DT2H30M, not '${duration}'`);
 }
 
 /** The lines are `group,topic,partition,offset`. With one `--group`, the group can be missing. */

@@ -1,12 +1,12 @@
 /** What a share partition needs from the log: where its batches are, and where a group starts. */
 import { groupBy } from '../../base/group-by';
 import type { Offset } from '../../base/ids';
+import { isoDurationMs } from '../../base/iso-duration';
 import type { Clock, Offload } from '../../platform/platform';
 import { isTransactional, magic, producerId } from '../../protocol/records/batch';
 import { CorruptRecordError } from '../../protocol/records/corrupt-record-error';
 import type { Partition } from '../../replication/partition/partition';
 import { ok, type Result } from '../../replication/partition/reads';
-import { resetDurationMs } from '../../share/rules';
 import type { LogSpan } from '../../share/share-partition';
 import {
   type AbortedTransaction,
@@ -104,9 +104,8 @@ export async function chooseStartOffset(
   { clock, offload }: { readonly clock: Clock; readonly offload: Offload },
 ): Promise<Result<Offset>> {
   let timestamp = offsetReset === 'earliest' ? EARLIEST_TIMESTAMP : LATEST_TIMESTAMP;
-  if (offsetReset.startsWith('by_duration')) {
-    timestamp = Math.max(0, clock.wallMs() - resetDurationMs(offsetReset));
-  }
+  const durationMs = isoDurationMs(offsetReset.replace('by_duration:', ''));
+  if (durationMs !== undefined) timestamp = Math.max(0, clock.wallMs() - durationMs);
   const expected = { leaderEpoch: -1, isLeaderRequired: true };
   const found = partition.offsetForTimestamp(timestamp, 'high-watermark', expected);
   if (found.kind === 'rejected') return found;
