@@ -15,8 +15,8 @@ import type { Services } from '../../services';
 import type { TopicIdPartition } from '../../share/sessions';
 import { mapInTurns } from '../../turns';
 import { currentLeader, NodeEndpoints } from '../records/current-leader';
+import { checkMemberId } from './member-id';
 
-const MAX_MEMBER_ID_LENGTH = 36;
 /** Kafka sends this whenever the client has asked the right broker. */
 const NO_OTHER_LEADER = { leaderId: 0, leaderEpoch: 0 };
 
@@ -63,9 +63,7 @@ export class DeliveryRequest {
     if (!context.session.isAllowed('read', { type: 'group', name: groupId })) {
       throw new ApiError(ACL_ERRORS.group.errorCode, ACL_ERRORS.group.errorMessage);
     }
-    if (memberId === null || memberId === '' || memberId.length > MAX_MEMBER_ID_LENGTH) {
-      throw new ApiError(Errors.INVALID_REQUEST, 'Invalid member id in the request.');
-    }
+    checkMemberId(memberId);
     this.groupId = groupId;
     this.memberId = memberId;
     this.endpoints = new NodeEndpoints(services, context);

@@ -4,14 +4,13 @@ import type { HeartbeatResult, Urgency } from '../../../group/share/heartbeat';
 import type { Clock } from '../../../platform/platform';
 import type { ShareGroupDescribe } from '../../../protocol/apis/share-group-describe';
 import { ShareGroupHeartbeat } from '../../../protocol/apis/share-group-heartbeat';
-import { ApiError, Errors, errorCodeOf } from '../../../protocol/errors';
+import { Errors } from '../../../protocol/errors';
 import { groupNumber } from '../../../settings/group-values';
 import type { Handler } from '../../handler';
-import { mapInTurns } from '../../turns';
 import { callerOf } from '../groups/caller';
+import { describeEach, HAS_DENIED_TOPICS } from '../groups/describe-each';
+import { checkMemberId } from './member-id';
 
-/** The length of a UUID as text. */
-const MAX_MEMBER_ID_LENGTH = 36;
 /** How long a response waits for the state of partitions. Later, a heartbeat brings them. */
 const MAX_WAIT_MS = 3_000;
 
@@ -24,9 +23,7 @@ export const heartbeat: Handler<typeof ShareGroupHeartbeat>['handle'] = async (
   const { groups, settings, clock } = services;
   const refusal = (code: Parameters<typeof ShareGroupHeartbeat.errorResponse>[1]) =>
     ShareGroupHeartbeat.errorResponse(request, code, context.apiVersion);
-  if (memberId === '' || memberId.length > MAX_MEMBER_ID_LENGTH) {
-    throw new ApiError(Errors.INVALID_REQUEST, 'Invalid member id in the request.');
-  }
+  checkMemberId(memberId);
   if (names?.some((name) => !context.session.isAllowed('describe', { type: 'topic', name }))) {
     return refusal(Errors.TOPIC_AUTHORIZATION_FAILED);
   }
@@ -63,30 +60,17 @@ function atMost(timeMs: number, work: Promise<void>, clock: Clock): Promise<void
 
 export const describeGroups: Handler<typeof ShareGroupDescribe>['handle'] = async (
   request,
-  { session },
-  { groups, clock },
-) => {
-  const describe = async (groupId: string): Promise<DescribedShareGroup> => {
-    const resource = { type: 'group', name: groupId } as const;
-    if (!session.isAllowed('describe', resource)) {
-      return describeError(groupId, Errors.GROUP_AUTHORIZATION_FAILED);
-    }
-    if (groupId === '') return describeError(groupId, Errors.INVALID_GROUP_ID);
-    const group = await groups
-      .request<DescribedShareGroup>(groupId, (all, ticket, now) =>
+  context,
+  services,
+) => ({
+  groups: await describeEach<DescribedShareGroup>(request, context, services, {
+    describe: (groupId) =>
+      services.groups.request(groupId, (all, ticket, now) =>
         all.share.describe(groupId, ticket, now),
-      )
-      .catch((error) => describeError(groupId, errorCodeOf(error)));
-    if (group.errorCode !== Errors.NONE) return group;
-    const assigned = group.members.flatMap(({ assignment }) => assignment.topicPartitions);
-    const names = [...new Set(assigned.map(({ topicName }) => topicName))];
-    if (names.some((name) => !session.isAllowed('describe', { type: 'topic', name }))) {
-      const message =
-        'The group has described topic(s) that the client is not authorized to describe.';
-      return describeError(groupId, Errors.TOPIC_AUTHORIZATION_FAILED, message);
-    }
-    if (!request.includeAuthorizedOperations) return group;
-    return { ...group, authorizedOperations: session.authorizedOperations(resource) };
-  };
-  return { groups: await mapInTurns([...new Set(request.groupIds)], clock, describe) };
-};
+      ),
+    describeError,
+    topicsOf: ({ members }) =>
+      members.flatMap(({ assignment }) => assignment.topicPartitions.map((one) => one.topicName)),
+    deniedMessage: HAS_DENIED_TOPICS,
+  }),
+});
