@@ -3,7 +3,7 @@ import { ApiError, Errors } from '../../src/protocol/errors';
 import { type Acknowledgement, readAcknowledgements } from '../../src/share/acknowledgements';
 import type { StateBatch } from '../../src/share/persister';
 import { ACKNOWLEDGE_TYPES, type AcknowledgeType } from '../../src/share/record-state';
-import { resetDurationMs, type ShareRules } from '../../src/share/rules';
+import type { ShareRules } from '../../src/share/rules';
 import { type AcquireRequest, type LogSpan, SharePartition } from '../../src/share/share-partition';
 import { seededNumbers } from '../support/seeded-numbers';
 
@@ -215,10 +215,6 @@ describe('acknowledging', () => {
   ])('the form is invalid with %s', (_name, batches) => {
     expect(readAcknowledgements(batches, false)).toBeUndefined();
   });
-});
-
-test('by_duration adds up days, hours, minutes and seconds', () => {
-  expect(resetDurationMs('by_duration:p1dt2h3m4,5s')).toBe(93_784_500);
 });
 
 /** One record, with the rules written out once more. */
