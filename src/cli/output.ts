@@ -1,5 +1,4 @@
 /** The output and exit codes of the command. */
-import { once } from 'node:events';
 import { types } from 'node:util';
 import { InvariantError } from '../base/invariant';
 import { OperatorError } from '../base/operator-error';
@@ -27,13 +26,8 @@ export function printLine(line: string): void {
   process.stdout.write(`${line}\n`);
 }
 
-/** Writes to standard output. Resolves when the reader is ready for more. */
-export async function write(data: string | Buffer): Promise<void> {
-  if (!process.stdout.write(data)) await once(process.stdout, 'drain');
-}
-
-/** Resolves when the operating system has the data. Rejects if the output does not take it. */
-export const writeFully = (data: string | Buffer): Promise<void> =>
+/** Writes to standard output. Resolves when the operating system has the data, or else rejects. */
+export const write = (data: string | Buffer): Promise<void> =>
   new Promise((resolve, reject) => {
     process.stdout.write(data, (error) => (error ? reject(error) : resolve()));
   });
@@ -41,13 +35,6 @@ export const writeFully = (data: string | Buffer): Promise<void> =>
 /** Windows has the second code. */
 export const isClosedPipe = (error: unknown): boolean =>
   /^(EPIPE|EOF)$/.test(systemErrorCode(error) ?? '');
-
-/** A reader such as `head` closes the pipe when it has enough. */
-export function exitWhenOutputCloses(): void {
-  process.stdout.on('error', (error) =>
-    process.exit(systemErrorCode(error) === 'EPIPE' ? 0 : reportFailure(error)),
-  );
-}
 
 export function printError(line: string): void {
   process.stderr.write(`${line}\n`);

@@ -95,17 +95,12 @@ export function* requestSeries(out: Exposition, { activity, listeners }: KafkaNo
   }
 }
 
-/** By the number of the type. As in Kafka, gaps are left out, because they are no records. */
-const ACKNOWLEDGE_TYPES = { Accept: 1, Release: 2, Reject: 3, Renew: 4 };
-
 export function addDeliveries(out: Exposition, { activity, brokerRole }: KafkaNode): void {
   const { acknowledged, lockTimeouts, deadLetters, lostDeadLetters } = activity.counters.deliveries;
-  for (const [name, type] of Object.entries(ACKNOWLEDGE_TYPES)) {
-    out.add(
-      'kafka_server_sharegroupmetrics_recordacknowledgements_total',
-      acknowledged[type],
-      name,
-    );
+  // As in Kafka, gaps are left out, because they are no records.
+  const { accept: Accept, release: Release, reject: Reject, renew: Renew } = acknowledged;
+  for (const [type, count] of Object.entries({ Accept, Release, Reject, Renew })) {
+    out.add('kafka_server_sharegroupmetrics_recordacknowledgements_total', count, type);
   }
   out.add('kafka_server_sharepartitionmetrics_acquisitionlocktimeout_total', lockTimeouts);
   out.add('kafka_server_sharegroupmetrics_deadletterqueuerecordcount_count', deadLetters);

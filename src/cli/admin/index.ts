@@ -1,6 +1,6 @@
 /** Adds the admin commands to yargs. They work with any Kafka cluster. */
 import type { Argv } from 'yargs';
-import { ExitError, isClosedPipe, printError, USAGE, writeFully } from '../output';
+import { ExitError, isClosedPipe, printError, USAGE, write } from '../output';
 import { handleSignals } from '../signals';
 import { ACLS } from './acls';
 import type { AdminCommand } from './command';
@@ -70,7 +70,7 @@ function add(yargs: Argv, command: AdminCommand, isDefault: boolean): void {
       // The write that has failed reports the error, so that the command can clean up.
       process.stdout.on('error', () => undefined);
       try {
-        await runAdmin(command, args as never, { input, write: writeFully, onStop });
+        await runAdmin(command, args as never, { input, write, onStop });
       } catch (error) {
         // A reader such as `head` closes the pipe when it has enough.
         if (!isClosedPipe(error)) throw error;

@@ -32,9 +32,9 @@ export class TopicCounters {
 }
 
 /** What has become of the records of share groups in the partitions that this broker leads. */
-export class DeliveryCounters {
-  /** Offsets by the type of their acknowledgement: gap, accept, release, reject and renew. */
-  readonly acknowledged = [0, 0, 0, 0, 0];
+class DeliveryCounters {
+  /** Offsets by the type of their acknowledgement. */
+  readonly acknowledged = { gap: 0, accept: 0, release: 0, reject: 0, renew: 0 };
   /** Offsets whose lock has expired. */
   lockTimeouts = 0;
   deadLetters = 0;

@@ -7,7 +7,6 @@ import {
   readAcknowledgements,
   sizeOf,
 } from '../../../share/acknowledgements';
-import { ACKNOWLEDGE_TYPES } from '../../../share/record-state';
 import type { ShareRules } from '../../../share/rules';
 import { ACL_ERRORS } from '../../acl-errors';
 import type { RequestContext } from '../../context';
@@ -124,8 +123,7 @@ export class DeliveryRequest {
       for (const { firstOffset, lastOffset, type } of acknowledgements) {
         // Offsets below the start offset succeed, but nothing has happened to them.
         const count = sizeOf({ firstOffset: Math.max(firstOffset, startOffset), lastOffset });
-        const index = ACKNOWLEDGE_TYPES.indexOf(type);
-        acknowledged[index] = (acknowledged[index] ?? 0) + Math.max(0, count);
+        acknowledged[type] += Math.max(0, count);
       }
       return errorCode;
     });
