@@ -66,8 +66,11 @@ export class ShareConsumer {
   #assignment: readonly { readonly topicId: Uuid; readonly partitions: readonly number[] }[] = [];
   #sources: readonly Source[] = [];
   readonly #sessions = new Map<NodeId, Session>();
+  /** Counts the fetches, so that each one favours another leader. */
   #turn = 0;
+  /** Whether the last fetch has returned no messages. */
   #isIdle = false;
+  /** The start of `idleMs`. */
   #busyAtMs = 0;
 
   constructor(
@@ -85,8 +88,8 @@ export class ShareConsumer {
 
   /**
    * Joins the group if necessary, and fetches once from the leaders. Resolves with at most `max`
-   * messages, or with none after a short wait. Only Kafka 4.1 can send more. It rejects only if it
-   * has locked no message, so `client.retry` can repeat it.
+   * messages, or with none after a short wait. Kafka 4.1 has no exact limit, and can send more. It
+   * rejects only if it has locked no message, so `client.retry` can repeat it.
    */
   async fetch(max = 500): Promise<Delivery[]> {
     const { clock } = this.client.platform;

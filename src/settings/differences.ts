@@ -246,9 +246,8 @@ export const KEPT: readonly (Difference & { readonly reason: string })[] = [
   },
   {
     kafka:
-      'A share consumer can get deleted records, get accepted ones from a former leader, lose an ' +
-      'attempt to its quota, keep locks after its session, or get OFFSET_NOT_AVAILABLE with ' +
-      '`by_duration`.',
+      'A share consumer can get records that were deleted or already accepted. A quota can cost ' +
+      'a record an attempt, locks can outlive their session, and `by_duration` can fail.',
     ottla: '[None of this happens](share-groups.md#differences-from-apache-kafka-44).',
     reason: 'These are faults, and no application can rely on them.',
   },

@@ -1,4 +1,18 @@
-/** The states of a record in a share group, and the events that change them (KIP-932). */
+/**
+ * The states of a record in a share group, and the events that change them (KIP-932).
+ *
+ * | from      | event                                    | to                                   |
+ * | --------- | ---------------------------------------- | ------------------------------------ |
+ * | available | acquire: the delivery count rises by one | acquired                             |
+ * | acquired  | accept                                   | acknowledged                         |
+ * | acquired  | release, lock timeout or end of session  | available, or given up at the limit  |
+ * | acquired  | reject                                   | given up                             |
+ * | acquired  | gap: the offset has no record            | archived, never with a dead letter   |
+ * | acquired  | renew: the lock starts again             | acquired                             |
+ * | archiving | its dead letter is written               | archived                             |
+ *
+ * A record that is given up is `archiving` if the group has dead letters, and otherwise `archived`.
+ */
 
 /** The numbers are those that the share coordinator stores. It never stores `acquired`. */
 export const RecordState = {

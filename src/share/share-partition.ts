@@ -144,6 +144,7 @@ export class SharePartition {
     for (const [range] of this.#cut(log.filter(({ isSkipped }) => isSkipped))) {
       if (isAvailable(range)) change(range, RecordState.archived);
     }
+    // The records that are available again come first. The window may grow for the rest.
     let again = 0;
     for (const range of this.#ranges) if (isAvailable(range)) again += sizeOf(range);
     const maxRecords = Math.min(request.maxRecords, again + Math.max(0, this.#room(rules)));

@@ -15,7 +15,7 @@ import { type Finding, found, type Phrase, say } from './sentence';
 interface SharePartition extends PartitionFacts {
   /** The offsets from the start offset on that are not finished. Null if that is unknown. */
   readonly lag: number | null;
-  /** Only ottla tells them. */
+  /** Empty with Apache Kafka, which does not report locks. */
   readonly locks: readonly ShareLock[];
 }
 
@@ -64,8 +64,12 @@ async function shareFacts(facts: GroupFacts): Promise<ShareFacts> {
     const { start = 0, end = 0 } = stable.get(name) ?? {};
     return {
       ...state,
-      ...{ member: owners.get(name), own: undefined, read: undefined },
-      ...{ start, stable: end, end: ends.get(name) ?? 0 },
+      member: owners.get(name),
+      own: undefined,
+      read: undefined,
+      start,
+      stable: end,
+      end: ends.get(name) ?? 0,
       committed: offsets.get(name)?.offset,
       lag: offsets.get(name)?.lag ?? null,
       locks: locks.filter((one) => one.partition === state.partition && one.topic === state.topic),

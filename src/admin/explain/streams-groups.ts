@@ -9,20 +9,26 @@ import { type Finding, found, say } from './sentence';
 
 const MAX_TOPICS = 200;
 
-/** By the code of a status in StreamsGroupHeartbeat. The others do not hold back tasks. */
+// The codes of statuses in StreamsGroupHeartbeat.
+const INCORRECTLY_PARTITIONED_TOPICS = 2;
+const MISSING_INTERNAL_TOPICS = 3;
+const SHUTDOWN_APPLICATION = 4;
+const ASSIGNMENT_DELAYED = 5;
+
+/** Missing source topics have a check of their own. The other statuses hold back no tasks. */
 const STATUSES: Readonly<Record<number, { isProblem: boolean; remedy: string }>> = {
-  2: {
+  [INCORRECTLY_PARTITIONED_TOPICS]: {
     isProblem: true,
     remedy:
       'give joined topics the same number of partitions, and if an input has grown, stop the ' +
       'application and delete its internal topics',
   },
-  3: {
+  [MISSING_INTERNAL_TOPICS]: {
     isProblem: true,
     remedy: 'if it lasts, check the replication factor, and that the application may create topics',
   },
-  4: { isProblem: true, remedy: 'stop all its instances, fix the error in its log, and start it' },
-  5: { isProblem: false, remedy: 'wait a few seconds' },
+  [SHUTDOWN_APPLICATION]: { isProblem: true, remedy: 'stop all its instances, fix the error in its log, and start it' },
+  [ASSIGNMENT_DELAYED]: { isProblem: false, remedy: 'wait a few seconds' },
 };
 
 /** Also for a group without members, because an application ends when a source topic is missing. */
@@ -40,7 +46,7 @@ export async function explainTopology(
   const latest = connections.all.find((one) => one.group === group && one.memberId !== null);
   for (const { code, detail } of state === 'Stable' ? [] : (latest?.statuses ?? [])) {
     const { isProblem = false, remedy } = STATUSES[code] ?? {};
-    if (remedy === undefined || (state === 'Empty' && code !== 2)) continue;
+    if (remedy === undefined || (state === 'Empty' && code !== INCORRECTLY_PARTITIONED_TOPICS)) continue;
     const status = detail.replace(/\.$/, '');
     const has = state === 'Empty' ? 'has ended without' : 'has no';
     return found('not-ready', isProblem, say`${subject} ${has} tasks (${status}): ${remedy}.`);

@@ -219,7 +219,7 @@ export class DeadLetterWriter implements DeadLetters {
       const options = { maxBytes: SOURCE_READ_BYTES, until: log?.endOffset ?? 0 };
       return log?.readBytes(Math.max(from, log.startOffset), { ...options, atLeastOneBatch: true });
     } catch (error) {
-      // The letters go out without copies, and that is logged.
+      // This throws unless the disk has failed. The letters go out without copies, which is logged.
       storageErrorCode(error);
       return undefined;
     }

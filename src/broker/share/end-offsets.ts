@@ -50,13 +50,14 @@ export function endOffsetsFinder(
     const found = new Map<string, Found>();
     try {
       const request = { replicaId: CONSUMER, isolationLevel: 0, topics, timeoutMs: 0 };
-      for (const { name, partitions } of (await brokers.request(leader, ListOffsets, request))
-        .topics) {
+      const response = await brokers.request(leader, ListOffsets, request);
+      for (const { name, partitions } of response.topics) {
         for (const { partitionIndex, errorCode, offset } of partitions) {
           found.set(`${name}:${partitionIndex}`, { errorCode, offset });
         }
       }
     } catch (error) {
+      // The partitions of this leader get NETWORK_EXCEPTION below.
       if (!(error instanceof ChannelError)) throw error;
     }
     return ({ topic, partition }: TopicPartition): Found =>

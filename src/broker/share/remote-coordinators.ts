@@ -56,7 +56,8 @@ export class RemoteCoordinators {
     const outbox = this.#outboxes.get(id) ?? [];
     const sendAll = async (): Promise<void> => {
       await nextTurn(this.context.clock);
-      // A broker handles the requests of a connection one by one, so calls might as well gather.
+      // A broker handles the requests of a connection one by one. So sending early gains nothing,
+      // and the calls that arrive meanwhile share the next request.
       while (outbox.length > 0) {
         const calls = outbox.splice(0, MAX_PARTITIONS_PER_REQUEST);
         await this.#send(nodeId, APIS[operation], key.groupId, calls);

@@ -11,8 +11,8 @@ import {
   type SyncRequest,
   syncError,
 } from '../classic/messages';
-import { RevokingGroups, TIMEOUT_CAUSES } from '../epochs/revoking';
-import { JOIN_EPOCH } from '../epochs/sessions';
+import { RevokingGroups } from '../epochs/revoking';
+import { JOIN_EPOCH, TIMEOUT_CAUSES } from '../epochs/sessions';
 import type { Caller, GroupDecision, GroupNow } from '../group';
 import type { ClassicProtocol } from '../kind';
 import * as classicMembers from '../migration/classic-members';

@@ -13,7 +13,10 @@ export interface GroupConfig {
   readonly assignor: string | undefined;
 }
 
-/** Written in full, so that a search finds them. A share group has only one assignor. */
+/**
+ * The names of the settings are written in full, so that a search finds them. A share group cannot
+ * choose its assignor.
+ */
 const NAMES = {
   consumer: {
     offload: 'consumer.assignor.offload.enable',

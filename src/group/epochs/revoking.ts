@@ -63,12 +63,3 @@ export abstract class RevokingGroups<
     return fetchError(this.group(request.groupId).committer(request.memberId ?? ''), request);
   }
 }
-
-/** Why a member is removed when one of its timers expires. */
-export const TIMEOUT_CAUSES = {
-  session: { kind: 'member_timed_out', reason: 'session of member timed out' },
-  rebalance: {
-    kind: 'member_timed_out',
-    reason: 'member did not finish the rebalance within its rebalance timeout',
-  },
-} as const;

@@ -78,3 +78,12 @@ export function restartSession(
 export function endSession(update: EpochGroupUpdate, memberId: string): void {
   update.cancelTimer(sessionTimer(update.groupId, memberId));
 }
+
+/** Why a member is removed when one of its timers expires. */
+export const TIMEOUT_CAUSES = {
+  session: { kind: 'member_timed_out', reason: 'session of member timed out' },
+  rebalance: {
+    kind: 'member_timed_out',
+    reason: 'member did not finish the rebalance within its rebalance timeout',
+  },
+} as const;

@@ -8,7 +8,7 @@ import { ApiError, type ErrorCode, Errors } from '../../protocol/errors';
 import type { Element } from '../../protocol/schema';
 import { EpochGroups } from '../epochs/groups';
 import { withNames } from '../epochs/partitions';
-import { JOIN_EPOCH, restartSession } from '../epochs/sessions';
+import { JOIN_EPOCH, restartSession, TIMEOUT_CAUSES } from '../epochs/sessions';
 import type { Caller, GroupDecision, GroupNow } from '../group';
 import type { GroupKind } from '../kind';
 import type { GroupTimer } from '../timers';
@@ -149,8 +149,7 @@ export class ShareGroups extends EpochGroups<ShareGroupUpdate> implements GroupK
   onTimer(timer: GroupTimer, now: GroupNow): GroupDecision {
     const update = this.update(timer.groupId, now);
     const member = timer.kind === 'session' ? update.group.members.get(timer.memberId) : undefined;
-    const reason = 'session of member timed out';
-    if (member !== undefined) removeMember(update, member, { kind: 'member_timed_out', reason });
+    if (member !== undefined) removeMember(update, member, TIMEOUT_CAUSES.session);
     return this.finish(update);
   }
 

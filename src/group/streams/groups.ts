@@ -2,8 +2,8 @@
 import { respond, type Ticket } from '../../machine/machine';
 import { StreamsGroupHeartbeat } from '../../protocol/apis/streams-group-heartbeat';
 import { ApiError, Errors } from '../../protocol/errors';
-import { RevokingGroups, TIMEOUT_CAUSES } from '../epochs/revoking';
-import { JOIN_EPOCH, restartSession } from '../epochs/sessions';
+import { RevokingGroups } from '../epochs/revoking';
+import { JOIN_EPOCH, restartSession, TIMEOUT_CAUSES } from '../epochs/sessions';
 import { updateEpoch, updateTargets } from '../epochs/target-assignment';
 import type { Caller, GroupDecision, GroupNow } from '../group';
 import type { GroupKind } from '../kind';
@@ -94,7 +94,8 @@ export class StreamsGroups extends RevokingGroups<StreamsGroupUpdate> {
       restartSession(update, member.memberId);
       if (update.group.isRevoking(member.memberId)) startRebalanceTimer(update, member);
     }
-    // Members know numbers of the previous coordinator. One that counted from 0 could meet them.
+    // The epoch is not stored. If it began at 0 again, it could equal one that a member has from
+    // the previous coordinator, and that member would keep its outdated endpoints.
     const endpointEpoch = update.now.wallMs % 2 ** 30;
     if (update.group.members.size > 0) update.changeSoft({ endpointEpoch });
   }

@@ -61,6 +61,7 @@ export function layoutOf(topology: Topology, existing: SizeOf): Layout {
   }
 }
 
+/** Becomes the status `incorrectlyPartitionedTopics`. It never leaves this file. */
 class WrongSize extends Error {}
 
 const invalid = (message: string) => new ApiError(Errors.STREAMS_INVALID_TOPOLOGY, message);
@@ -71,6 +72,7 @@ const notReady = (problem: Status | ApiError): Layout => ({
   missingTopics: [],
 });
 
+/** The layout if all source topics exist. Throws ApiError or WrongSize. */
 function withSources(all: readonly Subtopology[], existing: SizeOf): Layout {
   const repartitions = all.flatMap((one) => one.repartitionSourceTopics);
   const fixed: Sizes = new Map(
@@ -134,7 +136,10 @@ function repartitionSizes(all: readonly Subtopology[], fixed: Sizes, existing: S
       ...sourceTopics.map((name) => existing(name) ?? 0),
       ...repartitionSourceTopics.map(({ name }) => sizes.get(name) ?? 0),
     );
-  const steps = all.map((one) => (largestInput(one) > 0 ? 'due' : 'waiting') as string);
+  // A subtopology is due once the size of any of its inputs is known.
+  const steps = all.map((one): 'waiting' | 'due' | 'done' =>
+    largestInput(one) > 0 ? 'due' : 'waiting',
+  );
   for (let at = steps.indexOf('due'); at >= 0; ) {
     const writer = all[at] as Subtopology;
     const size = largestInput(writer);

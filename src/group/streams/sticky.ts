@@ -155,16 +155,20 @@ class Dealer {
     this.#share = Infinity;
     const open = new Map(bySubtopology.map((task) => [task, copies]));
     for (const task of byPartition) {
-      for (let left = copies; left > 0; open.set(task, --left)) {
+      for (let left = copies; left > 0; left--) {
         const thread = this.#bestHolder(task, CLAIMS.onDisk);
         if (thread === undefined) break;
         this.#give(thread, task, 'standby');
+        open.set(task, left - 1);
       }
     }
     for (const [task, left] of open) {
       for (let copy = 0; copy < left; copy++) this.#give(this.#leastLoaded(task), task, 'standby');
     }
-    while (this.threads.filter((thread) => this.#shedStandbys(thread)).length > 0);
+    for (let hasMoved = true; hasMoved; ) {
+      hasMoved = false;
+      for (const thread of this.threads) if (this.#shedStandbys(thread)) hasMoved = true;
+    }
   }
 
   /** Moves standbys to threads that have at least two tasks fewer. Returns whether it moved any. */

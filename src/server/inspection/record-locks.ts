@@ -22,7 +22,12 @@ export const recordLocks: Inspector<'recordLocks'> = (query, { session }, servic
       const { memberId, firstOffset, lastOffset, deliveryCount } = lock;
       const remainingMs = lock.lockedUntilMs - nowMs;
       locks.push({
-        ...{ topic, partition: key.partition, memberId, firstOffset, lastOffset, deliveryCount },
+        topic,
+        partition: key.partition,
+        memberId,
+        firstOffset,
+        lastOffset,
+        deliveryCount,
         remainingMs,
         heldMs: rules.lockDurationMs - remainingMs,
         isBlocking: firstOffset <= records.startOffset && records.isWindowFull(rules),

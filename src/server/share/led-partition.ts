@@ -1,6 +1,11 @@
 /**
  * A share partition that this broker leads. It connects the states of the records to the log, the
  * share coordinator, the clock and the fetches that wait.
+ *
+ * The state in memory can be out of date in two ways, and nobody tells the leader of either:
+ *
+ * - An operator has reset or deleted the stored state. `confirm` compares it with ours.
+ * - Another broker has taken over. `#isProven` demands a write that the coordinator has accepted.
  */
 import { deferred } from '../../base/deferred';
 import type { LeaderEpoch, Offset } from '../../base/ids';
@@ -141,7 +146,7 @@ export class LedPartition {
 
   /**
    * Asks the coordinator whether the stored state is still ours, and delivers nothing until it has
-   * responded. Nobody tells a leader when an operator resets the offsets or deletes the group.
+   * responded.
    */
   confirm(): void {
     if (this.records === undefined || this.#confirmation === 'asking') return;
@@ -253,7 +258,7 @@ export class LedPartition {
     return Errors.NONE;
   }
 
-  /** Resolves when the locks that have expired by that are stored. */
+  /** Makes all locks older, for `advanceTime`. Resolves when the expired ones are stored. */
   async ageLocks(byMs: number): Promise<void> {
     this.records?.ageLocks(byMs);
     this.#expireLocks();

@@ -82,7 +82,7 @@ export class ShareLeader {
     for (const led of this.partitions) led.close(Errors.COORDINATOR_NOT_AVAILABLE);
   }
 
-  /** Makes all locks older. Resolves when those that have expired by that are stored. */
+  /** Makes all locks older. Resolves when those that have now expired are stored. */
   async ageLocks(byMs: number): Promise<void> {
     await Promise.all(this.partitions.map((led) => led.ageLocks(byMs)));
   }

@@ -94,17 +94,26 @@ interface PartitionResult extends TopicIdPartition {
   acknowledged?: AcknowledgeResult;
 }
 
+/**
+ * One ShareFetch, from its acknowledgements to its response. It looks for records in three phases:
+ *
+ * 1. `gathering`: with several partitions, it waits briefly for those that still need the share
+ *    coordinator, and acquires nothing. Otherwise the fastest partition would fill each response.
+ * 2. `waiting`: it acquires records as soon as there are MinBytes of them, until MaxWaitMs is over.
+ * 3. `overdue`: any record will do. It waits a little longer only for the share coordinator.
+ */
 class SessionFetch {
   #sources: readonly Source[] = [];
   #bytes = 0;
   /** The session has ended, or has a newer fetch. */
   #isEnded = false;
   #stopWaiting: (() => void) | undefined;
-  /** It acquires nothing while it is `gathering`, and is `overdue` after MaxWaitMs. */
   #phase: 'gathering' | 'waiting' | 'overdue' = 'gathering';
+  /** Set while it looks at its partitions, because that can make them call `#onChanged`. */
   #isAttempting = false;
   /** The partitions that wait for the coordinator. */
   readonly #preparing = new Set<Source>();
+  /** When the request arrived, compared with the writes of the share partitions. */
   readonly #tick: number;
 
   constructor(

@@ -6,6 +6,7 @@ import { isInternalTopic } from '../../../base/ids';
 import { topicNameError } from '../../../controller/topic-names';
 import { JOIN_EPOCH } from '../../../group/epochs/sessions';
 import type { HeartbeatResult } from '../../../group/streams/groups';
+import type { StreamsHeartbeatResponse } from '../../../group/streams/heartbeat';
 import { checkHeartbeat, checkSize } from '../../../group/streams/request';
 import { StatusCode } from '../../../group/streams/status';
 import { topicsOf } from '../../../group/streams/topology';
@@ -31,9 +32,7 @@ export const streamsGroupHeartbeat: Handler<typeof StreamsGroupHeartbeat>['handl
   }
   checkHeartbeat(request);
 
-  let topicsFirst =
-    request.memberEpoch === JOIN_EPOCH && services.settings.forgives('internal-topics-at-once');
-  for (; ; topicsFirst = false) {
+  const send = async (topicsFirst: boolean): Promise<StreamsHeartbeatResponse> => {
     const { response, missingTopics } = await services.groups.handle<HeartbeatResult>(
       groupId,
       (all, ticket, now) =>
@@ -41,21 +40,26 @@ export const streamsGroupHeartbeat: Handler<typeof StreamsGroupHeartbeat>['handl
       (code) => ({ response: failure(code), missingTopics: [] }),
     );
     if (response !== undefined && missingTopics.length === 0) return response;
-    const creation = createInternalTopics(groupId, missingTopics, context, services);
-    if (response === undefined) {
-      await creation.done;
-      continue;
-    }
-    const status = response.status?.map(({ statusCode, statusDetail }) => {
-      const isExplained = creation.problem && statusCode === StatusCode.missingInternalTopics;
-      return {
-        statusCode,
-        statusDetail: statusDetail + (isExplained ? `; ${creation.problem}` : ''),
-      };
-    });
-    return { ...response, status: status ?? [] };
-  }
+    const { done, problem } = createInternalTopics(groupId, missingTopics, context, services);
+    if (response !== undefined) return withReason(response, problem);
+    // The coordinator has put off the join. Next time it responds, even if topics are missing.
+    await done;
+    return send(false);
+  };
+  const isJoin = request.memberEpoch === JOIN_EPOCH;
+  return send(isJoin && services.settings.forgives('internal-topics-at-once'));
 };
+
+/** Adds to the status about missing internal topics why they were not created. */
+function withReason(response: StreamsHeartbeatResponse, reason: string | undefined) {
+  if (reason === undefined) return response;
+  const status = (response.status ?? []).map((one) =>
+    one.statusCode === StatusCode.missingInternalTopics
+      ? { ...one, statusDetail: `${one.statusDetail}; ${reason}` }
+      : one,
+  );
+  return { ...response, status };
+}
 
 /** Throws STREAMS_INVALID_TOPOLOGY with Kafka's messages. */
 function checkNames(topics: readonly string[]): void {
