@@ -1,4 +1,6 @@
 /** The settings of groups: the table, and their validation. */
+
+import { isoDurationMs } from '../base/iso-duration';
 import { defaultFromBroker } from './broker-settings';
 import {
   atLeast,
@@ -13,7 +15,6 @@ import {
   type SettingValues,
   settingOfType,
 } from './definition';
-import { isoDurationMs } from '../base/iso-duration';
 import { GROUP_BOUNDS } from './group-values';
 
 const bool = settingOfType('boolean');

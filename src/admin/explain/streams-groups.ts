@@ -27,7 +27,10 @@ const STATUSES: Readonly<Record<number, { isProblem: boolean; remedy: string }>>
     isProblem: true,
     remedy: 'if it lasts, check the replication factor, and that the application may create topics',
   },
-  [SHUTDOWN_APPLICATION]: { isProblem: true, remedy: 'stop all its instances, fix the error in its log, and start it' },
+  [SHUTDOWN_APPLICATION]: {
+    isProblem: true,
+    remedy: 'stop all its instances, fix the error in its log, and start it',
+  },
   [ASSIGNMENT_DELAYED]: { isProblem: false, remedy: 'wait a few seconds' },
 };
 
@@ -46,7 +49,8 @@ export async function explainTopology(
   const latest = connections.all.find((one) => one.group === group && one.memberId !== null);
   for (const { code, detail } of state === 'Stable' ? [] : (latest?.statuses ?? [])) {
     const { isProblem = false, remedy } = STATUSES[code] ?? {};
-    if (remedy === undefined || (state === 'Empty' && code !== INCORRECTLY_PARTITIONED_TOPICS)) continue;
+    if (remedy === undefined || (state === 'Empty' && code !== INCORRECTLY_PARTITIONED_TOPICS))
+      continue;
     const status = detail.replace(/\.$/, '');
     const has = state === 'Empty' ? 'has ended without' : 'has no';
     return found('not-ready', isProblem, say`${subject} ${has} tasks (${status}): ${remedy}.`);
