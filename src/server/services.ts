@@ -18,7 +18,7 @@ import type { Purgatory } from '../replication/purgatory';
 import type { ReplicaManager } from '../replication/replica-manager';
 import type { Authorizer } from '../security/authorizer/authorizer';
 import type { Settings } from '../settings/settings';
-import type { Persister } from '../share/persister';
+import type { DeadLetters, Persister } from '../share/persister';
 import type { Activity } from './activity/activity';
 import type { RequestContext } from './context';
 import type { GroupCoordinator, ShareCoordinators, TransactionCoordinator } from './coordinators';
@@ -72,6 +72,7 @@ export interface ShareServices {
   readonly groupStates: GroupStates;
   readonly endOffsets: EndOffsets;
   readonly persister: Persister;
+  readonly deadLetters: DeadLetters;
   readonly leader: ShareLeader;
 }
 
