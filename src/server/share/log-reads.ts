@@ -3,6 +3,7 @@ import { groupBy } from '../../base/group-by';
 import type { Offset } from '../../base/ids';
 import { isoDurationMs } from '../../base/iso-duration';
 import type { Clock, Offload } from '../../platform/platform';
+import { WorkerLostError } from '../../platform/worker-lost-error';
 import { isTransactional, magic, producerId } from '../../protocol/records/batch';
 import { CorruptRecordError } from '../../protocol/records/corrupt-record-error';
 import type { Partition } from '../../replication/partition/partition';
@@ -115,7 +116,7 @@ export async function chooseStartOffset(
   // If the batch cannot be searched, the group starts with its first record and so misses none.
   const { offset, unfinished } = found.value;
   const record = await offload.run(findRecordTask, unfinished).catch((error: unknown) => {
-    if (error instanceof CorruptRecordError) return undefined;
+    if (error instanceof CorruptRecordError || error instanceof WorkerLostError) return undefined;
     throw error;
   });
   return ok(typeof record === 'object' ? record.offset : offset);

@@ -1,5 +1,6 @@
 /** ShareFetch and ShareAcknowledge on a whole node. */
 import { wallMs } from '../../../src/base/times';
+import { WorkerLostError } from '../../../src/platform/worker-lost-error';
 import {
   AlterClientQuotas,
   CreatePartitions,
@@ -11,6 +12,7 @@ import {
 } from '../../../src/protocol/apis';
 import { Errors } from '../../../src/protocol/errors';
 import { buildBatch } from '../../../src/protocol/records/builder';
+import { CorruptRecordError } from '../../../src/protocol/records/corrupt-record-error';
 import { appendTransactionMarker } from '../../../src/replication/partition/transaction-marker';
 import { RawClient } from '../support/raw-client';
 import { nameOf, ShareGroupNode } from '../support/share-group-node';
@@ -419,6 +421,21 @@ describe('the start offset', () => {
     await first.disconnect();
     queue.write(2);
     expect(await queue.member().fetch()).toBe('3-4:1');
+  });
+
+  test.each([
+    ['at the first record that is young enough', undefined, '2-2:1'],
+    ['with the batch if the worker thread is lost', new WorkerLostError(), '0-2:1'],
+    ['with the batch if that is damaged', new CorruptRecordError('damaged'), '0-2:1'],
+  ])('by_duration in a large batch starts %s', async (_name, failure, expected) => {
+    const queue = await newQueue({ 'share.auto.offset.reset': 'by_duration:PT1M' }, -1);
+    const { clock, offload } = queue.services;
+    const value = Buffer.alloc(600_000);
+    const timestamps = [0, 0, clock.wallMs()];
+    const records = timestamps.map((timestamp) => ({ timestamp, key: null, value }));
+    queue.partition.appendAsLeader(buildBatch(records, { compression: 'gzip' }), true);
+    if (failure !== undefined) jest.spyOn(offload, 'run').mockRejectedValueOnce(failure);
+    expect(await queue.member().fetch()).toBe(expected);
   });
 
   test.each([
