@@ -72,6 +72,8 @@ export interface ShareServices {
   readonly groupStates: GroupStates;
   readonly endOffsets: EndOffsets;
   readonly persister: Persister;
+  /** For admin requests. However much they ask, no acknowledgement waits behind them. */
+  readonly summaries: Pick<Persister, 'readSummary'>;
   readonly deadLetters: DeadLetters;
   readonly leader: ShareLeader;
 }

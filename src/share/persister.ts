@@ -57,13 +57,24 @@ export interface PersisterError {
 export type Persisted<Result = { readonly isStored: true }> = Result | PersisterError;
 
 /**
+ * The share coordinator cannot tell whether a request to initialize or delete is outdated. So the
+ * persister asks this before it repeats one, and ends with NOT_COORDINATOR if it may not.
+ */
+export type MayRetry = () => Promise<boolean>;
+
+/**
  * No method rejects. Each resolves when the result is replicated. It tries again for a limited time
  * while the coordinator moves, loads or cannot be reached, and then resolves with the last error.
  * After such an error, a change may or may not be stored. Calls for one key take effect in order.
  */
 export interface Persister {
   /** Forgets all states of records. FENCED_STATE_EPOCH if the stored epoch is higher. */
-  initialize(key: SharePartitionKey, stateEpoch: number, startOffset: Offset): Promise<Persisted>;
+  initialize(
+    key: SharePartitionKey,
+    stateEpoch: number,
+    startOffset: Offset,
+    mayRetry?: MayRetry,
+  ): Promise<Persisted>;
   /**
    * Also fences leaders with older epochs. INVALID_REQUEST if the key is not initialized,
    * FENCED_LEADER_EPOCH if a newer leader has read the state.
@@ -72,7 +83,7 @@ export interface Persister {
   /** Fails like `read`, and with FENCED_STATE_EPOCH if the key was initialized again. */
   write(key: SharePartitionKey, change: StateChange): Promise<Persisted>;
   /** Succeeds if the key has no state. */
-  delete(key: SharePartitionKey): Promise<Persisted>;
+  delete(key: SharePartitionKey, mayRetry?: MayRetry): Promise<Persisted>;
   /** A key without state has the start offset -1. */
   readSummary(key: SharePartitionKey): Promise<Persisted<StateSummary>>;
 }

@@ -111,3 +111,27 @@ test('a new coordinator completes the initialization that the old one began', as
   // Kafka would take the topic for a known one, and start at 0.
   expect(await offsets()).toEqual(PARTITIONS.map((index) => [index + 1, 0]));
 });
+
+test('a coordinator that is cut off stops deleting, because its successor may add state', async () => {
+  const { cluster, coordinator, heartbeat } = await start();
+  await heartbeat(0);
+  await heartbeat(-1);
+  const id = coordinator();
+  const { share } = cluster.broker(id).services;
+  const remove = share.persister.delete.bind(share.persister);
+  // It has recorded that the deletion begins, and then reaches nobody.
+  jest.spyOn(share.persister, 'delete').mockImplementationOnce((...args) => {
+    cluster.cutOff(id);
+    return remove(...args);
+  });
+  const calls = [2, 3, 4].map((one) =>
+    jest.spyOn(cluster.broker(one).services.share.coordinator, 'call'),
+  );
+  void share.groupStates.deleteGroup(groupId).catch(() => undefined);
+  await cluster.advance(13_000);
+  expect(coordinator()).not.toBe(id);
+  for (const call of calls) call.mockClear();
+  cluster.networks.heal();
+  await cluster.until(() => share.groupStates.isIdle);
+  expect(calls.flatMap(({ mock }) => mock.calls)).toEqual([]);
+});

@@ -6,6 +6,7 @@ import { createCoordinatorTopic } from '../../server/handlers/topics/auto-topic-
 import type { FieldsOf, Operation, ResultOf } from '../../share/coordinator/coordinator';
 import {
   coordinatorKey,
+  type MayRetry,
   type Persisted,
   type Persister,
   type SharePartitionKey,
@@ -29,6 +30,10 @@ const TEMPORARY: ReadonlySet<ErrorCode> = new Set([
   Errors.UNKNOWN_TOPIC_OR_PARTITION,
 ]);
 
+const STORED = { isStored: true } as const;
+/** The request has this field, but no coordinator reads it. */
+const SUMMARY_FIELDS = { leaderEpoch: 0 };
+
 export class StatePersister implements Persister {
   readonly #remote: RemoteCoordinators;
   /** The newest call for each key. Each call waits for the one before it. */
@@ -44,8 +49,15 @@ export class StatePersister implements Persister {
     this.#remote = new RemoteCoordinators(options, client);
   }
 
-  initialize(key: SharePartitionKey, stateEpoch: number, startOffset: Offset) {
-    return this.#enqueue('initialize', key, { stateEpoch, startOffset });
+  initialize(key: SharePartitionKey, stateEpoch: number, startOffset: Offset, mayRetry?: MayRetry) {
+    const fields = { stateEpoch, startOffset };
+    // If only the response was lost, a second request would erase what a leader has stored since.
+    const repeat = async (): Promise<Persisted> => {
+      const stored = await this.#attempt('readSummary', key, SUMMARY_FIELDS);
+      if ('errorCode' in stored) return stored;
+      return stored.stateEpoch === stateEpoch ? STORED : this.#attempt('initialize', key, fields);
+    };
+    return this.#enqueue('initialize', key, fields, mayRetry, repeat);
   }
 
   read(key: SharePartitionKey, leaderEpoch: LeaderEpoch) {
@@ -56,15 +68,14 @@ export class StatePersister implements Persister {
     return this.#enqueue('write', key, change);
   }
 
-  async delete(key: SharePartitionKey): Promise<Persisted> {
-    const result = await this.#enqueue('delete', key, {});
+  async delete(key: SharePartitionKey, mayRetry?: MayRetry): Promise<Persisted> {
+    const result = await this.#enqueue('delete', key, {}, mayRetry);
     // The coordinator removes the state of a deleted topic by itself.
-    return this.#exists(key) ? result : { isStored: true };
+    return this.#exists(key) ? result : STORED;
   }
 
   readSummary(key: SharePartitionKey) {
-    // The request has this field, but no coordinator reads it.
-    return this.#enqueue('readSummary', key, { leaderEpoch: 0 });
+    return this.#enqueue('readSummary', key, SUMMARY_FIELDS);
   }
 
   /** Whether no call is in progress. */
@@ -81,11 +92,21 @@ export class StatePersister implements Persister {
     operation: Name,
     key: SharePartitionKey,
     fields: FieldsOf<Name>,
+    mayRetry?: MayRetry,
+    repeat = () => this.#attempt(operation, key, fields),
   ): Promise<ResultOf<Name>> {
     const { clock, logger, failed } = this.options;
     const id = coordinatorKey(key);
     const untilMs = after(clock.monotonicMs(), RETRY_FOR_MS);
+    let attempts = 0;
+    let isWanted = true;
+    const retry = async (): Promise<ResultOf<Name>> => {
+      isWanted = (await mayRetry?.()) ?? true;
+      return isWanted ? repeat() : coordinatorError(Errors.NOT_COORDINATOR);
+    };
+    const attempt = () => (attempts++ === 0 ? this.#attempt(operation, key, fields) : retry());
     const isTemporary = (result: ResultOf<Name>): boolean =>
+      isWanted &&
       'errorCode' in result &&
       TEMPORARY.has(result.errorCode) &&
       this.#exists(key) &&
@@ -93,7 +114,6 @@ export class StatePersister implements Persister {
     const previous = this.#lastCalls.get(id);
     const run = async (): Promise<ResultOf<Name>> => {
       if (previous !== undefined) await previous;
-      const attempt = () => this.#attempt(operation, key, fields);
       const result = await withRetries(clock, untilMs, attempt, isTemporary).catch((bug) => {
         failed(bug);
         return coordinatorError(Errors.UNKNOWN_SERVER_ERROR);

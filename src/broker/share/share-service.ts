@@ -16,6 +16,7 @@ export class ShareService implements ShareServices {
   readonly endOffsets: EndOffsets;
   readonly coordinator: ShareCoordinatorService;
   readonly persister: StatePersister;
+  readonly summaries: StatePersister;
   readonly deadLetters: DeadLetterWriter;
   readonly leader: ShareLeader;
   readonly #clients: InterBrokerClient[] = [];
@@ -27,6 +28,8 @@ export class ShareService implements ShareServices {
     const writeTimeoutMs = options.settings.get('share.coordinator.write.timeout.ms');
     const stateClient = this.#newClient('state', writeTimeoutMs);
     this.persister = new StatePersister(options, this.coordinator, stateClient);
+    const summariesClient = this.#newClient('summaries', writeTimeoutMs);
+    this.summaries = new StatePersister(options, this.coordinator, summariesClient);
     const lettersClient = this.#newClient('letters', PRODUCE_TIMEOUT_MS);
     this.deadLetters = new DeadLetterWriter(options, lettersClient);
     this.leader = new ShareLeader({
@@ -49,6 +52,7 @@ export class ShareService implements ShareServices {
   close(): void {
     this.leader.close();
     this.persister.close();
+    this.summaries.close();
     this.deadLetters.close();
     this.coordinator.close();
     for (const client of this.#clients) client.close();

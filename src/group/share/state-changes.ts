@@ -73,16 +73,27 @@ export function beginDeletion(
   return change;
 }
 
+/** Another coordinator of the group may have made a newer change since this one began. */
+function checkIsNewest(update: ShareGroupUpdate, id: string): void {
+  if (update.soft.changeId !== id) throw new ApiError(Errors.NOT_COORDINATOR);
+}
+
 /**
- * Records the part of a change that has succeeded. Throws NOT_COORDINATOR if the group had another
- * coordinator since the change began, because that one may have made a newer change.
+ * Succeeds if the change may go on. A coordinator that is cut off knows nothing of its successor,
+ * but cannot commit a record either. So this writes one that changes nothing.
  */
+export function continueChange(update: ShareGroupUpdate, { id }: StateChange): void {
+  checkIsNewest(update, id);
+  update.writeEpoch(update.group.epoch, update.group.metadataHash);
+}
+
+/** Records the part of a change that has succeeded. Throws NOT_COORDINATOR if it is outdated. */
 export function finishChange(
   update: ShareGroupUpdate,
   { id, kind }: StateChange,
   succeeded: readonly ChangedTopic[],
 ): void {
-  if (update.soft.changeId !== id) throw new ApiError(Errors.NOT_COORDINATOR);
+  checkIsNewest(update, id);
   // Meanwhile, a topic may have been deleted.
   const topics = succeeded.filter(({ topicId }) => update.group.topics.has(topicId));
   changeTopics(update, topics, (known, partitions) =>

@@ -11,6 +11,7 @@ import {
   beginInitialization,
   beginReset,
   type ChangedTopic,
+  continueChange,
   finishChange,
   type StateChange,
 } from '../../group/share/state-changes';
@@ -19,7 +20,7 @@ import type { MetadataImage } from '../../metadata/image/image';
 import type { Clock, Logger } from '../../platform/platform';
 import { ApiError, type ErrorCode, Errors, errorName } from '../../protocol/errors';
 import type { Settings } from '../../settings/settings';
-import type { Persisted, Persister, PersisterError } from '../../share/persister';
+import type { MayRetry, Persisted, Persister, PersisterError } from '../../share/persister';
 import type { GroupCoordinator } from '../coordinators';
 import { mapInTurns } from '../turns';
 
@@ -178,18 +179,20 @@ export class GroupStates {
   /** Asks the share coordinators. Resolves with the partitions that failed. */
   async #store(
     groupId: string,
-    { kind, stateEpoch, topics }: StateChange,
+    change: StateChange,
     startOffsets: ByPartition<Offset>,
   ): Promise<ByPartition<PersisterError>> {
     const { persister, clock } = this.options;
+    const { kind, stateEpoch, topics } = change;
+    const mayRetry = this.#mayRetry(groupId, change);
     const keys = topics.flatMap(({ topicId, partitions }) =>
       partitions.map((partition) => ({ groupId, topicId, partition })),
     );
     const results = await mapInTurns(keys, clock, async (key) => {
       const startOffset = startOffsets.get(key.topicId)?.get(key.partition) ?? LEADER_CHOOSES;
       const result: Persisted = await (kind === 'delete'
-        ? persister.delete(key)
-        : persister.initialize(key, stateEpoch, startOffset));
+        ? persister.delete(key, mayRetry)
+        : persister.initialize(key, stateEpoch, startOffset, mayRetry));
       return 'errorCode' in result ? [{ ...key, error: result }] : [];
     });
     return new Map(
@@ -198,6 +201,26 @@ export class GroupStates {
         ([topicId, failed]) => [topicId, new Map(failed.map((one) => [one.partition, one.error]))],
       ),
     );
+  }
+
+  /** The partitions that ask at the same time share one answer. */
+  #mayRetry(groupId: string, change: StateChange): MayRetry {
+    let answer: Promise<boolean> | undefined;
+    const ask = async (): Promise<boolean> => {
+      try {
+        await this.#step(groupId, (update) => continueChange(update, change));
+        return true;
+      } catch (error) {
+        if (error instanceof ApiError) return false;
+        throw error;
+      } finally {
+        answer = undefined;
+      }
+    };
+    return () => {
+      answer ??= ask();
+      return answer;
+    };
   }
 
   async #finish(groupId: string, change: StateChange, succeeded: readonly ChangedTopic[]) {

@@ -89,7 +89,7 @@ async function describeGroup(
     const topic = image().topicByName(name);
     if (topic?.partitions.get(partition) === undefined) return none;
     const key = { groupId, topicId: topic.id, partition };
-    return { ...none, ...(await share.persister.readSummary(key)) };
+    return { ...none, ...(await share.summaries.readSummary(key)) };
   });
 
   const withLag = stored
