@@ -52,6 +52,10 @@ interface Range {
   cause: DeadRange['cause'] | undefined;
 }
 
+/** These two counts are stored with 16 and 32 bits. */
+const MAX_DELIVERY_COUNT = 0x7fff;
+const MAX_COMPLETE_COUNT = 0x7fffffff;
+
 export class SharePartition {
   /** The window: all offsets from the start offset to the end offset, without holes. */
   #ranges: Range[] = [];
@@ -66,7 +70,7 @@ export class SharePartition {
       if (lastOffset < this.endOffset) continue;
       if (firstOffset > this.endOffset) this.#append(firstOffset - 1);
       const range = this.#append(lastOffset);
-      range.deliveryCount = deliveryCount;
+      range.deliveryCount = Math.min(deliveryCount, MAX_DELIVERY_COUNT - 1);
       range.state = STORED_STATES.find((state) => state === deliveryState) ?? RecordState.available;
       if (range.state !== RecordState.archiving) continue;
       // The cause is not stored.
@@ -325,6 +329,7 @@ export class SharePartition {
     }
     if (!isDue) return undefined;
     this.#writtenStartOffset = startOffset;
+    deliveryCompleteCount = Math.min(deliveryCompleteCount, MAX_COMPLETE_COUNT);
     return { startOffset, deliveryCompleteCount, stateBatches };
   }
 

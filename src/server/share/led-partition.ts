@@ -17,9 +17,11 @@ import type { Acknowledgement } from '../../share/acknowledgements';
 import type {
   DeadLetters,
   DeadRange,
+  Persisted,
   Persister,
   PersisterError,
   SharePartitionKey,
+  StoredState,
 } from '../../share/persister';
 import type { ShareRules } from '../../share/rules';
 import {
@@ -75,6 +77,8 @@ export class LedPartition {
   /** The stored start offset is between these two. They differ while a write is in doubt. */
   #storedOffset: Offset = -1;
   #sentOffset: Offset = -1;
+  /** The `deliveryCompleteCount` that was stored with `#storedOffset`. */
+  #storedCount = 0;
   #confirmedAtMs = -Infinity;
   #confirmation: 'valid' | 'asking' | 'failed' = 'valid';
   #isWriting = false;
@@ -131,8 +135,11 @@ export class LedPartition {
   use(memberId: string): void {
     const isNew = !this.#members.has(memberId);
     this.#members.add(memberId);
-    const ageMs = this.context.clock.monotonicMs() - this.#confirmedAtMs;
-    if (isNew || ageMs > CONFIRMED_FOR_MS || this.#confirmation === 'failed') this.confirm();
+    if (isNew || this.#isConfirmationOld || this.#confirmation === 'failed') this.confirm();
+  }
+
+  get #isConfirmationOld(): boolean {
+    return this.context.clock.monotonicMs() - this.#confirmedAtMs > CONFIRMED_FOR_MS;
   }
 
   /** The member's session has ended, or no longer has the partition. Releases its records. */
@@ -154,23 +161,31 @@ export class LedPartition {
     this.#run(this.#compareWithStored());
   }
 
-  async #compareWithStored(): Promise<void> {
-    const atLeast = this.#storedOffset;
+  /** Resolves with the error if the coordinator does not respond. */
+  async #compareWithStored(): Promise<PersisterError | undefined> {
+    const [leastOffset, leastCount] = [this.#storedOffset, this.#storedCount];
     const askedAtMs = this.context.clock.monotonicMs();
     const stored = await this.context.persister.readSummary(this.key);
     if ('errorCode' in stored) {
       this.#confirmation = 'failed';
-      return this.#report('read', stored);
-    }
-    if (stored.leaderEpoch > this.#latestLeaderEpoch) {
-      return this.close(Errors.NOT_LEADER_OR_FOLLOWER);
+      this.#report('read', stored);
+      return stored;
     }
     // A group that was deleted and created again can have the same state epoch as before.
-    const isOurOffset = stored.startOffset >= atLeast && stored.startOffset <= this.#sentOffset;
-    if (stored.stateEpoch !== this.#stateEpoch || !isOurOffset) return this.close(Errors.NONE);
-    this.#confirmation = 'valid';
-    this.#confirmedAtMs = askedAtMs;
-    this.#wakeAll();
+    const { startOffset, deliveryCompleteCount: count } = stored;
+    const isBehind =
+      startOffset < leastOffset ||
+      (startOffset === leastOffset && count >= 0 && count < leastCount);
+    const isReplaced =
+      stored.stateEpoch !== this.#stateEpoch || isBehind || startOffset > this.#sentOffset;
+    if (stored.leaderEpoch > this.#latestLeaderEpoch) this.close(Errors.NOT_LEADER_OR_FOLLOWER);
+    else if (isReplaced) this.close(Errors.NONE);
+    else {
+      this.#confirmation = 'valid';
+      this.#confirmedAtMs = askedAtMs;
+      this.#wakeAll();
+    }
+    return undefined;
   }
 
   /** Whether a fetch from `tick` waits only for the coordinator, and not for new records. */
@@ -294,11 +309,14 @@ export class LedPartition {
   async #load(): Promise<void> {
     const { persister, clock } = this.context;
     const askedAtMs = clock.monotonicMs();
-    const stored = await persister.read(this.key, this.#leaderEpoch);
+    let stored = await persister.read(this.key, this.#leaderEpoch);
+    if (!('errorCode' in stored)) {
+      this.#stateEpoch = stored.stateEpoch;
+      stored = await this.#cutAtLogEnd(stored);
+    }
     if (this.closedWith !== undefined) return;
     if ('errorCode' in stored) return this.#failToLoad(stored);
     let { startOffset } = stored;
-    this.#stateEpoch = stored.stateEpoch;
     if (startOffset < 0) {
       const chosen = await chooseStartOffset(this.partition, this.rules.offsetReset, this.context);
       if (this.closedWith !== undefined) return;
@@ -319,6 +337,31 @@ export class LedPartition {
     this.records = new SharePartition(startOffset, stored.stateBatches, this.rules);
     this.#onPartitionChanged();
     this.#wakeAll();
+  }
+
+  /**
+   * A power failure or an unclean election can shorten the log. New records then get offsets that
+   * the group has finished already, and it would skip them. Only initializing removes such states.
+   */
+  async #cutAtLogEnd(stored: StoredState): Promise<Persisted<StoredState>> {
+    const { endOffset, isLeader, topic, index: partition } = this.partition;
+    const storedEnd = Math.max(
+      stored.startOffset,
+      (stored.stateBatches.at(-1)?.lastOffset ?? -1) + 1,
+    );
+    if (storedEnd <= endOffset || !isLeader || this.closedWith !== undefined) return stored;
+    const { logger, persister } = this.context;
+    const fields = { groupId: this.key.groupId, topic, partition, endOffset, storedEnd };
+    logger.warnOncePerMinute('a share group was ahead of the log, and goes back', fields, topic);
+    const startOffset = Math.min(stored.startOffset, endOffset);
+    const stateBatches = stored.stateBatches
+      .filter(({ firstOffset }) => firstOffset < endOffset)
+      .map((batch) => ({ ...batch, lastOffset: Math.min(batch.lastOffset, endOffset - 1) }));
+    let result = await persister.initialize(this.key, stored.stateEpoch, startOffset);
+    if (!('errorCode' in result)) {
+      result = await this.#store({ startOffset, deliveryCompleteCount: 0, stateBatches });
+    }
+    return 'errorCode' in result ? result : { ...stored, startOffset, stateBatches };
   }
 
   #failToLoad(error: PersisterError): void {
@@ -381,9 +424,14 @@ export class LedPartition {
     this.#nextWrite = undefined;
     this.#sentTick = this.context.nextTick();
     this.#isWriting = true;
+    // The coordinator would accept this write for a new group with the same id. If it runs on this
+    // broker, it has called `confirm` for that group.
+    const isDoubtful = this.#isConfirmationOld && this.context.hasOtherBrokers();
+    const refusal = isDoubtful ? await this.#compareWithStored() : undefined;
     const sentAtMs = this.context.clock.monotonicMs();
     this.#sentOffset = Math.max(this.#sentOffset, change.startOffset);
-    const result = await this.#store(change);
+    const result =
+      this.closedWith === undefined ? (refusal ?? (await this.#store(change))) : FENCED;
     this.#isWriting = false;
     const isStored = !('errorCode' in result);
     const errorCode = isStored ? Errors.NONE : errorForClient(result.errorCode);
@@ -391,6 +439,7 @@ export class LedPartition {
     this.records?.finishWrite(isStored);
     if (isStored) {
       this.#storedOffset = change.startOffset;
+      this.#storedCount = change.deliveryCompleteCount;
       this.#storedTick = this.#sentTick;
       this.#confirmedAtMs = sentAtMs;
       this.#afterChange();
@@ -423,7 +472,7 @@ export class LedPartition {
     this.wake();
   }
 
-  #run(work: Promise<void>): void {
+  #run(work: Promise<unknown>): void {
     const task = work
       .then(() => {
         this.#tasks.delete(task);
@@ -462,6 +511,8 @@ export class LedPartition {
 }
 
 type RecordChanges = NonNullable<ReturnType<SharePartition['takeWrite']>>;
+
+const FENCED = { errorCode: Errors.FENCED_STATE_EPOCH, errorMessage: null };
 
 /** An operator has reset the offsets, or has deleted them, the group or the topic. */
 const STATE_IS_GONE: readonly ErrorCode[] = [

@@ -4,10 +4,11 @@ import type { Offset } from '../../base/ids';
 import { isoDurationMs } from '../../base/iso-duration';
 import type { Clock, Offload } from '../../platform/platform';
 import { WorkerLostError } from '../../platform/worker-lost-error';
+import { Errors } from '../../protocol/errors';
 import { isTransactional, magic, producerId } from '../../protocol/records/batch';
 import { CorruptRecordError } from '../../protocol/records/corrupt-record-error';
 import type { Partition } from '../../replication/partition/partition';
-import { ok, type Result } from '../../replication/partition/reads';
+import { ok, type Result, rejected } from '../../replication/partition/reads';
 import type { LogSpan } from '../../share/share-partition';
 import {
   type AbortedTransaction,
@@ -108,16 +109,19 @@ export async function chooseStartOffset(
   const durationMs = isoDurationMs(offsetReset.replace('by_duration:', ''));
   if (durationMs !== undefined) timestamp = Math.max(0, clock.wallMs() - durationMs);
   const expected = { leaderEpoch: -1, isLeaderRequired: true };
-  const found = partition.offsetForTimestamp(timestamp, 'high-watermark', expected);
-  if (found.kind === 'rejected') return found;
-  if (found.value?.unfinished === undefined) {
-    return ok(found.value?.offset ?? partition.highWatermark);
+  let unsearched: Offset | undefined;
+  try {
+    const found = partition.offsetForTimestamp(timestamp, 'high-watermark', expected);
+    if (found.kind === 'rejected') return found;
+    if (found.value?.unfinished === undefined) {
+      return ok(found.value?.offset ?? partition.highWatermark);
+    }
+    unsearched = found.value.offset;
+    const record = await offload.run(findRecordTask, found.value.unfinished);
+    return ok(typeof record === 'object' ? record.offset : unsearched);
+  } catch (error) {
+    if (!(error instanceof CorruptRecordError || error instanceof WorkerLostError)) throw error;
+    // If the batch is known, the group starts with its first record and so misses none.
+    return unsearched === undefined ? rejected(Errors.CORRUPT_MESSAGE, '') : ok(unsearched);
   }
-  // If the batch cannot be searched, the group starts with its first record and so misses none.
-  const { offset, unfinished } = found.value;
-  const record = await offload.run(findRecordTask, unfinished).catch((error: unknown) => {
-    if (error instanceof CorruptRecordError || error instanceof WorkerLostError) return undefined;
-    throw error;
-  });
-  return ok(typeof record === 'object' ? record.offset : offset);
 }

@@ -1,6 +1,7 @@
 /** ShareFetch in a cluster, where the leader and the share coordinator are different brokers. */
 import { CreateTopics, Produce, ShareFetch } from '../../../src/protocol/apis';
 import { buildBatch } from '../../../src/protocol/records/builder';
+import { describeOffsets } from '../../../src/server/handlers/share/group-offsets';
 import { BrokerCluster } from '../../support/broker-cluster';
 import { FETCH_DEFAULTS, type Said, textOf, topicsOf } from '../support/share-member';
 
@@ -27,6 +28,11 @@ async function start() {
       cluster.broker(3).services.share.persister.initialize(key, stateEpoch, startOffset),
     );
   await initialize(1, 0);
+  /** A group that is created again starts with the same state epoch. */
+  const recreate = async () => {
+    await cluster.outcome(cluster.broker(3).services.share.persister.delete(key));
+    await initialize(1, 0);
+  };
   const ask = (node: number, memberId: string, epoch: number, max: number, ...said: Said[]) =>
     cluster.ask(node, ShareFetch, {
       ...FETCH_DEFAULTS,
@@ -38,7 +44,7 @@ async function start() {
     });
   const fetch = async (...args: Parameters<typeof ask>) => textOf(await ask(...args));
   const isLeader = (node: number) => cluster.broker(node).replicas.get('t', 0)?.isLeader === true;
-  return { cluster, ask, fetch, initialize, isLeader };
+  return { cluster, ask, fetch, initialize, recreate, isLeader };
 }
 
 test('a follower names the leader, and after a crash delivers what was not accepted', async () => {
@@ -73,4 +79,37 @@ test('a reset on another broker reaches a new member while an old session stays 
   await fetch(1, 'old', 1, 0, ['accept', 0, 9]);
   await initialize(2, 4);
   expect(await fetch(1, 'new', 0, 10)).toBe('4-9:1');
+});
+
+test('a group that is deleted and created again inherits nothing from an old session', async () => {
+  const { cluster, fetch, recreate } = await start();
+  await fetch(1, 'old', 0, 10);
+  await fetch(1, 'old', 1, 0, ['accept', 5, 9]);
+  await recreate();
+  // The start offset is the same too.
+  expect(await fetch(1, 'second', 0, 10)).toBe('0-9:1');
+  await fetch(1, 'second', 1, 0, ['accept', 0, 4]);
+  await recreate();
+  await cluster.advance(2000);
+  // This write would move the start offset of the new group.
+  expect(await fetch(1, 'second', 2, 0, ['accept', 5, 9])).toBe('NOT_LEADER_OR_FOLLOWER');
+  expect(await fetch(1, 'third', 0, 10)).toBe('0-9:1');
+});
+
+test('a large request for offsets does not hold up acknowledgements', async () => {
+  const { cluster, fetch } = await start();
+  await fetch(1, 'a', 0, 10);
+  const topics = [{ topicName: 't', partitions: [0] }];
+  const groups = Array.from({ length: 600 }, (_, at) => ({
+    groupId: at % 2 ? 'g' : `${at}`,
+    topics,
+  }));
+  const call = jest.spyOn(cluster.broker(3).services.share.coordinator, 'call');
+  const { services } = cluster.broker(1);
+  const context = { session: { isAllowed: () => true, isAllowedSilently: () => true } };
+  void describeOffsets({ groups }, context as never, services);
+  expect(await fetch(1, 'a', 1, 0, ['accept', 0, 9])).toBe('');
+  const operations = call.mock.calls.map(([operation, { groupId }]) => `${operation} ${groupId}`);
+  const before = operations.slice(0, operations.indexOf('write g'));
+  expect(before.filter((one) => one === 'readSummary g').length).toBeLessThan(100);
 });

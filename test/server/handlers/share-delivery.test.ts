@@ -14,6 +14,7 @@ import { Errors } from '../../../src/protocol/errors';
 import { buildBatch } from '../../../src/protocol/records/builder';
 import { CorruptRecordError } from '../../../src/protocol/records/corrupt-record-error';
 import { appendTransactionMarker } from '../../../src/replication/partition/transaction-marker';
+import type { StateBatch } from '../../../src/share/persister';
 import { RawClient } from '../support/raw-client';
 import { nameOf, ShareGroupNode } from '../support/share-group-node';
 import {
@@ -66,6 +67,14 @@ class Queue {
   initialize(stateEpoch: number, startOffset: number) {
     const { persister } = this.services.share;
     return shared.node.world.outcome(persister.initialize(this.key, stateEpoch, startOffset));
+  }
+
+  store(startOffset: number, stateBatches: readonly StateBatch[]) {
+    const change = { stateEpoch: 1, leaderEpoch: 0, deliveryCompleteCount: 0 };
+    const { persister } = this.services.share;
+    return shared.node.world.outcome(
+      persister.write(this.key, { ...change, startOffset, stateBatches }),
+    );
   }
 
   stored() {
@@ -449,5 +458,79 @@ describe('the start offset', () => {
     await member.say(['accept', 0, 3]);
     await queue.initialize(epoch, 1);
     expect(await member.fetch()).toBe('1-3:1');
+  });
+});
+
+describe('trouble while the state loads', () => {
+  const HUGE = Number.MAX_SAFE_INTEGER;
+  const batch = (
+    firstOffset: number,
+    lastOffset: number,
+    deliveryState = 2,
+    deliveryCount = 1,
+  ) => ({
+    firstOffset,
+    lastOffset,
+    deliveryState,
+    deliveryCount,
+  });
+
+  // A power failure or an unclean election leaves such state, and WriteShareGroupState can store any.
+  test.each([
+    ['the start offset', 9, [], ''],
+    ['accepted records', 0, [batch(1, 1), batch(3, 5), batch(7, 7)], '0-0:1 2-2:1'],
+    ['accepted records up to the highest offset', 0, [batch(0, HUGE)], ''],
+    ['more finished records than 32 bits can count', 0, [batch(1, 2 ** 40)], '0-0:1'],
+    ['dead letters without end', 0, [batch(0, HUGE, 3)], ''],
+  ])('new records are delivered if the log ends before %s', async (_, start, batches, old) => {
+    const queue = await newQueue();
+    queue.write(4);
+    await queue.store(start, batches);
+    const first = queue.member();
+    expect(await first.fetch()).toBe(old);
+    await first.disconnect();
+    queue.write(8);
+    const again = old.replaceAll(':1', ':2');
+    expect(await queue.member().fetch()).toBe(`${again} 4-11:1`.trim());
+  });
+
+  test('a record with the highest delivery count can be delivered and accepted', async () => {
+    const queue = await newQueue();
+    const member = queue.member();
+    queue.write(2);
+    await queue.store(0, [batch(1, 1, 0, 32_767)]);
+    expect([await member.fetch(), await member.fetch()]).toEqual(['0-0:1', '1-1:32767']);
+    expect(await member.say(['accept', 1, 1])).toBe('NONE');
+  });
+
+  test('a fetch does not load the state again and again if each write is refused', async () => {
+    const queue = await newQueue();
+    queue.write(2);
+    await queue.store(0, [batch(0, 0)]);
+    const write = jest.spyOn(queue.services.share.persister, 'write');
+    const refusal = { errorCode: Errors.INVALID_REQUEST, errorMessage: null };
+    for (let count = 0; count < 100; count++) write.mockResolvedValueOnce(refusal);
+    const member = queue.member();
+    member.send({ maxWaitMs: 100, minBytes: 10_000 });
+    expect(textOf(await member.response(200))).toBe('');
+    expect(write).toHaveBeenCalledTimes(2);
+  });
+
+  test('a damaged batch fails the search for by_duration, and not the broker', async () => {
+    const queue = await newQueue({ 'share.auto.offset.reset': 'by_duration:PT1S' }, -1);
+    jest.spyOn(queue.partition, 'offsetForTimestamp').mockImplementationOnce(() => {
+      throw new CorruptRecordError('damaged');
+    });
+    expect(await queue.member().fetch()).toBe('CORRUPT_MESSAGE');
+  });
+
+  test('if the worker thread dies in that search, the group starts with the batch', async () => {
+    const queue = await newQueue({ 'share.auto.offset.reset': 'by_duration:P99999D' }, -1);
+    const large = { ...RECORD, value: Buffer.alloc(1_100_000) };
+    queue.partition.appendAsLeader(buildBatch([large, large]), true);
+    const run = jest.spyOn(queue.services.offload, 'run');
+    run.mockRejectedValueOnce(new WorkerLostError('the worker has ended'));
+    expect(await queue.member().fetch()).toBe('0-1:1');
+    expect(run).toHaveBeenCalledTimes(1);
   });
 });

@@ -140,15 +140,16 @@ export class DeliveryRequest {
 }
 
 /** Groups the responses of partitions by their topics, in the order in which those first appear. */
-export function byTopic<Item extends TopicIdPartition, Response>(
-  items: Iterable<Item>,
+export async function byTopic<Item extends TopicIdPartition, Response>(
+  items: readonly Item[],
+  clock: Services['clock'],
   respond: (item: Item) => Response,
-): { topicId: Uuid; partitions: Response[] }[] {
+): Promise<{ topicId: Uuid; partitions: Response[] }[]> {
   const topics = new Map<Uuid, { topicId: Uuid; partitions: Response[] }>();
-  for (const item of items) {
+  await mapInTurns(items, clock, (item) => {
     const topic = topics.get(item.topicId) ?? { topicId: item.topicId, partitions: [] };
     topics.set(item.topicId, topic);
     topic.partitions.push(respond(item));
-  }
+  });
   return [...topics.values()];
 }

@@ -113,6 +113,8 @@ class SessionFetch {
   #isAttempting = false;
   /** The partitions that wait for the coordinator. */
   readonly #preparing = new Set<Source>();
+  /** The partitions that it has loaded a second time. */
+  readonly #reloaded = new Set<Source>();
   /** When the request arrived, compared with the writes of the share partitions. */
   readonly #tick: number;
 
@@ -137,7 +139,7 @@ class SessionFetch {
       // Acknowledging comes first, because it moves the window and can make records available.
       const acknowledging = hasAcknowledgements ? delivery.acknowledge() : [];
       if (request.shareSessionEpoch === CLOSING_EPOCH) {
-        return this.#response(await sessions.closeAfter(session, acknowledging), 0);
+        return await this.#response(await sessions.closeAfter(session, acknowledging), 0);
       }
       const acknowledged = await acknowledging;
       await this.#updateSession();
@@ -145,7 +147,7 @@ class SessionFetch {
       const waitMs = services.quotas?.recordShareFetch(context, 0) ?? 0;
       if (waitMs === 0 && !request.isRenewAck) await this.#fetch();
       const throttleTimeMs = services.quotas?.recordShareFetch(context, this.#bytes) ?? 0;
-      return this.#response(acknowledged, throttleTimeMs);
+      return await this.#response(acknowledged, throttleTimeMs);
     } finally {
       stopListening();
       if (session.endFetch === this.#end) session.endFetch = undefined;
@@ -298,7 +300,9 @@ class SessionFetch {
     if (errorCode === Errors.COORDINATOR_NOT_AVAILABLE) return;
     const topic = this.delivery.topicOf(source.wanted);
     source.errorCode = typeof topic === 'string' ? errorCode : topic;
-    if (source.errorCode !== Errors.NONE) return;
+    // If the coordinator refuses each write, loading again and again would block the event loop.
+    if (source.errorCode !== Errors.NONE || this.#reloaded.has(source)) return;
+    this.#reloaded.add(source);
     this.#open(source);
     if (this.#stopWaiting !== undefined) this.#watch(source);
   }
@@ -333,25 +337,31 @@ class SessionFetch {
   }
 
   /** Lists the partitions that are new, or that have records, errors or acknowledgements. */
-  #response(acknowledged: readonly AcknowledgeResult[], throttleTimeMs: number): Response {
+  async #response(
+    acknowledged: readonly AcknowledgeResult[],
+    throttleTimeMs: number,
+  ): Promise<Response> {
     const { delivery } = this;
+    const { clock } = delivery.services;
     const results = new Map<string, PartitionResult>();
-    for (const source of this.#sources) {
+    await mapInTurns(this.#sources, clock, (source) => {
       const { wanted, errorCode, led } = source;
       const isNews = wanted.reported !== Errors.NONE && led?.isReady === true;
-      if (source.delivery === undefined && errorCode === Errors.NONE && !isNews) continue;
+      if (source.delivery === undefined && errorCode === Errors.NONE && !isNews) return;
       wanted.reported = errorCode;
       const { topicId, partition } = wanted;
       results.set(partitionKey(wanted), { topicId, partition, source });
-    }
-    for (const one of acknowledged) {
+    });
+    await mapInTurns(acknowledged, clock, (one) => {
       const key = partitionKey(one);
       const result = results.get(key) ?? { topicId: one.topicId, partition: one.partition };
       results.set(key, result);
       // If a request names a partition twice, a success must not hide an error.
       if (!result.acknowledged?.errorCode) result.acknowledged = one;
-    }
-    const responses = byTopic(results.values(), (result) => this.#partitionResponse(result));
+    });
+    const responses = await byTopic([...results.values()], clock, (result) =>
+      this.#partitionResponse(result),
+    );
     return {
       throttleTimeMs,
       errorCode: Errors.NONE,
