@@ -19,6 +19,8 @@ import type { StreamsGroupUpdate } from './update';
 export type StreamsHeartbeatResponse = ResponseDraft<typeof StreamsGroupHeartbeat>;
 
 const KAFKA_HEARTBEAT_INTERVAL_MS = 5_000;
+/** Of all members together. Each rebalance copies them to the worker thread. */
+const MAX_GROUP_OFFSETS = 50_000;
 
 /** The request has passed `checkHeartbeat`. Throws an ApiError if the group rejects the member. */
 export function heartbeat(
@@ -170,14 +172,22 @@ function checkOwnedTasks(update: StreamsGroupUpdate, request: StreamsHeartbeatRe
   }
 }
 
-/** A state directory can have tasks of an earlier topology. They are of no use. */
+/**
+ * A state directory can have tasks of an earlier topology. They are of no use. Offsets only help the
+ * assignor, so a report that exceeds the group's limit counts as empty.
+ */
 function storeOffsets(update: StreamsGroupUpdate, request: StreamsHeartbeatRequest): void {
+  const { memberId } = request;
   const { subtopologies } = update.group.topology;
   for (const field of ['taskOffsets', 'taskEndOffsets'] as const) {
     const known = request[field]?.filter((one) => subtopologies.has(one.subtopologyId));
     if (known === undefined) continue;
-    const offsets = new Map(known.map((one) => [taskOf(one.subtopologyId, one.partition), one]));
-    update.setReport(request.memberId, { ...update.reportOf(request.memberId), [field]: offsets });
+    let count = known.length;
+    for (const [id, report] of update.soft.reports)
+      if (id !== memberId) count += report[field].size;
+    const kept = count > MAX_GROUP_OFFSETS ? [] : known;
+    const offsets = new Map(kept.map((one) => [taskOf(one.subtopologyId, one.partition), one]));
+    update.setReport(memberId, { ...update.reportOf(memberId), [field]: offsets });
   }
 }
 

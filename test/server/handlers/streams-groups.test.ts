@@ -83,3 +83,15 @@ test('the status says why a topic was not created, and the broker tries again la
     });
   }
 });
+
+test('a group keeps only a limited number of task offsets', async () => {
+  const node = await start();
+  const taskOffsets = Array.from({ length: 17_000 }, (_, partition) => {
+    return { subtopologyId: '0', partition, offset: 1n };
+  });
+  for (const memberId of 'ABAC') {
+    await node.ask(StreamsGroupHeartbeat, 1, { ...streamsJoin('t', memberId), taskOffsets });
+  }
+  const { groups } = await node.ask(StreamsGroupDescribe, 1, { groupIds: ['g'] });
+  expect(groups[0]?.members.map((one) => one.taskOffsets.length)).toEqual([17_000, 17_000, 0]);
+});
