@@ -340,7 +340,9 @@ const ROWS = [
   string('group.share.persister.class.name',
     'org.apache.kafka.server.share.persister.DefaultStatePersister',
     'medium',
-    'The class that stores the state of share groups.', { isInternal: true, isIgnored: true }),
+    'In Kafka, an empty name means that share groups store nothing. ottla always stores their ' +
+      'state, and then needs no more replicas for it than there are brokers.',
+    { isInternal: true }),
   int('group.share.record.lock.duration.ms', '30000', 'medium',
     'How long a record is reserved for the consumer of a share group that received it.',
     { valid: between(1000, 3600000) }),

@@ -149,6 +149,10 @@ export const FORGIVEN = {
     kafka: 'Kafka Streams fails if a source topic is missing for two heartbeat intervals.',
     ottla: 'Meanwhile the interval is 5 s, also if the broker has a shorter one.',
   },
+  'tasks-again': {
+    kafka: 'A member of a streams group that lists other tasks than its own gets no correction.',
+    ottla: 'It gets its tasks again.',
+  },
   'slow-sync': {
     kafka: 'A member that sends no SyncGroup within the rebalance timeout is removed.',
     ottla: 'It has at least its session timeout.',

@@ -213,6 +213,20 @@ const CASES: Readonly<Record<Forgiven, Case>> = {
     usual: ['ready', 'ready'],
     strict: ['Internal topics are missing: store', 'ready'],
   },
+  'tasks-again': {
+    async observe(settings) {
+      const node = await withGroups({
+        ...settings,
+        'group.streams.initial.rebalance.delay.ms': '0',
+      });
+      const join = streamsJoin('t');
+      const { memberEpoch } = await node.ask(StreamsGroupHeartbeat, 1, join);
+      const withoutTasks = { ...join, memberEpoch, topology: null };
+      return (await node.ask(StreamsGroupHeartbeat, 1, withoutTasks)).activeTasks !== null;
+    },
+    usual: true,
+    strict: false,
+  },
   'late-source-topics': {
     async observe(settings) {
       const node = await withGroups({

@@ -68,13 +68,13 @@ export abstract class EpochGroups<Update extends EpochGroupUpdate> {
     return this.finish(update);
   }
 
-  /** If `handle` throws an ApiError, nothing changes, and `reject` gives the response. */
+  /** If `handle` throws an ApiError, its changes are dropped, and `reject` gives the response. */
   protected request<Response>(
     groupId: string,
     ticket: Ticket,
     now: GroupNow,
     handle: (update: Update) => Response,
-    reject: (code: ErrorCode, message: string) => Response,
+    reject: (code: ErrorCode, message: string, update: Update) => Response,
   ): GroupDecision {
     const update = this.update(groupId, now);
     try {
@@ -84,7 +84,7 @@ export abstract class EpochGroups<Update extends EpochGroupUpdate> {
       if (!(error instanceof ApiError)) throw error;
       const rejection = this.update(groupId, now);
       rejection.log('debug', 'request of member rejected', { reason: error.message });
-      rejection.respond(ticket, reject(error.code, error.message));
+      rejection.respond(ticket, reject(error.code, error.message, rejection));
       return this.finish(rejection);
     }
   }

@@ -10,7 +10,7 @@ import type { GroupKind } from '../kind';
 import type { GroupTimer } from '../timers';
 import { describeError, describeGroup } from './description';
 import { StreamsGroup } from './group';
-import { heartbeat, type StreamsHeartbeatResponse } from './heartbeat';
+import { heartbeat, noteShutdown, type StreamsHeartbeatResponse } from './heartbeat';
 import { removeMember, startRebalanceTimer } from './membership';
 import { groupTombstones } from './record';
 import type { StreamsHeartbeatRequest } from './request';
@@ -60,10 +60,18 @@ export class StreamsGroups extends RevokingGroups<StreamsGroupUpdate> {
       }
       return { response, missingTopics };
     };
-    const decision = this.request(groupId, ticket, now, handle, (code, message) => ({
-      response: StreamsGroupHeartbeat.errorResponse(request, code, caller.apiVersion, message),
-      missingTopics: [],
-    }));
+    const decision = this.request(groupId, ticket, now, handle, (code, message, update) => {
+      // A thread that the group has already removed can still stop the application as it leaves.
+      const isHeard = request.memberEpoch < JOIN_EPOCH && update.group.members.size > 0;
+      if (isHeard) noteShutdown(update, request);
+      const response = StreamsGroupHeartbeat.errorResponse(
+        request,
+        code,
+        caller.apiVersion,
+        message,
+      );
+      return { response, missingTopics: [] };
+    });
     return postponed === undefined ? decision : respond(ticket, postponed);
   }
 

@@ -29,10 +29,7 @@ export function heartbeat(
   caller: Caller,
 ): StreamsHeartbeatResponse {
   const { memberId } = request;
-  if (request.shutdownApplication && update.soft.shutdownRequester === undefined) {
-    update.changeSoft({ shutdownRequester: memberId });
-    update.log('info', 'member asks the application to shut down', { memberId });
-  }
+  noteShutdown(update, request);
   if (request.memberEpoch < JOIN_EPOCH) return leave(update, request);
   const isJoin = request.memberEpoch === JOIN_EPOCH;
   const owned = ownedTasksOf(request);
@@ -71,6 +68,16 @@ export function heartbeat(
   };
 }
 
+/** From now on, all members are told to shut down, if the request asks for that. */
+export function noteShutdown(
+  update: StreamsGroupUpdate,
+  { memberId, shutdownApplication }: StreamsHeartbeatRequest,
+): void {
+  if (!shutdownApplication || update.soft.shutdownRequester !== undefined) return;
+  update.changeSoft({ shutdownRequester: memberId });
+  update.log('info', 'member asks the application to shut down', { memberId });
+}
+
 /** Null if the client does not list them. It does not know their epochs. */
 function ownedTasksOf({ activeTasks, standbyTasks }: StreamsHeartbeatRequest): Tasks | null {
   if (activeTasks === null || standbyTasks === null) return null;
@@ -88,7 +95,8 @@ function mustSendTasks(
   owned: Tasks | null,
   isNews: boolean,
 ): boolean {
-  const { group } = update;
+  const { group, settings } = update;
+  if (!settings.forgives('tasks-again')) return isNews;
   const report = update.reportOf(memberId);
   const { assigned } = group.assignmentOf(memberId);
   const differs = owned === null ? report.isOutOfDate : !areSameTasks(owned, assigned);

@@ -1,11 +1,12 @@
 /** The share coordinator on real nodes: its topic, its requests, and the persister that calls it. */
-import { SHARE_STATE_TOPIC } from '../../../src/base/ids';
+import { SHARE_STATE_TOPIC, ZERO_UUID } from '../../../src/base/ids';
 import { DeleteTopics } from '../../../src/protocol/apis/delete-topics';
 import { FindCoordinator } from '../../../src/protocol/apis/find-coordinator';
 import { InitializeShareGroupState } from '../../../src/protocol/apis/initialize-share-group-state';
 import { ReadShareGroupStateSummary } from '../../../src/protocol/apis/read-share-group-state-summary';
 import { Errors } from '../../../src/protocol/errors';
 import { coordinatorKey } from '../../../src/share/persister';
+import { BrokerCluster } from '../../support/broker-cluster';
 import { shareCluster } from './support';
 
 const STORED = { isStored: true };
@@ -37,6 +38,21 @@ test('FindCoordinator creates the topic as Kafka does, and checks the keys', asy
     'retention.ms': '-1',
     'segment.bytes': '104857600',
   });
+});
+
+test.each([
+  ['', Errors.NONE],
+  ['org.apache.kafka.server.share.persister.NoOpStatePersister', Errors.NONE],
+  [
+    'org.apache.kafka.server.share.persister.DefaultStatePersister',
+    Errors.COORDINATOR_NOT_AVAILABLE,
+  ],
+])('one broker is enough only if it is for Kafka, with the persister %j', async (name, code) => {
+  const settings = { 'group.share.persister.class.name': name };
+  const cluster = await BrokerCluster.start({ roles: ['broker,controller'], settings });
+  const coordinatorKeys = [coordinatorKey({ groupId: 'g', topicId: ZERO_UUID, partition: 0 })];
+  const { coordinators } = await cluster.ask(1, FindCoordinator, { keyType: 2, coordinatorKeys });
+  expect(coordinators).toMatchObject([{ errorCode: code }]);
 });
 
 test('each partition of a request has one result, and an empty request has none', async () => {

@@ -182,3 +182,24 @@
 > A joins
   A: epoch 6, gets 0_0,0_1,0_2,0_3
   g is Stable 6/6 [A@6 0_0,0_1,0_2,0_3]
+
+# a member that is already gone can still ask for a shutdown as it leaves, unless the group is empty
+> A joins
+  A: epoch 2, gets 0_0,0_1,0_2,0_3
+  g is Stable 2/2 [A@2 0_0,0_1,0_2,0_3]
+> B pings epoch=2 shutdown
+  B: UNKNOWN_MEMBER_ID: Member B is not a member of group g.
+> A pings
+  A: epoch 2
+> B leaves shutdown
+  B: UNKNOWN_MEMBER_ID: Member B is not a member of group g.
+> A pings
+  A: epoch 2, status [4 Streams group member B encountered a fatal error and requested a shutdown for the entire application.]
+> A leaves
+  A: epoch -1
+  g is Empty 3/3 []
+> B leaves shutdown
+  B: UNKNOWN_MEMBER_ID: Member B is not a member of group g.
+> A joins
+  A: epoch 4, gets 0_0,0_1,0_2,0_3
+  g is Stable 4/4 [A@4 0_0,0_1,0_2,0_3]

@@ -69,6 +69,14 @@ const REPLICATION_FACTORS = new Map<string, BrokerSettingName>([
   [SHARE_STATE_TOPIC, 'share.coordinator.state.topic.replication.factor'],
 ]);
 
+/**
+ * Without a persister, Kafka's share groups work on any number of brokers, because they store
+ * nothing. ottla stores their state all the same, so it must be able to create the topic.
+ */
+const isNeedlessInKafka = ({ name }: CoordinatorTopic, settings: Services['settings']): boolean =>
+  name === SHARE_STATE_TOPIC &&
+  /^$|\.NoOpStatePersister$/.test(settings.get('group.share.persister.class.name'));
+
 function requestFor(
   wanted: readonly CoordinatorTopic[],
   { settings, image }: TopicCreator,
@@ -77,7 +85,7 @@ function requestFor(
     const setting = REPLICATION_FACTORS.get(topic.name);
     const mayShrink =
       setting !== undefined &&
-      settings.get('ottla.internal.topics.fit.cluster') &&
+      (settings.get('ottla.internal.topics.fit.cluster') || isNeedlessInKafka(topic, settings)) &&
       !settings.isSet(setting);
     const most = mayShrink ? image().brokers.size : topic.replicationFactor;
     return {
