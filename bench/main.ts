@@ -38,7 +38,7 @@ interface Series {
 }
 
 const START_ROW = 'footprint: start on an empty folder';
-const FIRST_SHARE_GROUP_ROW = 'share group: first record of the first group on an empty folder';
+const FIRST_SHARE_GROUP_ROW = 'first share group of a broker, on an empty folder';
 const NEW_PROCESSES = 'none, because each start is a new process';
 const VALIDATION_ROW = 'validation of batches';
 const WARM_UP_PERIOD_SECONDS = 5;

@@ -10,7 +10,8 @@ export class Backlog {
   /** By topic and partition. */
   readonly #jobs = new Map<string, Map<number, () => void>>();
   #immediateJobsLeft = JOBS_PER_TURN;
-  #isScheduled = false;
+  /** How many jobs the next turn runs. 0 if none is scheduled. */
+  #nextTurnJobs = 0;
 
   constructor(private readonly clock: Pick<Clock, 'monotonicMs' | 'nextTurn'>) {}
 
@@ -21,9 +22,15 @@ export class Backlog {
 
   /** Runs the job now or in a later turn. It replaces a job that waits for the same partition. */
   add(topic: string, index: number, job: () => void): void {
-    this.#jobs.set(topic, (this.#jobs.get(topic) ?? new Map<number, () => void>()).set(index, job));
+    this.#remember(topic, index, job);
     if (this.#immediateJobsLeft-- > 0) this.runNow(topic, index);
-    else this.#schedule();
+    else this.#schedule(JOBS_PER_TURN);
+  }
+
+  /** Like `add`, for a job that nobody waits for. While only such jobs wait, each turn runs one. */
+  addWithoutHurry(topic: string, index: number, job: () => void): void {
+    this.#remember(topic, index, job);
+    this.#schedule(1);
   }
 
   /** Runs the job that waits for this partition. Returns whether there was one. */
@@ -45,15 +52,21 @@ export class Backlog {
     this.#jobs.clear();
   }
 
-  #schedule(): void {
-    if (this.#isScheduled) return;
-    this.#isScheduled = true;
+  #remember(topic: string, index: number, job: () => void): void {
+    this.#jobs.set(topic, (this.#jobs.get(topic) ?? new Map<number, () => void>()).set(index, job));
+  }
+
+  #schedule(jobs: number): void {
+    const isScheduled = this.#nextTurnJobs > 0;
+    this.#nextTurnJobs = Math.max(this.#nextTurnJobs, jobs);
+    if (isScheduled) return;
     this.clock.nextTurn(() => {
-      this.#isScheduled = false;
+      const maxJobs = this.#nextTurnJobs;
+      this.#nextTurnJobs = 0;
       const untilMs = this.clock.monotonicMs() + MAX_TURN_MS;
       let count = 0;
-      this.#runWhile(() => ++count < JOBS_PER_TURN && this.clock.monotonicMs() < untilMs);
-      if (this.#jobs.size > 0) this.#schedule();
+      this.#runWhile(() => ++count < maxJobs && this.clock.monotonicMs() < untilMs);
+      if (this.#jobs.size > 0) this.#schedule(maxJobs);
     });
   }
 

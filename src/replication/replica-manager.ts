@@ -3,7 +3,7 @@
  * follower as the metadata image says. The work is proportional to what changed in the image.
  */
 
-import type { BrokerEpoch, NodeId } from '../base/ids';
+import { type BrokerEpoch, type NodeId, SHARE_STATE_TOPIC } from '../base/ids';
 import { invariant } from '../base/invariant';
 import { isActive } from '../metadata/image/brokers';
 import { resourceKey } from '../metadata/image/config-resources';
@@ -231,9 +231,12 @@ export class ReplicaManager {
       for (const index of partitions) {
         const isHere = topic.partitions.get(index)?.replicas.includes(this.options.nodeId);
         const isNew = isHere === true && this.#topics.get(topic.name)?.has(index) !== true;
+        const apply = (): void => this.#applyCurrent(topic.name, index);
         // No client waits for a broker that is starting.
-        if (!isNew || isFirstImage) this.#applyCurrent(topic.name, index);
-        else this.#toOpen.add(topic.name, index, () => this.#applyCurrent(topic.name, index));
+        if (!isNew || isFirstImage) apply();
+        else if (topic.name !== SHARE_STATE_TOPIC) this.#toOpen.add(topic.name, index, apply);
+        // The first share group waits for this topic, but needs only one of its 50 partitions.
+        else this.#toOpen.addWithoutHurry(topic.name, index, apply);
       }
     }
     this.#isFirstImage = false;

@@ -1,0 +1,28 @@
+import { Backlog } from '../../src/replication/backlog';
+
+function setUp() {
+  const turns: (() => void)[] = [];
+  const done: number[] = [];
+  const backlog = new Backlog({ monotonicMs: () => 0, nextTurn: (run) => void turns.push(run) });
+  for (const index of [0, 1, 2, 3]) backlog.addWithoutHurry('state', index, () => done.push(index));
+  return { backlog, done, turns, runTurn: () => turns.shift()?.() };
+}
+
+test('jobs without hurry run one in each turn, or when somebody needs them', () => {
+  const { backlog, done, turns, runTurn } = setUp();
+  expect(done).toEqual([]);
+  backlog.runNow('state', 2);
+  runTurn();
+  expect(done).toEqual([2, 0]);
+  runTurn();
+  runTurn();
+  expect(done).toEqual([2, 0, 1, 3]);
+  expect(turns).toEqual([]);
+});
+
+test('jobs without hurry do not slow down the others', () => {
+  const { backlog, done, runTurn } = setUp();
+  for (let index = 0; index < 150; index++) backlog.add('orders', index, () => done.push(index));
+  runTurn();
+  expect(done).toHaveLength(154);
+});
