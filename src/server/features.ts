@@ -15,7 +15,7 @@ const feature =
   (services) =>
     services.image().featureLevel(name) >= 1
       ? undefined
-      : `run kafka-features.sh upgrade --feature ${name}=${SUPPORTED_FEATURES.get(name)?.max}`;
+      : `run ottla features upgrade ${name}=${SUPPORTED_FEATURES.get(name)?.max}`;
 
 const protocol =
   (name: string, isFinalized: Requirement): Requirement =>

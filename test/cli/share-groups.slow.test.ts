@@ -2,12 +2,14 @@
 import { Readable } from 'node:stream';
 import { Kafka, logLevel } from 'kafkajs';
 import { Server } from '../../compat-tests/support/process';
-import { type RunningCluster, startCluster } from '../../src';
+import { type RunningCluster, startBroker, startCluster } from '../../src';
 import type { AdminCommand, AdminContext } from '../../src/cli/admin/command';
 import { CONFIGS } from '../../src/cli/admin/configs';
 import { CONSUME } from '../../src/cli/admin/consume';
+import { FEATURES } from '../../src/cli/admin/features';
 import { GROUPS } from '../../src/cli/admin/groups';
 import { type CommonArgs, runAdmin } from '../../src/cli/admin/run';
+import { UpdateFeatures } from '../../src/protocol/apis';
 import { GroupClient, PATIENT_GROUPS } from '../console/groups-support';
 import { COMMAND, ENV, Workplace } from './command';
 
@@ -160,4 +162,27 @@ test('a streams group shows its tasks and its topology, and cannot be reset whil
   await member.stream('counts', 'words', { memberEpoch: -1 });
   await run(GROUPS.reset, reset);
   expect(await describeGroup('counts')).toMatchObject({ type: 'streams', lag: 0 });
+});
+
+test('if share groups are disabled, consume names the command that enables them', async () => {
+  const broker = await startBroker({ topics: ['jobs'] });
+  const { client } = new GroupClient(broker, 'test');
+  const to = { bootstrapServer: broker.bootstrapServers, json: true };
+  const consume = () => run(CONSUME, { ...to, topic: 'jobs', shareGroup: 'g' });
+  const upgrade = (...levels: string[]) => run(FEATURES.upgrade, { ...to, levels });
+  try {
+    const featureUpdates = [{ feature: 'share.version', maxVersionLevel: 0, upgradeType: 2 }];
+    await client.toController(UpdateFeatures, { featureUpdates });
+    const listed = JSON.parse(await run(FEATURES.list, to));
+    expect(listed).toContainEqual({ feature: 'share.version', level: 0, maxLevel: 2 });
+    await expect(consume()).rejects.toThrow('run: ottla features upgrade share.version=1');
+
+    await upgrade('share.version=1');
+    expect(await consume()).toBe('');
+    await expect(upgrade('share.version=0')).rejects.toThrow('INVALID_UPDATE_VERSION');
+    await expect(upgrade('share.version=two')).rejects.toThrow('share.version needs');
+  } finally {
+    client.close();
+    await broker.stop();
+  }
 });

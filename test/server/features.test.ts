@@ -35,7 +35,7 @@ test.each([
   expect(fixes(node)).toEqual([]);
   const refusal = { errorCode: Errors.UNSUPPORTED_VERSION, errorMessage: null };
   expect([await describe(), await describe()]).toMatchObject([refusal, refusal]);
-  expect(fixes(node)).toEqual([`run kafka-features.sh upgrade --feature ${name}=${max}`]);
+  expect(fixes(node)).toEqual([`run ottla features upgrade ${name}=${max}`]);
 
   await setLevel(node, name, max, UPGRADE);
   expect(await describe()).not.toMatchObject(refusal);

@@ -7,6 +7,7 @@ import type { AdminCommand } from './command';
 import { CONFIGS } from './configs';
 import { CONSOLE } from './console';
 import { CONSUME } from './consume';
+import { FEATURES } from './features';
 import { GROUPS } from './groups';
 import { PRODUCE } from './produce';
 import { COMMON_OPTIONS, runAdmin } from './run';
@@ -21,6 +22,7 @@ const FAMILIES: readonly (readonly [string, string, Readonly<Record<string, Admi
   ['txns', 'show and abort transactions', TRANSACTIONS],
   ['acls', 'show and change what users may do', ACLS],
   ['users', 'list, create and delete users with SCRAM passwords', USERS],
+  ['features', 'show and enable features of the cluster, such as share groups', FEATURES],
 ];
 
 const SINGLE_COMMANDS = [PRODUCE, CONSUME, CONSOLE];
