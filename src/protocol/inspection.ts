@@ -26,7 +26,10 @@ export interface Inspections {
     answer: { agesMs: readonly (number | null)[] };
   };
   /** The locks of a share group in the partitions that the broker leads, up to a limit. */
-  recordLocks: { query: { groupId: string }; answer: { readonly locks: readonly ShareLock[] } };
+  recordLocks: {
+    query: { groupId: string };
+    answer: { readonly locks: readonly ShareLock[]; readonly givenUp: readonly GivenUp[] };
+  };
   rates: { query: object; answer: TopicTotals };
   /** The first of these two makes the broker keep requests. Both need ALTER on the cluster. */
   clients: { query: object; answer: ClientsAnswer };
@@ -53,6 +56,15 @@ export interface ShareLock {
   readonly heldMs: number;
   /** The group gets no new records from the partition until `firstOffset` is finished. */
   readonly isBlocking: boolean;
+}
+
+/** The records of a partition that were rejected or out of attempts while this broker led it. */
+export interface GivenUp {
+  readonly topic: string;
+  readonly partition: number;
+  readonly count: number;
+  /** The record that the group has given up most recently. */
+  readonly lastOffset: number;
 }
 
 /** The number of offsets in these locks. */

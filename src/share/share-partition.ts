@@ -48,7 +48,7 @@ interface Range {
   pending: RecordState | undefined;
   /** Whether the coordinator must still be told, or the write that tells it is under way. */
   write: 'due' | 'sent' | undefined;
-  /** Set until `takeDeadRanges` has returned the records. */
+  /** Why the group gives the records up. `takeDeadRanges` clears it. */
   cause: DeadRange['cause'] | undefined;
 }
 
@@ -62,8 +62,16 @@ export class SharePartition {
   #startOffset: Offset;
   #writtenStartOffset: Offset;
 
-  /** `stored` is in ascending order. The records between its batches are available. */
-  constructor(startOffset: Offset, stored: readonly StateBatch[], rules: ShareRules) {
+  /**
+   * `stored` is in ascending order. The records between its batches are available. `onGivenUp` gets
+   * the records that are rejected or out of attempts from now on.
+   */
+  constructor(
+    startOffset: Offset,
+    stored: readonly StateBatch[],
+    rules: ShareRules,
+    private readonly onGivenUp?: (records: OffsetRange) => void,
+  ) {
     this.#startOffset = startOffset;
     this.#writtenStartOffset = startOffset;
     for (const { firstOffset, lastOffset, deliveryState, deliveryCount } of stored) {
@@ -266,6 +274,7 @@ export class SharePartition {
       if (!isLocked(range) || range.lockedUntilMs > nowMs) continue;
       change(range, stateAfter('release', range.deliveryCount, rules));
       range.cause = causeOf(range.state, 'release');
+      if (range.cause !== undefined) this.onGivenUp?.(range);
       count += sizeOf(range);
     }
     this.#tidy();
@@ -341,6 +350,7 @@ export class SharePartition {
       if (range.pending === undefined) continue;
       if (isStored) range.state = range.pending;
       else range.cause = undefined;
+      if (range.cause !== undefined) this.onGivenUp?.(range);
       range.pending = undefined;
     }
     this.#tidy();
@@ -422,7 +432,7 @@ const endOfBatch = (log: readonly LogSpan[], offset: Offset): Offset =>
   log.find(({ lastOffset }) => lastOffset >= offset)?.lastOffset ?? offset;
 
 function causeOf(state: RecordState, type: Acknowledgement['type']): Range['cause'] {
-  if (state !== RecordState.archiving) return undefined;
+  if (type === 'accept' || type === 'gap' || state === RecordState.available) return undefined;
   return type === 'reject' ? 'rejected' : 'delivery-limit';
 }
 

@@ -54,12 +54,16 @@ test('only those who may describe the group and the topic see its locks', async 
   await start(ACLS);
   await tool.configure('g', EARLIEST);
   await broker.produce('jobs', records(2));
-  await worker.borrow('g', 'jobs', 2);
+  const { consumer, held } = await worker.borrow('g', 'jobs', 2);
+  await consumer.acknowledge(held.slice(1), 'reject');
   await tool.client.metadata([]);
   const ask = () => inspect(tool.client, 1, { kind: 'recordLocks', groupId: 'g' });
-  expect(await ask()).toMatchObject({ locks: [{ firstOffset: 0, lastOffset: 1 }] });
+  expect(await ask()).toMatchObject({
+    locks: [{ firstOffset: 0, lastOffset: 0 }],
+    givenUp: [{ topic: 'jobs', count: 1 }],
+  });
   await letOnlyDescribe('topic', 'jobs', 'User:other');
-  expect(await ask()).toEqual({ locks: [] });
+  expect(await ask()).toEqual({ locks: [], givenUp: [] });
   await letOnlyDescribe('group', 'g', 'User:other');
   await expect(ask()).rejects.toThrow('GROUP_AUTHORIZATION_FAILED');
 });
@@ -84,6 +88,9 @@ describe('the explanation of a share group', () => {
     await expectCause('not-acknowledged', false, 'the member worker to acknowledge offset 3');
     await consumer.acknowledge(held, 'accept');
     await expectCause('all-consumed', false, 'nothing is wrong');
+    await broker.produce('jobs', records(1));
+    await consumer.acknowledge(await consumer.fetch(), 'reject');
+    await expectCause('given-up', false, 'given up 1 record, including offset 4 in partition 0');
   });
 
   test('names the record that blocks the window, as a problem once it lasts', async () => {

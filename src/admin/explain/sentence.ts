@@ -28,6 +28,7 @@ export type Cause =
   | 'only-aborted'
   | 'not-committed'
   | 'not-acknowledged'
+  | 'given-up'
   | 'empty-topic'
   | 'all-consumed'
   | 'reading'

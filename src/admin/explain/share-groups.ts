@@ -1,5 +1,5 @@
 /** The reasons that lie in the records of a share group: where it began, and what is locked. */
-import { lockedIn, type ShareLock } from '../../protocol/inspection';
+import { type GivenUp, lockedIn, type ShareLock } from '../../protocol/inspection';
 import { isRequestError, orError, partitionName } from '../cluster-client';
 import { describeConfigs } from '../configs';
 import { currentOffsets } from '../group-offsets';
@@ -21,6 +21,8 @@ interface SharePartition extends PartitionFacts {
 
 interface ShareFacts extends GroupFacts {
   readonly all: readonly SharePartition[];
+  /** Only ottla tells them. */
+  readonly givenUp: readonly GivenUp[];
   /** The settings of the group. Empty if the user may not see them. */
   readonly settings: ReadonlyMap<string, string | null>;
 }
@@ -55,6 +57,7 @@ async function shareFacts(facts: GroupFacts): Promise<ShareFacts> {
   const ends = await listOffsets(client, states, LATEST, 'uncommitted');
   const { answers } = await inspectAll(client, { kind: 'recordLocks', groupId: group });
   const locks = answers.flatMap(({ answer }) => answer.locks);
+  const givenUp = answers.flatMap(({ answer }) => answer.givenUp);
   const configs = await orError(() => describeConfigs(client, { type: 'group', name: group }));
   const owners = new Map(
     members.flatMap((member) => member.assignment.map((one) => [partitionName(one), member])),
@@ -76,7 +79,12 @@ async function shareFacts(facts: GroupFacts): Promise<ShareFacts> {
     };
   });
   const settings = isRequestError(configs) ? [] : configs;
-  return { ...facts, all, settings: new Map(settings.map(({ name, value }) => [name, value])) };
+  return {
+    ...facts,
+    all,
+    givenUp,
+    settings: new Map(settings.map(({ name, value }) => [name, value])),
+  };
 }
 
 const heldByFault = (facts: ShareFacts) =>
@@ -130,7 +138,7 @@ async function skipped(facts: ShareFacts): Promise<Finding | undefined> {
   const [one] = skipping;
   const hasReceived = connections.all.some((trace) => trace.group === group && trace.hasAcquired);
   if (one === undefined || hasReceived || all.some(({ lag }) => lag)) return undefined;
-  if (settings.get(RESET) !== 'latest') return undefined;
+  if (settings.get(RESET) !== 'latest' || facts.givenUp.length > 0) return undefined;
   const { id } = await client.coordinatorOf('group', group);
   const [first] =
     (await inspect(client, id, { kind: 'rebalances', groupId: group }))?.rebalances ?? [];
@@ -174,6 +182,17 @@ function progress(facts: ShareFacts): Finding {
     );
   }
   const open = all.filter(({ lag, start, end }) => (lag ?? end - start) > 0);
+  const [failed] = facts.givenUp;
+  if (open.length === 0 && failed !== undefined) {
+    const count = facts.givenUp.reduce((sum, one) => sum + one.count, 0);
+    return found(
+      'given-up',
+      false,
+      say`${subject} is at the end of ${topics}, but it has given up ${the.counted(count, 'record')},
+        including offset ${failed.lastOffset} in ${the.partition(failed)}: check why its members
+        reject records, or do not accept them in any of their attempts.`,
+    );
+  }
   if (open.length === 0 && !facts.isPartial) {
     return found(
       'all-consumed',

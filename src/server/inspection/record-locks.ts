@@ -1,4 +1,4 @@
-/** Which members of a share group hold which records. Each leader answers for its partitions. */
+/** Which members of a share group hold which records, and which ones the group has given up. */
 import { ApiError, Errors } from '../../protocol/errors';
 import type { ShareLock } from '../../protocol/inspection';
 import { type Inspector, textOf } from './query';
@@ -11,12 +11,13 @@ export const recordLocks: Inspector<'recordLocks'> = (query, { session }, servic
     throw new ApiError(Errors.GROUP_AUTHORIZATION_FAILED);
   }
   const nowMs = services.clock.monotonicMs();
+  const maySee = (name: string) => session.isAllowedSilently('describe', { type: 'topic', name });
   const locks: ShareLock[] = [];
   for (const led of services.share.leader.partitions) {
     const { key, records } = led;
     if (key.groupId !== groupId || records === undefined || locks.length >= MAX_LOCKS) continue;
     const { topic } = led.partition;
-    if (!session.isAllowedSilently('describe', { type: 'topic', name: topic })) continue;
+    if (!maySee(topic)) continue;
     const { rules } = led;
     for (const lock of records.locks.slice(0, MAX_LOCKS - locks.length)) {
       const { memberId, firstOffset, lastOffset, deliveryCount } = lock;
@@ -34,5 +35,11 @@ export const recordLocks: Inspector<'recordLocks'> = (query, { session }, servic
       });
     }
   }
-  return { locks };
+  const givenUp = [...services.share.leader.givenUp.values()]
+    .filter((one) => one.groupId === groupId)
+    .flatMap(({ topicId, partition, count, lastOffset }) => {
+      const topic = services.image().topicById(topicId)?.name;
+      return topic !== undefined && maySee(topic) ? { topic, partition, count, lastOffset } : [];
+    });
+  return { locks, givenUp };
 };

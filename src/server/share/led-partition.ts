@@ -13,7 +13,7 @@ import type { Clock, Logger, Offload, Timer } from '../../platform/platform';
 import { type ErrorCode, Errors, errorName } from '../../protocol/errors';
 import type { Partition } from '../../replication/partition/partition';
 import { Change } from '../../replication/purgatory';
-import type { Acknowledgement } from '../../share/acknowledgements';
+import type { Acknowledgement, OffsetRange } from '../../share/acknowledgements';
 import type {
   DeadLetters,
   DeadRange,
@@ -50,6 +50,7 @@ export interface LeaderContext {
   /** Whether the cluster has another broker, which could have taken over a partition. */
   hasOtherBrokers(): boolean;
   onClosed(partition: LedPartition): void;
+  onGivenUp(key: SharePartitionKey, records: OffsetRange): void;
   /** Called for a bug. */
   failed(error: unknown): void;
 }
@@ -334,7 +335,9 @@ export class LedPartition {
     this.#storedOffset = startOffset;
     this.#sentOffset = startOffset;
     this.#confirmedAtMs = askedAtMs;
-    this.records = new SharePartition(startOffset, stored.stateBatches, this.rules);
+    this.records = new SharePartition(startOffset, stored.stateBatches, this.rules, (records) =>
+      this.context.onGivenUp(this.key, records),
+    );
     this.#onPartitionChanged();
     this.#wakeAll();
   }

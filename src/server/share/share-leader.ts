@@ -1,10 +1,12 @@
 /** What this broker does for share groups as the leader of partitions (KIP-932). */
+import type { Offset } from '../../base/ids';
 import { SHARE_VERSION } from '../../metadata/features';
 import type { MetadataDelta } from '../../metadata/image/delta';
 import type { MetadataImage } from '../../metadata/image/image';
 import { Errors } from '../../protocol/errors';
 import type { Partition } from '../../replication/partition/partition';
 import type { Settings } from '../../settings/settings';
+import { type OffsetRange, sizeOf } from '../../share/acknowledgements';
 import { coordinatorKey, type SharePartitionKey } from '../../share/persister';
 import { type ShareRules, shareRules } from '../../share/rules';
 import { type LeaderContext, LedPartition } from './led-partition';
@@ -12,11 +14,16 @@ import { partitionKey, type ShareSession, ShareSessions } from './sessions';
 
 export type ShareLeaderOptions = Omit<
   LeaderContext,
-  'rulesOf' | 'nextTick' | 'hasOtherBrokers' | 'onClosed'
+  'rulesOf' | 'nextTick' | 'hasOtherBrokers' | 'onClosed' | 'onGivenUp'
 > & { readonly settings: Settings; image(): MetadataImage };
+
+/** Beyond this number, the share partition that was the first to give up a record is forgotten. */
+const MAX_GIVING_UP = 10_000;
 
 export class ShareLeader {
   readonly sessions = new ShareSessions();
+  /** How many records were rejected or out of attempts. The stored state does not tell. */
+  readonly givenUp = new Map<string, SharePartitionKey & { count: number; lastOffset: Offset }>();
   /** Only partitions that a session uses, or whose last changes are being stored. */
   readonly #partitions = new Map<string, LedPartition>();
   readonly #context: LeaderContext;
@@ -30,6 +37,7 @@ export class ShareLeader {
       nextTick: () => this.nextTick(),
       hasOtherBrokers: () => options.image().brokers.size > 1,
       onClosed: ({ key }) => this.#partitions.delete(coordinatorKey(key)),
+      onGivenUp: (key, records) => this.#countGivenUp(key, records),
     };
   }
 
@@ -77,9 +85,18 @@ export class ShareLeader {
     return led;
   }
 
+  #countGivenUp(key: SharePartitionKey, records: OffsetRange): void {
+    const id = coordinatorKey(key);
+    const count = (this.givenUp.get(id)?.count ?? 0) + sizeOf(records);
+    this.givenUp.set(id, { ...key, count, lastOffset: records.lastOffset });
+    const [oldest = ''] = this.givenUp.keys();
+    if (this.givenUp.size > MAX_GIVING_UP) this.givenUp.delete(oldest);
+  }
+
   /** Drops all share partitions and stores nothing. The sessions stay, and load them again. */
   forgetAll(): void {
     for (const led of this.partitions) led.close(Errors.COORDINATOR_NOT_AVAILABLE);
+    this.givenUp.clear();
   }
 
   /** Makes all locks older. Resolves when those that have now expired are stored. */

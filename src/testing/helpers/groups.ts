@@ -1,6 +1,7 @@
 /** Describes groups for the helpers: their members, their lag, and what they have not read. */
 import { byTopic, type ClusterClient } from '../../admin/cluster-client';
 import { describeAnyGroup, listGroups, type Member } from '../../admin/groups';
+import { inspectAll } from '../../admin/inspect';
 import { lagOf } from '../../admin/lag';
 import { byPartition } from '../../admin/partitions';
 import { unreadOf } from '../../admin/unread';
@@ -67,7 +68,9 @@ export class GroupReader {
       endOffset: end,
     }));
     const { type, state } = group;
-    return [{ groupId, type, state, members: members.map(memberOf), lag, ...progress, partitions }];
+    const failures = type === 'share' && { givenUp: await givenUpBy(client, groupId) };
+    const figures = { lag, ...progress, ...failures, partitions };
+    return [{ groupId, type, state, members: members.map(memberOf), ...figures }];
   }
 
   /**
@@ -105,6 +108,11 @@ export class GroupReader {
       return topic === undefined ? [] : { topic, partition, offset: start, skipped };
     });
   }
+}
+
+async function givenUpBy(client: ClusterClient, groupId: string): Promise<number> {
+  const { answers } = await inspectAll(client, { kind: 'recordLocks', groupId });
+  return answers.flatMap(({ answer }) => answer.givenUp).reduce((sum, { count }) => sum + count, 0);
 }
 
 function memberOf({ memberId, clientId, assignment }: Member): GroupMember {

@@ -166,6 +166,11 @@ export interface Group {
   readonly unread: number | null;
   /** The sum over its partitions. */
   readonly skipped: number;
+  /**
+   * Only for a share group: the records that were rejected or out of attempts. A node forgets its
+   * count when it restarts.
+   */
+  readonly givenUp?: number;
   /** Those with a commit, and all of the subscribed topics or, without members, the topics read. */
   readonly partitions: PartitionLag[];
 }

@@ -105,6 +105,29 @@ describe.each(ALL)('on %s', (_, start) => {
     await target.waitForGroup('g', { members: 0, ...PATIENT });
   });
 
+  test('givenUp counts the records that no member has accepted, until a reset', async () => {
+    const target = await start();
+    await configure(target, 'share.delivery.count.limit', '2');
+    const { consumer, receive, fetchDuring } = await memberOf(target);
+    const endings = [
+      ['accept', 1, 0],
+      ['reject', 1, 1],
+      ['release', 2, 2],
+      ['expire', 2, 3],
+    ] as const;
+    for (const [ending, attempts, givenUp] of endings) {
+      await target.produce('t', messages(ending));
+      for (let attempt = 0; attempt < attempts; attempt++) {
+        const deliveries = await receive();
+        if (ending === 'expire') await target.advanceTime('11m');
+        else await consumer.acknowledge(deliveries, ending);
+      }
+      expect(await target.waitForLag('g', 0, PATIENT)).toMatchObject({ givenUp });
+    }
+    await fetchDuring(target.reset());
+    expect(await target.waitForLag('g', 0, PATIENT)).toMatchObject({ givenUp: 0 });
+  });
+
   test('after a reset, a member gets each new record once, and its old locks are gone', async () => {
     const target = await start();
     const { consumer, receive, fetchDuring } = await memberOf(target);
