@@ -55,6 +55,11 @@ interface Range {
 /** These two counts are stored with 16 and 32 bits. */
 const MAX_DELIVERY_COUNT = 0x7fff;
 const MAX_COMPLETE_COUNT = 0x7fffffff;
+/**
+ * The window ends with a whole batch, which can have millions of records. The share coordinator
+ * stores fewer ranges than this, but renewing splits them without storing anything.
+ */
+const MAX_RANGES = 100_000;
 
 export class SharePartition {
   /** The window: all offsets from the start offset to the end offset, without holes. */
@@ -238,8 +243,10 @@ export class SharePartition {
       if (this.#ranges.length === 0) throw invalidState(NOT_IN_WINDOW);
       throw new ApiError(Errors.INVALID_REQUEST, PAST_WINDOW);
     }
+    const maxRanges = Math.max(MAX_RANGES, this.#ranges.length);
     const parts = this.#cut(acknowledgements);
     try {
+      if (this.#ranges.length > maxRanges) throw new ApiError(Errors.INVALID_REQUEST, TOO_MANY);
       for (const [range, { type }] of parts) {
         if (!isLocked(range) || range.lockedUntilMs <= nowMs) throw invalidState(NOT_ACQUIRED);
         if (range.memberId !== memberId) throw invalidState(NOT_OWNER);
@@ -464,6 +471,7 @@ function areAlike(one: Range, other: Range): boolean {
   );
 }
 
+const TOO_MANY = `The acknowledgements would split the records into over ${MAX_RANGES} ranges.`;
 // Kafka's messages.
 const NOT_IN_WINDOW =
   'Batch record not found. The request batch offsets are not found in the cache.';

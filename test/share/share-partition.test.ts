@@ -384,3 +384,15 @@ function runAgainstModel(draw: (bound: number) => number): void {
     );
   }
 }
+
+test('acknowledgements cannot split a huge batch into any number of ranges', () => {
+  const leader = new Leader([1_000_000]);
+  leader.fetch();
+  leader.nowMs += 1;
+  const renewals = Array.from({ length: 50_001 }, (_, at): Acknowledgement => {
+    return { type: 'renew', firstOffset: 2 * at, lastOffset: 2 * at };
+  });
+  expect(leader.tryAll('a', renewals)).toBe(Errors.INVALID_REQUEST);
+  expect(leader.records.locks).toHaveLength(1);
+  expect(leader.say('accept', 0, 999_999)).toBe(Errors.NONE);
+});
