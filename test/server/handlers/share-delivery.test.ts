@@ -14,6 +14,7 @@ import { Errors } from '../../../src/protocol/errors';
 import { buildBatch } from '../../../src/protocol/records/builder';
 import { CorruptRecordError } from '../../../src/protocol/records/corrupt-record-error';
 import { appendTransactionMarker } from '../../../src/replication/partition/transaction-marker';
+import { LedPartition } from '../../../src/server/share/led-partition';
 import type { StateBatch } from '../../../src/share/persister';
 import { RawClient } from '../support/raw-client';
 import { nameOf, ShareGroupNode } from '../support/share-group-node';
@@ -292,6 +293,32 @@ describe('records', () => {
     replicas.get(queue.name, 1)?.appendAsLeader(buildBatch([RECORD]), true);
     await advance(5000);
     expect(await member.fetch()).toBe('4-5:1 2-2:1');
+  });
+
+  test.each([
+    [3, 3],
+    [20, 16],
+  ])('on a slow machine, a response for %i partitions has records of %i', async (count, read) => {
+    const queue = await newQueue();
+    const topics = [{ name: queue.name, count, assignments: null }];
+    await shared.node.ask(CreatePartitions, 3, { topics, timeoutMs: 1000 });
+    const { share, replicas, clock } = queue.services;
+    const all = Array.from({ length: count }, (_, partition) => partition);
+    const initialized = all.map((partition) =>
+      share.persister.initialize({ ...queue.key, partition }, 1, 0),
+    );
+    await shared.node.world.outcome(Promise.all(initialized));
+    const member = queue.member();
+    await member.fetch({ topics: topicsOf(queue.topicId, all, []) });
+    for (const one of all)
+      replicas.get(queue.name, one)?.appendAsLeader(buildBatch([RECORD]), true);
+    // Each partition takes 10 ms to read.
+    const reads = jest.spyOn(LedPartition.prototype, 'acquire');
+    const nowMs = clock.monotonicMs.bind(clock);
+    jest
+      .spyOn(clock, 'monotonicMs')
+      .mockImplementation(() => nowMs() + 10 * reads.mock.calls.length);
+    expect((await member.fetch()).split(' ')).toHaveLength(read);
   });
 
   test('a lock expires unless it is renewed', async () => {

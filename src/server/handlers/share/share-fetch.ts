@@ -28,7 +28,11 @@ type Response = ResponseDraft<typeof ShareFetch>;
 
 const WHOLE_BATCHES = 0;
 const RECORD_LIMIT = 1;
-/** After this time, a response that has records counts as full. The next one gets the others. */
+/**
+ * After records from this many partitions and this time, a response counts as full. The next one
+ * gets the others. Smaller responses never depend on how fast or busy the machine is.
+ */
+const ALWAYS_READ = 16;
 const MAX_READ_MS = 5;
 /** How long the partitions that are ready wait for those that need the coordinator first. */
 const GATHERING_MS = 100;
@@ -315,6 +319,7 @@ class SessionFetch {
     const untilMs = services.clock.monotonicMs() + MAX_READ_MS;
     let { maxRecords } = this.request;
     let hasResult = false;
+    let partitionsRead = 0;
     for (const source of this.#sources) {
       // The first batch is returned even if it exceeds the limit (KIP-74).
       const atLeastOneBatch = this.#bytes === 0;
@@ -331,7 +336,7 @@ class SessionFetch {
       this.#bytes += source.delivery.records?.length ?? 0;
       for (const range of source.delivery.acquiredRecords) maxRecords -= sizeOf(range);
       if (maxRecords <= 0 || this.#bytes >= maxBytes) break;
-      if (services.clock.monotonicMs() >= untilMs) break;
+      if (++partitionsRead >= ALWAYS_READ && services.clock.monotonicMs() >= untilMs) break;
     }
     return hasResult;
   }
