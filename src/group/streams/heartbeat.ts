@@ -181,8 +181,8 @@ function checkOwnedTasks(update: StreamsGroupUpdate, request: StreamsHeartbeatRe
 }
 
 /**
- * A state directory can have tasks of an earlier topology. They are of no use. Offsets only help the
- * assignor, so a report that exceeds the group's limit counts as empty.
+ * A state directory can have tasks of an earlier topology. They are of no use. Offsets only help
+ * the assignor, so a report that exceeds the group's limit counts as empty.
  */
 function storeOffsets(update: StreamsGroupUpdate, request: StreamsHeartbeatRequest): void {
   const { memberId } = request;
