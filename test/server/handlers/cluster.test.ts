@@ -85,6 +85,16 @@ class Node {
           configs: [{ name: 'cleanup.policy', value: 'compact' }],
         },
       },
+      share: {
+        coordinator: {
+          topic: {
+            name: '__share_group_state',
+            numPartitions: 10,
+            replicationFactor: 1,
+            configs: [{ name: 'retention.ms', value: '-1' }],
+          },
+        },
+      },
       transactions: {
         coordinator: {
           topic: {
@@ -152,17 +162,16 @@ describe('Metadata', () => {
     expect(node.controller.image.topicCount).toBe(0);
   });
 
-  test('coordinator topics are created with their own settings, other internal topics are not created', async () => {
+  test('coordinator topics are created with their own settings', async () => {
     const node = new Node();
     const request = byName('__consumer_offsets', '__transaction_state', '__share_group_state');
     const { topics } = await metadata(node, request, 9);
-    for (const [index, count] of [50, 20].entries()) {
+    for (const [index, count] of [50, 20, 10].entries()) {
       expect(topics[index]).toMatchObject({ errorCode: 0, isInternal: true });
       expect(topics[index]?.partitions.length).toBe(count);
       const name = topics[index]?.name ?? '';
       expect(node.controller.image.configOf({ type: 'topic', name }).size).toBe(1);
     }
-    expect(errorName(topics[2]?.errorCode ?? 0)).toBe('UNKNOWN_TOPIC_OR_PARTITION');
   });
 
   test('topics can be requested by id since version 12', async () => {
