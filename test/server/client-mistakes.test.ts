@@ -7,7 +7,6 @@ import {
   Metadata,
   Produce,
   SaslHandshake,
-  ShareGroupHeartbeat,
   StreamsGroupHeartbeat,
 } from '../../src/protocol/apis';
 import { FindCoordinator } from '../../src/protocol/apis/find-coordinator';
@@ -32,8 +31,7 @@ test.each([
   ['SASL', 9092, request(SaslHandshake, 1, { mechanism: 'PLAIN' }), /remove its SASL settings/],
   ['an unknown version', 9092, withVersion(request(Produce, 9), 99), /sends version 0 to/],
   ['the port for controllers', 9093, request(Metadata, 9), /the port for clients/],
-  ['a share group', 9092, request(ShareGroupHeartbeat, 1), /use a consumer group/],
-  ['a streams group', 9092, request(StreamsGroupHeartbeat, 0), /group\.protocol=classic/],
+  ['disabled streams groups', 9092, request(StreamsGroupHeartbeat, 0), /add streams to/],
   ['a disabled protocol', 9092, request(ConsumerGroupHeartbeat, 1), /group\.protocol=classic/],
   ['no assignor of its group', 9092, request(JoinGroup, 5, JOIN), /assignment\.strategy/],
 ])(
