@@ -188,9 +188,10 @@ function progress(facts: ShareFacts): Finding {
     return found(
       'given-up',
       false,
-      say`${subject} is at the end of ${topics}, but it has given up ${the.counted(count, 'record')},
-        including offset ${failed.lastOffset} in ${the.partition(failed)}: check why its members
-        reject records, or do not accept them in any of their attempts.`,
+      say`${subject} is at the end of ${topics}, but it has given up
+        ${the.counted(count, 'record')}, including offset ${failed.lastOffset} in
+        ${the.partition(failed)}: check why its members reject records, or do not accept them in any
+        of their attempts.`,
     );
   }
   if (open.length === 0 && !facts.isPartial) {
