@@ -178,16 +178,16 @@ export const suites: readonly OwnBrokersSuite[] = [
     name: 'moving',
     broker: 'own',
     missing: missingStreams,
-    cases: [
-      caseOf('a single node moves to Kafka and back', singleNode),
-      caseOf('three nodes of ottla move to Kafka and back, one by one', clusterOfOttla),
-    ],
+    cases: [caseOf('a single node moves to Kafka and back', singleNode)],
   },
   {
-    name: 'moving-from-kafka',
+    name: 'moving-clusters',
     broker: 'own',
     isLong: true,
     missing: missingStreams,
-    cases: [caseOf('three nodes of Kafka move to ottla and back, one by one', clusterOfKafka)],
+    cases: [
+      caseOf('three nodes of ottla move to Kafka and back, one by one', clusterOfOttla),
+      caseOf('three nodes of Kafka move to ottla and back, one by one', clusterOfKafka),
+    ],
   },
 ];
