@@ -1,5 +1,5 @@
 /** ShareFetch and ShareAcknowledge on a whole node. */
-import { wallMs } from '../../../src/base/times';
+import { after, wallMs } from '../../../src/base/times';
 import { WorkerLostError } from '../../../src/platform/worker-lost-error';
 import {
   AlterClientQuotas,
@@ -317,7 +317,7 @@ describe('records', () => {
     const nowMs = clock.monotonicMs.bind(clock);
     jest
       .spyOn(clock, 'monotonicMs')
-      .mockImplementation(() => nowMs() + 10 * reads.mock.calls.length);
+      .mockImplementation(() => after(nowMs(), 10 * reads.mock.calls.length));
     expect((await member.fetch()).split(' ')).toHaveLength(read);
   });
 
