@@ -25,13 +25,18 @@ const PORTS: Readonly<Record<ApiListener, number>> = { broker: 9092, controller:
 const requestWith = (api: AnyApi, version: number, clientId: string, request: unknown): Buffer =>
   encodeBytes((writer) => writeRequestFrame(writer, api, version, 1, clientId, request as never));
 
+/** Topologies are deeply nested. With longer lists, they would exceed the budget of a request. */
+const maxLengthOfLists = ({ name }: AnyApi): number =>
+  /^StreamsGroup(Heartbeat|Topology)/.test(name) ? 1 : Infinity;
+
 /** Replaces every string, except empty ones and UUIDs, which have 22 characters. */
-function filled(value: unknown, text: string): unknown {
+function filled(value: unknown, text: string, maxLength: number): unknown {
   if (typeof value === 'string') return value === '' || value.length === 22 ? value : text;
-  if (Array.isArray(value)) return value.map((each) => filled(each, text));
+  if (Array.isArray(value))
+    return value.slice(0, maxLength).map((each) => filled(each, text, maxLength));
   if (typeof value !== 'object' || value === null || Buffer.isBuffer(value)) return value;
   return Object.fromEntries(
-    Object.entries(value).map(([name, each]) => [name, filled(each, text)]),
+    Object.entries(value).map(([name, each]) => [name, filled(each, text, maxLength)]),
   );
 }
 
@@ -66,7 +71,9 @@ test('requests with the longest strings cause no internal error and no closed co
       for (const version of new Set(servedVersions(handler))) {
         const value = valuesOf(api.request, version, { isFull: true });
         const [some] = fc.sample(value, { numRuns: 1, seed: version });
-        const requests = LONGEST.map((text) => requestWith(api, version, text, filled(some, text)));
+        const requests = LONGEST.map((text) =>
+          requestWith(api, version, text, filled(some, text, maxLengthOfLists(api))),
+        );
         for (const request of [...requests, withWrongBytes(requests[0] as Buffer)]) {
           const client = new RawClient(world.machine('client').network, 'one', PORTS[listener]);
           client.link.write(request);
