@@ -39,7 +39,7 @@ export const STORAGE: readonly Scenario[] = [
           `-t ${ID} -c $DIR/$WHO-scram.properties -S SCRAM-SHA-512=[name=admin,password=a]`,
         ),
         // ottla does not print the keys of users.
-        varies: /, ApiMessageAndVersion\(UserScram.+(?=\], metadataVersionLevel)/g,
+        varies: /(, ApiMessageAndVersion\(UserScram.+)?\], (?=metadataVersionLevel)/g,
       },
       fails('kafka-storage format -c $DIR/$WHO.properties'),
       fails('kafka-storage info'),

@@ -4,6 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Kafka, logLevel, Partitioners } from 'kafkajs';
+import { setOffsets } from '../../src/admin/group-offsets';
 import { createTopics } from '../../src/admin/topics';
 import { METRICS } from '../../src/metrics/catalog';
 import { adminOf, commit } from '../../test/metrics/admin';
@@ -75,7 +76,7 @@ async function withMonitoredCluster(steps: ((given: Monitored) => Promise<void>)
 
 const httpUrlOf = (stdout = ''): string => /"httpUrl":"([^"]+)"/.exec(stdout)?.[1] ?? '';
 
-/** A group reads `busy` while it is written. Two other groups are behind in `quiet`. */
+/** A group reads `busy` while it is written. Three other groups are behind in `quiet`. */
 async function startLoad({ bootstrapServers }: LocalCluster): Promise<() => Promise<void>> {
   const brokers = bootstrapServers.split(',');
   const admin = adminOf(brokers[0] ?? '');
@@ -92,6 +93,8 @@ async function startLoad({ bootstrapServers }: LocalCluster): Promise<() => Prom
   await producer.send({ topic: 'quiet', messages: messages(10 * PARTITIONS) });
   await commit(admin, 'behind', 'quiet', [0, 1, 2, 3, 5, 10]);
   await commit(admin, HOSTILE_GROUP, 'quiet', [4]);
+  const start = [{ topic: 'quiet', partition: 0, newOffset: 3 }];
+  await admin.retry(() => setOffsets(admin, { group: 'queue', type: 'share' }, start));
   admin.close();
   await consumer.subscribe({ topic: 'busy', fromBeginning: true });
   await consumer.run({ eachBatch: async () => undefined });
@@ -195,7 +198,7 @@ async function countsOnce({ prometheus }: Monitored, brokers = 3): Promise<void>
     'count(kafka_topic_partition_current_offset{topic="busy"})': PARTITIONS,
     'sum(kafka_topic_partitions) - sum(kafka_server_replicamanager_leadercount)': 0,
     'sum(kafka_server_brokertopicmetrics_failedproducerequests_total)': 0,
-    'count(kafka_consumergroup_members)': 3,
+    'count(kafka_consumergroup_members)': 4,
   };
   await soon(async () => {
     for (const [query, value] of Object.entries(expected)) {
@@ -221,6 +224,11 @@ async function hasExactLag({ cluster, prometheus }: Monitored): Promise<void> {
       'sum(kafka_consumergroup_lag_sum{consumergroup="behind"})',
     );
     strictEqual(sum?.value, described.lag);
+    const ofShareGroup = await prometheus.query('ottla_sharegroup_lag{consumergroup="queue"}');
+    deepStrictEqual(
+      ofShareGroup.map(({ value }) => value),
+      [7],
+    );
   });
 }
 
