@@ -90,10 +90,7 @@ async function handOver(root: string, { quorum, signal, isLong }: Scenario, serv
   const continued = await history(ottla.bootstrapServers, 'append', 'print');
   await ottla.stop();
   const warnings = ottla.server.stderr.split('\n').filter((line) => line.startsWith('{'));
-  deepStrictEqual(
-    warnings.map((line) => /share\.version/.test(line) || line),
-    [true],
-  );
+  deepStrictEqual(warnings, []);
   await inspect(folder, isLong);
   if (!isLong) return;
 
