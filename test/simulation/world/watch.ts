@@ -107,7 +107,9 @@ export class Watch {
 
   #lookAt(nodeId: number, partition: Partition): void {
     if (partition.isOffline) return;
-    if (partition.log?.segments.cleaning !== undefined) this.#compacted.add(nameOf(partition));
+    // A node that is still starting is not watched, but can finish a cleaning.
+    const { cleaning, firstDirtyOffset = 0 } = partition.log?.segments ?? {};
+    if (cleaning !== undefined || firstDirtyOffset > 0) this.#compacted.add(nameOf(partition));
     const { leaderEpoch: epoch, highWatermark } = partition;
     const seen = this.#seen(partition);
     if (seen.leaderEpoch !== epoch) {
