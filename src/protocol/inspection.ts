@@ -52,7 +52,7 @@ export interface ShareLock {
   readonly lastOffset: number;
   readonly deliveryCount: number;
   readonly remainingMs: number;
-  /** Since the member has acquired or renewed it. */
+  /** The time since the member acquired or last renewed the lock. */
   readonly heldMs: number;
   /** The group gets no new records from the partition until `firstOffset` is finished. */
   readonly isBlocking: boolean;

@@ -97,7 +97,7 @@ export const groupDetail = read('/groups/detail', async ({ client, now }, { quer
   };
 });
 
-/** Those that expire first come first. */
+/** The locks of a share group, sorted by the time at which they expire. */
 async function locksOf(client: ClusterClient, { group, type }: GroupDescription) {
   if (type !== 'share') return undefined;
   const { answers } = await inspectAll(client, { kind: 'recordLocks', groupId: group });

@@ -250,7 +250,10 @@ function intervalOf({ config, own, settings }: StreamsGroupUpdate, statuses: Sta
   return isPatient ? Math.max(heartbeatIntervalMs, longestMs) : heartbeatIntervalMs;
 }
 
-/** Null if the client's list is up to date. One that joins can have the number of an older list. */
+/**
+ * Null if the client's list of endpoints is up to date. A client that joins can have an old list
+ * whose epoch equals the current one by chance.
+ */
 function newEndpoints({ group, soft, now }: StreamsGroupUpdate, request: StreamsHeartbeatRequest) {
   const isKnown = request.endpointInformationEpoch === soft.endpointEpoch;
   if (isKnown && request.memberEpoch !== JOIN_EPOCH) return null;

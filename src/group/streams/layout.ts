@@ -158,7 +158,10 @@ function repartitionSizes(all: readonly Subtopology[], fixed: Sizes, existing: S
   throw invalid(`${NO_SIZES}. There may be loops in the topology that cannot be resolved.`);
 }
 
-/** The names of the topics that the subtopology joins. The groups have indexes into its lists. */
+/**
+ * The names of the topics that the subtopology joins. A request names these topics only by their
+ * positions in the subtopology's lists of topics.
+ */
 const copartitionGroupsOf = (one: Subtopology): string[][] =>
   one.copartitionGroups.map((group) => [
     ...group.sourceTopics.flatMap((index) => one.sourceTopics[index] ?? []),

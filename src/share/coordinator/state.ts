@@ -1,4 +1,4 @@
-/** What the records of one partition of `__share_group_state` say. Kafka reads them alike. */
+/** Replays the records of one partition of `__share_group_state`, with the same result as Kafka. */
 import type { LeaderEpoch, Offset } from '../../base/ids';
 import type { ReplayedAt, State } from '../../machine/machine';
 import type { RecordOf } from '../../machine/record-codec';
