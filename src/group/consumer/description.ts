@@ -46,18 +46,3 @@ export function describeGroup(
     members,
   };
 }
-
-export const describeError = (
-  groupId: string,
-  errorCode: number,
-  errorMessage: string | null = null,
-): DescribedConsumerGroup => ({
-  errorCode,
-  errorMessage,
-  groupId,
-  groupState: '',
-  groupEpoch: 0,
-  assignmentEpoch: 0,
-  assignorName: '',
-  members: [],
-});

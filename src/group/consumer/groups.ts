@@ -11,6 +11,7 @@ import {
   type SyncRequest,
   syncError,
 } from '../classic/messages';
+import { describeError } from '../epochs/groups';
 import { RevokingGroups } from '../epochs/revoking';
 import { JOIN_EPOCH, TIMEOUT_CAUSES } from '../epochs/sessions';
 import type { Caller, GroupDecision, GroupNow } from '../group';
@@ -20,7 +21,7 @@ import { downgrade, shouldDowngrade } from '../migration/downgrade';
 import { upgrade } from '../migration/upgrade';
 import type { GroupTimer } from '../timers';
 import { assignorOf } from './assignment-input';
-import { describeError, describeGroup } from './description';
+import { describeGroup } from './description';
 import { ConsumerGroup } from './group';
 import { type ConsumerHeartbeatRequest, checkHeartbeat, heartbeat } from './heartbeat';
 import { extendSession, removeMember, startRebalanceTimer } from './membership';

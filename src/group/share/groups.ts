@@ -6,7 +6,7 @@ import type { ShareGroupDescribe } from '../../protocol/apis/share-group-describ
 import { ShareGroupHeartbeat } from '../../protocol/apis/share-group-heartbeat';
 import { ApiError, type ErrorCode, Errors } from '../../protocol/errors';
 import type { Element } from '../../protocol/schema';
-import { EpochGroups } from '../epochs/groups';
+import { describeError, EpochGroups } from '../epochs/groups';
 import { withNames } from '../epochs/partitions';
 import { JOIN_EPOCH, restartSession, TIMEOUT_CAUSES } from '../epochs/sessions';
 import type { Caller, GroupDecision, GroupNow } from '../group';
@@ -168,18 +168,3 @@ export class ShareGroups extends EpochGroups<ShareGroupUpdate> implements GroupK
     throw new ApiError(Errors.GROUP_ID_NOT_FOUND, this.notFoundMessage(groupId));
   }
 }
-
-export const describeError = (
-  groupId: string,
-  errorCode: number,
-  errorMessage: string | null = null,
-): DescribedShareGroup => ({
-  errorCode,
-  errorMessage,
-  groupId,
-  groupState: '',
-  groupEpoch: 0,
-  assignmentEpoch: 0,
-  assignorName: '',
-  members: [],
-});

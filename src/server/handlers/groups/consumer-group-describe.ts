@@ -2,7 +2,8 @@
  * ConsumerGroupDescribe 0–1: the members of consumer groups, with their current and target
  * assignments (KIP-848). Version 1 adds the protocol of each member (KIP-1099).
  */
-import { type DescribedConsumerGroup, describeError } from '../../../group/consumer/description';
+import type { DescribedConsumerGroup } from '../../../group/consumer/description';
+import { describeError } from '../../../group/epochs/groups';
 import { ConsumerGroupDescribe } from '../../../protocol/apis/consumer-group-describe';
 import { ApiError, Errors } from '../../../protocol/errors';
 import { serve } from '../../handler';

@@ -1,5 +1,6 @@
 /** ShareGroupHeartbeat 1 and ShareGroupDescribe 1: the members of share groups (KIP-932). */
-import { type DescribedShareGroup, describeError } from '../../../group/share/groups';
+import { describeError } from '../../../group/epochs/groups';
+import type { DescribedShareGroup } from '../../../group/share/groups';
 import type { HeartbeatResult, Urgency } from '../../../group/share/heartbeat';
 import type { Clock } from '../../../platform/platform';
 import type { ShareGroupDescribe } from '../../../protocol/apis/share-group-describe';
