@@ -74,14 +74,15 @@ async function main() {
   const stamp = { path: join(folder, 'sources.cache'), text: stateOfSources() };
   if (existsSync(stamp.path) && readFileSync(stamp.path, 'utf8') === stamp.text) return;
   const files = await Promise.all([
-    splitBundles({ index: 'src/index.ts', command: 'src/cli/main.ts' }, bundled),
-    filesOf({
-      ...bundled,
-      entryPoints: {
-        ottla: 'src/cli/launcher.ts',
+    splitBundles(
+      {
+        index: 'src/index.ts',
+        command: 'src/cli/main.ts',
         'offload-worker': 'src/broker/offload-worker.ts',
       },
-    }),
+      bundled,
+    ),
+    filesOf({ ...bundled, entryPoints: { ottla: 'src/cli/launcher.ts' } }),
     consoleFiles(root, consoleFolder),
     // The integrations of test runners are not bundled, so they all load the same dist/index.js.
     filesOf({ ...common, entryPoints: ['src/runners/**/*.ts'], outbase: 'src', format: 'cjs' }),

@@ -46,6 +46,7 @@ export const suite: OwnBrokersSuite = {
           /^dist\/index\.js$/m,
           /^dist\/ottla\.js$/m,
           /^dist\/offload-worker\.js$/m,
+          /^dist\/offload-worker\.lazy\.js$/m,
           /^dist\/index\.d\.ts$/m,
           /^LICENSE$/m,
           /^SECURITY\.md$/m,

@@ -1,24 +1,27 @@
 /** The program of the worker thread. */
 import { exportTask, scanTask } from '../admin/browse/scan';
 import { parseLinesTask } from '../admin/message-json';
-import { assignSharesTask } from '../group/share/assignor';
-import { assignTasksTask } from '../group/streams/sticky';
+import type * as Shares from '../group/share/assignor';
+import type * as Tasks from '../group/streams/sticky';
 import { serveOffload } from '../platform/offload-worker';
+import type { OffloadTask } from '../platform/platform';
 import { collectIfDue } from '../protocol/records/compression/garbage';
 import { prepareBoundedZstd } from '../protocol/records/compression/zstd';
-import { buildLettersTask } from '../share/dead-letters';
+import type * as Letters from '../share/dead-letters';
 import { offloadTasks } from './offload-tasks';
 
-// These tasks are rare. They are not in `offloadTasks`, because every broker loads that file.
-const tasks = [
-  ...offloadTasks,
-  scanTask,
-  exportTask,
-  parseLinesTask,
-  assignSharesTask,
-  assignTasksTask,
-  buildLettersTask,
-];
+// The tasks of the console are not in `offloadTasks`, because every broker loads that file.
+const tasks = [...offloadTasks, scanTask, exportTask, parseLinesTask];
+
+/** The code of share groups and streams groups loads with the first task that needs it. */
+function groupTasks(): OffloadTask<never, unknown>[] {
+  const { assignSharesTask }: typeof Shares = require('../group/share/assignor');
+  const { assignTasksTask }: typeof Tasks = require('../group/streams/sticky');
+  const { buildLettersTask }: typeof Letters = require('../share/dead-letters');
+  return [assignSharesTask, assignTasksTask, buildLettersTask];
+}
 
 // Tasks wait in the thread's queue until it has loaded zstd.
-void prepareBoundedZstd().then(() => serveOffload(tasks, () => collectIfDue('major')));
+void prepareBoundedZstd().then(() =>
+  serveOffload(tasks, { rareTasks: groupTasks, cleanUp: () => collectIfDue('major') }),
+);

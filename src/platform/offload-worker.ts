@@ -10,18 +10,24 @@ export interface OffloadRequest {
 
 export type OffloadReply = { readonly output: unknown } | { readonly error: unknown };
 
-/** Runs the tasks that the main thread requests, one after another, and `cleanUp` after each. */
-export function serveOffload(
-  tasks: readonly OffloadTask<never, unknown>[],
-  cleanUp?: () => void,
-): void {
+type Tasks = readonly OffloadTask<never, unknown>[];
+
+interface Options {
+  /** Called only if a request names none of the other tasks, so it may load code. */
+  rareTasks?(): Tasks;
+  /** Called after each task. */
+  cleanUp?(): void;
+}
+
+/** Runs the tasks that the main thread requests, one after another. */
+export function serveOffload(tasks: Tasks, { rareTasks, cleanUp }: Options = {}): void {
   const byName = new Map(tasks.map((task) => [task.name, task.work]));
   const port = parentPort;
   invariant(port !== null, 'serveOffload runs on a worker thread');
   port.on('message', ({ task, input }: OffloadRequest) => {
     let reply: OffloadReply;
     try {
-      const work = byName.get(task);
+      const work = byName.get(task) ?? rareTasks?.().find(({ name }) => name === task)?.work;
       invariant(work !== undefined, `the worker serves the task ${task}`);
       reply = { output: work(input as never) };
     } catch (error) {

@@ -1,7 +1,10 @@
 /** A broker loads the code of share groups and streams groups only when a client uses them. */
-import { relative, resolve, sep } from 'node:path';
+import { readFileSync } from 'node:fs';
+import { join, relative, resolve, sep } from 'node:path';
 import { startBroker } from '../../src';
 import { ZERO_UUID } from '../../src/base/ids';
+import { nodeClock } from '../../src/platform/node-clock';
+import { nodeOffload } from '../../src/platform/node-offload';
 import {
   ConsumerGroupHeartbeat,
   DeleteGroups,
@@ -16,12 +19,35 @@ import { ask } from './cluster-requests';
 /** Every broker needs these to answer ApiVersions: the layouts, and the lists of handlers. */
 const DECLARATIONS = /^protocol\/apis\/|^server\/handlers\/.*apis\.ts$/;
 
+const DIST = resolve(__dirname, '../../dist');
+
 const loaded = (kind: RegExp): string[] =>
   Object.keys(require.cache)
     .map((path) => relative(resolve(__dirname, '../../src'), path).replaceAll(sep, '/'))
     .filter((path) => !path.startsWith('..') && kind.test(path) && !DECLARATIONS.test(path));
 const SHARE = /share(?!d)/;
 const STREAMS = /streams/;
+
+test.each(['index', 'command', 'offload-worker'])('dist/%s.js has none of this code', (name) => {
+  const { sources } = JSON.parse(readFileSync(join(DIST, `${name}.js.map`), 'utf8'));
+  const paths = (sources as string[]).flatMap((path) => path.match(/^\.\.\/src\/(.*)/)?.[1] ?? []);
+  expect(paths).toContain('group/consumer/assignors/compute.ts');
+  const ofGroups = paths.filter((path) => SHARE.test(path) || STREAMS.test(path));
+  expect(ofGroups.filter((path) => !DECLARATIONS.test(path))).toEqual([]);
+});
+
+test('the worker thread loads the tasks of these groups when it gets the first one', async () => {
+  const offload = nodeOffload(nodeClock(), { entry: join(DIST, 'offload-worker.js') });
+  try {
+    // The next test would see the files of the tasks if this one imported them.
+    for (const name of ['assign-shares', 'assign-tasks']) {
+      const input = { topics: [], subtopologies: [], members: [], standbys: 0 };
+      expect(await offload.run({ name, work: (_: unknown) => 'inline' }, input)).toEqual([]);
+    }
+  } finally {
+    await offload.close();
+  }
+});
 
 test('a broker loads no code of a kind of group before a client uses that kind', async () => {
   const settings = { 'offsets.topic.num.partitions': 1, 'transaction.state.log.num.partitions': 1 };
@@ -54,6 +80,8 @@ test('a broker loads no code of a kind of group before a client uses that kind',
     await broker.advanceTime('8d', { sessions: true });
     await broker.restart();
     await broker.reset();
+    // Each command, except a plain start, loads all the others.
+    require('../../src/cli/commands');
     expect([...loaded(SHARE), ...loaded(STREAMS)]).toEqual([]);
 
     // This part proves that the test would see the files.

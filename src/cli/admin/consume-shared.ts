@@ -26,15 +26,11 @@ const rewind = (group: string, topic: string, to: string): string =>
   shellCommand(['ottla', 'groups', 'reset', group, '--topic', topic, `--to=${to}`, '--execute']);
 
 /** Throws an ExitError for options that only fit a consumer that decides alone what it reads. */
-export function checkShareOptions(args: {
-  topic: string;
-  shareGroup?: string;
-  from?: string;
-  partition?: string;
-  uncommitted?: boolean;
-}): void {
-  const { topic, shareGroup: group, from, partition, uncommitted } = args;
-  if (group === undefined) return;
+export function checkShareOptions(
+  group: string,
+  args: { topic: string; from?: string; partition?: string; uncommitted?: boolean },
+): void {
+  const { topic, from, partition, uncommitted } = args;
   const refuse = (option: string, reason: string) =>
     new ExitError(USAGE, `ottla: ${option} does not work with --share-group, because ${reason}`);
   if (group === '') throw new ExitError(USAGE, 'ottla: --share-group needs the name of a group.');

@@ -16,7 +16,8 @@ import {
   text,
   timeOf,
 } from './command';
-import { checkShareOptions, consumeShared } from './consume-shared';
+
+const sharing = (): typeof import('./consume-shared') => require('./consume-shared');
 
 interface ConsumeArgs {
   topic: string;
@@ -53,7 +54,7 @@ export const CONSUME: AdminCommand<ConsumeArgs> = {
   async run(args, context) {
     const { client, isJson, write } = context;
     const { topic, shareGroup } = args;
-    checkShareOptions(args);
+    if (shareGroup !== undefined) sharing().checkShareOptions(shareGroup, args);
     let remaining = optionalNumber('--max', args.max, 1) ?? Number.POSITIVE_INFINITY;
     const partition = optionalNumber('--partition', args.partition);
     const from = positionOf('--from', args.from ?? 'earliest');
@@ -63,7 +64,8 @@ export const CONSUME: AdminCommand<ConsumeArgs> = {
     if (args.table === true) await write(`${row(Object.keys(COLUMNS))}\n`);
     if (shareGroup !== undefined) {
       const follows = args.follow === true;
-      return consumeShared(context, { group: shareGroup, topic, max: remaining, follows, print });
+      const options = { group: shareGroup, topic, max: remaining, follows, print };
+      return sharing().consumeShared(context, options);
     }
     const batches = consume(client, {
       topic,

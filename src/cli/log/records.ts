@@ -9,7 +9,7 @@ import { CorruptRecordError } from '../../protocol/records/corrupt-record-error'
 import { storedMessageToBatch } from '../../protocol/records/message-set';
 import { type BatchRecord, readRecords } from '../../protocol/records/record';
 import { NO_BYTES } from '../../protocol/schema';
-import { SHARE_RECORDS } from '../../share/coordinator/records';
+import type * as Share from '../../share/coordinator/records';
 import { hasValidCrc } from '../../storage/segment/batch-header';
 import { TRANSACTION_RECORDS } from '../../transaction/records';
 import { problemOf } from './files';
@@ -42,11 +42,19 @@ function coordinatorDecoder(table: RecordTable): Decoder {
   };
 }
 
+/** Every command loads this file, so the code of share groups loads with their first record. */
+let shareDecoder: Decoder | undefined;
+const asShareState: Decoder = (record) => {
+  const { SHARE_RECORDS }: typeof Share = require('../../share/coordinator/records');
+  shareDecoder ??= coordinatorDecoder(SHARE_RECORDS);
+  return shareDecoder(record);
+};
+
 const DECODERS: ReadonlyMap<string, Decoder> = new Map([
   [METADATA_TOPIC, ({ value }) => ({ key: null, ...decodeMetadataRecord(value ?? NO_BYTES) })],
   ['__consumer_offsets', coordinatorDecoder(GROUP_RECORDS)],
   ['__transaction_state', coordinatorDecoder(TRANSACTION_RECORDS)],
-  ['__share_group_state', coordinatorDecoder(SHARE_RECORDS)],
+  ['__share_group_state', asShareState],
 ]);
 
 export interface DecodedBatch {
