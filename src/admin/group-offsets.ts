@@ -7,7 +7,7 @@ import { DescribeShareGroupOffsets } from '../protocol/apis/describe-share-group
 import { OffsetFetch } from '../protocol/apis/offset-fetch';
 import { Errors } from '../protocol/errors';
 import { byTopic, type ClusterClient, checked, partitionName } from './cluster-client';
-import type { GroupDescription, GroupType } from './groups';
+import { checkEnabled, type GroupDescription, type GroupType } from './groups';
 import { commitOffsets, committedOffsets } from './offsets';
 
 export interface GroupOffset extends TopicPartition {
@@ -102,6 +102,7 @@ export async function offsetsOfGroup(
 ): Promise<Map<string, GroupOffset>> {
   const { id } = await client.coordinatorOf('group', group);
   const [found] = await offsetsOfGroups(client, id, type, [group]);
+  checkEnabled(type, found?.errorCode);
   const { offsets } = checked(found, `group ${group}`);
   const byName = new Map<string, GroupOffset>();
   await eachInTurns(client.platform.clock, offsets, (one) => byName.set(partitionName(one), one));

@@ -13,7 +13,7 @@ import {
   decodeAssignment,
   decodeSubscribedTopics,
 } from '../protocol/consumer-protocol';
-import { Errors, MalformedFrameError } from '../protocol/errors';
+import { ApiError, Errors, MalformedFrameError } from '../protocol/errors';
 import type { MemberName } from '../protocol/rebalances';
 import { type Body, type ClusterClient, checked, sortedBy } from './cluster-client';
 
@@ -106,7 +106,10 @@ export async function deleteGroup(client: ClusterClient, group: string): Promise
 export const describeGroup = (client: ClusterClient, group: string) =>
   describeFirst(client, group, ['consumer', 'classic']);
 
-/** As `describeGroup`, but also finds share groups and streams groups. */
+/**
+ * As `describeGroup`, but also finds share groups and streams groups. Rejects with an ApiError if
+ * the group is of a type that has been disabled since.
+ */
 export async function describeAnyGroup(client: ClusterClient, group: string) {
   const found = await describeGroup(client, group);
   if (found !== undefined) return found;
@@ -136,6 +139,20 @@ export async function hasGroups(client: ClusterClient): Promise<boolean> {
 /** In all other states, a group is not ready or rebalances. */
 export const SETTLED_STATES = ['Stable', 'Empty'];
 
+const HOW_TO_ENABLE: Partial<Record<GroupType, string>> = {
+  share: 'run: ottla features upgrade share.version=1',
+  streams:
+    'keep streams in group.coordinator.rebalance.protocols and run: ' +
+    'ottla features upgrade streams.version=1',
+};
+
+/** Throws if the cluster has disabled share or streams groups. Brokers do not name the fix. */
+export function checkEnabled(type: GroupType, errorCode: number | undefined): void {
+  const fix = HOW_TO_ENABLE[type];
+  if (errorCode !== Errors.UNSUPPORTED_VERSION || fix === undefined) return;
+  throw new ApiError(errorCode, `the cluster has ${type} groups disabled. To enable them, ${fix}`);
+}
+
 /** After these errors, the group may be of another type. Only a classic one can have no id. */
 const MAY_BE_OTHER: readonly number[] = [
   Errors.GROUP_ID_NOT_FOUND,
@@ -150,6 +167,7 @@ async function describeFirst(client: ClusterClient, group: string, types: readon
       if (error instanceof ChannelError && error.failure === 'unsupported') return undefined;
       throw error;
     });
+    checkEnabled(type, results?.[0]?.errorCode);
     if (results === undefined || MAY_BE_OTHER.includes(results[0]?.errorCode ?? 0)) continue;
     return checked(results[0], `group ${group}`).description;
   }

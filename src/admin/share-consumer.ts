@@ -16,6 +16,7 @@ import {
   partitionName,
   type RequestError,
 } from './cluster-client';
+import { checkEnabled } from './groups';
 import type { Message } from './messages';
 import { partitionsInTopic } from './partitions';
 
@@ -177,10 +178,7 @@ export class ShareConsumer {
       this.#memberEpoch = JOIN_EPOCH;
       return this.#heartbeat();
     }
-    if (response.errorCode === Errors.UNSUPPORTED_VERSION) {
-      const fix = 'To enable them, run: ottla features upgrade share.version=1';
-      throw new ApiError(response.errorCode, `the cluster has share groups disabled. ${fix}`);
-    }
+    checkEnabled('share', response.errorCode);
     const { memberEpoch, heartbeatIntervalMs, assignment } = checked(response, `group ${group}`);
     if (memberEpoch !== this.#memberEpoch) this.#busyAtMs = client.platform.clock.monotonicMs();
     this.#memberEpoch = memberEpoch;

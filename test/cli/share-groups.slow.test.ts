@@ -164,18 +164,26 @@ test('a streams group shows its tasks and its topology, and cannot be reset whil
   expect(await describeGroup('counts')).toMatchObject({ type: 'streams', lag: 0 });
 });
 
-test('if share groups are disabled, consume names the command that enables them', async () => {
+test('if share groups are disabled, each command says how to enable them', async () => {
   const broker = await startBroker({ topics: ['jobs'] });
   const { client } = new GroupClient(broker, 'test');
   const to = { bootstrapServer: broker.bootstrapServers, json: true };
   const consume = () => run(CONSUME, { ...to, topic: 'jobs', shareGroup: 'g' });
+  const reset = (group: string) =>
+    run(GROUPS.reset, { ...to, group, topic: ['jobs'], to: 'latest', share: true, execute: true });
   const upgrade = (...levels: string[]) => run(FEATURES.upgrade, { ...to, levels });
   try {
+    await reset('old');
     const featureUpdates = [{ feature: 'share.version', maxVersionLevel: 0, upgradeType: 2 }];
     await client.toController(UpdateFeatures, { featureUpdates });
     const listed = JSON.parse(await run(FEATURES.list, to));
     expect(listed).toContainEqual({ feature: 'share.version', level: 0, maxLevel: 2 });
-    await expect(consume()).rejects.toThrow('run: ottla features upgrade share.version=1');
+    const fix = 'run: ottla features upgrade share.version=1';
+    await expect(consume()).rejects.toThrow(fix);
+    await expect(reset('new')).rejects.toThrow(fix);
+    await expect(reset('old')).rejects.toThrow(fix);
+    await expect(run(GROUPS.describe, { ...to, group: 'old' })).rejects.toThrow(fix);
+    await expect(run(GROUPS.explain, { ...to, group: 'old' })).rejects.toThrow(fix);
 
     await upgrade('share.version=1');
     expect(await consume()).toBe('');
