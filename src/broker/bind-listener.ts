@@ -18,12 +18,14 @@ export type BoundListener = ListenerConfig;
 type Security = Pick<ListenerOptions, 'tls' | 'sasl'>;
 type Plan = ListenerConfig & Security;
 
+/** With port 0, the listener gets none of `reservedPorts`, which other listeners open later. */
 export async function bindListener(
   server: Server,
   plan: ListenerConfig,
   security: Security,
+  reservedPorts: readonly number[],
 ): Promise<BoundListener> {
-  const port = await bindAll(server, { ...plan, ...security });
+  const port = await bindAll(server, { ...plan, ...security }, reservedPorts);
   return {
     ...plan,
     host: isWildcardAddress(plan.host) ? 'localhost' : plan.host,
@@ -32,11 +34,19 @@ export async function bindListener(
   };
 }
 
-async function bindAll(server: Server, plan: Plan): Promise<number> {
+async function bindAll(
+  server: Server,
+  plan: Plan,
+  reservedPorts: readonly number[],
+): Promise<number> {
   const [first, ...others] = hostsOf(plan.host);
   for (let attempt = 1; ; attempt++) {
     const opened = [await bindFirst(server, plan, first)];
     const { port } = opened[0] as ListeningSocket;
+    if (plan.port === 0 && reservedPorts.includes(port) && attempt < ATTEMPTS) {
+      await opened[0]?.close();
+      continue;
+    }
     try {
       for (const host of others) await bindOther(server, plan, host, port, opened);
       return port;

@@ -38,13 +38,15 @@ export class NodeListeners {
     private readonly server: Server,
     private readonly tls: NodeTls,
     private readonly image: () => MetadataImage,
+    /** The ports in the settings. Listeners for clients open them only when the node is ready. */
+    private readonly reservedPorts: readonly number[],
   ) {}
 
   /** Rejects with an OperatorError if a setting is wrong or a port is in use. */
   async bind(listeners: readonly ListenerConfig[]): Promise<void> {
     for (const listener of listeners) {
       const security = { tls: this.tls.add(listener), sasl: this.#sasl(listener, this.settings) };
-      this.open.push(await bindListener(this.server, listener, security));
+      this.open.push(await bindListener(this.server, listener, security, this.reservedPorts));
     }
   }
 

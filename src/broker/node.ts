@@ -161,7 +161,8 @@ export class KafkaNode implements TestableNode {
       interceptor: options.interceptor,
       overwritesLentBytes: overwritesLentBytes === true,
     });
-    this.#listeners = new NodeListeners(platform, settings, this.#server, this.#tls, image);
+    const ports = options.listeners.map(({ port }) => port);
+    this.#listeners = new NodeListeners(platform, settings, this.#server, this.#tls, image, ports);
     this.listeners = this.#listeners.open;
   }
 
