@@ -1,7 +1,7 @@
 /**
  * Runs all checks and prints `N passed, N failed, N skipped` at the end. Steps that print such a
  * line themselves count with its numbers, other steps count as one. Any step that fails or crashes
- * makes the whole run fail.
+ * makes the whole run fail. `--all` adds the long suites of `npm run compat`.
  */
 const { spawn, spawnSync } = require('node:child_process');
 const { constants, setPriority } = require('node:os');
@@ -15,7 +15,8 @@ const firstSteps = [
   // Prints the ratios next to those in bench/floor.json. Worse ratios do not make it fail.
   ['speed', ...script('bench', '--against', 'floor', '--repetitions', '2')],
 ];
-const clientSteps = [['client compatibility', ...script('compat')]];
+const compatOptions = process.argv.includes('--all') ? ['--all'] : [];
+const clientSteps = [['client compatibility', ...script('compat', ...compatOptions)]];
 /** These never wait and have no timeouts, so they use the CPU time that the clients leave. */
 const backgroundSteps = [
   ['lint and types', ...script('lint')],
@@ -37,7 +38,13 @@ const stepsWithCounts = [
   'simulation',
 ];
 const closingLine = /^(\d+) passed, (\d+) failed(?:, (\d+) skipped)?$/;
+/** How Jest and `npm run compat` begin the report of a failed test. */
+const failureLine = /^\s*● (?!Console)|\bFAILED\b/;
+const LINES_OF_A_FAILURE = 12;
+const LINES_OF_A_STEP = 60;
 
+/** The end of the output repeats the failures, because log viewers often show only the end. */
+const failures = [];
 const total = { passed: 0, failed: 0, skipped: 0 };
 const print = (line) => process.stdout.write(`${line}\n`);
 
@@ -53,6 +60,7 @@ async function main() {
   lines.forEach(print);
   if (spawnSync('git', ['rev-parse', 'HEAD']).status === 0) await runSteps(treeSteps, print);
   else total.skipped += treeSteps.length;
+  failures.forEach(print);
   print(`\n${total.passed} passed, ${total.failed} failed, ${total.skipped} skipped`);
   process.exitCode = total.failed === 0 ? 0 : 1;
 }
@@ -61,12 +69,23 @@ async function runSteps(steps, say, priority) {
   for (const [name, command, args] of steps) {
     say(`\n== ${name}: ${command} ${args.join(' ')}`);
     const startedAt = Date.now();
-    const { exitCode, counts } = await run(command, args, say, priority);
+    const { exitCode, counts, output } = await run(command, args, say, priority);
     const step = countsOfStep(name, exitCode, counts);
     for (const key of Object.keys(total)) total[key] += step[key];
     const seconds = ((Date.now() - startedAt) / 1000).toFixed(0);
     say(`== ${name}: ${step.failed > 0 ? 'FAILED, ' : ''}exit ${exitCode} after ${seconds} s`);
+    if (step.failed > 0) failures.push(`\n== what failed in ${name}:`, ...failuresIn(output));
   }
+}
+
+/** The lines of a failed step that tell why. If it names no test, these are its last lines. */
+function failuresIn(output) {
+  const lines = output.trimEnd().split('\n');
+  const reports = lines.filter((_, at) =>
+    lines.slice(Math.max(0, at + 1 - LINES_OF_A_FAILURE), at + 1).some((l) => failureLine.test(l)),
+  );
+  const chosen = reports.length > 0 ? reports : lines.slice(-LINES_OF_A_FAILURE);
+  return chosen.slice(0, LINES_OF_A_STEP).map((line) => `  | ${line.slice(0, 200)}`);
 }
 
 /** What a step adds to the total. `counts` are those that it has printed, if any. */
@@ -77,14 +96,20 @@ function countsOfStep(name, exitCode, counts) {
   return isWell ? step : { ...step, failed: Math.max(step.failed, 1) };
 }
 
-/** Runs one step and shows its output. Resolves with the exit code and the last counts. */
+/** Runs one step and shows its output. Resolves with the exit code, last counts and output. */
 function run(command, args, say, priority) {
   return new Promise((resolve) => {
-    const child = spawn(command, args, { stdio: ['ignore', 'pipe', 'inherit'] });
+    const child = spawn(command, args, { stdio: ['ignore', 'pipe', 'pipe'] });
     if (priority !== undefined && child.pid !== undefined) setPriority(child.pid, priority);
     let counts;
     let rest = '';
-    child.stdout.on('data', (chunk) => {
+    let output = '';
+    child.stderr.setEncoding('utf8').on('data', (chunk) => {
+      output += chunk;
+      process.stderr.write(chunk);
+    });
+    child.stdout.setEncoding('utf8').on('data', (chunk) => {
+      output += chunk;
       rest += chunk;
       const lines = rest.split('\n');
       rest = lines.pop() ?? '';
@@ -94,8 +119,8 @@ function run(command, args, say, priority) {
         else say(line);
       }
     });
-    child.on('error', () => resolve({ exitCode: 127, counts }));
-    child.on('close', (exitCode) => resolve({ exitCode: exitCode ?? 1, counts }));
+    child.on('error', (error) => resolve({ exitCode: 127, counts, output: error.message }));
+    child.on('close', (exitCode) => resolve({ exitCode: exitCode ?? 1, counts, output }));
   });
 }
 
@@ -103,4 +128,4 @@ function toCounts(match) {
   return { passed: Number(match[1]), failed: Number(match[2]), skipped: Number(match[3] ?? 0) };
 }
 
-module.exports = { countsOfStep };
+module.exports = { countsOfStep, failuresIn };
