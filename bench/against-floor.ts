@@ -7,7 +7,7 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
-import { freePort } from '../compat-tests/support/apache-kafka';
+import { freePort } from '../compat-tests/support/free-port';
 import { COMMAND, startOttla, temporaryFolder } from '../compat-tests/support/ottla';
 import { Server } from '../compat-tests/support/process';
 import { metadataFrame } from './frames';

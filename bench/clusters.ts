@@ -6,11 +6,11 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import {
   formatKafka,
-  freePort,
   missingKafka,
   startKafka,
   untilOpen,
 } from '../compat-tests/support/apache-kafka';
+import { freePort } from '../compat-tests/support/free-port';
 import { formatOttla, startOttlaNode, temporaryFolder } from '../compat-tests/support/ottla';
 import type { Server } from '../compat-tests/support/process';
 import { KAFKA_JVM_OPTIONS, SOCKET_SETTINGS, type TargetKind, target } from './targets';

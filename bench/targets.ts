@@ -4,12 +4,12 @@ import { join } from 'node:path';
 import { type Admin, Kafka, logLevel } from 'kafkajs';
 import {
   formatKafka,
-  freePort,
   kafkaProperties,
   missingKafka,
   startKafka,
   untilOpen,
 } from '../compat-tests/support/apache-kafka';
+import { freePort } from '../compat-tests/support/free-port';
 import { startOttla, temporaryFolder } from '../compat-tests/support/ottla';
 
 export interface Target {

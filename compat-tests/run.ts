@@ -89,7 +89,7 @@ const USAGE = `npm run compat -- [SUITE …] [--checkout DIR] [--only PATTERN] [
                   [--write-docs] [--all]
 
   SUITE         one of: ${[...new Set(SUITES.map(({ name }) => name))].join(', ')}
-  --all         without SUITE: also runs the long suites
+  --all         without SUITE: also runs the long suites and tests
   --only        runs only the tests (kafkajs: the files) that match this regular expression
   --rounds      kafkajs and examples: runs the tests several times on the same brokers
 
@@ -132,6 +132,7 @@ function parse(args: readonly string[]): Command | undefined {
       only: values.only,
       usesOauth: values.oauth,
       rounds: numberOf('rounds', values.rounds),
+      includesLong: values.all || names.length > 0 || values['write-docs'],
       writesDocs: values['write-docs'],
     },
   };

@@ -7,7 +7,8 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { consume, dumpFolder, produce, tool, topics } from '../java/tools';
-import { freePort, missingKafka } from '../support/apache-kafka';
+import { missingKafka } from '../support/apache-kafka';
+import { freePort } from '../support/free-port';
 import {
   formatOttla,
   type OttlaCluster,

@@ -5,13 +5,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Channel, channelBuffers } from '../../src/client/channel';
 import { nodePlatform } from '../../src/platform/node';
 import { prepareZstd } from '../../src/protocol/records/compression/zstd';
-import {
-  formatKafka,
-  freePort,
-  kafkaProperties,
-  startKafka,
-  untilOpen,
-} from '../support/apache-kafka';
+import { formatKafka, kafkaProperties, startKafka, untilOpen } from '../support/apache-kafka';
+import { freePort } from '../support/free-port';
 import { startOttla } from '../support/ottla';
 import type { Server } from '../support/process';
 

@@ -6,7 +6,7 @@ import { nodePlatform } from '../../src/platform/node';
 import { FindCoordinator } from '../../src/protocol/apis/find-coordinator';
 import { OffsetCommit } from '../../src/protocol/apis/offset-commit';
 import { OffsetFetch } from '../../src/protocol/apis/offset-fetch';
-import { freePort } from '../support/apache-kafka';
+import { freePort } from '../support/free-port';
 import { type OttlaProcess, startOttla, temporaryFolder } from '../support/ottla';
 import type { OwnBrokersSuite } from '../support/suite';
 

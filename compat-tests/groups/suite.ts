@@ -4,12 +4,12 @@ import { join } from 'node:path';
 import { tool } from '../java/tools';
 import {
   compileWithKafka,
-  freePort,
   kafkaProperties,
   missingKafka,
   startKafka,
   untilOpen,
 } from '../support/apache-kafka';
+import { freePort } from '../support/free-port';
 import { startOttla, temporaryFolder } from '../support/ottla';
 import { runWell, Server } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';

@@ -1,6 +1,6 @@
 /** Each client gets an address that works, and a wrong `advertised.listeners` gets a hint. */
 import { deepStrictEqual, doesNotMatch, match, rejects } from 'node:assert';
-import { freePort } from '../support/apache-kafka';
+import { freePort } from '../support/free-port';
 import type { Docker, ImageCase } from './support/docker';
 import { exchange } from './support/kafkajs';
 

@@ -2,7 +2,7 @@
 import { deepStrictEqual, match, notStrictEqual, ok, strictEqual } from 'node:assert';
 import { chmodSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { freePort } from '../support/apache-kafka';
+import { freePort } from '../support/free-port';
 import { wellFinished } from '../support/process';
 import { Container, type ImageCase, missingCompose } from './support/docker';
 import { exchange } from './support/kafkajs';

@@ -2,7 +2,8 @@
 import { deepStrictEqual, match, ok, rejects } from 'node:assert';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { freePort, kafkaProperties, startKafka, untilOpen } from '../support/apache-kafka';
+import { kafkaProperties, startKafka, untilOpen } from '../support/apache-kafka';
+import { freePort } from '../support/free-port';
 import { startOttla, temporaryFolder } from '../support/ottla';
 import type { ForeignCase } from '../support/suite';
 import { consume, dumpFolder, groups, produce, tool } from './tools';

@@ -5,7 +5,8 @@
 import { deepStrictEqual, match, ok, rejects } from 'node:assert';
 import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { freePort, lastingTool } from '../support/apache-kafka';
+import { lastingTool } from '../support/apache-kafka';
+import { freePort } from '../support/free-port';
 import { startOttla, startOttlaCluster, temporaryFolder } from '../support/ottla';
 import { type ForeignCase, unique } from '../support/suite';
 import { withKafka } from './folders';

@@ -18,12 +18,12 @@ import { WriteShareGroupState } from '../../src/protocol/apis/write-share-group-
 import { Errors } from '../../src/protocol/errors';
 import {
   formatKafka,
-  freePort,
   kafkaProperties,
   missingKafka,
   startKafka,
   untilOpen,
 } from '../support/apache-kafka';
+import { freePort } from '../support/free-port';
 import { startOttlaNode, temporaryFolder } from '../support/ottla';
 import type { Server } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';

@@ -5,13 +5,13 @@ import { join } from 'node:path';
 import { compileCounter, missingStreams } from '../streams/counter';
 import {
   compileWithKafka,
-  freePort,
   kafkaProperties,
   kafkaTool,
   missingKafka,
   startKafka,
   untilOpen,
 } from '../support/apache-kafka';
+import { freePort } from '../support/free-port';
 import { COMMAND, startOttla, temporaryFolder } from '../support/ottla';
 import { runWell, Server } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';

@@ -1,5 +1,5 @@
 /** librdkafka's own tests of groups, with the consumer group protocol (KIP-848). */
-import { freePort } from '../support/apache-kafka';
+import { freePort } from '../support/free-port';
 import { temporaryFolder } from '../support/ottla';
 import { startSecureCluster } from '../support/secure-cluster';
 import type { ClientTestsSuite } from '../support/suite';

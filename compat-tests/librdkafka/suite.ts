@@ -1,8 +1,8 @@
 /** The tests that librdkafka's own project has. */
 import { join } from 'node:path';
-import { freePort } from '../support/apache-kafka';
 import { createCertificate, openssl } from '../support/certificates';
 import { neededSettings, writeResults } from '../support/docs';
+import { freePort } from '../support/free-port';
 import { startOttla, temporaryFolder } from '../support/ottla';
 import { startSecureCluster } from '../support/secure-cluster';
 import type { ClientTestsSuite } from '../support/suite';
@@ -30,6 +30,8 @@ const WITHOUT_LOAD = '0001';
 const AS_KAFKA_3 = ['0052', '0092'];
 const WITH_A_USER = ['0081', '0135', '0142'];
 const WITH_A_CERTIFICATE = ['0097'];
+/** Each of these sleeps for minutes. */
+const LONG = ['0077', '0081', '0098', '0142'];
 const USER = {
   'security.protocol': 'SASL_PLAINTEXT',
   'sasl.mechanism': 'PLAIN',
@@ -44,8 +46,10 @@ const VERSION = '2.15.1';
 export const suite: ClientTestsSuite = {
   name: 'librdkafka',
   missing: missingTests,
-  runTests: async ({ only, writesDocs }) => {
-    const isWanted = (test: string): boolean => only === undefined || new RegExp(only).test(test);
+  runTests: async ({ only = '', includesLong, writesDocs }) => {
+    if (!includesLong) process.stdout.write(`librdkafka: ${LONG.join(', ')} run only with --all\n`);
+    const isWanted = (test: string): boolean =>
+      new RegExp(only).test(test) && (includesLong || !LONG.includes(test));
     // The tests mostly wait, so several clusters run at the same time.
     const groups = await Promise.all([
       runOnOneNode(ON_ONE_NODE.filter(isWanted)),

@@ -5,13 +5,13 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import {
   formatKafka,
-  freePort,
   kafkaProperties,
   kafkaTool,
   missingKafka,
   startKafka,
   untilOpen,
 } from '../support/apache-kafka';
+import { freePort } from '../support/free-port';
 import { formatOttla, startOttlaNode, temporaryFolder } from '../support/ottla';
 import type { Server } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';

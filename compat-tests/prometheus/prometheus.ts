@@ -1,8 +1,8 @@
 /** Runs a real Prometheus with the rules of docs/alerts.yml. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { freePort } from '../support/apache-kafka';
 import { cacheFolder, installOnce } from '../support/cache';
+import { freePort } from '../support/free-port';
 import { isInstalled, runWell, Server } from '../support/process';
 
 export const RULES = resolve(__dirname, '../../docs/alerts.yml');

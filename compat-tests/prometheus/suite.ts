@@ -9,7 +9,7 @@ import { createTopics } from '../../src/admin/topics';
 import { METRICS } from '../../src/metrics/catalog';
 import { adminOf, commit } from '../../test/metrics/admin';
 import { scrape, valuesOf } from '../../test/metrics/scrape';
-import { freePort } from '../support/apache-kafka';
+import { freePort } from '../support/free-port';
 import { LocalCluster } from '../support/local-cluster';
 import { COMMAND, formatOttla, startOttlaNode, temporaryFolder } from '../support/ottla';
 import { run, runWell } from '../support/process';

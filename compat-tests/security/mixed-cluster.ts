@@ -17,8 +17,9 @@ import { CreateTopics } from '../../src/protocol/apis/create-topics';
 import { errorName } from '../../src/protocol/errors';
 import { passwordClient, type SaslClient } from '../../src/security/sasl/sasl-client';
 import { eventually } from '../../test/support/eventually';
-import { freePort, kafkaTool, startKafka, untilOpen } from '../support/apache-kafka';
+import { kafkaTool, startKafka, untilOpen } from '../support/apache-kafka';
 import { createCa, createCertificate, openssl } from '../support/certificates';
+import { freePort } from '../support/free-port';
 import { formatOttla, startOttlaNode } from '../support/ottla';
 import { runWell, type Server } from '../support/process';
 

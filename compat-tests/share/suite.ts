@@ -5,13 +5,13 @@ import { join } from 'node:path';
 import {
   compileWithKafka,
   formatKafka,
-  freePort,
   type JavaClass,
   kafkaProperties,
   missingKafka,
   startKafka,
   untilOpen,
 } from '../support/apache-kafka';
+import { freePort } from '../support/free-port';
 import { LocalCluster } from '../support/local-cluster';
 import { startOttla, temporaryFolder } from '../support/ottla';
 import { Server } from '../support/process';

@@ -3,7 +3,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
-import { connect, createServer } from 'node:net';
+import { connect } from 'node:net';
 import { delimiter, dirname, join, resolve } from 'node:path';
 import { cacheFolder } from './cache';
 import { JavaTools } from './java-tools';
@@ -176,19 +176,6 @@ export async function untilOpen(port: number, server: Server): Promise<void> {
     if (server.exitCode !== null) throw new Error(`the server ended:\n${server.output}`);
     await new Promise((resolve) => setTimeout(resolve, 5));
   }
-}
-
-/** Returns a free port. */
-export function freePort(): Promise<number> {
-  return new Promise((resolve, reject) => {
-    const probe = createServer();
-    probe.on('error', reject);
-    probe.listen(0, '127.0.0.1', () => {
-      const address = probe.address();
-      const port = typeof address === 'object' && address !== null ? address.port : 0;
-      probe.close(() => resolve(port));
-    });
-  });
 }
 
 /** Returns the properties of a single combined node. */

@@ -14,7 +14,7 @@ import type { AnyApi, RequestDraft, ResponseOf } from '../../src/protocol/api';
 import { DescribeQuorum } from '../../src/protocol/apis/describe-quorum';
 import { Metadata } from '../../src/protocol/apis/metadata';
 import { withFastDefaults } from '../../src/settings/differences';
-import { freePort } from './apache-kafka';
+import { freePort } from './free-port';
 import { startOttlaNode } from './ottla';
 import type { Server } from './process';
 

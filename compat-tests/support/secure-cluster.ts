@@ -2,9 +2,9 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import type { Server } from 'node:net';
 import { join } from 'node:path';
-import { freePort } from './apache-kafka';
 import { createCa, createCertificate } from './certificates';
 import { delayRequests } from './delay';
+import { freePort } from './free-port';
 import { formatOttla, startOttlaNode } from './ottla';
 
 export const NODE_IDS = [0, 1, 2] as const;

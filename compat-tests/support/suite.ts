@@ -48,6 +48,8 @@ export interface SuiteOptions {
   readonly usesOauth: boolean;
   /** How often the tests run on the same cluster. */
   readonly rounds: number;
+  /** False if the run has to be short. A suite may then leave out its longest tests. */
+  readonly includesLong: boolean;
   /** Whether to write the results into docs/compatibility.md. */
   readonly writesDocs: boolean;
 }

@@ -3,8 +3,7 @@ import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { freePorts } from '../../src/embed/free-ports';
-import { nodePlatform } from '../../src/platform/node';
+import { freePorts } from '../support/free-port';
 import { COMMAND, formatOttla } from '../support/ottla';
 import type { Door, Links } from './links';
 
@@ -41,8 +40,7 @@ export async function makeNodes(options: {
 }): Promise<StormNode[]> {
   const { count, folder, profile, links, violated } = options;
   mkdirSync(folder, { recursive: true });
-  const { network, random } = nodePlatform();
-  const free = await freePorts(network, random, PORTS_A_NODE * count);
+  const free = await freePorts(PORTS_A_NODE * count);
   const plans = Array.from({ length: count }, (_, index) => {
     const [client = 0, broker = 0, brokerDoor = 0, controller = 0, controllerDoor = 0] = free.slice(
       PORTS_A_NODE * index,

@@ -1,10 +1,9 @@
 /** `ottla exec` with the sources of settings of `ottla start`, and the variables of its command. */
 import { existsSync, readFileSync } from 'node:fs';
 import { Kafka, type KafkaConfig, logLevel } from 'kafkajs';
+import { freePort, reserve } from '../../compat-tests/support/free-port';
 import { Server } from '../../compat-tests/support/process';
 import { connectBroker } from '../../src';
-import { freePorts } from '../../src/embed/free-ports';
-import { nodePlatform } from '../../src/platform/node';
 import { COMMAND, ENV, isOpen, Workplace } from './command';
 
 const place = new Workplace();
@@ -12,7 +11,6 @@ afterAll(() => place.end());
 jest.setTimeout(120_000);
 
 type Variables = Readonly<Record<string, string>>;
-const { network, random } = nodePlatform({ keepsProcessAlive: false });
 
 /** Calls `use` with the variables of a command that runs until `use` is done. */
 async function during(
@@ -77,7 +75,7 @@ describe.each(['1', '3'])('with --nodes %s', (nodes) => {
   });
 
   test("the broker has the settings and topics of a compose file, and Kafka's defaults", async () => {
-    const [port = 0] = await freePorts(network, random, 1);
+    const port = await freePort();
     place.write('compose.yml', compose(port));
     await during(['compose.yml', '--nodes', nodes], async (variables) => {
       if (nodes === '1') expect(variables.KAFKA_BROKERS).toBe(`localhost:${port}`);
@@ -135,8 +133,8 @@ test('a file that was taken for the command gets a hint', async () => {
 
 test('with --port, the brokers of a cluster have consecutive ports', async () => {
   let port = 0;
-  do [port = 0] = await freePorts(network, random, 1);
-  while (await isOpen('localhost', port + 1));
+  do port = await freePort();
+  while (!(await reserve(port + 1)));
   const exports = ['--export', 'SERVERS', '--export', 'URL=kafka://{host}:{port}/?a=b'];
   await during(['--nodes', '2', '--port', String(port), ...exports], async (variables) => {
     expect(variables).toMatchObject({

@@ -1,8 +1,7 @@
 import { existsSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
+import { freePort } from '../../compat-tests/support/free-port';
 import { readyCommand } from '../../src/cli/commands/ready';
-import { freePorts } from '../../src/embed/free-ports';
-import { nodePlatform } from '../../src/platform/node';
 import { Metadata } from '../../src/protocol/apis';
 import { ask } from '../embed/cluster-requests';
 import { Workplace } from './command';
@@ -10,9 +9,6 @@ import { Workplace } from './command';
 const place = new Workplace();
 afterAll(() => place.end());
 jest.setTimeout(120_000);
-
-const { network, random } = nodePlatform({ keepsProcessAlive: false });
-const freePort = async (): Promise<number> => (await freePorts(network, random, 1))[0] ?? 0;
 
 test('ottla ready ends when a broker in the background has created its topics', async () => {
   const port = await freePort();

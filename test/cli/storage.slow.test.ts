@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { Kafka, logLevel } from 'kafkajs';
-import { freePort } from '../../compat-tests/support/apache-kafka';
+import { freePort } from '../../compat-tests/support/free-port';
 import { portOf, Workplace } from './command';
 
 let place: Workplace;

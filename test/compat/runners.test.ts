@@ -1,8 +1,11 @@
 /** No runner of tests may hide a failure. */
+import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
+import { type AddressInfo, createServer } from 'node:net';
 import * as kafkajs from '../../compat-tests/kafkajs/results';
 import * as librdkafka from '../../compat-tests/librdkafka/build';
 import { neededSettings } from '../../compat-tests/support/docs';
+import { freePorts, reserve } from '../../compat-tests/support/free-port';
 import { watched } from '../../compat-tests/support/ottla';
 import { Server } from '../../compat-tests/support/process';
 import { runSuites } from '../../compat-tests/support/runner';
@@ -26,7 +29,14 @@ describe('npm run compat', () => {
 
   async function run(suites: readonly AnySuite[], areNamed: boolean, only?: string) {
     const lines: string[] = [];
-    const options = { checkout: undefined, only, usesOauth: false, rounds: 1, writesDocs: false };
+    const options = {
+      checkout: undefined,
+      only,
+      usesOauth: false,
+      rounds: 1,
+      writesDocs: false,
+      includesLong: false,
+    };
     const total = await runSuites({ suites, areNamed, options }, (line) => lines.push(line));
     return { ...total, output: lines.join('\n') };
   }
@@ -141,10 +151,39 @@ describe("librdkafka's tests", () => {
   });
 });
 
+describe('a free port', () => {
+  test('is none that the system assigns, and none that another test has got', async () => {
+    const ports = await freePorts(50);
+    expect(new Set(ports).size).toBe(50);
+    expect(Math.max(...ports)).toBeLessThan(32_768);
+    expect(await reserve(ports[0] as number)).toBe(false);
+  });
+
+  test('is none that a server has', async () => {
+    const server = createServer();
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    const isReserved = await reserve((server.address() as AddressInfo).port);
+    server.close();
+    expect(isReserved).toBe(false);
+  });
+});
+
 describe('CI', () => {
-  const { countsOfStep } = require('../../scripts/ci') as {
+  const { countsOfStep, failuresIn } = require('../../scripts/ci') as {
     countsOfStep(name: string, exitCode: number, counts: Counts | undefined): Counts;
+    failuresIn(output: string): string[];
   };
+
+  test.each(['suite: FAILED a test', '  ● a test', 'the last line'])(
+    'repeats the failure %j, however much the step has printed',
+    (failure) => {
+      const noise = 'passed\n'.repeat(1000);
+      const output = `${noise}${failure}\nthe reason\n${failure.includes('test') ? noise : ''}`;
+      const repeated = failuresIn(output);
+      expect(repeated).toEqual(expect.arrayContaining([`  | ${failure}`, '  | the reason']));
+      expect(repeated.length).toBeLessThan(20);
+    },
+  );
 
   test.each([
     ['layers', 0, undefined, counts(1, 0, 0)],

@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { dirname } from 'node:path';
-import { freePort } from '../../compat-tests/support/apache-kafka';
+import { freePort } from '../../compat-tests/support/free-port';
 import { Server } from '../../compat-tests/support/process';
 import { startBroker } from '../../src';
 import { tokenIn } from '../../src/console/link';

@@ -1,16 +1,14 @@
 /** `ottla start` and `ottla exec` with compose files that have several nodes. */
 import { Kafka, type KafkaConfig, logLevel } from 'kafkajs';
+import { freePorts } from '../../../compat-tests/support/free-port';
 import { connectBroker } from '../../../src';
 import { wallMs } from '../../../src/base/times';
-import { freePorts } from '../../../src/embed/free-ports';
 import { generateCertificate } from '../../../src/platform/generate-certificate';
-import { nodePlatform } from '../../../src/platform/node';
 import { ComposeFiles } from './files';
 
 const place = new ComposeFiles();
 afterAll(() => place.end());
 jest.setTimeout(180_000);
-const { network, random } = nodePlatform({ keepsProcessAlive: false });
 
 const init = {
   command: 'kafka-topics --bootstrap-server a:9092 --create --topic orders --replication-factor 2',
@@ -33,7 +31,7 @@ async function describeCluster(port: number, security: Partial<KafkaConfig> = {}
 }
 
 test('brokers with a separate controller keep their data, and the test helpers work', async () => {
-  const [first = 0, second = 0] = await freePorts(network, random, 2);
+  const [first = 0, second = 0] = await freePorts(2);
   const shared = {
     KAFKA_CONTROLLER_QUORUM_VOTERS: '9@controller:9093',
     KAFKA_CONTROLLER_LISTENER_NAMES: 'CONTROLLER',
@@ -76,7 +74,7 @@ test('brokers with a separate controller keep their data, and the test helpers w
 });
 
 test('brokers of the ZooKeeper era keep TLS, SASL and their authorizer', async () => {
-  const [first = 0, second = 0] = await freePorts(network, random, 2);
+  const [first = 0, second = 0] = await freePorts(2);
   const { key, certificate, authority } = generateCertificate(['a', 'b'], wallMs(Date.now()));
   place.file(key + certificate, 'secrets/key.pem');
   place.file(authority, 'secrets/ca.pem');
@@ -132,7 +130,7 @@ test('brokers of the ZooKeeper era keep TLS, SASL and their authorizer', async (
 });
 
 test('exec gives its command all brokers, and says who cannot reach them', async () => {
-  const ports = await freePorts(network, random, 2);
+  const ports = await freePorts(2);
   const [a, b] = ports.map((port) => ({
     image: 'wurstmeister/kafka',
     ports: [`${port}:9092`],
@@ -155,7 +153,7 @@ test('exec gives its command all brokers, and says who cannot reach them', async
 test.each([1, 2])(
   'a mistake that only the start finds names its service, among %i',
   async (count) => {
-    const [first, second] = await freePorts(network, random, 2);
+    const [first, second] = await freePorts(2);
     place.file('no key store', 'broken.jks');
     const broker = (port: number | undefined, protocol: string) => ({
       image: 'apache/kafka',

@@ -2,12 +2,12 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { freePorts } from '../../../compat-tests/support/free-port';
 import { randomUuid } from '../../../src/broker/format/random-uuid';
 import type { KafkaNode } from '../../../src/broker/node';
 import { startNode } from '../../../src/broker/start-node';
 import { clientOf } from '../../../src/cli/admin/run';
 import { prepareClusterNode } from '../../../src/cli/container/cluster-node';
-import { freePorts } from '../../../src/embed/free-ports';
 import { nodePlatform } from '../../../src/platform/node';
 import { FindCoordinator } from '../../../src/protocol/apis/find-coordinator';
 import { eventually } from '../../support/eventually';
@@ -21,8 +21,7 @@ let nodes: KafkaNode[];
 
 beforeEach(async () => {
   folder = mkdtempSync(join(tmpdir(), 'ottla-cluster-node-'));
-  const { network, random } = nodePlatform();
-  [ports, nodes] = [await freePorts(network, random, 3), []];
+  [ports, nodes] = [await freePorts(3), []];
 });
 
 afterEach(async () => {

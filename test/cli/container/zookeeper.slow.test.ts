@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { freePorts } from '../../../compat-tests/support/free-port';
 import type { ClusterClient } from '../../../src/admin/cluster-client';
 import { createTopics } from '../../../src/admin/topics';
 import { listUsers } from '../../../src/admin/users';
@@ -15,7 +16,6 @@ import { bootstrapServersBehind } from '../../../src/cli/container/zookeeper/fin
 import { exchange, type PATIENCE } from '../../../src/cli/container/zookeeper/messages';
 import type { Role } from '../../../src/cli/container/zookeeper/role';
 import { StandIn } from '../../../src/cli/container/zookeeper/stand-in';
-import { freePorts } from '../../../src/embed/free-ports';
 import { nodePlatform } from '../../../src/platform/node';
 import { eventually } from '../../support/eventually';
 
@@ -39,8 +39,7 @@ const platform = () => nodePlatform({ level: 'warn', write: (_, event) => events
 beforeEach(async () => {
   folder = mkdtempSync(join(tmpdir(), 'ottla-zookeeper-'));
   [running, events, variables] = [[], [], {}];
-  const { network, random } = nodePlatform();
-  ports = await freePorts(network, random, 11);
+  ports = await freePorts(11);
   connect = `127.0.0.1:${ports[0]}`;
 });
 

@@ -4,7 +4,7 @@ import { createServer } from 'node:http';
 import { type AddressInfo, createServer as createTcpServer } from 'node:net';
 import { PassThrough } from 'node:stream';
 import { Kafka, logLevel } from 'kafkajs';
-import { freePort } from '../../../compat-tests/support/apache-kafka';
+import { freePort } from '../../../compat-tests/support/free-port';
 import { startBroker, startCluster } from '../../../src';
 import { KAFKA_TOOLS } from '../../../src/cli/kafka-tools';
 import { runTool } from '../../../src/cli/kafka-tools/run';

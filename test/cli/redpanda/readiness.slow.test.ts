@@ -1,6 +1,6 @@
+import { freePort } from '../../../compat-tests/support/free-port';
 import { Server } from '../../../compat-tests/support/process';
 import { serveReadiness } from '../../../src/cli/redpanda/readiness';
-import { freePorts } from '../../../src/embed/free-ports';
 import { nodePlatform } from '../../../src/platform/node';
 import { eventually } from '../../support/eventually';
 import { COMMAND, ENV, Workplace } from '../command';
@@ -8,8 +8,7 @@ import { COMMAND, ENV, Workplace } from '../command';
 jest.setTimeout(120_000);
 
 test('the admin port says that the node is ready, and refuses everything else', async () => {
-  const { network, random } = nodePlatform();
-  const [port] = await freePorts(network, random, 1);
+  const port = await freePort();
   const place = new Workplace();
   const admin = `redpanda.admin=[{"address":"127.0.0.1","port":${port}}]`;
   const server = new Server(
