@@ -6,6 +6,7 @@ import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { delimiter, dirname, join, resolve } from 'node:path';
 import { cacheFolder } from './cache';
+import { freePort } from './free-port';
 import { JavaTools } from './java-tools';
 import { temporaryFolder } from './ottla';
 import { isInstalled, type RunOptions, runWell, Server, wellFinished } from './process';
