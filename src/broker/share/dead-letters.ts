@@ -1,5 +1,4 @@
 /** Writes dead letters to their topic (KIP-1191), whichever broker leads its partition. */
-import { deferred } from '../../base/deferred';
 import type { Offset } from '../../base/ids';
 import { nextTurn } from '../../base/next-turn';
 import { errorMessage } from '../../base/system-error';
@@ -33,6 +32,7 @@ import {
   type DeadRange,
   type SharePartitionKey,
 } from '../../share/persister';
+import { QueuePerKey } from '../../share/queue-per-key';
 import type { InterBrokerClient } from '../connections/inter-broker-client';
 import type { ShareServiceOptions } from './options';
 import { withRetries } from './retries';
@@ -58,15 +58,8 @@ const failureOf = (errorCode: number): Failure => ({
   isTemporary: isRetriable(errorCode),
 });
 
-/** The ranges that wait while earlier ones of their share partition are written. */
-interface Waiting {
-  ranges: readonly DeadRange[];
-  readonly done: ReturnType<typeof deferred<void>>;
-}
-
 export class DeadLetterWriter implements DeadLetters {
-  /** Has an entry for each share partition whose letters are being written. */
-  readonly #waiting = new Map<string, Waiting | undefined>();
+  readonly #writes = new QueuePerKey<readonly DeadRange[]>();
   #isClosed = false;
 
   constructor(
@@ -80,21 +73,9 @@ export class DeadLetterWriter implements DeadLetters {
 
   /** A share partition writes one batch at a time. That limits memory and keeps the order. */
   write(key: SharePartitionKey, ranges: readonly DeadRange[]): Promise<void> {
-    const id = coordinatorKey(key);
-    const isWriting = this.#waiting.has(id);
-    const waiting = this.#waiting.get(id) ?? { ranges: [], done: deferred() };
-    waiting.ranges = waiting.ranges.concat(ranges);
-    this.#waiting.set(id, waiting);
-    const writeAll = async (): Promise<void> => {
-      for (let next = this.#waiting.get(id); next !== undefined; next = this.#waiting.get(id)) {
-        this.#waiting.set(id, undefined);
-        await this.#writeRanges(key, next.ranges);
-        next.done.resolve();
-      }
-      this.#waiting.delete(id);
-    };
-    if (!isWriting) writeAll().catch(this.options.failed);
-    return waiting.done.promise;
+    return this.#writes
+      .runInBatch(coordinatorKey(key), ranges, (all) => this.#writeRanges(key, all.flat()))
+      .catch(this.options.failed);
   }
 
   /** Close the persister first. Then the records stay `archiving`, and the next leader resumes. */

@@ -12,6 +12,7 @@ import {
   type SharePartitionKey,
   type StateChange,
 } from '../../share/persister';
+import { QueuePerKey } from '../../share/queue-per-key';
 import type { InterBrokerClient } from '../connections/inter-broker-client';
 import { coordinatorError, type ShareCoordinatorService } from './coordinator';
 import type { ShareServiceOptions } from './options';
@@ -36,8 +37,7 @@ const SUMMARY_FIELDS = { leaderEpoch: 0 };
 
 export class StatePersister implements Persister {
   readonly #remote: RemoteCoordinators;
-  /** The newest call for each key. Each call waits for the one before it. */
-  readonly #lastCalls = new Map<string, Promise<unknown>>();
+  readonly #calls = new QueuePerKey();
   #topicCreation: Promise<unknown> | undefined;
   #isClosed = false;
 
@@ -80,7 +80,7 @@ export class StatePersister implements Persister {
 
   /** Whether no call is in progress. */
   get isIdle(): boolean {
-    return this.#lastCalls.size === 0;
+    return this.#calls.isIdle;
   }
 
   /** Calls that are in progress end with their next result. */
@@ -111,24 +111,18 @@ export class StatePersister implements Persister {
       TEMPORARY.has(result.errorCode) &&
       this.#exists(key) &&
       !this.#isClosed;
-    const previous = this.#lastCalls.get(id);
-    const run = async (): Promise<ResultOf<Name>> => {
-      if (previous !== undefined) await previous;
+    return this.#calls.run(id, async () => {
       const result = await withRetries(clock, untilMs, attempt, isTemporary).catch((bug) => {
         failed(bug);
         return coordinatorError(Errors.UNKNOWN_SERVER_ERROR);
       });
-      if (this.#lastCalls.get(id) === call) this.#lastCalls.delete(id);
       if (!('errorCode' in result)) return result;
       if (isTemporary(result) || result.errorCode === Errors.CLUSTER_AUTHORIZATION_FAILED) {
         const error = errorName(result.errorCode);
         logger.recurring('warn', 'share coordinator cannot be used', { key: id, error }, error);
       }
       return result;
-    };
-    const call = run();
-    this.#lastCalls.set(id, call);
-    return call;
+    });
   }
 
   async #attempt<Name extends Operation>(

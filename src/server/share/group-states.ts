@@ -21,6 +21,7 @@ import type { Clock, Logger } from '../../platform/platform';
 import { ApiError, type ErrorCode, Errors, errorName } from '../../protocol/errors';
 import type { Settings } from '../../settings/settings';
 import type { MayRetry, Persisted, Persister, PersisterError } from '../../share/persister';
+import { QueuePerKey } from '../../share/queue-per-key';
 import type { GroupCoordinator } from '../coordinators';
 import { mapInTurns } from '../turns';
 
@@ -48,36 +49,29 @@ export type ByPartition<Value> = ReadonlyMap<Uuid, ReadonlyMap<number, Value>>;
 const LEADER_CHOOSES = -1;
 
 export class GroupStates {
-  /** By group id: resolves when its last change is over. */
-  readonly #changes = new Map<string, Promise<void>>();
-  /** By group id: the initialization that has not begun yet. All heartbeats until then share it. */
-  readonly #nextInitializations = new Map<string, Promise<void>>();
+  /** By group id. */
+  readonly #changes = new QueuePerKey();
 
   constructor(private readonly options: GroupStatesOptions) {}
 
   /** Whether no change is under way. */
   get isIdle(): boolean {
-    return this.#changes.size === 0;
+    return this.#changes.isIdle;
   }
 
   /**
    * Initializes the subscribed partitions that have no state. Never rejects: if it fails, the
-   * group's next heartbeat asks again.
+   * group's next heartbeat asks again. The heartbeats that wait for their turn share one attempt.
    */
   initialize(groupId: string): Promise<void> {
     const { logger, failed } = this.options;
-    const next =
-      this.#nextInitializations.get(groupId) ??
-      this.#inOrder(groupId, () => {
-        this.#nextInitializations.delete(groupId);
-        return this.#initialize(groupId);
-      }).catch((error) => {
+    return this.#changes.runInBatch(groupId, undefined, () =>
+      this.#initialize(groupId).catch((error) => {
         if (!(error instanceof ApiError)) return failed(error);
         const fields = { group: groupId, error: errorName(error.code), reason: error.message };
         logger.recurring('warn', 'share group cannot initialize its partitions yet', fields);
-      });
-    this.#nextInitializations.set(groupId, next);
-    return next;
+      }),
+    );
   }
 
   /**
@@ -89,7 +83,7 @@ export class GroupStates {
     topics: readonly ChangedTopic[],
     startOffsets: ByPartition<Offset>,
   ): Promise<ByPartition<PersisterError>> {
-    return this.#inOrder(groupId, async () => {
+    return this.#changes.run(groupId, async () => {
       const change = await this.#step(groupId, (update) => beginReset(update, topics), true);
       const errors = await this.#store(groupId, change, startOffsets);
       const succeeded = topics.map((topic) => ({
@@ -109,12 +103,12 @@ export class GroupStates {
     groupId: string,
     topicIds: readonly Uuid[],
   ): Promise<ReadonlyMap<Uuid, PersisterError | undefined>> {
-    return this.#inOrder(groupId, () => this.#delete(groupId, topicIds));
+    return this.#changes.run(groupId, () => this.#delete(groupId, topicIds));
   }
 
   /** Deletes all state, and then the group. Resolves or rejects with the error if that fails. */
   deleteGroup(groupId: string): Promise<ErrorCode> {
-    return this.#inOrder(groupId, async () => {
+    return this.#changes.run(groupId, async () => {
       throwFirst(await this.#delete(groupId, undefined));
       const result = await this.options.groups.request<Deletion>(groupId, (all, ticket) =>
         all.delete(groupId, ticket),
@@ -238,17 +232,6 @@ export class GroupStates {
       (all, ticket, now) => all.share.changeState(groupId, step, mayCreate, ticket, now),
     );
     if (result instanceof ApiError) throw result;
-    return result;
-  }
-
-  #inOrder<Result>(groupId: string, work: () => Promise<Result>): Promise<Result> {
-    const result = (this.#changes.get(groupId) ?? Promise.resolve()).then(work);
-    const forget = (): void => {
-      if (this.#changes.get(groupId) === over) this.#changes.delete(groupId);
-    };
-    // The caller gets the error from `result`.
-    const over = result.then(forget, forget);
-    this.#changes.set(groupId, over);
     return result;
   }
 }

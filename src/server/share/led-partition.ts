@@ -1,28 +1,15 @@
 /**
- * A share partition that this broker leads. It connects the states of the records to the log, the
- * share coordinator, the clock and the fetches that wait.
- *
- * The state in memory can be out of date in two ways, and nobody tells the leader of either:
- *
- * - An operator has reset or deleted the stored state. `confirm` compares it with ours.
- * - Another broker has taken over. `#isProven` demands a write that the coordinator has accepted.
+ * A share partition that this broker leads. It connects the states of the records (`SharePartition`)
+ * to the log, the share coordinator (`StateStore`), the clock and the fetches that wait.
  */
 import { deferred } from '../../base/deferred';
 import type { LeaderEpoch, Offset } from '../../base/ids';
-import type { Clock, Logger, Offload, Timer } from '../../platform/platform';
-import { type ErrorCode, Errors, errorName } from '../../protocol/errors';
+import type { Timer } from '../../platform/platform';
+import { type ErrorCode, Errors } from '../../protocol/errors';
 import type { Partition } from '../../replication/partition/partition';
 import { Change } from '../../replication/purgatory';
 import type { Acknowledgement, OffsetRange } from '../../share/acknowledgements';
-import type {
-  DeadLetters,
-  DeadRange,
-  Persisted,
-  Persister,
-  PersisterError,
-  SharePartitionKey,
-  StoredState,
-} from '../../share/persister';
+import type { DeadLetters, DeadRange, SharePartitionKey } from '../../share/persister';
 import type { ShareRules } from '../../share/rules';
 import {
   type AcquiredRecords,
@@ -31,28 +18,25 @@ import {
 } from '../../share/share-partition';
 import type { FileSlice } from '../../storage/log/log';
 import type { Activity } from '../activity/activity';
-import { chooseStartOffset, readSpans } from './log-reads';
+import { readSpans } from './log-reads';
+import { type Failure, type RecordChanges, StateStore, type StoreContext } from './state-store';
+import { WaitingFetches } from './waiting-fetches';
 
-/** How long a response of the coordinator proves that nobody has replaced the stored state. */
-const CONFIRMED_FOR_MS = 1000;
-const FETCHES_PER_TURN = 50;
-
-export interface LeaderContext {
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly offload: Offload;
+export interface LeaderContext extends StoreContext {
   readonly activity: Pick<Activity, 'counters'>;
-  readonly persister: Persister;
   readonly deadLetters: DeadLetters;
   rulesOf(groupId: string): ShareRules;
-  /** Rises with each call, and so tells which of two events came first. */
-  nextTick(): number;
-  /** Whether the cluster has another broker, which could have taken over a partition. */
-  hasOtherBrokers(): boolean;
   onClosed(partition: LedPartition): void;
   onGivenUp(key: SharePartitionKey, records: OffsetRange): void;
   /** Called for a bug. */
   failed(error: unknown): void;
+}
+
+export interface AcquireLimit {
+  /** When the fetch arrived. */
+  readonly tick: number;
+  readonly maxBytes: number;
+  readonly atLeastOneBatch: boolean;
 }
 
 export interface Delivery {
@@ -62,36 +46,22 @@ export interface Delivery {
 }
 
 export class LedPartition {
-  /** The members whose sessions use this partition. Without any, it is dropped from memory. */
-  readonly #members = new Set<string>();
-  /** Fetches in the order of their arrival. Each one tries to acquire records when it is called. */
-  readonly waiting = new Set<() => void>();
+  readonly waiting: WaitingFetches;
   /** Undefined while the state loads, and after `close`. */
   records: SharePartition | undefined;
   /** Set by `close`. NONE means that a fetch should load the partition again. */
   closedWith: ErrorCode | undefined;
 
-  /** The coordinator fences leaders with this epoch. */
-  readonly #leaderEpoch: LeaderEpoch;
+  readonly #store: StateStore;
+  /** The members whose sessions use this partition. Without any, it is dropped from memory. */
+  readonly #members = new Set<string>();
   #latestLeaderEpoch: LeaderEpoch;
-  #stateEpoch = 0;
-  /** The stored start offset is between these two. They differ while a write is in doubt. */
-  #storedOffset: Offset = -1;
-  #sentOffset: Offset = -1;
-  /** The `deliveryCompleteCount` that was stored with `#storedOffset`. */
-  #storedCount = 0;
-  #confirmedAtMs = -Infinity;
-  #confirmation: 'valid' | 'asking' | 'failed' = 'valid';
   #isWriting = false;
-  /** When the latest write started, and when the latest one that has succeeded did. */
-  #sentTick = 0;
-  #storedTick = 0;
   /** Acknowledgements that arrive during a write share the next one. */
   #nextWrite: ReturnType<typeof deferred<ErrorCode>> | undefined;
   readonly #tasks = new Set<Promise<void>>();
-  #timer: Timer | undefined;
-  #timerAtMs = Infinity;
-  #willWake = false;
+  #lockTimer: Timer | undefined;
+  #lockTimerAtMs = Infinity;
   readonly #stopListening: () => void;
 
   constructor(
@@ -99,13 +69,15 @@ export class LedPartition {
     readonly partition: Partition,
     private readonly context: LeaderContext,
   ) {
-    this.#leaderEpoch = partition.leaderEpoch;
+    this.#store = new StateStore(key, partition, context);
     this.#latestLeaderEpoch = partition.leaderEpoch;
+    const hasRecords = () => this.#nextOffset(this.rules) !== undefined;
+    this.waiting = new WaitingFetches(context.clock, hasRecords);
     const always = Change.role | Change.logStart;
     const readable = Change.highWatermark | Change.lastStable;
     this.#stopListening = partition.watchers.addListener(
-      (changes) => ((changes & always) === 0 ? this.wake() : this.#onPartitionChanged()),
-      (changes) => (changes & (this.waiting.size > 0 ? always | readable : always)) !== 0,
+      (changes) => ((changes & always) === 0 ? this.waiting.wake() : this.#onPartitionChanged()),
+      (changes) => (changes & (this.waiting.isEmpty ? always : always | readable)) !== 0,
     );
     this.#run(this.#load());
   }
@@ -116,7 +88,7 @@ export class LedPartition {
 
   /** Whether members can acquire records now, if there are any. */
   get isReady(): boolean {
-    return this.records !== undefined && this.#confirmation === 'valid';
+    return this.records !== undefined && this.#store.confirmation === 'valid';
   }
 
   /** No load, write or dead letter is under way. */
@@ -136,11 +108,8 @@ export class LedPartition {
   use(memberId: string): void {
     const isNew = !this.#members.has(memberId);
     this.#members.add(memberId);
-    if (isNew || this.#isConfirmationOld || this.#confirmation === 'failed') this.confirm();
-  }
-
-  get #isConfirmationOld(): boolean {
-    return this.context.clock.monotonicMs() - this.#confirmedAtMs > CONFIRMED_FOR_MS;
+    const { isConfirmationOld, confirmation } = this.#store;
+    if (isNew || isConfirmationOld || confirmation === 'failed') this.confirm();
   }
 
   /** The member's session has ended, or no longer has the partition. Releases its records. */
@@ -148,7 +117,7 @@ export class LedPartition {
     this.#members.delete(memberId);
     this.records?.release(memberId, this.rules);
     this.#afterChange();
-    this.wake();
+    this.waiting.wake();
     this.#closeIfUnused();
   }
 
@@ -157,59 +126,22 @@ export class LedPartition {
    * responded.
    */
   confirm(): void {
-    if (this.records === undefined || this.#confirmation === 'asking') return;
-    this.#confirmation = 'asking';
-    this.#run(this.#compareWithStored());
-  }
-
-  /** Resolves with the error if the coordinator does not respond. */
-  async #compareWithStored(): Promise<PersisterError | undefined> {
-    const [leastOffset, leastCount] = [this.#storedOffset, this.#storedCount];
-    const askedAtMs = this.context.clock.monotonicMs();
-    const stored = await this.context.persister.readSummary(this.key);
-    if ('errorCode' in stored) {
-      this.#confirmation = 'failed';
-      this.#report('read', stored);
-      return stored;
-    }
-    // A group that was deleted and created again can have the same state epoch as before.
-    const { startOffset, deliveryCompleteCount: count } = stored;
-    const isBehind =
-      startOffset < leastOffset ||
-      (startOffset === leastOffset && count >= 0 && count < leastCount);
-    const isReplaced =
-      stored.stateEpoch !== this.#stateEpoch || isBehind || startOffset > this.#sentOffset;
-    if (stored.leaderEpoch > this.#latestLeaderEpoch) this.close(Errors.NOT_LEADER_OR_FOLLOWER);
-    else if (isReplaced) this.close(Errors.NONE);
-    else {
-      this.#confirmation = 'valid';
-      this.#confirmedAtMs = askedAtMs;
-      this.#wakeAll();
-    }
-    return undefined;
+    if (this.records === undefined || this.#store.confirmation === 'asking') return;
+    this.#run(this.#confirm());
   }
 
   /** Whether a fetch from `tick` waits only for the coordinator, and not for new records. */
   isPreparing(tick: number, rules: ShareRules): boolean {
-    if (this.closedWith !== undefined || this.#confirmation === 'failed') return false;
-    return !this.isReady || (!this.#isProven(tick) && this.#nextOffset(rules) !== undefined);
-  }
-
-  /**
-   * A broker may not know yet that another one leads, and has confirmed acknowledgements. But the
-   * coordinator refuses its writes by then. So a fetch gets records only after a write that has
-   * started after its arrival. That of its own acknowledgements counts.
-   */
-  #isProven(tick: number): boolean {
-    return this.#storedTick > tick || !this.context.hasOtherBrokers();
+    if (this.closedWith !== undefined || this.#store.confirmation === 'failed') return false;
+    return !this.isReady || (!this.#store.isProven(tick) && this.#nextOffset(rules) !== undefined);
   }
 
   /** About how many bytes a fetch that arrived at `tick` could get now, up to `minBytes`. */
   availableBytes(tick: number, minBytes: number, rules: ShareRules): number {
     const from = this.#nextOffset(rules);
     if (from === undefined) return 0;
-    if (!this.#isProven(tick)) {
-      if (this.#sentTick < tick) void this.#requestWrite();
+    if (!this.#store.isProven(tick)) {
+      if (!this.#store.hasSentSince(tick)) void this.#requestWrite();
       return 0;
     }
     if (minBytes <= 1) return 1;
@@ -224,16 +156,12 @@ export class LedPartition {
   }
 
   /** Undefined if the member gets no records. Throws StorageError or CorruptLogError. */
-  acquire(
-    request: AcquireRequest,
-    limit: { readonly tick: number; readonly maxBytes: number; readonly atLeastOneBatch: boolean },
-    rules: ShareRules,
-  ): Delivery | undefined {
+  acquire(request: AcquireRequest, limit: AcquireLimit, rules: ShareRules): Delivery | undefined {
     const from = this.#nextOffset(rules);
     const { records } = this;
     const { log } = this.partition;
     if (from === undefined || records === undefined || log === undefined) return undefined;
-    if (!this.#isProven(limit.tick)) return undefined;
+    if (!this.#store.isProven(limit.tick)) return undefined;
     const spans = readSpans(log, {
       from,
       lastWanted: records.lastWantedOffset(request.maxRecords, rules),
@@ -249,7 +177,7 @@ export class LedPartition {
     const last = acquiredRecords.at(-1);
     if (first === undefined || last === undefined) {
       // All records were skipped, and more may follow.
-      if (spans.length > 0) this.#wakeInNextTurn();
+      if (spans.length > 0) this.waiting.wakeInNextTurn();
       return undefined;
     }
     const lastBatch = spans.find(({ lastOffset }) => lastOffset >= last.lastOffset) ?? last;
@@ -269,7 +197,7 @@ export class LedPartition {
     const nowMs = this.context.clock.monotonicMs();
     if (records.acknowledge(memberId, acknowledgements, rules, nowMs)) return this.#requestWrite();
     // Offsets below the start offset succeed, and so they must stay below it after a crash.
-    if (this.#storedOffset < records.startOffset) return this.#requestWrite();
+    if (this.#store.startOffset < records.startOffset) return this.#requestWrite();
     this.#afterChange();
     return Errors.NONE;
   }
@@ -281,102 +209,46 @@ export class LedPartition {
     while (!this.isIdle) await Promise.all(this.#tasks);
   }
 
-  /** Lets waiting fetches acquire records, but only as many as there are records for. */
-  wake(): void {
-    if (this.waiting.size === 0) return;
-    const { rules } = this;
-    let served = 0;
-    for (const fetch of this.waiting) {
-      if (this.#nextOffset(rules) === undefined) return;
-      fetch();
-      if (!this.waiting.has(fetch)) served += 1;
-      if (served === FETCHES_PER_TURN) this.#wakeInNextTurn();
-      if (this.#willWake) return;
-    }
-  }
-
   /** Drops the state without storing anything. Waiting requests end with the error. */
   close(errorCode: ErrorCode): void {
     if (this.closedWith !== undefined) return;
     this.closedWith = errorCode;
     this.records = undefined;
+    this.#store.close();
     this.#stopListening();
-    this.#timer?.cancel();
+    this.#lockTimer?.cancel();
     this.#nextWrite?.resolve(errorCode === Errors.NONE ? Errors.NOT_LEADER_OR_FOLLOWER : errorCode);
     this.context.onClosed(this);
-    this.#wakeAll();
+    this.waiting.wakeAll();
   }
 
   async #load(): Promise<void> {
-    const { persister, clock } = this.context;
-    const askedAtMs = clock.monotonicMs();
-    let stored = await persister.read(this.key, this.#leaderEpoch);
-    if (!('errorCode' in stored)) {
-      this.#stateEpoch = stored.stateEpoch;
-      stored = await this.#cutAtLogEnd(stored);
-    }
+    const state = await this.#store.load(this.rules.offsetReset);
     if (this.closedWith !== undefined) return;
-    if ('errorCode' in stored) return this.#failToLoad(stored);
-    let { startOffset } = stored;
-    if (startOffset < 0) {
-      const chosen = await chooseStartOffset(this.partition, this.rules.offsetReset, this.context);
-      if (this.closedWith !== undefined) return;
-      if (chosen.kind === 'rejected') return this.close(chosen.errorCode as ErrorCode);
-      startOffset = chosen.value;
-      // Otherwise the next load would choose again, and skip the records that came in between.
-      const written = await this.#store({
-        startOffset,
-        deliveryCompleteCount: 0,
-        stateBatches: [],
-      });
-      if (this.closedWith !== undefined) return;
-      if ('errorCode' in written) return this.#failToLoad(written);
-    }
-    this.#storedOffset = startOffset;
-    this.#sentOffset = startOffset;
-    this.#confirmedAtMs = askedAtMs;
-    this.records = new SharePartition(startOffset, stored.stateBatches, this.rules, (records) =>
-      this.context.onGivenUp(this.key, records),
+    if ('errorCode' in state) return this.close(state.errorCode);
+    this.records = new SharePartition(state.startOffset, state.stateBatches, this.rules, (given) =>
+      this.context.onGivenUp(this.key, given),
     );
     this.#onPartitionChanged();
-    this.#wakeAll();
+    this.waiting.wakeAll();
   }
 
-  /**
-   * A power failure or an unclean election can shorten the log. New records then get offsets that
-   * the group has finished already, and it would skip them. Only initializing removes such states.
-   */
-  async #cutAtLogEnd(stored: StoredState): Promise<Persisted<StoredState>> {
-    const { endOffset, isLeader, topic, index: partition } = this.partition;
-    const storedEnd = Math.max(
-      stored.startOffset,
-      (stored.stateBatches.at(-1)?.lastOffset ?? -1) + 1,
-    );
-    if (storedEnd <= endOffset || !isLeader || this.closedWith !== undefined) return stored;
-    const { logger, persister } = this.context;
-    const fields = { groupId: this.key.groupId, topic, partition, endOffset, storedEnd };
-    logger.warnOncePerMinute('a share group was ahead of the log, and goes back', fields, topic);
-    const startOffset = Math.min(stored.startOffset, endOffset);
-    const stateBatches = stored.stateBatches
-      .filter(({ firstOffset }) => firstOffset < endOffset)
-      .map((batch) => ({ ...batch, lastOffset: Math.min(batch.lastOffset, endOffset - 1) }));
-    let result = await persister.initialize(this.key, stored.stateEpoch, startOffset);
-    if (!('errorCode' in result)) {
-      result = await this.#store({ startOffset, deliveryCompleteCount: 0, stateBatches });
-    }
-    return 'errorCode' in result ? result : { ...stored, startOffset, stateBatches };
+  async #confirm(): Promise<void> {
+    const failure = await this.#store.confirm();
+    if (failure === undefined) this.waiting.wakeAll();
+    else this.#closeIfOutdated(failure);
   }
 
-  #failToLoad(error: PersisterError): void {
-    this.#report('read', error);
-    this.close(errorForClient(error.errorCode));
+  #closeIfOutdated({ outdated }: Failure): void {
+    if (outdated === 'deposed') this.close(Errors.NOT_LEADER_OR_FOLLOWER);
+    if (outdated === 'replaced') this.close(Errors.NONE);
   }
 
   #onPartitionChanged(): void {
     this.checkLeader();
     this.records?.skipTo(this.partition.startOffset);
     this.#afterChange();
-    this.wake();
+    this.waiting.wake();
   }
 
   /** The next record that a member can get. Undefined if there is none now. */
@@ -403,14 +275,17 @@ export class LedPartition {
       const change = records.takeWrite(this.#nextWrite !== undefined);
       if (change !== undefined) this.#run(this.#write(change));
     }
-    const { nextExpiryMs } = records;
+    this.#expireLocksAt(records.nextExpiryMs);
+  }
+
+  #expireLocksAt(atMs: number): void {
     // A timer that fires too early costs less than a new timer for each acknowledgement.
-    if (nextExpiryMs >= this.#timerAtMs) return;
+    if (atMs >= this.#lockTimerAtMs) return;
     const { clock } = this.context;
-    this.#timer?.cancel();
-    this.#timerAtMs = nextExpiryMs;
-    this.#timer = clock.setTimer(Math.max(0, nextExpiryMs - clock.monotonicMs()), () => {
-      this.#timerAtMs = Infinity;
+    this.#lockTimer?.cancel();
+    this.#lockTimerAtMs = atMs;
+    this.#lockTimer = clock.setTimer(Math.max(0, atMs - clock.monotonicMs()), () => {
+      this.#lockTimerAtMs = Infinity;
       this.#expireLocks();
     });
   }
@@ -419,40 +294,25 @@ export class LedPartition {
     const count = this.records?.expireLocks(this.rules, this.context.clock.monotonicMs()) ?? 0;
     this.context.activity.counters.deliveries.lockTimeouts += count;
     this.#afterChange();
-    this.wake();
+    this.waiting.wake();
   }
 
   async #write(change: RecordChanges): Promise<void> {
     const acknowledged = this.#nextWrite;
     this.#nextWrite = undefined;
-    this.#sentTick = this.context.nextTick();
     this.#isWriting = true;
-    // The coordinator would accept this write for a new group with the same id. If it runs on this
-    // broker, it has called `confirm` for that group.
-    const isDoubtful = this.#isConfirmationOld && this.context.hasOtherBrokers();
-    const refusal = isDoubtful ? await this.#compareWithStored() : undefined;
-    const sentAtMs = this.context.clock.monotonicMs();
-    this.#sentOffset = Math.max(this.#sentOffset, change.startOffset);
-    const result =
-      this.closedWith === undefined ? (refusal ?? (await this.#store(change))) : FENCED;
+    const failure = await this.#store.write(change);
     this.#isWriting = false;
-    const isStored = !('errorCode' in result);
-    const errorCode = isStored ? Errors.NONE : errorForClient(result.errorCode);
-    acknowledged?.resolve(errorCode);
-    this.records?.finishWrite(isStored);
-    if (isStored) {
-      this.#storedOffset = change.startOffset;
-      this.#storedCount = change.deliveryCompleteCount;
-      this.#storedTick = this.#sentTick;
-      this.#confirmedAtMs = sentAtMs;
+    acknowledged?.resolve(failure?.errorCode ?? Errors.NONE);
+    this.records?.finishWrite(failure === undefined);
+    if (failure === undefined) {
       this.#afterChange();
-      return this.wake();
+      this.waiting.wake();
+    } else {
+      this.#closeIfOutdated(failure);
+      // The records are locked again, and their locks may have expired during the write.
+      this.#expireLocks();
     }
-    this.#report('written', result);
-    this.#confirmation = 'failed';
-    if (result.errorCode === Errors.FENCED_LEADER_EPOCH) this.close(errorCode);
-    else if (STATE_IS_GONE.includes(result.errorCode)) this.close(Errors.NONE);
-    else this.#expireLocks();
   }
 
   /** Resolves with the result of a write that starts now, or after the one that is under way. */
@@ -463,16 +323,11 @@ export class LedPartition {
     return promise;
   }
 
-  #store(change: RecordChanges) {
-    const epochs = { stateEpoch: this.#stateEpoch, leaderEpoch: this.#leaderEpoch };
-    return this.context.persister.write(this.key, { ...epochs, ...change });
-  }
-
   async #writeDeadLetters(dead: readonly DeadRange[]): Promise<void> {
     await this.context.deadLetters.write(this.key, dead);
     this.records?.archive(dead);
     this.#afterChange();
-    this.wake();
+    this.waiting.wake();
   }
 
   #run(work: Promise<unknown>): void {
@@ -487,58 +342,5 @@ export class LedPartition {
 
   #closeIfUnused(): void {
     if (this.#members.size === 0 && this.isIdle) this.close(Errors.NONE);
-  }
-
-  /** For news that can end a fetch without records. */
-  #wakeAll(): void {
-    for (const fetch of [...this.waiting]) fetch();
-  }
-
-  #wakeInNextTurn(): void {
-    if (this.#willWake) return;
-    this.#willWake = true;
-    this.context.clock.nextTurn(() => {
-      this.#willWake = false;
-      this.wake();
-    });
-  }
-
-  #report(action: 'read' | 'written', { errorCode, errorMessage }: PersisterError): void {
-    if (this.closedWith !== undefined) return;
-    const { topic, index: partition } = this.partition;
-    const error = errorName(errorCode);
-    const fields = { groupId: this.key.groupId, topic, partition, error, errorMessage };
-    const event = `the state of a share partition could not be ${action}`;
-    this.context.logger.warnOncePerMinute(event, fields, error);
-  }
-}
-
-type RecordChanges = NonNullable<ReturnType<SharePartition['takeWrite']>>;
-
-const FENCED = { errorCode: Errors.FENCED_STATE_EPOCH, errorMessage: null };
-
-/** An operator has reset the offsets, or has deleted them, the group or the topic. */
-const STATE_IS_GONE: readonly ErrorCode[] = [
-  Errors.FENCED_STATE_EPOCH,
-  Errors.INVALID_REQUEST,
-  Errors.GROUP_ID_NOT_FOUND,
-  Errors.UNKNOWN_TOPIC_OR_PARTITION,
-];
-
-function errorForClient(ofCoordinator: ErrorCode): ErrorCode {
-  switch (ofCoordinator) {
-    case Errors.FENCED_LEADER_EPOCH:
-    case Errors.FENCED_STATE_EPOCH:
-      return Errors.NOT_LEADER_OR_FOLLOWER;
-    case Errors.NOT_COORDINATOR:
-    case Errors.COORDINATOR_NOT_AVAILABLE:
-    case Errors.COORDINATOR_LOAD_IN_PROGRESS:
-    case Errors.NETWORK_EXCEPTION:
-    case Errors.REQUEST_TIMED_OUT:
-      return Errors.COORDINATOR_NOT_AVAILABLE;
-    case Errors.UNKNOWN_TOPIC_OR_PARTITION:
-      return ofCoordinator;
-    default:
-      return Errors.UNKNOWN_SERVER_ERROR;
   }
 }

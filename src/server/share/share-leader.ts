@@ -109,7 +109,7 @@ export class ShareLeader {
       this.sessions.closeAll();
     }
     // A larger window or another isolation level can give waiting fetches their records.
-    if (configs.size > 0) for (const led of this.partitions) led.wake();
+    if (configs.size > 0) for (const led of this.partitions) led.waiting.wake();
   }
 
   close(): void {

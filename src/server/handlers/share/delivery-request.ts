@@ -73,6 +73,10 @@ export class DeliveryRequest {
     }
   }
 
+  get hasAcknowledgements(): boolean {
+    return this.listed.some(({ batches }) => batches.length > 0);
+  }
+
   get rules(): ShareRules {
     return this.services.share.leader.rulesOf(this.groupId);
   }

@@ -1,0 +1,98 @@
+/** One partition of a member's session, and what one ShareFetch has found there. */
+import { Errors } from '../../../protocol/errors';
+import { storageErrorCode } from '../../../replication/partition/reads';
+import type { ShareRules } from '../../../share/rules';
+import type { AcquireRequest } from '../../../share/share-partition';
+import type { AcquireLimit, Delivery, LedPartition } from '../../share/led-partition';
+import type { SessionPartition, ShareSession } from '../../share/sessions';
+import type { DeliveryRequest } from './delivery-request';
+
+export class FetchedPartition {
+  /** Undefined if there is an error, or if the fetch wants no records. */
+  led: LedPartition | undefined;
+  errorCode: number = Errors.NONE;
+  delivery: Delivery | undefined;
+  /** Set while the fetch waits. The share partition calls it. */
+  #onChanged: (() => void) | undefined;
+  #wasReloaded = false;
+
+  constructor(
+    readonly inSession: SessionPartition,
+    private readonly session: ShareSession,
+    private readonly request: DeliveryRequest,
+  ) {}
+
+  /** Whether the client must hear at once that the leader has moved. */
+  get hasLostLeader(): boolean {
+    const { errorCode } = this;
+    return errorCode === Errors.NOT_LEADER_OR_FOLLOWER && errorCode !== this.inSession.reported;
+  }
+
+  /** A response lists only the partitions that are new, or that have records or an error. */
+  get hasNews(): boolean {
+    if (this.delivery !== undefined || this.errorCode !== Errors.NONE) return true;
+    return this.inSession.reported !== Errors.NONE && this.led?.isReady === true;
+  }
+
+  /** The name of the topic. Sets the error if it is unknown, or if the member may not read it. */
+  checkTopic(): string | undefined {
+    const topic = this.request.topicOf(this.inSession);
+    if (typeof topic === 'string') return topic;
+    this.errorCode = topic;
+    return undefined;
+  }
+
+  /** Finds the share partition, or the reason why the member cannot have it. */
+  open(): void {
+    const topic = this.checkTopic();
+    if (topic === undefined) return;
+    const { replicas, share } = this.request.services;
+    const partition = replicas.get(topic, this.inSession.partition);
+    if (partition?.topicId === this.inSession.topicId) {
+      this.led = share.leader.use(this.session, partition);
+    }
+    if (this.led === undefined) this.errorCode = Errors.NOT_LEADER_OR_FOLLOWER;
+  }
+
+  /** Calls `onChanged` when the partition may have records or news, until `stopWatching`. */
+  watch(onChanged: () => void): void {
+    this.#onChanged = onChanged;
+    this.led?.waiting.add(onChanged);
+  }
+
+  stopWatching(): void {
+    if (this.#onChanged !== undefined) this.led?.waiting.delete(this.#onChanged);
+    this.#onChanged = undefined;
+  }
+
+  /** See `LedPartition.availableBytes`. This also notices if the share partition was closed. */
+  availableBytes(tick: number, minBytes: number, rules: ShareRules): number {
+    const bytes = this.led?.availableBytes(tick, minBytes, rules) ?? 0;
+    if (this.led?.closedWith !== undefined) this.#onClosed(this.led.closedWith);
+    return bytes;
+  }
+
+  /** Sets `delivery` or `errorCode`. Returns false if it has neither records nor a new error. */
+  acquire(request: AcquireRequest, limit: AcquireLimit, rules: ShareRules): boolean {
+    try {
+      this.delivery = this.led?.acquire(request, limit, rules);
+      return this.delivery !== undefined;
+    } catch (error) {
+      this.errorCode = storageErrorCode(error);
+      return true;
+    }
+  }
+
+  #onClosed(errorCode: number): void {
+    this.led = undefined;
+    // Clients treat errors of coordinators as fatal. The next request loads the state again.
+    if (errorCode === Errors.COORDINATOR_NOT_AVAILABLE) return;
+    this.errorCode = errorCode;
+    this.checkTopic();
+    // If the coordinator refuses each write, loading again and again would block the event loop.
+    if (this.errorCode !== Errors.NONE || this.#wasReloaded) return;
+    this.#wasReloaded = true;
+    this.open();
+    if (this.#onChanged !== undefined) this.watch(this.#onChanged);
+  }
+}

@@ -1,0 +1,181 @@
+/**
+ * The part of a ShareFetch that waits for records and acquires them. It has three phases:
+ *
+ * 1. `gathering`: with several partitions, it waits briefly for those that still need the share
+ *    coordinator, and acquires nothing. Otherwise the fastest partition would fill each response.
+ * 2. `waiting`: it acquires records as soon as there are MinBytes of them, until MaxWaitMs is over.
+ * 3. `overdue`: any record will do. It waits a little longer only for the share coordinator.
+ */
+import type { RequestOf } from '../../../protocol/api';
+import type { ShareFetch } from '../../../protocol/apis/share-fetch';
+import { Errors } from '../../../protocol/errors';
+import { sizeOf } from '../../../share/acknowledgements';
+import type { ShareRules } from '../../../share/rules';
+import type { ShareSession } from '../../share/sessions';
+import { mapInTurns } from '../../turns';
+import type { DeliveryRequest } from './delivery-request';
+import { FetchedPartition } from './fetched-partition';
+
+export const ACQUIRE_MODES = { wholeBatches: 0, recordLimit: 1 } as const;
+
+/**
+ * After records from this many partitions and this time, a response counts as full. The next one
+ * gets the others. Smaller responses never depend on how fast or busy the machine is.
+ */
+const ALWAYS_READ = 16;
+const MAX_READ_MS = 5;
+/** How long the partitions that are ready wait for those that need the coordinator first. */
+const GATHERING_MS = 100;
+/** How much longer than it has asked a fetch waits if only the coordinator keeps it waiting. */
+const GRACE_MS = 500;
+
+export class RecordSearch {
+  /** All partitions of the session with their results. Empty unless `run` was called. */
+  partitions: readonly FetchedPartition[] = [];
+  /** The size of the acquired batches. */
+  bytes = 0;
+
+  #phase: 'gathering' | 'waiting' | 'overdue' = 'gathering';
+  #isCancelled = false;
+  /** Set while it waits. */
+  #stopWaiting: (() => void) | undefined;
+  /** Set while it looks at its partitions, because that can make them call `#onChanged`. */
+  #isLooking = false;
+  /** The partitions that wait for the coordinator. */
+  readonly #preparing = new Set<FetchedPartition>();
+  /** When the request arrived, compared with the writes of the share partitions. */
+  readonly #tick: number;
+
+  /** Create it before the request's acknowledgements are written, so that their write counts. */
+  constructor(
+    private readonly request: RequestOf<typeof ShareFetch>,
+    private readonly delivery: DeliveryRequest,
+    private readonly session: ShareSession,
+  ) {
+    this.#tick = delivery.services.share.leader.nextTick();
+  }
+
+  get isCancelled(): boolean {
+    return this.#isCancelled;
+  }
+
+  /** The session or the connection has ended, or there is a newer fetch. Nothing is acquired. */
+  readonly cancel = (): void => {
+    this.#isCancelled = true;
+    this.#stopWaiting?.();
+  };
+
+  async run(): Promise<void> {
+    const { request } = this;
+    const { clock, settings } = this.delivery.services;
+    const wantsRecords = request.maxRecords > 0 && request.maxBytes > 0;
+    this.partitions = await mapInTurns(this.#rotatedPartitions(), clock, (inSession) => {
+      const partition = new FetchedPartition(inSession, this.session, this.delivery);
+      if (wantsRecords && !this.#isCancelled) partition.open();
+      else partition.checkTopic();
+      return partition;
+    });
+    if (!wantsRecords) return;
+    const maxWaitMs = Math.min(request.maxWaitMs, settings.get('ottla.fetch.max.wait.ms'));
+    const untilMs = clock.monotonicMs() + maxWaitMs;
+
+    if (this.partitions.length > 1 && !this.#attempt()) await this.#wait(GATHERING_MS);
+
+    this.#phase = 'waiting';
+    if (this.#attempt()) return;
+    const waitMs = untilMs - clock.monotonicMs();
+    if (waitMs > 0 && (await this.#wait(waitMs))) return;
+
+    this.#phase = 'overdue';
+    if (!this.#attempt()) await this.#wait(GRACE_MS);
+  }
+
+  /** Each request starts with another partition, so that a full one cannot starve the others. */
+  #rotatedPartitions() {
+    const all = [...this.session.partitions.values()];
+    const first = this.request.shareSessionEpoch % Math.max(1, all.length);
+    return first === 0 ? all : all.slice(first).concat(all.slice(0, first));
+  }
+
+  /** Resolves with true when an attempt ends the phase, and with false when the time is over. */
+  #wait(waitMs: number): Promise<boolean> {
+    return new Promise((resolve) => {
+      const stop = (isDone: boolean): void => {
+        this.#stopWaiting = undefined;
+        timer.cancel();
+        for (const partition of this.partitions) partition.stopWatching();
+        resolve(isDone);
+      };
+      const timer = this.delivery.services.clock.setTimer(waitMs, () => stop(false));
+      this.#stopWaiting = () => stop(true);
+      for (const partition of this.partitions) partition.watch(() => this.#onChanged(partition));
+    });
+  }
+
+  /** A session can have thousands of partitions, so it looks at the others only if it may end. */
+  #onChanged(partition: FetchedPartition): void {
+    // A partition that an attempt closes calls all fetches that wait for it, including this one.
+    if (this.#isLooking || this.#stopWaiting === undefined) return;
+    const wasPreparing = this.#preparing.has(partition);
+    this.#isLooking = true;
+    const bytes = this.#lookAt(partition, 1, this.delivery.rules);
+    this.#isLooking = false;
+    const hasSettled = wasPreparing ? this.#preparing.size === 0 : partition.led === undefined;
+    const hasRecords = bytes > 0 && this.#phase !== 'gathering';
+    if ((hasRecords || hasSettled) && this.#attempt()) this.#stopWaiting?.();
+  }
+
+  /** Acquires records if there are enough of them. Returns whether the phase is over. */
+  #attempt(): boolean {
+    if (this.#isCancelled) return true;
+    const { partitions, request } = this;
+    const { context, services, rules } = this.delivery;
+    const maxBytes = Math.min(
+      request.maxBytes,
+      services.settings.get('fetch.max.bytes'),
+      services.quotas?.maxFetchBytes(context) ?? Infinity,
+    );
+    const minBytes =
+      this.#phase === 'overdue' ? 1 : Math.max(1, Math.min(request.minBytes, maxBytes));
+    this.#isLooking = true;
+    let available = 0;
+    for (const partition of partitions) available += this.#lookAt(partition, minBytes, rules);
+    const mayAcquire = this.#phase !== 'gathering' && available >= minBytes;
+    const hasResult = mayAcquire && this.#acquire(maxBytes, rules);
+    this.#isLooking = false;
+    if (hasResult || partitions.some(({ hasLostLeader }) => hasLostLeader)) return true;
+    if (partitions.every(({ errorCode }) => errorCode !== Errors.NONE)) return true;
+    // The other two phases wait only for the coordinator.
+    return this.#phase !== 'waiting' && this.#preparing.size === 0;
+  }
+
+  /** Returns how many bytes the partition has, up to `minBytes`, and notes if it is preparing. */
+  #lookAt(partition: FetchedPartition, minBytes: number, rules: ShareRules): number {
+    const bytes = partition.availableBytes(this.#tick, minBytes, rules);
+    if (partition.led?.isPreparing(this.#tick, rules) === true) this.#preparing.add(partition);
+    else this.#preparing.delete(partition);
+    return bytes;
+  }
+
+  /** Returns whether a partition has records or an error. */
+  #acquire(maxBytes: number, rules: ShareRules): boolean {
+    const { memberId, services } = this.delivery;
+    const { batchSize, shareAcquireMode } = this.request;
+    const isExact = shareAcquireMode === ACQUIRE_MODES.recordLimit;
+    const untilMs = services.clock.monotonicMs() + MAX_READ_MS;
+    let { maxRecords } = this.request;
+    let partitionsRead = 0;
+    for (const partition of this.partitions) {
+      // The first batch is returned even if it exceeds the limit (KIP-74).
+      const atLeastOneBatch = this.bytes === 0;
+      const limit = { tick: this.#tick, maxBytes: maxBytes - this.bytes, atLeastOneBatch };
+      if (!partition.acquire({ memberId, maxRecords, isExact, batchSize }, limit, rules)) continue;
+      partitionsRead += 1;
+      this.bytes += partition.delivery?.records?.length ?? 0;
+      for (const range of partition.delivery?.acquiredRecords ?? []) maxRecords -= sizeOf(range);
+      if (maxRecords <= 0 || this.bytes >= maxBytes) break;
+      if (partitionsRead >= ALWAYS_READ && services.clock.monotonicMs() >= untilMs) break;
+    }
+    return partitionsRead > 0;
+  }
+}

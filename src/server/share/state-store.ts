@@ -1,0 +1,246 @@
+/**
+ * Loads and writes the state of one share partition for its leader, and knows whether the leader
+ * can still trust its copy in memory. That copy can be out of date in two ways, and nobody tells
+ * the leader of either:
+ *
+ * - An operator has reset or deleted the stored state. `confirm` compares it with ours.
+ * - Another broker has taken over. `isProven` demands a write that the coordinator has accepted.
+ */
+import type { LeaderEpoch, Offset } from '../../base/ids';
+import type { Clock, Logger, Offload } from '../../platform/platform';
+import { type ErrorCode, Errors, errorName } from '../../protocol/errors';
+import type { Partition } from '../../replication/partition/partition';
+import type {
+  Persisted,
+  Persister,
+  PersisterError,
+  SharePartitionKey,
+  StateChange,
+  StateSummary,
+  StoredState,
+} from '../../share/persister';
+import { chooseStartOffset } from './log-reads';
+
+/** How long a response of the coordinator proves that nobody has replaced the stored state. */
+const CONFIRMED_FOR_MS = 1000;
+
+export interface StoreContext {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly offload: Offload;
+  readonly persister: Persister;
+  /** Rises with each call, and so tells which of two events came first. */
+  nextTick(): number;
+  /** Whether the cluster has another broker, which could have taken over a partition. */
+  hasOtherBrokers(): boolean;
+}
+
+export type RecordChanges = Omit<StateChange, 'stateEpoch' | 'leaderEpoch'>;
+
+export interface Failure {
+  /** What a client is told. */
+  readonly errorCode: ErrorCode;
+  /** Set if the copy in memory is of no use any more. */
+  readonly outdated?: 'deposed' | 'replaced';
+}
+
+const DEPOSED: Failure = { errorCode: Errors.NOT_LEADER_OR_FOLLOWER, outdated: 'deposed' };
+const REPLACED: Failure = { errorCode: Errors.NOT_LEADER_OR_FOLLOWER, outdated: 'replaced' };
+const CLOSED: Failure = { errorCode: Errors.NOT_LEADER_OR_FOLLOWER };
+
+export class StateStore {
+  /** The coordinator fences leaders with this epoch. */
+  readonly #leaderEpoch: LeaderEpoch;
+  #stateEpoch = 0;
+  /** The latest write that has succeeded, and when it started. */
+  #stored = { tick: 0, startOffset: -1, deliveryCompleteCount: 0 };
+  /** When the latest write started. */
+  #sentTick = 0;
+  /** The highest start offset that may be stored: a write without a response can have succeeded. */
+  #sentOffset: Offset = -1;
+  #confirmation: 'valid' | 'asking' | 'failed' = 'valid';
+  #confirmedAtMs = -Infinity;
+  #isClosed = false;
+
+  constructor(
+    private readonly key: SharePartitionKey,
+    private readonly partition: Partition,
+    private readonly context: StoreContext,
+  ) {
+    this.#leaderEpoch = partition.leaderEpoch;
+  }
+
+  /** The stored start offset is at least this one. */
+  get startOffset(): Offset {
+    return this.#stored.startOffset;
+  }
+
+  /** The leader may deliver records only while this is `valid`. */
+  get confirmation(): 'valid' | 'asking' | 'failed' {
+    return this.#confirmation;
+  }
+
+  get isConfirmationOld(): boolean {
+    return this.context.clock.monotonicMs() - this.#confirmedAtMs > CONFIRMED_FOR_MS;
+  }
+
+  /**
+   * A broker may not know yet that another one leads, and has confirmed acknowledgements. But the
+   * coordinator refuses its writes by then. So a fetch gets records only after a write that has
+   * started after its arrival at `tick`. That of its own acknowledgements counts.
+   */
+  isProven(tick: number): boolean {
+    return this.#stored.tick > tick || !this.context.hasOtherBrokers();
+  }
+
+  hasSentSince(tick: number): boolean {
+    return this.#sentTick > tick;
+  }
+
+  /** Work that is under way ends with a failure, and sends nothing more. */
+  close(): void {
+    this.#isClosed = true;
+  }
+
+  /** Reads the state, and fences all former leaders. A new group gets its start offset here. */
+  async load(offsetReset: string): Promise<StoredState | Failure> {
+    const askedAtMs = this.context.clock.monotonicMs();
+    const stored = await this.context.persister.read(this.key, this.#leaderEpoch);
+    if (this.#isClosed) return CLOSED;
+    if ('errorCode' in stored) return this.#failure('read', stored);
+    this.#stateEpoch = stored.stateEpoch;
+    let state = await this.#cutAtLogEnd(stored);
+    if (!('errorCode' in state) && state.startOffset < 0) {
+      state = await this.#chooseStart(state, offsetReset);
+    }
+    if ('errorCode' in state) return state;
+    this.#stored.startOffset = state.startOffset;
+    this.#sentOffset = state.startOffset;
+    this.#confirmedAtMs = askedAtMs;
+    return state;
+  }
+
+  /** Asks the coordinator whether the stored state is still ours. */
+  confirm(): Promise<Failure | undefined> {
+    this.#confirmation = 'asking';
+    return this.#compareWithStored();
+  }
+
+  /** One write at a time. After a failure, the change may or may not be stored. */
+  async write(change: RecordChanges): Promise<Failure | undefined> {
+    const tick = this.context.nextTick();
+    this.#sentTick = tick;
+    // The coordinator would accept this write for a new group with the same id. If it runs on this
+    // broker, it has called `confirm` for that group.
+    if (this.isConfirmationOld && this.context.hasOtherBrokers()) {
+      const failure = await this.#compareWithStored();
+      if (failure !== undefined) return failure;
+    }
+    if (this.#isClosed) return CLOSED;
+    const { startOffset, deliveryCompleteCount } = change;
+    const sentAtMs = this.context.clock.monotonicMs();
+    this.#sentOffset = Math.max(this.#sentOffset, startOffset);
+    const result = await this.#send(change);
+    if ('errorCode' in result) return this.#failure('written', result);
+    this.#stored = { tick, startOffset, deliveryCompleteCount };
+    this.#confirmedAtMs = sentAtMs;
+    return undefined;
+  }
+
+  /** Stores the choice. Otherwise the next load would choose again, and could skip records. */
+  async #chooseStart(state: StoredState, offsetReset: string): Promise<StoredState | Failure> {
+    const chosen = await chooseStartOffset(this.partition, offsetReset, this.context);
+    if (this.#isClosed) return CLOSED;
+    if (chosen.kind === 'rejected') return { errorCode: chosen.errorCode as ErrorCode };
+    const startOffset = chosen.value;
+    const result = await this.#send({ startOffset, deliveryCompleteCount: 0, stateBatches: [] });
+    return 'errorCode' in result ? this.#failure('written', result) : { ...state, startOffset };
+  }
+
+  /**
+   * A power failure or an unclean election can shorten the log. New records then get offsets that
+   * the group has finished already, and it would skip them. Only initializing removes such states.
+   */
+  async #cutAtLogEnd(stored: StoredState): Promise<StoredState | Failure> {
+    const { endOffset, isLeader, topic, index: partition } = this.partition;
+    const storedEnd = Math.max(
+      stored.startOffset,
+      (stored.stateBatches.at(-1)?.lastOffset ?? -1) + 1,
+    );
+    if (storedEnd <= endOffset || !isLeader) return stored;
+    const { logger, persister } = this.context;
+    const fields = { groupId: this.key.groupId, topic, partition, endOffset, storedEnd };
+    logger.warnOncePerMinute('a share group was ahead of the log, and goes back', fields, topic);
+    const startOffset = Math.min(stored.startOffset, endOffset);
+    const stateBatches = stored.stateBatches
+      .filter(({ firstOffset }) => firstOffset < endOffset)
+      .map((batch) => ({ ...batch, lastOffset: Math.min(batch.lastOffset, endOffset - 1) }));
+    let result = await persister.initialize(this.key, stored.stateEpoch, startOffset);
+    if (!('errorCode' in result)) {
+      result = await this.#send({ startOffset, deliveryCompleteCount: 0, stateBatches });
+    }
+    if ('errorCode' in result) return this.#failure('written', result);
+    return { ...stored, startOffset, stateBatches };
+  }
+
+  async #compareWithStored(): Promise<Failure | undefined> {
+    const before = this.#stored;
+    const askedAtMs = this.context.clock.monotonicMs();
+    const summary = await this.context.persister.readSummary(this.key);
+    if ('errorCode' in summary) return this.#failure('read', summary);
+    if (summary.leaderEpoch > this.partition.leaderEpoch) return DEPOSED;
+    if (summary.stateEpoch !== this.#stateEpoch) return REPLACED;
+    // A group that was deleted and created again can have the same state epoch as before.
+    if (isBehind(summary, before) || summary.startOffset > this.#sentOffset) return REPLACED;
+    this.#confirmation = 'valid';
+    this.#confirmedAtMs = askedAtMs;
+    return undefined;
+  }
+
+  #send(change: RecordChanges): Promise<Persisted> {
+    const epochs = { stateEpoch: this.#stateEpoch, leaderEpoch: this.#leaderEpoch };
+    return this.context.persister.write(this.key, { ...epochs, ...change });
+  }
+
+  #failure(action: 'read' | 'written', { errorCode, errorMessage }: PersisterError): Failure {
+    if (this.#isClosed) return failureOf(errorCode);
+    this.#confirmation = 'failed';
+    const { topic, index: partition } = this.partition;
+    const error = errorName(errorCode);
+    const fields = { groupId: this.key.groupId, topic, partition, error, errorMessage };
+    const event = `the state of a share partition could not be ${action}`;
+    this.context.logger.warnOncePerMinute(event, fields, error);
+    return failureOf(errorCode);
+  }
+}
+
+type Progress = Pick<StateSummary, 'startOffset' | 'deliveryCompleteCount'>;
+
+function isBehind({ startOffset, deliveryCompleteCount: count }: Progress, other: Progress) {
+  if (startOffset !== other.startOffset) return startOffset < other.startOffset;
+  const isCountKnown = count >= 0;
+  return isCountKnown && count < other.deliveryCompleteCount;
+}
+
+function failureOf(ofCoordinator: ErrorCode): Failure {
+  switch (ofCoordinator) {
+    case Errors.FENCED_LEADER_EPOCH:
+      return DEPOSED;
+    // An operator has reset the offsets, or has deleted them, the group or the topic.
+    case Errors.FENCED_STATE_EPOCH:
+      return REPLACED;
+    case Errors.INVALID_REQUEST:
+    case Errors.GROUP_ID_NOT_FOUND:
+      return { ...REPLACED, errorCode: Errors.UNKNOWN_SERVER_ERROR };
+    case Errors.UNKNOWN_TOPIC_OR_PARTITION:
+      return { ...REPLACED, errorCode: ofCoordinator };
+    case Errors.NOT_COORDINATOR:
+    case Errors.COORDINATOR_NOT_AVAILABLE:
+    case Errors.COORDINATOR_LOAD_IN_PROGRESS:
+    case Errors.NETWORK_EXCEPTION:
+    case Errors.REQUEST_TIMED_OUT:
+      return { errorCode: Errors.COORDINATOR_NOT_AVAILABLE };
+    default:
+      return { errorCode: Errors.UNKNOWN_SERVER_ERROR };
+  }
+}
