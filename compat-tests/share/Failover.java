@@ -3,6 +3,7 @@ import static org.apache.kafka.clients.consumer.AcknowledgeType.*;
 import java.util.*;
 import java.util.concurrent.*;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.*;
 
@@ -52,6 +53,7 @@ final class Failover extends Scenario {
             // These leaders move while their old brokers run and still have sessions.
             admin.electLeaders(ElectionType.PREFERRED, null).partitions().get();
             awaitProgress();
+            awaitHeartbeats();
         } finally {
             isOver = true;
             for (var worker : workers) worker.get();
@@ -95,6 +97,21 @@ final class Failover extends Scenario {
                 if (worker.isDone()) worker.get();
             }
             return acceptedAt.keySet().stream().filter(number -> number >= first).map(number -> number % 3).distinct().count() == 3;
+        });
+    }
+
+    /**
+     * Waits until all members have found the group's new coordinator. The client tries only once to leave, and a
+     * member that has asked the old coordinator keeps its partitions until its session times out.
+     */
+    private void awaitHeartbeats() throws Exception {
+        // Only the new coordinator knows this partition, and a member gets it only with a heartbeat.
+        admin.createPartitions(Map.of(name, NewPartitions.increaseTo(4))).all().get();
+        until("all members have found the coordinator", () -> {
+            var group = describe();
+            var assigned = group.members().stream().flatMap(member -> member.assignment().topicPartitions().stream());
+            return assigned.anyMatch(new TopicPartition(name, 3)::equals)
+                    && group.members().stream().allMatch(member -> member.memberEpoch() == group.targetAssignmentEpoch());
         });
     }
 
