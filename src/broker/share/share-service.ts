@@ -8,6 +8,7 @@ import type { InterBrokerClient } from '../connections/inter-broker-client';
 import { ShareCoordinatorService } from './coordinator';
 import { DeadLetterWriter, PRODUCE_TIMEOUT_MS } from './dead-letters';
 import { endOffsetsFinder } from './end-offsets';
+import { isCurrentLeader } from './leader-check';
 import type { ShareServiceOptions } from './options';
 import { StatePersister } from './persister';
 
@@ -37,6 +38,7 @@ export class ShareService implements ShareServices {
       offload: options.platform.offload,
       persister: this.persister,
       deadLetters: this.deadLetters,
+      isCurrentLeader: (key, leaderEpoch) => isCurrentLeader(options, key, leaderEpoch),
     });
     const { persister } = this;
     const endOffsets = endOffsetsFinder(options, this.#newClient('offsets', writeTimeoutMs));

@@ -130,6 +130,11 @@ export class LedPartition {
     this.#run(this.#confirm());
   }
 
+  /** Like `confirm`, unless the coordinator was asked after `tick` or reports resets by itself. */
+  confirmSince(tick: number): void {
+    if (this.context.hasOtherBrokers() && !this.#store.hasAskedSince(tick)) this.confirm();
+  }
+
   /** Whether a fetch from `tick` waits only for the coordinator, and not for new records. */
   isPreparing(tick: number, rules: ShareRules): boolean {
     if (this.closedWith !== undefined || this.#store.confirmation === 'failed') return false;

@@ -22,7 +22,7 @@ import type {
 import { chooseStartOffset } from './log-reads';
 
 /** How long a response of the coordinator proves that nobody has replaced the stored state. */
-const CONFIRMED_FOR_MS = 1000;
+export const CONFIRMED_FOR_MS = 1000;
 
 export interface StoreContext {
   readonly clock: Clock;
@@ -33,6 +33,8 @@ export interface StoreContext {
   nextTick(): number;
   /** Whether the cluster has another broker, which could have taken over a partition. */
   hasOtherBrokers(): boolean;
+  /** Asks the controller whether this is still the partition's leader epoch. False if in doubt. */
+  isCurrentLeader(key: SharePartitionKey, leaderEpoch: LeaderEpoch): Promise<boolean>;
 }
 
 export type RecordChanges = Omit<StateChange, 'stateEpoch' | 'leaderEpoch'>;
@@ -54,8 +56,9 @@ export class StateStore {
   #stateEpoch = 0;
   /** The latest write that has succeeded, and when it started. */
   #stored = { tick: 0, startOffset: -1, deliveryCompleteCount: 0 };
-  /** When the latest write started. */
+  /** When the latest write and the latest read started. */
   #sentTick = 0;
+  #readTick = 0;
   /** The highest start offset that may be stored: a write without a response can have succeeded. */
   #sentOffset: Offset = -1;
   #confirmation: 'valid' | 'asking' | 'failed' = 'valid';
@@ -97,6 +100,11 @@ export class StateStore {
     return this.#sentTick > tick;
   }
 
+  /** A write tells as well as a read whether the stored state is still ours. */
+  hasAskedSince(tick: number): boolean {
+    return this.#readTick > tick || this.hasSentSince(tick);
+  }
+
   /** Work that is under way ends with a failure, and sends nothing more. */
   close(): void {
     this.#isClosed = true;
@@ -105,6 +113,7 @@ export class StateStore {
   /** Reads the state, and fences all former leaders. A new group gets its start offset here. */
   async load(offsetReset: string): Promise<StoredState | Failure> {
     const askedAtMs = this.context.clock.monotonicMs();
+    this.#readTick = this.context.nextTick();
     const stored = await this.context.persister.read(this.key, this.#leaderEpoch);
     if (this.#isClosed) return CLOSED;
     if ('errorCode' in stored) return this.#failure('read', stored);
@@ -168,7 +177,10 @@ export class StateStore {
       (stored.stateBatches.at(-1)?.lastOffset ?? -1) + 1,
     );
     if (storedEnd <= endOffset || !isLeader) return stored;
-    const { logger, persister } = this.context;
+    const { logger, persister, hasOtherBrokers, isCurrentLeader } = this.context;
+    // The offset may come from a successor with a longer log. It fences us only when it reads.
+    if (hasOtherBrokers() && !(await isCurrentLeader(this.key, this.#leaderEpoch))) return DEPOSED;
+    if (this.#isClosed) return CLOSED;
     const fields = { groupId: this.key.groupId, topic, partition, endOffset, storedEnd };
     logger.warnOncePerMinute('a share group was ahead of the log, and goes back', fields, topic);
     const startOffset = Math.min(stored.startOffset, endOffset);
@@ -186,6 +198,7 @@ export class StateStore {
   async #compareWithStored(): Promise<Failure | undefined> {
     const before = this.#stored;
     const askedAtMs = this.context.clock.monotonicMs();
+    this.#readTick = this.context.nextTick();
     const summary = await this.context.persister.readSummary(this.key);
     if ('errorCode' in summary) return this.#failure('read', summary);
     if (summary.leaderEpoch > this.partition.leaderEpoch) return DEPOSED;

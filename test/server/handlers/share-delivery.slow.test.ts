@@ -1,15 +1,19 @@
 /** ShareFetch in a cluster, where the leader and the share coordinator are different brokers. */
+import { SHARE_STATE_TOPIC } from '../../../src/base/ids';
 import { CreateTopics, Produce, ShareFetch } from '../../../src/protocol/apis';
 import { buildBatch } from '../../../src/protocol/records/builder';
+import type { Partition } from '../../../src/replication/partition/partition';
 import { describeOffsets } from '../../../src/server/handlers/share/group-offsets';
+import type { Log } from '../../../src/storage/log/log';
+import type { SimulatedDisk } from '../../simulation/engine/simulated-disk';
 import { BrokerCluster } from '../../support/broker-cluster';
 import { FETCH_DEFAULTS, type Said, textOf, topicsOf } from '../support/share-member';
 
 /** The topic `t` has the records 0 to 9. Its leader is not the coordinator of the group `g`. */
-async function start() {
+async function start(settings: Record<string, string> = {}) {
   const cluster = await BrokerCluster.start({
     roles: ['broker,controller', 'broker,controller', 'broker,controller'],
-    settings: { 'share.coordinator.state.topic.num.partitions': '1' },
+    settings: { 'share.coordinator.state.topic.num.partitions': '1', ...settings },
   });
   const create = async (name: string, brokerIds: number[]) => {
     const assignments = [{ partitionIndex: 0, brokerIds }];
@@ -21,7 +25,9 @@ async function start() {
   const topicId = await create('t', [1, 2, 3]);
   const records = buildBatch(new Array(10).fill({ timestamp: 0, key: null, value: null }));
   const topicData = [{ name: 't', topicId, partitionData: [{ index: 0, records }] }];
-  await cluster.ask(1, Produce, { transactionalId: null, acks: -1, timeoutMs: 5000, topicData });
+  const write = (node: number) =>
+    cluster.ask(node, Produce, { transactionalId: null, acks: -1, timeoutMs: 5000, topicData });
+  await write(1);
   const key = { groupId: 'g', topicId, partition: 0 };
   const initialize = (stateEpoch: number, startOffset: number) =>
     cluster.outcome(
@@ -44,7 +50,7 @@ async function start() {
     });
   const fetch = async (...args: Parameters<typeof ask>) => textOf(await ask(...args));
   const isLeader = (node: number) => cluster.broker(node).replicas.get('t', 0)?.isLeader === true;
-  return { cluster, ask, fetch, initialize, recreate, isLeader };
+  return { cluster, key, write, ask, fetch, initialize, recreate, isLeader };
 }
 
 test('a follower names the leader, and after a crash delivers what was not accepted', async () => {
@@ -81,6 +87,49 @@ test('a reset on another broker reaches a new member while an old session stays 
   expect(await fetch(1, 'new', 0, 10)).toBe('4-9:1');
 });
 
+test('a reset on another broker reaches the next fetch of an open session', async () => {
+  const { fetch, initialize } = await start();
+  await fetch(1, 'old', 0, 10);
+  await fetch(1, 'old', 1, 0, ['accept', 0, 9]);
+  await initialize(2, 4);
+  expect(await fetch(1, 'old', 2, 10)).toBe('4-9:1');
+});
+
+test('a reset on another broker reaches a fetch that is waiting', async () => {
+  const { cluster, key, fetch } = await start();
+  await fetch(1, 'old', 0, 10);
+  const { clock, share } = cluster.broker(3).services;
+  clock.setTimer(1500, () => void share.persister.initialize(key, 2, 4));
+  const topics = topicsOf(key.topicId, [0], []);
+  const request = { ...FETCH_DEFAULTS, memberId: 'old', shareSessionEpoch: 1, topics };
+  // The clock is simulated.
+  const startMs = cluster.simulation.nowMs;
+  expect(textOf(await cluster.ask(1, ShareFetch, { ...request, maxWaitMs: 20_000 }))).toBe('4-9:1');
+  expect(cluster.simulation.nowMs - startMs).toBeLessThan(4000);
+});
+
+test('only the current leader moves a group back to the end of its log', async () => {
+  const { cluster, key, write, fetch, initialize, isLeader } = await start();
+  const startOffset = async () => {
+    const summary = cluster.broker(3).services.share.persister.readSummary(key);
+    return Reflect.get(await cluster.outcome(summary), 'startOffset');
+  };
+  await initialize(2, 15);
+  expect([await fetch(1, 'a', 0, 10), await startOffset()]).toEqual(['', 10]);
+  await fetch(1, 'a', -1, 0);
+
+  // The old leader reaches the share coordinator again, but has not heard of its successor.
+  cluster.cutOff(1);
+  await cluster.until(() => isLeader(2));
+  await write(2);
+  await initialize(3, 20);
+  jest.spyOn(cluster.broker(1).replicas, 'apply').mockImplementation(() => undefined);
+  cluster.networks.heal();
+  await cluster.advance(5000);
+  expect(isLeader(1)).toBe(true);
+  expect([await fetch(1, 'a', 0, 10), await startOffset()]).toEqual(['NOT_LEADER_OR_FOLLOWER', 20]);
+});
+
 test('a group that is deleted and created again inherits nothing from an old session', async () => {
   const { cluster, fetch, recreate } = await start();
   await fetch(1, 'old', 0, 10);
@@ -112,4 +161,61 @@ test('a large request for offsets does not hold up acknowledgements', async () =
   const operations = call.mock.calls.map(([operation, { groupId }]) => `${operation} ${groupId}`);
   const before = operations.slice(0, operations.indexOf('write g'));
   expect(before.filter((one) => one === 'readSummary g').length).toBeLessThan(100);
+});
+
+describe('a log folder fails', () => {
+  /** The records and the state are in different folders. The member has accepted 0 to 2. */
+  async function startOnTwoFolders() {
+    const started = await start({ 'log.dirs': '/a,/b', 'metadata.log.dir': '/data' });
+    const { cluster, fetch } = started;
+    const folderOf = (node: number, topic: string) =>
+      cluster.broker(node).replicas.get(topic, 0)?.log?.folder;
+    expect(folderOf(1, 't')).not.toBe(folderOf(1, SHARE_STATE_TOPIC));
+    // The controller must know the folder of each replica.
+    await cluster.advance(2000);
+    expect(await fetch(1, 'a', 0, 6)).toBe('0-5:1');
+    expect(await fetch(1, 'a', 1, 0, ['accept', 0, 2])).toBe('');
+    return { ...started, folderOf };
+  }
+
+  test('under the records: the next leader delivers what was not accepted', async () => {
+    const { cluster, fetch, isLeader, folderOf } = await startOnTwoFolders();
+    folderOf(1, 't')?.fail('reading', new Error('EIO'));
+    expect(await fetch(1, 'a', 2, 5, ['accept', 3, 3])).toBe(
+      'UNKNOWN_TOPIC_OR_PARTITION KAFKA_STORAGE_ERROR',
+    );
+    await cluster.until(() => isLeader(2));
+    expect(await fetch(2, 'a', 0, 10)).toBe('3-9:1');
+  });
+
+  test('while an acknowledgement is written: the next coordinator stores it', async () => {
+    const { cluster, fetch, folderOf } = await startOnTwoFolders();
+    const { log } = cluster.broker(3).replicas.get(SHARE_STATE_TOPIC, 0) as Partition;
+    const append = (log as Log).appendAsLeader.bind(log);
+    jest.spyOn(log as Log, 'appendAsLeader').mockImplementationOnce((...args) => {
+      (cluster.diskOf(3) as SimulatedDisk).failAt(0, 'write', 'ENOSPC');
+      return append(...args);
+    });
+    expect(await fetch(1, 'a', 2, 0, ['accept', 3, 4])).toBe('');
+    expect(folderOf(3, SHARE_STATE_TOPIC)).toBeUndefined();
+    await fetch(1, 'a', -1, 0);
+    await cluster.advance(100);
+    expect(await fetch(1, 'b', 0, 10)).toBe('5-5:2 6-9:1');
+  });
+
+  test('under all replicas of the state: nothing is confirmed or delivered', async () => {
+    const { cluster, fetch, folderOf } = await startOnTwoFolders();
+    for (const node of cluster.ids) {
+      folderOf(node, SHARE_STATE_TOPIC)?.fail('writing', new Error('EIO'));
+    }
+    expect(await fetch(1, 'a', 2, 5, ['accept', 3, 5])).toBe('COORDINATOR_NOT_AVAILABLE');
+    expect(await fetch(1, 'b', 0, 5)).toBe('');
+    for (const node of cluster.ids) {
+      await cluster.stop(node);
+      await cluster.outcome(cluster.boot(node));
+    }
+    await cluster.advance(15_000);
+    const leader = cluster.broker(1).replicas.get('t', 0)?.leaderId ?? -1;
+    expect(await fetch(leader, 'c', 0, 10)).toMatch(/^3-.*9:1$/);
+  });
 });

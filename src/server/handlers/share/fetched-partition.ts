@@ -48,10 +48,10 @@ export class FetchedPartition {
     if (topic === undefined) return;
     const { replicas, share } = this.request.services;
     const partition = replicas.get(topic, this.inSession.partition);
-    if (partition?.topicId === this.inSession.topicId) {
-      this.led = share.leader.use(this.session, partition);
-    }
-    if (this.led === undefined) this.errorCode = Errors.NOT_LEADER_OR_FOLLOWER;
+    const isHere = partition?.topicId === this.inSession.topicId;
+    this.led = isHere ? share.leader.use(this.session, partition) : undefined;
+    if (isHere && partition.isOffline) this.errorCode = Errors.KAFKA_STORAGE_ERROR;
+    else if (this.led === undefined) this.errorCode = Errors.NOT_LEADER_OR_FOLLOWER;
   }
 
   /** Calls `onChanged` when the partition may have records or news, until `stopWatching`. */

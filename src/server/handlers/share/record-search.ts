@@ -12,6 +12,7 @@ import { Errors } from '../../../protocol/errors';
 import { sizeOf } from '../../../share/acknowledgements';
 import type { ShareRules } from '../../../share/rules';
 import type { ShareSession } from '../../share/sessions';
+import { CONFIRMED_FOR_MS } from '../../share/state-store';
 import { mapInTurns } from '../../turns';
 import type { DeliveryRequest } from './delivery-request';
 import { FetchedPartition } from './fetched-partition';
@@ -82,12 +83,25 @@ export class RecordSearch {
     if (this.partitions.length > 1 && !this.#attempt()) await this.#wait(GATHERING_MS);
 
     this.#phase = 'waiting';
-    if (this.#attempt()) return;
-    const waitMs = untilMs - clock.monotonicMs();
-    if (waitMs > 0 && (await this.#wait(waitMs))) return;
+    if (this.#attempt() || (await this.#waitForRecords(untilMs))) return;
 
     this.#phase = 'overdue';
     if (!this.#attempt()) await this.#wait(GRACE_MS);
+  }
+
+  /**
+   * Resolves with false if the time is over. An offset reset can make records available, and a
+   * share coordinator on another broker does not report it. So a fetch that finds nothing asks.
+   */
+  async #waitForRecords(untilMs: number): Promise<boolean> {
+    const { clock, share } = this.delivery.services;
+    for (let since = this.#tick; ; since = share.leader.nextTick()) {
+      const leftMs = untilMs - clock.monotonicMs();
+      if (leftMs > 0 && (await this.#wait(Math.min(leftMs, CONFIRMED_FOR_MS)))) return true;
+      await mapInTurns(this.partitions, clock, ({ led }) => led?.confirmSince(since));
+      if (leftMs <= CONFIRMED_FOR_MS) return false;
+      if (this.#attempt()) return true;
+    }
   }
 
   /** Each request starts with another partition, so that a full one cannot starve the others. */
