@@ -1,6 +1,6 @@
 /**
- * A share partition that this broker leads. It connects the states of the records (`SharePartition`)
- * to the log, the share coordinator (`StateStore`), the clock and the fetches that wait.
+ * A share partition that this broker leads. It connects the states of the records to the log, the
+ * share coordinator (`StateStore`), the clock and the fetches that wait.
  */
 import { deferred } from '../../base/deferred';
 import type { LeaderEpoch, Offset } from '../../base/ids';
