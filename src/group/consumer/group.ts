@@ -1,7 +1,6 @@
 /** A consumer group (KIP-848) as its records describe it. */
 
 import { CONSUMER_PROTOCOL_TYPE } from '../../protocol/consumer-protocol';
-import { FIRST_EPOCH } from '../epochs/group';
 import type { Committer } from '../epochs/offset-fencing';
 import { type PartitionList, partitionKey } from '../epochs/partitions';
 import { RevokingGroup } from '../epochs/revoking-group';
@@ -70,12 +69,10 @@ export class ConsumerGroup extends RevokingGroup<Member, PartitionList, Assignme
   replay({ type, key, value }: ConsumerRecord): void {
     switch (type) {
       case 'ConsumerGroupMetadata':
-        this.epoch = value?.epoch ?? FIRST_EPOCH;
-        this.metadataHash = value?.metadataHash ?? 0n;
+        this.setEpoch(value);
         break;
       case 'ConsumerGroupTargetAssignmentMetadata':
-        this.assignmentEpoch = value?.assignmentEpoch ?? FIRST_EPOCH;
-        this.assignmentTimestampMs = value?.assignmentTimestamp ?? 0;
+        this.setAssignmentEpoch(value);
         break;
       case 'ConsumerGroupMemberMetadata': {
         const { memberId } = key;

@@ -2,10 +2,11 @@
 
 import { ApiError, Errors } from '../../protocol/errors';
 import { AWAY_EPOCH, endSession, JOIN_EPOCH, restartSession } from '../epochs/sessions';
+import { replaceMember } from '../epochs/static-members';
 import type { RebalanceCause } from '../rebalance-history';
 import { rebalanceTimer } from '../timers';
 import { type Member, NO_PARTITIONS, newMember } from './member';
-import { assignmentRecord, memberRecord, memberTombstones, targetRecord } from './record';
+import { assignmentRecord, memberRecord, memberTombstones } from './record';
 import { forgetRegexIfUnused } from './regex';
 import type { ConsumerGroupUpdate } from './update';
 
@@ -39,8 +40,8 @@ export function admit(
   const known = group.members.get(memberId);
   const predecessor = group.staticMember(instanceId);
   if (predecessor !== undefined) {
-    if (known === undefined || known === predecessor) return replace(update, predecessor, memberId);
-    throw new ApiError(Errors.INVALID_REQUEST, `Another member has the id ${memberId}.`);
+    const kind = { memberRecord, assignmentRecord, erase: (id: string) => erase(update, id) };
+    return replaceMember(update, predecessor, memberId, kind);
   }
   const maxSize = settings.get('group.consumer.max.size');
   if (known === undefined && group.members.size >= maxSize) {
@@ -50,21 +51,6 @@ export function admit(
     );
   }
   return known ?? newMember(memberId);
-}
-
-/** A static member returns. It gets its partitions back without a rebalance (KIP-345). */
-function replace(update: ConsumerGroupUpdate, predecessor: Member, memberId: string): Member {
-  const { groupId, group } = update;
-  const member = { ...predecessor, memberId };
-  const target = group.targetOf(predecessor.memberId);
-  const assignment = group.assignmentOf(predecessor.memberId);
-  const epochs = { memberEpoch: JOIN_EPOCH, previousMemberEpoch: JOIN_EPOCH };
-  erase(update, predecessor.memberId);
-  update.write(memberRecord(groupId, memberId, member));
-  update.write(targetRecord(groupId, memberId, target));
-  update.write(assignmentRecord(groupId, memberId, { ...assignment, ...epochs }));
-  update.log('info', 'static member replaced', { memberId, replaced: predecessor.memberId });
-  return member;
 }
 
 /** A static member leaves and intends to return. Its session timer keeps running. */

@@ -64,6 +64,19 @@ export abstract class EpochGroup<Member extends EpochMember = EpochMember, Targe
     return memberId === undefined ? undefined : this.members.get(memberId);
   }
 
+  /** In both methods, null is the value of a tombstone. */
+  protected setEpoch(value: { epoch: number; metadataHash: bigint } | null): void {
+    this.epoch = value?.epoch ?? FIRST_EPOCH;
+    this.metadataHash = value?.metadataHash ?? 0n;
+  }
+
+  protected setAssignmentEpoch(
+    value: { assignmentEpoch: number; assignmentTimestamp: number } | null,
+  ): void {
+    this.assignmentEpoch = value?.assignmentEpoch ?? FIRST_EPOCH;
+    this.assignmentTimestampMs = value?.assignmentTimestamp ?? 0;
+  }
+
   /** Undefined removes the member. */
   protected setMember(memberId: string, member: Member | undefined): void {
     const previous = this.members.get(memberId)?.instanceId;

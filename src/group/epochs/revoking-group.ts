@@ -4,7 +4,7 @@ import { EpochGroup, type EpochMember } from './group';
 import type { Committer } from './offset-fencing';
 import { Counts, Table } from './table';
 
-interface EpochAssignment {
+export interface EpochAssignment {
   readonly memberEpoch: number;
 }
 
@@ -28,6 +28,7 @@ export abstract class RevokingGroup<
     this.#settled = new Counts(base === undefined ? base : base.#settled);
   }
 
+  abstract targetOf(memberId: string): Target;
   abstract assignmentOf(memberId: string): Assignment;
   abstract isRevoking(memberId: string): boolean;
   /** Undefined if the group has no such member. */

@@ -1,5 +1,5 @@
 /** A share group (KIP-932) as its records describe it. */
-import { EpochGroup, FIRST_EPOCH } from '../epochs/group';
+import { EpochGroup } from '../epochs/group';
 import type { PartitionList } from '../epochs/partitions';
 import { JOIN_EPOCH } from '../epochs/sessions';
 import { Table } from '../epochs/table';
@@ -48,12 +48,10 @@ export class ShareGroup extends EpochGroup<Member, PartitionList> {
   replay({ type, key, value }: ShareRecord): void {
     switch (type) {
       case 'ShareGroupMetadata':
-        this.epoch = value?.epoch ?? FIRST_EPOCH;
-        this.metadataHash = value?.metadataHash ?? 0n;
+        this.setEpoch(value);
         break;
       case 'ShareGroupTargetAssignmentMetadata':
-        this.assignmentEpoch = value?.assignmentEpoch ?? FIRST_EPOCH;
-        this.assignmentTimestampMs = value?.assignmentTimestamp ?? 0;
+        this.setAssignmentEpoch(value);
         break;
       case 'ShareGroupMemberMetadata': {
         const { memberId } = key;

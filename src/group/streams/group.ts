@@ -1,5 +1,4 @@
 /** A streams group (KIP-1071) as its records describe it. */
-import { FIRST_EPOCH } from '../epochs/group';
 import type { Committer } from '../epochs/offset-fencing';
 import { RevokingGroup } from '../epochs/revoking-group';
 import { type Assignment, FIRST_ASSIGNMENT, type Member, MemberState } from './member';
@@ -62,15 +61,13 @@ export class StreamsGroup extends RevokingGroup<Member, TaskLists, Assignment> {
     switch (type) {
       case 'StreamsGroupMetadata':
         this.metadata = value;
-        this.epoch = value?.epoch ?? FIRST_EPOCH;
-        this.metadataHash = value?.metadataHash ?? 0n;
+        this.setEpoch(value);
         break;
       case 'StreamsGroupTopology':
         this.topology = value === null ? NO_TOPOLOGY : new Topology(value);
         break;
       case 'StreamsGroupTargetAssignmentMetadata':
-        this.assignmentEpoch = value?.assignmentEpoch ?? FIRST_EPOCH;
-        this.assignmentTimestampMs = value?.assignmentTimestamp ?? 0;
+        this.setAssignmentEpoch(value);
         break;
       case 'StreamsGroupMemberMetadata':
         this.setMember(key.memberId, value ? { ...value, memberId: key.memberId } : undefined);

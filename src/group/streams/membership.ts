@@ -1,10 +1,11 @@
 /** Who is a member of a streams group: joining, changing, leaving and static members. */
 import { ApiError, Errors } from '../../protocol/errors';
 import { AWAY_EPOCH, endSession, JOIN_EPOCH } from '../epochs/sessions';
+import { replaceMember } from '../epochs/static-members';
 import type { RebalanceCause } from '../rebalance-history';
 import { joinTimer, rebalanceTimer } from '../timers';
 import { type Member, NO_TASKS, newMember } from './member';
-import { assignmentRecord, memberRecord, memberTombstones, targetRecord } from './record';
+import { assignmentRecord, memberRecord, memberTombstones } from './record';
 import type { StreamsGroupUpdate } from './update';
 
 /**
@@ -28,8 +29,8 @@ export function admit(
           `the instance id is owned by ${predecessor.memberId} member.`,
       );
     }
-    if (known === undefined || known === predecessor) return replace(update, predecessor, memberId);
-    throw new ApiError(Errors.INVALID_REQUEST, `Another member has the id ${memberId}.`);
+    const kind = { memberRecord, assignmentRecord, erase: (id: string) => erase(update, id) };
+    return replaceMember(update, predecessor, memberId, kind);
   }
   const maxSize = settings.get('group.streams.max.size');
   if (known === undefined && group.members.size >= maxSize) {
@@ -46,21 +47,6 @@ export function admit(
     update.setTimer(joinTimer(update.groupId), delayMs);
   }
   return known ?? newMember(memberId);
-}
-
-/** A static member returns. It gets its tasks back without a rebalance. */
-function replace(update: StreamsGroupUpdate, predecessor: Member, memberId: string): Member {
-  const { groupId, group } = update;
-  const member = { ...predecessor, memberId };
-  const target = group.targetOf(predecessor.memberId);
-  const assignment = group.assignmentOf(predecessor.memberId);
-  const epochs = { memberEpoch: JOIN_EPOCH, previousMemberEpoch: JOIN_EPOCH };
-  erase(update, predecessor.memberId);
-  update.write(memberRecord(groupId, memberId, member));
-  update.write(targetRecord(groupId, memberId, target));
-  update.write(assignmentRecord(groupId, memberId, { ...assignment, ...epochs }));
-  update.log('info', 'static member replaced', { memberId, replaced: predecessor.memberId });
-  return member;
 }
 
 /** What the assignor may look at. A static member changes the rest without a rebalance. */
