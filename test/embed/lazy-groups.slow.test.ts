@@ -3,6 +3,8 @@ import { readFileSync } from 'node:fs';
 import { join, relative, resolve, sep } from 'node:path';
 import { startBroker } from '../../src';
 import { ZERO_UUID } from '../../src/base/ids';
+// Most commands load all the others, so these must not load that code either.
+import '../../src/cli/commands';
 import { nodeClock } from '../../src/platform/node-clock';
 import { nodeOffload } from '../../src/platform/node-offload';
 import {
@@ -80,8 +82,6 @@ test('a broker loads no code of a kind of group before a client uses that kind',
     await broker.advanceTime('8d', { sessions: true });
     await broker.restart();
     await broker.reset();
-    // Each command, except a plain start, loads all the others.
-    require('../../src/cli/commands');
     expect([...loaded(SHARE), ...loaded(STREAMS)]).toEqual([]);
 
     // This part proves that the test would see the files.

@@ -5,7 +5,7 @@ import { AWAY_EPOCH, endSession, JOIN_EPOCH, restartSession } from '../epochs/se
 import { replaceMember } from '../epochs/static-members';
 import type { RebalanceCause } from '../rebalance-history';
 import { rebalanceTimer } from '../timers';
-import { type Member, NO_PARTITIONS, newMember } from './member';
+import { type Assignment, type Member, NO_PARTITIONS, newMember } from './member';
 import { assignmentRecord, memberRecord, memberTombstones } from './record';
 import { forgetRegexIfUnused } from './regex';
 import type { ConsumerGroupUpdate } from './update';
@@ -41,7 +41,7 @@ export function admit(
   const predecessor = group.staticMember(instanceId);
   if (predecessor !== undefined) {
     const kind = { memberRecord, assignmentRecord, erase: (id: string) => erase(update, id) };
-    return replaceMember(update, predecessor, memberId, kind);
+    return replaceMember<Member, Assignment>(update, predecessor, memberId, kind);
   }
   const maxSize = settings.get('group.consumer.max.size');
   if (known === undefined && group.members.size >= maxSize) {

@@ -26,7 +26,12 @@ export class Table<V> {
 
   /** Undefined removes the entry. */
   set(key: string, value: V | undefined): void {
-    this.#size += Number(value !== undefined) - Number(this.has(key));
+    this.replace(key, this.get(key), value);
+  }
+
+  /** `before` is the value that the key has now. */
+  protected replace(key: string, before: V | undefined, value: V | undefined): void {
+    this.#size += Number(value !== undefined) - Number(before !== undefined);
     if (value === undefined && this.base === undefined) this.#own.delete(key);
     else this.#own.set(key, value);
   }
@@ -46,6 +51,9 @@ export class Table<V> {
 /** How often each key occurs. Has no entries with the count 0. */
 export class Counts extends Table<number> {
   add(keys: Iterable<string>, change: 1 | -1): void {
-    for (const key of keys) this.set(key, (this.get(key) ?? 0) + change || undefined);
+    for (const key of keys) {
+      const count = this.get(key);
+      this.replace(key, count, (count ?? 0) + change || undefined);
+    }
   }
 }

@@ -4,7 +4,7 @@ import { RevokingGroup } from '../epochs/revoking-group';
 import { type Assignment, FIRST_ASSIGNMENT, type Member, MemberState } from './member';
 import { assignmentFromRecord, type EpochValue, type StreamsRecord } from './record';
 import { NO_TASK_LISTS, type TaskLists, taskOf } from './tasks';
-import { NO_TOPOLOGY, Topology } from './topology';
+import { NO_TOPOLOGY, type Topology, topologyFrom } from './topology';
 
 export class StreamsGroup extends RevokingGroup<Member, TaskLists, Assignment> {
   readonly type = 'streams';
@@ -64,7 +64,7 @@ export class StreamsGroup extends RevokingGroup<Member, TaskLists, Assignment> {
         this.setEpoch(value);
         break;
       case 'StreamsGroupTopology':
-        this.topology = value === null ? NO_TOPOLOGY : new Topology(value);
+        this.topology = value === null ? NO_TOPOLOGY : topologyFrom(value);
         break;
       case 'StreamsGroupTargetAssignmentMetadata':
         this.setAssignmentEpoch(value);

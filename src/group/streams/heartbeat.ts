@@ -13,7 +13,7 @@ import { topologyRecord } from './record';
 import { type StreamsHeartbeatRequest, UNCHANGED_TIMEOUT } from './request';
 import { type Status, StatusCode, statusOf } from './status';
 import { listsOf, taskOf, tasksOf } from './tasks';
-import { NO_TOPOLOGY, Topology } from './topology';
+import { NO_TOPOLOGY, topologyFrom } from './topology';
 import type { StreamsGroupUpdate } from './update';
 
 export type StreamsHeartbeatResponse = ResponseDraft<typeof StreamsGroupHeartbeat>;
@@ -145,7 +145,11 @@ function acceptTopology(update: StreamsGroupUpdate, { topology }: StreamsHeartbe
   const stored = update.group.topology;
   if (topology !== null && stored === NO_TOPOLOGY) {
     update.write(topologyRecord(update.groupId, topology));
-  } else if (topology && topology.epoch >= stored.epoch && !stored.equals(new Topology(topology))) {
+  } else if (
+    topology &&
+    topology.epoch >= stored.epoch &&
+    topologyFrom(topology).hash() !== stored.hash()
+  ) {
     throw new ApiError(
       Errors.INVALID_REQUEST,
       'Topology updates are not supported yet. Use another application.id, or stop all instances ' +

@@ -2,6 +2,7 @@
 import { addTo } from '../../base/group-by';
 import type { MetadataImage } from '../../metadata/image/image';
 import { ApiError, Errors } from '../../protocol/errors';
+import { hashOf } from '../epochs/target-assignment';
 import { firstFew, type Status, statusOf } from './status';
 import {
   type InternalTopic,
@@ -32,16 +33,30 @@ export const MAX_INPUT_PARTITIONS = 25_000;
 export type SizeOf = (topic: string) => number | undefined;
 type Sizes = Map<string, number>;
 
-/** Each heartbeat needs the layout, and it changes only with the topics. */
-const cache = new WeakMap<MetadataImage['topicsById'], WeakMap<Topology, Layout>>();
+export interface CurrentLayout extends Layout {
+  /** Of the ids and sizes of the topology's topics. The layout depends on nothing else. */
+  readonly topicsHash: bigint;
+}
 
-export function layoutIn(image: MetadataImage, topology: Topology): Layout {
-  const layouts = cache.get(image.topicsById) ?? new WeakMap<Topology, Layout>();
-  const layout =
-    layouts.get(topology) ??
-    layoutOf(topology, (name) => image.topicByName(name)?.partitions.length);
-  cache.set(image.topicsById, layouts.set(topology, layout));
+/** Each heartbeat needs the layout. Most changes of topics, such as a new leader, do not affect it. */
+const byImage = new WeakMap<MetadataImage['topicsById'], WeakMap<Topology, CurrentLayout>>();
+const newest = new WeakMap<Topology, CurrentLayout>();
+
+export function layoutIn(image: MetadataImage, topology: Topology): CurrentLayout {
+  const layouts = byImage.get(image.topicsById) ?? new WeakMap<Topology, CurrentLayout>();
+  const layout = layouts.get(topology) ?? updatedLayout(image, topology);
+  byImage.set(image.topicsById, layouts.set(topology, layout));
+  newest.set(topology, layout);
   return layout;
+}
+
+function updatedLayout(image: MetadataImage, topology: Topology): CurrentLayout {
+  const topics = topology.topics.map((name) => image.topicByName(name));
+  const topicsHash = hashOf(topics.map((topic) => topic && [topic.id, topic.partitions.length]));
+  const previous = newest.get(topology);
+  if (previous?.topicsHash === topicsHash) return previous;
+  const sizeOf = (name: string) => image.topicByName(name)?.partitions.length;
+  return { ...layoutOf(topology, sizeOf), topicsHash };
 }
 
 export function layoutOf(topology: Topology, existing: SizeOf): Layout {
@@ -193,6 +208,8 @@ function commonSize(
   );
 }
 
+const MAX_ORDERED_TOPICS = 1_000;
+
 /** A topic that exists is never resized, because its keys would move to other partitions. */
 function missingOf(
   all: readonly Subtopology[],
@@ -201,9 +218,10 @@ function missingOf(
 ): readonly InternalTopic[] {
   const missing = new Map<string, InternalTopic>();
   for (const topic of all.flatMap(internalTopicsOf)) {
-    const { name } = topic;
+    const { name, replicationFactor, topicConfigs } = topic;
     const [partitions, found] = [topic.partitions || (wanted.get(name) ?? 0), existing(name)];
-    if (found === undefined) missing.set(name, { ...topic, partitions });
+    if (found === undefined)
+      missing.set(name, { name, partitions, replicationFactor, topicConfigs });
     else if (found !== partitions) {
       throw new WrongSize(
         `Existing topic ${name} has different number of partitions: ` +
@@ -211,5 +229,7 @@ function missingOf(
       );
     }
   }
-  return inKafkaOrder([...missing.values()], ({ name }) => name);
+  const topics = [...missing.values()];
+  // The order shows only in the text of the status, and hashing thousands of names takes long.
+  return topics.length > MAX_ORDERED_TOPICS ? topics : inKafkaOrder(topics, ({ name }) => name);
 }

@@ -1,6 +1,5 @@
 /** A member of a streams group is one stream thread. It and its tasks are immutable values. */
 import type { MessageOf } from '../../protocol/api';
-import { areSame } from '../epochs/partitions';
 import { JOIN_EPOCH } from '../epochs/sessions';
 import type { GROUP_RECORDS } from '../records';
 import type { Task } from './tasks';
@@ -53,7 +52,10 @@ export const hasTask = ({ active, standby }: Tasks, task: Task): boolean =>
 /** Ignores the epochs. */
 export const areSameTasks = (one: Tasks, other: Tasks): boolean =>
   one === other ||
-  (areSame(one.active.keys(), other.active.keys()) && areSame(one.standby, other.standby));
+  (one.active.size === other.active.size &&
+    one.standby.size === other.standby.size &&
+    [...one.active.keys()].every((task) => other.active.has(task)) &&
+    [...one.standby].every((task) => other.standby.has(task)));
 
 export const newMember = (memberId: string): Member => ({
   memberId,

@@ -4,7 +4,7 @@ import { AWAY_EPOCH, endSession, JOIN_EPOCH } from '../epochs/sessions';
 import { replaceMember } from '../epochs/static-members';
 import type { RebalanceCause } from '../rebalance-history';
 import { joinTimer, rebalanceTimer } from '../timers';
-import { type Member, NO_TASKS, newMember } from './member';
+import { type Assignment, type Member, NO_TASKS, newMember } from './member';
 import { assignmentRecord, memberRecord, memberTombstones } from './record';
 import type { StreamsGroupUpdate } from './update';
 
@@ -30,7 +30,7 @@ export function admit(
       );
     }
     const kind = { memberRecord, assignmentRecord, erase: (id: string) => erase(update, id) };
-    return replaceMember(update, predecessor, memberId, kind);
+    return replaceMember<Member, Assignment>(update, predecessor, memberId, kind);
   }
   const maxSize = settings.get('group.streams.max.size');
   if (known === undefined && group.members.size >= maxSize) {

@@ -77,7 +77,16 @@ export const groupTombstones = (groupId: string): readonly StreamsRecord[] => [
   topologyRecord(groupId, null),
 ];
 
+const assignments = new WeakMap<AssignmentValue, Assignment>();
+
+/** Each new record is replayed twice: into the draft of the group, and into the group itself. */
 export function assignmentFromRecord(value: AssignmentValue): Assignment {
+  const assignment = assignments.get(value) ?? readAssignment(value);
+  assignments.set(value, assignment);
+  return assignment;
+}
+
+function readAssignment(value: AssignmentValue): Assignment {
   const { memberEpoch, previousMemberEpoch, state } = value;
   const read = (activeTasks: ListWithEpochs, standbyTasks: TaskList): Tasks => {
     const active = new Map<string, number>();

@@ -80,11 +80,14 @@ export function assignTasks(input: StickyInput): NewTargets<TaskLists> {
 
 export const assignTasksTask = { name: 'assign-tasks', work: assignTasks };
 
+/** The member whose heartbeat runs the assignor may get all tasks in the same turn. */
+const STEPS_PER_TASK = 3;
+
 /** About how many steps `assignTasks` takes. For each task, it may look at each thread. */
 export function stepsOf({ subtopologies, members, standbys }: StickyInput): number {
   const tasks = subtopologies.reduce((sum, { taskCount }) => sum + taskCount, 0);
   const reports = members.reduce((sum, { offsets }) => sum + offsets.size + 1, 0);
-  return tasks * (1 + standbys) * Math.ceil(members.length / 32) + reports;
+  return tasks * (1 + standbys) * (STEPS_PER_TASK + Math.floor(members.length / 32)) + reports;
 }
 
 /**

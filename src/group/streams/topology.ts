@@ -1,6 +1,7 @@
 /** The topology of an application: which topics each of its subtopologies reads and writes. */
 import { inHashMapOrder, javaHash, tableSize } from '../../base/java-hash-map';
 import type { Element } from '../../protocol/schema';
+import { hashOf } from '../epochs/target-assignment';
 import type { TopologyValue } from './record';
 
 export type Subtopology = Element<TopologyValue['subtopologies']>;
@@ -21,13 +22,14 @@ export const internalTopicsOf = (subtopology: TopicsOfSubtopology): InternalTopi
 ];
 
 /** All topics that the subtopologies name, each once. */
-export function topicsOf(subtopologies: readonly TopicsOfSubtopology[]): string[] {
-  const names = subtopologies.flatMap((one) => [
-    ...one.sourceTopics,
-    ...one.repartitionSinkTopics,
-    ...internalTopicsOf(one).map(({ name }) => name),
-  ]);
-  return [...new Set(names)];
+export function topicsOf(subtopologies: Iterable<TopicsOfSubtopology>): string[] {
+  const names = new Set<string>();
+  for (const one of subtopologies) {
+    for (const name of one.sourceTopics) names.add(name);
+    for (const name of one.repartitionSinkTopics) names.add(name);
+    for (const { name } of internalTopicsOf(one)) names.add(name);
+  }
+  return [...names];
 }
 
 /** Kafka keeps subtopologies and topics in hash maps, and their order shows in its results. */
@@ -41,20 +43,34 @@ export class Topology {
   readonly subtopologies: ReadonlyMap<string, Subtopology>;
   /** For each source and repartition topic, the id of the subtopology that reads it. */
   readonly readers = new Map<string, string>();
+  /** All topics that it names, each once. */
+  readonly topics: readonly string[];
+  #hash: bigint | undefined;
 
   constructor({ epoch, subtopologies }: TopologyValue) {
     this.epoch = epoch;
     const sorted = [...subtopologies].sort((a, b) => (a.subtopologyId < b.subtopologyId ? -1 : 1));
     this.subtopologies = new Map(sorted.map((one) => [one.subtopologyId, one]));
+    this.topics = topicsOf(sorted);
     for (const one of sorted) {
       for (const name of inputsOf(one)) this.readers.set(name, one.subtopologyId);
     }
   }
 
-  equals(other: Topology): boolean {
-    const textOf = (one: Topology) => JSON.stringify([one.epoch, ...one.subtopologies.values()]);
-    return textOf(this) === textOf(other);
+  /** Equal topologies have the same hash. */
+  hash(): bigint {
+    this.#hash ??= hashOf([this.epoch, ...this.subtopologies.values()]);
+    return this.#hash;
   }
+}
+
+const topologies = new WeakMap<TopologyValue, Topology>();
+
+/** The request, the draft of the group and the group itself share one, and with it its layout. */
+export function topologyFrom(value: TopologyValue): Topology {
+  const topology = topologies.get(value) ?? new Topology(value);
+  topologies.set(value, topology);
+  return topology;
 }
 
 /** That of a group before its first record. */

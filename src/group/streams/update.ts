@@ -5,12 +5,11 @@ import { RevokingGroupUpdate } from '../epochs/revoking';
 import { hashOf } from '../epochs/target-assignment';
 import type { AssignorRun } from '../epochs/update';
 import type { StreamsGroup } from './group';
-import { type Layout, layoutIn } from './layout';
+import { type CurrentLayout, layoutIn } from './layout';
 import { epochRecord, targetEpochRecord, targetRecord } from './record';
 import { NO_REPORT, NO_SOFT_STATE, type Report, type StreamsSoftState } from './soft-state';
 import { assignTasksTask, type StickyInput, stepsOf } from './sticky';
 import type { TaskLists } from './tasks';
-import { topicsOf } from './topology';
 
 export class StreamsGroupUpdate extends RevokingGroupUpdate<StreamsGroup, StreamsSoftState> {
   readonly noSoft = NO_SOFT_STATE;
@@ -30,7 +29,7 @@ export class StreamsGroupUpdate extends RevokingGroupUpdate<StreamsGroup, Stream
       : readList(text.trim());
   }
 
-  get layout(): Layout {
+  get layout(): CurrentLayout {
     return layoutIn(this.now.image, this.group.topology);
   }
 
@@ -52,11 +51,7 @@ export class StreamsGroupUpdate extends RevokingGroupUpdate<StreamsGroup, Stream
 
   /** Whether the group is ready follows from the topics, so the hash covers that too. */
   metadataHash(): bigint {
-    const topics = topicsOf([...this.group.topology.subtopologies.values()]).map((name) => {
-      const topic = this.now.image.topicByName(name);
-      return [topic?.id, topic?.partitions.length];
-    });
-    return hashOf([this.#assignmentConfigs(), topics]);
+    return hashOf([this.#assignmentConfigs(), String(this.layout.topicsHash)]);
   }
 
   /** While the group is not ready, there are no tasks. So all members lose theirs. */

@@ -1,4 +1,6 @@
 /** What the stories about streams groups cannot show, because it needs a whole node. */
+import { layoutIn } from '../../../src/group/streams/layout';
+import { Topology } from '../../../src/group/streams/topology';
 import {
   FindCoordinator,
   StreamsGroupDescribe,
@@ -94,4 +96,27 @@ test('a group keeps only a limited number of task offsets', async () => {
   }
   const { groups } = await node.ask(StreamsGroupDescribe, 1, { groupIds: ['g'] });
   expect(groups[0]?.members.map((one) => one.taskOffsets.length)).toEqual([17_000, 17_000, 0]);
+});
+
+test('a large topology gets its internal topics in parts, and then its tasks', async () => {
+  const node = await start();
+  const send = jest.spyOn(node.node.services.controller, 'send');
+  const topology = Array.from({ length: 501 }, (_, id) => `t,+s${id}`).join('|');
+  await node.ask(StreamsGroupHeartbeat, 1, streamsJoin(topology));
+  await node.world.advance(5_000);
+  const { status, activeTasks } = await node.ask(StreamsGroupHeartbeat, 1, streamsJoin(topology));
+  expect([status, activeTasks?.length]).toEqual([[], 501]);
+  const requests = send.mock.calls.map(([, request]) => request as { topics: unknown[] });
+  expect(requests.map(({ topics }) => topics.length)).toEqual([500, 1]);
+});
+
+test('a group computes its layout again only if one of its own topics changes', async () => {
+  const node = await start();
+  const topology = new Topology(topologyOf('t,u'));
+  const layout = () => layoutIn(node.node.services.image(), topology);
+  const first = layout();
+  await node.createTopic('other');
+  expect(layout()).toBe(first);
+  await node.createTopic('u');
+  expect([...layout().taskCounts]).toEqual([['0', 1]]);
 });

@@ -3,18 +3,25 @@
  * (KIP-1071). The broker creates the internal topics of the topology on the way.
  */
 import { isInternalTopic } from '../../../base/ids';
+import { nextTurn } from '../../../base/next-turn';
 import { topicNameError } from '../../../controller/topic-names';
 import { JOIN_EPOCH } from '../../../group/epochs/sessions';
 import type { HeartbeatResult } from '../../../group/streams/groups';
 import type { StreamsHeartbeatResponse } from '../../../group/streams/heartbeat';
+import { layoutIn } from '../../../group/streams/layout';
+import type { TopologyValue } from '../../../group/streams/record';
 import { checkHeartbeat, checkSize } from '../../../group/streams/request';
 import { StatusCode } from '../../../group/streams/status';
-import { topicsOf } from '../../../group/streams/topology';
+import { topicsOf, topologyFrom } from '../../../group/streams/topology';
 import { StreamsGroupHeartbeat } from '../../../protocol/apis/streams-group-heartbeat';
 import { ApiError, type ErrorCode, Errors } from '../../../protocol/errors';
 import type { Handler } from '../../handler';
+import type { Services } from '../../services';
 import { callerOf } from '../groups/caller';
 import { createInternalTopics } from './internal-topics';
+
+/** Of the topics and subtopologies of a join. */
+const MAX_AT_ONCE = 1_000;
 
 export const streamsGroupHeartbeat: Handler<typeof StreamsGroupHeartbeat>['handle'] = async (
   request,
@@ -26,11 +33,15 @@ export const streamsGroupHeartbeat: Handler<typeof StreamsGroupHeartbeat>['handl
     StreamsGroupHeartbeat.errorResponse(request, code, context.apiVersion, null);
   checkSize(request);
   const topics = topicsOf(request.topology?.subtopologies ?? []);
+  // A large topology takes several milliseconds in each step, so the steps get turns of their own.
+  const isLarge = topics.length + (request.topology?.subtopologies.length ?? 0) > MAX_AT_ONCE;
+  if (isLarge) await nextTurn(services.clock);
   checkNames(topics);
   if (topics.some((name) => !context.session.isAllowed('describe', { type: 'topic', name }))) {
     return failure(Errors.TOPIC_AUTHORIZATION_FAILED);
   }
   checkHeartbeat(request);
+  if (isLarge && request.topology !== null) await prepare(request.topology, services);
 
   const send = async (topicsFirst: boolean): Promise<StreamsHeartbeatResponse> => {
     const { response, missingTopics } = await services.groups.handle<HeartbeatResult>(
@@ -40,6 +51,7 @@ export const streamsGroupHeartbeat: Handler<typeof StreamsGroupHeartbeat>['handl
       (code) => ({ response: failure(code), missingTopics: [] }),
     );
     if (response !== undefined && missingTopics.length === 0) return response;
+    if (isLarge) await nextTurn(services.clock);
     const { done, problem } = createInternalTopics(groupId, missingTopics, context, services);
     if (response !== undefined) return withReason(response, problem);
     // The coordinator has put off the join. Next time it responds, even if topics are missing.
@@ -49,6 +61,17 @@ export const streamsGroupHeartbeat: Handler<typeof StreamsGroupHeartbeat>['handl
   const isJoin = request.memberEpoch === JOIN_EPOCH;
   return send(isJoin && services.settings.forgives('internal-topics-at-once'));
 };
+
+/** The coordinator decides in one turn. It finds the results of these steps in their caches. */
+async function prepare(value: TopologyValue, { clock, image }: Services): Promise<void> {
+  await nextTurn(clock);
+  const topology = topologyFrom(value);
+  await nextTurn(clock);
+  topology.hash();
+  await nextTurn(clock);
+  layoutIn(image(), topology);
+  await nextTurn(clock);
+}
 
 /** Adds to the status about missing internal topics why they were not created. */
 function withReason(response: StreamsHeartbeatResponse, reason: string | undefined) {

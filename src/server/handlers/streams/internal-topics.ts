@@ -20,6 +20,8 @@ const TIMEOUT_MS = 5_000;
 /** Beyond this number, the oldest attempt is forgotten, and its group may try again sooner. */
 const MAX_ATTEMPTS = 1_000;
 const MAX_REASON_LENGTH = 1_000;
+/** The controller handles a request in one turn. Later heartbeats create the other topics. */
+const MAX_TOPICS_PER_ATTEMPT = 500;
 
 /** For each broker and group, the attempt that runs or has failed, and when the next may start. */
 const attemptsOf = new WeakMap<Services['groups'], Map<string, Creation & { retryMs: number }>>();
@@ -30,10 +32,11 @@ const attemptsOf = new WeakMap<Services['groups'], Map<string, Creation & { retr
  */
 export function createInternalTopics(
   groupId: string,
-  topics: readonly InternalTopic[],
+  missing: readonly InternalTopic[],
   context: RequestContext,
   services: Services,
 ): Creation {
+  const topics = missing.slice(0, MAX_TOPICS_PER_ATTEMPT);
   const denied = deniedTopics(topics, context);
   if (denied.length > 0) {
     const problem = `Unauthorized to CREATE on topics ${denied.slice(0, 100).join(', ')}.`;
