@@ -295,6 +295,21 @@ describe('records', () => {
     expect(await member.fetch()).toBe('4-5:1 2-2:1');
   });
 
+  test('the first fetch of a group responds as soon as one partition is loaded', async () => {
+    const queue = await newQueue();
+    const topics = [{ name: queue.name, count: 2, assignments: null }];
+    await shared.node.ask(CreatePartitions, 3, { topics, timeoutMs: 1000 });
+    const { share, replicas } = queue.services;
+    await shared.node.world.outcome(
+      share.persister.initialize({ ...queue.key, partition: 1 }, 1, 0),
+    );
+    queue.write(3);
+    replicas.get(queue.name, 1)?.appendAsLeader(buildBatch([RECORD]), true);
+    const member = queue.member();
+    const first = await member.fetch({ topics: topicsOf(queue.topicId, [0, 1], []) });
+    expect([first, await member.fetch()].sort()).toEqual(['0-0:1', '0-2:1']);
+  });
+
   test.each([
     [3, 3],
     [20, 16],

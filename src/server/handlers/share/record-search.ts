@@ -80,7 +80,12 @@ export class RecordSearch {
     const maxWaitMs = Math.min(request.maxWaitMs, settings.get('ottla.fetch.max.wait.ms'));
     const untilMs = clock.monotonicMs() + maxWaitMs;
 
-    if (this.partitions.length > 1 && !this.#attempt()) await this.#wait(GATHERING_MS);
+    // If all partitions must be loaded, the first one does not wait for the others, as in Kafka.
+    // Otherwise the first member of a new group could take a whole backlog before a second joins.
+    const isAnyLoaded = this.partitions.some(({ led }) => led?.records !== undefined);
+    if (this.partitions.length > 1 && isAnyLoaded && !this.#attempt()) {
+      await this.#wait(GATHERING_MS);
+    }
 
     this.#phase = 'waiting';
     if (this.#attempt() || (await this.#waitForRecords(untilMs))) return;
