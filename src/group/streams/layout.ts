@@ -38,7 +38,7 @@ export interface CurrentLayout extends Layout {
   readonly topicsHash: bigint;
 }
 
-/** Each heartbeat needs the layout. Most changes of topics, such as a new leader, do not affect it. */
+/** Each heartbeat needs the layout. Most changes, such as a new leader, do not affect it. */
 const byImage = new WeakMap<MetadataImage['topicsById'], WeakMap<Topology, CurrentLayout>>();
 const newest = new WeakMap<Topology, CurrentLayout>();
 
