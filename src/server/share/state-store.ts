@@ -177,9 +177,9 @@ export class StateStore {
       (stored.stateBatches.at(-1)?.lastOffset ?? -1) + 1,
     );
     if (storedEnd <= endOffset || !isLeader) return stored;
-    const { logger, persister, hasOtherBrokers, isCurrentLeader } = this.context;
-    // The offset may come from a successor with a longer log. It fences us only when it reads.
-    if (hasOtherBrokers() && !(await isCurrentLeader(this.key, this.#leaderEpoch))) return DEPOSED;
+    const { logger, persister, hasOtherBrokers } = this.context;
+    const refusal = hasOtherBrokers() ? await this.#checkBeforeCut(stored) : undefined;
+    if (refusal !== undefined) return refusal;
     if (this.#isClosed) return CLOSED;
     const fields = { groupId: this.key.groupId, topic, partition, endOffset, storedEnd };
     logger.warnOncePerMinute('a share group was ahead of the log, and goes back', fields, topic);
@@ -193,6 +193,15 @@ export class StateStore {
     }
     if ('errorCode' in result) return this.#failure('written', result);
     return { ...stored, startOffset, stateBatches };
+  }
+
+  async #checkBeforeCut({ stateEpoch, startOffset }: StoredState): Promise<Failure | undefined> {
+    // The offset may come from a successor with a longer log. It fences us only when it reads.
+    if (!(await this.context.isCurrentLeader(this.key, this.#leaderEpoch))) return DEPOSED;
+    // That can take long, and initializing would bring back a state that was deleted meanwhile.
+    const now = await this.context.persister.readSummary(this.key);
+    if ('errorCode' in now) return this.#failure('read', now);
+    return now.stateEpoch === stateEpoch && now.startOffset === startOffset ? undefined : REPLACED;
   }
 
   async #compareWithStored(): Promise<Failure | undefined> {

@@ -1,6 +1,6 @@
 /** ShareFetch in a cluster, where the leader and the share coordinator are different brokers. */
 import { SHARE_STATE_TOPIC } from '../../../src/base/ids';
-import { CreateTopics, Produce, ShareFetch } from '../../../src/protocol/apis';
+import { AlterPartition, CreateTopics, Produce, ShareFetch } from '../../../src/protocol/apis';
 import { buildBatch } from '../../../src/protocol/records/builder';
 import type { Partition } from '../../../src/replication/partition/partition';
 import { describeOffsets } from '../../../src/server/handlers/share/group-offsets';
@@ -128,6 +128,21 @@ test('only the current leader moves a group back to the end of its log', async (
   await cluster.advance(5000);
   expect(isLeader(1)).toBe(true);
   expect([await fetch(1, 'a', 0, 10), await startOffset()]).toEqual(['NOT_LEADER_OR_FOLLOWER', 20]);
+});
+
+test('a group that is deleted while its leader asks the controller stays deleted', async () => {
+  const { cluster, key, fetch, initialize } = await start();
+  const { persister } = cluster.broker(3).services.share;
+  const { controller } = cluster.broker(1).services;
+  const send = controller.sendAsNode.bind(controller);
+  await initialize(5, 15);
+  jest.spyOn(controller, 'sendAsNode').mockImplementation(async (api, ...rest) => {
+    if (api.key === AlterPartition.key) await persister.delete(key);
+    return send(api, ...rest);
+  });
+  await fetch(1, 'a', 0, 10);
+  // A state that came back would fence a new group with the same id, whose epoch is lower.
+  expect(await initialize(1, 0)).toEqual({ isStored: true });
 });
 
 test('a group that is deleted and created again inherits nothing from an old session', async () => {
