@@ -184,6 +184,8 @@ test('if share groups are disabled, each command says how to enable them', async
     await expect(reset('old')).rejects.toThrow(fix);
     await expect(run(GROUPS.describe, { ...to, group: 'old' })).rejects.toThrow(fix);
     await expect(run(GROUPS.explain, { ...to, group: 'old' })).rejects.toThrow(fix);
+    // One such group must not make the list of all groups fail.
+    expect(await broker.groups()).toEqual([]);
 
     await upgrade('share.version=1');
     expect(await consume()).toBe('');

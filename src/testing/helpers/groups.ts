@@ -6,6 +6,7 @@ import { lagOf } from '../../admin/lag';
 import { byPartition } from '../../admin/partitions';
 import { unreadOf } from '../../admin/unread';
 import { OFFSETS_TOPIC } from '../../base/ids';
+import { ApiError, Errors } from '../../protocol/errors';
 import type { LiveClients } from '../clients/live-clients';
 import type { Traffic } from '../traffic/traffic';
 import type { Nodes } from './nodes';
@@ -14,6 +15,12 @@ import type { Group, GroupMember } from './types';
 
 const MAY_MATCH =
   'a pattern of the consumer may match this new topic; create it before the consumer starts';
+
+/** A broker still lists the groups of a type that has been disabled, but does not describe them. */
+function noneIfDisabled(error: unknown): Group[] {
+  if (error instanceof ApiError && error.code === Errors.UNSUPPORTED_VERSION) return [];
+  throw error;
+}
 
 /** Throws NotYet while a coordinator or a leader is not available. */
 export class GroupReader {
@@ -38,7 +45,7 @@ export class GroupReader {
       nodes.leaders(OFFSETS_TOPIC);
       const groups: Group[] = [];
       for (const { group } of await listGroups(client)) {
-        groups.push(...(await this.#describe(client, group)));
+        groups.push(...(await this.#describe(client, group).catch(noneIfDisabled)));
       }
       return groups;
     });
