@@ -101,8 +101,8 @@ export interface DeadLetters {
   /** Whether `share.version` is 2 or higher and the group names a dead-letter topic. */
   isEnabled(groupId: string): boolean;
   /**
-   * Call it on the partition's leader, after `archiving` is stored and before `archived` is. Never
-   * rejects: if a record gets no letter, it logs why.
+   * Call it on the partition's leader, after `archiving` is stored and before `archived` is. If a
+   * record gets no letter, it logs why. It rejects only after a bug, which stops the node.
    */
   write(key: SharePartitionKey, ranges: readonly DeadRange[]): Promise<void>;
 }

@@ -73,9 +73,9 @@ export class DeadLetterWriter implements DeadLetters {
 
   /** A share partition writes one batch at a time. That limits memory and keeps the order. */
   write(key: SharePartitionKey, ranges: readonly DeadRange[]): Promise<void> {
-    return this.#writes
-      .runInBatch(coordinatorKey(key), ranges, (all) => this.#writeRanges(key, all.flat()))
-      .catch(this.options.failed);
+    return this.#writes.runInBatch(coordinatorKey(key), ranges, (all) =>
+      this.#writeRanges(key, all.flat()),
+    );
   }
 
   /** Close the persister first. Then the records stay `archiving`, and the next leader resumes. */
