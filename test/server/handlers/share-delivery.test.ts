@@ -274,14 +274,20 @@ describe('records', () => {
     expect(textOf(await first.response())).toBe('200-299:1');
   });
 
-  test('MaxRecords spans all partitions, and each request starts with another one', async () => {
+  async function newQueueWithTwoPartitions() {
     const queue = await newQueue();
     const topics = [{ name: queue.name, count: 2, assignments: null }];
     await shared.node.ask(CreatePartitions, 3, { topics, timeoutMs: 1000 });
-    const { share, replicas } = queue.services;
+    const { share } = queue.services;
     await shared.node.world.outcome(
       share.persister.initialize({ ...queue.key, partition: 1 }, 1, 0),
     );
+    return queue;
+  }
+
+  test('MaxRecords spans all partitions, and each request starts with another one', async () => {
+    const queue = await newQueueWithTwoPartitions();
+    const { replicas } = queue.services;
     const member = queue.member();
     await member.fetch({ topics: topicsOf(queue.topicId, [0, 1], []) });
     queue.write(3, 3);
@@ -296,13 +302,8 @@ describe('records', () => {
   });
 
   test('the first fetch of a group responds as soon as one partition is loaded', async () => {
-    const queue = await newQueue();
-    const topics = [{ name: queue.name, count: 2, assignments: null }];
-    await shared.node.ask(CreatePartitions, 3, { topics, timeoutMs: 1000 });
-    const { share, replicas } = queue.services;
-    await shared.node.world.outcome(
-      share.persister.initialize({ ...queue.key, partition: 1 }, 1, 0),
-    );
+    const queue = await newQueueWithTwoPartitions();
+    const { replicas } = queue.services;
     queue.write(3);
     replicas.get(queue.name, 1)?.appendAsLeader(buildBatch([RECORD]), true);
     const member = queue.member();
