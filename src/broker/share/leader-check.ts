@@ -6,8 +6,9 @@ import type { SharePartitionKey } from '../../share/persister';
 import type { ShareServiceOptions } from './options';
 
 /**
- * Kafka has no request for that. So this asks for a change with a partition epoch that is never
- * valid, which a controller checks only after the leader and its epoch. False if none responds.
+ * Kafka has no request that asks who leads, so this sends AlterPartition with a partition epoch
+ * that is never valid. A controller checks the leader and its epoch first. So only the current
+ * leader gets INVALID_UPDATE_VERSION, and nothing changes. Returns false if no controller responds.
  */
 export async function isCurrentLeader(
   { controller, settings, image }: ShareServiceOptions,

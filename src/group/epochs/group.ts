@@ -64,7 +64,7 @@ export abstract class EpochGroup<Member extends EpochMember = EpochMember, Targe
     return memberId === undefined ? undefined : this.members.get(memberId);
   }
 
-  /** In both methods, null is the value of a tombstone. */
+  /** Null is the value of a tombstone. It resets the epoch, here and in `setAssignmentEpoch`. */
   protected setEpoch(value: { epoch: number; metadataHash: bigint } | null): void {
     this.epoch = value?.epoch ?? FIRST_EPOCH;
     this.metadataHash = value?.metadataHash ?? 0n;

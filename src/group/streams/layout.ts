@@ -34,7 +34,7 @@ export type SizeOf = (topic: string) => number | undefined;
 type Sizes = Map<string, number>;
 
 export interface CurrentLayout extends Layout {
-  /** Of the ids and sizes of the topology's topics. The layout depends on nothing else. */
+  /** A hash of the ids and sizes of the topology's topics. The layout depends on nothing else. */
   readonly topicsHash: bigint;
 }
 

@@ -66,7 +66,10 @@ export class Topology {
 
 const topologies = new WeakMap<TopologyValue, Topology>();
 
-/** The request, the draft of the group and the group itself share one, and with it its layout. */
+/**
+ * Returns the same Topology for the same value. So the request, the draft of the group and the
+ * group itself compute its hash and its layout only once.
+ */
 export function topologyFrom(value: TopologyValue): Topology {
   const topology = topologies.get(value) ?? new Topology(value);
   topologies.set(value, topology);

@@ -20,8 +20,9 @@ import { FetchedPartition } from './fetched-partition';
 export const ACQUIRE_MODES = { wholeBatches: 0, recordLimit: 1 } as const;
 
 /**
- * After records from this many partitions and this time, a response counts as full. The next one
- * gets the others. Smaller responses never depend on how fast or busy the machine is.
+ * A response is full when it has records from ALWAYS_READ partitions and reading has taken
+ * MAX_READ_MS. The next one gets the other partitions. So a response with fewer partitions never
+ * depends on how fast or busy the machine is.
  */
 const ALWAYS_READ = 16;
 const MAX_READ_MS = 5;

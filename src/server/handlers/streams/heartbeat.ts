@@ -20,7 +20,7 @@ import type { Services } from '../../services';
 import { callerOf } from '../groups/caller';
 import { createInternalTopics } from './internal-topics';
 
-/** Of the topics and subtopologies of a join. */
+/** A join with more topics and subtopologies than this is checked in several turns. */
 const MAX_AT_ONCE = 1_000;
 
 export const streamsGroupHeartbeat: Handler<typeof StreamsGroupHeartbeat>['handle'] = async (
