@@ -13,7 +13,7 @@ import {
 import { freePort } from '../compat-tests/support/free-port';
 import { formatOttla, startOttlaNode, temporaryFolder } from '../compat-tests/support/ottla';
 import type { Server } from '../compat-tests/support/process';
-import { KAFKA_JVM_OPTIONS, SOCKET_SETTINGS, type TargetKind, target } from './targets';
+import { COMMON_SETTINGS, KAFKA_JVM_OPTIONS, type TargetKind, target } from './targets';
 
 const IDS = [1, 2, 3] as const;
 
@@ -22,6 +22,7 @@ interface Place {
   readonly port: number;
   readonly controllerPort: number;
   readonly file: string;
+  readonly logFolder: string;
 }
 
 export interface NodeKind {
@@ -73,11 +74,12 @@ export class Cluster {
     const places: Place[] = [];
     for (const id of IDS) {
       const [port, controllerPort] = [await freePort(), await freePort()];
-      places.push({ id, port, controllerPort, file: join(folder.path, `${id}.properties`) });
+      const file = join(folder.path, `${id}.properties`);
+      places.push({ id, port, controllerPort, file, logFolder: join(folder.path, `data-${id}`) });
     }
     const clusterId = randomBytes(16).toString('base64url').replace(/^-/, 'A');
     for (const place of places) {
-      writeFileSync(place.file, properties(place, places, folder.path, settings));
+      writeFileSync(place.file, properties(place, places, settings));
       await kind.format(place.file, clusterId);
     }
     return new Cluster(kind, places, () => folder.end());
@@ -93,6 +95,10 @@ export class Cluster {
 
   get pids(): readonly number[] {
     return [...this.#servers.values()].map(({ pid }) => pid);
+  }
+
+  get logFolders(): readonly string[] {
+    return this.#places.map(({ logFolder }) => logFolder);
   }
 
   node(id: number): Server {
@@ -127,16 +133,16 @@ function clusterOf(kind: NodeKind): TargetKind {
       const cluster = await Cluster.format(kind);
       return async () => {
         await cluster.startAll();
-        return target(kind.name, cluster.ports.get(1) ?? 0, cluster.pids, () => cluster.end());
+        const { ports, pids, logFolders } = cluster;
+        return target(kind.name, ports.get(1) ?? 0, pids, logFolders, () => cluster.end());
       };
     },
   };
 }
 
 function properties(
-  { id, port, controllerPort }: Place,
+  { id, port, controllerPort, logFolder }: Place,
   all: readonly Place[],
-  folder: string,
   settings: readonly string[],
 ): string {
   const voters = all.map((place) => `${place.id}@localhost:${place.controllerPort}`);
@@ -147,8 +153,8 @@ function properties(
     `listeners=PLAINTEXT://localhost:${port},CONTROLLER://localhost:${controllerPort}`,
     'controller.listener.names=CONTROLLER',
     'listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT',
-    `log.dirs=${join(folder, `data-${id}`)}`,
-    ...SOCKET_SETTINGS,
+    `log.dirs=${logFolder}`,
+    ...COMMON_SETTINGS,
     ...settings,
     '',
   ].join('\n');

@@ -1,5 +1,7 @@
 /** The jobs of the load process, and its reports. */
 
+export type AnyJob = Job | KafkajsJob | ShareJob | TransactionJob;
+
 export interface Job {
   readonly port: number;
   /** The connections use TLS and trust this certificate. */
@@ -15,9 +17,25 @@ export interface Job {
    * responses must have error code 0 at `errorAt`.
    */
   readonly frames: readonly string[];
+  /** The frames are dealt out like cards, so that each connection can keep to one partition. */
+  readonly dealsFrames?: boolean;
+  /** A shorter response is an error. */
+  readonly minResponseBytes?: number;
   /** The position of the partition's error code in a response, including the length prefix. */
   readonly errorAt: number;
   /** Requests per second over all connections. By default, as many as possible. */
+  readonly rate?: number;
+}
+
+/** One end of the way from a producer to a consumer, as described in bench/kafkajs-clients.ts. */
+export interface KafkajsJob {
+  readonly kafkajs: 'producer' | 'consumer';
+  readonly port: number;
+  readonly topic: string;
+  readonly records: number;
+  readonly recordBytes: number;
+  readonly recordsPerSend: number;
+  /** Records per second. By default, each `send` follows the response to the one before. */
   readonly rate?: number;
 }
 
@@ -48,12 +66,11 @@ export interface ShareJob {
 
 export interface JobReport {
   readonly requests: number;
-  readonly receivedBytes: number;
   readonly seconds: number;
   /** The CPU time that the load process used in these seconds. */
   readonly cpuSeconds: number;
   readonly latency: Percentiles;
-  /** The number of responses with each error code other than 0. */
+  /** The number of responses with each error code other than 0, or with another fault. */
   readonly errors: Readonly<Record<string, number>>;
 }
 

@@ -7,23 +7,31 @@
 import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect as connectTls } from 'node:tls';
-import { type Job, type JobReport, percentiles, type ShareJob, type TransactionJob } from './job';
+import { type AnyJob, type Job, type JobReport, percentiles } from './job';
+import { runConsumer, runProducer } from './kafkajs-clients';
 import { runShareConsumers } from './share-consumers';
 import { runTransactions } from './transactions';
 import { cpuSeconds } from './usage';
 
 const MAX_SAMPLES = 2_000_000;
-const FIRST_RESPONSE_MS = 30_000;
+const RESPONSE_MS = 30_000;
 const ACCEPT_MS = 1000;
 /** A connection handles what it has read before the next one reads. */
 const READ_BUFFER = Buffer.allocUnsafe(1 << 18);
 
-process.on('message', (job: Job | ShareJob | TransactionJob) => {
-  void start(job).then((report) => process.send?.(report));
+let current: Load | undefined;
+
+process.on('message', (message: AnyJob | 'finish') => {
+  if (message === 'finish') current?.enough();
+  else void start(message).then((report) => process.send?.(report));
 });
 process.on('disconnect', () => process.exit(0));
 
-function start(job: Job | ShareJob | TransactionJob): Promise<JobReport> {
+function start(job: AnyJob): Promise<JobReport> {
+  if ('kafkajs' in job) {
+    if (job.kafkajs === 'producer') return runProducer(job);
+    return runConsumer(job, () => process.send?.('ready'));
+  }
   if ('consumers' in job) return runShareConsumers(job);
   return 'producers' in job ? runTransactions(job) : run(job);
 }
@@ -33,7 +41,9 @@ class Load {
   readonly samples = new Float64Array(MAX_SAMPLES);
   readonly errors: Record<string, number> = {};
   requests = 0;
-  receivedBytes = 0;
+  /** The requests of a job with a rate that have no response yet. */
+  unanswered = 0;
+  isSending = true;
   isOver = false;
 
   constructor(readonly job: Job) {
@@ -46,12 +56,17 @@ class Load {
     if (this.requests === this.job.requests) this.enough();
   }
 
-  /** Called when the requested number of requests has been answered. */
+  fail(error: number | string): void {
+    if (!this.isOver) this.errors[error] = (this.errors[error] ?? 0) + 1;
+  }
+
+  /** Ends the job before its time is up. */
   enough = (): void => undefined;
 }
 
 async function run(job: Job): Promise<JobReport> {
   const load = new Load(job);
+  current = load;
   const lines: Line[] = [];
   // One at a time, because Kafka's backlog holds only 50 connections.
   while (lines.length < job.connections) {
@@ -69,15 +84,19 @@ async function run(job: Job): Promise<JobReport> {
     setTimeout(resolve, job.seconds * 1000);
   });
   // A Java virtual machine that has just started can need longer for its first response.
-  while (load.requests === 0 && performance.now() - startedAt < FIRST_RESPONSE_MS) await sleep(10);
+  while (load.requests === 0 && performance.now() - startedAt < RESPONSE_MS) await sleep(10);
+  load.isSending = false;
+  // The requests that still wait are the slowest ones, so the latencies must include them.
+  const deadline = performance.now() + RESPONSE_MS;
+  while (load.unanswered > 0 && performance.now() < deadline) await sleep(1);
+  if (load.unanswered > 0) load.fail('no response');
   load.isOver = true;
   const seconds = (performance.now() - startedAt) / 1000;
   const cpu = cpuSeconds([process.pid]) - startCpu;
   const requests = load.requests;
-  const receivedBytes = load.receivedBytes;
   for (const line of lines) line.close();
   const latency = percentiles(load.samples.slice(0, Math.min(requests, MAX_SAMPLES)));
-  return { requests, receivedBytes, seconds, cpuSeconds: cpu, latency, errors: load.errors };
+  return { requests, seconds, cpuSeconds: cpu, latency, errors: load.errors };
 }
 
 /**
@@ -88,9 +107,10 @@ function sendPaced(load: Load, lines: readonly Line[], rate: number): void {
   let dueMs = performance.now();
   let sent = 0;
   const sendDue = (): void => {
-    if (load.isOver) return;
+    if (!load.isSending) return;
     for (const now = performance.now(); dueMs <= now; dueMs += 1000 / rate) {
       lines[sent++ % lines.length]?.send(1);
+      load.unanswered++;
     }
     setTimeout(sendDue, 1);
   };
@@ -106,6 +126,7 @@ class Line {
   #headLength = 0;
   #left = 0;
   #next: number;
+  readonly #step: number;
 
   constructor(
     readonly load: Load,
@@ -113,7 +134,9 @@ class Line {
   ) {
     // Connections start far apart, so that they do not profit from each other's cached work.
     const distance = Math.max(1, Math.floor(load.frames.length / load.job.connections) - 1);
-    this.#next = (at * distance) % load.frames.length;
+    const { dealsFrames, connections } = load.job;
+    this.#next = (dealsFrames ? at : at * distance) % load.frames.length;
+    this.#step = dealsFrames ? connections : 1;
     const buffer = READ_BUFFER;
     const options = {
       port: load.job.port,
@@ -134,7 +157,8 @@ class Line {
       this.#socket.once(ca === undefined ? 'connect' : 'secureConnect', resolve);
       this.#socket.once('error', reject);
     });
-    this.#socket.on('error', () => undefined);
+    this.#socket.on('error', ({ message }) => load.fail(message));
+    this.#socket.on('end', () => load.fail('connection closed'));
   }
 
   close(): void {
@@ -147,7 +171,7 @@ class Line {
     for (let at = 0; at < count; at++) {
       this.#sentAt.push(sentAt);
       const frame = frames[this.#next] as Buffer;
-      this.#next = (this.#next + 1) % frames.length;
+      this.#next = (this.#next + this.#step) % frames.length;
       this.#socket.write(frame);
     }
   }
@@ -155,7 +179,6 @@ class Line {
   #take(buffer: Buffer, length: number): void {
     const { load } = this;
     if (load.isOver) return;
-    load.receivedBytes += length;
     const wanted = load.job.errorAt + 2;
     let at = 0;
     let answered = 0;
@@ -180,13 +203,16 @@ class Line {
   }
 
   #check(): void {
-    const code = this.#head.readInt16BE(this.load.job.errorAt);
-    if (code !== 0) this.load.errors[code] = (this.load.errors[code] ?? 0) + 1;
+    const { errorAt, minResponseBytes = 0 } = this.load.job;
+    const code = this.#head.readInt16BE(errorAt);
+    if (code !== 0) this.load.fail(code);
+    else if (this.#head.readInt32BE(0) < minResponseBytes) this.load.fail('too few records');
   }
 
   #answered(count: number): void {
     const now = performance.now();
     for (const sentAt of this.#sentAt.splice(0, count)) this.load.note(now - sentAt);
     if (this.load.job.rate === undefined) this.send(count);
+    else this.load.unanswered -= count;
   }
 }

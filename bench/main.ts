@@ -16,10 +16,12 @@ import { measureFailover } from './failover';
 import { groupRows } from './groups';
 import { hostileRows, measureHostile } from './hostile/measure';
 import { folderMebibytes, installedPackageMebibytes } from './install-size';
+import { kafkajsRows } from './kafkajs-rows';
 import { LoadProcess } from './load';
-import { median } from './median';
 import { parseOptions, type RowsCommand, USAGE } from './options';
-import { type Figure, type Row, replicatedRows, rows, tlsRows } from './rows';
+import { replayRow } from './replay-row';
+import { printGoals, Result, say } from './report';
+import { type Row, replicatedRows, rows, tlsRows } from './rows';
 import { measureScrape, SCRAPE_ROW } from './scrape';
 import { measureSearch } from './search';
 import { measureFirstRecord, shareRows } from './share-rows';
@@ -31,17 +33,13 @@ import { roundOn } from './usage';
 import { measureValidation } from './validation';
 import { warmUp, warmUpText } from './warm-up';
 
-/** The values of one figure for each target, one per repetition. */
-interface Series {
-  readonly figure: Figure;
-  readonly values: Map<string, number[]>;
-}
-
 const START_ROW = 'footprint: start on an empty folder';
 const FIRST_SHARE_GROUP_ROW = 'first share group of a broker, on an empty folder';
 const NEW_PROCESSES = 'none, because each start is a new process';
 const VALIDATION_ROW = 'validation of batches';
 const WARM_UP_PERIOD_SECONDS = 5;
+/** During its first row, a JVM also compiles the code that all rows share. */
+const FIRST_WARM_UP_FACTOR = 3;
 
 void main();
 
@@ -65,6 +63,7 @@ async function main(): Promise<void> {
       return measureHostile(command.isSelected, command.isWholeFuzzer);
     case 'storage':
       return measureStorage(command);
+    case 'goals':
     case 'groups':
     case 'rows':
       return measureRows(command);
@@ -82,26 +81,36 @@ async function measureRows(command: RowsCommand): Promise<void> {
   const load = new LoadProcess();
   const second = new LoadProcess();
   try {
-    const named = ({ name }: Row): boolean => isSelected(name);
+    const named = ({ name, goals }: Row): boolean =>
+      isSelected(name) && (measures !== 'goals' || goals !== undefined);
     if (measures === 'groups') {
-      return await measureAll(kinds, groupRows().filter(named), command, load);
+      await measureAll(kinds, groupRows().filter(named), command, load);
+      return;
     }
-    const alone = rows(second).filter(named);
-    const encrypted = tlsRows().filter(named);
+    // These rows share one process of each broker, so that they also share its warm-up.
+    const alone = [...rows(second), ...kafkajsRows(second), replayRow(second), ...tlsRows()].filter(
+      named,
+    );
     const replicated = replicatedRows().filter(named);
+    const measureNodes = async (): Promise<Result[]> => [
+      ...(await measureAll(kinds.map(withTls), alone, command, load)),
+      ...(await measureAll(clusters, replicated, command, load)),
+    ];
+    if (measures === 'goals') {
+      if (alone.length + replicated.length === 0) throw new Error('--only selects no row');
+      return printGoals(await measureNodes());
+    }
     const shared = shareRows().filter(named);
     // Only ottla gets the hostile requests, so they are no part of a comparison.
     const hostile = isBesideKafka ? [] : hostileRows().filter(isSelected);
     const others = [START_ROW, FIRST_SHARE_GROUP_ROW, VALIDATION_ROW, SCRAPE_ROW].filter(
       isSelected,
     );
-    if ([alone, encrypted, replicated, shared, hostile, others].flat().length === 0) {
+    if ([alone, replicated, shared, hostile, others].flat().length === 0) {
       throw new Error('--only selects no row');
     }
     if (isSelected(START_ROW)) await measureStarts(kinds, repetitions, load);
-    await measureAll(kinds, alone, command, load);
-    await measureAll(kinds.map(withTls), encrypted, command, load);
-    await measureAll(clusters, replicated, command, load);
+    await measureNodes();
     await measureAll(kinds, shared, command, load);
     if (isSelected(FIRST_SHARE_GROUP_ROW)) await measureFirstShareGroups(kinds, repetitions);
     if (isSelected(VALIDATION_ROW)) await measureValidation(say);
@@ -118,27 +127,37 @@ async function measureAll(
   wanted: readonly Row[],
   { repetitions, maxWarmUpSeconds }: RowsCommand,
   load: LoadProcess,
-): Promise<void> {
-  if (wanted.length === 0) return;
-  const limits = { periodSeconds: WARM_UP_PERIOD_SECONDS, maxSeconds: maxWarmUpSeconds };
+): Promise<Result[]> {
+  if (wanted.length === 0) return [];
+  const results: Result[] = [];
   const targets: Target[] = [];
   try {
     for (const kind of kinds) targets.push(await (await kind.prepare())());
     for (const row of wanted) {
+      const reason = row.missing?.();
+      if (reason !== undefined) {
+        say(`${row.name}\n  skipped: ${reason}`);
+        continue;
+      }
+      for (const target of targets) await row.prepare?.(target, load);
+      const maxSeconds = maxWarmUpSeconds * (results.length === 0 ? FIRST_WARM_UP_FACTOR : 1);
+      const limits = { periodSeconds: WARM_UP_PERIOD_SECONDS, maxSeconds };
       const warmUps: string[] = [];
       for (const target of row.noWarmUp === undefined ? targets : []) {
-        // The row itself is the warm-up. So it runs the same code, and leaves no data behind.
+        // The row itself is the warm-up. So it runs the same code.
         const rate = async () => (await row.run(target, load))[0]?.value ?? Number.NaN;
         warmUps.push(
           warmUpText(target.name, await warmUp(() => roundOn(target.pids, rate), limits)),
         );
       }
-      const series = new Map<string, Series>();
+      const result = new Result(row, row.noWarmUp ?? warmUps.join(', '));
       for (let round = 0; round < repetitions; round++) {
-        for (const target of targets) note(series, target.name, await row.run(target, load));
+        for (const target of targets) result.note(target.name, await row.run(target, load));
       }
-      print(row.name, row.noWarmUp ?? warmUps.join(', '), series);
+      result.print();
+      results.push(result);
     }
+    return results;
   } finally {
     for (const target of targets) await target.stop();
   }
@@ -149,19 +168,19 @@ async function measureStarts(
   repetitions: number,
   load: LoadProcess,
 ): Promise<void> {
-  const series = new Map<string, Series>();
+  const result = new Result({ name: START_ROW }, NEW_PROCESSES);
   for (let round = 0; round < repetitions; round++) {
     for (const kind of kinds) {
       const { target, figures } = await startAndMeasure(kind, load);
       await target.stop();
-      note(series, kind.name, figures);
+      result.note(kind.name, figures);
     }
   }
   for (const kind of kinds) {
     const value = kind === KAFKA ? folderMebibytes(kafkaJars) : await installedPackageMebibytes();
-    note(series, kind.name, [{ name: 'install size', unit: 'MiB', value, isBetterWhen: 'less' }]);
+    result.note(kind.name, [{ name: 'install size', unit: 'MiB', value, isBetterWhen: 'less' }]);
   }
-  print(START_ROW, NEW_PROCESSES, series);
+  result.print();
 }
 
 /** The broker must first create `__consumer_offsets` and `__share_group_state`. */
@@ -169,41 +188,12 @@ async function measureFirstShareGroups(
   kinds: readonly TargetKind[],
   repetitions: number,
 ): Promise<void> {
-  const series = new Map<string, Series>();
+  const result = new Result({ name: FIRST_SHARE_GROUP_ROW }, NEW_PROCESSES);
   for (let round = 0; round < repetitions; round++) {
     for (const kind of kinds) {
       const target = await (await kind.prepare())();
-      note(series, kind.name, await measureFirstRecord(target).finally(() => target.stop()));
+      result.note(kind.name, await measureFirstRecord(target).finally(() => target.stop()));
     }
   }
-  print(FIRST_SHARE_GROUP_ROW, NEW_PROCESSES, series);
-}
-
-function note(series: Map<string, Series>, target: string, figures: readonly Figure[]): void {
-  for (const figure of figures) {
-    const { values } = series.get(figure.name) ?? { values: new Map<string, number[]>() };
-    series.set(figure.name, { figure, values });
-    values.set(target, [...(values.get(target) ?? []), figure.value]);
-  }
-}
-
-function print(row: string, warmUps: string, series: Map<string, Series>): void {
-  say(`${row}\n  ${'warm-up'.padEnd(12)} ${warmUps}`);
-  for (const { figure, values } of series.values()) {
-    const medians = [...values].map(([target, all]) => [target, median(all)] as const);
-    const texts = medians.map(([target, value]) => `${target} ${short(value)} ${figure.unit}`);
-    const [ours, theirs] = medians.map(([, value]) => value);
-    const ratio =
-      ours === undefined || theirs === undefined || figure.isBetterWhen === undefined
-        ? ''
-        : `  ratio ${(ours / theirs).toFixed(2)} (better is ${figure.isBetterWhen})`;
-    say(`  ${figure.name.padEnd(12)} ${texts.join(', ')}${ratio}`);
-  }
-}
-
-const short = (value: number): string =>
-  value >= 100 ? value.toFixed(0) : value >= 1 ? value.toFixed(2) : value.toFixed(4);
-
-function say(line: string): void {
-  process.stdout.write(`${line}\n`);
+  result.print();
 }

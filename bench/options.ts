@@ -4,6 +4,7 @@ import { parseArgs } from 'node:util';
 import { numberOf, oneOf } from '../compat-tests/support/command-line';
 
 export const USAGE = `npm run bench -- [--against kafka] [--repetitions 5] [--only TEXT …] [--max-warm-up 300]
+npm run bench -- --goals [--repetitions 5] [--only TEXT …] [--max-warm-up 30]
 npm run bench -- --against floor [--repetitions 5]
 npm run bench -- --console [--baseline FILE] [--repetitions 5]
 npm run bench -- --hostile [--whole-fuzzer] [--only TEXT …]
@@ -19,7 +20,9 @@ npm run bench -- --storage [--partitions 10000] [--only partitions|large|durable
                  floor: compares ottla with a minimal Node server and with \`node -e 0\`
   --repetitions  how often each row is measured; medians are printed
   --only         the rows whose name has that text
-  --max-warm-up  after how many seconds a broker is measured although its rate is not steady
+  --max-warm-up  after how many seconds a broker is measured although its rate is not steady;
+                 the first row of a new process gets three times as long
+  --goals        the comparisons with Kafka that have a goal, and a table of them
   --console      the CPU time of small requests with and without the console
   --baseline     dist/ottla.js of another commit, to compare both with
   --hostile      what hostile and very large requests cost a healthy client, and the broker's memory
@@ -83,7 +86,7 @@ interface HostileCommand {
 }
 
 export interface RowsCommand {
-  readonly measures: 'rows' | 'groups';
+  readonly measures: 'rows' | 'groups' | 'goals';
   readonly isBesideKafka: boolean;
   readonly repetitions: number;
   readonly isSelected: Selection;
@@ -258,15 +261,16 @@ function rowsCommand(args: readonly string[]): FloorCommand | RowsCommand {
       against: { type: 'string' },
       repetitions: { type: 'string', default: '5' },
       groups: { type: 'boolean' },
+      goals: { type: 'boolean' },
       only: ONLY,
-      'max-warm-up': MAX_WARM_UP,
+      'max-warm-up': args.includes('--goals') ? { ...MAX_WARM_UP, default: '30' } : MAX_WARM_UP,
     },
   });
   const repetitions = numberOf('repetitions', values.repetitions);
   if (values.against === 'floor') return { measures: 'floor', repetitions };
   return {
-    measures: values.groups ? 'groups' : 'rows',
-    isBesideKafka: isBesideKafka(values.against),
+    measures: values.goals ? 'goals' : values.groups ? 'groups' : 'rows',
+    isBesideKafka: values.goals === true || isBesideKafka(values.against),
     repetitions,
     isSelected: selectionOf(values.only),
     maxWarmUpSeconds: numberOf('max-warm-up', values['max-warm-up']),

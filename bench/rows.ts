@@ -14,7 +14,8 @@ import type { Job, JobReport, TransactionJob } from './job';
 import type { LoadProcess } from './load';
 import { median } from './median';
 import type { Target } from './targets';
-import { cpuSeconds } from './usage';
+import { Backlog, PARTITIONS, upTo, withTopic } from './topics';
+import { cpuSeconds, writeBackBytes } from './usage';
 
 /** One measured value. */
 export interface Figure {
@@ -27,13 +28,18 @@ export interface Figure {
 
 export interface Row {
   readonly name: string;
+  /** Runs once for each broker, before the warm-up. */
+  prepare?(target: Target, load: LoadProcess): Promise<void>;
   /** The warm-up repeats this until the first figure is steady. */
   run(target: Target, load: LoadProcess): Promise<readonly Figure[]>;
   /** Set if the row has no warm-up of its own. The report prints this text instead. */
   readonly noWarmUp?: string;
+  /** The ratio of ottla to Kafka that each of these figures should reach. */
+  readonly goals?: Readonly<Record<string, number>>;
+  /** Returns why the row cannot be measured here, or undefined. */
+  missing?(): string | undefined;
 }
 
-const PARTITIONS = 4;
 /** The first requests for a new topic open files, and wait for followers. They are not measured. */
 const LEAD_IN_SECONDS = 0.5;
 /** A follower of Kafka pauses for a second if it asks before the leader knows the topic. */
@@ -46,46 +52,21 @@ const MIB = 1024 * KIB;
  */
 const FETCHED_BYTES = 256 * MIB;
 
-const partitions = Array.from({ length: PARTITIONS }, (_, index) => index);
-let made = 0;
-
-/** Creates a topic for `body` and deletes it afterwards. In a cluster, the first node leads it. */
-async function withTopic<T>(target: Target, body: (topic: string) => Promise<T>): Promise<T> {
-  const topic = `bench-${made++}`;
-  await target.admin.connect();
-  const configEntries = [{ name: 'file.delete.delay.ms', value: '0' }];
-  const replicas = target.pids.map((_, index) => index + 1);
-  const placed =
-    replicas.length === 1
-      ? { numPartitions: PARTITIONS }
-      : { replicaAssignment: partitions.map((partition) => ({ partition, replicas })) };
-  await target.admin.createTopics({
-    topics: [{ topic, configEntries, ...placed }],
-    waitForLeaders: true,
-  });
-  await untilLed(target, topic);
-  try {
-    return await body(topic);
-  } finally {
-    await target.admin.deleteTopics({ topics: [topic] });
-  }
-}
-
 /**
- * Waits until the leader knows the topic. With Apache Kafka, it may learn of it later than other
- * brokers.
+ * A produce row ends early when it has written this share of what the page cache holds back.
+ * Otherwise it would measure the disk. Its lead-in writes a tenth of that.
  */
-export async function untilLed({ admin }: Target, topic: string): Promise<void> {
-  for (const attempt of Array.from({ length: 1000 }, (_, index) => index)) {
-    try {
-      await admin.fetchTopicOffsets(topic);
-      return;
-    } catch (error) {
-      if (attempt === 999) throw error;
-      await new Promise((resolve) => setTimeout(resolve, 50));
-    }
-  }
-}
+const WRITE_BACK_SHARE = 0.8;
+const PRODUCE_GOAL = 1.1;
+
+const partitions = upTo(PARTITIONS);
+
+/** The requests of producers that each write the batch to one partition, again and again. */
+const producing = (topic: string, batch: Buffer) => ({
+  frames: partitions.map((index) => produceFrame(topic, index, -1, batch)),
+  dealsFrames: true,
+  errorAt: produceErrorAt(topic),
+});
 
 /** A job without its target and duration. */
 type Load = Omit<Job, 'port' | 'seconds'> | Omit<TransactionJob, 'port' | 'seconds'>;
@@ -97,7 +78,8 @@ interface Measured {
 
 async function measure(target: Target, load: LoadProcess, job: Load): Promise<Measured> {
   const seconds = target.pids.length === 1 ? LEAD_IN_SECONDS : CLUSTER_LEAD_IN_SECONDS;
-  await load.run({ ...job, port: target.port, ...target.tls, seconds });
+  const fewer = 'requests' in job ? { requests: Math.ceil((job.requests ?? 0) / 10) } : {};
+  await load.run({ ...job, ...fewer, port: target.port, ...target.tls, seconds });
   const before = cpuSeconds(target.pids);
   const report = await load.run({ ...job, port: target.port, ...target.tls, seconds: SECONDS });
   return { report, cpuSeconds: cpuSeconds(target.pids) - before };
@@ -128,58 +110,32 @@ function produceRow(recordBytes: number, batchBytes: number): Row {
     run: (target, load) =>
       withTopic(target, async (topic) => {
         const batch = batchOf(recordBytes, batchBytes);
+        const bytes = (WRITE_BACK_SHARE * writeBackBytes()) / target.pids.length;
         const measured = await measure(target, load, {
-          connections: 4,
-          depth: batchBytes >= MIB ? 2 : 5,
-          frames: partitions.map((index) => produceFrame(topic, index, -1, batch)),
-          errorAt: produceErrorAt(topic),
+          // The Java producer also has up to five requests in flight.
+          ...{ connections: PARTITIONS, depth: 5, requests: Math.ceil(bytes / batch.length) },
+          ...producing(topic, batch),
         });
         return throughput(measured.report.requests * batch.length, measured);
       }),
   };
 }
 
-function fetchRow(recordBytes: number, batchBytes: number): Row {
-  const fetchBytes = Math.max(64 * KIB, batchBytes);
+function fetchRow(recordBytes: number, batchBytes: number, fetchBytes: number): Row {
+  const backlog = new Backlog({
+    batch: batchOf(recordBytes, batchBytes),
+    partitions: PARTITIONS,
+    bytes: FETCHED_BYTES,
+    fetchBytes,
+  });
   return {
     name: `fetch ${size(recordBytes)} records in ${size(batchBytes)} batches, ${size(fetchBytes)} each`,
-    run: (target, load) =>
-      withTopic(target, async (topic) => {
-        const batch = batchOf(recordBytes, batchBytes);
-        await fill(target, load, topic, batch);
-        const ends = await target.admin.fetchTopicOffsets(topic);
-        const perFetch = Math.max(1, Math.floor(fetchBytes / batch.length));
-        const records = Math.max(1, Math.floor((batchBytes - 61) / (recordBytes + 12)));
-        const frames = ends.flatMap(({ partition, high }) => {
-          const step = perFetch * records;
-          const count = Math.floor((Number(high) - step) / step);
-          return Array.from({ length: Math.max(1, count) }, (_, at) =>
-            fetchFrame(topic, partition, at * step, perFetch * batch.length),
-          );
-        });
-        const measured = await measure(target, load, {
-          connections: 4,
-          depth: 2,
-          frames,
-          errorAt: fetchErrorAt(topic),
-        });
-        return throughput(measured.report.receivedBytes, measured);
-      }),
+    prepare: (target, load) => backlog.fill(target, load),
+    run: async (target, load) => {
+      const measured = await measure(target, load, backlog.consumers());
+      return throughput(measured.report.requests * backlog.responseBytes, measured);
+    },
   };
-}
-
-/** Writes batches until the topic contains `FETCHED_BYTES`. */
-async function fill(
-  target: Target,
-  load: LoadProcess,
-  topic: string,
-  batch: Buffer,
-): Promise<void> {
-  const frames = partitions.map((index) => produceFrame(topic, index, -1, batch));
-  const job = { connections: 4, depth: 4, frames, errorAt: produceErrorAt(topic) };
-  // A number of requests and not a time, so that both brokers read from the same amount.
-  const requests = Math.ceil(FETCHED_BYTES / batch.length);
-  await load.run({ ...job, port: target.port, seconds: 600, requests });
 }
 
 function smallRow(name: string, connections: number, depth: number): Row {
@@ -191,8 +147,7 @@ function smallRow(name: string, connections: number, depth: number): Row {
         const { report, cpuSeconds: cpu } = await measure(target, load, {
           connections,
           depth,
-          frames: partitions.map((index) => produceFrame(topic, index, -1, batch)),
-          errorAt: produceErrorAt(topic),
+          ...producing(topic, batch),
         });
         const perSecond = report.requests / report.seconds;
         const micros = (cpu * 1e6) / report.requests;
@@ -217,15 +172,14 @@ function latencyRow(
         const batch = batchOf(Math.min(1000, batchBytes), batchBytes);
         const { report } = await measure(target, load, {
           ...job,
-          frames: partitions.map((index) => produceFrame(topic, index, -1, batch)),
-          errorAt: produceErrorAt(topic),
+          ...producing(topic, batch),
         });
         return latencyFigures(report);
       }),
   };
 }
 
-const latencyFigures = ({ latency }: JobReport): Figure[] =>
+export const latencyFigures = ({ latency }: JobReport): Figure[] =>
   (['p50', 'p99', 'p999'] as const).map((name) => ({
     name,
     unit: 'ms',
@@ -245,8 +199,7 @@ function loopLagRow(second: LoadProcess): Row {
           connections: 4,
           depth: 5,
           seconds: SECONDS + LEAD_IN_SECONDS,
-          frames: partitions.map((index) => produceFrame(topic, index, -1, batch)),
-          errorAt: produceErrorAt(topic),
+          ...producing(topic, batch),
         });
         const report = await second.run({
           port: target.port,
@@ -387,21 +340,29 @@ function transactionRow(producers: number): Row {
   };
 }
 
+const withGoal = (ratio: number, row: Row): Row => ({ ...row, goals: { throughput: ratio } });
+
 export function tlsRows(): readonly Row[] {
   const rows = [
     produceRow(KIB, 16 * KIB),
-    produceRow(KIB, MIB),
-    fetchRow(KIB, 16 * KIB),
-    fetchRow(KIB, MIB),
+    withGoal(PRODUCE_GOAL, produceRow(KIB, 64 * KIB)),
+    withGoal(PRODUCE_GOAL, produceRow(10 * KIB, MIB)),
+    fetchRow(KIB, 16 * KIB, 64 * KIB),
+    fetchRow(KIB, MIB, MIB),
   ];
-  return rows.map((row) => ({ ...row, name: `TLS: ${row.name}` }));
+  return rows.map((row) => ({
+    ...row,
+    name: `TLS: ${row.name}`,
+    run: (target, load) => row.run({ ...target, tls: target.tlsListener }, load),
+  }));
 }
 
 /** The rows for clusters of three nodes, where each node has a replica of each partition. */
 export function replicatedRows(): readonly Row[] {
   const rows = [
     produceRow(KIB, 16 * KIB),
-    produceRow(KIB, MIB),
+    withGoal(PRODUCE_GOAL, produceRow(KIB, 64 * KIB)),
+    withGoal(PRODUCE_GOAL, produceRow(10 * KIB, MIB)),
     smallRow('32 connections, one at a time', 32, 1),
     latencyRow('one connection, one 1 kB record at a time', { connections: 1, depth: 1 }, 1000),
     firstWriteRow,
@@ -412,14 +373,20 @@ export function replicatedRows(): readonly Row[] {
 }
 
 export function rows(second: LoadProcess): readonly Row[] {
-  const sizes = [100, KIB, 10 * KIB];
-  const batches = [16 * KIB, MIB];
   const rows = [
     // First, because a JVM compiles a method after a number of calls, and these rows make the most.
-    smallRow('32 connections, one at a time', 32, 1),
+    { ...smallRow('32 connections, one at a time', 32, 1), goals: { requests: PRODUCE_GOAL } },
     smallRow('8 connections, ten at a time', 8, 10),
-    ...batches.flatMap((batch) => sizes.map((record) => produceRow(record, batch))),
-    ...batches.flatMap((batch) => sizes.map((record) => fetchRow(record, batch))),
+    withGoal(PRODUCE_GOAL, produceRow(100, 16 * KIB)),
+    produceRow(KIB, 16 * KIB),
+    withGoal(PRODUCE_GOAL, produceRow(KIB, 64 * KIB)),
+    produceRow(100, MIB),
+    produceRow(KIB, MIB),
+    withGoal(PRODUCE_GOAL, produceRow(10 * KIB, MIB)),
+    withGoal(1, fetchRow(KIB, 16 * KIB, 64 * KIB)),
+    fetchRow(100, 16 * KIB, MIB),
+    withGoal(1.25, fetchRow(KIB, 64 * KIB, MIB)),
+    fetchRow(KIB, MIB, MIB),
     latencyRow('one connection, one 1 kB record at a time', { connections: 1, depth: 1 }, 1000),
     latencyRow('20 MB/s of 16 KiB batches', { connections: 4, depth: 1, rate: 1250 }, 16 * KIB),
     loopLagRow(second),

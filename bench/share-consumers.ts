@@ -52,7 +52,7 @@ export async function runShareConsumers(job: ShareJob): Promise<JobReport> {
   } catch (error) {
     errors[error instanceof Error ? error.message : String(error)] = 1;
   }
-  return { ...measured, receivedBytes: 0, latency: percentiles(new Float64Array()), errors };
+  return { ...measured, latency: percentiles(new Float64Array()), errors };
 }
 
 async function consume(member: ShareMember, endsAt: number, untilOffset: number): Promise<void> {

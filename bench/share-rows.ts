@@ -8,9 +8,10 @@ import { Produce } from '../src/protocol/apis/produce';
 import { recordCount } from '../src/protocol/records/batch';
 import { batchOf, produceErrorAt, produceFrame } from './frames';
 import type { LoadProcess } from './load';
-import { type Figure, loadFigure, type Row, untilLed } from './rows';
+import { type Figure, loadFigure, type Row } from './rows';
 import { checked, insist, MAX_RECORDS, ShareMember, TIMEOUT_MS } from './share-consumers';
 import type { Target } from './targets';
+import { createTopic } from './topics';
 import { cpuSeconds } from './usage';
 import { WireClient } from './wire-client';
 
@@ -63,7 +64,7 @@ async function measureRate(target: Target, load: LoadProcess, consumers: number)
 }
 
 async function fillBacklog(target: Target, load: LoadProcess, batch: Buffer): Promise<void> {
-  await createTopic(target, BACKLOG);
+  await createTopic(target, BACKLOG, 1);
   await load.run({
     ...{ port: target.port, connections: 1, depth: 8, seconds: 600, requests: BACKLOG_BATCHES },
     frames: [produceFrame(BACKLOG, 0, -1, batch)],
@@ -94,7 +95,7 @@ async function prepareGroup(port: number, groupId: string): Promise<void> {
  */
 export async function measureFirstRecord(target: Target): Promise<readonly Figure[]> {
   const name = `share-${made++}`;
-  await createTopic(target, name);
+  await createTopic(target, name, 1);
   const producer = new WireClient([target.port], TIMEOUT_MS);
   const { topics } = await producer.askAny(Metadata, { topics: [{ name }] });
   const partitionData = [{ index: 0, records: batchOf(100, 1) }];
@@ -120,10 +121,4 @@ export async function measureFirstRecord(target: Target): Promise<readonly Figur
   await member.leave();
   producer.close();
   return [{ name: 'first record', unit: 'ms', value, isBetterWhen: 'less' }];
-}
-
-async function createTopic(target: Target, topic: string): Promise<void> {
-  await target.admin.connect();
-  await target.admin.createTopics({ topics: [{ topic, numPartitions: 1 }], waitForLeaders: true });
-  await untilLed(target, topic);
 }

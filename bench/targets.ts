@@ -15,8 +15,12 @@ import { startOttla, temporaryFolder } from '../compat-tests/support/ottla';
 export interface Target {
   readonly name: string;
   readonly port: number;
-  /** The listener for the load, if it uses TLS. `ca` is the certificate to trust. */
-  readonly tls?: { readonly port: number; readonly ca: string };
+  /** A second listener, which uses TLS. `ca` is the certificate to trust. */
+  readonly tlsListener?: { readonly port: number; readonly ca: string };
+  /** Set for the rows whose load uses that listener. */
+  readonly tls?: Target['tlsListener'];
+  /** The folder with the partitions of each node. */
+  readonly logFolders: readonly string[];
   /** The process id of each node. */
   readonly pids: readonly number[];
   readonly admin: Admin;
@@ -41,14 +45,16 @@ export const KAFKA_JVM_OPTIONS = [
   '-XX:MaxInlineLevel=15',
 ];
 
-/**
- * ottla lets the system size its socket buffers. Kafka's default of 100 KiB would slow down its
- * large requests and its replication, so it gets the same.
- */
-export const SOCKET_SETTINGS = [
+export const COMMON_SETTINGS = [
+  // ottla lets the system size its socket buffers. Kafka's default of 100 KiB would slow down its
+  // large requests and its replication, so it gets the same.
   'socket.send.buffer.bytes=-1',
   'socket.receive.buffer.bytes=-1',
   'replica.socket.receive.buffer.bytes=-1',
+  // By default, the files of a deleted topic stay for a minute. The system would write them to the
+  // disk during the turn of the other broker.
+  'log.segment.delete.delay.ms=100',
+  'log.initial.task.delay.ms=0',
 ];
 
 export const OTTLA: TargetKind = {
@@ -59,7 +65,7 @@ export const OTTLA: TargetKind = {
     return async () => {
       const node = await startOttla(folder.path);
       const port = Number(node.bootstrapServers.split(':')[1]);
-      return target('ottla', port, [node.server.pid], async () => {
+      return target('ottla', port, [node.server.pid], [folder.path], async () => {
         await node.stop();
         folder.end();
       });
@@ -67,7 +73,7 @@ export const OTTLA: TargetKind = {
   },
 };
 
-/** Apache Kafka 4.4 with its default settings, except for the socket buffers. */
+/** Apache Kafka 4.4 with its default settings, except for `COMMON_SETTINGS`. */
 export const KAFKA: TargetKind = {
   name: 'kafka',
   missing: missingKafka,
@@ -77,12 +83,12 @@ export const KAFKA: TargetKind = {
     const file = join(folder.path, 'server.properties');
     const logs = join(folder.path, 'logs');
     const node = { folder: logs, port, controllerPort, hasStaticVoters: true };
-    writeFileSync(file, kafkaProperties(node) + SOCKET_SETTINGS.join('\n'));
+    writeFileSync(file, kafkaProperties(node) + COMMON_SETTINGS.join('\n'));
     await formatKafka(file);
     return async () => {
       const server = startKafka(file, KAFKA_JVM_OPTIONS);
       await untilOpen(port, server);
-      return target('kafka', port, [server.pid], async () => {
+      return target('kafka', port, [server.pid], [logs], async () => {
         await server.stop();
         folder.end();
       });
@@ -95,6 +101,7 @@ export async function target(
   name: string,
   port: number,
   pids: readonly number[],
+  logFolders: readonly string[],
   stop: () => Promise<void>,
 ): Promise<Target> {
   const kafka = new Kafka({
@@ -107,6 +114,7 @@ export async function target(
     name,
     port,
     pids,
+    logFolders,
     admin,
     stop: async () => {
       await admin.disconnect();

@@ -1,4 +1,7 @@
-/** Brokers whose load uses TLS 1.3. Both kinds get the same properties and choose their cipher. */
+/**
+ * Brokers with a second listener, which uses TLS 1.3. Both kinds get the same properties and choose
+ * their cipher.
+ */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import {
@@ -12,7 +15,7 @@ import { formatOttla, startOttlaNode, temporaryFolder } from '../compat-tests/su
 import type { Server } from '../compat-tests/support/process';
 import { wallMs } from '../src/base/times';
 import { generateCertificate } from '../src/platform/generate-certificate';
-import { KAFKA, KAFKA_JVM_OPTIONS, SOCKET_SETTINGS, type TargetKind, target } from './targets';
+import { COMMON_SETTINGS, KAFKA, KAFKA_JVM_OPTIONS, type TargetKind, target } from './targets';
 
 export const withTls = (kind: TargetKind): TargetKind => ({
   ...kind,
@@ -26,17 +29,17 @@ export const withTls = (kind: TargetKind): TargetKind => ({
       .replace(/listeners=/g, `$&SSL://localhost:${tlsPort},`)
       .replace('protocol.map=', '$&SSL:SSL,');
     writeFileSync(keyStore, key + certificate);
-    const more = ['ssl.keystore.type=PEM', `ssl.keystore.location=${keyStore}`, ...SOCKET_SETTINGS];
+    const more = ['ssl.keystore.type=PEM', `ssl.keystore.location=${keyStore}`, ...COMMON_SETTINGS];
     writeFileSync(file, properties + more.join('\n'));
     await (kind === KAFKA ? formatKafka(file) : formatOttla(file, 'benchmark-with-tls-00A'));
     return async () => {
       const server: Server =
         kind === KAFKA ? startKafka(file, KAFKA_JVM_OPTIONS) : await startOttlaNode(file);
       await untilOpen(port, server);
-      const plain = await target(kind.name, port, [server.pid], () =>
+      const plain = await target(kind.name, port, [server.pid], [node.folder], () =>
         server.stop().then(folder.end),
       );
-      return { ...plain, tls: { port: tlsPort, ca: authority } };
+      return { ...plain, tlsListener: { port: tlsPort, ca: authority } };
     };
   },
 });

@@ -52,7 +52,7 @@ export async function runTransactions(job: TransactionJob): Promise<JobReport> {
   const cpu = cpuSeconds([process.pid]) - startCpu;
   for (const producer of producers) producer.close();
   const latency = percentiles(Float64Array.from(samples));
-  return { requests: samples.length, receivedBytes: 0, seconds, cpuSeconds: cpu, latency, errors };
+  return { requests: samples.length, seconds, cpuSeconds: cpu, latency, errors };
 }
 
 async function transactUntil(endsAt: number, producer: Producer, samples: number[]): Promise<void> {

@@ -6,9 +6,23 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { systemErrorCode } from '../src/base/system-error';
 import type { Round } from './warm-up';
 
+/** The smallest size that Linux uses. */
+const PAGE_BYTES = 4096;
+
 /** The CPU seconds that all threads of these processes have used so far. */
 export const cpuSeconds = (pids: readonly number[]): number =>
   pids.reduce((sum, pid) => sum + cpuSecondsOf(pid), 0);
+
+/** The bytes that these processes have read from a disk so far, and not from the page cache. */
+export const diskReadBytes = (pids: readonly number[]): number =>
+  pids.reduce((sum, pid) => sum + numberIn(`/proc/${pid}/io`, /^read_bytes: (\d+)/m), 0);
+
+/** How much data may wait in the page cache before the system begins to write it to the disk. */
+export const writeBackBytes = (): number =>
+  numberIn('/proc/vmstat', /^nr_dirty_background_threshold (\d+)/m) * PAGE_BYTES;
+
+const numberIn = (file: string, pattern: RegExp): number =>
+  Number(pattern.exec(readFileSync(file, 'utf8'))?.[1]);
 
 /** The resident memory of these processes in MiB. */
 export const residentMebibytes = (pids: readonly number[]): number =>

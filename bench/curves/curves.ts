@@ -2,9 +2,9 @@
 import { batchOf, fetchErrorAt, fetchFrame, produceErrorAt, produceFrame } from '../frames';
 import type { Job } from '../job';
 import type { LoadProcess } from '../load';
-import { untilLed } from '../rows';
 import { classicGroup, heartbeatLoad } from '../small-requests';
 import type { Target } from '../targets';
+import { untilLed } from '../topics';
 
 const KIB = 1024;
 const MIB = 1024 * KIB;

@@ -1,0 +1,86 @@
+/** What a consumer that reads old records from the disk costs a producer. */
+import { execFileSync, spawnSync } from 'node:child_process';
+import { existsSync, statfsSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { batchOf, produceErrorAt, produceFrame } from './frames';
+import type { JobReport } from './job';
+import type { LoadProcess } from './load';
+import type { Figure, Row } from './rows';
+import { Backlog, withTopic } from './topics';
+import { diskReadBytes } from './usage';
+
+const KIB = 1024;
+const REPLAYED_BYTES = 3e9;
+/** The system may keep a few pages, for example those that a socket still uses. */
+const MIN_SHARE_FROM_DISK = 0.98;
+const TMPFS = 0x01021994;
+
+/** With these arguments, GNU dd removes a file from the page cache. That needs no root. */
+const evicting = (file: string): string[] => [`if=${file}`, 'iflag=nocache', 'count=0'];
+
+/** The producer runs in `second`, so that it never waits for the consumer's process. */
+export function replayRow(second: LoadProcess): Row {
+  const backlog = new Backlog({
+    batch: batchOf(KIB, 64 * KIB),
+    partitions: 1,
+    bytes: REPLAYED_BYTES,
+    fetchBytes: 1024 * KIB,
+  });
+  return {
+    name: 'one node: a producer of 1,000 records/s while a consumer replays 3 GB from disk',
+    goals: { replay: 1, p50: 1, p99: 1 },
+    missing,
+    prepare: (target, load) => backlog.fill(target, load),
+    run: async (target, load) => {
+      const { port, pids } = target;
+      const consumer = backlog.consumers();
+      for (const file of backlog.segments(target)) {
+        execFileSync('dd', evicting(file), { stdio: 'pipe' });
+      }
+      return withTopic(target, async (topic) => {
+        const producer = {
+          ...{ port, connections: 1, depth: 1, rate: 1000 },
+          frames: [produceFrame(topic, 0, -1, batchOf(KIB, 1))],
+          errorAt: produceErrorAt(topic),
+        };
+        // The first request for a new topic opens files.
+        await second.run({ ...producer, seconds: 1, requests: 10 });
+        const alone = await second.run({ ...producer, seconds: 1 });
+        const before = diskReadBytes(pids);
+        const [beside, replay] = await Promise.all([
+          second.run({ ...producer, seconds: 600 }),
+          load
+            .run({ ...consumer, port, seconds: 600, requests: consumer.frames.length })
+            .finally(() => second.finish()),
+        ]);
+        const bytes = replay.requests * backlog.responseBytes;
+        const fromDisk = diskReadBytes(pids) - before;
+        if (fromDisk < MIN_SHARE_FROM_DISK * bytes) {
+          throw new Error(`${target.name} read only ${fromDisk} of ${bytes} bytes from the disk`);
+        }
+        const value = bytes / 1e6 / replay.seconds;
+        return [
+          { name: 'replay', unit: 'MB/s', value, isBetterWhen: 'more' },
+          ...latencies(beside, ''),
+          ...latencies(alone, ' alone'),
+          { name: 'from disk', unit: 'MB', value: fromDisk / 1e6 },
+        ];
+      });
+    },
+  };
+}
+
+const latencies = ({ latency }: JobReport, suffix: string): Figure[] =>
+  (['p50', 'p99'] as const).map((share) => ({
+    name: share + suffix,
+    unit: 'ms',
+    value: latency[share],
+    isBetterWhen: 'less',
+  }));
+
+function missing(): string | undefined {
+  if (!existsSync('/proc/self/io')) return 'this system does not count the reads from its disk';
+  if (statfsSync(tmpdir()).type === TMPFS) return `${tmpdir()} is in memory; set TMPDIR`;
+  const { status } = spawnSync('dd', evicting(__filename));
+  return status === 0 ? undefined : 'it needs GNU dd to remove files from the page cache';
+}
