@@ -3,8 +3,10 @@
  *
  * Short inputs are computed in JavaScript with slicing-by-8. Longer ones use a native module:
  * `@node-rs/crc32`, which is loaded when needed, or `aws-crt` after `preferFastestCrc32c`.
- * Without a native module, JavaScript computes everything.
+ * Without a native module, JavaScript computes everything. Unless the provider is `aws-crt`, which
+ * is fast enough, very long inputs are first folded into short ones (`crc32c-folding.ts`).
  */
+import type { Fold } from './crc32c-folding';
 
 export type Crc32cProvider = 'aws-crt' | '@node-rs/crc32' | 'javascript';
 
@@ -15,6 +17,8 @@ export type Crc32cFunction = (bytes: Uint8Array) => number;
 const AWS_CRT_CHECKSUMS: string = 'aws-crt/dist/native/checksums';
 /** Below this size, calling a native module is slower than JavaScript. */
 const NATIVE_FROM_BYTES = 200;
+/** Below this size, folding saves nothing. */
+export const FOLD_FROM_BYTES = 16 * 1024;
 
 /** Loading a native module takes longer than JavaScript needs for the few batches of a start. */
 let bytesUntilLoading = 64 * 1024;
@@ -40,7 +44,7 @@ export function crc32cProvider(): Crc32cProvider {
 }
 
 /**
- * Uses `aws-crt` from now on if it is installed; it is four times faster for long inputs. Loading
+ * Uses `aws-crt` from now on if it is installed; it is twice as fast for long inputs. Loading
  * it takes about 75 ms and 8 MB, which is too much for a broker inside a test.
  */
 export function preferFastestCrc32c(): void {
@@ -117,8 +121,21 @@ function chooseInstalled(): Crc32cFunction {
   for (const provider of candidates) {
     const native = loadCrc32cProvider(provider);
     chosen = provider;
-    if (native !== undefined) return native;
+    if (native !== undefined) return provider === 'aws-crt' ? native : withFolding(native);
   }
   chosen = 'javascript';
-  return (bytes) => crc32cInJavaScript(bytes, 0, bytes.length);
+  return withFolding((bytes) => crc32cInJavaScript(bytes, 0, bytes.length));
+}
+
+/** Loads the code for folding with the first input that is long enough. */
+function withFolding(compute: Crc32cFunction): Crc32cFunction {
+  let fold: Fold | undefined;
+  return (bytes) => {
+    if (bytes.length < FOLD_FROM_BYTES) return compute(bytes);
+    if (fold === undefined) {
+      const { loadFolding }: typeof import('./crc32c-folding') = require('./crc32c-folding');
+      fold = loadFolding() ?? ((whole) => whole);
+    }
+    return compute(fold(bytes));
+  };
 }

@@ -1,12 +1,15 @@
+import { createHash } from 'node:crypto';
 import fc from 'fast-check';
 import {
   type Crc32cFunction,
   crc32c,
   crc32cInJavaScript,
   crc32cProvider,
+  FOLD_FROM_BYTES,
   loadCrc32cProvider,
   preferFastestCrc32c,
 } from '../../../src/protocol/records/crc32c';
+import { loadFolding } from '../../../src/protocol/records/crc32c-folding';
 
 fc.configureGlobal({ seed: 24 });
 
@@ -72,6 +75,49 @@ test('the CRC of a range does not depend on the bytes around it', () => {
     expect(crc32c(bytes, start, end)).toBe(slowly(bytes.subarray(start, end)));
     expect(crc32cInJavaScript(bytes, start, end)).toBe(slowly(bytes.subarray(start, end)));
   }
+});
+
+describe('folding', () => {
+  const noise = createHash('shake256', { outputLength: 1_100_000 }).digest();
+  const unfolded = loadCrc32cProvider('@node-rs/crc32') as Crc32cFunction;
+
+  test('keeps the CRC for all sizes and alignments, whatever was folded before', () => {
+    const fold = loadFolding();
+    // The last piece of the input is a little shorter or longer than a whole one.
+    const aroundPieces = fc
+      .tuple(fc.integer({ min: 1, max: 3 }), fc.integer({ min: -70, max: 70 }))
+      .map(([pieces, more]) => 5275 + pieces * 48 * 1024 + more);
+    const sizes = fc.oneof(fc.integer({ min: 5279, max: 200_000 }), aroundPieces);
+    fc.assert(
+      fc.property(sizes, fc.nat({ max: 99 }), (size, start) => {
+        const bytes = noise.subarray(start, start + size);
+        const folded = fold?.(bytes) ?? new Uint8Array();
+        expect([folded.length, unfolded(folded)]).toEqual([5275, unfolded(bytes)]);
+      }),
+      { numRuns: 500, examples: [[5279, 0]] },
+    );
+  });
+
+  test.each([FOLD_FROM_BYTES - 1, FOLD_FROM_BYTES, 1_048_588])(
+    'the CRC of %d bytes is right, and they do not change',
+    (size) => {
+      const bytes = noise.subarray(21, 21 + size);
+      const expected = unfolded(bytes);
+      crc32cProvider();
+      expect([crc32c(noise, 21, 21 + size), unfolded(bytes)]).toEqual([expected, expected]);
+    },
+  );
+
+  test('is left out if WebAssembly is not available', () => {
+    const missing = jest.replaceProperty(globalThis as { WebAssembly?: unknown }, 'WebAssembly', 0);
+    try {
+      expect(loadFolding()).toBeUndefined();
+      preferFastestCrc32c();
+      expect(crc32c(noise)).toBe(unfolded(noise));
+    } finally {
+      missing.restore();
+    }
+  });
 });
 
 test('without aws-crt the default provider stays selected', () => {
