@@ -46,8 +46,8 @@ const filesOf = async (options) => (await build(options)).outputFiles;
 
 function write({ path, text }) {
   const name = basename(path);
-  // src/cli/launcher.ts compares the hash with that of its cache.
-  const isCached = name === 'command.js' || name === 'command.lazy.js';
+  // src/platform/cached-code.ts compares the hash with that of its cache.
+  const isCached = /^(command|library)\.(.+\.)?js$/.test(name);
   const end = isCached ? `// ${hashOf(text)}` : '';
   if (isCached && /\P{ASCII}/u.test(text)) {
     throw new Error(`${name} must be ASCII: use \\u escapes in regular expressions`);
@@ -76,13 +76,17 @@ async function main() {
   const files = await Promise.all([
     splitBundles(
       {
-        index: 'src/index.ts',
+        library: 'src/index.ts',
         command: 'src/cli/main.ts',
         'offload-worker': 'src/broker/offload-worker.ts',
       },
       bundled,
     ),
-    filesOf({ ...bundled, entryPoints: { ottla: 'src/cli/launcher.ts' } }),
+    filesOf({
+      ...bundled,
+      entryPoints: { ottla: 'src/cli/launcher.ts', index: 'src/library-launcher.ts' },
+      external: ['./command.js', './library.js'],
+    }),
     consoleFiles(root, consoleFolder),
     // The integrations of test runners are not bundled, so they all load the same dist/index.js.
     filesOf({ ...common, entryPoints: ['src/runners/**/*.ts'], outbase: 'src', format: 'cjs' }),
@@ -100,9 +104,11 @@ async function main() {
     text: readFileSync(join(root, 'node_modules/jose/LICENSE.md'), 'utf8'),
   };
   for (const file of [...files.flat(), license, stamp]) write(file);
-  // The names of the page's files contain hashes, so those of earlier builds would pile up.
+  // The names of parts and of the page's files change, so those of earlier builds would pile up.
   const written = new Set(files.flat().map(({ path }) => path));
-  for (const path of readdirSync(consoleFolder).map((name) => join(consoleFolder, name))) {
+  const pathsIn = (parent) => readdirSync(parent).map((name) => join(parent, name));
+  const bundles = pathsIn(folder).filter((path) => /\.js(\.map)?$/.test(path));
+  for (const path of [...bundles, ...pathsIn(consoleFolder)]) {
     if (!written.has(path)) rmSync(path, { force: true });
   }
 }

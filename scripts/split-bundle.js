@@ -1,20 +1,21 @@
 /**
- * Bundles an entry point into two files. NAME.js has the modules that every start needs.
- * NAME.lazy.js has those that the sources load with `require()` inside a function, and is read when
- * the first of them is needed. esbuild itself can split only ES modules, which Jest cannot load.
- * See docs/decisions/startup-time.md.
+ * Bundles an entry point into several files. NAME.js has the modules that every start needs. Those
+ * that the sources load with `require()` inside a function are in files named NAME.PART.js. Such a
+ * file is read when the first of its modules is needed. esbuild itself can split only ES modules,
+ * which Jest cannot load. See docs/decisions/startup-time.md.
  */
 const { build } = require('esbuild');
 const { basename, relative, resolve, sep } = require('node:path');
 
+/** The name of the part that has the modules which every start needs. */
+const MAIN = '';
+
 /**
  * As soon as one of several concurrent tests has ended, Jest refuses to load files for the others.
- * So in Jest, the library reads its lazy half at once, and lets Node.js load a package that Jest
- * refuses. Jest's `Module` extends the real one. Child processes inherit the variable, too.
+ * So the library lets Node.js load what Jest refuses. Jest's `Module` extends the real one.
  */
 const IN_JEST = `
-  const isInJest = 'JEST_WORKER_ID' in process.env && !(module instanceof require('node:module'));
-  if (isInJest) require = new Proxy(require, {
+  if ('JEST_WORKER_ID' in process.env) require = new Proxy(require, {
     apply(jestRequire, _, [name]) {
       try {
         return jestRequire(name);
@@ -25,116 +26,141 @@ const IN_JEST = `
     },
   });`;
 
-/** `entryPoints` maps names to sources. `options` are those of esbuild. Resolves with the files. */
-async function splitBundles(entryPoints, options) {
-  const { metafile } = await build({ ...options, entryPoints, metafile: true, sourcemap: false });
-  const bundles = Object.entries(entryPoints).map(([name, entry]) =>
-    split(name, entry, metafile.inputs, options),
-  );
-  return (await Promise.all(bundles)).flat();
+/**
+ * The part for a module that not every start needs. That is its folder in src/, because V8 must
+ * parse a whole file, even if only one function is needed.
+ */
+function lazyPartOf(path) {
+  const [top, folder, below, ...rest] = path.split('/');
+  if (top !== 'src') return folder ?? 'package';
+  if (folder === 'cli') return rest.length > 0 ? `cli-${below}` : 'cli';
+  return /\/(share|streams)\//.exec(path)?.[1] ?? folder;
 }
 
-async function split(name, entry, inputs, options) {
-  const root = options.absWorkingDir;
-  const { eager, required, shared } = divide(inputs, entry);
-
-  /** Replaces each import for which `isReplaced` is true with the expression `code(path)`. */
-  const replacing = (isReplaced, code) => ({
-    name: 'other half',
-    setup(plugin) {
-      // Each call of a plug-in is slow, so the filter lets only candidates through.
-      const candidates = Object.values(inputs)
-        .flatMap(({ imports }) => imports)
-        .filter(({ path, kind, external }) => !external && isReplaced(path, kind))
-        .map(({ original }) => basename(original));
-      const filter = new RegExp(`(${[...new Set(candidates)].join('|')})$`);
-      plugin.onResolve({ filter }, ({ importer, path, kind }) => {
-        const imports = inputs[relative(root, importer).replaceAll(sep, '/')]?.imports ?? [];
-        const target = imports.find(({ original }) => original === path)?.path;
-        return target && isReplaced(target, kind)
-          ? { path: target, namespace: 'other' }
-          : undefined;
-      });
-      plugin.onLoad({ filter: /./, namespace: 'other' }, ({ path }) => ({
-        contents: `module.exports = ${code(path)};`,
-      }));
-    },
-  });
-  const sharedModule = (path) => `sharedModules['${path}']`;
-  const half = (file, lines, more) =>
-    build({
-      ...options,
-      outdir: undefined,
-      outfile: resolve(options.outdir, file),
-      stdin: { contents: lines.join('\n'), resolveDir: root },
-      ...more,
-    });
-
-  const isLibrary = name === 'index';
-  const start = `'use strict'; ${isLibrary ? IN_JEST : ''}`;
-  const loadLazy = `(lazyModules ??= require('./${name}.lazy.js')(sharedModules))`;
-
-  // The lazy half gets the shared modules as an argument. If it required the main file instead,
-  // it would get a second copy after `jest.resetModules()`.
-  const main = half(
-    `${name}.js`,
-    [
-      `export * from './${entry}';`,
-      ...shared.map(
-        (path, at) => `import * as m${at} from './${path}'; ${sharedModule(path)} = m${at};`,
-      ),
-    ],
-    {
-      banner: {
-        js:
-          `${start}const sharedModules = {}; let lazyModules; ` +
-          `const lazyModule = (path) => ${loadLazy}[path]();`,
-      },
-      footer: { js: isLibrary ? `if (isInJest) ${loadLazy};` : '' },
-      plugins: [
-        replacing(
-          (_, kind) => kind === 'require-call',
-          (path) => (eager.has(path) ? sharedModule(path) : `lazyModule('${path}')`),
-        ),
-      ],
-    },
+/** `entryPoints` maps names to sources. `options` are those of esbuild. Resolves with the files. */
+async function splitBundles(entryPoints, options) {
+  const analysis = { ...options, metafile: true, sourcemap: false };
+  const { inputs } = (await build({ ...analysis, entryPoints })).metafile;
+  const bundles = Object.entries(entryPoints).map(([name, entry]) => ({
+    name,
+    entry,
+    ...divide(inputs, entry),
+  }));
+  const exposed = [...new Set(bundles.flatMap(({ exposed }) => [...exposed]))];
+  const asEntries = { ...analysis, entryPoints: exposed, format: 'esm', splitting: true };
+  const outputs = Object.values((await build(asEntries)).metafile.outputs);
+  const exportsOf = new Map(outputs.map(({ entryPoint, exports }) => [entryPoint, exports]));
+  const built = bundles.flatMap((bundle) =>
+    [MAIN, ...bundle.lazyParts].map((part) => buildPart(part, bundle, inputs, exportsOf, options)),
   );
-  const lazy = half(
-    `${name}.lazy.js`,
-    required.map((path) => `lazyModules['${path}'] = () => require('./${path}');`),
-    {
-      // V8 compiles a function in parentheses at once. Otherwise it would parse the file twice.
-      banner: {
-        js: `${start}module.exports = (function (sharedModules) { const lazyModules = {};`,
-      },
-      footer: { js: 'return lazyModules; });' },
-      plugins: [replacing((path) => shared.includes(path), sharedModule)],
-    },
-  );
-  return (await Promise.all([main, lazy])).flatMap(({ outputFiles }) => outputFiles);
+  return (await Promise.all(built)).flatMap(({ outputFiles }) => outputFiles);
 }
 
 /**
- * `eager`: the modules of the main file. `required`: the other modules that these require.
- * `shared`: the eager modules that lazy code uses.
+ * Each part adds its exposed modules to `modules`, as functions that return their exports.
+ * `moduleOf` reads from there, after it has loaded the part if necessary.
  */
-function divide(inputs, entry) {
-  const importsOf = (path) => inputs[path].imports.filter(({ external }) => !external);
-  const eager = new Set([entry]);
-  for (const importer of eager) {
-    for (const { path, kind } of importsOf(importer)) if (kind !== 'require-call') eager.add(path);
+function buildPart(part, bundle, inputs, exportsOf, options) {
+  const { name, entry, partOf, exposed, lazyParts } = bundle;
+  const own = [...exposed].filter((path) => partOf.get(path) === part);
+  const start = `'use strict'; ${name === 'library' ? IN_JEST : ''}`;
+  const common = {
+    ...options,
+    outdir: undefined,
+    outfile: resolve(options.outdir, part === MAIN ? `${name}.js` : `${name}.${part}.js`),
+    plugins: [otherParts(part, bundle, inputs, exportsOf, options.absWorkingDir)],
+  };
+  const stdin = (lines) => ({ contents: lines.join('\n'), resolveDir: options.absWorkingDir });
+  if (part !== MAIN) {
+    return build({
+      ...common,
+      stdin: stdin(own.map((path) => `modules['${path}'] = () => require('./${path}');`)),
+      // V8 compiles a function in parentheses at once. Otherwise it would parse the file twice.
+      // If the part required the main file, it would get a second copy after `jest.resetModules()`.
+      banner: { js: `${start}module.exports = (function (modules, moduleOf) {` },
+      footer: { js: '});' },
+    });
   }
-  const [required, shared] = [new Set(), new Set()];
-  const reachable = new Set(eager);
-  for (const importer of reachable) {
-    for (const { path, kind } of importsOf(importer)) {
-      reachable.add(path);
-      if (eager.has(importer) && kind !== 'require-call') continue;
-      if (eager.has(path)) shared.add(path);
-      else if (eager.has(importer)) required.add(path);
+  const expose = (path, at) => {
+    const fields = exportsOf.get(path).map((name) => `${name}: m${at}.${name}`);
+    return `import * as m${at} from './${path}'; modules['${path}'] = () => ({ ${fields} });`;
+  };
+  const loaders = lazyParts.map((part) => `'${part}': () => require('./${name}.${part}.js')`);
+  const runtime = `
+    const modules = {};
+    const parts = { ${loaders} };
+    function moduleOf(part, path) {
+      if (modules[path] === undefined) parts[part]()(modules, moduleOf);
+      return modules[path]();
+    }`;
+  return build({
+    ...common,
+    stdin: stdin([`export * from './${entry}';`, ...own.map(expose)]),
+    banner: { js: start + runtime },
+  });
+}
+
+/** A plug-in that replaces the imports which `part` cannot resolve by itself with `moduleOf`. */
+function otherParts(part, { partOf }, inputs, exportsOf, root) {
+  const replaced = (importer) =>
+    partOf.get(importer) === part ? importsAcross(inputs, partOf, importer) : [];
+  const exported = (path) => `moduleOf('${partOf.get(path)}', '${path}')`;
+  // Constants are as fast as the imports within a file, and esbuild drops the unused ones.
+  const constants = (path) => [
+    `const all = ${exported(path)}; const pick = (name) => all[name];`,
+    ...exportsOf.get(path).map((name) => `export const ${name} = /* @__PURE__ */ pick('${name}');`),
+  ];
+  return {
+    name: 'other parts',
+    setup(plugin) {
+      // Each call of a plug-in is slow, so the filter lets only candidates through.
+      const names = [...partOf.keys()].flatMap(replaced).map(({ original }) => basename(original));
+      if (names.length === 0) return;
+      const filter = new RegExp(`(^|/)(${[...new Set(names)].join('|')})$`);
+      plugin.onResolve({ filter }, ({ importer, path, kind }) => {
+        const imports = replaced(relative(root, importer).replaceAll(sep, '/'));
+        const found = imports.find((other) => other.original === path && other.kind === kind);
+        return found && { path: found.path, namespace: kind };
+      });
+      plugin.onLoad({ filter: /./, namespace: 'require-call' }, ({ path }) => ({
+        contents: `module.exports = ${exported(path)};`,
+      }));
+      plugin.onLoad({ filter: /./, namespace: 'import-statement' }, ({ path }) => ({
+        contents: constants(path).join('\n'),
+      }));
+    },
+  };
+}
+
+const importsOf = (inputs, path) => inputs[path].imports.filter(({ external }) => !external);
+
+/**
+ * The imports that go through `moduleOf`. These include each `require()` in the main part, because
+ * esbuild would otherwise wrap the required module, and all that it imports, in functions.
+ */
+function importsAcross(inputs, partOf, importer) {
+  const part = partOf.get(importer);
+  return importsOf(inputs, importer).filter(
+    ({ path, kind }) => partOf.get(path) !== part || (part === MAIN && kind === 'require-call'),
+  );
+}
+
+/** `partOf` maps each module to its part. `exposed` has the modules that `moduleOf` returns. */
+function divide(inputs, entry) {
+  const partOf = new Map([[entry, MAIN]]);
+  for (const importer of partOf.keys()) {
+    for (const { path, kind } of importsOf(inputs, importer)) {
+      if (kind !== 'require-call') partOf.set(path, MAIN);
     }
   }
-  return { eager, required: [...required], shared: [...shared] };
+  for (const importer of partOf.keys()) {
+    for (const { path } of importsOf(inputs, importer)) {
+      if (!partOf.has(path)) partOf.set(path, lazyPartOf(path));
+    }
+  }
+  const across = [...partOf.keys()].flatMap((importer) => importsAcross(inputs, partOf, importer));
+  const lazyParts = [...new Set(partOf.values())].filter((part) => part !== MAIN);
+  return { partOf, exposed: new Set(across.map(({ path }) => path)), lazyParts };
 }
 
 module.exports = { splitBundles };

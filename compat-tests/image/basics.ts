@@ -117,7 +117,7 @@ export const cases: readonly ImageCase[] = [
       await kafka.untilHealth();
       match(await kafka.logs(), /command\.js cached/);
       const printed = await kafka.sh('kafka-topics --bootstrap-server localhost:9092 --list 2>&1');
-      match(printed, /command\.js cached\n.*command\.lazy\.js cached/);
+      match(printed, /command\.js cached\n.*command\.cli-kafka-tools\.js cached/);
     },
   },
   {

@@ -17,5 +17,5 @@ kafka-topics --bootstrap-server "127.0.0.1:$port" --list
 kill $!
 wait $!
 
-ls /usr/lib/ottla/dist/{container,tools}-*.cache
+ls /usr/lib/ottla/dist/command.js-{container,tools}-*.cache
 rm -r "$TMPDIR"

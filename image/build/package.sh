@@ -7,7 +7,7 @@ node scripts/build.js
 npm prune --omit=dev --ignore-scripts --no-audit --no-fund --offline
 
 mkdir -p "$target/dist"
-cp dist/{ottla.js,{command,offload-worker}{,.lazy}.js,jose-license.txt} "$target/dist"
+cp dist/{ottla.js,{command,offload-worker}{,.*}.js,jose-license.txt} "$target/dist"
 cp -r dist/console "$target/dist"
 cp -r LICENSE package.json node_modules "$target"
 

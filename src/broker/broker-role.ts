@@ -2,7 +2,13 @@
  * Everything that only a node with the broker role has: the replicas of partitions, the
  * coordinators of groups and transactions, and the registration in the cluster.
  */
-import { type BrokerEpoch, SHARE_STATE_TOPIC, type Uuid } from '../base/ids';
+import {
+  type BrokerEpoch,
+  OFFSETS_TOPIC,
+  SHARE_STATE_TOPIC,
+  TRANSACTIONS_TOPIC,
+  type Uuid,
+} from '../base/ids';
 import { supports } from '../metadata/features';
 import type { MetadataDelta } from '../metadata/image/delta';
 import { diff } from '../metadata/image/diff';
@@ -23,16 +29,15 @@ import { type LogFolder, UNKNOWN_DIRECTORY_ID } from '../storage/folder/log-fold
 import type { LogManager } from '../storage/log-manager';
 import type { ClientFactory } from './connections/client-factory';
 import type { ControllerClient } from './connections/controller-client';
-import { GroupCoordinatorService } from './coordination/groups';
+import type * as Groups from './coordination/groups';
 import { allocateProducerIds, RpcProducerIdManager } from './coordination/producer-id-manager';
 import { TimeSlicedScheduler } from './coordination/task-scheduler';
-import { TransactionCoordinatorService } from './coordination/transactions';
+import type * as Transactions from './coordination/transactions';
 import { randomUuid } from './format/random-uuid';
 import { BrokerLifecycleManager } from './membership/broker-lifecycle-manager';
 import type { MetadataQuorum } from './metadata-quorum';
 import type { PartitionSettingsCache } from './partition-settings-cache';
 import { createFetcherManager, createReplicaManager } from './replication';
-import type { ShareServiceOptions } from './share/options';
 import type * as Share from './share/share-service';
 
 export interface BrokerRoleOptions {
@@ -56,22 +61,23 @@ export class BrokerRole {
   readonly replicas: ReplicaManager;
   readonly fetchSessions: FetchSessionCache;
   readonly producerIds: RpcProducerIdManager;
-  readonly groups: GroupCoordinatorService;
-  readonly transactions: TransactionCoordinatorService;
   readonly clientMetrics: ClientMetricsManager;
   readonly #options: BrokerRoleOptions;
   /** A new one for each start of the process. */
   readonly #incarnationId: Uuid;
   readonly #lifecycle: BrokerLifecycleManager;
   readonly #fetchers: ReplicaFetcherManager;
-  readonly #shareOptions: ShareServiceOptions;
+  readonly #scheduler: TimeSlicedScheduler;
+  #groups: Groups.GroupCoordinatorService | undefined;
+  #transactions: Transactions.TransactionCoordinatorService | undefined;
   #share: Share.ShareService | undefined;
   #isInImage = false;
   #hasStoppedReplication = false;
+  #hasStoppedCoordinators = false;
 
   constructor(options: BrokerRoleOptions) {
-    const { platform, settings, logs, clients, quorum, controller, failed } = options;
-    const { clock, random, log } = platform;
+    const { platform, settings, logs, quorum, controller } = options;
+    const { clock, random } = platform;
     const { metadata } = quorum;
     const image = () => metadata.image;
     this.#options = options;
@@ -95,28 +101,10 @@ export class BrokerRole {
       newId: () => randomUuid(random),
       maxBytes: settings.get('telemetry.max.bytes'),
     });
-    const producerIds = new RpcProducerIdManager(() =>
+    this.producerIds = new RpcProducerIdManager(() =>
       allocateProducerIds(controller, settings.nodeId, brokerEpoch()),
     );
-    this.producerIds = producerIds;
-    const scheduler = new TimeSlicedScheduler(clock);
-    const shared = { settings, clock, replicas, scheduler, image, failed };
-    const groups = new GroupCoordinatorService({
-      ...shared,
-      random,
-      offload: platform.offload,
-      logger: log.with({ module: 'group' }),
-    });
-    this.groups = groups;
-    this.transactions = new TransactionCoordinatorService({
-      ...shared,
-      clients,
-      logger: log.with({ module: 'transaction' }),
-      purgatory,
-      groups,
-      takeProducerId: () => producerIds.nextIfAvailable(),
-    });
-    this.#shareOptions = { ...options, ...shared, groups, purgatory, logger: log };
+    this.#scheduler = new TimeSlicedScheduler(clock);
 
     logs.onFolderOffline(({ path }) => {
       replicas.folderFailed(path);
@@ -125,13 +113,50 @@ export class BrokerRole {
     metadata.subscribe((newImage, delta) => this.#onMetadataUpdate(newImage, delta));
   }
 
+  /** The first use loads the code of the group coordinator. */
+  get groups(): Groups.GroupCoordinatorService {
+    if (this.#groups !== undefined) return this.#groups;
+    const { GroupCoordinatorService }: typeof Groups = require('./coordination/groups');
+    this.#groups = new GroupCoordinatorService(this.#coordinatorOptions('group'));
+    if (this.#hasStoppedCoordinators) this.#groups.close();
+    return this.#groups;
+  }
+
+  /** The first use loads the code of the transaction coordinator. */
+  get transactions(): Transactions.TransactionCoordinatorService {
+    if (this.#transactions !== undefined) return this.#transactions;
+    const loaded: typeof Transactions = require('./coordination/transactions');
+    this.#transactions = new loaded.TransactionCoordinatorService({
+      ...this.#coordinatorOptions('transaction'),
+      groups: this.groups,
+      takeProducerId: () => this.producerIds.nextIfAvailable(),
+    });
+    if (this.#hasStoppedCoordinators) this.#transactions.close();
+    return this.#transactions;
+  }
+
   /** The first use loads the code of share groups. */
   get share(): Share.ShareService {
     if (this.#share !== undefined) return this.#share;
     const { ShareService }: typeof Share = require('./share/share-service');
-    const logger = this.#shareOptions.logger.with({ module: 'share' });
-    this.#share = new ShareService({ ...this.#shareOptions, logger });
+    this.#share = new ShareService({ ...this.#coordinatorOptions('share'), groups: this.groups });
     return this.#share;
+  }
+
+  #coordinatorOptions(module: string) {
+    const { platform, quorum } = this.#options;
+    const { clock, random, offload, log } = platform;
+    return {
+      ...this.#options,
+      clock,
+      random,
+      offload,
+      logger: log.with({ module }),
+      replicas: this.replicas,
+      purgatory: this.purgatory,
+      scheduler: this.#scheduler,
+      image: () => quorum.metadata.image,
+    };
   }
 
   /** Undefined while nothing has used share groups on this broker. */
@@ -188,8 +213,9 @@ export class BrokerRole {
   }
 
   stopCoordinators(): void {
-    this.groups.close();
-    this.transactions.close();
+    this.#hasStoppedCoordinators = true;
+    this.#groups?.close();
+    this.#transactions?.close();
     this.#share?.close();
   }
 
@@ -211,13 +237,16 @@ export class BrokerRole {
     this.#isInImage = true;
     const changes = isFirst ? diff(MetadataImage.empty, image) : delta;
     this.#updateCordons(image);
+    // A coordinator must see its partitions come and go, even if no client asks for it.
+    const has = (topic: string): boolean => image.topicByName(topic) !== undefined;
+    const groups = has(OFFSETS_TOPIC) ? this.groups : this.#groups;
+    const transactions = has(TRANSACTIONS_TOPIC) ? this.transactions : this.#transactions;
     this.replicas.apply(image, changes);
     this.#fetchers.apply(image, changes);
-    this.groups.onMetadataUpdate(image, changes);
+    groups?.onMetadataUpdate(image, changes);
     this.clientMetrics.onMetadataUpdate(image, changes);
-    this.transactions.coordinator.onMetadataUpdate(image, changes);
-    const hasShareState = image.topicByName(SHARE_STATE_TOPIC) !== undefined;
-    (hasShareState ? this.share : this.#share)?.onMetadataUpdate(image, changes);
+    transactions?.coordinator.onMetadataUpdate(image, changes);
+    (has(SHARE_STATE_TOPIC) ? this.share : this.#share)?.onMetadataUpdate(image, changes);
   }
 
   #updateCordons({ metadataVersion }: MetadataImage): void {

@@ -1,17 +1,32 @@
 /** The program of the worker thread. */
 import { exportTask, scanTask } from '../admin/browse/scan';
 import { parseLinesTask } from '../admin/message-json';
+import { computeTargetsTask } from '../group/consumer/assignors/compute';
 import type * as Shares from '../group/share/assignor';
 import type * as Tasks from '../group/streams/sticky';
 import { serveOffload } from '../platform/offload-worker';
 import type { OffloadTask } from '../platform/platform';
+import { matchTask } from '../protocol/patterns';
 import { collectIfDue } from '../protocol/records/compression/garbage';
 import { prepareBoundedZstd } from '../protocol/records/compression/zstd';
+import { downConvertTask } from '../protocol/records/message-set';
+import { validateAppendTask } from '../protocol/records/validate';
 import type * as Letters from '../share/dead-letters';
-import { offloadTasks } from './offload-tasks';
+import { collectKeysTask, filterRecordsTask } from '../storage/cleaner/record-filter';
+import { findRecordTask } from '../storage/log/read';
 
-// The tasks of the console are not in `offloadTasks`, because every broker loads that file.
-const tasks = [...offloadTasks, scanTask, exportTask, parseLinesTask];
+const tasks: readonly OffloadTask<never, unknown>[] = [
+  computeTargetsTask,
+  collectKeysTask,
+  filterRecordsTask,
+  validateAppendTask,
+  downConvertTask,
+  findRecordTask,
+  matchTask,
+  scanTask,
+  exportTask,
+  parseLinesTask,
+];
 
 /** The code of share groups and streams groups loads with the first task that needs it. */
 function groupTasks(): OffloadTask<never, unknown>[] {

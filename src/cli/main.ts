@@ -2,7 +2,6 @@
 import type { ImportYargs } from './commands';
 import { startCommand } from './commands/start';
 import { parseStart } from './commands/start-options';
-import { containerCommand } from './container/command';
 import { KAFKA_TOOLS } from './kafka-tools';
 import { reportFailure } from './output';
 
@@ -25,7 +24,8 @@ async function run(args: readonly string[], importYargs: ImportYargs): Promise<v
     return;
   }
   if (args[0] === 'container') {
-    await containerCommand(args.slice(1));
+    const container: typeof import('./container/command') = require('./container/command');
+    await container.containerCommand(args.slice(1));
     return;
   }
   if (args[0] === 'rpk') {

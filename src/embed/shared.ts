@@ -1,5 +1,5 @@
 /** What `startBroker` and `startCluster` have in common: options, and fields of their results. */
-import { workerFile } from '../broker/offload-tasks';
+import { workerFile } from '../broker/worker-file';
 import { nodePlatform } from '../platform/node';
 import { BOOLEAN, integer, isObject, NAME, oneOf, rule } from '../testing/helpers/arguments';
 import type { ClientSecurity, TopicOptions } from '../testing/types';

@@ -51,6 +51,34 @@ interface NativeHandle {
 
 type Accept = (link: Link) => LinkOwner;
 
+/** The IP versions of the addresses on which brokers usually listen. */
+const USUAL_ADDRESSES = new Map([
+  ['127.0.0.1', 4],
+  ['0.0.0.0', 4],
+  ['::1', 6],
+  ['::', 6],
+]);
+
+/** The step of `listen` that opens the socket. Node.js keeps this old name for other packages. */
+interface WithListenStep {
+  _listen2?(address: string, port: number, ipVersion: number, backlog: number): void;
+}
+
+/**
+ * Before it opens a socket, `listen` loads `node:cluster` and compiles a pattern for IPv6
+ * addresses. That takes a tenth of a broker's start, and the usual addresses need neither.
+ */
+function startListening(server: net.Server & WithListenStep, { host, port }: ListenOptions): void {
+  const ipVersion = USUAL_ADDRESSES.get(host);
+  const isNode = process.versions.bun === undefined && process.versions.deno === undefined;
+  if (isNode && ipVersion !== undefined && server._listen2 !== undefined) {
+    server._listen2(host, port, ipVersion, BACKLOG);
+  } else {
+    // Exclusive: workers of `node:cluster` must not share the port of their brokers.
+    server.listen({ host, port, backlog: BACKLOG, exclusive: true });
+  }
+}
+
 class NodeNetwork implements Network {
   readonly #log: Logger;
   readonly #keepsProcessAlive: boolean;
@@ -74,20 +102,17 @@ class NodeNetwork implements Network {
       options.tls === undefined ? this.#plainServer(accept) : this.#tlsServer(options.tls, accept);
     return new Promise((resolve, reject) => {
       server.once('error', reject);
-      // Exclusive: workers of `node:cluster` must not share the port of their brokers.
-      server.listen(
-        { host: options.host, port: options.port, backlog: BACKLOG, exclusive: true },
-        () => {
-          server.off('error', reject);
-          // Usually no file descriptor is free. The listener accepts connections again later.
-          server.on('error', (error) =>
-            this.#log.recurring('warn', 'cannot accept connection', { error }, error.message),
-          );
-          if (!this.#keepsProcessAlive) server.unref();
-          const address = server.address() as net.AddressInfo;
-          resolve({ host: address.address, port: address.port, close: () => closeServer(server) });
-        },
-      );
+      server.once('listening', () => {
+        server.off('error', reject);
+        // Usually no file descriptor is free. The listener accepts connections again later.
+        server.on('error', (error) =>
+          this.#log.recurring('warn', 'cannot accept connection', { error }, error.message),
+        );
+        if (!this.#keepsProcessAlive) server.unref();
+        const address = server.address() as net.AddressInfo;
+        resolve({ host: address.address, port: address.port, close: () => closeServer(server) });
+      });
+      startListening(server, options);
     });
   }
 

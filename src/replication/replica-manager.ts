@@ -212,10 +212,11 @@ export class ReplicaManager {
 
   all(): IterableIterator<Partition> {
     this.#toOpen.runAll();
-    return this.#opened();
+    return this.opened();
   }
 
-  *#opened(): IterableIterator<Partition> {
+  /** Without the new partitions that still wait for their turn. */
+  *opened(): IterableIterator<Partition> {
     for (const partitions of this.#topics.values()) yield* partitions.values();
   }
 
@@ -287,7 +288,7 @@ export class ReplicaManager {
 
   /** A log folder failed. Its partitions respond with KAFKA_STORAGE_ERROR from now on. */
   folderFailed(path: string): void {
-    for (const partition of this.#opened()) {
+    for (const partition of this.opened()) {
       if (partition.log?.folder.path !== path) continue;
       partition.goOffline();
       this.#notify('removed', partition);
@@ -373,7 +374,7 @@ export class ReplicaManager {
       this.#isrTimer = undefined;
       const nowMs = clock.monotonicMs();
       let hasFollowers = false;
-      for (const partition of this.#opened()) {
+      for (const partition of this.opened()) {
         const { leaderState } = partition;
         if (leaderState === undefined || leaderState.isr.size < 2) continue;
         hasFollowers = true;

@@ -35,3 +35,8 @@ export class OffsetsOutOfOrderError extends Error {
 export class FolderLockedError extends OperatorError {
   override readonly name = 'FolderLockedError';
 }
+
+/** The log was truncated, closed or is no longer compacted, or the broker is stopping. */
+export class CleaningAbortedError extends Error {
+  override readonly name = 'CleaningAbortedError';
+}

@@ -58,12 +58,12 @@ test('NODE_DISABLE_COMPILE_CACHE turns the cache off', () => {
   expect(caches()).toEqual([]);
 });
 
-describe('the lazy half', () => {
+describe('a lazy part', () => {
   function installLazy(letter: string): void {
-    const main = `module.exports = { main: () => require('./command.lazy.js')() };`;
+    const main = `module.exports = { main: () => require('./command.part.js')() };`;
     const lazy = `module.exports = () => process.stdout.write('${letter}');`;
     writeFileSync(join(folder, 'command.js'), `${main}\n// ${'m'.repeat(64)}`);
-    writeFileSync(join(folder, 'command.lazy.js'), `${lazy}\n// ${letter.repeat(64)}`);
+    writeFileSync(join(folder, 'command.part.js'), `${lazy}\n// ${letter.repeat(64)}`);
   }
 
   test("has a cache of its own, which all of Kafka's scripts share", () => {
@@ -75,7 +75,7 @@ describe('the lazy half', () => {
     expect(caches().map((path) => statSync(path).ino)).toEqual(written);
   });
 
-  test('does not run old code if only this half has changed', () => {
+  test('does not run old code if only this part has changed', () => {
     installLazy('a');
     start();
     installLazy('b');

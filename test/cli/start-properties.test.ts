@@ -1,5 +1,5 @@
-import { workerFile } from '../../src/broker/offload-tasks';
 import { startNode } from '../../src/broker/start-node';
+import { workerFile } from '../../src/broker/worker-file';
 import { runAdmin } from '../../src/cli/admin/run';
 import { TOPICS } from '../../src/cli/admin/topics';
 import type { StartOptions } from '../../src/cli/commands/start-options';

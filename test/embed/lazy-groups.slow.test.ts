@@ -30,10 +30,10 @@ const loaded = (kind: RegExp): string[] =>
 const SHARE = /share(?!d)/;
 const STREAMS = /streams/;
 
-test.each(['index', 'command', 'offload-worker'])('dist/%s.js has none of this code', (name) => {
+test.each(['library', 'command', 'offload-worker'])('dist/%s.js has none of this code', (name) => {
   const { sources } = JSON.parse(readFileSync(join(DIST, `${name}.js.map`), 'utf8'));
   const paths = (sources as string[]).flatMap((path) => path.match(/^\.\.\/src\/(.*)/)?.[1] ?? []);
-  expect(paths).toContain('group/consumer/assignors/compute.ts');
+  expect(paths).toContain('protocol/records/validate.ts');
   const ofGroups = paths.filter((path) => SHARE.test(path) || STREAMS.test(path));
   expect(ofGroups.filter((path) => !DECLARATIONS.test(path))).toEqual([]);
 });

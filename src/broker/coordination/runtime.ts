@@ -86,10 +86,7 @@ export class CoordinatorRuntime<
   readonly #terms = new Map<number, Term<D, RecordOf<Table>, S, N>>();
   readonly #stopListening: () => void;
 
-  /**
-   * Create this after the `ReplicaManager` has subscribed to metadata images, and before the first
-   * one.
-   */
+  /** It takes over the partitions that are open, and learns of the others when they are opened. */
   constructor(options: CoordinatorRuntimeOptions<D, Table, S, N>) {
     const { topic, table, context } = options;
     this.#options = options;
@@ -98,7 +95,7 @@ export class CoordinatorRuntime<
     this.#partitions = new KeyPartitions(topic.name, context.image);
     const onChange = (partition: Partition): void => this.#onPartitionChange(partition);
     this.#stopListening = context.replicas.addListener({ changed: onChange, removed: onChange });
-    for (const partition of context.replicas.all()) onChange(partition);
+    for (const partition of context.replicas.opened()) onChange(partition);
   }
 
   partitionFor(key: string): number | undefined {

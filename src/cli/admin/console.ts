@@ -1,5 +1,5 @@
 /** `ottla console`: serves the web console for any Kafka cluster, until a signal stops it. */
-import { workerFile } from '../../broker/offload-tasks';
+import { workerFile } from '../../broker/worker-file';
 import { nodePlatform } from '../../platform/node';
 import { prepareZstd } from '../../protocol/records/compression/zstd';
 import { HTTP_PORT } from '../../settings/http-port';

@@ -6,7 +6,7 @@ import { isatty } from 'node:tty';
 import { parseArgs } from 'node:util';
 import { errorMessage, systemErrorCode } from '../../base/system-error';
 import { clientProperties } from '../../broker/client-access';
-import { workerFile } from '../../broker/offload-tasks';
+import { workerFile } from '../../broker/worker-file';
 import { keepProcessAlive } from '../../platform/keep-alive';
 import { nodePlatform } from '../../platform/node';
 import { writeClientFiles } from '../client-files';

@@ -5,8 +5,8 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import type { KafkaNode } from '../../broker/node';
-import { workerFile } from '../../broker/offload-tasks';
 import { type StartNodeOptions, startNode } from '../../broker/start-node';
+import { workerFile } from '../../broker/worker-file';
 import { nodePlatform } from '../../platform/node';
 import type { Logger } from '../../platform/platform';
 import { preferFastestCrc32c } from '../../protocol/records/crc32c';

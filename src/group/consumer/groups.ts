@@ -11,7 +11,7 @@ import {
   type SyncRequest,
   syncError,
 } from '../classic/messages';
-import { describeError } from '../epochs/groups';
+import { describeError } from '../epochs/describe-error';
 import { RevokingGroups } from '../epochs/revoking';
 import { JOIN_EPOCH, TIMEOUT_CAUSES } from '../epochs/sessions';
 import type { Caller, GroupDecision, GroupNow } from '../group';

@@ -6,7 +6,8 @@ import type { ShareGroupDescribe } from '../../protocol/apis/share-group-describ
 import { ShareGroupHeartbeat } from '../../protocol/apis/share-group-heartbeat';
 import { ApiError, type ErrorCode, Errors } from '../../protocol/errors';
 import type { Element } from '../../protocol/schema';
-import { describeError, EpochGroups } from '../epochs/groups';
+import { describeError } from '../epochs/describe-error';
+import { EpochGroups } from '../epochs/groups';
 import { withNames } from '../epochs/partitions';
 import { JOIN_EPOCH, restartSession, TIMEOUT_CAUSES } from '../epochs/sessions';
 import type { Caller, GroupDecision, GroupNow } from '../group';

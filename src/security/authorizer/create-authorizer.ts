@@ -4,7 +4,7 @@ import { OperatorError } from '../../base/operator-error';
 import type { Logger } from '../../platform/platform';
 import { securityProtocolOf } from '../../settings/listeners';
 import type { Settings } from '../../settings/settings';
-import { StandardAuthorizer } from './authorizer';
+import type { StandardAuthorizer } from './authorizer';
 
 const STANDARD = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer';
 /** The names of the authorizers that stored their ACLs in ZooKeeper. Their rules were the same. */
@@ -24,7 +24,8 @@ export function createAuthorizer(
     throw new OperatorError(`authorizer.class.name is ${name}: set it to ${STANDARD}.`);
   }
   const [controllers] = settings.get('controller.listener.names');
-  return new StandardAuthorizer({
+  const loaded: typeof import('./authorizer') = require('./authorizer');
+  return new loaded.StandardAuthorizer({
     areNodesAnonymous:
       controllers !== undefined && securityProtocolOf(settings, controllers) === 'PLAINTEXT',
     superUsers: readSuperUsers(settings.get('super.users')),

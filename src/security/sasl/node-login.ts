@@ -4,8 +4,8 @@ import type { Platform } from '../../platform/platform';
 import { securityProtocolOf, usesSasl } from '../../settings/listeners';
 import type { Settings } from '../../settings/settings';
 import { jaasSetting, parseJaasConfig } from './jaas';
-import { type TokenPlatform, tokenLogin } from './oauthbearer/token-login';
-import { passwordClient, type SaslClient } from './sasl-client';
+import type { TokenPlatform } from './oauthbearer/token-login';
+import type { SaslClient } from './sasl-client';
 
 type LoginPlatform = TokenPlatform & Pick<Platform, 'random'>;
 
@@ -59,12 +59,16 @@ function readLogin(
   const text = settings.get('sasl.jaas.config');
   const options =
     text === null ? new Map<string, string>() : parseJaasConfig(setting, text, module).options;
-  if (mechanism === 'OAUTHBEARER') return tokenLogin(settings, setting, options, platform);
+  if (mechanism === 'OAUTHBEARER') {
+    const oauth: typeof import('./oauthbearer/token-login') = require('./oauthbearer/token-login');
+    return oauth.tokenLogin(settings, setting, options, platform);
+  }
   const [username, password] = [options.get('username'), options.get('password')];
   if (username === undefined || password === undefined) {
     throw new OperatorError(
       `This node needs a username and password to log in to other nodes: add them to ${setting}.`,
     );
   }
+  const { passwordClient }: typeof import('./sasl-client') = require('./sasl-client');
   return () => passwordClient(mechanism, { username, password }, platform.random) as SaslClient;
 }

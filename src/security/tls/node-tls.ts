@@ -7,7 +7,7 @@ import {
   usesTls,
 } from '../../settings/listeners';
 import type { Settings } from '../../settings/settings';
-import { ListenerTls, type TlsListener, type TlsPlatform } from './listener-tls';
+import type { ListenerTls, TlsListener, TlsPlatform } from './listener-tls';
 
 export class NodeTls {
   readonly #listeners = new Map<string, ListenerTls>();
@@ -55,8 +55,10 @@ export class NodeTls {
 
   #load(listener: TlsListener): ListenerTls | undefined {
     if (!usesTls(listener.protocol)) return undefined;
+    const loaded: typeof import('./listener-tls') = require('./listener-tls');
     const tls =
-      this.ofListener(listener.name) ?? new ListenerTls(this.platform, this.settings, listener);
+      this.ofListener(listener.name) ??
+      new loaded.ListenerTls(this.platform, this.settings, listener);
     this.#listeners.set(listener.name, tls);
     return tls;
   }

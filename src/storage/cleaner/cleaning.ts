@@ -12,7 +12,7 @@ import { WorkerLostError } from '../../platform/worker-lost-error';
 import { walkBatches } from '../../protocol/records/batches';
 import { asBuffer } from '../../protocol/records/bytes';
 import type { StorageContext } from '../context';
-import { CorruptLogError } from '../errors';
+import { CleaningAbortedError, CorruptLogError } from '../errors';
 import { SEGMENT_SUFFIXES, segmentPath } from '../files/names';
 import { retryWhileTooManyOpenFiles } from '../files/sync';
 import type { Log } from '../log/log';
@@ -35,11 +35,6 @@ export interface CleaningTools {
   readonly writeCheckpoints: (log: Log) => Promise<void>;
   /** The broker is stopping, or the log has begun to move to another folder. */
   readonly isStopped: () => boolean;
-}
-
-/** The log was truncated, closed or is no longer compacted, or the broker is stopping. */
-export class CleaningAbortedError extends Error {
-  override readonly name = 'CleaningAbortedError';
 }
 
 export class Cleaning {

@@ -11,9 +11,9 @@ import type { Offload, Timer } from '../../platform/platform';
 import { WorkerLostError } from '../../platform/worker-lost-error';
 import type { Settings } from '../../settings/settings';
 import type { StorageContext } from '../context';
-import { StorageError } from '../errors';
+import { CleaningAbortedError, StorageError } from '../errors';
 import type { Log } from '../log/log';
-import { Cleaning, CleaningAbortedError } from './cleaning';
+import type { Cleaning } from './cleaning';
 import { type SharedOffsetMap, SLOT_BYTES } from './offset-map';
 import { type CleaningPlan, planCleaning } from './plan';
 import { Throttler } from './throttler';
@@ -183,7 +183,9 @@ export class LogCleaner {
       writeCheckpoints: this.#targets.writeCheckpoints,
       isStopped: () => this.#isStopped || this.#targets.isMoving(plan.log),
     };
-    return new Cleaning(tools, plan);
+    // Most brokers for tests never compact a log.
+    const loaded: typeof import('./cleaning') = require('./cleaning');
+    return new loaded.Cleaning(tools, plan);
   }
 
   /** A log cannot have more keys than offsets, so a small log gets a small map. */

@@ -3,7 +3,7 @@
  * assignments (KIP-848). Version 1 adds the protocol of each member (KIP-1099).
  */
 import type { DescribedConsumerGroup } from '../../../group/consumer/description';
-import { describeError } from '../../../group/epochs/groups';
+import { describeError } from '../../../group/epochs/describe-error';
 import { ConsumerGroupDescribe } from '../../../protocol/apis/consumer-group-describe';
 import { ApiError, Errors } from '../../../protocol/errors';
 import { serve } from '../../handler';

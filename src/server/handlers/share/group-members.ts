@@ -1,5 +1,5 @@
 /** ShareGroupHeartbeat 1 and ShareGroupDescribe 1: the members of share groups (KIP-932). */
-import { describeError } from '../../../group/epochs/groups';
+import { describeError } from '../../../group/epochs/describe-error';
 import type { DescribedShareGroup } from '../../../group/share/groups';
 import type { HeartbeatResult, Urgency } from '../../../group/share/heartbeat';
 import type { Clock } from '../../../platform/platform';
