@@ -98,11 +98,13 @@ export function logManagerSettings(
 }
 
 export function serverLimits(settings: Settings): ServerLimits {
+  const zeroCopy = settings.get('ottla.zero.copy.min.bytes');
   const queued = settings.get('queued.max.request.bytes');
   const maxIdleMs = settings.get('connections.max.idle.ms');
   return {
     maxFrameBytes: settings.get('socket.request.max.bytes'),
     maxQueuedBytes: queued > 0 ? queued : QUEUED_MAX_REQUEST_BYTES,
+    minZeroCopyBytes: zeroCopy < 0 ? undefined : zeroCopy,
     maxIdleMs: maxIdleMs < 0 ? Number.POSITIVE_INFINITY : maxIdleMs,
   };
 }

@@ -1,6 +1,7 @@
 /**
  * Files on the real disk. Reads and writes are synchronous, because the page cache answers faster
- * than Node's thread pool (2.5 µs instead of 7 to 8 µs for 1 KiB). Only an fsync is asynchronous.
+ * than Node's thread pool (2.5 µs instead of 7 to 8 µs for 1 KiB). What has to wait for the disk
+ * is asynchronous: an fsync, and loading bytes into the page cache.
  */
 import * as fs from 'node:fs';
 import { dirname, resolve } from 'node:path';
@@ -36,6 +37,7 @@ export function nodeDisk(
   };
   const system: SystemDisk = {
     descriptorLimit: descriptors.limit,
+    hasPageCache: true,
     syncDurations,
     resolve: (path) => resolve(path),
     onShortage: (relieve) => descriptors.onShortage(relieve),
@@ -127,6 +129,9 @@ class NodeFile implements ClosableFile {
   /** Fails forever after one failure, because the kernel may have dropped the unwritten data. */
   readonly #sync: () => Promise<void>;
   #waitingSyncs = 0;
+  #runningLoads = 0;
+  /** Undefined until the first `sendTo`. */
+  #isSafeToSend: boolean | undefined;
   #isClosed = false;
   /** Set if `closeNow` did the work of the waiting fsyncs. */
   #lastSync: { readonly error: unknown } | undefined;
@@ -145,6 +150,37 @@ class NodeFile implements ClosableFile {
   read(into: Uint8Array, offset: number, length: number, position: number): number {
     this.#assertOpen();
     return fs.readSync(this.#descriptor, into, offset, length, position);
+  }
+
+  async load(position: number, length: number): Promise<void> {
+    this.#assertOpen();
+    this.#runningLoads += 1;
+    try {
+      const libc = length >= MIN_LOAD_WITHOUT_COPY_BYTES ? loadSendfile().libc : undefined;
+      if (await libc?.load(this.#descriptor, position, length)) return;
+      for (let at = 0; at < length && !this.#isClosed; at += DISCARDED_BYTES) {
+        const count = Math.min(DISCARDED_BYTES, length - at);
+        await readAndDiscard(this.#descriptor, position + at, count);
+      }
+    } finally {
+      this.#runningLoads -= 1;
+      this.#closeIfUnused();
+    }
+  }
+
+  sendTo(socket: number, position: number, length: number): number | undefined {
+    this.#assertOpen();
+    const { libc, isSafeToSend } = loadSendfile();
+    this.#isSafeToSend ??= isSafeToSend(this.#descriptor);
+    if (libc === undefined || !this.#isSafeToSend) return undefined;
+    return Math.max(0, libc.sendfile(socket, this.#descriptor, position, length));
+  }
+
+  unshare(position: number): void {
+    this.#assertOpen();
+    if (process.platform !== 'linux' || position === 0) return;
+    const { unshare }: typeof import('./unshare') = require('./unshare');
+    unshare(this.#descriptor, position);
   }
 
   write(parts: readonly Uint8Array[], position: number): void {
@@ -181,9 +217,9 @@ class NodeFile implements ClosableFile {
 
   closeNow(): void {
     this.close();
-    if (this.#waitingSyncs === 0 || this.#lastSync !== undefined) return;
+    if (!this.#isBusy() || this.#lastSync !== undefined) return;
     try {
-      fs.fdatasyncSync(this.#descriptor);
+      if (this.#waitingSyncs > 0) fs.fdatasyncSync(this.#descriptor);
       this.#lastSync = { error: null };
     } catch (error) {
       this.#lastSync = { error };
@@ -219,10 +255,14 @@ class NodeFile implements ClosableFile {
     }
   }
 
-  /** Waits for a pending fsync, which would otherwise run on a closed descriptor. */
+  /** Waits for fsyncs and loads, which would otherwise run on a closed descriptor. */
   #closeIfUnused(): void {
-    if (!this.#isClosed || this.#waitingSyncs > 0 || this.#lastSync !== undefined) return;
+    if (!this.#isClosed || this.#isBusy() || this.#lastSync !== undefined) return;
     fs.closeSync(this.#descriptor);
+  }
+
+  #isBusy(): boolean {
+    return this.#waitingSyncs > 0 || this.#runningLoads > 0;
   }
 
   #fdatasync(): Promise<void> {
@@ -238,6 +278,27 @@ class NodeFile implements ClosableFile {
       else end(null);
     });
   }
+}
+
+let sendfile: typeof import('./sendfile') | undefined;
+
+function loadSendfile(): typeof import('./sendfile') {
+  sendfile ??= require('./sendfile');
+  return sendfile as typeof import('./sendfile');
+}
+
+/** Below this size, a copy costs less than a call of the C library. */
+const MIN_LOAD_WITHOUT_COPY_BYTES = 256 * 1024;
+const DISCARDED_BYTES = 512 * 1024;
+/** Nobody looks at these bytes, so all threads can write to them at once. */
+let discarded: Buffer | undefined;
+
+function readAndDiscard(descriptor: number, position: number, length: number): Promise<void> {
+  discarded ??= Buffer.allocUnsafeSlow(DISCARDED_BYTES);
+  const into = discarded;
+  return new Promise((resolve, reject) => {
+    fs.read(descriptor, into, 0, length, position, (error) => (error ? reject(error) : resolve()));
+  });
 }
 
 const smallFile = Buffer.allocUnsafeSlow(4096);

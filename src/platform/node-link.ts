@@ -8,7 +8,7 @@ import type { Socket } from 'node:net';
 import timers from 'node:timers';
 import { asError, systemErrorCode } from '../base/system-error';
 import type { AcceptBursts } from './accept-bursts';
-import type { Link, LinkOwner, Logger } from './platform';
+import type { FileSender, Link, LinkOwner, Logger } from './platform';
 
 const { setImmediate } = timers;
 const { writeSync } = fs;
@@ -94,16 +94,25 @@ export class NodeLink implements Link {
 
   /** Writes to the descriptor, which costs much less CPU time than a write to Node's stream. */
   tryWrite(bytes: Uint8Array, length: number): number {
-    const socket = this.#socket;
-    // After `destroy`, the system may have given the number to another file.
-    if (this.#descriptor < 0 || socket === undefined || socket.destroyed) return 0;
-    if (this.#hasEnded || socket.writableLength > 0) return 0;
+    if (!this.#mayUseDescriptor()) return 0;
     try {
       return writeSync(this.#descriptor, bytes, 0, length);
     } catch (error) {
-      if (systemErrorCode(error) !== 'EAGAIN') socket.destroy(asError(error));
+      if (systemErrorCode(error) !== 'EAGAIN') this.#socket?.destroy(asError(error));
       return 0;
     }
+  }
+
+  trySendFile(file: FileSender, position: number, length: number): number | undefined {
+    if (this.#descriptor < 0) return undefined;
+    return this.#mayUseDescriptor() ? file.sendTo(this.#descriptor, position, length) : 0;
+  }
+
+  #mayUseDescriptor(): boolean {
+    const socket = this.#socket;
+    // After `destroy`, the system may have given the number to another file.
+    if (this.#descriptor < 0 || socket === undefined || socket.destroyed) return false;
+    return !this.#hasEnded && socket.writableLength === 0;
   }
 
   pause(): void {

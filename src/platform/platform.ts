@@ -97,6 +97,8 @@ export interface Disk {
    * is no limit or it is unknown.
    */
   readonly descriptorLimit: number;
+  /** Whether a read can have to wait for the disk. Then the files have `load`. */
+  readonly hasPageCache?: boolean | undefined;
   /** Of the fsyncs of files. Only real disks have it. */
   readonly syncDurations?: Readonly<SyncDurations> | undefined;
   /**
@@ -181,6 +183,15 @@ export interface DiskFile {
   readonly path: string;
   /** Reads up to `length` bytes to `offset` of `into`. Returns the number of bytes read. */
   read(into: Uint8Array, offset: number, length: number, position: number): number;
+  /**
+   * Brings bytes into the page cache without blocking, so that reading them is fast for a while.
+   * The file may be closed meanwhile. Rejects as `read` would throw.
+   */
+  load?(position: number, length: number): Promise<void>;
+  /** For `Link.trySendFile`. */
+  sendTo?: FileSender['sendTo'];
+  /** Call it before `truncate(position)`, if `sendTo` may have sent later bytes of this file. */
+  unshare?(position: number): void;
   /** Writes all parts in order. If it throws, some bytes may have been written. */
   write(parts: readonly Uint8Array[], position: number): void;
   truncate(length: number): void;
@@ -192,6 +203,15 @@ export interface DiskFile {
   sync(): Promise<void>;
   /** A running fsync still completes. Can be called twice. */
   close(): void;
+}
+
+export interface FileSender {
+  /**
+   * Passes up to `length` bytes to the descriptor of a socket without copying them. Returns how
+   * many it took: 0 if the socket is full or something has failed. Returns undefined if the bytes
+   * of this file must be copied. It blocks if they are not in the page cache.
+   */
+  sendTo(socket: number, position: number, length: number): number | undefined;
 }
 
 export interface DiskLock {
@@ -295,6 +315,11 @@ export interface Link {
    * possibly 0; use `write` for the rest. The caller can reuse the bytes that were taken.
    */
   tryWrite?(bytes: Uint8Array, length: number): number;
+  /**
+   * Like `tryWrite`, for bytes of a file. It reports no errors of the socket or the disk: `write`
+   * and `read` do that. Returns undefined if the bytes must be copied, for example with TLS.
+   */
+  trySendFile?(file: FileSender, position: number, length: number): number | undefined;
   /** The number of bytes that the system has not accepted yet. */
   readonly queuedBytes: number;
   /** Stops reading; `received` is not called until `resume`. */

@@ -153,6 +153,10 @@ class MovableFile implements DiskFile {
     return this.#use().read(into, offset, length, position);
   }
 
+  async load(position: number, length: number): Promise<void> {
+    await this.#use().load?.(position, length);
+  }
+
   write(parts: readonly Uint8Array[], position: number): void {
     this.#use().write(parts, position);
   }

@@ -11,6 +11,7 @@ import type { Clock, Logger } from '../platform/platform';
 import { CorruptLogError, isTooManyOpenFiles, StorageError } from '../storage/errors';
 import { TOO_MANY_OPEN_FILES_RETRY_MS } from '../storage/files/sync';
 import type { LogFolder } from '../storage/folder/log-folder';
+import { loadForRead } from '../storage/log/load';
 import type { Log } from '../storage/log/log';
 import type { LogManager } from '../storage/log-manager';
 import { appendFetched, truncationOffset } from './partition/follower-role';
@@ -122,6 +123,9 @@ export class ReplicaMoves {
       future.latestEpoch === savedEpoch &&
       (future.flushedEndOffset >= log.flushedEndOffset || flushes >= FLUSH_ATTEMPTS);
     while (this.#isCurrent(move)) {
+      const loading = loadForRead(log, Math.max(future.endOffset, log.startOffset), CHUNK_BYTES);
+      if (loading !== undefined) await loading;
+      if (!this.#isCurrent(move)) return;
       if (quota.isQuotaExceeded) {
         await clock.sleep(quota.throttleTimeMs());
         continue;

@@ -15,6 +15,7 @@ import {
   type Watchers,
 } from '../replication/purgatory';
 import { CLUSTER } from '../security/authorizer/operations';
+import { estimateRead, loadForRead } from '../storage/log/load';
 import type { RequestContext } from './context';
 import type { Services } from './services';
 
@@ -26,6 +27,8 @@ export const CONSUMER = -1;
  */
 const ALWAYS_READ = 500;
 const MAX_READ_MS = 10;
+/** A request may load this much from the disk, even if its response is smaller. */
+const MIN_LOAD_BYTES = 8 * 1024 * 1024;
 
 interface ReadOptions extends Pick<ReadRequest, 'upTo' | 'isLeaderRequired'> {
   readonly replicaId: NodeId;
@@ -52,6 +55,8 @@ export class PartitionReader {
   readonly #maxBytes: number;
   readonly #minBytes: number;
   #hasWaited = false;
+  /** `load` has not looked at the partitions from this index on. */
+  #loadedCount = Number.POSITIVE_INFINITY;
   #allowedTopics: Map<string, boolean> | undefined;
 
   constructor(
@@ -66,6 +71,31 @@ export class PartitionReader {
     this.#minBytes = Math.min(options.minBytes, this.#maxBytes);
   }
 
+  /**
+   * Call it before `read`. Returns a promise if that would wait for the disk. It stops after enough
+   * partitions to fill the response twice, because their sizes are estimates.
+   */
+  load(partitions: readonly FetchRequestPartition[]): Promise<unknown> | undefined {
+    let remainingBytes = Math.max(2 * this.#maxBytes, MIN_LOAD_BYTES);
+    let loads: Promise<unknown>[] | undefined;
+    let index = 0;
+    for (; index < partitions.length && remainingBytes > 0; index++) {
+      const wanted = partitions[index] as FetchRequestPartition;
+      const partition = this.find(wanted);
+      const log = typeof partition === 'number' ? undefined : partition.log;
+      if (log === undefined) continue;
+      const from = Number(wanted.fetchOffset);
+      const maxBytes = Math.max(0, Math.min(wanted.maxBytes, this.#maxBytes));
+      if (partitions.length > 1) remainingBytes -= Math.min(maxBytes, estimateRead(log, from));
+      const loading = loadForRead(log, from, maxBytes);
+      if (loading === undefined) continue;
+      loads ??= [];
+      loads.push(loading);
+    }
+    this.#loadedCount = index < partitions.length ? index : Number.POSITIVE_INFINITY;
+    return loads && Promise.all(loads);
+  }
+
   /** The caller must release the slices of the results, unless it calls `wait`. */
   read(partitions: readonly FetchRequestPartition[]): void {
     let remainingBytes = this.#maxBytes;
@@ -74,8 +104,9 @@ export class PartitionReader {
     const { clock } = this.services;
     const untilMs = partitions.length > ALWAYS_READ ? clock.monotonicMs() + MAX_READ_MS : 0;
     this.reads = partitions.map((wanted, index) => {
-      const mayStop = index >= ALWAYS_READ && remainingBytes > 0 && remainingBytes < this.#maxBytes;
-      if (mayStop && clock.monotonicMs() >= untilMs) {
+      const mayStop = remainingBytes > 0 && remainingBytes < this.#maxBytes;
+      const isLate = mayStop && index >= ALWAYS_READ && clock.monotonicMs() >= untilMs;
+      if (isLate || (mayStop && index >= this.#loadedCount)) {
         remainingBytes = 0;
         isFirst = false;
       }

@@ -47,6 +47,8 @@ export interface ServerLimits {
   readonly maxQueuedBytes: number;
   /** `connections.max.idle.ms`; Infinity if idle connections stay open. */
   readonly maxIdleMs: number;
+  /** `ottla.zero.copy.min.bytes`; undefined if all bytes are copied. */
+  readonly minZeroCopyBytes?: number | undefined;
 }
 
 export interface ServerOptions {
@@ -119,6 +121,7 @@ export class Server {
       requestBuffers,
       requestMemory: this.#requestMemory,
       responseBuffers: new BufferPool({ overwrites }),
+      minZeroCopyBytes: limits.minZeroCopyBytes ?? Number.POSITIVE_INFINITY,
       maxRequestBytes: limits.maxFrameBytes,
       maxResponseBytes: () => this.#maxResponseBytes,
       onClosed: (connection) => this.#remove(connection),

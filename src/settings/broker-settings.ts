@@ -1148,6 +1148,9 @@ const ROWS = [
   int('ottla.max.open.files', '2048', 'low',
     'How many segment files stay open; at most half of `ulimit -n`. The others are opened when ' +
     'they are needed.', { valid: atLeast(1) }),
+  int('ottla.zero.copy.min.bytes', '131072', 'low',
+    'If a response has at least this many bytes of a partition, they are sent without a copy; ' +
+    '-1 turns that off. See [performance](performance.md#zero-copy).', { valid: atLeast(-1) }),
   int('ottla.fetch.max.wait.ms', '2147483647', 'low',
     'The longest wait of a consumer for records if there are none, whatever it asks for. It is ' +
     '50 in brokers for tests, so that idle consumers disconnect quickly.', { valid: atLeast(0) }),

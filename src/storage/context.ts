@@ -4,6 +4,7 @@ import type { Clock, Disk, Logger, LogId, Random } from '../platform/platform';
 import { DelayedDeletion } from './files/delayed-deletion';
 import { OpenFiles } from './files/open-files';
 import { IndexCache } from './segment/index-cache';
+import { PageCache } from './segment/page-cache';
 import { ReadBuffer } from './segment/read-buffer';
 
 /** The parts of the platform that storage uses. */
@@ -43,6 +44,8 @@ export class StorageContext {
   readonly openFiles: OpenFiles;
   readonly indexes: IndexCache;
   readonly readBuffer: ReadBuffer;
+  /** Undefined if reads never wait, as with a disk in memory. */
+  readonly pageCache: PageCache | undefined;
   producerIdExpirationMs: number;
   readonly checkpointsChanged: () => void;
   readonly recoveryPointDecreased: () => void;
@@ -58,6 +61,7 @@ export class StorageContext {
     this.#stopClosingFiles = this.disk.onShortage(() => this.openFiles.closeAll());
     this.indexes = new IndexCache(this.disk, options.indexCacheBytes ?? INDEX_CACHE_BYTES);
     this.readBuffer = new ReadBuffer();
+    this.pageCache = this.disk.hasPageCache ? new PageCache(this.clock) : undefined;
     this.#deletion = new DelayedDeletion(this.disk, this.clock, this.log);
     this.producerIdExpirationMs = options.producerIdExpirationMs;
     this.checkpointsChanged = options.onCheckpointsChanged ?? (() => undefined);

@@ -19,6 +19,7 @@ export function processDisk(disk: Disk, nodeProcess: VirtualProcess): Disk {
   };
   return {
     descriptorLimit: disk.descriptorLimit,
+    hasPageCache: disk.hasPageCache,
     syncDurations: disk.syncDurations,
     resolve: (path) => disk.resolve(path),
     onShortage: (relieve) => {
@@ -62,6 +63,7 @@ function processFile(
     path: file.path,
     read: (into, offset, length, position) =>
       ifAlive(() => file.read(into, offset, length, position)),
+    load: (position, length) => later(nodeProcess, async () => file.load?.(position, length)),
     write: (parts, position) => ifAlive(() => file.write(parts, position)),
     truncate: (length) => ifAlive(() => file.truncate(length)),
     length: () => ifAlive(() => file.length()),

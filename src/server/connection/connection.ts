@@ -26,7 +26,7 @@ import type { Session } from '../session';
 import type { InFlightRequest, RequestConnection } from './in-flight-request';
 import type { RequestMemoryPool } from './memory-pool';
 import { detectProtocol } from './protocol-detection';
-import { SendQueue } from './send-queue';
+import { SendQueue, type SendQueueOptions } from './send-queue';
 
 /** Requests of one connection that may wait for their responses at the same time. */
 const MAX_IN_FLIGHT = 1000;
@@ -38,7 +38,7 @@ const MAX_REQUESTS_PER_TURN = 64;
 const MAX_TURN_MS = 10;
 
 /** What all connections of a server share. */
-export interface ConnectionDependencies {
+export interface ConnectionDependencies extends SendQueueOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly network: Pick<Network, 'isAccepting'>;
@@ -47,8 +47,6 @@ export interface ConnectionDependencies {
   /** For requests that are incomplete or have to wait. */
   readonly requestBuffers: BufferPool;
   readonly requestMemory: RequestMemoryPool;
-  /** For records read from files. */
-  readonly responseBuffers: BufferPool;
   /** `socket.request.max.bytes`. */
   readonly maxRequestBytes: number;
   /**
@@ -95,12 +93,12 @@ export class Connection implements LinkOwner, RequestConnection {
     private readonly tls?: Pick<ListenerTls, 'principalOf'>,
   ) {
     this.#isHandshaking = tls !== undefined;
-    const { readBuffer, requestBuffers, responseBuffers, maxRequestBytes, clock } = dependencies;
+    const { readBuffer, requestBuffers, maxRequestBytes, clock } = dependencies;
     this.#frames = new FrameAssembler(
       { shared: readBuffer, buffers: requestBuffers, maxFrameBytes: maxRequestBytes },
       this,
     );
-    this.#sendQueue = new SendQueue(link, responseBuffers, (error) => this.#onSent(error));
+    this.#sendQueue = new SendQueue(link, dependencies, (error) => this.#onSent(error));
     this.#lastActiveMs = clock.monotonicMs();
     this.#countedUntilMs = this.#lastActiveMs;
   }

@@ -1,10 +1,11 @@
 /**
  * The bytes and file slices that a connection still has to send, in order. It reads at most 1 MiB
  * of a file ahead of the socket, and joins small parts because each write costs about 5 µs.
+ * Large slices go from the page cache to the socket without a copy, if the system can do that.
  */
 import { types } from 'node:util';
 import { asError } from '../../base/system-error';
-import type { Link } from '../../platform/platform';
+import type { Clock, Link } from '../../platform/platform';
 import type { BufferPool } from '../../protocol/buffer-pool';
 import { copyBytes } from '../../protocol/codec/parts';
 import type { Part } from '../../protocol/schema';
@@ -19,6 +20,19 @@ const SMALL_CHUNK_BYTES = 64 * 1024;
 const JOIN_BYTES = 64 * 1024;
 /** Writes that leave no more than this in the socket's queue need no callback. */
 const MAX_BYTES_WITHOUT_CALLBACK = 8 * 1024;
+/** Smaller slices are in the page cache, because the handler has just looked at their batches. */
+const MIN_LOAD_BYTES = 16 * 1024;
+/** Only an ordinary write can tell when a full socket has room again. This is its size. */
+const WAKE_UP_BYTES = 4096;
+
+/** What the queues of all connections share. */
+export interface SendQueueOptions {
+  readonly clock: Pick<Clock, 'nextTurn'>;
+  /** For records read from files. */
+  readonly responseBuffers: BufferPool;
+  /** `ottla.zero.copy.min.bytes`; Infinity if all bytes are copied. */
+  readonly minZeroCopyBytes: number;
+}
 
 /** The log was truncated before its bytes were sent. The response cannot be completed. */
 class TruncatedFileError extends Error {
@@ -31,16 +45,23 @@ export class SendQueue {
   #first = 0;
   #sent = 0;
   #waitingBytes = 0;
-  /** File bytes were written to the socket, and it has not sent them yet. */
-  #isSendingFile = false;
+  /** It waits until the socket has sent file bytes, for the disk, or for the next turn. */
+  #isWaiting = false;
+  /** It has just waited for the disk, so it reads the next chunk without asking again. */
+  #hasLoaded = false;
   #isClosed = false;
+  #minZeroCopyBytes: number;
+  readonly #buffers: BufferPool;
 
   constructor(
     private readonly link: Link,
-    private readonly buffers: BufferPool,
+    private readonly options: SendQueueOptions,
     /** Called after bytes were sent, or with the error if a file could not be read. */
     private readonly onSent: (error?: Error) => void,
-  ) {}
+  ) {
+    this.#buffers = options.responseBuffers;
+    this.#minZeroCopyBytes = options.minZeroCopyBytes;
+  }
 
   /** Bytes that the operating system has not taken yet. */
   get queuedBytes(): number {
@@ -56,7 +77,7 @@ export class SendQueue {
 
   /** Everything was written to the socket. */
   get isEmpty(): boolean {
-    return this.#waitingBytes === 0 && !this.#isSendingFile;
+    return this.#waitingBytes === 0 && !this.#isWaiting;
   }
 
   /** Adds parts and returns their size. File slices are released when they are sent or dropped. */
@@ -71,15 +92,21 @@ export class SendQueue {
     return bytes;
   }
 
-  /** Sends as much as possible now. */
+  /** Sends as much as possible now, but gives other connections a turn after about 1 MiB. */
   flush(): void {
-    while (!this.#isSendingFile && !this.#isClosed && this.#first < this.#parts.length) {
-      const part = this.#parts[this.#first];
-      if (types.isUint8Array(part) && this.#sent === 0 && !this.#joinsNext(part)) {
+    const bytesAtEndOfTurn = this.#waitingBytes - CHUNK_BYTES;
+    while (!this.#isWaiting && !this.#isClosed && this.#first < this.#parts.length) {
+      const part = this.#parts[this.#first] as Part;
+      if (this.#waitingBytes <= bytesAtEndOfTurn && this.#waitingBytes > JOIN_BYTES) {
+        this.#isWaiting = true;
+        this.options.clock.nextTurn(() => this.#continue());
+      } else if (!types.isUint8Array(part)) {
+        this.#sendSlice(part as FileSlice);
+      } else if (this.#sent === 0 && !this.#joinsNext(part)) {
         this.#advance(part.length);
         this.#writePart(part);
       } else {
-        this.#writeBuffer();
+        this.#writeBuffer(CHUNK_BYTES);
       }
     }
   }
@@ -109,22 +136,71 @@ export class SendQueue {
     return part.length <= JOIN_BYTES && this.#first + 1 < this.#parts.length;
   }
 
-  /** Copies the next parts into one buffer and writes it. */
-  #writeBuffer(): void {
-    const isShort = this.buffers.allocatedBytes >= MAX_BYTES_OF_LARGE_CHUNKS;
-    const limit = Math.min(this.#waitingBytes, isShort ? SMALL_CHUNK_BYTES : CHUNK_BYTES);
-    const buffer = this.buffers.allocate(limit);
+  /** Sends one chunk that begins in this slice, unless it must be loaded from the disk first. */
+  #sendSlice(slice: FileSlice): void {
+    const loading = this.#hasLoaded ? undefined : this.#load(slice);
+    this.#hasLoaded = loading !== undefined;
+    if (loading !== undefined) {
+      this.#isWaiting = true;
+      loading.then(
+        () => this.#continue(),
+        (error) => this.#fail(asError(error)),
+      );
+    } else if (slice.length - this.#sent >= this.#minZeroCopyBytes) {
+      this.#sendWithoutCopy(slice);
+    } else {
+      this.#writeBuffer(CHUNK_BYTES);
+    }
+  }
+
+  #load({ file, position, length }: FileSlice): Promise<unknown> | undefined {
+    if (length < MIN_LOAD_BYTES) return undefined;
+    const end = position + Math.min(length, this.#sent + CHUNK_BYTES);
+    return file.loadBytes(position + this.#sent, end);
+  }
+
+  #sendWithoutCopy(slice: FileSlice): void {
+    const length = Math.min(slice.length - this.#sent, CHUNK_BYTES);
+    let sent: number | undefined;
+    try {
+      sent = this.link.trySendFile?.(slice.file, slice.position + this.#sent, length);
+    } catch (error) {
+      this.#fail(asError(error));
+      return;
+    }
+    if (sent === undefined) {
+      this.#minZeroCopyBytes = Number.POSITIVE_INFINITY;
+      this.#writeBuffer(CHUNK_BYTES);
+      return;
+    }
+    this.#advance(sent);
+    // Usually the socket is full. If something has failed instead, the read or the write reports it.
+    if (sent < length) this.#writeBuffer(WAKE_UP_BYTES);
+  }
+
+  /** Whether a part must begin a chunk of its own, so that `#sendSlice` handles it. */
+  #needsOwnChunk(part: Part): boolean {
+    if (types.isUint8Array(part)) return false;
+    return part.length >= this.#minZeroCopyBytes || this.#load(part as FileSlice) !== undefined;
+  }
+
+  /** Copies up to `maxBytes` of the next parts into one buffer and writes it. */
+  #writeBuffer(maxBytes: number): void {
+    const isShort = this.#buffers.allocatedBytes >= MAX_BYTES_OF_LARGE_CHUNKS;
+    const limit = Math.min(this.#waitingBytes, maxBytes, isShort ? SMALL_CHUNK_BYTES : maxBytes);
+    const buffer = this.#buffers.allocate(limit);
     let filled = 0;
     let hasFileBytes = false;
     while (filled < limit && this.#first < this.#parts.length) {
       const part = this.#parts[this.#first] as Part;
+      if (filled > 0 && this.#needsOwnChunk(part)) break;
       const length = Math.min(part.length - this.#sent, limit - filled);
       if (types.isUint8Array(part)) {
         copyBytes(part, this.#sent, buffer, filled, length);
       } else {
         hasFileBytes = true;
         if (!this.#readSlice(part as FileSlice, buffer, filled, length)) {
-          this.buffers.release(buffer);
+          this.#buffers.release(buffer);
           return;
         }
       }
@@ -133,13 +209,13 @@ export class SendQueue {
     }
     const written = this.link.tryWrite?.(buffer, filled) ?? 0;
     if (written === filled) {
-      this.buffers.release(buffer);
+      this.#buffers.release(buffer);
       return;
     }
     // Only file bytes have to wait for the socket. The others are in memory anyway.
-    this.#isSendingFile = hasFileBytes;
+    this.#isWaiting = hasFileBytes;
     this.link.write(buffer.subarray(written, filled), (error) =>
-      this.#onBufferWritten(buffer, error),
+      this.#onBufferWritten(buffer, hasFileBytes, error),
     );
   }
 
@@ -147,23 +223,34 @@ export class SendQueue {
     try {
       const read = slice.file.read(buffer, at, length, slice.position + this.#sent);
       if (read === length) return true;
-      this.onSent(new TruncatedFileError('the log was truncated while a response was sent'));
+      this.#fail(new TruncatedFileError('the log was truncated while a response was sent'));
     } catch (error) {
-      this.onSent(asError(error));
+      this.#fail(asError(error));
     }
     return false;
+  }
+
+  /** A response lacks bytes now, so nothing more may be sent. */
+  #fail(error: Error): void {
+    this.close();
+    this.onSent(error);
   }
 
   #onWritten(error: Error | undefined): void {
     if (error === undefined && !this.#isClosed) this.onSent();
   }
 
-  #onBufferWritten(buffer: Buffer, error: Error | undefined): void {
-    this.buffers.release(buffer);
-    this.#isSendingFile = false;
-    if (error !== undefined || this.#isClosed) return;
+  #onBufferWritten(buffer: Buffer, hasFileBytes: boolean, error: Error | undefined): void {
+    this.#buffers.release(buffer);
+    if (error === undefined && hasFileBytes) this.#continue();
+    else this.#onWritten(error);
+  }
+
+  #continue(): void {
+    this.#isWaiting = false;
+    if (this.#isClosed) return;
     this.flush();
-    this.onSent();
+    if (!this.#isClosed) this.onSent();
   }
 
   /** Marks `length` more bytes of the first part as sent. */

@@ -16,11 +16,15 @@ import {
   type AcquireRequest,
   SharePartition,
 } from '../../share/share-partition';
+import { loadForRead } from '../../storage/log/load';
 import type { FileSlice } from '../../storage/log/log';
 import type { Activity } from '../activity/activity';
 import { readSpans } from './log-reads';
 import { type Failure, type RecordChanges, StateStore, type StoreContext } from './state-store';
 import { WaitingFetches } from './waiting-fetches';
+
+/** A fetch usually acquires less. The connection loads the rest when it sends it. */
+const LOADED_BYTES = 1024 * 1024;
 
 export interface LeaderContext extends StoreContext {
   readonly activity: Pick<Activity, 'counters'>;
@@ -57,6 +61,8 @@ export class LedPartition {
   readonly #members = new Set<string>();
   #latestLeaderEpoch: LeaderEpoch;
   #isWriting = false;
+  /** Whether the batches that `acquire` reads next are in the page cache. */
+  #disk: 'unknown' | 'loading' | 'loaded' = 'unknown';
   /** Acknowledgements that arrive during a write share the next one. */
   #nextWrite: ReturnType<typeof deferred<ErrorCode>> | undefined;
   readonly #tasks = new Set<Promise<void>>();
@@ -135,9 +141,10 @@ export class LedPartition {
     if (this.context.hasOtherBrokers() && !this.#store.hasAskedSince(tick)) this.confirm();
   }
 
-  /** Whether a fetch from `tick` waits only for the coordinator, and not for new records. */
+  /** Whether a fetch from `tick` waits only for the coordinator or the disk, not for records. */
   isPreparing(tick: number, rules: ShareRules): boolean {
     if (this.closedWith !== undefined || this.#store.confirmation === 'failed') return false;
+    if (this.#disk === 'loading') return true;
     return !this.isReady || (!this.#store.isProven(tick) && this.#nextOffset(rules) !== undefined);
   }
 
@@ -149,6 +156,7 @@ export class LedPartition {
       if (!this.#store.hasSentSince(tick)) void this.#requestWrite();
       return 0;
     }
+    if (this.#waitsForDisk(from)) return 0;
     if (minBytes <= 1) return 1;
     return this.partition.readableBytes({
       fetchOffset: BigInt(from),
@@ -166,7 +174,8 @@ export class LedPartition {
     const { records } = this;
     const { log } = this.partition;
     if (from === undefined || records === undefined || log === undefined) return undefined;
-    if (!this.#store.isProven(limit.tick)) return undefined;
+    if (!this.#store.isProven(limit.tick) || this.#waitsForDisk(from)) return undefined;
+    this.#disk = 'unknown';
     const spans = readSpans(log, {
       from,
       lastWanted: records.lastWantedOffset(request.maxRecords, rules),
@@ -257,6 +266,21 @@ export class LedPartition {
   }
 
   /** The next record that a member can get. Undefined if there is none now. */
+  #waitsForDisk(from: Offset): boolean {
+    const { log } = this.partition;
+    if (this.#disk !== 'unknown' || log === undefined) return this.#disk === 'loading';
+    const loading = loadForRead(log, from, LOADED_BYTES);
+    if (loading === undefined) return false;
+    this.#disk = 'loading';
+    this.#run(
+      loading.then(() => {
+        this.#disk = 'loaded';
+        this.waiting.wake();
+      }),
+    );
+    return true;
+  }
+
   #nextOffset(rules: ShareRules): Offset | undefined {
     this.checkLeader();
     const { records } = this;

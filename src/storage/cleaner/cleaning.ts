@@ -121,7 +121,7 @@ export class Cleaning {
       .slice(segments.indexOf(firstDirtyOffset))
       .filter(({ baseOffset }) => baseOffset < endOffset);
     let keyCount: number | undefined;
-    for (const bytes of this.#read(dirty)) {
+    for await (const bytes of this.#read(dirty)) {
       const { flags } = classifier.classify(bytes);
       const input = { bytes, flags, map, firstDirtyOffset, keyCount, maxRecordBytes };
       const collected = await this.#inWorker(collectKeysTask, input);
@@ -156,7 +156,7 @@ export class Cleaning {
     this.#throwIfAborted();
     const cleaned = LogSegment.create(context, path, baseOffset, settings, '.cleaned');
     try {
-      for (const bytes of this.#read(group)) {
+      for await (const bytes of this.#read(group)) {
         const { flags, aborted } = classifier.classify(bytes);
         const kept = await this.#inWorker(filterRecordsTask, { ...rules, bytes, flags });
         if (kept.length > 0) cleaned.append(asBuffer(kept), settings);
@@ -208,13 +208,14 @@ export class Cleaning {
   }
 
   /** Yields all batches of the segments, some at a time. Checks that their offsets are in order. */
-  *#read(group: readonly LogSegment[]): Generator<Buffer> {
+  async *#read(group: readonly LogSegment[]): AsyncGenerator<Buffer> {
     const { segments } = this.#log;
     for (const segment of group) {
       this.#throwIfAborted();
       const endOffset = segments.at(segments.indexOf(segment.baseOffset) + 1).baseOffset;
       let nextOffset = segment.baseOffset;
       for (let position = 0; position < segment.size; ) {
+        await segment.loadBytes(position, position + this.#tools.readBytes);
         this.#throwIfAborted();
         const bytes = segment.readFrom(position, this.#tools.readBytes);
         const { end } = walkBatches(bytes, 0, bytes.length, (at) => {

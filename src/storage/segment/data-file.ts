@@ -1,15 +1,20 @@
 /** The `.log` file of a segment. Appends at the end, reads anywhere. */
 import { invariant } from '../../base/invariant';
 import { systemErrorCode } from '../../base/system-error';
-import type { DiskFile } from '../../platform/platform';
+import type { DiskFile, FileSender } from '../../platform/platform';
 import { StorageError } from '../errors';
 import type { OpenFiles } from '../files/open-files';
 import type { ReadBuffer } from './read-buffer';
 
+export interface FileLoader {
+  /** See `PageCache.load`. */
+  loadBytes(start: number, end: number): Promise<unknown> | undefined;
+}
+
 /** Bytes of a file that are being sent. They can be read until `release`, which is called once. */
 export interface FileSlice {
   /** Reading may have to open the file again, and throws if that fails. */
-  readonly file: Pick<DiskFile, 'read'>;
+  readonly file: Pick<DiskFile, 'read'> & FileSender & FileLoader;
   readonly position: number;
   /** If fewer bytes can be read, the log was truncated meanwhile: close the connection. */
   readonly length: number;
@@ -52,6 +57,10 @@ export class DataFile {
     return this.#size;
   }
 
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
   get truncationCount(): number {
     return this.#truncationCount;
   }
@@ -83,11 +92,22 @@ export class DataFile {
     return this.#open().read(into, offset, length, position);
   }
 
+  /** Only for `PageCache`. */
+  async load(position: number, length: number): Promise<void> {
+    const count = Math.min(length, this.#size - position);
+    if (count > 0) await this.#open().load?.(position, count);
+  }
+
+  /** Only for `FileSlice`. */
+  sendTo(socket: number, position: number, length: number): number | undefined {
+    return this.#open().sendTo?.(socket, position, length);
+  }
+
   /** The slice can be read until it is released, even if the file is deleted meanwhile. */
-  slice(position: number, length: number, buffer: ReadBuffer): FileSlice {
+  slice(position: number, length: number, buffer: ReadBuffer, loader?: FileLoader): FileSlice {
     invariant(position + length <= this.#size, 'a slice is within its file');
     this.#slices++;
-    return new DataFileSlice(this, position, length, buffer);
+    return new DataFileSlice(this, position, length, buffer, loader);
   }
 
   /** Only for `FileSlice.release`. */
@@ -100,7 +120,10 @@ export class DataFile {
     if (length === this.#size) return;
     this.#hasUnsyncedChanges = true;
     this.#truncationCount++;
-    this.#open().truncate(length);
+    const file = this.#open();
+    // Even a previous process may have sent bytes that a client has not read yet.
+    file.unshare?.(length);
+    file.truncate(length);
     this.#size = length;
   }
 
@@ -160,12 +183,23 @@ export class DataFile {
 class DataFileSlice implements FileSlice {
   readonly #data: DataFile;
   readonly #buffer: ReadBuffer;
+  readonly #loader: FileLoader | undefined;
+  /** After a truncation, other batches can be at the same positions. */
+  readonly #truncationCount: number;
   readonly position: number;
   readonly length: number;
   #isReleased = false;
 
-  constructor(data: DataFile, position: number, length: number, buffer: ReadBuffer) {
+  constructor(
+    data: DataFile,
+    position: number,
+    length: number,
+    buffer: ReadBuffer,
+    loader: FileLoader | undefined,
+  ) {
     this.#data = data;
+    this.#loader = loader;
+    this.#truncationCount = data.truncationCount;
     this.#buffer = buffer;
     this.position = position;
     this.length = length;
@@ -176,7 +210,17 @@ class DataFileSlice implements FileSlice {
   }
 
   read(into: Uint8Array, offset: number, length: number, position: number): number {
+    if (this.#data.truncationCount !== this.#truncationCount) return 0;
     return this.#buffer.read(this.#data, into, offset, length, position);
+  }
+
+  sendTo(socket: number, position: number, length: number): number | undefined {
+    if (this.#data.truncationCount !== this.#truncationCount) return 0;
+    return this.#data.sendTo(socket, position, length);
+  }
+
+  loadBytes(start: number, end: number): Promise<unknown> | undefined {
+    return this.#loader?.loadBytes(start, end);
   }
 
   release(): void {

@@ -37,6 +37,10 @@ export class IndexCache {
     return cached.entries;
   }
 
+  has(path: string): boolean {
+    return this.#cached.has(path);
+  }
+
   /** Call this when the file is changed or removed. */
   forget(path: string): void {
     const cached = this.#cached.get(path);

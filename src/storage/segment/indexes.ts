@@ -10,6 +10,7 @@ import { awaitSyncs, syncFile, writeFile } from '../files/sync';
 import type { LogSettings } from '../settings';
 import type { IndexCache } from './index-cache';
 import { type IndexEntries, lastIndexWhere, MemoryIndexEntries } from './index-entries';
+import type { LoadableFile, PageCache } from './page-cache';
 
 /**
  * Last offset of a batch, relative to the base offset (int32), and position of the batch (int32).
@@ -25,6 +26,7 @@ export class SegmentIndexes {
   readonly #cache: IndexCache;
   readonly #pathWithoutSuffix: string;
   #loaded: { readonly offsets: MemoryIndexEntries; readonly times: MemoryIndexEntries } | undefined;
+  #offsetFile: LoadableFile | undefined;
   #hasUnsyncedFiles = false;
   #state: FileState = '';
 
@@ -44,6 +46,14 @@ export class SegmentIndexes {
 
   get areInMemory(): boolean {
     return this.#loaded !== undefined;
+  }
+
+  /** Like `PageCache.load`, for what `offsets` has to read. */
+  loadOffsetFile(pageCache: PageCache): Promise<unknown> | undefined {
+    if (this.#loaded !== undefined || this.#cache.has(this.#offsetPath())) return undefined;
+    // The whole file is read at once, so it counts as one block.
+    this.#offsetFile ??= { size: 1, load: () => loadFile(this.#disk, this.#offsetPath()) };
+    return pageCache.load(this.#offsetFile, 0, 1);
   }
 
   /** Starts with empty indexes in memory. The next `write` replaces the files. */
@@ -152,10 +162,25 @@ export class SegmentIndexes {
   }
 }
 
+async function loadFile(disk: Disk, path: string): Promise<void> {
+  const file = disk.open(path, 'read');
+  try {
+    await file.load?.(0, file.length());
+  } finally {
+    file.close();
+  }
+}
+
 /** The position of the batch with the offset, or of an earlier batch. */
 export function positionForOffset(index: IndexEntries, relativeOffset: number): number {
   const entry = lastIndexWhere(index.count, (at) => index.int32(at, 0) <= relativeOffset);
   return entry < 0 ? 0 : index.int32(entry, 4);
+}
+
+/** The position of the batch with the offset, or of a later batch. Undefined if none is indexed. */
+export function positionAfterOffset(index: IndexEntries, relativeOffset: number) {
+  const entry = lastIndexWhere(index.count, (at) => index.int32(at, 0) < relativeOffset) + 1;
+  return entry < index.count ? index.int32(entry, 4) : undefined;
 }
 
 /** The last indexed position at or below `position` at which a batch starts. */

@@ -14,9 +14,11 @@ import {
   boundaryAtMost,
   lastTimeEntry,
   offsetBefore,
+  positionAfterOffset,
   positionForOffset,
   SegmentIndexes,
 } from './indexes';
+import { FreshTail, leaveToTheRead, type PageCache } from './page-cache';
 import type { ReadBuffer } from './read-buffer';
 import { TransactionIndex } from './transaction-index';
 
@@ -35,6 +37,8 @@ export class LogSegment {
   readonly #indexes: SegmentIndexes;
   readonly #transactions: TransactionIndex;
   readonly #readBuffer: ReadBuffer;
+  readonly #pageCache: PageCache | undefined;
+  readonly #tail: FreshTail | undefined;
   readonly #rollJitterMs: number;
   #createdAt: WallMs;
   /** Undefined while the segment is active. */
@@ -64,6 +68,8 @@ export class LogSegment {
       `${pathWithoutSuffix}.txnindex`,
     );
     this.#readBuffer = context.readBuffer;
+    this.#pageCache = context.pageCache;
+    this.#tail = context.pageCache && new FreshTail(context.pageCache);
     this.baseOffset = baseOffset;
     this.#createdAt = context.clock.wallMs();
     this.#rollJitterMs = rollJitterMs(context, settings);
@@ -171,6 +177,7 @@ export class LogSegment {
   append(batches: Buffer, settings: LogSettings): void {
     let position = this.size;
     this.#data.append(batches);
+    this.#tail?.appended(header.baseOffset(batches, 0), position);
     for (let at = 0; at < batches.length; ) {
       const size = header.sizeInBytes(batches, at);
       const timestamp = header.maxTimestamp(batches, at);
@@ -293,7 +300,37 @@ export class LogSegment {
 
   /** See `DataFile.slice`. */
   slice(position: number, length: number): FileSlice {
-    return this.#data.slice(position, length, this.#readBuffer);
+    return this.#data.slice(position, length, this.#readBuffer, this);
+  }
+
+  /** Like `PageCache.load`, for what a read of `maxBytes` from `offset` needs. */
+  load(offset: Offset, maxBytes: number): Promise<unknown> | undefined {
+    if (this.#pageCache === undefined || this.#tail?.has(offset, this.size)) return undefined;
+    const isSmall = this.size <= SMALL_BYTES;
+    const index = isSmall ? undefined : this.#indexes.loadOffsetFile(this.#pageCache);
+    if (index === undefined) return this.#loadBatches(offset, maxBytes);
+    return index
+      .then(() => (this.#data.isClosed ? undefined : this.#loadBatches(offset, maxBytes)))
+      .catch(leaveToTheRead);
+  }
+
+  /** See `PageCache.load`. */
+  loadBytes(start: number, end: number): Promise<unknown> | undefined {
+    const tailStart = this.#tail?.start(this.size) ?? 0;
+    return this.#pageCache?.load(this.#data, start, Math.min(end, tailStart));
+  }
+
+  #loadBatches(offset: Offset, maxBytes: number): Promise<unknown> | undefined {
+    if (this.size <= SMALL_BYTES) return this.loadBytes(0, this.size);
+    const { offsets } = this.#indexes;
+    const relative = offset - this.baseOffset;
+    const isKnown = offset === this.#rememberedOffset;
+    const start = isKnown ? this.#rememberedPosition : positionForOffset(offsets, relative);
+    // The batch with the offset starts somewhere between two entries of the index.
+    const latest = isKnown
+      ? start
+      : (positionAfterOffset(offsets, relative) ?? start + SMALL_BYTES);
+    return this.loadBytes(start, latest + maxBytes + SMALL_BYTES);
   }
 
   /** Reads one complete batch into memory. */

@@ -162,17 +162,31 @@ class PartitionsFetch {
 
   /** Responds at once if there is enough to return. Otherwise it waits, and then reads again. */
   run(): Response | Promise<Response> {
+    const partitions = this.session.partitions();
+    const loading = this.#reader.load(partitions);
+    if (loading === undefined) return this.#readOrWait(partitions);
+    return loading.then(() => this.#readOrWait(this.session.partitions()));
+  }
+
+  #readOrWait(partitions: readonly FetchRequestPartition[]): Response | Promise<Response> {
     const { session, request } = this;
     const reader = this.#reader;
-    reader.read(session.partitions());
+    reader.read(partitions);
     const mayWait = request.maxWaitMs > 0 && this.#preferredReplicas === undefined;
     if (!mayWait || reader.hasEnough(session.idleCount() > 0)) return this.#respond();
     return new Promise((resolve) => {
       reader.wait(request.maxWaitMs, session.watch, () => {
-        reader.read(session.partitions());
-        resolve(this.#respond());
+        const changed = session.partitions();
+        const loading = reader.load(changed);
+        if (loading === undefined) resolve(this.#readAndRespond(changed));
+        else resolve(loading.then(() => this.#readAndRespond(session.partitions())));
       });
     });
+  }
+
+  #readAndRespond(partitions: readonly FetchRequestPartition[]): Response {
+    this.#reader.read(partitions);
+    return this.#respond();
   }
 
   /** An empty result if the consumer should read from a replica in its own rack (KIP-392). */

@@ -1,0 +1,163 @@
+/**
+ * Keeps the event loop from waiting for the disk. No portable call tells what the page cache
+ * contains. So bytes count as cached only if they were written or loaded in the last seconds.
+ * Other bytes are loaded on another thread before they are read, which is quick if they are cached.
+ */
+import type { Offset } from '../../base/ids';
+import { systemErrorCode } from '../../base/system-error';
+import type { Clock } from '../../platform/platform';
+import { StorageError } from '../errors';
+
+/** What was written or loaded in this period or in the one before counts as cached. */
+const PERIOD_MS = 1000;
+const BLOCK_BYTES = 64 * 1024;
+/** One load has at most 4 MiB. */
+const MAX_BLOCKS = 64;
+/** A reader that continues where it was gets this many times as much loaded in advance. */
+const READ_AHEAD_FACTOR = 4;
+/** Node.js has four threads for files and host names. The others stay free for fsyncs. */
+const MAX_RUNNING = 2;
+/** With a longer queue, readers block instead. That keeps their clients from asking for more. */
+const MAX_WAITING = 20_000;
+/** A fast producer can push its own records out of a small page cache within a period. */
+const MAX_TAIL_BYTES = 64 * 1024 * 1024;
+
+export interface LoadableFile {
+  readonly size: number;
+  load(position: number, length: number): Promise<void>;
+}
+
+/** Some consecutive blocks. `loading` is undefined when they are loaded. */
+interface Load {
+  loading: Promise<void> | undefined;
+}
+
+type LoadsByBlock = Map<LoadableFile, Map<number, Load>>;
+
+/** All logs of a broker share one. */
+export class PageCache {
+  #period = 0;
+  #current: LoadsByBlock = new Map();
+  #previous: LoadsByBlock = new Map();
+  #running = 0;
+  readonly #waiting: (() => void)[] = [];
+
+  constructor(private readonly clock: Pick<Clock, 'monotonicMs'>) {}
+
+  /** The number of the current period. */
+  period(): number {
+    const period = Math.floor(this.clock.monotonicMs() / PERIOD_MS);
+    if (period !== this.#period) {
+      this.#previous = period === this.#period + 1 ? this.#current : new Map();
+      this.#current = new Map();
+      this.#period = period;
+    }
+    return period;
+  }
+
+  /**
+   * Returns undefined if the bytes from `start` until `end` can be read without waiting. Otherwise
+   * it loads them. Read them when the promise resolves, without asking again. It also resolves if
+   * the disk fails, because that read then reports the error.
+   */
+  load(file: LoadableFile, start: number, end: number): Promise<unknown> | undefined {
+    if (start >= end || this.#waiting.length >= MAX_WAITING) return undefined;
+    this.period();
+    const first = Math.floor(start / BLOCK_BYTES);
+    const until = Math.ceil(end / BLOCK_BYTES);
+    let loads: Set<Promise<void>> | undefined;
+    for (let block = first; block < until; block++) {
+      const { loading } = this.#find(file, block) ?? this.#start(file, block, until);
+      if (loading === undefined) continue;
+      loads ??= new Set();
+      loads.add(loading);
+    }
+    const isSequential = first > 0 && this.#find(file, first - 1) !== undefined;
+    if (isSequential && this.#running < MAX_RUNNING) this.#readAhead(file, until, until - first);
+    return loads && Promise.all(loads);
+  }
+
+  #readAhead(file: LoadableFile, next: number, blocksRead: number): void {
+    const count = Math.min(READ_AHEAD_FACTOR * blocksRead, MAX_BLOCKS);
+    const blocksInFile = Math.ceil(file.size / BLOCK_BYTES);
+    for (let block = next; block < Math.min(next + count, blocksInFile); block++) {
+      if (this.#find(file, block) !== undefined) continue;
+      this.#start(file, block, Math.min(block + count, blocksInFile));
+      return;
+    }
+  }
+
+  #find(file: LoadableFile, block: number): Load | undefined {
+    return this.#current.get(file)?.get(block) ?? this.#previous.get(file)?.get(block);
+  }
+
+  /** Loads `first` and the unknown blocks that follow it, up to `limit`. */
+  #start(file: LoadableFile, first: number, limit: number): Load {
+    let until = first + 1;
+    while (until < Math.min(limit, first + MAX_BLOCKS) && !this.#find(file, until)) until++;
+    const load: Load = { loading: undefined };
+    const note = (): void => {
+      const blocks = this.#current.get(file) ?? new Map<number, Load>();
+      this.#current.set(file, blocks);
+      for (let block = first; block < until; block++) blocks.set(block, load);
+    };
+    note();
+    const period = this.#period;
+    load.loading = this.#run(file, first * BLOCK_BYTES, until * BLOCK_BYTES).then(() => {
+      load.loading = undefined;
+      if (this.period() !== period) note();
+    });
+    return load;
+  }
+
+  async #run(file: LoadableFile, start: number, end: number): Promise<void> {
+    if (this.#running < MAX_RUNNING) this.#running += 1;
+    else await new Promise<void>((resolve) => this.#waiting.push(resolve));
+    try {
+      await file.load(start, end - start);
+    } catch (error) {
+      leaveToTheRead(error);
+    } finally {
+      const next = this.#waiting.shift();
+      if (next === undefined) this.#running -= 1;
+      else next();
+    }
+  }
+}
+
+/** The read that follows a load meets the same problem of the disk, and reports it. */
+export function leaveToTheRead(error: unknown): void {
+  if (systemErrorCode(error) === undefined && !(error instanceof StorageError)) throw error;
+}
+
+/** The end of a segment that was appended just now, and so is in the page cache. */
+export class FreshTail {
+  /** The period of the last append. */
+  #period = Number.NEGATIVE_INFINITY;
+  /** The first append of that period, and that of the period before if it had one. */
+  #latest = { offset: 0, position: 0 };
+  #first = this.#latest;
+
+  constructor(private readonly cache: PageCache) {}
+
+  appended(offset: Offset, position: number): void {
+    const period = this.cache.period();
+    if (period === this.#period && position > this.#latest.position) return;
+    const start = { offset, position };
+    const isContinued = period === this.#period + 1 && position > this.#latest.position;
+    this.#first = isContinued ? this.#latest : start;
+    this.#latest = start;
+    this.#period = period;
+  }
+
+  /** Where the tail of a segment with this size starts. It is `size` if there is none. */
+  start(size: number): number {
+    if (this.cache.period() > this.#period + 1) return size;
+    return Math.min(size, Math.max(this.#first.position, size - MAX_TAIL_BYTES));
+  }
+
+  /** True if the tail certainly has the offset. This spares the lookup in the index. */
+  has(offset: Offset, size: number): boolean {
+    return offset >= this.#first.offset && this.start(size) === this.#first.position;
+  }
+}
