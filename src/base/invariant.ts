@@ -5,7 +5,10 @@ export class InvariantError extends Error {
   override readonly name = 'InvariantError';
 }
 
-/** Throws if `condition` is false. `sentence` says what must be true. Also runs in production. */
+/**
+ * Throws if `condition` is false. `sentence` says what must be true. Also runs in production. The
+ * caller builds the sentence even if all is well, so in hot code it must be a constant.
+ */
 export function invariant(condition: unknown, sentence: string): asserts condition {
   if (!condition) throw new InvariantError(sentence);
 }

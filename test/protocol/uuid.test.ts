@@ -11,6 +11,15 @@ test('a uuid is 16 bytes and 22 characters', () => {
   expect(readUuid(written, 2)).toBe(text);
 });
 
+test('each character of a uuid is written as it was read', () => {
+  for (let first = 0; first < 256; first++) {
+    const bytes = Buffer.from(Array.from({ length: 16 }, (_, at) => first + 37 * at));
+    const written = Buffer.alloc(16);
+    writeUuid(uuidOf(bytes), written, 0);
+    expect(written.toString('hex')).toBe(bytes.toString('hex'));
+  }
+});
+
 test('reserved uuids have the expected text', () => {
   expect(readUuid(Buffer.alloc(16), 0)).toBe(ZERO_UUID);
   expect(readUuid(Buffer.from(`${'00'.repeat(15)}01`, 'hex'), 0)).toBe(METADATA_TOPIC_ID);

@@ -24,7 +24,7 @@ export function recordsLength(value: RecordsIn): number {
 export const isList = (value: RecordsIn): value is readonly Part[] => Array.isArray(value);
 
 export function lengthOf(value: OpaqueBytes): number {
-  invariant(typeof value?.length === 'number', `${String(value)} is not valid as bytes`);
+  if (typeof value?.length !== 'number') invariant(false, `${String(value)} is not valid as bytes`);
   return value.length;
 }
 

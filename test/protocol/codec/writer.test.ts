@@ -117,3 +117,12 @@ function flattened(parts: readonly Part[]): (string | OpaqueBytes)[] {
   }
   return flat;
 }
+
+test('bytes are never turned into text while they are written', () => {
+  const value = Buffer.alloc(10);
+  const toText = jest.spyOn(value, 'toString');
+  const writer = new Writer();
+  writer.bytes(value);
+  writer.compactRecords(value);
+  expect(toText).not.toHaveBeenCalled();
+});
