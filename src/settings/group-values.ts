@@ -64,8 +64,9 @@ export function groupNumber(
   settings: Settings,
 ): number {
   const ofBroker = (setting: string) => Number(settings.get(setting as BrokerSettingName));
-  if (!own.has(name)) return ofBroker(`group.${name}`);
-  const { min, max } = BOUNDS_BY_NAME.get(name) ?? {};
+  // A name from the table is a much faster key than one that is built here.
+  const { ofBroker: setting = `group.${name}`, min, max } = BOUNDS_BY_NAME.get(name) ?? {};
+  if (!own.has(name)) return ofBroker(setting);
   const value = Math.max(Number(own.get(name)), min === undefined ? -Infinity : ofBroker(min));
   return Math.min(value, max === undefined ? Infinity : ofBroker(max));
 }

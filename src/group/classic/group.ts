@@ -98,10 +98,14 @@ export function supportsProtocols(
   group: ClassicGroup,
   protocolType: string,
   protocols: readonly { readonly name: string }[],
+  memberId = '',
 ): boolean {
   if (group.state === 'Empty') return protocolType !== '' && protocols.length > 0;
   if (group.protocolType !== protocolType) return false;
   if (group.members.size === 0) return protocols.length > 0;
+  // The members have a protocol in common. So one that keeps its own needs no look at the others.
+  const own = group.members.get(memberId)?.protocols;
+  if (own?.every(({ name }, index) => name === protocols[index]?.name)) return true;
   const common = commonProtocols(group.members.values());
   return protocols.some(({ name }) => common.has(name));
 }
@@ -137,7 +141,7 @@ export function hasSameProtocols(
 /** The member's metadata for a protocol that it supports. */
 export function metadataOf(member: ClassicMember, protocolName: string | null): Buffer {
   const protocol = member.protocols.find(({ name }) => name === protocolName);
-  invariant(protocol !== undefined, `member ${member.memberId} does not support ${protocolName}`);
+  invariant(protocol !== undefined, 'a member supports the protocol of its group');
   return protocol.metadata;
 }
 

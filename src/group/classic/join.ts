@@ -54,7 +54,7 @@ export function join(update: ClassicGroupUpdate, attempt: JoinAttempt): void {
   const { group } = update;
   if (!hasRoomFor(update, request.memberId)) {
     rejectBecauseFull(update, attempt);
-  } else if (!supportsProtocols(group, request.protocolType, request.protocols)) {
+  } else if (!supportsProtocols(group, request.protocolType, request.protocols, request.memberId)) {
     update.respondToJoin(ticket, joinError(request.memberId, Errors.INCONSISTENT_GROUP_PROTOCOL));
   } else if (request.memberId === '') {
     joinWithoutId(update, attempt);
@@ -84,6 +84,7 @@ function hasRoomFor(update: ClassicGroupUpdate, memberId: string): boolean {
       return true;
     case 'PreparingRebalance':
       return (
+        group.members.size < settings.get('group.max.size') ||
         group.members.get(memberId)?.awaitingJoin !== undefined ||
         awaitingJoinCount(group) < settings.get('group.max.size')
       );

@@ -13,12 +13,17 @@ export function awaitedBy(group: ClassicGroup | undefined): Awaited | undefined 
   return { step: 'rejoin', members };
 }
 
-export function progressBetween(before: ClassicGroup, after: ClassicGroup): RebalanceProgress {
+/** Without `hasOtherMembers`, nobody has joined or left. */
+export function progressBetween(
+  before: ClassicGroup,
+  after: ClassicGroup,
+  hasOtherMembers: boolean,
+): RebalanceProgress {
   const { state, generationId, members } = after;
   const onlyIn = (one: ClassicGroup, other: ClassicGroup) =>
-    one.members === other.members
-      ? []
-      : [...one.members.values()].filter(({ memberId }) => !other.members.has(memberId));
+    hasOtherMembers
+      ? [...one.members.values()].filter(({ memberId }) => !other.members.has(memberId))
+      : [];
   // If a new rebalance ends the wait for the leader, that wait is not part of the new one.
   const isWaitOver = state !== before.state && state !== 'PreparingRebalance';
   const awaited = isWaitOver && before.members.size > 1 ? awaitedBy(before) : undefined;

@@ -17,6 +17,8 @@ export class ClassicGroupUpdate extends GroupUpdate {
   #group: ClassicGroup;
   /** This update's own copy of the members, once it has changed one. */
   #members: Map<string, ClassicMember> | undefined;
+  /** A member was added or removed. */
+  #hasOtherMembers = false;
 
   /** `before` is undefined if this update creates the group. */
   constructor(
@@ -46,11 +48,12 @@ export class ClassicGroupUpdate extends GroupUpdate {
 
   member(memberId: string): ClassicMember {
     const member = this.#group.members.get(memberId);
-    invariant(member !== undefined, `${memberId} is a member of ${this.#group.groupId}`);
+    invariant(member !== undefined, 'an update asks only for members of its group');
     return member;
   }
 
   putMember(member: ClassicMember): void {
+    this.#hasOtherMembers ||= !this.#group.members.has(member.memberId);
     this.#ownMembers().set(member.memberId, member);
   }
 
@@ -63,6 +66,7 @@ export class ClassicGroupUpdate extends GroupUpdate {
   removeMember(memberId: string): void {
     const members = this.#ownMembers();
     members.delete(memberId);
+    this.#hasOtherMembers = true;
     if (this.#group.leaderId === memberId) {
       this.change({ leaderId: members.keys().next().value ?? null });
     }
@@ -92,7 +96,7 @@ export class ClassicGroupUpdate extends GroupUpdate {
   override decision(readsAt: number): GroupDecision {
     const { groupId, group } = this;
     if (group === this.#before) return super.decision(readsAt);
-    this.addToTimeline(progressBetween(this.#initial, group));
+    this.addToTimeline(progressBetween(this.#initial, group, this.#hasOtherMembers));
     const decision = super.decision(readsAt);
     return { ...decision, soft: [...decision.soft, { kind: 'group', groupId, group }] };
   }

@@ -7,6 +7,7 @@ import type { Assignment, Member, OwnedPartitions } from './member';
 export type ConsumerRecord = Extract<GroupRecord, { readonly type: `ConsumerGroup${string}` }>;
 type ValueOf<Type> = Extract<ConsumerRecord, { readonly type: Type }>['value'];
 type AssignmentValue = NonNullable<ValueOf<'ConsumerGroupCurrentMemberAssignment'>>;
+type ListWithEpochs = AssignmentValue['assignedPartitions'];
 
 export const epochRecord = (
   groupId: string,
@@ -77,24 +78,40 @@ export const groupTombstones = (groupId: string): readonly ConsumerRecord[] => [
 
 export function assignmentFromRecord(value: AssignmentValue): Assignment {
   const { memberEpoch, previousMemberEpoch, state } = value;
-  const read = (topics: AssignmentValue['assignedPartitions']): OwnedPartitions =>
-    new Map(
-      topics.flatMap(({ topicId, partitions, assignmentEpochs }) =>
-        partitions.map((partition, index) => {
-          // Records of older releases have no epoch for each partition.
-          const epoch = assignmentEpochs?.[index] ?? Math.max(memberEpoch, 0);
-          return [partitionKey(topicId, partition), epoch] as const;
-        }),
-      ),
-    );
-  const assigned = read(value.assignedPartitions);
-  const revoking = read(value.partitionsPendingRevocation);
+  const assigned = ownedOf(value.assignedPartitions, memberEpoch);
+  const revoking = ownedOf(value.partitionsPendingRevocation, memberEpoch);
   return { memberEpoch, previousMemberEpoch, state, assigned, revoking };
 }
 
-const withEpochs = (owned: OwnedPartitions): AssignmentValue['assignedPartitions'] =>
-  listOf(owned.keys()).map(({ topicId, partitions }) => ({
+/**
+ * Each new epoch writes and replays the partitions of all members, although few of them change.
+ * Both forms are immutable, so each is converted only once.
+ */
+const lists = new WeakMap<OwnedPartitions, ListWithEpochs>();
+const origins = new WeakMap<ListWithEpochs, OwnedPartitions>();
+
+/** The partitions as a record has them. */
+export function withEpochs(owned: OwnedPartitions): ListWithEpochs {
+  const known = lists.get(owned);
+  if (known !== undefined) return known;
+  const list = listOf(owned.keys()).map(({ topicId, partitions }) => ({
     topicId,
     partitions,
     assignmentEpochs: partitions.map((one) => owned.get(partitionKey(topicId, one)) ?? 0),
   }));
+  lists.set(owned, list);
+  origins.set(list, owned);
+  return list;
+}
+
+const ownedOf = (list: ListWithEpochs, memberEpoch: number): OwnedPartitions =>
+  origins.get(list) ??
+  new Map(
+    list.flatMap(({ topicId, partitions, assignmentEpochs }) =>
+      partitions.map((partition, index) => {
+        // Records of older releases have no epoch for each partition.
+        const epoch = assignmentEpochs?.[index] ?? Math.max(memberEpoch, 0);
+        return [partitionKey(topicId, partition), epoch] as const;
+      }),
+    ),
+  );

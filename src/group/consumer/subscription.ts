@@ -10,7 +10,7 @@ import type { ConsumerGroupUpdate } from './update';
 /** Stores the member if it is new or differs from `before`. Returns whether its topics changed. */
 export function updateMember(update: ConsumerGroupUpdate, before: Member, member: Member): boolean {
   const isNew = !update.group.members.has(member.memberId);
-  if (!isNew && isDeepStrictEqual(before, member)) return false;
+  if (!isNew && isUnchanged(before, member)) return false;
   const assignor = assignorOf(update);
   update.write(memberRecord(update.groupId, member.memberId, member));
   forgetRegexIfUnused(update, before.subscribedTopicRegex);
@@ -26,4 +26,13 @@ export function updateMember(update: ConsumerGroupUpdate, before: Member, member
   else if (assignor !== assignorOf(update)) rebalanceFor('assignor');
   else if (before.rackId !== member.rackId) rebalanceFor('rack');
   return hasNewSubscription;
+}
+
+/** Most heartbeats repeat no field. Then all values are identical, which is quick to see. */
+function isUnchanged(before: Member, member: Member): boolean {
+  for (const name in member) {
+    const field = name as keyof Member;
+    if (before[field] !== member[field]) return isDeepStrictEqual(before, member);
+  }
+  return true;
 }

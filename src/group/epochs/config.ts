@@ -19,16 +19,25 @@ export interface GroupConfig {
  */
 const NAMES = {
   consumer: {
+    session: 'consumer.session.timeout.ms',
+    heartbeat: 'consumer.heartbeat.interval.ms',
+    assignment: 'consumer.assignment.interval.ms',
     offload: 'consumer.assignor.offload.enable',
     brokerOffload: 'group.consumer.assignor.offload.enable',
     assignor: 'consumer.assignor.name',
   },
   share: {
+    session: 'share.session.timeout.ms',
+    heartbeat: 'share.heartbeat.interval.ms',
+    assignment: 'share.assignment.interval.ms',
     offload: 'share.assignor.offload.enable',
     brokerOffload: 'group.share.assignor.offload.enable',
     assignor: undefined,
   },
   streams: {
+    session: 'streams.session.timeout.ms',
+    heartbeat: 'streams.heartbeat.interval.ms',
+    assignment: 'streams.assignment.interval.ms',
     offload: 'streams.assignor.offload.enable',
     brokerOffload: 'group.streams.assignor.offload.enable',
     assignor: 'streams.assignor.name',
@@ -41,11 +50,11 @@ export function groupConfig(
   settings: Settings,
 ): GroupConfig {
   const own = image.configOf({ type: 'group', name: groupId });
-  const { offload, brokerOffload, assignor } = NAMES[type];
+  const { session, heartbeat, assignment, offload, brokerOffload, assignor } = NAMES[type];
   return {
-    sessionTimeoutMs: groupNumber(own, `${type}.session.timeout.ms`, settings),
-    heartbeatIntervalMs: groupNumber(own, `${type}.heartbeat.interval.ms`, settings),
-    assignmentIntervalMs: groupNumber(own, `${type}.assignment.interval.ms`, settings),
+    sessionTimeoutMs: groupNumber(own, session, settings),
+    heartbeatIntervalMs: groupNumber(own, heartbeat, settings),
+    assignmentIntervalMs: groupNumber(own, assignment, settings),
     mayUseWorker: groupFlag(own, offload, settings.get(brokerOffload)),
     assignor: assignor && own.get(assignor)?.trim(),
   };

@@ -38,6 +38,17 @@ export function listOf(keys: Iterable<PartitionKey>): PartitionList {
   }));
 }
 
+/** The topics may be in any order, but the partitions of each must be in the same. */
+export function areEqual(one: PartitionList, other: PartitionList): boolean {
+  if (one.length !== other.length) return false;
+  const byTopic = new Map<Uuid, readonly number[]>();
+  for (const { topicId, partitions } of one) byTopic.set(topicId, partitions);
+  return other.every(({ topicId, partitions }) => {
+    const known = byTopic.get(topicId);
+    return known?.length === partitions.length && known.every((one, at) => one === partitions[at]);
+  });
+}
+
 /** Ignores the order and duplicates. */
 export function areSame(one: Iterable<string>, other: Iterable<string>): boolean {
   const [first, second] = [new Set(one), new Set(other)];

@@ -53,14 +53,20 @@ export abstract class RevokingGroup<
 
   /** Undefined removes the assignment. */
   protected setAssignment(memberId: string, assignment: Assignment | undefined): void {
-    this.#count(this.assignments.get(memberId), -1);
+    const before = this.assignments.get(memberId);
     this.assignments.set(memberId, assignment);
-    this.#count(assignment, 1);
+    this.#countSettled(before, -1);
+    this.#countSettled(assignment, 1);
+    const old = before === undefined ? [] : this.ownedBy(before);
+    const owned = assignment === undefined ? [] : this.ownedBy(assignment);
+    // In a rebalance of a large group, most members get only a new epoch.
+    if (old.length === owned.length && old.every((key, index) => key === owned[index])) return;
+    this.owned.add(old, -1);
+    this.owned.add(owned, 1);
   }
 
-  #count(assignment: Assignment | undefined, change: 1 | -1): void {
-    if (assignment === undefined) return;
-    this.owned.add(this.ownedBy(assignment), change);
-    if (this.isSettled(assignment)) this.#settled.add([String(assignment.memberEpoch)], change);
+  #countSettled(assignment: Assignment | undefined, change: 1 | -1): void {
+    if (assignment === undefined || !this.isSettled(assignment)) return;
+    this.#settled.add([String(assignment.memberEpoch)], change);
   }
 }

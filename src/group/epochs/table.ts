@@ -3,8 +3,8 @@
  * can try out changes to a group of thousands of members without copying it.
  */
 export class Table<V> {
-  /** Undefined hides the entry of the base. */
-  readonly #own = new Map<string, V | undefined>();
+  /** Undefined hides the entry of the base. Most views change nothing, and so need no map. */
+  #own: Map<string, V | undefined> | undefined;
   #size: number;
 
   /** `base` must not change while this table is in use. */
@@ -17,7 +17,8 @@ export class Table<V> {
   }
 
   get(key: string): V | undefined {
-    return this.base === undefined || this.#own.has(key) ? this.#own.get(key) : this.base.get(key);
+    const own = this.#own;
+    return this.base === undefined || own?.has(key) ? own?.get(key) : this.base.get(key);
   }
 
   has(key: string): boolean {
@@ -32,13 +33,14 @@ export class Table<V> {
   /** `before` is the value that the key has now. */
   protected replace(key: string, before: V | undefined, value: V | undefined): void {
     this.#size += Number(value !== undefined) - Number(before !== undefined);
+    this.#own ??= new Map();
     if (value === undefined && this.base === undefined) this.#own.delete(key);
     else this.#own.set(key, value);
   }
 
   keys(): string[] {
     const { base } = this;
-    const own = [...this.#own.keys()];
+    const own = [...(this.#own?.keys() ?? [])];
     if (base === undefined) return own;
     return [...base.keys(), ...own.filter((key) => !base.has(key))].filter((key) => this.has(key));
   }
