@@ -7,8 +7,8 @@ import { ReadBuffer } from '../../../src/storage/segment/read-buffer';
 const step = fc.record({
   action: fc.constantFrom('append', 'append', 'truncate', 'fill', 'read', 'read'),
   isFirstFile: fc.boolean(),
-  position: fc.nat(600),
-  length: fc.nat(300),
+  position: fc.nat(40_000),
+  length: fc.nat(6000),
 });
 
 test('the buffer returns what the file contains, while files grow and are truncated', () => {
@@ -28,9 +28,22 @@ test('the buffer returns what the file contains, while files grow and are trunca
           expect(buffer.read(file, buffered, 0, length, at)).toBe(
             file.readAt(direct, 0, length, at),
           );
-          expect(buffered).toEqual(direct);
+          expect(buffered.equals(direct)).toBe(true);
         }
       }
     }),
   );
+});
+
+test('consumers that read different files and places in turns do not displace each other', () => {
+  const openFiles = new OpenFiles(memoryDisk(), 4);
+  const files = ['/a', '/b', '/c'].map((path) => DataFile.create(path, openFiles));
+  for (const file of files) file.append(Buffer.alloc(20_000, file.path));
+  const buffer = new ReadBuffer();
+  const places = files.flatMap((file) => [100, 12_200].map((position) => ({ file, position })));
+  for (const { file, position } of places) buffer.fill(file, position, file.size);
+  for (const { file, position } of places) {
+    const at = buffer.indexOf(file, position + 4000, 96);
+    expect(buffer.bytes.toString('latin1', at, at + 96)).toBe(file.path.repeat(48));
+  }
 });
