@@ -110,7 +110,8 @@ export class Groups implements Decider<GroupRecord, GroupChange, GroupNow> {
     const { records, response } = offsets.commitOffsets(request, this.settings, now);
     const effects: Effect[] = [{ kind: 'respond', ticket, response }];
     if (as !== undefined) return { records, soft: [], effects, as };
-    return { records, soft: [], effects: [...effects, ...kind.onCommit(request, now)] };
+    for (const effect of kind.onCommit(request, now)) effects.push(effect);
+    return { records, soft: [], effects };
   }
 
   /** One group of an OffsetFetch request. All topics have names. */

@@ -7,7 +7,9 @@ import { invariant } from '../base/invariant';
 import { type AnyMessage, type MessageOf, message } from '../protocol/api';
 import { encodeBytes, readMessage, writeMessage } from '../protocol/codec/codec';
 import { Reader } from '../protocol/codec/reader';
+import type { Writer } from '../protocol/codec/writer';
 import { MalformedFrameError } from '../protocol/errors';
+import type { RecordWriter } from '../protocol/records/builder';
 import type { Shape } from '../protocol/schema';
 
 /** The records of one internal topic, by name. */
@@ -80,7 +82,7 @@ export type Decoded<Table extends RecordTable> =
   | { readonly kind: 'record'; readonly record: RecordOf<Table> }
   | { readonly kind: 'unknown'; readonly id: number };
 
-export interface RecordCodec<Table extends RecordTable> {
+export interface RecordCodec<Table extends RecordTable> extends RecordWriter<RecordOf<Table>> {
   encode(record: RecordOf<Table>): EncodedRecord;
   /**
    * Throws MalformedFrameError if the record is malformed, or if this release does not know the
@@ -92,32 +94,38 @@ export interface RecordCodec<Table extends RecordTable> {
 export function recordCodec<Table extends RecordTable>(table: Table): RecordCodec<Table> {
   const types = new Map(Object.keys(table).map((type) => [entryOf(table, type).id, type]));
   invariant(types.size === Object.keys(table).length, 'the types of records have different ids');
+  const writeKey = (writer: Writer, record: RecordOf<Table>): void => {
+    const { id, key } = entryOf(table, record.type as string);
+    writePrefixed(writer, id, key, KEY_VERSION, record.key);
+  };
+  const writeValue = (writer: Writer, record: RecordOf<Table>): void => {
+    const entry = entryOf(table, record.type as string);
+    const version = record.version ?? entry.version;
+    writePrefixed(writer, version, entry.value, version, record.value);
+  };
   return {
-    encode: (record) => encode(table, record),
+    writeKey,
+    writeValue,
+    encode: (record) => ({
+      key: encodeBytes((writer) => writeKey(writer, record)),
+      value: record.value === null ? null : encodeBytes((writer) => writeValue(writer, record)),
+    }),
     decode: (key, value) => decode(table, types, key, value),
   };
 }
 
 const KEY_VERSION = 0;
 
-function encode<Table extends RecordTable>(table: Table, record: RecordOf<Table>): EncodedRecord {
-  const { id, key, value, version } = entryOf(table, record.type as string);
-  return {
-    key: prefixed(id, key, KEY_VERSION, record.key),
-    value:
-      record.value === null ? null : valueBytes(value, record.version ?? version, record.value),
-  };
-}
-
-const valueBytes = (message: AnyMessage, version: number, value: unknown): Buffer =>
-  prefixed(version, message, version, value);
-
-function prefixed(prefix: number, message: AnyMessage, version: number, value: unknown): Buffer {
-  return encodeBytes((writer) => {
-    writer.ensure(2);
-    writer.putInt16(prefix);
-    writeMessage(message, version, writer, value);
-  });
+function writePrefixed(
+  writer: Writer,
+  prefix: number,
+  message: AnyMessage,
+  version: number,
+  value: unknown,
+): void {
+  writer.ensure(2);
+  writer.putInt16(prefix);
+  writeMessage(message, version, writer, value);
 }
 
 function decode<Table extends RecordTable>(
@@ -156,6 +164,6 @@ const recordOf = <Table extends RecordTable>(record: RecordOf<RecordTable>): Rec
 
 function entryOf(table: RecordTable, type: string): RecordTable[string] {
   const entry = table[type];
-  invariant(entry !== undefined, `${type} is a type of record`);
+  if (entry === undefined) invariant(false, `${type} is a type of record`);
   return entry;
 }

@@ -192,8 +192,13 @@ export class MachineRunner<R, S, N extends Now = Now> {
       const ticket = this.#newTicket();
       return new Promise((resolve) => {
         this.#waiting.set(ticket, resolve as (result: RequestResult<unknown>) => void);
-        const rejection = this.#exclusively(() => this.#writeMarker(marker, ticket));
-        if (rejection !== undefined) this.#reject(ticket, rejection);
+        this.#beginInput();
+        try {
+          const rejection = this.#writeMarker(marker, ticket);
+          if (rejection !== undefined) this.#reject(ticket, rejection);
+        } finally {
+          this.#isBusy = false;
+        }
       });
     });
   }
@@ -330,7 +335,8 @@ export class MachineRunner<R, S, N extends Now = Now> {
 
   /** Returns why the log rejected the records, if it did. In that case nothing has changed. */
   #carryOut(input: string, decide: (now: N) => Decision<R, S>): Rejection | undefined {
-    return this.#exclusively(() => {
+    this.#beginInput();
+    try {
       const { decision, appended } = this.#appendPart(decide);
       if (appended.rejection !== undefined) {
         for (const effect of decision.effects) {
@@ -343,7 +349,9 @@ export class MachineRunner<R, S, N extends Now = Now> {
       this.#carryOutEffects(decision.effects, appended.offset);
       this.#release();
       return undefined;
-    });
+    } finally {
+      this.#isBusy = false;
+    }
   }
 
   /** Appends a decision. If a partial one is too large for the log, halves it until it fits. */
@@ -385,9 +393,11 @@ export class MachineRunner<R, S, N extends Now = Now> {
       return { offset: -1, rejection };
     }
     this.#replayOrFail(() => {
-      records.forEach((record, index) => {
-        this.#machine.state.replay(record, { offset: baseOffset + index, ...as });
-      });
+      let offset = baseOffset;
+      for (const record of records) {
+        this.#machine.state.replay(record, as === undefined ? { offset } : { offset, ...as });
+        offset += 1;
+      }
     });
     return { offset: baseOffset + records.length - 1 };
   }
@@ -413,7 +423,7 @@ export class MachineRunner<R, S, N extends Now = Now> {
    * Timers and log lines do not wait for the commit; see docs/decisions/timers-before-commit.md.
    */
   #carryOutEffects(effects: readonly Effect[], offset: Offset): void {
-    const deferred: Effect[] = [];
+    let hasMessages = false;
     for (const effect of effects) {
       switch (effect.kind) {
         case 'set-timer':
@@ -427,15 +437,15 @@ export class MachineRunner<R, S, N extends Now = Now> {
           break;
         case 'respond':
         case 'send':
-          deferred.push(effect);
+          hasMessages = true;
           break;
         default:
           unreachable(effect, 'no such effect');
       }
     }
-    if (deferred.length === 0) return;
-    if (offset < this.#context.log.highWatermark) this.#sendAll(deferred, offset);
-    else this.#deferred.add(offset, deferred, this.#commitDeadlineMs());
+    if (!hasMessages) return;
+    if (offset < this.#context.log.highWatermark) this.#sendAll(effects, offset);
+    else this.#deferred.add(offset, effects.filter(isMessage), this.#commitDeadlineMs());
   }
 
   #commitDeadlineMs(): MonotonicMs {
@@ -490,14 +500,9 @@ export class MachineRunner<R, S, N extends Now = Now> {
     }
   }
 
-  #exclusively<T>(step: () => T): T {
+  #beginInput(): void {
     invariant(!this.#isBusy, 'a machine handles one input at a time');
     this.#isBusy = true;
-    try {
-      return step();
-    } finally {
-      this.#isBusy = false;
-    }
   }
 }
 
@@ -506,6 +511,8 @@ type RunnerInput =
   | { readonly kind: 'loaded' }
   | { readonly kind: 'timer'; readonly name: TimerName }
   | { readonly kind: 'response'; readonly id: SendId; readonly result: SendResult };
+
+const isMessage = ({ kind }: Effect): boolean => kind === 'respond' || kind === 'send';
 
 function nameOf(input: RunnerInput): string {
   if (input.kind === 'loaded') return 'loaded';

@@ -82,8 +82,9 @@ function writeResponseHeader(
   version: number,
   correlationId: number,
 ): void {
-  const value = { correlationId };
-  writeMessage(ResponseHeader, responseHeaderVersion(api, version), writer, value);
+  // By hand, because every response has one. Version 1 ends with the number of tagged fields.
+  writer.int32(correlationId);
+  if (responseHeaderVersion(api, version) === 1) writer.uvarint(0);
 }
 
 /** Writes a complete frame: length, header and body. Writes nothing if encoding fails. */

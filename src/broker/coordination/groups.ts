@@ -39,17 +39,13 @@ export class GroupCoordinatorService extends CoordinatorRuntime<
   #isClosed = false;
 
   constructor({ settings, random, offload, ...context }: GroupCoordinatorOptions) {
+    const newUuid = () => randomJavaUuid(random);
     super({
       context,
       topic: offsetsTopic(settings),
       table: GROUP_RECORDS,
       machine: () => groupMachine(settings),
-      now: ({ nowMs, wallMs }) => ({
-        nowMs,
-        wallMs,
-        image: context.image(),
-        newUuid: () => randomJavaUuid(random),
-      }),
+      now: ({ nowMs, wallMs }) => ({ nowMs, wallMs, image: context.image(), newUuid }),
       commitTimeoutMs: settings.get('offsets.commit.timeout.ms'),
       sender: assignorThread(offload),
       // A group that cannot store its assignment would rebalance for ever.

@@ -11,6 +11,7 @@ import type { MetadataImage } from '../../metadata/image/image';
 export class KeyPartitions {
   readonly #topic: string;
   readonly #image: () => MetadataImage;
+  #lastImage: MetadataImage | undefined;
   #known: { readonly topicId: Uuid; readonly count: number } | undefined;
 
   constructor(topic: string, image: () => MetadataImage) {
@@ -20,6 +21,8 @@ export class KeyPartitions {
 
   /** Call this for each image, so that all nodes see the same count first. */
   onMetadataUpdate(image: MetadataImage): void {
+    if (image === this.#lastImage) return;
+    this.#lastImage = image;
     const topic = image.topicByName(this.#topic);
     if (topic === undefined) this.#known = undefined;
     else if (this.#known?.topicId !== topic.id) {

@@ -10,7 +10,7 @@ import type { Clock } from '../../platform/platform';
 import { Errors } from '../../protocol/errors';
 import * as batch from '../../protocol/records/batch';
 import { walkBatches } from '../../protocol/records/batches';
-import { buildBatch } from '../../protocol/records/builder';
+import { writeBatch } from '../../protocol/records/builder';
 import { buildTransactionMarker, transactionMarkerOf } from '../../protocol/records/control';
 import { readRecords } from '../../protocol/records/record';
 import type { Partition } from '../../replication/partition/partition';
@@ -30,12 +30,8 @@ export class CoordinatorLog<Table extends RecordTable> implements MachineLog<Rec
   ) {}
 
   append(records: readonly RecordOf<Table>[], as?: Producer): Offset {
-    const timestamp = this.clock.wallMs();
-    const encoded = records.map((record) => {
-      const { key, value } = this.codec.encode(record);
-      return { timestamp, key, value };
-    });
-    const bytes = buildBatch(encoded, as === undefined ? {} : transactional(as));
+    const producer = as === undefined ? {} : transactional(as);
+    const bytes = writeBatch(records, this.codec, this.clock.wallMs(), producer);
     const limit = this.partition.settings.validation.maxMessageBytes;
     if (bytes.length > limit && !records.every(this.mayExceedMaxBytes)) {
       throw new AppendRejected(

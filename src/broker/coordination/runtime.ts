@@ -3,7 +3,7 @@
  * leads. A machine runs from the election of this node until another broker becomes the leader.
  */
 import type { LeaderEpoch } from '../../base/ids';
-import { whenReady } from '../../base/when-ready';
+import { isPromise } from '../../base/when-ready';
 import type {
   Decider,
   Leadership,
@@ -116,11 +116,9 @@ export class CoordinatorRuntime<
   ): Response | Promise<Response> {
     const term = this.#terms.get(this.partitionFor(key) ?? -1);
     if (term === undefined) return onError(Errors.NOT_COORDINATOR);
-    return whenReady(
-      term.runner.handle<Response>((ticket, now) => decide(term.decider, ticket, now)),
-      (result) =>
-        result.kind === 'response' ? result.response : onError(ERROR_CODES[result.rejection]),
-    );
+    const result = term.runner.handle<Response>((ticket, now) => decide(term.decider, ticket, now));
+    if (isPromise(result)) return result.then((ready) => responseOr(ready, onError));
+    return responseOr(result, onError);
   }
 
   async requestAll<Response>(
@@ -272,6 +270,12 @@ function responseOf<Response>(result: RequestResult<Response>): Response {
   if (result.kind === 'rejected') throw new ApiError(ERROR_CODES[result.rejection]);
   return result.response;
 }
+
+const responseOr = <Response>(
+  result: RequestResult<Response>,
+  onError: (errorCode: ErrorCode) => Response,
+): Response =>
+  result.kind === 'response' ? result.response : onError(ERROR_CODES[result.rejection]);
 
 /** Some handlers replace some of these codes. */
 const ERROR_CODES: Readonly<Record<Rejection, ErrorCode>> = {

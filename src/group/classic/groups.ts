@@ -3,6 +3,7 @@
  * groups.
  */
 import { invariant } from '../../base/invariant';
+import { after } from '../../base/times';
 import { type Effect, emptyDecision, respond, type Ticket } from '../../machine/machine';
 import { type ErrorCode, Errors } from '../../protocol/errors';
 import type { Settings } from '../../settings/settings';
@@ -27,7 +28,14 @@ import {
 } from './messages';
 import { joinTimedOut, prepareRebalance, syncTimedOut } from './rebalance';
 import { groupRecord, groupTombstone } from './record';
-import { extendSession, heartbeat, identityError, leave, sessionTimedOut } from './session';
+import {
+  extendSession,
+  heartbeat,
+  identityError,
+  leave,
+  sessionTimedOut,
+  sessionTimerOf,
+} from './session';
 import { sync } from './sync';
 import { awaitedBy } from './timeline';
 import { ClassicGroupUpdate } from './update';
@@ -155,10 +163,10 @@ export class ClassicGroups implements GroupKind, ClassicProtocol {
   ): readonly Effect[] {
     const group = this.live.classicGroup(groupId);
     const isActive = group?.state === 'Stable' || group?.state === 'PreparingRebalance';
-    if (group === undefined || !isActive || generationId < 0) return [];
-    const update = this.#update(group, now);
-    extendSession(update, memberId);
-    return update.decision(-1).effects;
+    const member = group?.members.get(memberId);
+    if (member === undefined || !isActive || generationId < 0) return [];
+    const atMs = after(now.nowMs, member.sessionTimeoutMs);
+    return [{ kind: 'set-timer', name: sessionTimerOf(groupId, member), atMs }];
   }
 
   isUnused(groupId: string): boolean {

@@ -33,12 +33,16 @@ const sessionTimers = new WeakMap<ClassicMember, TimerName>();
 
 export function extendSession(update: ClassicGroupUpdate, memberId: string): void {
   const member = update.member(memberId);
+  update.setTimer(sessionTimerOf(update.groupId, member), member.sessionTimeoutMs);
+}
+
+export function sessionTimerOf(groupId: string, member: ClassicMember): TimerName {
   let timer = sessionTimers.get(member);
   if (timer === undefined) {
-    timer = sessionTimer(update.group.groupId, memberId);
+    timer = sessionTimer(groupId, member.memberId);
     sessionTimers.set(member, timer);
   }
-  update.setTimer(timer, member.sessionTimeoutMs);
+  return timer;
 }
 
 /** Removes members by member id, by group instance id, or by both. */

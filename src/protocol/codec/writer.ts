@@ -68,6 +68,14 @@ export class Writer {
     return bytes;
   }
 
+  /** Like `takeBytes`, but without a copy. So the result keeps a whole chunk in memory. */
+  takeView(): Buffer {
+    if (this.#parts.length > 0) return joinParts(this.take());
+    const bytes = this.#chunk.subarray(this.#start, this.#position);
+    this.#start = this.#position;
+    return bytes;
+  }
+
   /** Discards everything written since the last `take`. */
   drop(): void {
     this.#parts = [];
@@ -274,23 +282,36 @@ export class Writer {
   /** Starts a tagged field. Pass the returned value to `endTag`. */
   beginTag(tag: number): number {
     this.uvarint(tag);
+    return this.beginSized();
+  }
+
+  /** Ends a tagged field: inserts its length. */
+  endTag(mark: number): void {
+    this.#insertLength(mark, 1);
+  }
+
+  /** Starts a record, its key or its value. Pass the returned value to `endSized`. */
+  beginSized(): number {
     this.ensure(1);
     this.#position++;
     return this.#position - this.#start;
   }
 
-  /** Ends a tagged field: inserts its length. */
-  endTag(mark: number): void {
-    const from = this.#start + mark;
-    const length = this.#position - from;
-    const extra = uvarintBytes(length) - 1;
+  /** Inserts the length as a zig-zag varint, which is twice the length. */
+  endSized(mark: number): void {
+    this.#insertLength(mark, 2);
+  }
+
+  #insertLength(mark: number, factor: 1 | 2): void {
+    const length = this.#position - this.#start - mark;
+    const extra = uvarintBytes(factor * length) - 1;
     if (extra > 0) {
       this.ensure(extra);
       const start = this.#start + mark;
       this.#chunk.copyWithin(start + extra, start, start + length);
     }
     this.#position = this.#start + mark - 1;
-    this.putUvarint(length);
+    this.putUvarint(factor * length);
     this.#position += length;
   }
 
@@ -331,7 +352,7 @@ export class Writer {
 
   private utf8(value: string, at: number): number {
     const length = this.ascii(value, at) ?? this.#chunk.write(value, at, 'utf8');
-    invariant(length <= MAX_STRING_BYTES, `a string of ${length} bytes is too long`);
+    if (length > MAX_STRING_BYTES) invariant(false, `a string of ${length} bytes is too long`);
     this.#position = at + length;
     return length;
   }

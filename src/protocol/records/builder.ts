@@ -1,6 +1,7 @@
 /** Builds record batches (magic 2) for coordinators, the metadata log, tools and tests. */
 import type { LeaderEpoch, Offset, ProducerEpoch } from '../../base/ids';
 import { invariant } from '../../base/invariant';
+import { Writer } from '../codec/writer';
 import * as batch from './batch';
 import { compress } from './compression/compression';
 import type { BatchRecord } from './record';
@@ -69,7 +70,7 @@ export function buildBatch(records: readonly RecordIn[], options: BatchOptions =
     lastOffsetDelta: plan.lastOffsetDelta,
     baseTimestamp,
     maxTimestamp: toBigInt(options.logAppendTimeMs) ?? plan.maxTimestamp,
-    producerId: BigInt(options.producerId ?? batch.NO_PRODUCER_ID),
+    producerId: toBigInt(options.producerId) ?? NO_PRODUCER_ID,
     producerEpoch: options.producerEpoch ?? batch.NO_PRODUCER_EPOCH,
     baseSequence: options.baseSequence ?? batch.NO_SEQUENCE,
     recordCount: records.length,
@@ -79,6 +80,71 @@ export function buildBatch(records: readonly RecordIn[], options: BatchOptions =
     return wrapRecords(payload, fields, options.compression, options.compressionLevel);
   }
   batch.writeBatchHeader(whole, 0, fields);
+  return whole;
+}
+
+/** Writes the key and the value of a record. */
+export interface RecordWriter<R> {
+  writeKey(writer: Writer, record: R): void;
+  /** Is not called for a tombstone. */
+  writeValue(writer: Writer, record: R): void;
+}
+
+const NO_HEADER_YET = new Uint8Array(batch.BATCH_OVERHEAD);
+let sharedWriter: Writer | undefined;
+
+/**
+ * Gives the same bytes as `buildBatch` for records that have one timestamp and no headers, but
+ * writes them in one pass. Coordinators build a batch for each request.
+ */
+export function writeBatch<R extends { readonly value: unknown }>(
+  records: readonly R[],
+  content: RecordWriter<R>,
+  timestampMs: number,
+  options: Pick<BatchOptions, 'producerId' | 'producerEpoch' | 'baseSequence' | 'isTransactional'>,
+): Buffer {
+  invariant(records.length > 0, 'a batch of a coordinator has records');
+  checkProducer(options);
+  sharedWriter ??= new Writer();
+  const writer = sharedWriter;
+  // The previous call may have thrown halfway.
+  if (writer.length > 0) writer.drop();
+  writer.raw(NO_HEADER_YET);
+  let offsetDelta = 0;
+  for (const record of records) {
+    const body = writer.beginSized();
+    // The attributes and the timestamp delta are 0. Zig-zag doubles a number, and makes 1 of -1.
+    writer.ensure(2);
+    writer.putInt16(0);
+    writer.uvarint(2 * offsetDelta++);
+    const key = writer.beginSized();
+    content.writeKey(writer, record);
+    writer.endSized(key);
+    if (record.value === null) writer.uvarint(1);
+    else {
+      const value = writer.beginSized();
+      content.writeValue(writer, record);
+      writer.endSized(value);
+    }
+    // The number of headers.
+    writer.uvarint(0);
+    writer.endSized(body);
+  }
+  const whole = writer.takeView();
+  const timestamp = BigInt(timestampMs);
+  batch.writeBatchHeader(whole, 0, {
+    sizeInBytes: whole.length,
+    baseOffset: 0,
+    leaderEpoch: batch.NO_LEADER_EPOCH,
+    attributes: attributesOf(options),
+    lastOffsetDelta: records.length - 1,
+    baseTimestamp: timestamp,
+    maxTimestamp: timestamp,
+    producerId: toBigInt(options.producerId) ?? NO_PRODUCER_ID,
+    producerEpoch: options.producerEpoch ?? batch.NO_PRODUCER_EPOCH,
+    baseSequence: options.baseSequence ?? batch.NO_SEQUENCE,
+    recordCount: records.length,
+  });
   return whole;
 }
 
@@ -241,6 +307,7 @@ function toBytes(value: BytesIn | undefined): Uint8Array | null {
 }
 
 const NO_TIMESTAMP = BigInt(batch.NO_TIMESTAMP);
+const NO_PRODUCER_ID = BigInt(batch.NO_PRODUCER_ID);
 
 const toBigInt = (value: number | bigint | undefined): bigint | undefined =>
   value === undefined ? undefined : BigInt(value);
@@ -255,7 +322,7 @@ function attributesOf(options: BatchOptions): number {
 }
 
 function checkProducer(options: BatchOptions): void {
-  const hasProducer = BigInt(options.producerId ?? batch.NO_PRODUCER_ID) >= 0n;
+  const hasProducer = (options.producerId ?? batch.NO_PRODUCER_ID) >= 0;
   invariant(hasProducer || !options.isTransactional, 'a transactional batch needs a producer id');
   if (!hasProducer) return;
   invariant(

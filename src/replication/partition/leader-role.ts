@@ -121,19 +121,20 @@ export class LeaderRole {
 
   /** Records were appended from `offset` on. */
   appended(offset: Offset): void {
-    this.#state.appended(offset, this.#options.context.clock.monotonicMs());
-    this.advanceHighWatermark();
+    const nowMs = this.#options.context.clock.monotonicMs();
+    this.#state.appended(offset, nowMs);
+    this.advanceHighWatermark(nowMs);
   }
 
   /** Recomputes the high watermark. It never decreases. */
-  advanceHighWatermark(): void {
+  advanceHighWatermark(nowMs = this.#options.context.clock.monotonicMs()): void {
     const { log, context, watchers, settings } = this.#options;
     const next = this.#state.highWatermark(
       log.reportedEndOffset,
       settings().minInsyncReplicas,
       context.replicaLagTimeMaxMs,
       context.brokers,
-      context.clock.monotonicMs(),
+      nowMs,
     );
     if (next === undefined || next <= log.highWatermark) return;
     log.setHighWatermark(next);

@@ -2,6 +2,7 @@
 import type { AnyApi, ResponseDraft } from '../../protocol/api';
 import type { Fetch } from '../../protocol/apis/fetch';
 import type { Heartbeat } from '../../protocol/apis/heartbeat';
+import type { OffsetCommit } from '../../protocol/apis/offset-commit';
 import type { Produce } from '../../protocol/apis/produce';
 import { decodeResponse } from '../../protocol/codec/codec';
 import { Reader } from '../../protocol/codec/reader';
@@ -60,6 +61,10 @@ function isFreeOfErrors({ name }: AnyApi, response: unknown): boolean {
   if (name === 'Produce') {
     const { responses } = response as ResponseDraft<typeof Produce>;
     return responses.every(({ partitionResponses }) => partitionResponses.every(isWell));
+  }
+  if (name === 'OffsetCommit') {
+    const { topics } = response as ResponseDraft<typeof OffsetCommit>;
+    return topics.every(({ partitions }) => partitions.every(isWell));
   }
   return name === 'Heartbeat' && isWell(response as ResponseDraft<typeof Heartbeat>);
 }

@@ -2,9 +2,10 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { InvariantError } from '../../../src/base/invariant';
+import type { Writer } from '../../../src/protocol/codec/writer';
 import * as batch from '../../../src/protocol/records/batch';
 import { batchPositions } from '../../../src/protocol/records/batches';
-import { buildBatch } from '../../../src/protocol/records/builder';
+import { buildBatch, writeBatch } from '../../../src/protocol/records/builder';
 import { CorruptRecordError } from '../../../src/protocol/records/corrupt-record-error';
 import { readAllRecords, readRecords } from '../../../src/protocol/records/record';
 import { anyCompression, anyProducer, anyRecords, contents, given, rewrite } from './support';
@@ -12,6 +13,33 @@ import { anyCompression, anyProducer, anyRecords, contents, given, rewrite } fro
 fc.configureGlobal({ seed: 26 });
 
 describe('building a batch', () => {
+  test('in one pass gives the same bytes, also after a pass that failed', () => {
+    type Entry = { readonly key: Buffer; readonly value: Buffer | null };
+    const content = {
+      writeKey: (writer: Writer, { key }: Entry) => writer.raw(key),
+      writeValue: (writer: Writer, { value }: Entry) => writer.raw(value as Buffer),
+    };
+    // The lengths around 64 and 8192 need one more byte.
+    const sizes = fc.oneof(fc.nat(70), fc.integer({ min: 8180, max: 8200 }));
+    const bytes = sizes.map((size) => Buffer.alloc(size, `${size} bytes`));
+    const entries = fc.array(fc.record({ key: bytes, value: fc.option(bytes) }), {
+      minLength: 1,
+      maxLength: 70,
+      size: 'max',
+    });
+    fc.assert(
+      fc.property(entries, anyProducer, (records, producer) => {
+        const broken = { key: Buffer.alloc(3), value: {} as Buffer };
+        const failing = { ...content, writeValue: (writer: Writer) => writer.int32(0.5) };
+        expect(() => writeBatch([broken], failing, 1, {})).toThrow('not a valid int32');
+        const timed = records.map((record) => ({ ...record, timestamp: 1234 }));
+        const expected = buildBatch(timed, producer);
+        expect(writeBatch(records, content, 1234, producer).equals(expected)).toBe(true);
+      }),
+      { numRuns: 30 },
+    );
+  });
+
   test('keeps the records with every compression type', () => {
     fc.assert(
       fc.property(anyRecords, anyCompression, anyProducer, (records, compression, producer) => {

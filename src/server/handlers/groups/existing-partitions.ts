@@ -26,32 +26,38 @@ interface TopicResponse extends TopicResult {
   readonly topicId: Uuid;
 }
 
-export interface ExistingPartitions<P> {
+export class ExistingPartitions<P extends RequestPartition> {
   /** The topics with partitions that exist. Each has both its name and its id. */
   readonly topics: readonly RequestTopic<P>[];
+  /** `topics` has all topics and partitions of the request. */
+  readonly isComplete: boolean;
+  readonly #all: readonly SeparatedTopic<P>[];
+
+  /** With `usesIds` the request contains topic ids, otherwise names. */
+  constructor(
+    requested: readonly RequestTopic<P>[],
+    image: MetadataImage,
+    usesIds: boolean,
+    session: Session,
+  ) {
+    const all = requested.map((topic) => separate(topic, image, usesIds, session));
+    this.#all = all;
+    this.isComplete = all.every(isWhole);
+    this.topics = this.isComplete ? all : all.filter(({ partitions }) => partitions.length > 0);
+  }
+
   /** Adds the missing partitions to the results of `topics`, in the order of the request. */
-  respond(results: readonly TopicResult[]): readonly TopicResponse[];
+  respond(results: readonly TopicResult[]): readonly TopicResponse[] {
+    let next = 0;
+    return this.#all.map((topic) => {
+      const result = topic.partitions.length === 0 ? undefined : results[next++];
+      return respondTo(topic, result?.partitions ?? []);
+    });
+  }
 }
 
-/** With `usesIds` the request contains topic ids, otherwise names. */
-export function existingPartitions<P extends RequestPartition>(
-  requested: readonly RequestTopic<P>[],
-  image: MetadataImage,
-  usesIds: boolean,
-  session: Session,
-): ExistingPartitions<P> {
-  const topics = requested.map((topic) => separate(topic, image, usesIds, session));
-  return {
-    topics: topics.filter(({ partitions }) => partitions.length > 0),
-    respond(results) {
-      let next = 0;
-      return topics.map((topic) => {
-        const result = topic.partitions.length === 0 ? undefined : results[next++];
-        return respondTo(topic, result?.partitions ?? []);
-      });
-    },
-  };
-}
+const isWhole = ({ partitions, requested }: SeparatedTopic<RequestPartition>): boolean =>
+  partitions.length > 0 && partitions.length === requested.length;
 
 /** A topic with only the partitions that exist. */
 interface SeparatedTopic<P> extends RequestTopic<P> {
@@ -70,10 +76,11 @@ function separate<P extends RequestPartition>(
   const name = usesIds ? (known?.name ?? '') : topic.name;
   const topicError = errorOf(name, usesIds && known === undefined, session);
   const exists = ({ partitionIndex }: P) => known?.partitions.get(partitionIndex) !== undefined;
+  const allowed = topicError === undefined ? topic.partitions : [];
   return {
     name,
     topicId: usesIds ? topic.topicId : (known?.id ?? ZERO_UUID),
-    partitions: topicError === undefined ? topic.partitions.filter(exists) : [],
+    partitions: allowed.every(exists) ? allowed : allowed.filter(exists),
     requested: topic.partitions,
     errorCode: topicError ?? Errors.UNKNOWN_TOPIC_OR_PARTITION,
   };

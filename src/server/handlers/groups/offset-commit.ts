@@ -11,7 +11,7 @@ import { serve } from '../../handler';
 import type { Services } from '../../services';
 import { coordinatorTopic } from '../topics/auto-topic-creation';
 import { callerOf } from './caller';
-import { existingPartitions } from './existing-partitions';
+import { ExistingPartitions } from './existing-partitions';
 
 const FIRST_WITH_IDS = 10;
 
@@ -33,13 +33,23 @@ function commit(
   services: Services,
 ) {
   const usesIds = context.apiVersion >= FIRST_WITH_IDS;
-  const known = existingPartitions(request.topics, services.image(), usesIds, context.session);
-  const valid = { ...request, topics: known.topics };
+  const known = new ExistingPartitions(request.topics, services.image(), usesIds, context.session);
+  const { groupId, memberId, groupInstanceId, generationIdOrMemberEpoch, retentionTimeMs } =
+    request;
+  const valid = {
+    groupId,
+    memberId,
+    groupInstanceId,
+    generationIdOrMemberEpoch,
+    retentionTimeMs,
+    topics: known.topics,
+  };
   if (valid.topics.length === 0) return { topics: known.respond([]) };
   const response = services.groups.handle<CommitResponse>(
-    request.groupId,
+    groupId,
     (all, ticket, now) => all.commitOffsets(valid, callerOf(context), ticket, now),
     (errorCode) => OffsetCommit.errorResponse(valid, errorCode, 0),
   );
+  if (known.isComplete) return response;
   return whenReady(response, ({ topics }) => ({ topics: known.respond(topics) }));
 }

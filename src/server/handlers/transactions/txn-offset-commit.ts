@@ -14,7 +14,7 @@ import type { RequestContext } from '../../context';
 import { serve } from '../../handler';
 import type { Services } from '../../services';
 import { callerOf } from '../groups/caller';
-import { existingPartitions } from '../groups/existing-partitions';
+import { ExistingPartitions } from '../groups/existing-partitions';
 import { checkError, howToCheck, type TransactionSupport } from './transaction-verification';
 
 type Request = RequestOf<typeof TxnOffsetCommit>;
@@ -34,7 +34,7 @@ export const txnOffsetCommit = serve({
   checks: { 'READ on the topic': 'TOPIC_AUTHORIZATION_FAILED for the topic' },
   async handle(request, context, services) {
     const { apiVersion } = context;
-    const known = existingPartitions(
+    const known = new ExistingPartitions(
       request.topics,
       services.image(),
       apiVersion >= FIRST_WITH_IDS,
