@@ -1,7 +1,8 @@
 /**
  * A connection over a socket of `node:net`. If possible, the socket reads directly into the memory
  * of the connection's owner (`onread`). This is 2 to 4 times as fast as 'data' events, which
- * allocate 64 KiB for each read. With TLS, on Windows and in Bun, it uses 'data' events.
+ * allocate 64 KiB for each read. On Windows and in Bun, it uses 'data' events. With TLS, it copies
+ * each decrypted record to the owner.
  */
 import fs from 'node:fs';
 import type { Socket } from 'node:net';
@@ -60,7 +61,7 @@ export class NodeLink implements Link {
   /** The other side has ended, but the owner does not know it yet. */
   #isEndWaiting = false;
   #budgetBytes = READ_BUDGET_BYTES;
-  /** The rest of a 'data' chunk, if the owner paused the link in the middle of it. */
+  /** Bytes that were read, but not passed on, because the link was paused in between. */
   #rest: Uint8Array | undefined;
   readonly #log: Logger;
   readonly #bursts: AcceptBursts;
@@ -173,6 +174,18 @@ export class NodeLink implements Link {
       return this.#isReading();
     },
   };
+
+  /**
+   * Takes bytes that are valid only during this call. Returns whether the socket may read on. Even
+   * if not, Node still passes on all TLS records that it has read.
+   */
+  decrypted(bytes: Uint8Array): boolean {
+    const earlier = this.#rest;
+    if (earlier === undefined) this.#feed(bytes);
+    if (this.#rest === undefined) return this.#isReading();
+    this.#rest = Buffer.concat(earlier === undefined ? [this.#rest] : [earlier, bytes]);
+    return false;
+  }
 
   /**
    * Until `attach` or `handshakeFailed`, the owner can only destroy the link. Returns false if it

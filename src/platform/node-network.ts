@@ -133,6 +133,7 @@ class NodeNetwork implements Network {
     this.#release(socket);
     link.attach(socket, isFed);
     socket.once(tls === undefined ? 'connect' : 'secureConnect', () => {
+      if (tls !== undefined && this.#readsInPlace) loadTls().decryptIntoSharedMemory(socket, link);
       link.opened(addressesOf(socket) ?? {});
       link.start();
     });
@@ -164,8 +165,9 @@ class NodeNetwork implements Network {
   }
 
   #tlsServer(settings: () => TlsSettings, accept: Accept): net.Server {
-    const { TlsAcceptor } = loadTls();
+    const { TlsAcceptor, decryptIntoSharedMemory } = loadTls();
     const acceptor = new TlsAcceptor(settings, (link, socket) => {
+      if (this.#readsInPlace) decryptIntoSharedMemory(socket, link);
       link.attach(socket, true);
       link.opened(addressesOf(socket) ?? {});
       link.start();

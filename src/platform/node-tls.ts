@@ -124,6 +124,30 @@ function stopReadingAhead(socket: tls.TLSSocket): void {
   if (_readableState !== undefined) _readableState.highWaterMark = 1;
 }
 
+/** All sockets share it. It holds one TLS record, and is empty again before the next read. */
+const DECRYPTED = Buffer.allocUnsafeSlow(16 * 1024);
+
+/**
+ * Saves the new buffer that a 'data' event needs for each record. This is what Node's `onread`
+ * option does, but its servers do not pass that on. If a runtime works in another way, the socket
+ * keeps its 'data' events.
+ */
+export function decryptIntoSharedMemory(socket: Socket, link: NodeLink): void {
+  const symbols = Object.getOwnPropertySymbols(socket);
+  const [buffer, callback] = ['kBuffer', 'kBufferCb'].map((name) =>
+    symbols.find(({ description }) => description === name),
+  );
+  const { _handle } = socket as { readonly _handle?: { useUserBuffer?(into: Buffer): void } };
+  if (buffer === undefined || callback === undefined || !_handle?.useUserBuffer) return;
+  // Bytes that wait in the stream would arrive after later ones.
+  if (socket.readableLength > 0) return;
+  Object.assign(socket, {
+    [buffer]: DECRYPTED,
+    [callback]: (length: number) => link.decrypted(DECRYPTED.subarray(0, length)),
+  });
+  _handle.useUserBuffer(DECRYPTED);
+}
+
 /**
  * Trusts each certificate in the trust store, also without its root CA, as Java does. Node has an
  * option for this, but its servers do not pass it on.

@@ -7,7 +7,7 @@
  * them, they are copied in front of the next read, where the shared buffer reserves space. If there
  * are many, the connection reads the rest of the frame directly behind them. The pooled buffer
  * grows with the bytes received, so a large length alone does not allocate memory. Most bytes are
- * never copied, and no byte more than twice.
+ * never copied, and none more than a few times.
  */
 import { invariant } from '../base/invariant';
 import { type BufferPool, OVERWRITTEN } from './buffer-pool';
@@ -121,9 +121,8 @@ export class FrameAssembler {
     invariant(!this.#isClosed, 'received bytes on a closed connection');
     if (this.#wasDirect) this.receivedDirect(length);
     else if (this.#isPaused) this.append(this.#shared.tail, 0, length);
-    else if (this.bufferedBytes <= HEADROOM_BYTES) this.receivedShared(length);
+    else if (this.movesToShared(length)) this.receivedShared(length);
     else {
-      // The buffer was requested while paused, and delivery was resumed since.
       this.append(this.#shared.tail, 0, length);
       this.deliverPending();
     }
@@ -146,6 +145,17 @@ export class FrameAssembler {
   close(): void {
     this.#isClosed = true;
     if (!this.#isDelivering) this.release();
+  }
+
+  /**
+   * Whether the buffered bytes are copied in front of a read. That is of no use if their frame stays
+   * incomplete, as it often does with TLS, which delivers 16 KiB at a time. They are too many if the
+   * buffer was requested while paused, and delivery was resumed since.
+   */
+  private movesToShared(length: number): boolean {
+    const { bufferedBytes } = this;
+    if (bufferedBytes > HEADROOM_BYTES) return false;
+    return bufferedBytes === 0 || this.incompleteFrameBytes <= bufferedBytes + length;
   }
 
   private receivedShared(length: number): void {

@@ -200,6 +200,27 @@ export function networkContract(name: string, make: () => NetworkUnderTest): voi
       await hangUp(client, server);
     });
 
+    test('keeps the bytes of a paused link while another link reads', async () => {
+      makeOwner = () => new Recorder(5000);
+      const pairs = [await meet(), await meet()];
+      // Many short writes, so that one read can contain several TLS records.
+      const sent = pairs.map(({ client, server }, number) => {
+        server.onReceived = () => server.link?.pause();
+        const parts = Array.from({ length: 30 }, (_, i) => Buffer.alloc(100, number * 100 + i));
+        for (const part of parts) client.link?.write(part);
+        client.link?.write(Buffer.alloc(40_000, number));
+        return Buffer.concat([...parts, Buffer.alloc(40_000, number)]);
+      });
+      await world.until(() => pairs.every(({ server }) => server.receivedBytes > 0));
+      for (const [number, { client, server }] of pairs.entries()) {
+        server.onReceived = () => undefined;
+        server.link?.resume();
+        await world.until(() => server.receivedBytes === sent[number]?.length);
+        expect(Buffer.concat(server.received_).equals(sent[number] as Buffer)).toBe(true);
+        await hangUp(client, server);
+      }
+    });
+
     test.each([100, 1000])(
       'reports the end after all bytes, and not during a pause (reads of %i bytes)',
       async (bufferBytes) => {
