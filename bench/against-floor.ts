@@ -11,6 +11,7 @@ import { freePort } from '../compat-tests/support/free-port';
 import { COMMAND, startOttla, temporaryFolder } from '../compat-tests/support/ottla';
 import { Server } from '../compat-tests/support/process';
 import { metadataFrame } from './frames';
+import { installCopy } from './installed-copy';
 import { LoadProcess } from './load';
 import { median } from './median';
 import { prepareSmallRequests } from './small-requests';
@@ -42,10 +43,28 @@ const KNOWN: Readonly<Record<string, number>> = JSON.parse(
 
 export async function measureFloor(repetitions: number): Promise<void> {
   await measureRequests(repetitions);
-  const starts = repetitions * STARTS_PER_REPETITION;
-  print('startup', 'ms', await inTurn(starts, startupMs, emptyProcessMs));
-  print('require and startBroker()', 'ms', await inTurn(starts, embeddedStartMs, emptyProcessMs));
+  await measureFirstStarts(repetitions);
   print('idle memory', 'MiB', await measureMemory());
+}
+
+/** The goal for each of these is at most 3 times the start of Node.js. */
+export async function measureFirstStarts(repetitions: number): Promise<void> {
+  // With this variable, Node.js 20 loads certificates at every start, which would flatter ottla.
+  delete process.env.NODE_EXTRA_CA_CERTS;
+  const compare = async (name: string, start: () => Promise<number>): Promise<void> =>
+    print(name, 'ms', await inTurn(repetitions * STARTS_PER_REPETITION, start, emptyProcessMs));
+  // The first start saves the compiled code for the others.
+  await startupMs();
+  await compare('startup', startupMs);
+  const project = temporaryFolder();
+  try {
+    const { path, cacheCode } = installCopy(project.path);
+    await compare('require and startBroker()', () => embeddedStartMs(path));
+    cacheCode();
+    await compare('the same after ottla cache-code', () => embeddedStartMs(path));
+  } finally {
+    project.end();
+  }
 }
 
 function print(name: string, unit: string, { ottla, floor, ratio }: Ratio): void {
@@ -136,10 +155,10 @@ async function emptyProcessMs(): Promise<number> {
 }
 
 /** Measured inside a new process, so it does not include the start of Node.js. */
-async function embeddedStartMs(): Promise<number> {
+async function embeddedStartMs(library: string): Promise<number> {
   const program = `const startedAt = performance.now();
     require(process.argv[1]).startBroker().then(() => console.log('' + (performance.now() - startedAt)));`;
-  return Number(execFileSync(process.execPath, ['-e', program, join(__dirname, '..')]));
+  return Number(execFileSync(process.execPath, ['-e', program, library]));
 }
 
 async function measureMemory(): Promise<Ratio> {

@@ -7,7 +7,7 @@
 import { execFileSync } from 'node:child_process';
 import { kafkaJars } from '../compat-tests/support/apache-kafka';
 import { commandLine } from '../compat-tests/support/command-line';
-import { measureFloor } from './against-floor';
+import { measureFirstStarts, measureFloor } from './against-floor';
 import { KAFKA_CLUSTER, OTTLA_CLUSTER } from './clusters';
 import { measureConsole } from './console-cost';
 import { measureCurves } from './curves/measure';
@@ -28,6 +28,7 @@ import { measureFirstRecord, shareRows } from './share-rows';
 import { startAndMeasure } from './start';
 import { measureStorage } from './storage';
 import { KAFKA, OTTLA, type Target, type TargetKind } from './targets';
+import { measureTestFiles } from './test-files';
 import { withTls } from './tls';
 import { roundOn } from './usage';
 import { measureValidation } from './validation';
@@ -55,6 +56,9 @@ async function main(): Promise<void> {
       return measureSearch(command);
     case 'embedded':
       return measureEmbedded(command);
+    case 'starts':
+      await measureFirstStarts(command.repetitions);
+      return measureTestFiles(command.repetitions);
     case 'failover':
       return measureFailover(command);
     case 'floor':

@@ -13,6 +13,7 @@ npm run bench -- --failover [--fault kill|stop|freeze] [--times 30] [--profile F
 npm run bench -- --curves [--repetitions 3] [--only NAME] [--max-warm-up 300]
 npm run bench -- --groups [--against kafka] [--repetitions 5] [--only TEXT …] [--max-warm-up 300]
 npm run bench -- --embedded [--repetitions 20]
+npm run bench -- --starts [--repetitions 5]
 npm run bench -- --search [--mebibytes 1024] [--only TEXT …]
 npm run bench -- --storage [--partitions 10000] [--only partitions|large|durable]
 
@@ -29,6 +30,7 @@ npm run bench -- --storage [--partitions 10000] [--only partitions|large|durable
   --whole-fuzzer makes a row of each of the fuzzer's requests, not only of the costliest
   --curves       measures how ottla and Kafka scale, and draws charts
   --embedded     how long one embedded node and three take to start and to stop
+  --starts       the first start next to that of Node.js, and its cost for each file in Jest and Vitest
   --search       the console's search through that many mebibytes, and its live list
   --storage      restart and stop with many partitions and with a log of 100 GiB; the cost of --durable
   --groups       how consumer groups scale with their members and partitions
@@ -100,6 +102,11 @@ export interface CurvesCommand {
   readonly maxWarmUpSeconds: number;
 }
 
+export interface StartsCommand {
+  readonly measures: 'starts';
+  readonly repetitions: number;
+}
+
 export interface EmbeddedCommand {
   readonly measures: 'embedded';
   /** The number of repetitions after the first time, which is printed separately. */
@@ -126,6 +133,7 @@ type Command =
   | CurvesCommand
   | StorageCommand
   | EmbeddedCommand
+  | StartsCommand
   | SearchCommand
   | FailoverCommand
   | FloorCommand
@@ -140,6 +148,7 @@ export function parseOptions(args: readonly string[]): Command | undefined {
   if (args.includes('--console')) return consoleCommand(args);
   if (args.includes('--curves')) return curvesCommand(args);
   if (args.includes('--search')) return searchCommand(args);
+  if (args.includes('--starts')) return startsCommand(args);
   if (args.includes('--embedded')) return embeddedCommand(args);
   return args.includes('--failover') ? failoverCommand(args) : rowsCommand(args);
 }
@@ -193,6 +202,14 @@ function embeddedCommand(args: readonly string[]): EmbeddedCommand {
     options: { embedded: { type: 'boolean' }, repetitions: { type: 'string', default: '20' } },
   });
   return { measures: 'embedded', repetitions: numberOf('repetitions', values.repetitions) };
+}
+
+function startsCommand(args: readonly string[]): StartsCommand {
+  const { values } = parseArgs({
+    args: [...args],
+    options: { starts: { type: 'boolean' }, repetitions: { type: 'string', default: '5' } },
+  });
+  return { measures: 'starts', repetitions: numberOf('repetitions', values.repetitions) };
 }
 
 function searchCommand(args: readonly string[]): SearchCommand {

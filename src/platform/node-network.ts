@@ -3,7 +3,6 @@ import * as net from 'node:net';
 import timers from 'node:timers';
 import { AcceptBursts, TLS_CONNECTION_WEIGHT } from './accept-bursts';
 import { FileDescriptors } from './file-descriptors';
-import { sharedLookup } from './host-names';
 import { type LinkAddresses, NodeLink } from './node-link';
 import type {
   ConnectOptions,
@@ -128,6 +127,7 @@ class NodeNetwork implements Network {
     } else {
       const onread = isFed ? {} : { onread: link.onRead };
       socket = new net.Socket({ allowHalfOpen: true, ...onread } as net.SocketConstructorOpts);
+      const { sharedLookup }: typeof import('./host-names') = require('./host-names');
       socket.connect({ host, port, noDelay: true, lookup: sharedLookup });
     }
     this.#release(socket);

@@ -1,0 +1,145 @@
+/** What the built package loads for a start, and how the library uses compiled code. */
+import { execFileSync, spawnSync } from 'node:child_process';
+import {
+  cpSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  symlinkSync,
+  truncateSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+const ROOT = join(__dirname, '../..');
+
+/** Prints what the process has loaded when it ends. */
+const SPY = `
+  const vm = require('node:vm');
+  const scripts = {};
+  vm.Script = class extends vm.Script {
+    constructor(source, options) {
+      super(source, options);
+      scripts[require('node:path').basename(options.filename)] = this.cachedDataRejected === false;
+    }
+  };
+  const report = () => {
+    const files = Object.keys(require.cache).map((path) => require('node:path').basename(path));
+    const builtins = process.moduleLoadList.map((line) => line.replace('NativeModule ', ''));
+    console.log(JSON.stringify({ scripts, files, builtins }));
+    process.exit(1);
+  };`;
+
+interface Loaded {
+  /** Whether each file that ottla compiled itself had cached code. */
+  readonly scripts: Readonly<Record<string, boolean>>;
+  /** The files that Node.js has loaded. */
+  readonly files: readonly string[];
+  readonly builtins: readonly string[];
+}
+
+let dist: string;
+beforeAll(() => {
+  const folder = realpathSync(mkdtempSync(join(tmpdir(), 'ottla-package-')));
+  dist = join(folder, 'dist');
+  const filter = (path: string): boolean => !/\.(cache|map)$/.test(path);
+  cpSync(join(ROOT, 'dist'), dist, { recursive: true, filter });
+  symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'), 'junction');
+});
+beforeEach(() => {
+  for (const name of caches()) rmSync(join(dist, name));
+});
+afterAll(() => rmSync(join(dist, '..'), { recursive: true }));
+
+const caches = (): string[] => readdirSync(dist).filter((name) => name.endsWith('.cache'));
+const cacheCode = () => execFileSync(process.execPath, [join(dist, 'ottla.js'), 'cache-code']);
+
+function run(program: string): Loaded {
+  const { stdout } = spawnSync(process.execPath, ['-e', SPY + program], {
+    cwd: dist,
+    encoding: 'utf8',
+  });
+  return JSON.parse(stdout.trim().split('\n').at(-1) ?? '');
+}
+
+const startLibrary = (): Loaded => run("require('./index.js').startBroker().then(report);");
+
+/** It reports when the command prints that it is ready. */
+const startCommand = (): Loaded =>
+  run(`
+    const args = ['start', '--port=0', '--data=../data'];
+    process.argv = [process.execPath, 'ottla', ...args];
+    process.stdout.write = () => delete process.stdout.write && report();
+    require('./ottla.js');`);
+
+describe('a plain start', () => {
+  test.each([
+    ['library', startLibrary],
+    ['command', startCommand],
+  ])(
+    'of the %s loads no lazy part, and no module of Node.js that it does not need',
+    (name, start) => {
+      const { scripts, files, builtins } = start();
+      const own = [...Object.keys(scripts), ...files].filter((file) => file.startsWith(name));
+      expect(own).toEqual([`${name}.js`]);
+      expect(files).not.toContain('pino.js');
+      expect(builtins).toContain('net');
+      const unwanted = ['tls', 'http', 'dns', 'cluster', 'child_process', 'worker_threads'];
+      expect(unwanted.filter((module) => builtins.includes(module))).toEqual([]);
+    },
+  );
+
+  test.each(['library', 'command'])(
+    'of the %s parses no code of features that it may never use',
+    (name) => {
+      const { sources } = JSON.parse(readFileSync(join(ROOT, `dist/${name}.js.map`), 'utf8'));
+      const paths = (sources as string[]).flatMap(
+        (path) => path.match(/^\.\.\/src\/(.*)/)?.[1] ?? [],
+      );
+      expect(paths).toContain('broker/node.ts');
+      const unwanted = [
+        /^group\/(classic|consumer|groups)/,
+        /^transaction\/(state|transactions)/,
+        /^broker\/coordination\/runtime/,
+        /^security\/(authorizer\/authorizer|tls\/listener-tls|sasl\/(sasl-client|oauthbearer))/,
+        /^storage\/cleaner\/(cleaning|record-filter)/,
+        /^testing\/(control|state\/parts|helpers\/local-helpers)/,
+        /^cli\/(container|compose|admin)\//,
+      ];
+      expect(paths.filter((path) => unwanted.some((pattern) => pattern.test(path)))).toEqual([]);
+    },
+  );
+});
+
+describe('the library', () => {
+  test('writes no cache, not even when its process ends normally', () => {
+    const program = "require('./index.js').startBroker().then((broker) => broker.stop())";
+    execFileSync(process.execPath, ['-e', program], { cwd: dist });
+    expect(caches()).toEqual([]);
+  });
+
+  test('uses the code that `ottla cache-code` has saved, unless that is damaged', () => {
+    cacheCode();
+    expect(caches()).toContainEqual(expect.stringMatching(/^library\.group\.js-/));
+    expect(startLibrary().scripts).toEqual({ 'library.js': true });
+    for (const name of caches()) truncateSync(join(dist, name), 1000);
+    expect(startLibrary().scripts).toEqual({ 'library.js': false });
+  });
+
+  test("runs in the context of Jest's test file, but Jest does not have to compile it", async () => {
+    const { startBroker }: typeof import('../../src') = require(join(dist, 'index.js'));
+    const broker = await startBroker();
+    try {
+      expect(broker.brokers).toBeInstanceOf(Array);
+      // This loads a lazy part.
+      expect(await broker.groups({ timeout: 60_000 })).toBeInstanceOf(Array);
+      expect(Object.keys(require.cache).filter((path) => path.startsWith(dist))).toEqual([
+        join(dist, 'index.js'),
+      ]);
+    } finally {
+      await broker.stop();
+    }
+  });
+});
