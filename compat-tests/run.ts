@@ -41,6 +41,7 @@ import { suites as share } from './share/suite';
 import * as streamsGroups from './streams/groups';
 import { suite as streams } from './streams/suite';
 import { commandLine, numberOf } from './support/command-line';
+import { commonOptions } from './support/ottla';
 import { type Command, runSuites } from './support/runner';
 import type { AnySuite } from './support/suite';
 import { suite as torture } from './torture/suite';
@@ -86,12 +87,14 @@ const SUITES: readonly AnySuite[] = [
   ...image,
 ];
 const USAGE = `npm run compat -- [SUITE …] [--checkout DIR] [--only PATTERN] [--oauth] [--rounds N]
-                  [--write-docs] [--all]
+                  [--write-docs] [--all] [--set KEY=VALUE]
 
   SUITE         one of: ${[...new Set(SUITES.map(({ name }) => name))].join(', ')}
   --all         without SUITE: also runs the long suites and tests
   --only        runs only the tests (kafkajs: the files) that match this regular expression
   --rounds      kafkajs and examples: runs the tests several times on the same brokers
+  --set         a setting for the brokers that run as the command, for example
+                ottla.zero.copy.min.bytes=1
 
 The suite kafkajs has these options, and librdkafka has --only and --write-docs:
   --checkout    a clone of kafkajs; by default, one is created in the cache folder
@@ -111,6 +114,7 @@ function parse(args: readonly string[]): Command | undefined {
       oauth: { type: 'boolean', default: false },
       rounds: { type: 'string', default: '1' },
       'write-docs': { type: 'boolean', default: false },
+      set: { type: 'string', multiple: true, default: [] },
       all: { type: 'boolean', default: false },
       help: { type: 'boolean', default: false },
     },
@@ -119,6 +123,7 @@ function parse(args: readonly string[]): Command | undefined {
   if (values['write-docs'] && values.only !== undefined) {
     throw new Error('--write-docs needs the results of all tests: remove --only');
   }
+  commonOptions.push(...values.set.flatMap((setting) => ['--set', setting]));
   const known = SUITES.map(({ name }) => name);
   const unknown = names.find((name) => !known.includes(name));
   if (unknown !== undefined) throw new Error(`there is no suite '${unknown}'`);

@@ -180,6 +180,7 @@ describe('the package', () => {
   interface Manifest {
     readonly dependencies: Readonly<Record<string, string>>;
     readonly devDependencies: Readonly<Record<string, string>>;
+    readonly optionalDependencies: Readonly<Record<string, string>>;
   }
   interface Locked {
     readonly dev?: boolean;
@@ -192,7 +193,11 @@ describe('the package', () => {
   };
 
   test('has exact versions of its dependencies', () => {
-    const all = { ...manifest.dependencies, ...manifest.devDependencies };
+    const all = {
+      ...manifest.dependencies,
+      ...manifest.devDependencies,
+      ...manifest.optionalDependencies,
+    };
     const loose = Object.entries(all).filter(([, version]) => !/^\d+\.\d+\.\d+$/.test(version));
     expect(loose).toEqual([]);
   });

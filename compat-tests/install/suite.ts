@@ -1,11 +1,11 @@
 /** The ways into a CI job besides the image: a git URL, and the GitHub action. */
-import { match } from 'node:assert';
+import { match, ok } from 'node:assert';
 import { cpSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { ROOT } from '../embed/project';
+import { packedPackage, ROOT } from '../embed/project';
 import { cacheFolder, installFromCondaForge } from '../support/cache';
 import { temporaryFolder } from '../support/ottla';
-import { isInstalled, runWell } from '../support/process';
+import { isInstalled, runWell, Server } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';
 import { actionCases } from './action';
 
@@ -18,6 +18,7 @@ export const suites: readonly OwnBrokersSuite[] = [
     missing: async () => ((await isInstalled('git')) ? undefined : 'git is missing'),
     cases: [
       { name: 'a git URL gives the library, its types and the command', run: installFromGit },
+      { name: 'the command works without optional packages', run: installWithoutOptional },
     ],
   },
   { name: 'install', broker: 'own', missing: async () => undefined, cases: actionCases },
@@ -56,6 +57,33 @@ async function installFromGit(): Promise<void> {
     const types = ['--types', 'node', '--typeRoots', join(ROOT, 'node_modules/@types')];
     const check = ['--noEmit', '--strict', '--skipLibCheck', '--module', 'node16', ...types];
     await runWell(join(ROOT, 'node_modules/.bin/tsc'), [...check, 'consumer.ts'], options);
+  } finally {
+    end();
+  }
+}
+
+async function installWithoutOptional(): Promise<void> {
+  const { path: cwd, end } = temporaryFolder();
+  try {
+    writeFileSync(join(cwd, 'package.json'), '{}');
+    const options = { cwd, env: { npm_config_prefer_offline: 'true' }, timeoutMs: TIMEOUT_MS };
+    const install = ['install', '--omit=optional', '--no-audit', await packedPackage()];
+    await runWell('npm', install, options);
+    ok(!existsSync(join(cwd, 'node_modules/ffi-rs')));
+
+    // This is large enough for zero-copy.
+    const value = 'tea '.repeat(100_000);
+    writeFileSync(join(cwd, 'value'), `${value}\n`);
+    const ottla = join(cwd, 'node_modules/.bin/ottla');
+    const start = ['start', '--data', join(cwd, 'data'), '--port', '0', '--topics', 'orders'];
+    const node = new Server(ottla, start);
+    try {
+      const [, servers] = await node.until(/ready on (\S+)\n/);
+      const both = `${ottla} produce orders -b ${servers} < value && ${ottla} consume orders -b ${servers}`;
+      ok((await runWell('sh', ['-c', both], options)).stdout.includes(value));
+    } finally {
+      await node.stop();
+    }
   } finally {
     end();
   }

@@ -6,6 +6,9 @@ import { runWell, Server } from './process';
 
 export const COMMAND = resolve(__dirname, '../../dist/ottla.js');
 
+/** Options for all nodes that this file starts. `npm run compat -- --set` adds some. */
+export const commonOptions: string[] = [];
+
 /** The exit code of a node after a bug. */
 const BUG = 70;
 const FATAL_SIGNALS = ['SIGABRT', 'SIGBUS', 'SIGFPE', 'SIGILL', 'SIGSEGV', 'SIGTRAP'];
@@ -55,6 +58,7 @@ export async function startOttla(
         '--json',
         '--log-level',
         'warn',
+        ...commonOptions,
         ...args,
       ],
       { NODE_EXTRA_CA_CERTS: '' },
@@ -98,7 +102,7 @@ export async function startOttlaCluster(
   ...settings: string[]
 ): Promise<OttlaCluster> {
   const args = [COMMAND, 'cluster', '--data', folder, '--port', '0', '--json'];
-  args.push(...settings.flatMap((setting) => ['--set', setting]));
+  args.push(...commonOptions, ...settings.flatMap((setting) => ['--set', setting]));
   const server = watched(new Server(process.execPath, args, { NODE_EXTRA_CA_CERTS: '' }));
   const [line] = await server.until(/^\{"ready":true.*\}$/m);
   const { clusterId, bootstrapServers } = JSON.parse(line) as Ready;
@@ -108,7 +112,7 @@ export async function startOttlaCluster(
 /** Starts one node of a cluster with these properties, and waits until it is ready. */
 export async function startOttlaNode(propertiesFile: string): Promise<Server> {
   const args = [COMMAND, 'start', propertiesFile, '--json', '--log-level', 'warn'];
-  const server = watched(new Server(process.execPath, args));
+  const server = watched(new Server(process.execPath, [...args, ...commonOptions]));
   await server.until(/^\{"ready":true.*\}$/m);
   return server;
 }

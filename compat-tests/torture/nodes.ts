@@ -115,6 +115,8 @@ export class StormNode {
     for (const door of this.#options.doors) await door.open();
     const log = openSync(this.logFile, 'a');
     const args = [COMMAND, 'start', this.#options.file, '--json', '--log-level', 'info'];
+    // Most responses are small here. So every other process sends even those without a copy.
+    if (started++ % 2 === 0) args.push('--set', 'ottla.zero.copy.min.bytes=1');
     const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', log] });
     closeSync(log);
     this.#child = child;
@@ -207,6 +209,7 @@ export class StormNode {
 
 /** All child processes are killed when this process exits. */
 const RUNNING = new Set<ChildProcess>();
+let started = 0;
 process.on('exit', () => {
   for (const child of RUNNING) child.kill('SIGKILL');
 });

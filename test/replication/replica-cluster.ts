@@ -3,6 +3,7 @@
  * memory and a simulated network. There is no controller: the test creates the metadata, and ISR
  * changes are made after a moment unless the test decides otherwise.
  */
+
 import type { LeaderEpoch, NodeId, Uuid } from '../../src/base/ids';
 import { InterBrokerClient } from '../../src/broker/connections/inter-broker-client';
 import { channelBuffers } from '../../src/client/channel';
@@ -34,6 +35,7 @@ import { LogManager } from '../../src/storage/log-manager';
 import { RawClient } from '../server/support/raw-client';
 import { testSettings, topicSettings } from '../support/settings';
 import { type TestMachine, TestWorld } from '../support/world';
+import { zeroCopy } from '../support/zero-copy';
 
 const PORT = 9092;
 const DAY_MS = 86_400_000;
@@ -262,6 +264,7 @@ export class ReplicaNode {
         maxFrameBytes: 104_857_600,
         maxQueuedBytes: 256 * 1024 * 1024,
         maxIdleMs: 600_000,
+        minZeroCopyBytes: zeroCopy.minBytes,
       },
       overwritesLentBytes: true,
     });

@@ -69,6 +69,7 @@ export const startBrokerNode: StartNode = async (platform, nodeId, scenario, ope
       ...[scenario.group, scenario.share, scenario.streams].flatMap((plan) =>
         Object.entries(plan?.settings ?? {}),
       ),
+      ['ottla.zero.copy.min.bytes', scenario.hasPageCache ? '1' : '-1'],
       ...(flushes(scenario) ? [['log.flush.interval.messages', '1'] as const] : []),
     ]),
     localHost: () => host,

@@ -5,6 +5,7 @@ import { singleNodeProperties } from '../../src/broker/sole-node';
 import { startNode } from '../../src/broker/start-node';
 import { withFastDefaults } from '../../src/settings/differences';
 import type { TestMachine, TestWorld } from './world';
+import { zeroCopy } from './zero-copy';
 
 /** The node uses host `one` with ports 9092 (clients) and 9093 (controllers), and folder /data. */
 export function startSoleNode(
@@ -21,8 +22,9 @@ export function startSoleNode(
     advertisedHost: undefined,
     dataFolder: '/data',
   });
+  const minBytes = ['ottla.zero.copy.min.bytes', `${zeroCopy.minBytes}`] as const;
   const properties = withFastDefaults(
-    new Map([...sole, ...Object.entries(settings)]),
+    new Map([...sole, minBytes, ...Object.entries(settings)]),
     'development',
   );
   return world.outcome(

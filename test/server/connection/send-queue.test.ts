@@ -14,7 +14,14 @@ const HOST = '127.0.0.1';
 const SOURCE = randomBytes(5_000_000);
 const FILE: FileSlice['file'] = {
   read: (into, offset, length, position) => SOURCE.copy(into, offset, position, position + length),
+  sendTo: () => undefined,
+  loadBytes: () => undefined,
 };
+const optionsWith = (responseBuffers: BufferPool) => ({
+  clock: { nextTurn: setImmediate },
+  responseBuffers,
+  minZeroCopyBytes: 1000,
+});
 const part = fc.record({
   position: fc.nat(1000),
   length: fc.constantFrom(1, 60, 200, 20_000, 300_000, 4_000_000),
@@ -36,7 +43,7 @@ test.each([
         const endIfSent = (): void => {
           if (queue.isEmpty) link.end();
         };
-        const queue = new SendQueue(link, buffers, endIfSent);
+        const queue = new SendQueue(link, optionsWith(buffers), endIfSent);
         setImmediate(() => {
           for (const { position, length, isFile, isFlushed } of parts) {
             const slice: FileSlice = { file: FILE, position, length, release: () => released++ };
@@ -65,7 +72,7 @@ test('clients that do not read get small chunks once the large ones take 64 MiB'
   const buffers = new BufferPool();
   const stuck = { queuedBytes: 0, write: () => undefined } as unknown as Link;
   for (let client = 0; client < 320; client++) {
-    const queue = new SendQueue(stuck, buffers, () => undefined);
+    const queue = new SendQueue(stuck, optionsWith(buffers), () => undefined);
     const slice: FileSlice = { file: FILE, position: 0, length: 4_000_000, release: () => 0 };
     queue.add([slice]);
     queue.flush();

@@ -2,6 +2,7 @@
  * A node for tests of Produce, Fetch and similar APIs: the real server, handlers, replicas and logs
  * on a disk in memory. The test publishes the metadata images.
  */
+
 import type { TopicPartition, Uuid } from '../../../src/base/ids';
 import { MetadataImage } from '../../../src/metadata/image/image';
 import { ImageBuilder } from '../../../src/metadata/image/image-builder';
@@ -29,6 +30,7 @@ import { writeMetaProperties } from '../../../src/storage/folder/meta-properties
 import { LogManager } from '../../../src/storage/log-manager';
 import { testSettings, topicSettings } from '../../support/settings';
 import { type TestMachine, TestWorld } from '../../support/world';
+import { zeroCopy } from '../../support/zero-copy';
 import { RawClient } from './raw-client';
 
 export const NODE_ID = 1;
@@ -142,6 +144,7 @@ export class DataBroker {
         maxFrameBytes: 104_857_600,
         maxQueuedBytes: 256 * 1024 * 1024,
         maxIdleMs: 600_000,
+        minZeroCopyBytes: zeroCopy.minBytes,
       },
       overwritesLentBytes: true,
     });

@@ -13,6 +13,7 @@ export interface MachineTraits {
   readonly timerLatenessUs: number;
   readonly syncUs: number;
   readonly offloadUs: number;
+  readonly hasPageCache?: boolean | undefined;
   /** The difference between the wall clock and the simulated time at the start. */
   readonly wallSkewMs: number;
 }
@@ -85,7 +86,7 @@ export class Machine {
       latenessUs,
       wallSkewMs: () => this.#wallSkewMs,
     });
-    const traits = { chance: this.#chance, syncUs };
+    const traits = { chance: this.#chance, syncUs, hasPageCache: this.#traits.hasPageCache };
     const disk = new SimulatedDisk(this.#simulation, life, this.#machineDisk, traits);
     this.#disk = disk;
     this.#life = life;

@@ -29,6 +29,8 @@ export interface DiskTraits {
   readonly chance: Stream;
   /** The usual maximum duration of an fsync. */
   readonly syncUs: number;
+  /** Whether reads of older bytes wait for the disk. */
+  readonly hasPageCache?: boolean | undefined;
 }
 
 /** The disk of a machine, which survives its processes. */
@@ -64,6 +66,10 @@ export class SimulatedDisk implements Disk {
     this.#machine = machine;
     this.#traits = traits;
     this.#image = machine.image;
+  }
+
+  get hasPageCache(): boolean {
+    return this.#traits.hasPageCache === true;
   }
 
   /** The number of operations of the current process. */
@@ -281,6 +287,14 @@ export class SimulatedDisk implements Disk {
         resolve();
       });
     });
+  }
+
+  /** Waits like a read that misses the page cache. */
+  runLoad(): Promise<void> {
+    const delayUs = this.#traits.chance.between(20, this.#traits.syncUs);
+    return new Promise((resolve) =>
+      this.#simulation.schedule(delayUs, 'disk', this.#life, resolve),
+    );
   }
 
   async #replace(path: string, bytes: Uint8Array): Promise<void> {

@@ -27,6 +27,11 @@ export class SimulatedFile implements DiskFile {
     return this.#file.current.read(into, offset, length, position);
   }
 
+  load(): Promise<void> {
+    this.#assertOpen();
+    return this.#disk.runLoad();
+  }
+
   write(parts: readonly Uint8Array[], position: number): void {
     this.#assertWritable('write');
     const length = parts.reduce((sum, part) => sum + part.byteLength, 0);

@@ -3,7 +3,7 @@
  * network, arrive in order after a delay, and are read in pieces of any size. The sender must wait
  * if the receiver does not read.
  */
-import type { Link, LinkOwner } from '../../../src/platform/platform';
+import type { DiskFile, FileSender, Link, LinkOwner } from '../../../src/platform/platform';
 import type { Life } from './life';
 import type { SimulatedNetworks } from './simulated-network';
 
@@ -107,6 +107,16 @@ export class SimulatedLink implements Link {
     this.#queue.push({ bytes, sent: 0, written });
     this.#queuedBytes += bytes.byteLength;
     this.#scheduleFlush();
+  }
+
+  /** Like the system, it takes what fits. Simulated sockets have no descriptors, so it reads. */
+  trySendFile(file: FileSender & Pick<DiskFile, 'read'>, position: number, length: number): number {
+    if (this.#isGone || this.#hasEnded) return 0;
+    const room = Math.max(0, WINDOW_BYTES - this.#queuedBytes);
+    const bytes = Buffer.allocUnsafe(Math.min(length, room));
+    const count = file.read(bytes, 0, bytes.length, position);
+    if (count > 0) this.write(bytes.subarray(0, count));
+    return count;
   }
 
   pause(): void {

@@ -34,6 +34,8 @@ export interface Scenario {
   readonly streams?: StreamsPlan;
   /** The usual maximum duration of an fsync. */
   readonly syncUs: number;
+  /** Reads of older records wait for the disk in the background, and no slice is copied. */
+  readonly hasPageCache?: boolean;
   readonly safetyMs: number;
   readonly meanFaultGapMs: number;
   /** The shape of a cluster. By default, that of `plainShape`. */
@@ -86,6 +88,10 @@ export const USUAL_LIMITS: ScenarioLimits = {
 };
 
 export function drawScenario(chance: Stream, limits: ScenarioLimits): Scenario {
+  return { ...drawClients(chance, limits), hasPageCache: chance.chance(0.5) };
+}
+
+function drawClients(chance: Stream, limits: ScenarioLimits): Scenario {
   const basics = withCompaction(chance, drawBasics(chance, limits), limits);
   if (limits.focus === 'share') return withShare(chance, withOnlyTransactions(basics));
   if (limits.focus === 'streams') return withStreams(chance, withoutClients(basics));

@@ -1,0 +1,126 @@
+/** Fetches of records that are not in the page cache. */
+import { DeleteTopics } from '../../../src/protocol/apis/delete-topics';
+import { Fetch } from '../../../src/protocol/apis/fetch';
+import { Metadata } from '../../../src/protocol/apis/metadata';
+import { Produce } from '../../../src/protocol/apis/produce';
+import { withDefaults } from '../../../src/protocol/codec/codec';
+import { Errors } from '../../../src/protocol/errors';
+import { lastOffset } from '../../../src/protocol/records/batch';
+import { walkBatches } from '../../../src/protocol/records/batches';
+import { buildBatch } from '../../../src/protocol/records/builder';
+import { coldDisk } from '../../storage/cold-disk';
+import { RawClient } from '../support/raw-client';
+import { WholeNode } from '../support/whole-node';
+
+const V = 12;
+const MIB = 1024 * 1024;
+
+/** A node whose topics have these batches, and none of them in the page cache. */
+async function coldNode(topics: readonly string[], batchBytes: readonly number[]) {
+  const cold = coldDisk();
+  const node = await WholeNode.start({}, cold.disk);
+  const produce = async (name: string, sizes: readonly number[]): Promise<void> => {
+    for (const size of sizes) {
+      const records = buildBatch([{ key: null, value: Buffer.alloc(size, size), timestamp: 1 }]);
+      const topicData = [{ name, partitionData: [{ index: 0, records }] }];
+      node.client.send(Produce, 9, { transactionalId: null, acks: 1, timeoutMs: 1000, topicData });
+    }
+    await node.world.advance(100);
+    expect(node.client.responses()).toHaveLength(sizes.length);
+  };
+  for (const name of topics) {
+    await node.createTopic(name, { 'segment.bytes': `${MIB}`, 'retention.ms': '-1' });
+    await produce(name, batchBytes);
+  }
+  await node.world.advance(3000);
+  cold.evict();
+  const reader = new RawClient(node.world.machine('reader').network, 'one', 9092);
+  const send = (names: readonly string[], offset: number, maxBytes: number, total = maxBytes) => {
+    const partitions = [{ partition: 0, fetchOffset: BigInt(offset), partitionMaxBytes: maxBytes }];
+    const request = { maxBytes: total, topics: names.map((topic) => ({ topic, partitions })) };
+    reader.send(Fetch, V, withDefaults(Fetch.request, request as never) as never);
+    return node.world.advance(100);
+  };
+  const results = () => reader.response(Fetch, V).responses.flatMap(({ partitions }) => partitions);
+  return { ...cold, node, reader, produce, send, results };
+}
+
+const repeated = (count: number, size: number): number[] => Array(count).fill(size);
+
+test.each([
+  ['small batches', repeated(400, 3000), 100_000],
+  ['large batches', repeated(4, 400_000), MIB],
+  ['batches above the limit of the fetch', repeated(4, 400_000), 10],
+  ['a tiny segment', repeated(3, 10), MIB],
+])('a replay of %s never blocks on the disk', async (_, sizes, maxBytes) => {
+  const { send, results, state, node, evict } = await coldNode(['a'], sizes);
+  const readFrom = async (offset: number): Promise<number> => {
+    await send(['a'], offset, maxBytes);
+    const records = results()[0]?.records as Buffer;
+    let next = offset;
+    walkBatches(records, 0, records.length, (at) => {
+      expect(lastOffset(records, at)).toBe(next++);
+    });
+    expect(next).toBeGreaterThan(offset);
+    return next;
+  };
+  for (let offset = 0; offset < sizes.length; ) offset = await readFrom(offset);
+  await node.world.advance(3000);
+  evict();
+  await readFrom(Math.floor(sizes.length / 2) + 1);
+  expect(state.blockingReads).toEqual([]);
+});
+
+test('a fetch of many partitions loads a limited amount, and reads none of the others', async () => {
+  const topics = Array.from({ length: 14 }, (_, index) => `t${index}`);
+  const { send, results, state } = await coldNode(topics, [450_000, 450_000]);
+  await send(topics, 0, MIB, MIB);
+  expect(results().map(({ records }) => (records as Buffer).length > 0)).toEqual(
+    topics.map((_, index) => index === 0),
+  );
+  expect(state.blockingReads).toEqual([]);
+  expect(state.loadedBytes).toBeLessThan(9 * MIB);
+});
+
+test('other clients are served while the disk hangs, also with records that are new', async () => {
+  const { node, reader, send, results, produce, state, release } = await coldNode(['a'], [50_000]);
+  state.isHeld = true;
+  await send(['a'], 0, MIB);
+  await produce('a', [10]);
+  const partitions = [{ partition: 0, fetchOffset: 1n, partitionMaxBytes: MIB }];
+  const tail = await node.ask(Fetch, V, { topics: [{ topic: 'a', partitions }] } as never);
+  expect(tail.responses[0]?.partitions[0]?.records?.length).toBeGreaterThan(10);
+  expect((await node.ask(Metadata, 12, { topics: null })).topics).toHaveLength(1);
+  expect(reader.responses()).toEqual([]);
+  release();
+  await node.world.advance(100);
+  expect(results()[0]?.records?.length).toBeGreaterThan(50_000);
+});
+
+test('a hanging disk takes only two threads', async () => {
+  const topics = ['a', 'b', 'c', 'd'];
+  const { node, send, results, state, held, release } = await coldNode(topics, [100]);
+  state.isHeld = true;
+  await send(topics, 0, MIB);
+  expect(held).toHaveLength(2);
+  release();
+  await node.world.advance(100);
+  expect(results().filter(({ records }) => records?.length)).toHaveLength(4);
+});
+
+test('a fetch reports that its topic was deleted while it waited for the disk', async () => {
+  const { node, send, results, state, release } = await coldNode(['a'], repeated(4, 400_000));
+  state.isHeld = true;
+  await send(['a'], 0, MIB);
+  await node.ask(DeleteTopics, 4, { topicNames: ['a'], timeoutMs: 1000 });
+  release();
+  await node.world.advance(100);
+  expect(results()).toMatchObject([{ errorCode: Errors.UNKNOWN_TOPIC_OR_PARTITION }]);
+});
+
+test('a load that fails is reported like a read that fails', async () => {
+  const { node, send, state } = await coldNode(['a'], [50_000]);
+  state.isBroken = true;
+  await send(['a'], 0, MIB);
+  expect(node.machine.lines.filter(({ level }) => level === 'error')[0]?.event).toMatch(/offline/);
+});
