@@ -107,8 +107,8 @@ async function canSendFiles(): Promise<boolean> {
 
 const step = fc.record({
   action: fc.constantFrom('send', 'send', 'send', 'rewrite', 'replace', 'read', 'pause', 'wait'),
-  file: fc.nat(2),
-  position: fc.oneof(fc.nat(3_000_000), fc.constantFrom(0, 100, 4096, 2 * 1024 * 1024)),
+  file: fc.constantFrom(0, 0, 0, 1, 2),
+  position: fc.oneof(fc.nat(10_000), fc.nat(10_000), fc.nat(3_000_000)),
   length: fc.constantFrom(1, 5000, 70_000, 1024 * 1024, 3_000_000),
 });
 
