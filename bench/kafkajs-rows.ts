@@ -28,10 +28,15 @@ export function kafkajsRows(second: LoadProcess): readonly Row[] {
       ];
       return { consumer, costs };
     });
+  // The first group of a broker waits for `__consumer_offsets`. That must not use up the warm-up.
+  const prepare = async (target: Target, load: LoadProcess): Promise<void> => {
+    await measure(target, load, { records: 1, recordsPerSend: 1 });
+  };
   return [
     {
       name: 'one node: kafkajs from producer to consumer, 100 records of 100 B in each send',
       goals: { records: 1 },
+      prepare,
       run: async (target, load) => {
         const amount = { records: 50_000, recordsPerSend: 100 };
         const { consumer, costs } = await measure(target, load, amount);
@@ -42,6 +47,7 @@ export function kafkajsRows(second: LoadProcess): readonly Row[] {
     {
       name: 'one node: kafkajs from producer to consumer, 500 single records/s',
       goals: { p50: 1, p99: 1 },
+      prepare,
       run: async (target, load) => {
         const amount = { records: 1000, recordsPerSend: 1, rate: 500 };
         const { consumer, costs } = await measure(target, load, amount);

@@ -41,8 +41,7 @@ class Load {
   readonly samples = new Float64Array(MAX_SAMPLES);
   readonly errors: Record<string, number> = {};
   requests = 0;
-  /** The requests of a job with a rate that have no response yet. */
-  unanswered = 0;
+  sent = 0;
   isSending = true;
   isOver = false;
 
@@ -83,13 +82,12 @@ async function run(job: Job): Promise<JobReport> {
     else sendPaced(load, lines, job.rate);
     setTimeout(resolve, job.seconds * 1000);
   });
-  // A Java virtual machine that has just started can need longer for its first response.
-  while (load.requests === 0 && performance.now() - startedAt < RESPONSE_MS) await sleep(10);
   load.isSending = false;
-  // The requests that still wait are the slowest ones, so the latencies must include them.
+  // The requests that still wait are the slowest ones, so the latencies must include them. And the
+  // broker must not work on them during the next job.
   const deadline = performance.now() + RESPONSE_MS;
-  while (load.unanswered > 0 && performance.now() < deadline) await sleep(1);
-  if (load.unanswered > 0) load.fail('no response');
+  while (load.requests < load.sent && performance.now() < deadline) await sleep(1);
+  if (load.requests < load.sent) load.fail('no response');
   load.isOver = true;
   const seconds = (performance.now() - startedAt) / 1000;
   const cpu = cpuSeconds([process.pid]) - startCpu;
@@ -110,7 +108,6 @@ function sendPaced(load: Load, lines: readonly Line[], rate: number): void {
     if (!load.isSending) return;
     for (const now = performance.now(); dueMs <= now; dueMs += 1000 / rate) {
       lines[sent++ % lines.length]?.send(1);
-      load.unanswered++;
     }
     setTimeout(sendDue, 1);
   };
@@ -167,8 +164,10 @@ class Line {
 
   send(count: number): void {
     const sentAt = performance.now();
-    const { frames } = this.load;
-    for (let at = 0; at < count; at++) {
+    const { load } = this;
+    const { frames } = load;
+    for (let at = 0; at < count && load.isSending; at++) {
+      if (++load.sent === load.job.requests) load.isSending = false;
       this.#sentAt.push(sentAt);
       const frame = frames[this.#next] as Buffer;
       this.#next = (this.#next + this.#step) % frames.length;
@@ -213,6 +212,5 @@ class Line {
     const now = performance.now();
     for (const sentAt of this.#sentAt.splice(0, count)) this.load.note(now - sentAt);
     if (this.load.job.rate === undefined) this.send(count);
-    else this.load.unanswered -= count;
   }
 }

@@ -41,10 +41,10 @@ export interface Row {
 }
 
 /** The first requests for a new topic open files, and wait for followers. They are not measured. */
-const LEAD_IN_SECONDS = 0.5;
+const LEAD_IN_SECONDS = 0.25;
 /** A follower of Kafka pauses for a second if it asks before the leader knows the topic. */
 const CLUSTER_LEAD_IN_SECONDS = 1.5;
-const SECONDS = 2;
+const SECONDS = 1.5;
 const KIB = 1024;
 const MIB = 1024 * KIB;
 /**
