@@ -5,7 +5,9 @@
  * which Jest cannot load. See docs/decisions/startup-time.md.
  */
 const { build } = require('esbuild');
+const { readFileSync } = require('node:fs');
 const { basename, relative, resolve, sep } = require('node:path');
+const { version } = require('../package.json');
 
 /** The name of the part that has the modules which every start needs. */
 const MAIN = '';
@@ -25,6 +27,12 @@ const IN_JEST = `
       }
     },
   });`;
+
+/** A broker can run for months before it needs a part. It must not mix the code of two releases. */
+const CHECK_VERSION = `
+  if (mainVersion !== '${version}') {
+    throw new Error('ottla was updated to ${version} while it was running: start it again');
+  }`;
 
 /**
  * The part for a module that not every start needs. That is its folder in src/, because V8 must
@@ -47,13 +55,26 @@ async function splitBundles(entryPoints, options) {
     ...divide(inputs, entry),
   }));
   const exposed = [...new Set(bundles.flatMap(({ exposed }) => [...exposed]))];
-  const asEntries = { ...analysis, entryPoints: exposed, format: 'esm', splitting: true };
-  const outputs = Object.values((await build(asEntries)).metafile.outputs);
-  const exportsOf = new Map(outputs.map(({ entryPoint, exports }) => [entryPoint, exports]));
+  const exportsOf = await namesOfExports(exposed, analysis);
   const built = bundles.flatMap((bundle) =>
     [MAIN, ...bundle.lazyParts].map((part) => buildPart(part, bundle, inputs, exportsOf, options)),
   );
   return (await Promise.all(built)).flatMap(({ outputFiles }) => outputFiles);
+}
+
+/** Maps each module to the names that it exports. Only `export *` needs the slow way, a bundle. */
+async function namesOfExports(paths, options) {
+  const hasStar = (path) =>
+    /^export \*/m.test(readFileSync(resolve(options.absWorkingDir, path), 'utf8'));
+  const builds = [true, false].map((bundle) => {
+    const entryPoints = paths.filter((path) => hasStar(path) === bundle);
+    // The code is not used, so the warnings about `require` in an ES module do not matter.
+    return build({ ...options, entryPoints, bundle, format: 'esm', alias: {}, logLevel: 'error' });
+  });
+  const outputs = (await Promise.all(builds)).flatMap(({ metafile }) =>
+    Object.values(metafile.outputs),
+  );
+  return new Map(outputs.map(({ entryPoint, exports }) => [entryPoint, exports]));
 }
 
 /**
@@ -77,7 +98,9 @@ function buildPart(part, bundle, inputs, exportsOf, options) {
       stdin: stdin(own.map((path) => `modules['${path}'] = () => require('./${path}');`)),
       // V8 compiles a function in parentheses at once. Otherwise it would parse the file twice.
       // If the part required the main file, it would get a second copy after `jest.resetModules()`.
-      banner: { js: `${start}module.exports = (function (modules, moduleOf) {` },
+      banner: {
+        js: `${start}module.exports = (function (modules, moduleOf, mainVersion) {${CHECK_VERSION}`,
+      },
       footer: { js: '});' },
     });
   }
@@ -90,7 +113,7 @@ function buildPart(part, bundle, inputs, exportsOf, options) {
     const modules = {};
     const parts = { ${loaders} };
     function moduleOf(part, path) {
-      if (modules[path] === undefined) parts[part]()(modules, moduleOf);
+      if (modules[path] === undefined) parts[part]()(modules, moduleOf, '${version}');
       return modules[path]();
     }`;
   return build({

@@ -113,6 +113,11 @@ describe('a plain start', () => {
   );
 });
 
+test('a lazy part refuses to work with the main file of another release', () => {
+  const register = require(join(dist, 'library.group.js'));
+  expect(() => register({}, undefined, '0.0.0')).toThrow('while it was running');
+});
+
 describe('the library', () => {
   test('writes no cache, not even when its process ends normally', () => {
     const program = "require('./index.js').startBroker().then((broker) => broker.stop())";
@@ -135,9 +140,10 @@ describe('the library', () => {
       expect(broker.brokers).toBeInstanceOf(Array);
       // This loads a lazy part.
       expect(await broker.groups({ timeout: 60_000 })).toBeInstanceOf(Array);
-      expect(Object.keys(require.cache).filter((path) => path.startsWith(dist))).toEqual([
-        join(dist, 'index.js'),
-      ]);
+      expect(Object.keys(require.cache)).toContain(join(dist, 'index.js'));
+      for (const file of ['library.js', 'library.testing.js']) {
+        expect(Object.keys(require.cache)).not.toContain(join(dist, file));
+      }
     } finally {
       await broker.stop();
     }
