@@ -70,7 +70,7 @@ export class ClassicGroups implements GroupKind, ClassicProtocol {
     }
     const group = known ?? newClassicGroup(groupId, now.wallMs);
     const update = new ClassicGroupUpdate(known, group, now, this.settings);
-    join(update, { request, caller, ticket, uniqueSuffix: now.newUuid() });
+    join(update, { request, caller, ticket });
     if (known !== undefined) return this.#decided(update);
     const { members, pendingMembers, stateSinceMs } = update.group;
     if (members.size + pendingMembers.size === 0) return { ...this.#decided(update), soft: [] };

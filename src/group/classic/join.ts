@@ -44,8 +44,6 @@ export interface JoinAttempt {
   readonly request: JoinRequest;
   readonly caller: Caller;
   readonly ticket: Ticket;
-  /** Makes the id of a new member unique. */
-  readonly uniqueSuffix: string;
 }
 
 /** Responds at once, or when all members have joined. */
@@ -104,9 +102,9 @@ function rejectBecauseFull(update: ClassicGroupUpdate, { request, ticket }: Join
 }
 
 function joinWithoutId(update: ClassicGroupUpdate, attempt: JoinAttempt): void {
-  const { request, caller, uniqueSuffix } = attempt;
+  const { request, caller } = attempt;
   const { groupInstanceId } = request;
-  const memberId = joinWithSuffix(groupInstanceId ?? caller.clientId, uniqueSuffix);
+  const memberId = joinWithSuffix(groupInstanceId ?? caller.clientId, update.now.newUuid());
   if (groupInstanceId === null) {
     joinDynamic(update, attempt, memberId);
     return;

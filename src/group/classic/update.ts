@@ -2,6 +2,7 @@
  * Collects what one input changes in a classic group: the new group, records, responses and timers.
  */
 import { invariant } from '../../base/invariant';
+import { QuickCopyMap } from '../../base/quick-copy-map';
 import type { Ticket } from '../../machine/machine';
 import type { Settings } from '../../settings/settings';
 import type { GroupDecision, GroupNow } from '../group';
@@ -16,7 +17,7 @@ export class ClassicGroupUpdate extends GroupUpdate {
   readonly #initial: ClassicGroup;
   #group: ClassicGroup;
   /** This update's own copy of the members, once it has changed one. */
-  #members: Map<string, ClassicMember> | undefined;
+  #members: QuickCopyMap<string, ClassicMember> | undefined;
   /** A member was added or removed. */
   #hasOtherMembers = false;
 
@@ -101,9 +102,9 @@ export class ClassicGroupUpdate extends GroupUpdate {
     return { ...decision, soft: [...decision.soft, { kind: 'group', groupId, group }] };
   }
 
-  #ownMembers(): Map<string, ClassicMember> {
+  #ownMembers(): QuickCopyMap<string, ClassicMember> {
     if (this.#members === undefined) {
-      this.#members = new Map(this.#group.members);
+      this.#members = new QuickCopyMap(this.#group.members);
       this.change({ members: this.#members });
     }
     return this.#members;

@@ -181,12 +181,12 @@
   A joins: UNKNOWN_MEMBER_ID, memberId A-1
 > A forgot
 > A joins version=3
-  A joins: generationId 1, protocolType consumer, protocolName range, leader A-3, memberId A-3, members [memberId A-3, metadata <t>]
-  g is CompletingRebalance 1 [A-3]
+  A joins: generationId 1, protocolType consumer, protocolName range, leader A-2, memberId A-2, members [memberId A-2, metadata <t>]
+  g is CompletingRebalance 1 [A-2]
 > A syncs assigns=A:t-0
   A syncs: protocolType consumer, protocolName range, assignment t-0
-  + group g generation 1, range [A-3=t-0]
-  g is Stable 1 [A-3]
+  + group g generation 1, range [A-2=t-0]
+  g is Stable 1 [A-2]
 
 # a new coordinator removes members if group.max.size has become smaller
 > A joins version=3

@@ -198,11 +198,11 @@
 > B joins version=3 protocols=other:t
   B joins: INCONSISTENT_GROUP_PROTOCOL
 > B joins version=3 protocols=sticky:t
-  g is PreparingRebalance 1 [A-1 B-4(joining)]
+  g is PreparingRebalance 1 [A-1 B-2(joining)]
 > A joins protocols=range:t,sticky:t
-  B joins: generationId 2, protocolType consumer, protocolName sticky, leader A-1, memberId B-4
-  A joins: generationId 2, protocolType consumer, protocolName sticky, leader A-1, memberId A-1, members [memberId A-1, metadata <t>; memberId B-4, metadata <t>]
-  g is CompletingRebalance 2 [A-1 B-4]
+  B joins: generationId 2, protocolType consumer, protocolName sticky, leader A-1, memberId B-2
+  A joins: generationId 2, protocolType consumer, protocolName sticky, leader A-1, memberId A-1, members [memberId A-1, metadata <t>; memberId B-2, metadata <t>]
+  g is CompletingRebalance 2 [A-1 B-2]
 > C joins version=3 protocols=range:t
   C joins: INCONSISTENT_GROUP_PROTOCOL
 
@@ -385,7 +385,7 @@
   g is CompletingRebalance 2 [A-1 B-2(syncing)]
 > C joins version=3
   B syncs: REBALANCE_IN_PROGRESS
-  g is PreparingRebalance 2 [A-1 B-2 C-4(joining)]
+  g is PreparingRebalance 2 [A-1 B-2 C-3(joining)]
 
 # a group has at most group.max.size members
 > set group.max.size=1

@@ -236,14 +236,14 @@
 > B syncs
   B syncs: protocolType consumer, protocolName range
 > C joins version=3
-  g is PreparingRebalance 2 [A-1 B-2 C-4(joining)]
+  g is PreparingRebalance 2 [A-1 B-2 C-3(joining)]
 > A joins
-  g is PreparingRebalance 2 [A-1(joining) B-2 C-4(joining)]
+  g is PreparingRebalance 2 [A-1(joining) B-2 C-3(joining)]
 > B leaves
-  A joins: generationId 3, protocolType consumer, protocolName range, leader A-1, memberId A-1, members [memberId A-1, metadata <t>; memberId C-4, metadata <t>]
-  C joins: generationId 3, protocolType consumer, protocolName range, leader A-1, memberId C-4
+  A joins: generationId 3, protocolType consumer, protocolName range, leader A-1, memberId A-1, members [memberId A-1, metadata <t>; memberId C-3, metadata <t>]
+  C joins: generationId 3, protocolType consumer, protocolName range, leader A-1, memberId C-3
   B leaves: members [memberId B-2]
-  g is CompletingRebalance 3 [A-1 C-4]
+  g is CompletingRebalance 3 [A-1 C-3]
 
 # the group becomes empty if all members leave during a rebalance
 > A joins version=3

@@ -21,9 +21,9 @@
   B syncs: protocolType consumer, protocolName range, assignment t-1
 > A forgot
 > A joins instance=one version=9
-  A joins: generationId 2, protocolType consumer, protocolName range, leader one-4, skipAssignment true, memberId one-4, members [memberId B-2, metadata <t>; memberId one-4, groupInstanceId one, metadata <t>]
-  + group g generation 2, range [B-2=t-1 one-4=t-0]
-  g is Stable 2 [B-2 one-4]
+  A joins: generationId 2, protocolType consumer, protocolName range, leader one-3, skipAssignment true, memberId one-3, members [memberId B-2, metadata <t>; memberId one-3, groupInstanceId one, metadata <t>]
+  + group g generation 2, range [B-2=t-1 one-3=t-0]
+  g is Stable 2 [B-2 one-3]
 > A syncs instance=one
   A syncs: protocolType consumer, protocolName range, assignment t-0
 > A beats instance=one
@@ -73,9 +73,9 @@
   B syncs: protocolType consumer, protocolName range, assignment t-1
 > B forgot
 > B joins instance=two
-  B joins: generationId 2, protocolType consumer, protocolName range, leader one-1, memberId two-4
-  + group g generation 2, range [one-1=t-0 two-4=t-1]
-  g is Stable 2 [one-1 two-4]
+  B joins: generationId 2, protocolType consumer, protocolName range, leader one-1, memberId two-3
+  + group g generation 2, range [one-1=t-0 two-3=t-1]
+  g is Stable 2 [one-1 two-3]
 > B syncs instance=two
   B syncs: protocolType consumer, protocolName range, assignment t-1
 
@@ -102,7 +102,7 @@
   B syncs: protocolType consumer, protocolName range
 > A forgot
 > A joins instance=one protocols=sticky:t
-  g is PreparingRebalance 2 [B-2 one-4(joining)]
+  g is PreparingRebalance 2 [B-2 one-3(joining)]
 
 # a static member that restarts while the leader computes the assignment causes a rebalance
 > A joins instance=one
@@ -120,7 +120,7 @@
 > B forgot
 > B joins instance=two
   B syncs: FENCED_INSTANCE_ID
-  g is PreparingRebalance 2 [one-1 two-4(joining)]
+  g is PreparingRebalance 2 [one-1 two-3(joining)]
 
 # a static member that restarts during a rebalance counts only once
 > A joins instance=one
