@@ -1,8 +1,9 @@
-/** How consumer groups (KIP-848) scale with their members and partitions: `--groups`. */
+/** How groups of both protocols scale with their members and partitions: `--groups`. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { keysOf, type PartitionList } from '../src/group/epochs/partitions';
 import { ConsumerGroupHeartbeat, CreateTopics, FindCoordinator } from '../src/protocol/apis';
 import { Errors, errorName, isRetriable } from '../src/protocol/errors';
+import { ClassicGroup } from './classic-group';
 import type { Figure, Row } from './rows';
 import type { Target } from './targets';
 import { cpuSeconds } from './usage';
@@ -15,6 +16,7 @@ const SIZES = [
   { members: 1_000, partitions: 2_000 },
   { members: 200, partitions: 6_000 },
 ];
+const CLASSIC_SIZES = [200, 1_000];
 const TOPIC_PARTITIONS = 200;
 const UNPACED_ROUNDS = 20;
 const TIMEOUT_MS = 300_000;
@@ -31,9 +33,19 @@ export const groupRows = (): readonly Row[] => [
     ({ members, partitions }): Row => ({
       name: `a member joins ${members} members with ${partitions} partitions`,
       run: (target) => withGroup(target, members, partitions, measureJoin),
+      ...goalFor(members),
+    }),
+  ),
+  ...CLASSIC_SIZES.map(
+    (members): Row => ({
+      name: `a member joins ${members} members of a classic group`,
+      run: (target) => measureClassicJoin(target, members),
+      ...goalFor(members),
     }),
   ),
 ];
+
+const goalFor = (members: number) => (members === 200 ? { goals: { stable: 1 } } : {});
 
 interface Group {
   readonly target: Target;
@@ -63,6 +75,20 @@ async function measureJoin(group: Group): Promise<readonly Figure[]> {
     figure('moved', 'partitions', moved.length),
     figure('CPU', 'ms', cpu * 1_000),
   ];
+}
+
+async function measureClassicJoin(target: Target, size: number): Promise<readonly Figure[]> {
+  const group = new ClassicGroup(target.port, `group-${groupCount++}`);
+  try {
+    await group.fill(size);
+    await group.addMember();
+    const [startMs, startCpu] = [performance.now(), cpuSeconds(target.pids)];
+    await group.rebalance();
+    const [stableMs, cpu] = [performance.now() - startMs, cpuSeconds(target.pids) - startCpu];
+    return [figure('stable', 'ms', stableMs), figure('CPU', 'ms', cpu * 1_000)];
+  } finally {
+    group.close();
+  }
 }
 
 async function measureHeartbeats({ members, target }: Group): Promise<readonly Figure[]> {

@@ -101,8 +101,10 @@ async function measureRows(command: RowsCommand): Promise<void> {
       ...(await measureAll(clusters, replicated, command, load)),
     ];
     if (measures === 'goals') {
-      if (alone.length + replicated.length === 0) throw new Error('--only selects no row');
-      return printGoals(await measureNodes());
+      const groups = groupRows().filter(named);
+      if ([alone, replicated, groups].flat().length === 0) throw new Error('--only selects no row');
+      const ofNodes = await measureNodes();
+      return printGoals([...ofNodes, ...(await measureAll(kinds, groups, command, load))]);
     }
     const shared = shareRows().filter(named);
     // Only ottla gets the hostile requests, so they are no part of a comparison.

@@ -2,7 +2,8 @@
 import { batchOf, fetchErrorAt, fetchFrame, produceErrorAt, produceFrame } from '../frames';
 import type { Job } from '../job';
 import type { LoadProcess } from '../load';
-import { classicGroup, heartbeatLoad } from '../small-requests';
+import { heartbeatLoad } from '../small-requests';
+import { classicGroup } from '../classic-group';
 import type { Target } from '../targets';
 import { untilLed } from '../topics';
 
