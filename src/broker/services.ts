@@ -40,7 +40,7 @@ export function createServices(context: ServicesContext): Services {
     invariant(context.broker !== undefined, 'only a broker has partitions and coordinators');
     return context.broker;
   };
-  return {
+  const services: Services = {
     clock,
     logger: log,
     offload,
@@ -89,6 +89,9 @@ export function createServices(context: ServicesContext): Services {
       supportedFeatures: FEATURES,
     },
   };
+  // V8 stores an object literal with getters as a hash table, unless it is a prototype. Each request
+  // reads these fields many times.
+  return Object.create(services);
 }
 
 /**

@@ -113,6 +113,11 @@ interface KeepsUnknownTags {
 /** Data that only the connection can read, such as part of a file. */
 export interface OpaqueBytes {
   readonly length: number;
+  /**
+   * If the bytes happen to be in memory, copies them and returns true. The part is then used up, as
+   * if it had been sent.
+   */
+  moveInto?(into: Uint8Array, offset: number): boolean;
 }
 
 /** A part of an encoded message. */

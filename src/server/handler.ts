@@ -60,7 +60,22 @@ export interface Handler<A extends AnyApi> {
 
 export type AnyHandler = Handler<AnyApi>;
 
-/** Infers the types of `request` and the response from `api`. */
+const NO_OPTIONS = {
+  api: undefined,
+  versions: undefined,
+  advertised: undefined,
+  listeners: undefined,
+  enabledBy: undefined,
+  requires: undefined,
+  checks: undefined,
+  needsRequestBytes: undefined,
+  handle: undefined,
+};
+
+/**
+ * Infers the types of `request` and the response from `api`. All results have the same fields in
+ * the same order, so that the dispatcher reads them quickly.
+ */
 export function serve<A extends AnyApi>(handler: Handler<A>): AnyHandler {
-  return handler;
+  return Object.assign({ ...NO_OPTIONS }, handler);
 }

@@ -44,8 +44,8 @@ export const servedVersions = ({ api, versions }: AnyHandler): Versions =>
   versions ?? (WITH_OLD_VERSIONS.has(api.name) ? api.versions : api.servedVersions);
 
 export function isServed(handler: AnyHandler, version: number): boolean {
-  const [first, last] = servedVersions(handler);
-  return version >= first && version <= last;
+  const versions = servedVersions(handler);
+  return version >= versions[0] && version <= versions[1];
 }
 
 function servedOn(

@@ -14,6 +14,8 @@ import { copyBytes, isList, joinParts, lengthOf, recordsLength } from './parts';
 
 /** Record sets up to this size are copied into the buffer; larger ones become separate parts. */
 export const LARGEST_COPIED_PART = 16 * 1024;
+/** The same for opaque parts. Larger ones are hardly ever in memory. */
+const LARGEST_MOVED_PART = 4096;
 
 const CHUNK_BYTES = 16 * 1024;
 /**
@@ -333,13 +335,22 @@ export class Writer {
 
   private piece(part: Part): void {
     if (part.length === 0) return;
-    if (types.isUint8Array(part) && part.length <= LARGEST_COPIED_PART) {
-      this.raw(part);
-      return;
-    }
+    if (part.length <= LARGEST_COPIED_PART && this.#copy(part)) return;
     this.seal();
     this.#parts.push(part);
     this.#partBytes += part.length;
+  }
+
+  #copy(part: Part): boolean {
+    if (types.isUint8Array(part)) {
+      this.raw(part);
+      return true;
+    }
+    if (part.length > LARGEST_MOVED_PART) return false;
+    this.ensure(part.length);
+    if (part.moveInto?.(this.#chunk, this.#position) !== true) return false;
+    this.#position += part.length;
+    return true;
   }
 
   /** Moves the bytes of the current chunk to `#parts`. */

@@ -2,6 +2,7 @@
 import { invariant } from '../../base/invariant';
 import { systemErrorCode } from '../../base/system-error';
 import type { DiskFile, FileSender } from '../../platform/platform';
+import type { OpaqueBytes } from '../../protocol/schema';
 import { StorageError } from '../errors';
 import type { OpenFiles } from '../files/open-files';
 import type { ReadBuffer } from './read-buffer';
@@ -12,7 +13,7 @@ export interface FileLoader {
 }
 
 /** Bytes of a file that are being sent. They can be read until `release`, which is called once. */
-export interface FileSlice {
+export interface FileSlice extends OpaqueBytes {
   /** Reading may have to open the file again, and throws if that fails. */
   readonly file: Pick<DiskFile, 'read'> & FileSender & FileLoader;
   readonly position: number;
@@ -212,6 +213,14 @@ class DataFileSlice implements FileSlice {
   read(into: Uint8Array, offset: number, length: number, position: number): number {
     if (this.#data.truncationCount !== this.#truncationCount) return 0;
     return this.#buffer.read(this.#data, into, offset, length, position);
+  }
+
+  moveInto(into: Uint8Array, offset: number): boolean {
+    const { position, length } = this;
+    if (this.#buffer.indexOf(this.#data, position, length) < 0) return false;
+    if (this.read(into, offset, length, position) < length) return false;
+    this.release();
+    return true;
   }
 
   sendTo(socket: number, position: number, length: number): number | undefined {

@@ -1,6 +1,7 @@
 /** One segment of a log: a `.log` file with batches, and its indexes. */
 import type { Offset } from '../../base/ids';
 import type { WallMs } from '../../base/times';
+import { BATCH_OVERHEAD } from '../../protocol/records/batch';
 import type { StorageContext } from '../context';
 import { CorruptLogError } from '../errors';
 import { type FileState, type FileStates, segmentPath } from '../files/names';
@@ -20,6 +21,7 @@ import {
 } from './indexes';
 import { FreshTail, leaveToTheRead, type PageCache } from './page-cache';
 import type { ReadBuffer } from './read-buffer';
+import { RecentPositions } from './recent-positions';
 import { TransactionIndex } from './transaction-index';
 
 /** Index entries store offsets relative to the base offset, in 31 bits. */
@@ -49,9 +51,8 @@ export class LogSegment {
   #offsetOfMaxTimestamp: Offset;
   /** The greatest timestamp of the first batch. Undefined: not read yet, or there is no batch. */
   #firstTimestamp: number | undefined;
-  /** Where the last read ended. The next read usually starts there. */
-  #rememberedOffset = -1;
-  #rememberedPosition = 0;
+  /** Undefined until the first read, and after a truncation. */
+  #recent: RecentPositions | undefined;
 
   private constructor(
     context: StorageContext,
@@ -233,10 +234,8 @@ export class LogSegment {
 
   /** The first batch whose last offset is at least `offset`; undefined if there is none. */
   findBatch(offset: Offset): BatchPosition | undefined {
-    const isRemembered = offset === this.#rememberedOffset;
-    const batches = isRemembered
-      ? this.#batchesAt(this.#rememberedPosition)
-      : this.batchesFrom(offset);
+    const known = this.#recent?.get(offset);
+    const batches = known === undefined ? this.batchesFrom(offset) : this.#batchesAt(known);
     while (batches.next()) {
       if (batches.lastOffset >= offset) return batches.current;
     }
@@ -248,10 +247,11 @@ export class LogSegment {
    * fetches that wait at the high watermark do that.
    */
   positionOf(offset: Offset): number {
-    if (offset !== this.#rememberedOffset) {
-      this.rememberPosition(offset, this.findBatch(offset)?.position ?? this.size);
-    }
-    return this.#rememberedPosition;
+    const known = this.#recent?.get(offset);
+    if (known !== undefined) return known;
+    const position = this.findBatch(offset)?.position ?? this.size;
+    this.rememberPosition(offset, position);
+    return position;
   }
 
   /**
@@ -273,8 +273,8 @@ export class LogSegment {
 
   /** The next read from `offset` starts at `position` without a lookup. */
   rememberPosition(offset: Offset, position: number): void {
-    this.#rememberedOffset = offset;
-    this.#rememberedPosition = position;
+    this.#recent ??= new RecentPositions();
+    this.#recent.add(offset, position);
   }
 
   lastBatch(): BatchPosition | undefined {
@@ -305,7 +305,10 @@ export class LogSegment {
 
   /** Like `PageCache.load`, for what a read of `maxBytes` from `offset` needs. */
   load(offset: Offset, maxBytes: number): Promise<unknown> | undefined {
-    if (this.#pageCache === undefined || this.#tail?.has(offset, this.size)) return undefined;
+    if (this.#pageCache === undefined) return undefined;
+    const known = this.#recent?.get(offset);
+    if (known !== undefined && this.#isBuffered(known, maxBytes)) return undefined;
+    if (this.#tail?.has(offset, this.size)) return undefined;
     const isSmall = this.size <= SMALL_BYTES;
     const index = isSmall ? undefined : this.#indexes.loadOffsetFile(this.#pageCache);
     if (index === undefined) return this.#loadBatches(offset, maxBytes);
@@ -320,16 +323,21 @@ export class LogSegment {
     return this.#pageCache?.load(this.#data, start, Math.min(end, tailStart));
   }
 
+  /** Whether the read buffer has these bytes, and the header of the batch that follows them. */
+  #isBuffered(position: number, maxBytes: number): boolean {
+    const length = Math.min(maxBytes + BATCH_OVERHEAD, this.size - position);
+    return this.#readBuffer.indexOf(this.#data, position, length) >= 0;
+  }
+
   #loadBatches(offset: Offset, maxBytes: number): Promise<unknown> | undefined {
     if (this.size <= SMALL_BYTES) return this.loadBytes(0, this.size);
+    const known = this.#recent?.get(offset);
+    if (known !== undefined) return this.loadBytes(known, known + maxBytes + SMALL_BYTES);
     const { offsets } = this.#indexes;
     const relative = offset - this.baseOffset;
-    const isKnown = offset === this.#rememberedOffset;
-    const start = isKnown ? this.#rememberedPosition : positionForOffset(offsets, relative);
+    const start = positionForOffset(offsets, relative);
     // The batch with the offset starts somewhere between two entries of the index.
-    const latest = isKnown
-      ? start
-      : (positionAfterOffset(offsets, relative) ?? start + SMALL_BYTES);
+    const latest = positionAfterOffset(offsets, relative) ?? start + SMALL_BYTES;
     return this.loadBytes(start, latest + maxBytes + SMALL_BYTES);
   }
 
@@ -362,7 +370,7 @@ export class LogSegment {
     this.activate();
     this.#indexes.load();
     const batch = this.findBatch(offset);
-    this.rememberPosition(-1, 0);
+    this.#recent = undefined;
     this.#indexes.truncate(offset - this.baseOffset);
     this.#transactions.truncate(offset);
     if (batch !== undefined) this.#data.truncate(batch.position);
@@ -381,7 +389,7 @@ export class LogSegment {
     this.#maxTimestamp = -1;
     this.#offsetOfMaxTimestamp = this.baseOffset;
     this.#firstTimestamp = undefined;
-    this.rememberPosition(-1, 0);
+    this.#recent = undefined;
   }
 
   /** Empties the transaction index. The caller then calls `addAborted` for every transaction. */

@@ -229,8 +229,10 @@ class ActiveFault {
     const hasResponse = (request.body as { readonly acks?: number }).acks !== 0;
     // `break` closes the connection. As in Kafka, that is how a producer with acks=0 sees an error.
     switch (this.effect) {
-      case 'staleMetadata':
-        return run({ ...services, image: () => this.context.staleImage as MetadataImage });
+      case 'staleMetadata': {
+        const image = () => this.context.staleImage as MetadataImage;
+        return run(Object.create(services, { image: { value: image } }));
+      }
       case 'error': {
         const response = await failedResponse(call, respond, Errors[error], topic);
         if (hasResponse) return response;
