@@ -5,5 +5,7 @@ export const isPromise = <T>(value: T | Promise<T>): value is Promise<T> =>
   typeof (value as Partial<Promise<T>> | undefined)?.then === 'function';
 
 /** Calls `next` now if `value` is not a promise, and otherwise when it resolves. */
-export const whenReady = <T, U>(value: T | Promise<T>, next: (value: T) => U): U | Promise<U> =>
-  isPromise(value) ? value.then(next) : next(value);
+export const whenReady = <T, U>(
+  value: T | Promise<T>,
+  next: (value: T) => U | Promise<U>,
+): U | Promise<U> => (isPromise(value) ? value.then(next) : next(value));

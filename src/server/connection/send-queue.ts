@@ -174,7 +174,7 @@ export class SendQueue {
       return;
     }
     this.#advance(sent);
-    // Usually the socket is full. If something has failed instead, the read or the write reports it.
+    // Usually the socket is full. If something has failed, the read or the write reports it.
     if (sent < length) this.#writeBuffer(WAKE_UP_BYTES);
   }
 

@@ -1,7 +1,11 @@
 /** Brings into the page cache what a read from a log will need, so that the read does not block. */
 import type { Offset } from '../../base/ids';
 import { leaveToTheRead } from '../segment/page-cache';
+import type { LogSegment } from '../segment/segment';
 import type { Log } from './log';
+
+/** A search reads one whole batch, and most are no larger than this. */
+const SEARCH_BYTES = 1024 * 1024;
 
 /**
  * Returns undefined if `log.read(from, { maxBytes })` does not have to wait for the disk. Otherwise
@@ -20,6 +24,26 @@ export function loadForRead(
     leaveToTheRead(error);
     return undefined;
   }
+}
+
+/** Like `loadForRead`, for `log.offsetForTimestamp`. `loaded` has its time index in the cache. */
+export function loadForSearch(
+  log: Log,
+  timestamp: number,
+  loaded?: LogSegment,
+): Promise<unknown> | undefined {
+  if (!hasOffset(log, log.startOffset)) return undefined;
+  try {
+    for (const segment of log.segments.list) {
+      const index = segment === loaded ? undefined : segment.loadTimeIndex(timestamp);
+      if (index !== undefined) return index.then(() => loadForSearch(log, timestamp, segment));
+      if (segment.maxTimestamp < timestamp) continue;
+      return segment.load(Math.max(segment.offsetBefore(timestamp), log.startOffset), SEARCH_BYTES);
+    }
+  } catch (error) {
+    leaveToTheRead(error);
+  }
+  return undefined;
 }
 
 /** About how many bytes a read without a limit would return. It uses neither file nor index. */

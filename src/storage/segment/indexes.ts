@@ -26,7 +26,7 @@ export class SegmentIndexes {
   readonly #cache: IndexCache;
   readonly #pathWithoutSuffix: string;
   #loaded: { readonly offsets: MemoryIndexEntries; readonly times: MemoryIndexEntries } | undefined;
-  #offsetFile: LoadableFile | undefined;
+  readonly #files: { offsets?: LoadableFile; times?: LoadableFile } = {};
   #hasUnsyncedFiles = false;
   #state: FileState = '';
 
@@ -48,12 +48,14 @@ export class SegmentIndexes {
     return this.#loaded !== undefined;
   }
 
-  /** Like `PageCache.load`, for what `offsets` has to read. */
-  loadOffsetFile(pageCache: PageCache): Promise<unknown> | undefined {
-    if (this.#loaded !== undefined || this.#cache.has(this.#offsetPath())) return undefined;
+  /** Like `PageCache.load`, for what `offsets` or `times` has to read. */
+  loadFile(index: 'offsets' | 'times', pageCache: PageCache): Promise<unknown> | undefined {
+    if (this.#loaded !== undefined) return undefined;
+    const path = () => (index === 'offsets' ? this.#offsetPath() : this.#timePath());
+    if (this.#cache.has(path())) return undefined;
     // The whole file is read at once, so it counts as one block.
-    this.#offsetFile ??= { size: 1, load: () => loadFile(this.#disk, this.#offsetPath()) };
-    return pageCache.load(this.#offsetFile, 0, 1);
+    this.#files[index] ??= { size: 1, load: () => loadFile(this.#disk, path()) };
+    return pageCache.load(this.#files[index], 0, 1);
   }
 
   /** Starts with empty indexes in memory. The next `write` replaces the files. */

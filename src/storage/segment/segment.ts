@@ -294,8 +294,7 @@ export class LogSegment {
 
   /** Like `batchesFrom(from)`, but skips batches that are certainly older than `timestamp`. */
   batchesFromTimestamp(timestamp: number, from: Offset): BatchIterator {
-    const before = offsetBefore(this.#indexes.times, timestamp);
-    return this.batchesFrom(Math.max(this.baseOffset + before, from));
+    return this.batchesFrom(Math.max(this.offsetBefore(timestamp), from));
   }
 
   /** See `DataFile.slice`. */
@@ -310,11 +309,22 @@ export class LogSegment {
     if (known !== undefined && this.#isBuffered(known, maxBytes)) return undefined;
     if (this.#tail?.has(offset, this.size)) return undefined;
     const isSmall = this.size <= SMALL_BYTES;
-    const index = isSmall ? undefined : this.#indexes.loadOffsetFile(this.#pageCache);
+    const index = isSmall ? undefined : this.#indexes.loadFile('offsets', this.#pageCache);
     if (index === undefined) return this.#loadBatches(offset, maxBytes);
     return index
       .then(() => (this.#data.isClosed ? undefined : this.#loadBatches(offset, maxBytes)))
       .catch(leaveToTheRead);
+  }
+
+  /** Like `PageCache.load`, for what a search for the timestamp needs from the time index. */
+  loadTimeIndex(timestamp: number): Promise<unknown> | undefined {
+    if (this.#pageCache === undefined || (this.#maxTimestamp ?? timestamp) < timestamp) return;
+    return this.#indexes.loadFile('times', this.#pageCache);
+  }
+
+  /** Every record up to the returned offset is older than `timestamp`. */
+  offsetBefore(timestamp: number): Offset {
+    return this.baseOffset + offsetBefore(this.#indexes.times, timestamp);
   }
 
   /** See `PageCache.load`. */

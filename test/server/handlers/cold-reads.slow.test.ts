@@ -1,6 +1,7 @@
 /** Fetches of records that are not in the page cache. */
 import { DeleteTopics } from '../../../src/protocol/apis/delete-topics';
 import { Fetch } from '../../../src/protocol/apis/fetch';
+import { ListOffsets } from '../../../src/protocol/apis/list-offsets';
 import { Metadata } from '../../../src/protocol/apis/metadata';
 import { Produce } from '../../../src/protocol/apis/produce';
 import { withDefaults } from '../../../src/protocol/codec/codec';
@@ -18,10 +19,13 @@ const MIB = 1024 * 1024;
 /** A node whose topics have these batches, and none of them in the page cache. */
 async function coldNode(topics: readonly string[], batchBytes: readonly number[]) {
   const cold = coldDisk();
+  let timestamp = 0;
   const node = await WholeNode.start({}, cold.disk);
   const produce = async (name: string, sizes: readonly number[]): Promise<void> => {
     for (const size of sizes) {
-      const records = buildBatch([{ key: null, value: Buffer.alloc(size, size), timestamp: 1 }]);
+      const records = buildBatch([
+        { key: null, value: Buffer.alloc(size, size), timestamp: ++timestamp },
+      ]);
       const topicData = [{ name, partitionData: [{ index: 0, records }] }];
       node.client.send(Produce, 9, { transactionalId: null, acks: 1, timeoutMs: 1000, topicData });
     }
@@ -68,6 +72,17 @@ test.each([
   await node.world.advance(3000);
   evict();
   await readFrom(Math.floor(sizes.length / 2) + 1);
+  expect(state.blockingReads).toEqual([]);
+});
+
+test.each([1, 250, 380])('a search for the timestamp %i never blocks on the disk', async (time) => {
+  const { node, state } = await coldNode(['a'], repeated(400, 3000));
+  const partitions = [{ partitionIndex: 0, currentLeaderEpoch: -1, timestamp: BigInt(time) }];
+  const { topics } = await node.ask(ListOffsets, 7, {
+    replicaId: -1,
+    topics: [{ name: 'a', partitions }],
+  });
+  expect(Number(topics[0]?.partitions[0]?.offset)).toBe(time - 1);
   expect(state.blockingReads).toEqual([]);
 });
 

@@ -11,6 +11,7 @@ import type { RequestOf, ResponseDraft } from '../../../protocol/api';
 import { ListOffsets } from '../../../protocol/apis/list-offsets';
 import { Errors } from '../../../protocol/errors';
 import { lastOffset, toTimestamp64 } from '../../../protocol/records/batch';
+import { loadForSearch } from '../../../storage/log/load';
 import {
   EARLIEST_LOCAL_TIMESTAMP,
   EARLIEST_PENDING_UPLOAD_TIMESTAMP,
@@ -63,14 +64,23 @@ export const listOffsets = serve({
       if (isRepeated) return none(partition, Errors.INVALID_REQUEST);
       if (context.apiVersion === 0) return findSegments(name, partition, request, services);
       const search = (from: Offset) => find(name, partition, from, request, context, services);
-      const found = search(0);
-      if (!('unfinished' in found)) return found;
-      // The batch is read again when it is its turn, so that only one is in memory.
-      return tasks.run(() => findOnWorker(partition, search, services));
+      return whenReady(load(name, partition, services), () => {
+        const found = search(0);
+        if (!('unfinished' in found)) return found;
+        // The batch is read again when it is its turn, so that only one is in memory.
+        return tasks.run(() => findOnWorker(partition, search, services));
+      });
     });
     return whenReady(topics, (topics) => ({ topics }));
   },
 });
+
+/** Returns a promise if the search would wait for the disk. */
+function load(topic: string, asked: Partition, { replicas, disk }: Services) {
+  if (asked.timestamp < 0n || !disk.hasPageCache) return undefined;
+  const log = replicas.get(topic, asked.partitionIndex)?.log;
+  return log && loadForSearch(log, Number(asked.timestamp));
+}
 
 function find(
   topic: string,
