@@ -7,6 +7,7 @@
 import fs from 'node:fs';
 import type { Socket } from 'node:net';
 import timers from 'node:timers';
+import { isLoopback } from '../base/addresses';
 import { asError, systemErrorCode } from '../base/system-error';
 import type { AcceptBursts } from './accept-bursts';
 import type { FileSender, Link, LinkOwner, Logger } from './platform';
@@ -52,6 +53,7 @@ export class NodeLink implements Link {
   #early: (() => void)[] = [];
   /** The file descriptor of the socket; -1 if all writes must go through the stream. */
   #descriptor = -1;
+  #hasSentFile = false;
   #error: Error | undefined;
   #isPaused = false;
   #isParked = false;
@@ -106,7 +108,13 @@ export class NodeLink implements Link {
 
   trySendFile(file: FileSender, position: number, length: number): number | undefined {
     if (this.#descriptor < 0) return undefined;
-    return this.#mayUseDescriptor() ? file.sendTo(this.#descriptor, position, length) : 0;
+    if (!this.#mayUseDescriptor()) return 0;
+    if (!this.#hasSentFile && isLoopback(this.remoteAddress)) {
+      const { libc }: typeof import('./sendfile') = require('./sendfile');
+      libc?.stopPacing(this.#descriptor);
+    }
+    this.#hasSentFile = true;
+    return file.sendTo(this.#descriptor, position, length);
   }
 
   #mayUseDescriptor(): boolean {

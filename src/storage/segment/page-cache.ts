@@ -80,11 +80,10 @@ export class PageCache {
   #readAhead(file: LoadableFile, next: number, blocksRead: number): void {
     const count = Math.min(READ_AHEAD_FACTOR * blocksRead, MAX_BLOCKS);
     const blocksInFile = Math.ceil(file.size / BLOCK_BYTES);
-    for (let block = next; block < Math.min(next + count, blocksInFile); block++) {
-      if (this.#find(file, block) !== undefined) continue;
-      this.#start(file, block, Math.min(block + count, blocksInFile));
-      return;
-    }
+    const limit = Math.min(next + count, blocksInFile);
+    let first = limit;
+    while (first > next && this.#find(file, first - 1) === undefined) first--;
+    if (first < limit) this.#start(file, first, Math.min(first + count, blocksInFile));
   }
 
   #find(file: LoadableFile, block: number): Load | undefined {
