@@ -70,14 +70,8 @@ class Libc {
 
   #call(funcName: string, paramsType: readonly unknown[], paramsValue: readonly unknown[]) {
     const retType = this.ffi.DataType.I32;
-    return this.ffi.load({
-      library: LIBRARY,
-      funcName,
-      retType,
-      paramsType,
-      paramsValue,
-      freeResultMemory: false,
-    });
+    const call = { library: LIBRARY, funcName, retType, paramsType, paramsValue };
+    return this.ffi.load({ ...call, freeResultMemory: false }) as number;
   }
 
   #sendfile(to: number, file: number, offset: Buffer, length: number, runInNewThread: boolean) {
