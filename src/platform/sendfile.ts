@@ -5,6 +5,7 @@
  */
 import * as fs from 'node:fs';
 import { createRequire } from 'node:module';
+import { isMainThread } from 'node:worker_threads';
 import { systemErrorCode } from '../base/system-error';
 import { BLOCK_BYTES, unshare } from './unshare';
 
@@ -93,13 +94,15 @@ function offsetOf(position: number): Buffer {
   return offset;
 }
 
-/** Undefined if the package is not installed, or has no build for this machine. */
+/** Undefined if the package is not installed, has no build for this machine, or is unsafe here. */
 export const libc = loadLibc();
 
 function loadLibc(): Libc | undefined {
   const { arch, platform, versions } = process;
   const isNode = versions.bun === undefined && versions.deno === undefined;
   if (platform !== 'linux' || !isNode || (arch !== 'x64' && arch !== 'arm64')) return undefined;
+  // The package causes a segmentation fault if worker threads that use it are terminated.
+  if (!isMainThread) return undefined;
   // The package's own loader asks for a diagnostic report, which looks up each client's host name.
   const flavor = fs.existsSync('/etc/alpine-release') ? 'musl' : 'gnu';
   try {
