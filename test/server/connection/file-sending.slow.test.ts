@@ -16,11 +16,13 @@ import { nodeNetwork } from '../../../src/platform/node-network';
 import type { Link } from '../../../src/platform/platform';
 import { BufferPool } from '../../../src/protocol/buffer-pool';
 import { SendQueue } from '../../../src/server/connection/send-queue';
+import { DelayedDeletion } from '../../../src/storage/files/delayed-deletion';
 import { OpenFiles } from '../../../src/storage/files/open-files';
 import { DataFile } from '../../../src/storage/segment/data-file';
 import { PageCache } from '../../../src/storage/segment/page-cache';
 import { ReadBuffer } from '../../../src/storage/segment/read-buffer';
 import { Recorder } from '../../platform/network-contract';
+import { TestWorld } from '../../support/world';
 
 const HOST = '127.0.0.1';
 /** More than a socket holds. */
@@ -170,6 +172,21 @@ test.each([1, 100, 4096, 10_000])(
     file.remove();
   },
 );
+
+test('bytes that wait in a socket stay as they are if their file is deleted in steps', async () => {
+  const file = new TestFile(new OpenFiles(disk, 1));
+  file.append(0, 10_777_216 + 1000);
+  const before = file.bytes.subarray(0, 30_000);
+  const { queue, readAll } = await connected(1);
+  queue.add([file.data.slice(0, before.length, new ReadBuffer())]);
+  queue.flush();
+  expect(queue.isEmpty).toBe(true);
+  file.data.close();
+  const { clock } = new TestWorld().machine('one');
+  new DelayedDeletion(disk, clock, silentLogger).schedule(file.data.path, 'file', 0);
+  expect(disk.exists(file.data.path)).toBe(false);
+  expect((await readAll()).equals(before)).toBe(true);
+});
 
 test('nothing is sent to a file that has got the descriptor of a closed socket', async () => {
   const { link, readAll } = await connected(1);

@@ -15,7 +15,6 @@ test('a large file is truncated in steps before it is deleted', async () => {
   const log = fixture.create(LARGE);
   const batch = batchOf(1, 1000, { valueBytes: 5_000_000 });
   for (let at = 0; at < 8; at++) log.appendAsLeader(batch, 0, 'coordinator');
-  const { sizeInBytes } = log;
   log.setHighWatermark(8);
   log.deleteOldSegments(wallMs(1e12));
   await fixture.world.advance(59_000);
@@ -23,7 +22,7 @@ test('a large file is truncated in steps before it is deleted', async () => {
   expect(disk.exists(retired)).toBe(true);
   await fixture.world.advance(2_000);
   const steps = disk.truncated.filter(([path]) => path === retired).map(([, length]) => length);
-  expect(steps).toEqual([sizeInBytes - 16_777_216, sizeInBytes - 2 * 16_777_216]);
+  expect(steps).toEqual([2 * 16_777_216, 16_777_216]);
   expect(namesIn(disk, PARTITION_PATH).join()).not.toContain('deleted');
 });
 
