@@ -138,7 +138,8 @@ class MovableFile implements DiskFile {
   readonly #open: (place: string) => ClosableFile;
   /** Undefined from `closeHandle` until the next use. */
   #handle: ClosableFile | undefined;
-  #runningSyncs = 0;
+  /** How many fsyncs and loads are running. */
+  #running = 0;
   #failedSync: Promise<void> | undefined;
   #isClosed = false;
 
@@ -154,7 +155,8 @@ class MovableFile implements DiskFile {
   }
 
   async load(position: number, length: number): Promise<void> {
-    await this.#use().load?.(position, length);
+    const loading = this.#use().load?.(position, length);
+    if (loading !== undefined) await this.#keepPlaceDuring(loading);
   }
 
   write(parts: readonly Uint8Array[], position: number): void {
@@ -171,15 +173,11 @@ class MovableFile implements DiskFile {
 
   sync(): Promise<void> {
     const syncing = this.#failedSync ?? this.#use().sync();
-    this.#runningSyncs++;
     // A new handle would not know that an fsync of the old one has failed.
     syncing.catch(() => {
       this.#failedSync = syncing;
     });
-    return syncing.finally(() => {
-      this.#runningSyncs--;
-      this.#forgetIfUnused();
-    });
+    return this.#keepPlaceDuring(syncing);
   }
 
   close(): void {
@@ -203,8 +201,16 @@ class MovableFile implements DiskFile {
     return this.#handle;
   }
 
-  /** The system's file stays open until its fsync is complete. */
+  /** The system's file stays open until its fsyncs and loads are complete. */
+  #keepPlaceDuring(work: Promise<void>): Promise<void> {
+    this.#running++;
+    return work.finally(() => {
+      this.#running--;
+      this.#forgetIfUnused();
+    });
+  }
+
   #forgetIfUnused(): void {
-    if (this.#isClosed && this.#runningSyncs === 0) this.#places.delete(this);
+    if (this.#isClosed && this.#running === 0) this.#places.delete(this);
   }
 }

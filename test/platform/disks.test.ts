@@ -69,3 +69,14 @@ test('a disk in memory has a limited capacity, and removed files free it', () =>
   other.write([Buffer.alloc(1000)], 0);
   expect(other.length()).toBe(1000);
 });
+
+test('Windows renames a folder while a file in it is closed, but still being loaded', async () => {
+  const { disk } = new WindowsMachine();
+  disk.makeFolder('C:\\one');
+  const file = disk.open('C:\\one\\file', 'create');
+  const loading = file.load?.(0, 1);
+  file.close();
+  disk.rename('C:\\one', 'C:\\two');
+  await loading;
+  expect(disk.exists('C:\\two\\file')).toBe(true);
+});

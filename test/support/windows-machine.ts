@@ -2,7 +2,7 @@
  * A disk in memory with the paths and the strictest rules of Windows, as Node.js sees them:
  * - Upper and lower case are the same in names, and some characters are forbidden.
  * - An open file can be renamed, but not replaced. Its folder cannot be renamed or removed.
- * - A removed file keeps its name until it is closed, and a file is open until its fsync ends.
+ * - A removed file keeps its name until it is closed, and a file is open until its fsync or load ends.
  * - A file that is open for reading cannot be synced.
  */
 import { win32 } from 'node:path';
@@ -98,7 +98,7 @@ export class WindowsMachine {
     if (this.#removed.has(handle.place)) throw failure('EPERM', path);
     const file = this.#memory.open(handle.place, mode);
     this.#handles.add(handle);
-    let syncs: Promise<unknown> | undefined;
+    let running: Promise<unknown> | undefined;
     const closeNow = (): void => {
       file.close();
       this.#handles.delete(handle);
@@ -106,27 +106,31 @@ export class WindowsMachine {
       if (!this.#isOpen(place) && this.#removed.delete(place)) this.#memory.remove(place);
     };
     let isClosed = false;
+    const keepOpen = (until: Promise<unknown>): Promise<void> => {
+      const last: Promise<void> = Promise.all([running, until])
+        .then(() => undefined)
+        .finally(() => {
+          if (running !== last) return;
+          running = undefined;
+          if (isClosed) closeNow();
+        });
+      running = last;
+      return last;
+    };
     return {
       path,
       read: (...given) => file.read(...given),
       write: (...given) => file.write(...given),
       truncate: (length) => file.truncate(length),
       length: () => file.length(),
+      load: () => keepOpen(Promise.resolve()),
       sync: () => {
         if (mode === 'read') return Promise.reject(failure('EPERM', path));
-        const last: Promise<void> = Promise.all([syncs, file.sync(), this.sync()])
-          .then(() => undefined)
-          .finally(() => {
-            if (syncs !== last) return;
-            syncs = undefined;
-            if (isClosed) closeNow();
-          });
-        syncs = last;
-        return last;
+        return keepOpen(Promise.all([file.sync(), this.sync()]));
       },
       close: () => {
         isClosed = true;
-        if (syncs === undefined) closeNow();
+        if (running === undefined) closeNow();
       },
       closeNow,
     };
