@@ -232,6 +232,7 @@ export class Connection implements LinkOwner, RequestConnection {
     this.#frames.close();
     this.#sendQueue.close();
     requestMemory.remove(this);
+    for (const request of this.#inFlight) this.#dropResponse(request);
     this.#inFlight = [];
     try {
       for (const callback of this.#closeCallbacks) callback();
@@ -348,8 +349,7 @@ export class Connection implements LinkOwner, RequestConnection {
       return;
     }
     if (this.#isClosed) {
-      // The closed queue releases the files that the response refers to.
-      this.#sendQueue.add(request.responseParts ?? []);
+      this.#dropResponse(request);
       return;
     }
     this.#queueFinishedResponses();
@@ -358,6 +358,12 @@ export class Connection implements LinkOwner, RequestConnection {
       this.#resume();
     }
     this.#flushAfterTurn();
+  }
+
+  /** The closed queue releases the files that the response refers to. */
+  #dropResponse(request: InFlightRequest): void {
+    this.#sendQueue.add(request.responseParts ?? []);
+    request.responseParts = undefined;
   }
 
   #respondWithError(request: InFlightRequest, error: unknown): void {

@@ -1,6 +1,8 @@
 import { DescribeCluster } from '../../../src/protocol/apis/describe-cluster';
+import { Fetch } from '../../../src/protocol/apis/fetch';
 import { Heartbeat } from '../../../src/protocol/apis/heartbeat';
 import { SyncGroup } from '../../../src/protocol/apis/sync-group';
+import { withDefaults } from '../../../src/protocol/codec/codec';
 import { ApiError, Errors } from '../../../src/protocol/errors';
 import { type RawClient, requestBytes } from '../support/raw-client';
 import { heartbeat, heartbeatBytes, ids, setUp, sync } from './test-server';
@@ -290,6 +292,28 @@ describe('limits', () => {
     expect(executed).toHaveLength(sent);
     expect(ids(client)).toHaveLength(sent);
   });
+});
+
+test('a closed connection releases the files of responses that waited for an earlier one', async () => {
+  const { world, pending, fetches, connect } = await setUp();
+  const client = await connect();
+  sync(client, 'released');
+  const request = withDefaults(Fetch.request, { topics: [] } as never) as never;
+  for (let count = 0; count < 3; count++) client.send(Fetch, 12, request);
+  await world.advance(100);
+  const released: number[] = [];
+  const respondWithSlice = (index: number): void => {
+    const slice = { length: 100_000, release: () => released.push(index) };
+    fetches[index]?.(slice);
+  };
+  respondWithSlice(1);
+  await world.advance(100);
+  pending[0]?.context.resetConnection();
+  respondWithSlice(2);
+  await world.advance(100);
+  respondWithSlice(0);
+  await world.advance(100);
+  expect(released.sort()).toEqual([0, 1, 2]);
 });
 
 test('onClosed callbacks run when the connection closes, unless they were removed', async () => {

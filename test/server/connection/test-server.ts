@@ -1,9 +1,11 @@
-/** A server with two handlers that the test controls, on a simulated network. */
+/** A server with three handlers that the test controls, on a simulated network. */
 import { monotonicMs } from '../../../src/base/times';
 import type { Clock } from '../../../src/platform/platform';
+import { Fetch } from '../../../src/protocol/apis/fetch';
 import { Heartbeat } from '../../../src/protocol/apis/heartbeat';
 import { SyncGroup } from '../../../src/protocol/apis/sync-group';
 import { ApiError, Errors } from '../../../src/protocol/errors';
+import type { OpaqueBytes } from '../../../src/protocol/schema';
 import { CloseConnection } from '../../../src/server/close-connection';
 import type { RequestContext } from '../../../src/server/context';
 import { type AnyHandler, serve } from '../../../src/server/handler';
@@ -30,7 +32,7 @@ interface PendingSync {
 /** The size of the response to a SyncGroup for the group `large`. */
 const LARGE_BYTES = 512 * 1024;
 
-/** Handlers that respond to Heartbeat immediately, and to SyncGroup when the test wants. */
+/** Handlers that respond to Heartbeat immediately, and to the others when the test wants. */
 function testHandlers(spend: (ms: number) => void) {
   const pending: PendingSync[] = [];
   const executed: string[] = [];
@@ -64,7 +66,18 @@ function testHandlers(spend: (ms: number) => void) {
       });
     },
   });
-  return { pending, executed, handlers: [heartbeat, syncGroup] as AnyHandler[] };
+  /** Each function responds to one Fetch. */
+  const fetches: ((records: OpaqueBytes) => void)[] = [];
+  const fetch = serve({
+    api: Fetch,
+    async handle(_, context) {
+      context.allowNextRequest();
+      const records = await new Promise<OpaqueBytes>((resolve) => fetches.push(resolve));
+      const partitions = [{ partitionIndex: 0, errorCode: 0, highWatermark: 0, records }];
+      return { responses: [{ topic: 't', partitions }] };
+    },
+  });
+  return { pending, fetches, executed, handlers: [heartbeat, syncGroup, fetch] as AnyHandler[] };
 }
 
 export async function setUp(limits: Partial<ServerLimits> = {}, isStarted = true) {
@@ -73,7 +86,7 @@ export async function setUp(limits: Partial<ServerLimits> = {}, isStarted = true
   const clientMachine = world.machine('client');
   /** How much time the handlers used. */
   let spentMs = 0;
-  const { pending, executed, handlers } = testHandlers((ms) => {
+  const { pending, fetches, executed, handlers } = testHandlers((ms) => {
     spentMs += ms;
   });
   /** How many requests had been handled each time the server yielded to the event loop. */
@@ -115,7 +128,7 @@ export async function setUp(limits: Partial<ServerLimits> = {}, isStarted = true
     await world.advance(10);
     return client;
   };
-  return { world, node, server, start, pending, executed, yields, connect };
+  return { world, node, server, start, pending, fetches, executed, yields, connect };
 }
 
 export const heartbeat = (client: RawClient, groupId: string): number =>
