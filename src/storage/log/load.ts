@@ -4,9 +4,6 @@ import { leaveToTheRead } from '../segment/page-cache';
 import type { LogSegment } from '../segment/segment';
 import type { Log } from './log';
 
-/** A search reads one whole batch, and most are no larger than this. */
-const SEARCH_BYTES = 1024 * 1024;
-
 /**
  * Returns undefined if `log.read(from, { maxBytes })` does not have to wait for the disk. Otherwise
  * read when the promise resolves, without asking again. The log can change or close meanwhile.
@@ -38,7 +35,7 @@ export function loadForSearch(
       const index = segment === loaded ? undefined : segment.loadTimeIndex(timestamp);
       if (index !== undefined) return index.then(() => loadForSearch(log, timestamp, segment));
       if (segment.maxTimestamp < timestamp) continue;
-      return segment.load(Math.max(segment.offsetBefore(timestamp), log.startOffset), SEARCH_BYTES);
+      return segment.loadSearch(timestamp, log.startOffset);
     }
   } catch (error) {
     leaveToTheRead(error);

@@ -216,6 +216,12 @@ export function offsetBefore(index: IndexEntries, timestamp: number): number {
   return entry < 0 ? -1 : index.int32(entry, 8);
 }
 
+/** A record up to the returned relative offset has at least `timestamp`; undefined if unknown. */
+export function offsetAfter(index: IndexEntries, timestamp: number): number | undefined {
+  const entry = lastIndexWhere(index.count, (at) => index.int64(at, 0) < timestamp) + 1;
+  return entry < index.count ? index.int32(entry, 8) : undefined;
+}
+
 /** The last entry has the greatest timestamp. */
 export function lastTimeEntry(
   index: IndexEntries,

@@ -14,6 +14,7 @@ import { DataFile, type FileSlice } from './data-file';
 import {
   boundaryAtMost,
   lastTimeEntry,
+  offsetAfter,
   offsetBefore,
   positionAfterOffset,
   positionForOffset,
@@ -32,6 +33,8 @@ export const MAX_RELATIVE_OFFSET = 0x7fffffff;
  * of an idle broker are this small.
  */
 const SMALL_BYTES = 8192;
+/** A search by timestamp usually passes one batch and reads the next. Most have at most 1 MiB. */
+const MAX_SEARCH_BYTES = 2 * 1024 * 1024;
 
 export class LogSegment {
   readonly baseOffset: Offset;
@@ -294,7 +297,7 @@ export class LogSegment {
 
   /** Like `batchesFrom(from)`, but skips batches that are certainly older than `timestamp`. */
   batchesFromTimestamp(timestamp: number, from: Offset): BatchIterator {
-    return this.batchesFrom(Math.max(this.offsetBefore(timestamp), from));
+    return this.batchesFrom(Math.max(this.#offsetBefore(timestamp), from));
   }
 
   /** See `DataFile.slice`. */
@@ -308,23 +311,25 @@ export class LogSegment {
     const known = this.#recent?.get(offset);
     if (known !== undefined && this.#isBuffered(known, maxBytes)) return undefined;
     if (this.#tail?.has(offset, this.size)) return undefined;
-    const isSmall = this.size <= SMALL_BYTES;
-    const index = isSmall ? undefined : this.#indexes.loadFile('offsets', this.#pageCache);
-    if (index === undefined) return this.#loadBatches(offset, maxBytes);
-    return index
-      .then(() => (this.#data.isClosed ? undefined : this.#loadBatches(offset, maxBytes)))
-      .catch(leaveToTheRead);
+    return this.#loadWithIndex(() => this.#loadBatches(offset, maxBytes));
+  }
+
+  /** Like `load`, for the first batch of `batchesFromTimestamp` that has the timestamp. */
+  loadSearch(timestamp: number, from: Offset): Promise<unknown> | undefined {
+    const first = Math.max(this.#offsetBefore(timestamp), from) - this.baseOffset;
+    const last = Math.max(first, offsetAfter(this.#indexes.times, timestamp) ?? Infinity);
+    return this.#loadWithIndex(() => {
+      const { offsets } = this.#indexes;
+      const start = positionForOffset(offsets, first);
+      const end = positionAfterOffset(offsets, last + 1) ?? this.size;
+      return this.loadBytes(start, Math.min(end, start + MAX_SEARCH_BYTES) + SMALL_BYTES);
+    });
   }
 
   /** Like `PageCache.load`, for what a search for the timestamp needs from the time index. */
   loadTimeIndex(timestamp: number): Promise<unknown> | undefined {
     if (this.#pageCache === undefined || (this.#maxTimestamp ?? timestamp) < timestamp) return;
     return this.#indexes.loadFile('times', this.#pageCache);
-  }
-
-  /** Every record up to the returned offset is older than `timestamp`. */
-  offsetBefore(timestamp: number): Offset {
-    return this.baseOffset + offsetBefore(this.#indexes.times, timestamp);
   }
 
   /** See `PageCache.load`. */
@@ -339,8 +344,20 @@ export class LogSegment {
     return this.#readBuffer.indexOf(this.#data, position, length) >= 0;
   }
 
-  #loadBatches(offset: Offset, maxBytes: number): Promise<unknown> | undefined {
+  /** Every record up to the returned offset is older than `timestamp`. */
+  #offsetBefore(timestamp: number): Offset {
+    return this.baseOffset + offsetBefore(this.#indexes.times, timestamp);
+  }
+
+  /** Loads the offset index and then calls `load`. A small segment is loaded whole instead. */
+  #loadWithIndex(load: () => Promise<unknown> | undefined): Promise<unknown> | undefined {
     if (this.size <= SMALL_BYTES) return this.loadBytes(0, this.size);
+    const index = this.#pageCache && this.#indexes.loadFile('offsets', this.#pageCache);
+    if (index === undefined) return load();
+    return index.then(() => (this.#data.isClosed ? undefined : load())).catch(leaveToTheRead);
+  }
+
+  #loadBatches(offset: Offset, maxBytes: number): Promise<unknown> | undefined {
     const known = this.#recent?.get(offset);
     if (known !== undefined) return this.loadBytes(known, known + maxBytes + SMALL_BYTES);
     const { offsets } = this.#indexes;

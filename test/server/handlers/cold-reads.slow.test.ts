@@ -86,6 +86,19 @@ test.each([1, 250, 380])('a search for the timestamp %i never blocks on the disk
   expect(state.blockingReads).toEqual([]);
 });
 
+test.each([
+  [3000, 400, 200_000],
+  [200_000, 5, 600_000],
+])('a search among batches of %i bytes loads little more than one', async (size, count, most) => {
+  for (const time of [1, 2, 3, count]) {
+    const { node, state } = await coldNode(['a'], repeated(count, size));
+    const partitions = [{ partitionIndex: 0, currentLeaderEpoch: -1, timestamp: BigInt(time) }];
+    await node.ask(ListOffsets, 7, { replicaId: -1, topics: [{ name: 'a', partitions }] });
+    expect(state.blockingReads).toEqual([]);
+    expect(state.loadedBytes).toBeLessThan(most);
+  }
+});
+
 test('a fetch of many partitions loads a limited amount, and reads none of the others', async () => {
   const topics = Array.from({ length: 14 }, (_, index) => `t${index}`);
   const { send, results, state } = await coldNode(topics, [450_000, 450_000]);
