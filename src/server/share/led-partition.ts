@@ -265,7 +265,7 @@ export class LedPartition {
     this.waiting.wake();
   }
 
-  /** The next record that a member can get. Undefined if there is none now. */
+  /** Starts to load the records if they may be missing from the page cache. */
   #waitsForDisk(from: Offset): boolean {
     const { log } = this.partition;
     if (this.#disk !== 'unknown' || log === undefined) return this.#disk === 'loading';
@@ -281,6 +281,7 @@ export class LedPartition {
     return true;
   }
 
+  /** The next record that a member can get. Undefined if there is none now. */
   #nextOffset(rules: ShareRules): Offset | undefined {
     this.checkLeader();
     const { records } = this;
