@@ -19,6 +19,8 @@ import { cpuSeconds, residentMebibytes, roundOn } from './usage';
 import { warmUp, warmUpText } from './warm-up';
 
 const TOPIC = 'floor';
+/** A small request should cost at most this many times the CPU time of the floor. */
+const REQUEST_GOAL = 1.5;
 const CONNECTIONS = 32;
 const SECONDS = 1;
 /** Node.js has compiled the hot code within a second or two, so the rounds can be short. */
@@ -124,8 +126,12 @@ async function measureRequests(repetitions: number): Promise<void> {
       ];
       const ofOttla = () => cpuMicros(ottlaPort, ottla.server.pid, SECONDS);
       const ofFloor = () => cpuMicros(Number(floorPort), floor.pid, SECONDS);
-      print(name, 'us of CPU time', await inTurn(repetitions, ofOttla, ofFloor));
-      process.stdout.write(`  warm-up: ${warmUps.join(', ')}\n`);
+      const result = await inTurn(repetitions, ofOttla, ofFloor);
+      print(name, 'us of CPU time', result);
+      const verdict = result.ratio <= REQUEST_GOAL ? 'met' : 'missed';
+      process.stdout.write(
+        `  goal of ${REQUEST_GOAL}: ${verdict}; warm-up: ${warmUps.join(', ')}\n`,
+      );
     }
   } finally {
     load.stop();

@@ -1,9 +1,10 @@
 /** The scaling curves: what grows in each of them, and the load at each point. */
+
+import { classicGroup } from '../classic-group';
 import { batchOf, fetchErrorAt, fetchFrame, produceErrorAt, produceFrame } from '../frames';
 import type { Job } from '../job';
 import type { LoadProcess } from '../load';
 import { heartbeatLoad } from '../small-requests';
-import { classicGroup } from '../classic-group';
 import type { Target } from '../targets';
 import { untilLed } from '../topics';
 

@@ -2,13 +2,13 @@
  * Collects what one input changes in a classic group: the new group, records, responses and timers.
  */
 import { invariant } from '../../base/invariant';
-import { QuickCopyMap } from '../../base/quick-copy-map';
 import type { Ticket } from '../../machine/machine';
 import type { Settings } from '../../settings/settings';
 import type { GroupDecision, GroupNow } from '../group';
 import { GroupUpdate } from '../update';
 import type { ClassicGroup, ClassicMember, ClassicState } from './group';
 import type { JoinResponse, SyncResponse } from './messages';
+import { QuickCopyMap } from './quick-copy-map';
 import { progressBetween } from './timeline';
 
 /** Copies the map of members at most once, so that a change to all members stays linear. */

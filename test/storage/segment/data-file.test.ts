@@ -93,3 +93,20 @@ test.each([true, false])(
     else expect(() => textOf(slice)).toThrow('/a is closed');
   },
 );
+
+test('a slice moves into a response only if it is in memory and was not truncated', () => {
+  const file = DataFile.create('/a', new OpenFiles(memoryDisk(), 10));
+  file.append(bytes('old records'));
+  const buffer = new ReadBuffer();
+  const [moved, late] = [file.slice(0, 3, buffer), file.slice(0, 3, buffer)];
+  const into = bytes('.....');
+  expect(moved.moveInto?.(into, 1)).toBe(false);
+  buffer.fill(file, 0, file.size);
+  expect(moved.moveInto?.(into, 1)).toBe(true);
+  expect(() => moved.release()).toThrow('a slice is released once');
+  file.truncate(0);
+  file.append(bytes('new records'));
+  buffer.fill(file, 0, file.size);
+  expect(late.moveInto?.(into, 1)).toBe(false);
+  expect(into.toString()).toBe('.old.');
+});

@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { QuickCopyMap } from '../../src/base/quick-copy-map';
+import { QuickCopyMap } from '../../src/group/classic/quick-copy-map';
 
 const step = fc.record({
   action: fc.constantFrom('copy', 'set', 'set', 'delete'),
