@@ -13,7 +13,11 @@ import { lockFile } from './folder-lock';
 import type { Disk, DiskEntry, OpenMode } from './platform';
 import { SyncDurations } from './sync-durations';
 import { syncFileSystem } from './sync-file-system';
+import { ThreadPool } from './thread-pool';
 import { type ClosableFile, type SystemDisk, windowsDisk } from './windows-disk';
+
+/** Like libuv's threads, all disks of a process share it. */
+const threads = new ThreadPool();
 
 export function nodeDisk(
   descriptors = new FileDescriptors(),
@@ -28,7 +32,7 @@ export function nodeDisk(
     let sync = syncing.get(path);
     if (sync === undefined) {
       sync = coalesceCalls(
-        () => fsyncFolder(path, descriptors).finally(() => syncing.delete(path)),
+        () => threads.count(fsyncFolder(path, descriptors)).finally(() => syncing.delete(path)),
         false,
       );
       syncing.set(path, sync);
@@ -144,7 +148,7 @@ class NodeFile implements ClosableFile {
     private readonly syncDurations: SyncDurations,
   ) {
     this.#descriptor = descriptors.open(path, FLAGS[mode], permissions);
-    this.#sync = coalesceCalls(() => this.#fdatasync(), true);
+    this.#sync = coalesceCalls(() => threads.count(this.#fdatasync()), true);
   }
 
   read(into: Uint8Array, offset: number, length: number, position: number): number {
@@ -157,10 +161,10 @@ class NodeFile implements ClosableFile {
     this.#runningLoads += 1;
     try {
       const libc = length >= MIN_LOAD_WITHOUT_COPY_BYTES ? loadSendfile().libc : undefined;
-      if (await libc?.load(this.#descriptor, position, length)) return;
+      if (libc && (await threads.count(libc.load(this.#descriptor, position, length)))) return;
       for (let at = 0; at < length && !this.#isClosed; at += DISCARDED_BYTES) {
         const count = Math.min(DISCARDED_BYTES, length - at);
-        await readAndDiscard(this.#descriptor, position + at, count);
+        await threads.count(readAndDiscard(this.#descriptor, position + at, count));
       }
     } finally {
       this.#runningLoads -= 1;
@@ -188,6 +192,17 @@ class NodeFile implements ClosableFile {
     const only = parts[0];
     if (parts.length === 1 && only !== undefined) this.#writeOne(only, 0, position);
     else this.#writeMany(parts, position);
+  }
+
+  prefersBackground(bytes: number): boolean {
+    return threads.shouldTakeWrite(bytes);
+  }
+
+  async writeInBackground(parts: readonly Uint8Array[], position: number): Promise<void> {
+    this.#assertOpen();
+    if (!threads.hasFreeThread) return this.write(parts, position);
+    const written = await writeOnThread(this.#descriptor, parts, position);
+    this.#writeRest(parts, position, written);
   }
 
   truncate(length: number): void {
@@ -243,15 +258,17 @@ class NodeFile implements ClosableFile {
   #writeMany(parts: readonly Uint8Array[], position: number): void {
     const length = parts.reduce((sum, part) => sum + part.byteLength, 0);
     if (length === 0) return;
-    let written = fs.writevSync(this.#descriptor, parts as Uint8Array[], position);
-    if (written === length) return;
-    // The disk is probably full. Writing the rest throws the reason.
+    const written = fs.writevSync(this.#descriptor, parts as Uint8Array[], position);
+    this.#writeRest(parts, position, written);
+  }
+
+  /** After a short write, the disk is probably full. Writing the rest throws the reason. */
+  #writeRest(parts: readonly Uint8Array[], position: number, written: number): void {
     let start = 0;
     for (const part of parts) {
       const done = Math.min(Math.max(written - start, 0), part.byteLength);
       this.#writeOne(part, done, position + start + done);
       start += part.byteLength;
-      written = Math.max(written, start);
     }
   }
 
@@ -298,6 +315,14 @@ function readAndDiscard(descriptor: number, position: number, length: number): P
   const into = discarded;
   return new Promise((resolve, reject) => {
     fs.read(descriptor, into, 0, length, position, (error) => (error ? reject(error) : resolve()));
+  });
+}
+
+function writeOnThread(descriptor: number, parts: readonly Uint8Array[], position: number) {
+  return new Promise<number>((resolve, reject) => {
+    fs.writev(descriptor, parts as Uint8Array[], position, (error, written) =>
+      error ? reject(error) : resolve(written),
+    );
   });
 }
 

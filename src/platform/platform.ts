@@ -194,6 +194,13 @@ export interface DiskFile {
   unshare?(position: number): void;
   /** Writes all parts in order. If it throws, some bytes may have been written. */
   write(parts: readonly Uint8Array[], position: number): void;
+  /** Whether an append of this size should use `writeInBackground` now. A file has both or none. */
+  prefersBackground?(bytes: number): boolean;
+  /**
+   * Like `write`, on another thread if one is free. Nothing can stop it. So until it settles, do not
+   * change the parts, write other bytes to the same place, or truncate or close the file.
+   */
+  writeInBackground?(parts: readonly Uint8Array[], position: number): Promise<void>;
   truncate(length: number): void;
   length(): number;
   /**

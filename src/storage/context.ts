@@ -1,6 +1,7 @@
 /** What all logs of a broker share: the platform, caches, and limits. */
 import type { Offset } from '../base/ids';
 import type { Clock, Disk, Logger, LogId, Random } from '../platform/platform';
+import { BufferPool } from '../protocol/buffer-pool';
 import { DelayedDeletion } from './files/delayed-deletion';
 import { OpenFiles } from './files/open-files';
 import { IndexCache } from './segment/index-cache';
@@ -44,6 +45,8 @@ export class StorageContext {
   readonly openFiles: OpenFiles;
   readonly indexes: IndexCache;
   readonly readBuffer: ReadBuffer;
+  /** For batches that another thread writes. */
+  readonly writeBuffers = new BufferPool();
   /** Undefined if reads never wait, as with a disk in memory. */
   readonly pageCache: PageCache | undefined;
   producerIdExpirationMs: number;

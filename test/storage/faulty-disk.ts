@@ -30,6 +30,10 @@ export class FaultyDisk implements Disk {
   /** Syncs do not end before `releaseSyncs`. */
   isSyncHeld = false;
   #held: (() => void)[] = [];
+  /** Files ask for writes on another thread. These wait in `backgroundWrites`. */
+  prefersBackground = false;
+  /** Call one to let it write and end. */
+  readonly backgroundWrites: (() => void)[] = [];
 
   resolve(path: string): string {
     return this.#disk.resolve(path);
@@ -140,6 +144,15 @@ class WatchedFile implements DiskFile {
     const { writableBytes } = this.#disk;
     this.#file.write([all.subarray(0, writableBytes)], position);
     if (all.length > writableBytes) throw diskError('ENOSPC', 'write', this.path);
+  }
+
+  prefersBackground(): boolean {
+    return this.#disk.prefersBackground;
+  }
+
+  async writeInBackground(parts: readonly Uint8Array[], position: number): Promise<void> {
+    await new Promise<void>((resolve) => this.#disk.backgroundWrites.push(resolve));
+    this.write(parts, position);
   }
 
   truncate(length: number): void {

@@ -53,6 +53,7 @@ export function processDisk(disk: Disk, nodeProcess: VirtualProcess): Disk {
   };
 }
 
+/** It has no `writeInBackground`, because such a write could outlive a kill and the next start. */
 function processFile(
   file: DiskFile,
   nodeProcess: VirtualProcess,

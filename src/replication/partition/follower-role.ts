@@ -92,7 +92,10 @@ export class FollowerRole {
     this.#hasEnded = true;
   }
 
-  /** Undefined while the last records are not flushed: a fetch would confirm them to the leader. */
+  /**
+   * Undefined while the last records are not written or flushed. A fetch would confirm them to the
+   * leader, and its response could truncate a file that another thread writes to.
+   */
   fetchPosition(): FetchPosition | undefined {
     const log = this.#log;
     if (this.#hasEnded || log.reportedEndOffset < log.endOffset) return undefined;

@@ -102,6 +102,8 @@ export class Partition {
   replaceLog(log: Log, nowMs: MonotonicMs): void {
     this.#useLog(log);
     this.#leaderRole?.replaceLog(log);
+    // The old log no longer reports the writes that producers wait for.
+    if (this.#leaderRole !== undefined) this.#flushed();
     if (this.#followerRole === undefined || this.#registration === undefined) return;
     // A follower starts again, because responses that are still to come belong to the old log.
     this.#endRole();

@@ -1,6 +1,7 @@
 /**
  * Makes a log durable with fsync: data, indexes, producer snapshots, leader epochs and file names.
  * One flush serves every caller that asked for it before it started; later callers share the next.
+ * It also knows which records another thread is still writing.
  */
 import type { Offset } from '../../base/ids';
 import { crash, crashOnBug } from '../../platform/crash';
@@ -23,7 +24,7 @@ export interface LogFlusherOptions {
   readonly flushedEndOffset: Offset;
   /** Where the log ends now. */
   readonly endOffset: () => Offset;
-  /** Called when `flushedEndOffset` has increased. */
+  /** Called when `flushedEndOffset` or `reportedEndOffset` has increased. */
   readonly onFlushed: () => void;
 }
 
@@ -50,6 +51,8 @@ export class LogFlusher {
   #isClosing = false;
   #isStopped = false;
   #timer: Timer | undefined;
+  /** The first offset of each write on another thread, oldest first. One that fails stays. */
+  #writes: Map<Promise<void>, Offset> | undefined;
 
   constructor(options: LogFlusherOptions) {
     this.#options = options;
@@ -59,6 +62,31 @@ export class LogFlusher {
   /** Everything below this offset survives a power loss. */
   get flushedEndOffset(): Offset {
     return this.#flushedEndOffset;
+  }
+
+  /** See `Log.reportedEndOffset`. */
+  reportedEndOffset({ flushMessages }: LogSettings): Offset {
+    const end = flushMessages <= 1 ? this.#flushedEndOffset : this.#options.endOffset();
+    if (this.#writes === undefined) return end;
+    return Math.min(end, this.#writes.values().next().value ?? end);
+  }
+
+  /** The records from `baseOffset` on do not count until `write` has resolved. */
+  waitForWrite(write: Promise<void>, baseOffset: Offset): void {
+    const { context, folder, path } = this.#options;
+    this.#writes ??= new Map();
+    if (this.#writes.has(write)) return;
+    this.#writes.set(write, baseOffset);
+    const onWritten = (): void => {
+      if (this.#isStopped || folder.failure !== undefined) return;
+      this.#writes?.delete(write);
+      if (this.#writes?.size === 0) this.#writes = undefined;
+      this.#notify();
+    };
+    write.then(onWritten, (cause: unknown) => {
+      crashOnBug(context.clock, cause);
+      if (!this.#isStopped) folder.fail(`appending to ${path}`, cause);
+    });
   }
 
   /** The partition's folder itself was created. */
@@ -109,6 +137,12 @@ export class LogFlusher {
    */
   async flushToClose(upTo: Offset, syncAll?: SyncAll): Promise<void> {
     this.#isClosing = true;
+    if (this.#writes !== undefined) {
+      // The next process may truncate the files, so no write may outlive this one's log.
+      await Promise.allSettled(this.#writes.keys());
+      const { folder, path } = this.#options;
+      if (this.#writes !== undefined) throw folder.failure ?? new StorageError(`${path} is closed`);
+    }
     if (this.#running === undefined && this.#next === undefined) {
       // Each start begins a new epoch in every log. Without records, loading drops it anyway.
       const { epochs } = this.#options;
@@ -203,6 +237,10 @@ export class LogFlusher {
   #increaseFlushedEndOffset(offset: Offset): void {
     if (offset <= this.#flushedEndOffset) return;
     this.#flushedEndOffset = offset;
+    this.#notify();
+  }
+
+  #notify(): void {
     try {
       this.#options.onFlushed();
     } catch (error) {

@@ -19,7 +19,7 @@ import type { LastRecord, ProducerStateManager } from '../producers/state-manage
 import { truncateProducers } from '../recovery/producer-recovery';
 import type { LoadedLog } from '../recovery/recovery';
 import { MAX_RELATIVE_OFFSET } from '../segment/segment';
-import { LogSegments } from '../segment/segments';
+import { FILES_TO_CHANGE_SEGMENTS, LogSegments } from '../segment/segments';
 import type { LogSettings } from '../settings';
 import {
   type AppendInfo,
@@ -61,14 +61,8 @@ import type {
 export * from './types';
 
 /**
- * How many files a roll or a truncation has open at once. The log checks that it can open them
- * before it changes anything, so that a lack of file descriptors cannot stop it halfway.
- */
-const FILES_TO_CHANGE_SEGMENTS = 4;
-
-/**
  * Every method that uses the disk throws StorageError once the log folder is offline. If the disk
- * fails during a call, the folder goes offline; a failed append leaves nothing behind. Reading a
+ * fails during a call, the folder goes offline; an append that throws leaves nothing. Reading a
  * damaged batch throws CorruptLogError, and the folder stays online. End offsets are exclusive.
  * Everything except `flush` and `close` is synchronous.
  */
@@ -158,9 +152,10 @@ export class Log implements LogFolderListener {
   /**
    * The end offset that this replica reports to others: the leader counts it for the high
    * watermark, a follower fetches from it. With `flush.messages=1` it is the flushed end offset.
+   * It leaves out what another thread still writes. Until then, the log must not be truncated.
    */
   get reportedEndOffset(): Offset {
-    return this.#settings.flushMessages <= 1 ? this.flushedEndOffset : this.#endOffset;
+    return this.#flusher.reportedEndOffset(this.#settings);
   }
 
   /** Set by replication. Retention deletes nothing above it. */
@@ -206,7 +201,7 @@ export class Log implements LogFolderListener {
   /**
    * Appends batches of format 2 whose sizes and CRCs were checked. It writes base offsets and
    * leader epoch into `batches`, then writes all of them to the file at once. With origin `client`,
-   * `batches` is exactly one batch.
+   * `batches` is exactly one batch, and another thread may write it: see `reportedEndOffset`.
    */
   appendAsLeader(
     batches: Buffer,
@@ -221,7 +216,7 @@ export class Log implements LogFolderListener {
     const info = analyzeAsLeader(batches, this.#endOffset, producers);
     if ('outcome' in info) return info;
     assignOffsets(batches, info.baseOffset, leaderEpoch);
-    this.#attempt('appending to', () => this.#append(batches, info, producers));
+    this.#attempt('appending to', () => this.#append(batches, info, producers, origin));
     this.#epochs.assign(leaderEpoch, info.baseOffset);
     this.#flusher.flushIfDue(this.#settings);
     const { baseOffset, lastOffset, maxTimestamp } = info;
@@ -471,7 +466,7 @@ export class Log implements LogFolderListener {
   }
 
   /** Writes the batches, in a new segment if needed, then updates indexes and producer state. */
-  #append(batches: Buffer, info: AppendInfo, producers: ProducerAppendInfo): void {
+  #append(batches: Buffer, info: AppendInfo, producers: ProducerAppendInfo, by?: AppendOrigin) {
     const { baseOffset, lastOffset } = info;
     const now = this.#context.clock.wallMs();
     if (this.segments.active.shouldRoll(this.#settings, batches.length, info, now)) {
@@ -484,7 +479,9 @@ export class Log implements LogFolderListener {
     segment.prepareChange(producers.abortsAny);
     const sizeBefore = segment.size;
     try {
-      segment.append(batches, this.#settings);
+      const buffers = by === 'client' ? this.#context.writeBuffers : undefined;
+      const write = segment.append(batches, this.#settings, buffers);
+      if (write !== undefined) this.#flusher.waitForWrite(write, baseOffset);
       this.#endOffset = lastOffset + 1;
       this.#producers.endOffset = this.#endOffset;
       for (const aborted of producers.commit()) segment.addAborted(aborted);

@@ -116,7 +116,7 @@ export interface EpochAndEndOffset {
 
 /** The owner of a log: a partition, or raft. Never called from within a call to the log. */
 export interface LogListener {
-  /** `flushedEndOffset` has increased. */
+  /** `flushedEndOffset` has increased, or `reportedEndOffset` after a write on another thread. */
   flushed?(): void;
   /** Retention has increased the start offset. */
   startOffsetIncreased?(): void;

@@ -2,10 +2,18 @@
 import { invariant } from '../../base/invariant';
 import { systemErrorCode } from '../../base/system-error';
 import type { DiskFile, FileSender } from '../../platform/platform';
+import type { BufferPool } from '../../protocol/buffer-pool';
 import type { OpaqueBytes } from '../../protocol/schema';
 import { StorageError } from '../errors';
 import type { OpenFiles } from '../files/open-files';
 import type { ReadBuffer } from './read-buffer';
+import { WriteQueue } from './write-queue';
+
+/**
+ * If a reader or an fsync needs bytes that another thread is still writing, they are written twice.
+ * That is likely to happen again, for example with followers. So this many appends write at once.
+ */
+export const APPENDS_AFTER_CATCHING_UP = 100;
 
 export interface FileLoader {
   /** See `PageCache.load`. */
@@ -34,6 +42,9 @@ export class DataFile {
   /** How many slices are being sent. */
   #slices = 0;
   #isClosed = false;
+  /** Set while another thread writes to the file. */
+  #queue: WriteQueue | undefined;
+  #foregroundAppendsLeft = 0;
 
   private constructor(path: string, openFiles: OpenFiles, mode: 'create' | 'write') {
     this.path = path;
@@ -75,21 +86,40 @@ export class DataFile {
     this.#hasUnsyncedChanges = true;
   }
 
-  /** Writes all `bytes` at once. If that fails, the file gets its old length back. */
-  append(bytes: Uint8Array): void {
+  /**
+   * Writes all `bytes` at once. If that fails, the file gets its old length back.
+   *
+   * With `buffers` for a copy, it may leave the write to another thread, and later appends may have
+   * to follow. Then it returns the promise of `WriteQueue.add`. The bytes can be read and synced at
+   * once, but the file cannot be truncated until the promise has settled.
+   */
+  append(bytes: Uint8Array, buffers?: BufferPool): Promise<void> | undefined {
     const file = this.#open();
     this.#hasUnsyncedChanges = true;
-    try {
-      file.write([bytes], this.#size);
-    } catch (error) {
-      this.#restoreSize();
-      throw error;
+    const written = this.#queueFor(file, bytes.length, buffers)?.add(bytes, this.#size);
+    if (written === undefined) {
+      this.catchUp();
+      try {
+        file.write([bytes], this.#size);
+      } catch (error) {
+        this.#restoreSize();
+        throw error;
+      }
     }
     this.#size += bytes.length;
+    return written;
+  }
+
+  /** Makes sure that the file has all appended bytes before `end`. */
+  catchUp(end = this.#size): void {
+    if (this.#queue === undefined || end <= this.#queue.unwrittenFrom) return;
+    this.#foregroundAppendsLeft = APPENDS_AFTER_CATCHING_UP;
+    this.#queue.writeNow();
   }
 
   /** Returns how many bytes were read. They are fewer than `length` only at the end of the file. */
   readAt(into: Uint8Array, offset: number, length: number, position: number): number {
+    this.catchUp(position + length);
     return this.#open().read(into, offset, length, position);
   }
 
@@ -107,6 +137,7 @@ export class DataFile {
   /** The slice can be read until it is released, even if the file is deleted meanwhile. */
   slice(position: number, length: number, buffer: ReadBuffer, loader?: FileLoader): FileSlice {
     invariant(position + length <= this.#size, 'a slice is within its file');
+    this.catchUp(position + length);
     this.#slices++;
     return new DataFileSlice(this, position, length, buffer, loader);
   }
@@ -119,6 +150,7 @@ export class DataFile {
 
   truncate(length: number): void {
     if (length === this.#size) return;
+    invariant(this.#queue === undefined, 'no other thread writes to a file that is truncated');
     this.#hasUnsyncedChanges = true;
     this.#truncationCount++;
     const file = this.#open();
@@ -132,12 +164,15 @@ export class DataFile {
   async sync(): Promise<void> {
     if (!this.#hasUnsyncedChanges) return;
     const file = this.#open();
+    this.catchUp();
     this.#hasUnsyncedChanges = false;
     await file.sync();
   }
 
   /** Frees the file descriptor. The next use opens the file again. */
   closeHandle(): void {
+    // The other thread needs it. `#writesEnded` takes care of it later.
+    if (this.#queue !== undefined) return;
     this.#handle?.close();
     this.#handle = undefined;
   }
@@ -145,10 +180,30 @@ export class DataFile {
   /** Afterwards only the slices that exist can be read. */
   close(): void {
     if (this.#isClosed) return;
+    this.#queue?.discard(new StorageError(`${this.path} is closed`));
     if (this.#slices === 0) this.closeHandle();
     else this.#keepOpenForSlices();
     this.#isClosed = true;
     this.#openFiles.forget(this);
+  }
+
+  /** Undefined if this thread should write the bytes. */
+  #queueFor(file: DiskFile, bytes: number, buffers?: BufferPool): WriteQueue | undefined {
+    if (this.#queue !== undefined && this.#queue.unwrittenFrom < this.#size) return this.#queue;
+    if (this.#foregroundAppendsLeft > 0) {
+      this.#foregroundAppendsLeft--;
+      return undefined;
+    }
+    if (buffers === undefined || !file.prefersBackground?.(bytes)) return undefined;
+    if (!WriteQueue.hasRoom(buffers, bytes)) return undefined;
+    this.#queue ??= new WriteQueue(file, buffers, () => this.#writesEnded());
+    return this.#queue;
+  }
+
+  #writesEnded(): void {
+    this.#queue = undefined;
+    if (!this.#isClosed) this.#openFiles.touch(this);
+    else if (this.#slices === 0) this.closeHandle();
   }
 
   #keepOpenForSlices(): void {

@@ -1,6 +1,7 @@
 /** One segment of a log: a `.log` file with batches, and its indexes. */
 import type { Offset } from '../../base/ids';
 import type { WallMs } from '../../base/times';
+import type { BufferPool } from '../../protocol/buffer-pool';
 import { BATCH_OVERHEAD } from '../../protocol/records/batch';
 import type { StorageContext } from '../context';
 import { CorruptLogError } from '../errors';
@@ -176,11 +177,11 @@ export class LogSegment {
 
   /**
    * Writes the batches at once, then updates the indexes. Call `prepareChange` first. If the write
-   * fails, the file is as before.
+   * fails, the file is as before. See `DataFile.append` for `buffers` and the result.
    */
-  append(batches: Buffer, settings: LogSettings): void {
+  append(batches: Buffer, settings: LogSettings, buffers?: BufferPool): Promise<void> | undefined {
     let position = this.size;
-    this.#data.append(batches);
+    const written = this.#data.append(batches, buffers);
     this.#tail?.appended(header.baseOffset(batches, 0), position);
     for (let at = 0; at < batches.length; ) {
       const size = header.sizeInBytes(batches, at);
@@ -189,6 +190,7 @@ export class LogSegment {
       at += size;
       position += size;
     }
+    return written;
   }
 
   /**
@@ -431,6 +433,8 @@ export class LogSegment {
 
   /** The log no longer appends to this segment. Writes the indexes and releases their memory. */
   deactivate(now: WallMs): void {
+    // A crash of the process must not leave a gap before the next segment.
+    this.#data.catchUp();
     this.#modifiedAt = now;
     this.writeIndexes();
     this.#indexes.unload();

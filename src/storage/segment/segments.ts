@@ -13,6 +13,12 @@ import type { LogSettings } from '../settings';
 import { LogSegment } from './segment';
 import { swapSteps } from './swap';
 
+/**
+ * How many files a roll or a truncation has open at once. The log checks that it can open them
+ * before it changes anything, so that a lack of file descriptors cannot stop it halfway.
+ */
+export const FILES_TO_CHANGE_SEGMENTS = 4;
+
 /** Never empty while the log is open. */
 export class LogSegments {
   readonly #context: StorageContext;

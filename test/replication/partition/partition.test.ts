@@ -1,6 +1,7 @@
 import { wallMs } from '../../../src/base/times';
 import type { PartitionRegistration as Registration } from '../../../src/metadata/image/topics';
 import { memoryDisk } from '../../../src/platform/memory-disk';
+import type { Disk } from '../../../src/platform/platform';
 import { Errors } from '../../../src/protocol/errors';
 import { buildBatch } from '../../../src/protocol/records/builder';
 import type { AlterPartitionItem } from '../../../src/replication/alter-partition-manager';
@@ -13,6 +14,7 @@ import { ReplicationQuotaManager } from '../../../src/replication/quota-manager'
 import { StorageContext } from '../../../src/storage/context';
 import { LogFolder } from '../../../src/storage/folder/log-folder';
 import { createLog } from '../../../src/storage/log/open';
+import { FaultyDisk } from '../../storage/faulty-disk';
 import { topicSettings } from '../../support/settings';
 import { TestWorld } from '../../support/world';
 
@@ -36,9 +38,8 @@ function registration(more: Partial<Registration> = {}): Registration {
   };
 }
 
-function setUp(texts: Readonly<Record<string, string>> = {}) {
+function setUp(texts: Readonly<Record<string, string>> = {}, disk: Disk = memoryDisk()) {
   const world = new TestWorld();
-  const disk = memoryDisk();
   const machine = world.machine('node', disk);
   const waiting = new Purgatory(machine.clock);
   const context = new StorageContext(machine, { producerIdExpirationMs: 86_400_000 });
@@ -129,6 +130,45 @@ test('a single replica appends and commits records in one step', () => {
   expect(read).toMatchObject({ errorCode: 0, highWatermark: 5, startOffset: 0 });
   expect(read.sizeInBytes).toBeGreaterThan(0);
   read.slice?.release();
+});
+
+describe('while another thread writes a batch', () => {
+  function writing() {
+    const disk = new FaultyDisk();
+    const all = setUp({}, disk);
+    all.applyRegistration();
+    disk.prefersBackground = true;
+    all.partition.appendAsLeader(batch(3), true);
+    const finishWrite = async (): Promise<void> => {
+      await new Promise(setImmediate);
+      disk.backgroundWrites.shift()?.();
+      await new Promise(setImmediate);
+    };
+    const results = () => [all.partition.leaderAckResult(2), all.partition.allAcksResult(2)];
+    return { ...all, finishWrite, results };
+  }
+
+  test('it is neither acknowledged nor visible', async () => {
+    const { partition, finishWrite, results } = writing();
+    expect([...results(), partition.highWatermark]).toEqual([undefined, undefined, 0]);
+    await finishWrite();
+    expect([...results(), partition.highWatermark]).toEqual([Errors.NONE, Errors.NONE, 3]);
+  });
+
+  test('a former leader does not fetch, because the response could truncate the file', async () => {
+    const { partition, applyRegistration, finishWrite, results } = writing();
+    applyRegistration({
+      replicas: [SELF, 2],
+      isr: [2],
+      leader: 2,
+      leaderEpoch: 1,
+      partitionEpoch: 1,
+    });
+    expect(partition.followerRole?.fetchPosition()).toBeUndefined();
+    await finishWrite();
+    expect(partition.followerRole?.fetchPosition()).toMatchObject({ fetchOffset: 3 });
+    expect(results()).toEqual([Errors.NOT_LEADER_OR_FOLLOWER, Errors.NOT_LEADER_OR_FOLLOWER]);
+  });
 });
 
 test('an unclean election is logged, unless there is only one replica', () => {

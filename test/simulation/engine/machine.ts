@@ -12,6 +12,7 @@ import type { Simulation } from './simulation';
 export interface MachineTraits {
   readonly timerLatenessUs: number;
   readonly syncUs: number;
+  readonly writeUs?: number | undefined;
   readonly offloadUs: number;
   readonly hasPageCache?: boolean | undefined;
   /** The difference between the wall clock and the simulated time at the start. */
@@ -80,13 +81,13 @@ export class Machine {
     this.#lives += 1;
     const life = new Life(this.#simulation, this.name, this.#number * 1000 + this.#lives);
     const chance = this.#simulation.stream(`${this.name} life ${this.#lives}`);
-    const { timerLatenessUs: latenessUs, syncUs } = this.#traits;
+    const { timerLatenessUs: latenessUs, syncUs, writeUs, hasPageCache } = this.#traits;
     const clock = simulatedClock(this.#simulation, life, {
       chance,
       latenessUs,
       wallSkewMs: () => this.#wallSkewMs,
     });
-    const traits = { chance: this.#chance, syncUs, hasPageCache: this.#traits.hasPageCache };
+    const traits = { chance: this.#chance, syncUs, writeUs, hasPageCache };
     const disk = new SimulatedDisk(this.#simulation, life, this.#machineDisk, traits);
     this.#disk = disk;
     this.#life = life;

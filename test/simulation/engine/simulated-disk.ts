@@ -31,6 +31,8 @@ export interface DiskTraits {
   readonly syncUs: number;
   /** Whether reads of older bytes wait for the disk. */
   readonly hasPageCache?: boolean | undefined;
+  /** The usual maximum duration of a write on another thread. Without it, there is none. */
+  readonly writeUs?: number | undefined;
 }
 
 /** The disk of a machine, which survives its processes. */
@@ -262,6 +264,31 @@ export class SimulatedDisk implements Disk {
   /** Throws if there is no space for `moreBytes`. */
   reserve(moreBytes: number, syscall: string, path: string): void {
     if (this.#isFull && moreBytes > 0) throw diskError('ENOSPC', syscall, path);
+  }
+
+  /** Whatever the size of the write, because the batches of a simulation are small. */
+  prefersBackground(): boolean {
+    return this.#traits.writeUs !== undefined && this.#traits.chance.chance(0.5);
+  }
+
+  /** The bytes reach the file at one moment, and the process hears of it at a later one. */
+  runInBackground(write: () => void): Promise<void> {
+    const { chance, writeUs = 0 } = this.#traits;
+    const later = (step: () => void): void => {
+      const isLong = chance.chance(0.02) && !this.#machine.isAtPeace;
+      const delayUs = isLong ? writeUs * 50 : chance.between(1, writeUs);
+      this.#simulation.schedule(delayUs, 'disk', this.#life, step);
+    };
+    return new Promise((resolve, reject) => {
+      later(() => {
+        try {
+          write();
+          later(resolve);
+        } catch (error) {
+          later(() => reject(error));
+        }
+      });
+    });
   }
 
   /** An fsync. When it ends, the data that existed when it began is durable. */

@@ -42,6 +42,16 @@ export class SimulatedFile implements DiskFile {
     });
   }
 
+  prefersBackground(): boolean {
+    return this.#disk.prefersBackground();
+  }
+
+  /** Uses the parts only at its end, so that it shows if they were changed too early. */
+  writeInBackground(parts: readonly Uint8Array[], position: number): Promise<void> {
+    this.#assertWritable('write');
+    return this.#disk.runInBackground(() => this.write(parts, position));
+  }
+
   truncate(length: number): void {
     this.#assertWritable('ftruncate');
     this.#disk.reserve(length - this.#file.current.length, 'ftruncate', this.path);

@@ -1,5 +1,6 @@
 /** All planted bugs, by name. */
 import { acknowledgesBeforeReplication } from './acknowledges-before-replication';
+import { acknowledgesBeforeWriting } from './acknowledges-before-writing';
 import { assignsBeforeRevoking } from './assigns-before-revoking';
 import { keepsEpochAfterTimeout } from './keeps-epoch-after-timeout';
 import { keepsWhatItShouldCut } from './keeps-what-it-should-cut';
@@ -16,6 +17,7 @@ import { votesTwice } from './votes-twice';
 
 export const PLANTS: readonly Plant[] = [
   acknowledgesBeforeReplication,
+  acknowledgesBeforeWriting,
   keepsWhatItShouldCut,
   votesTwice,
   marksBeforeDeciding,

@@ -36,6 +36,8 @@ export interface Scenario {
   readonly syncUs: number;
   /** Reads of older records wait for the disk in the background, and no slice is copied. */
   readonly hasPageCache?: boolean;
+  /** The usual maximum duration of a write on another thread. Without it, there is none. */
+  readonly writeUs?: number | undefined;
   readonly safetyMs: number;
   readonly meanFaultGapMs: number;
   /** The shape of a cluster. By default, that of `plainShape`. */
@@ -88,7 +90,8 @@ export const USUAL_LIMITS: ScenarioLimits = {
 };
 
 export function drawScenario(chance: Stream, limits: ScenarioLimits): Scenario {
-  return { ...drawClients(chance, limits), hasPageCache: chance.chance(0.5) };
+  const scenario = { ...drawClients(chance, limits), hasPageCache: chance.chance(0.5) };
+  return chance.chance(0.5) ? { ...scenario, writeUs: chance.pick([500, 20_000]) } : scenario;
 }
 
 function drawClients(chance: Stream, limits: ScenarioLimits): Scenario {

@@ -356,8 +356,9 @@ export class World {
   #machine(name: string): Machine {
     this.#machines += 1;
     const skew = this.#simulation.stream(`skew of ${name}`);
-    const { syncUs, hasPageCache } = this.#scenario;
-    const traits = { ...USUAL_TRAITS, syncUs, hasPageCache, wallSkewMs: skew.between(-2000, 2000) };
+    const { syncUs, writeUs, hasPageCache } = this.#scenario;
+    const wallSkewMs = skew.between(-2000, 2000);
+    const traits = { ...USUAL_TRAITS, syncUs, writeUs, hasPageCache, wallSkewMs };
     return new Machine(this.#simulation, this.#networks, name, this.#machines, traits);
   }
 

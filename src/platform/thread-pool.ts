@@ -1,0 +1,52 @@
+/** Decides which writes go to libuv's threads. It knows how many of them wait for the disk. */
+import { performance } from 'node:perf_hooks';
+
+/** For a shorter write, waking a thread costs about as much as the write. */
+const MIN_BACKGROUND_BYTES = 32 * 1024;
+/** The event loop is busy if it waits for less than this part of its time. */
+const BUSY_IDLE_SHARE = 0.1;
+
+export class ThreadPool {
+  readonly #size = Number(process.env.UV_THREADPOOL_SIZE ?? 4);
+  #running = 0;
+  #hasOtherCores: boolean | undefined;
+  /** The time and the event loop's idle time at the last large write. */
+  #lastMs = 0;
+  #lastIdleMs = 0;
+
+  /**
+   * A write must not wait behind fsyncs, which can take seconds. One thread stays free for work
+   * that is not counted here, such as looking up host names.
+   */
+  get hasFreeThread(): boolean {
+    return this.#running < this.#size - 1;
+  }
+
+  /** For work that waits for the disk. Writes are short, so they may wait for each other. */
+  count<Result>(work: Promise<Result>): Promise<Result> {
+    this.#running += 1;
+    return work.finally(() => {
+      this.#running -= 1;
+    });
+  }
+
+  /** An event loop that has time writes by itself, because then the client waits the least. */
+  shouldTakeWrite(bytes: number): boolean {
+    if (bytes < MIN_BACKGROUND_BYTES) return false;
+    const nowMs = performance.now();
+    // Other runtimes do not measure this, and always report 0.
+    const idleMs = performance.eventLoopUtilization().idle;
+    const isBusy =
+      idleMs > 0 && idleMs - this.#lastIdleMs < BUSY_IDLE_SHARE * (nowMs - this.#lastMs);
+    this.#lastMs = nowMs;
+    this.#lastIdleMs = idleMs;
+    if (!isBusy || !this.hasFreeThread) return false;
+    this.#hasOtherCores ??= coreCount() > 1;
+    return this.#hasOtherCores;
+  }
+}
+
+function coreCount(): number {
+  const os: typeof import('node:os') = require('node:os');
+  return os.availableParallelism();
+}

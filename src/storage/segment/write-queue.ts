@@ -1,0 +1,117 @@
+/**
+ * The bytes at the end of a file that another thread is writing, or will write next. See
+ * docs/decisions/background-writes.md.
+ */
+import type { DiskFile } from '../../platform/platform';
+import type { BufferPool } from '../../protocol/buffer-pool';
+
+/** The most bytes that wait in all files together, and for the next write of one file. */
+const MAX_BYTES = 16 * 1024 * 1024;
+const MAX_WRITE_BYTES = 4 * 1024 * 1024;
+
+/** One write. It has copies of appends that follow each other. */
+class Write {
+  /** Empty once this thread has written them. */
+  parts: Buffer[] = [];
+  readonly buffers: Buffer[] = [];
+  position = 0;
+  length = 0;
+  resolve: () => void = () => undefined;
+  reject: (error: unknown) => void = () => undefined;
+  readonly done = new Promise<void>((resolve, reject) => {
+    this.resolve = resolve;
+    this.reject = reject;
+  });
+
+  constructor() {
+    // If an append fails after its bytes were added, the folder is offline and nobody waits.
+    this.done.catch(() => undefined);
+  }
+}
+
+/** One write runs at a time, so the file never has a hole. */
+export class WriteQueue {
+  readonly #file: DiskFile;
+  readonly #pool: BufferPool;
+  readonly #onEnded: () => void;
+  #running: Write | undefined;
+  #next: Write | undefined;
+
+  /** `file` must have `writeInBackground`, and stay open until `onEnded`. Call `add` at once. */
+  constructor(file: DiskFile, pool: BufferPool, onEnded: () => void) {
+    this.#file = file;
+    this.#pool = pool;
+    this.#onEnded = onEnded;
+    // One read often brings several requests. They share a write if it starts after them.
+    void Promise.resolve().then(() => this.#run());
+  }
+
+  static hasRoom(pool: BufferPool, bytes: number, waitingBytes = 0): boolean {
+    return pool.allocatedBytes + bytes <= MAX_BYTES && waitingBytes + bytes <= MAX_WRITE_BYTES;
+  }
+
+  /** Where the first byte belongs that may not be in the file yet. */
+  get unwrittenFrom(): number {
+    const first = this.#running?.parts.length ? this.#running : this.#next;
+    return first?.parts.length ? first.position : Number.POSITIVE_INFINITY;
+  }
+
+  /**
+   * Takes a copy of `bytes`, which belong at the end of the file. Resolves when they are in the
+   * file and no thread writes them any more. Returns undefined if there is no room for them.
+   */
+  add(bytes: Uint8Array, position: number): Promise<void> | undefined {
+    const { length } = bytes;
+    if (!WriteQueue.hasRoom(this.#pool, length, this.#next?.length)) return undefined;
+    this.#next ??= new Write();
+    const write = this.#next;
+    const buffer = this.#pool.allocate(length);
+    buffer.set(bytes);
+    if (write.parts.length === 0) write.position = position;
+    write.parts.push(buffer.subarray(0, length));
+    write.buffers.push(buffer);
+    write.length += length;
+    return write.done;
+  }
+
+  /**
+   * Writes everything on this thread. It cannot wait for the running write, or stop it. But that
+   * does no harm, because it writes the same bytes to the same place.
+   */
+  writeNow(): void {
+    for (const write of [this.#running, this.#next]) {
+      if (write === undefined || write.parts.length === 0) continue;
+      this.#file.write(write.parts, write.position);
+      write.parts = [];
+    }
+  }
+
+  /** Rejects what waits for the running write, and does not write it. */
+  discard(error: unknown): void {
+    if (this.#next === undefined) return;
+    this.#release(this.#next);
+    this.#next.reject(error);
+    this.#next = undefined;
+  }
+
+  async #run(): Promise<void> {
+    for (let write = this.#next; write !== undefined; write = this.#next) {
+      this.#running = write;
+      this.#next = undefined;
+      try {
+        const { parts, position } = write;
+        if (parts.length > 0) await this.#file.writeInBackground?.(parts, position);
+        write.resolve();
+      } catch (error) {
+        write.reject(error);
+        this.discard(error);
+      }
+      this.#release(write);
+    }
+    this.#onEnded();
+  }
+
+  #release({ buffers }: Write): void {
+    for (const buffer of buffers) this.#pool.release(buffer);
+  }
+}
