@@ -29,8 +29,8 @@ const SAVE_AFTER_MS = 1000;
 const fs = (): typeof Fs => process.getBuiltinModule('node:fs');
 
 /**
- * Returns the exports of `file`, such as `./command.js`. The parts of the bundle that it requires
- * are loaded in the same way. Returns undefined if `require` would be just as fast.
+ * Returns the exports of `file`, which is relative to the folder. The parts of the bundle that it
+ * requires are loaded in the same way. Returns undefined if `require` would be just as fast.
  */
 export function loadWithCache(file: string, options: CacheOptions): unknown {
   if (!mayUseCaches()) return undefined;
