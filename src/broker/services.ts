@@ -89,8 +89,8 @@ export function createServices(context: ServicesContext): Services {
       supportedFeatures: FEATURES,
     },
   };
-  // V8 stores an object literal with getters as a hash table, unless it is a prototype. Each request
-  // reads these fields many times.
+  // V8 stores an object literal with getters as a hash table, unless it is a prototype. Each
+  // request reads these fields many times.
   return Object.create(services);
 }
 

@@ -1,7 +1,7 @@
 /**
  * The blocks of segments that were read last. A small fetch finds its first batch, finds its last
  * batch and copies the records. All three steps usually need the same block, so it is read once.
- * Between the steps come those of other partitions and other consumers, so there are several blocks.
+ * Other partitions and consumers come between the steps, so there are several blocks.
  */
 import { copyBytes } from '../../protocol/codec/parts';
 

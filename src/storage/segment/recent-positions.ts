@@ -15,7 +15,7 @@ export class RecentPositions {
     return at < 0 ? undefined : this.#positions[at];
   }
 
-  /** The first batch whose last offset is at least `offset` starts, or will start, at `position`. */
+  /** The batch with `offset`, or else the next one, starts or will start at `position`. */
   add(offset: Offset, position: number): void {
     this.#offsets[this.#next] = offset;
     this.#positions[this.#next] = position;
