@@ -49,13 +49,17 @@ export class SegmentIndexes {
   }
 
   /** Like `PageCache.load`, for what `offsets` or `times` has to read. */
-  loadFile(index: 'offsets' | 'times', pageCache: PageCache): Promise<unknown> | undefined {
+  loadFile(
+    index: 'offsets' | 'times',
+    pageCache: PageCache,
+    isRecent = false,
+  ): Promise<unknown> | undefined {
     if (this.#loaded !== undefined) return undefined;
     const path = () => (index === 'offsets' ? this.#offsetPath() : this.#timePath());
     if (this.#cache.has(path())) return undefined;
     // The whole file is read at once, so it counts as one block.
     this.#files[index] ??= { size: 1, load: () => loadFile(this.#disk, path()) };
-    return pageCache.load(this.#files[index], 0, 1);
+    return pageCache.load(this.#files[index], 0, 1, isRecent);
   }
 
   /** Starts with empty indexes in memory. The next `write` replaces the files. */

@@ -21,10 +21,18 @@ const MAX_RUNNING = 2;
 const MAX_WAITING = 20_000;
 /** A fast producer can push its own records out of a small page cache within a period. */
 const MAX_TAIL_BYTES = 64 * 1024 * 1024;
+/** What was written in the last 30 to 60 periods is recent: probably cached, but not certainly. */
+const RECENT_PERIODS = 30;
 
 export interface LoadableFile {
   readonly size: number;
   load(position: number, length: number): Promise<void>;
+}
+
+/** The loads of one kind. */
+class Queue {
+  running = 0;
+  readonly waiting: (() => void)[] = [];
 }
 
 /** Some consecutive blocks. `loading` is undefined when they are loaded. */
@@ -39,8 +47,12 @@ export class PageCache {
   #period = 0;
   #current: LoadsByBlock = new Map();
   #previous: LoadsByBlock = new Map();
-  #running = 0;
-  readonly #waiting: (() => void)[] = [];
+  /**
+   * Behind a replay from a slow disk, a follower that is a few seconds late would never catch up.
+   * So recent bytes have a queue of their own.
+   */
+  readonly #recent = new Queue();
+  readonly #old = new Queue();
 
   constructor(private readonly clock: Pick<Clock, 'monotonicMs'>) {}
 
@@ -60,30 +72,40 @@ export class PageCache {
    * it loads them. Read them when the promise resolves, without asking again. It also resolves if
    * the disk fails, because that read then reports the error.
    */
-  load(file: LoadableFile, start: number, end: number): Promise<unknown> | undefined {
-    if (start >= end || this.#waiting.length >= MAX_WAITING) return undefined;
+  load(
+    file: LoadableFile,
+    start: number,
+    end: number,
+    isRecent = false,
+  ): Promise<unknown> | undefined {
+    const queue = isRecent ? this.#recent : this.#old;
+    if (start >= end || queue.waiting.length >= MAX_WAITING) return undefined;
     this.period();
     const first = Math.floor(start / BLOCK_BYTES);
     const until = Math.ceil(end / BLOCK_BYTES);
     let loads: Set<Promise<void>> | undefined;
     for (let block = first; block < until; block++) {
-      const { loading } = this.#find(file, block) ?? this.#start(file, block, until);
+      const { loading } = this.#find(file, block) ?? this.#start(file, block, until, queue);
       if (loading === undefined) continue;
       loads ??= new Set();
       loads.add(loading);
     }
     const isSequential = first > 0 && this.#find(file, first - 1) !== undefined;
-    if (isSequential && this.#running < MAX_RUNNING) this.#readAhead(file, until, until - first);
+    if (isSequential && this.#hasFreeThread()) this.#readAhead(file, until, until - first, queue);
     return loads && Promise.all(loads);
   }
 
-  #readAhead(file: LoadableFile, next: number, blocksRead: number): void {
+  #hasFreeThread(): boolean {
+    return this.#recent.running + this.#old.running < MAX_RUNNING;
+  }
+
+  #readAhead(file: LoadableFile, next: number, blocksRead: number, queue: Queue): void {
     const count = Math.min(READ_AHEAD_FACTOR * blocksRead, MAX_BLOCKS);
     const blocksInFile = Math.ceil(file.size / BLOCK_BYTES);
     const limit = Math.min(next + count, blocksInFile);
     let first = limit;
     while (first > next && this.#find(file, first - 1) === undefined) first--;
-    if (first < limit) this.#start(file, first, Math.min(first + count, blocksInFile));
+    if (first < limit) this.#start(file, first, Math.min(first + count, blocksInFile), queue);
   }
 
   #find(file: LoadableFile, block: number): Load | undefined {
@@ -91,7 +113,7 @@ export class PageCache {
   }
 
   /** Loads `first` and the unknown blocks that follow it, up to `limit`. */
-  #start(file: LoadableFile, first: number, limit: number): Load {
+  #start(file: LoadableFile, first: number, limit: number, queue: Queue): Load {
     let until = first + 1;
     while (until < Math.min(limit, first + MAX_BLOCKS) && !this.#find(file, until)) until++;
     const load: Load = { loading: undefined };
@@ -102,25 +124,35 @@ export class PageCache {
     };
     note();
     const period = this.#period;
-    load.loading = this.#run(file, first * BLOCK_BYTES, until * BLOCK_BYTES).then(() => {
+    load.loading = this.#run(file, first * BLOCK_BYTES, until * BLOCK_BYTES, queue).then(() => {
       load.loading = undefined;
       if (this.period() !== period) note();
     });
     return load;
   }
 
-  async #run(file: LoadableFile, start: number, end: number): Promise<void> {
-    if (this.#running < MAX_RUNNING) this.#running += 1;
-    else await new Promise<void>((resolve) => this.#waiting.push(resolve));
+  async #run(file: LoadableFile, start: number, end: number, queue: Queue): Promise<void> {
+    if (this.#hasFreeThread()) queue.running += 1;
+    else await new Promise<void>((resolve) => queue.waiting.push(resolve));
     try {
       await file.load(start, end - start);
     } catch (error) {
       leaveToTheRead(error);
     } finally {
-      const next = this.#waiting.shift();
-      if (next === undefined) this.#running -= 1;
-      else next();
+      queue.running -= 1;
+      this.#runNext();
     }
+  }
+
+  /** While loads wait in both queues, each queue gets one of the threads. */
+  #runNext(): void {
+    const [recent, old] = [this.#recent, this.#old];
+    const prefersRecent = recent.running === 0 || old.waiting.length === 0;
+    const queue = prefersRecent && recent.waiting.length > 0 ? recent : old;
+    const next = queue.waiting.shift();
+    if (next === undefined) return;
+    queue.running += 1;
+    next();
   }
 }
 
@@ -129,34 +161,58 @@ export function leaveToTheRead(error: unknown): void {
   if (systemErrorCode(error) === undefined && !(error instanceof StorageError)) throw error;
 }
 
-/** The end of a segment that was appended just now, and so is in the page cache. */
-export class FreshTail {
+/** The appends to a segment in the last two periods of some length. */
+class Appends {
   /** The period of the last append. */
   #period = Number.NEGATIVE_INFINITY;
   /** The first append of that period, and that of the period before if it had one. */
   #latest = { offset: 0, position: 0 };
-  #first = this.#latest;
+  first = this.#latest;
+
+  /** Returns whether this is the first append of its period, or follows a truncation. */
+  add(period: number, offset: Offset, position: number): boolean {
+    if (period === this.#period && position > this.#latest.position) return false;
+    const start = { offset, position };
+    const isContinued = period === this.#period + 1 && position > this.#latest.position;
+    this.first = isContinued ? this.#latest : start;
+    this.#latest = start;
+    this.#period = period;
+    return true;
+  }
+
+  /** Where they start in a segment with this size. It is `size` if there are none. */
+  start(period: number, size: number): number {
+    return period > this.#period + 1 ? size : Math.min(size, this.first.position);
+  }
+}
+
+/** The end of a segment that was appended just now, and so is in the page cache. */
+export class FreshTail {
+  readonly #fresh = new Appends();
+  readonly #recent = new Appends();
 
   constructor(private readonly cache: PageCache) {}
 
   appended(offset: Offset, position: number): void {
     const period = this.cache.period();
-    if (period === this.#period && position > this.#latest.position) return;
-    const start = { offset, position };
-    const isContinued = period === this.#period + 1 && position > this.#latest.position;
-    this.#first = isContinued ? this.#latest : start;
-    this.#latest = start;
-    this.#period = period;
+    if (!this.#fresh.add(period, offset, position)) return;
+    this.#recent.add(Math.floor(period / RECENT_PERIODS), offset, position);
   }
 
   /** Where the tail of a segment with this size starts. It is `size` if there is none. */
   start(size: number): number {
-    if (this.cache.period() > this.#period + 1) return size;
-    return Math.min(size, Math.max(this.#first.position, size - MAX_TAIL_BYTES));
+    return Math.max(this.#fresh.start(this.cache.period(), size), size - MAX_TAIL_BYTES);
   }
 
   /** True if the tail certainly has the offset. This spares the lookup in the index. */
   has(offset: Offset, size: number): boolean {
-    return offset >= this.#first.offset && this.start(size) === this.#first.position;
+    const { first } = this.#fresh;
+    return offset >= first.offset && this.start(size) === first.position;
+  }
+
+  /** Whether some of the bytes before `end` are recent. */
+  isRecent(end: number, size: number): boolean {
+    const period = Math.floor(this.cache.period() / RECENT_PERIODS);
+    return Math.min(end, size) > this.#recent.start(period, size);
   }
 }

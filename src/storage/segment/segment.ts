@@ -337,7 +337,11 @@ export class LogSegment {
   /** See `PageCache.load`. */
   loadBytes(start: number, end: number): Promise<unknown> | undefined {
     const tailStart = this.#tail?.start(this.size) ?? 0;
-    return this.#pageCache?.load(this.#data, start, Math.min(end, tailStart));
+    return this.#pageCache?.load(this.#data, start, Math.min(end, tailStart), this.#isRecent(end));
+  }
+
+  #isRecent(end: number): boolean {
+    return this.#tail?.isRecent(end, this.size) === true;
   }
 
   /** Whether the read buffer has these bytes, and the header of the batch that follows them. */
@@ -354,7 +358,8 @@ export class LogSegment {
   /** Loads the offset index and then calls `load`. A small segment is loaded whole instead. */
   #loadWithIndex(load: () => Promise<unknown> | undefined): Promise<unknown> | undefined {
     if (this.size <= SMALL_BYTES) return this.loadBytes(0, this.size);
-    const index = this.#pageCache && this.#indexes.loadFile('offsets', this.#pageCache);
+    const isRecent = this.#isRecent(this.size);
+    const index = this.#pageCache && this.#indexes.loadFile('offsets', this.#pageCache, isRecent);
     if (index === undefined) return load();
     return index.then(() => (this.#data.isClosed ? undefined : load())).catch(leaveToTheRead);
   }

@@ -136,6 +136,31 @@ test('a hanging disk takes only two threads', async () => {
   expect(results().filter(({ records }) => records?.length)).toHaveLength(4);
 });
 
+test('records that are a few seconds old do not wait for all loads of older ones', async () => {
+  const old = ['a', 'b', 'c', 'd', 'e'];
+  const { node, send, results, produce, state, held, release } = await coldNode(old, [100]);
+  await node.world.advance(60_000);
+  await node.createTopic('recent');
+  await produce('recent', [50_000]);
+  await node.world.advance(3000);
+  state.isHeld = true;
+  await send(old, 0, MIB);
+  const partitions = [{ partition: 0, fetchOffset: 0n, partitionMaxBytes: MIB }];
+  const request = { topics: [{ topic: 'recent', partitions }] };
+  node.client.send(Fetch, V, withDefaults(Fetch.request, request as never) as never);
+  await node.world.advance(100);
+  // One old load ends. The load that gets its thread ends too, while the other old one still runs.
+  for (let count = 0; count < 2; count++) {
+    held.pop()?.();
+    await node.world.advance(100);
+  }
+  const { responses } = node.client.response(Fetch, V);
+  expect(responses[0]?.partitions[0]?.records?.length).toBeGreaterThan(50_000);
+  release();
+  await node.world.advance(100);
+  expect(results().filter(({ records }) => records?.length)).toHaveLength(old.length);
+});
+
 test('a fetch reports that its topic was deleted while it waited for the disk', async () => {
   const { node, send, results, state, release } = await coldNode(['a'], repeated(4, 400_000));
   state.isHeld = true;
