@@ -33,7 +33,7 @@ export interface Services {
   readonly logger: Logger;
   /** Runs long computations on another thread. */
   readonly offload: Offload;
-  readonly disk: Pick<Disk, 'space' | 'descriptorLimit' | 'syncDurations'>;
+  readonly disk: Pick<Disk, 'space' | 'descriptorLimit' | 'syncDurations' | 'hasPageCache'>;
   readonly nodeId: NodeId;
   readonly clusterId: string;
   readonly settings: Settings;

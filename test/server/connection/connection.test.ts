@@ -4,6 +4,7 @@ import { Heartbeat } from '../../../src/protocol/apis/heartbeat';
 import { SyncGroup } from '../../../src/protocol/apis/sync-group';
 import { withDefaults } from '../../../src/protocol/codec/codec';
 import { ApiError, Errors } from '../../../src/protocol/errors';
+import type { InFlightRequest } from '../../../src/server/connection/in-flight-request';
 import { type RawClient, requestBytes } from '../support/raw-client';
 import { heartbeat, heartbeatBytes, ids, setUp, sync } from './test-server';
 
@@ -308,7 +309,7 @@ test('a closed connection releases the files of responses that waited for an ear
   };
   respondWithSlice(1);
   await world.advance(100);
-  pending[0]?.context.resetConnection();
+  (pending[0]?.context as InFlightRequest | undefined)?.resetConnection();
   respondWithSlice(2);
   await world.advance(100);
   respondWithSlice(0);
