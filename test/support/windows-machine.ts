@@ -2,7 +2,7 @@
  * A disk in memory with the paths and the strictest rules of Windows, as Node.js sees them:
  * - Upper and lower case are the same in names, and some characters are forbidden.
  * - An open file can be renamed, but not replaced. Its folder cannot be renamed or removed.
- * - A removed file keeps its name until it is closed, and a file is open until its fsync or load ends.
+ * - A removed file keeps its name until it is closed. A file is open until its fsync or load ends.
  * - A file that is open for reading cannot be synced.
  */
 import { win32 } from 'node:path';

@@ -100,7 +100,7 @@ export class DelayedDeletion {
     try {
       const length = file.length();
       if (length <= STEP_BYTES) return false;
-      // Sockets may still hold pages of the file, and a cut within a page fills its rest with zeros.
+      // Sockets may still hold pages of the file, and a cut in a page fills its rest with zeros.
       file.truncate((Math.ceil(length / STEP_BYTES) - 1) * STEP_BYTES);
       return true;
     } finally {
