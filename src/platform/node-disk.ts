@@ -201,8 +201,8 @@ class NodeFile implements ClosableFile {
   async writeInBackground(parts: readonly Uint8Array[], position: number): Promise<void> {
     this.#assertOpen();
     if (!threads.hasFreeThread) return this.write(parts, position);
-    const written = await writeOnThread(this.#descriptor, parts, position);
-    this.#writeRest(parts, position, written);
+    const write = writeOnThread(this.#descriptor, parts, position);
+    this.#writeRest(parts, position, await threads.watch(write, parts.length));
   }
 
   truncate(length: number): void {

@@ -194,7 +194,7 @@ export interface DiskFile {
   unshare?(position: number): void;
   /** Writes all parts in order. If it throws, some bytes may have been written. */
   write(parts: readonly Uint8Array[], position: number): void;
-  /** Whether an append of this size should use `writeInBackground` now. A file has both or none. */
+  /** Whether an append should use `writeInBackground`. Ask for each one: the disk learns the load. */
   prefersBackground?(bytes: number): boolean;
   /**
    * Like `write`, on another thread if one is free. Nothing can stop it. So until it settles, do not

@@ -5,6 +5,12 @@ import { performance } from 'node:perf_hooks';
 const MIN_BACKGROUND_BYTES = 32 * 1024;
 /** The event loop is busy if it waits for less than this part of its time. */
 const BUSY_IDLE_SHARE = 0.1;
+/**
+ * A single client that waits for each response can keep the event loop busy too, but a thread only
+ * delays it. So after a few writes during which no other one came, many stay on the event loop.
+ */
+const MAX_LONE_WRITES = 4;
+export const WRITES_AFTER_LONE_ONES = 200;
 
 export class ThreadPool {
   readonly #size = Number(process.env.UV_THREADPOOL_SIZE ?? 4);
@@ -13,6 +19,10 @@ export class ThreadPool {
   /** The time and the event loop's idle time at the last large write. */
   #lastMs = 0;
   #lastIdleMs = 0;
+  #largeWrites = 0;
+  #loneWrites = 0;
+  /** The value of `#largeWrites` from which the threads take writes again. */
+  #pausedUntil = 0;
 
   /**
    * A write must not wait behind fsyncs, which can take seconds. One thread stays free for work
@@ -30,9 +40,23 @@ export class ThreadPool {
     });
   }
 
+  /** Call it with each write on a thread. `appends` is how many share it. */
+  async watch<Result>(write: Promise<Result>, appends: number): Promise<Result> {
+    const before = this.#largeWrites;
+    const result = await write;
+    const isLone = appends === 1 && this.#largeWrites === before;
+    this.#loneWrites = isLone ? this.#loneWrites + 1 : 0;
+    if (this.#loneWrites === MAX_LONE_WRITES) {
+      this.#loneWrites = 0;
+      this.#pausedUntil = this.#largeWrites + WRITES_AFTER_LONE_ONES;
+    }
+    return result;
+  }
+
   /** An event loop that has time writes by itself, because then the client waits the least. */
   shouldTakeWrite(bytes: number): boolean {
     if (bytes < MIN_BACKGROUND_BYTES) return false;
+    if (this.#largeWrites++ < this.#pausedUntil) return false;
     const nowMs = performance.now();
     // Other runtimes do not measure this, and always report 0.
     const idleMs = performance.eventLoopUtilization().idle;

@@ -54,11 +54,21 @@ export class BufferPool {
     // A large buffer stays as it is, because `keepRecords` does not copy records out of it.
     if (buffer.length > this.#largestKeptBytes) return;
     if (this.overwrites) buffer.fill(OVERWRITTEN);
-    if (this.#freeBytes + buffer.length > KEPT_BYTES) return;
     this.#freeBytes += buffer.length;
     const free = this.#free.get(buffer.length);
     if (free === undefined) this.#free.set(buffer.length, [buffer]);
     else free.push(buffer);
+    while (this.#freeBytes > KEPT_BYTES) this.#dropOne();
+  }
+
+  /** Of the size that takes the most memory, so that earlier loads leave room for the present one. */
+  #dropOne(): void {
+    let most: Buffer[] = [];
+    let mostBytes = 0;
+    for (const [capacity, free] of this.#free) {
+      if (capacity * free.length > mostBytes) [most, mostBytes] = [free, capacity * free.length];
+    }
+    this.#freeBytes -= (most.pop() as Buffer).length;
   }
 }
 

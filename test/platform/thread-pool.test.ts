@@ -3,7 +3,7 @@ import os from 'node:os';
 import { join } from 'node:path';
 import { performance } from 'node:perf_hooks';
 import { nodeDisk } from '../../src/platform/node-disk';
-import { ThreadPool } from '../../src/platform/thread-pool';
+import { ThreadPool, WRITES_AFTER_LONE_ONES } from '../../src/platform/thread-pool';
 
 const LARGE = 64 * 1024;
 
@@ -40,6 +40,18 @@ test('no write goes to the threads while they wait for the disk', async () => {
   expect(takes(LARGE, 0)).toBe(false);
   await Promise.all(running);
   expect(takes(LARGE, 0)).toBe(true);
+});
+
+test('writes stay on the event loop for a while if nothing else came during the last ones', async () => {
+  const { pool, takes } = setUp();
+  for (let count = 0; count < 10; count++) {
+    const write = pool.watch(Promise.resolve(), 1);
+    expect(takes(LARGE, 0)).toBe(true);
+    await write;
+  }
+  for (let count = 0; count < 4; count++) await pool.watch(Promise.resolve(), 1);
+  const answers = Array.from({ length: 2 * WRITES_AFTER_LONE_ONES }, () => takes(LARGE, 0));
+  expect(answers.indexOf(true)).toBe(WRITES_AFTER_LONE_ONES);
 });
 
 test('real writes reach their places, also while fsyncs occupy the threads', async () => {

@@ -189,13 +189,13 @@ export class DataFile {
 
   /** Undefined if this thread should write the bytes. */
   #queueFor(file: DiskFile, bytes: number, buffers?: BufferPool): WriteQueue | undefined {
+    const isPreferred = buffers !== undefined && file.prefersBackground?.(bytes) === true;
     if (this.#queue !== undefined && this.#queue.unwrittenFrom < this.#size) return this.#queue;
     if (this.#foregroundAppendsLeft > 0) {
       this.#foregroundAppendsLeft--;
       return undefined;
     }
-    if (buffers === undefined || !file.prefersBackground?.(bytes)) return undefined;
-    if (!WriteQueue.hasRoom(buffers, bytes)) return undefined;
+    if (!isPreferred || !WriteQueue.hasRoom(buffers, bytes)) return undefined;
     this.#queue ??= new WriteQueue(file, buffers, () => this.#writesEnded());
     return this.#queue;
   }
