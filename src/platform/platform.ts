@@ -194,10 +194,10 @@ export interface DiskFile {
   unshare?(position: number): void;
   /** Writes all parts in order. If it throws, some bytes may have been written. */
   write(parts: readonly Uint8Array[], position: number): void;
-  /** Whether an append should use `writeInBackground`. Ask for each one: the disk learns the load. */
+  /** Whether an append should use `writeInBackground`. Ask for each one: it shows the load. */
   prefersBackground?(bytes: number): boolean;
   /**
-   * Like `write`, on another thread if one is free. Nothing can stop it. So until it settles, do not
+   * Like `write`, on another thread if one is free. Nothing can stop it. Until it settles, do not
    * change the parts, write other bytes to the same place, or truncate or close the file.
    */
   writeInBackground?(parts: readonly Uint8Array[], position: number): Promise<void>;

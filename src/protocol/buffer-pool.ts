@@ -61,7 +61,7 @@ export class BufferPool {
     while (this.#freeBytes > KEPT_BYTES) this.#dropOne();
   }
 
-  /** Of the size that takes the most memory, so that earlier loads leave room for the present one. */
+  /** Of the size that takes the most memory, so that an earlier load cannot fill the pool. */
   #dropOne(): void {
     let most: Buffer[] = [];
     let mostBytes = 0;

@@ -148,9 +148,9 @@ export class FrameAssembler {
   }
 
   /**
-   * Whether the buffered bytes are copied in front of a read. That is of no use if their frame stays
-   * incomplete, as it often does with TLS, which delivers 16 KiB at a time. They are too many if the
-   * buffer was requested while paused, and delivery was resumed since.
+   * Whether the buffered bytes are copied in front of a read. That is of no use if their frame
+   * stays incomplete, as it often does with TLS, which delivers 16 KiB at a time. They are too many
+   * if the buffer was requested while paused, and delivery was resumed since.
    */
   private movesToShared(length: number): boolean {
     const { bufferedBytes } = this;

@@ -159,7 +159,7 @@ export class Cleaning {
       for await (const bytes of this.#read(group)) {
         const { flags, aborted } = classifier.classify(bytes);
         const kept = await this.#inWorker(filterRecordsTask, { ...rules, bytes, flags });
-        if (kept.length > 0) cleaned.append(asBuffer(kept), settings);
+        if (kept.length > 0) void cleaned.append(asBuffer(kept), settings);
         for (const transaction of aborted) cleaned.addAborted(transaction);
         this.#bytesBefore += bytes.length;
         this.#bytesAfter += kept.length;

@@ -44,7 +44,7 @@ class TestFile {
 
   append(from: number, length: number): void {
     const more = SOURCE.subarray(from, from + length);
-    this.data.append(more);
+    void this.data.append(more);
     this.bytes = Buffer.concat([this.bytes, more]);
   }
 

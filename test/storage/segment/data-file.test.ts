@@ -15,20 +15,20 @@ function textOf(slice: FileSlice): string {
 test('a file is unchanged after a failed write', () => {
   const disk = new FaultyDisk();
   const file = DataFile.create('/a', new OpenFiles(disk, 10));
-  file.append(bytes('sound'));
+  void file.append(bytes('sound'));
   disk.writableBytes = 3;
   expect(() => file.append(bytes('broken'))).toThrow('ENOSPC');
   expect(file.size).toBe(5);
   expect(disk.readFile('/a').toString()).toBe('sound');
   disk.writableBytes = 100;
-  file.append(bytes(' again'));
+  void file.append(bytes(' again'));
   expect(disk.readFile('/a').toString()).toBe('sound again');
 });
 
 test('creating a file removes the contents of an existing one', () => {
   const disk = memoryDisk();
   const openFiles = new OpenFiles(disk, 10);
-  DataFile.create('/a', openFiles).append(bytes('old'));
+  void DataFile.create('/a', openFiles).append(bytes('old'));
   expect(DataFile.create('/a', openFiles).size).toBe(0);
   expect(disk.readFile('/a').length).toBe(0);
 });
@@ -36,7 +36,7 @@ test('creating a file removes the contents of an existing one', () => {
 test('a slice stays readable after its file was closed and deleted', () => {
   const disk = new FaultyDisk();
   const file = DataFile.create('/a', new OpenFiles(disk, 10));
-  file.append(bytes('0123456789'));
+  void file.append(bytes('0123456789'));
   const slice = file.slice(2, 5, new ReadBuffer());
   file.close();
   disk.remove('/a');
@@ -49,7 +49,7 @@ test('a slice stays readable after its file was closed and deleted', () => {
 
 function written(path: string, openFiles: OpenFiles): DataFile {
   const file = DataFile.create(path, openFiles);
-  file.append(bytes(path));
+  void file.append(bytes(path));
   return file;
 }
 
@@ -67,7 +67,7 @@ test('the least recently used file is closed, and a later sync still covers it',
   const disk = new FaultyDisk();
   const openFiles = new OpenFiles(disk, 2);
   const [a, b] = [written('/a', openFiles), written('/b', openFiles)];
-  a.append(bytes('more'));
+  void a.append(bytes('more'));
   written('/c', openFiles);
   const open = jest.spyOn(disk, 'open');
   await a.sync();
@@ -96,7 +96,7 @@ test.each([true, false])(
 
 test('a slice moves into a response only if it is in memory and was not truncated', () => {
   const file = DataFile.create('/a', new OpenFiles(memoryDisk(), 10));
-  file.append(bytes('old records'));
+  void file.append(bytes('old records'));
   const buffer = new ReadBuffer();
   const [moved, late] = [file.slice(0, 3, buffer), file.slice(0, 3, buffer)];
   const into = bytes('.....');
@@ -105,7 +105,7 @@ test('a slice moves into a response only if it is in memory and was not truncate
   expect(moved.moveInto?.(into, 1)).toBe(true);
   expect(() => moved.release()).toThrow('a slice is released once');
   file.truncate(0);
-  file.append(bytes('new records'));
+  void file.append(bytes('new records'));
   buffer.fill(file, 0, file.size);
   expect(late.moveInto?.(into, 1)).toBe(false);
   expect(into.toString()).toBe('.old.');

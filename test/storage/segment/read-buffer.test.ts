@@ -20,7 +20,7 @@ test('the buffer returns what the file contains, while files grow and are trunca
       for (const [index, { action, isFirstFile, position, length }] of steps.entries()) {
         const file = isFirstFile ? first : second;
         const at = position % (file.size + 1);
-        if (action === 'append') file.append(Buffer.alloc(length, `step ${index}`));
+        if (action === 'append') void file.append(Buffer.alloc(length, `step ${index}`));
         else if (action === 'truncate') file.truncate(at);
         else if (action === 'fill') buffer.fill(file, at, file.size);
         else {
@@ -38,7 +38,7 @@ test('the buffer returns what the file contains, while files grow and are trunca
 test('consumers that read different files and places in turns do not displace each other', () => {
   const openFiles = new OpenFiles(memoryDisk(), 4);
   const files = ['/a', '/b', '/c'].map((path) => DataFile.create(path, openFiles));
-  for (const file of files) file.append(Buffer.alloc(20_000, file.path));
+  for (const file of files) void file.append(Buffer.alloc(20_000, file.path));
   const buffer = new ReadBuffer();
   const places = files.flatMap((file) => [100, 12_200].map((position) => ({ file, position })));
   for (const { file, position } of places) buffer.fill(file, position, file.size);
