@@ -41,7 +41,11 @@ export function measureTestFiles(repetitions: number): void {
   try {
     writeFileSync(join(project.path, 'package.json'), '{}');
     const ottla = installCopy(project.path);
-    for (const runner of RUNNERS) writeTests(project.path, runner);
+    for (const runner of RUNNERS) {
+      writeTests(project.path, runner);
+      // The first run also fills the runner's own caches.
+      for (const kind of ['empty', 'broker'] as const) msPerFile(project.path, runner, kind);
+    }
     const measure = (condition: string): void => {
       for (const runner of RUNNERS) {
         const rounds = Array.from({ length: repetitions }, () => ({
