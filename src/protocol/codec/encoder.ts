@@ -168,7 +168,8 @@ class EncoderGenerator extends CodeGenerator {
       lines.push(others(String(tag)));
       lines.push(
         `if (${has}) {
-          const mark = w.beginTag(${tag}); ${this.write(spec, variable)} w.endTag(mark); }`,
+          const mark = w.beginTag(${tag}); w.ensure(${fixedBytes(spec.type) ?? 0});
+          ${this.write(spec, variable)} w.endTag(mark); }`,
       );
       next = tag + 1;
     }
