@@ -8,10 +8,10 @@ import { readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { freePort } from '../compat-tests/support/free-port';
-import { COMMAND, startOttla, temporaryFolder } from '../compat-tests/support/ottla';
+import { startOttla, temporaryFolder } from '../compat-tests/support/ottla';
 import { Server } from '../compat-tests/support/process';
 import { metadataFrame } from './frames';
-import { installCopy } from './installed-copy';
+import { installCopy, removeCaches } from './installed-copy';
 import { LoadProcess } from './load';
 import { median } from './median';
 import { prepareSmallRequests } from './small-requests';
@@ -55,15 +55,18 @@ export async function measureFirstStarts(repetitions: number): Promise<void> {
   delete process.env.NODE_EXTRA_CA_CERTS;
   const compare = async (name: string, start: () => Promise<number>): Promise<void> =>
     print(name, 'ms', await inTurn(repetitions * STARTS_PER_REPETITION, start, emptyProcessMs));
-  // The first start saves the compiled code for the others.
-  await startupMs();
-  await compare('startup', startupMs);
   const project = temporaryFolder();
   try {
-    const { path, cacheCode } = installCopy(project.path);
-    await compare('require and startBroker()', () => embeddedStartMs(path));
-    cacheCode();
-    await compare('the same after ottla cache-code', () => embeddedStartMs(path));
+    const path = installCopy(project.path);
+    const starts = { startup: startupMs, 'require and startBroker()': embeddedStartMs };
+    for (const [name, startMs] of Object.entries(starts)) {
+      // Such a run saves the compiled code for the later ones.
+      await compare(`${name}, first run after the installation`, () => {
+        removeCaches(path);
+        return startMs(path);
+      });
+      await compare(name, () => startMs(path));
+    }
   } finally {
     project.end();
   }
@@ -141,11 +144,11 @@ async function measureRequests(repetitions: number): Promise<void> {
 }
 
 /** From the start of the process to the first Metadata response, with an empty data folder. */
-async function startupMs(): Promise<number> {
+async function startupMs(ottla: string): Promise<number> {
   const folder = temporaryFolder();
   const port = await freePort();
   const startedAt = performance.now();
-  const args = [COMMAND, 'start', '--data', folder.path, '--port', `${port}`];
+  const args = [join(ottla, 'dist/ottla.js'), 'start', '--data', folder.path, '--port', `${port}`];
   const server = new Server(process.execPath, [...args, '--log-level', 'warn']);
   await requestMetadata(port);
   const tookMs = performance.now() - startedAt;

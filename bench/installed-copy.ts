@@ -1,24 +1,22 @@
 /** Puts the built package into a project, as npm does: without any cache of compiled code. */
-import { execFileSync } from 'node:child_process';
-import { cpSync, symlinkSync } from 'node:fs';
+import { cpSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 
 const ROOT = join(__dirname, '..');
 
-export interface InstalledCopy {
-  /** The folder of the package. */
-  readonly path: string;
-  /** Runs `ottla cache-code`. */
-  cacheCode(): void;
-}
-
-export function installCopy(project: string): InstalledCopy {
+/** Returns the folder of the package. */
+export function installCopy(project: string): string {
   const path = join(project, 'node_modules/ottla');
   const filter = (source: string): boolean => !source.endsWith('.cache');
   for (const name of ['dist', 'package.json']) {
     cpSync(join(ROOT, name), join(path, name), { recursive: true, filter });
   }
   symlinkSync(join(ROOT, 'node_modules'), join(path, 'node_modules'), 'junction');
-  const command = [join(path, 'dist/ottla.js'), 'cache-code'];
-  return { path, cacheCode: () => void execFileSync(process.execPath, command) };
+  return path;
+}
+
+/** Makes the package in `path` as it was before its first run. */
+export function removeCaches(path: string): void {
+  const caches = readdirSync(join(path, 'dist')).filter((name) => name.endsWith('.cache'));
+  for (const name of caches) rmSync(join(path, 'dist', name));
 }

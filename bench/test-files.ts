@@ -40,26 +40,21 @@ export function measureTestFiles(repetitions: number): void {
   const project = temporaryFolder();
   try {
     writeFileSync(join(project.path, 'package.json'), '{}');
-    const ottla = installCopy(project.path);
+    installCopy(project.path);
     for (const runner of RUNNERS) {
       writeTests(project.path, runner);
-      // The first run also fills the runner's own caches.
+      // The first run also fills the caches of the runner and of ottla.
       for (const kind of ['empty', 'broker'] as const) msPerFile(project.path, runner, kind);
     }
-    const measure = (condition: string): void => {
-      for (const runner of RUNNERS) {
-        const rounds = Array.from({ length: repetitions }, () => ({
-          without: msPerFile(project.path, runner, 'empty'),
-          with: msPerFile(project.path, runner, 'broker'),
-        }));
-        const added = median(rounds.map((round) => round.with - round.without)).toFixed(0);
-        const empty = median(rounds.map((round) => round.without)).toFixed(0);
-        say(`${runner.name}, ${condition}: a broker adds ${added} ms to a file of ${empty} ms`);
-      }
-    };
-    measure('as installed');
-    ottla.cacheCode();
-    measure('after ottla cache-code');
+    for (const runner of RUNNERS) {
+      const rounds = Array.from({ length: repetitions }, () => ({
+        without: msPerFile(project.path, runner, 'empty'),
+        with: msPerFile(project.path, runner, 'broker'),
+      }));
+      const added = median(rounds.map((round) => round.with - round.without)).toFixed(0);
+      const empty = median(rounds.map((round) => round.without)).toFixed(0);
+      say(`${runner.name}: a broker adds ${added} ms to a file of ${empty} ms`);
+    }
   } finally {
     project.end();
   }

@@ -5,9 +5,9 @@
  * which Jest cannot load. See docs/decisions/startup-time.md.
  */
 const { build } = require('esbuild');
+const { createHash } = require('node:crypto');
 const { readFileSync } = require('node:fs');
 const { basename, relative, resolve, sep } = require('node:path');
-const { version } = require('../package.json');
 
 /** The name of the part that has the modules which every start needs. */
 const MAIN = '';
@@ -28,11 +28,18 @@ const IN_JEST = `
     },
   });`;
 
-/** A broker can run for months before it needs a part. It must not mix the code of two releases. */
-const CHECK_VERSION = `
-  if (mainVersion !== '${version}') {
-    throw new Error('ottla was updated to ${version} while it was running: start it again');
+/** A broker can run for months before it needs a part. It must not mix the code of two builds. */
+const checkBuild = (hash) => `
+  if (mainHash !== '${hash}') {
+    throw new Error('ottla was updated while it was running: start it again');
   }`;
+
+/** Depends only on the contents, so that a running broker survives a build of the same sources. */
+function hashOfSources(paths, root) {
+  const hash = createHash('sha256');
+  for (const path of paths.toSorted()) hash.update(path).update(readFileSync(resolve(root, path)));
+  return hash.digest('hex');
+}
 
 /**
  * The part for a module that not every start needs. That is its folder in src/, because V8 must
@@ -49,9 +56,11 @@ function lazyPartOf(path) {
 async function splitBundles(entryPoints, options) {
   const analysis = { ...options, metafile: true, sourcemap: false };
   const { inputs } = (await build({ ...analysis, entryPoints })).metafile;
+  const hash = hashOfSources(Object.keys(inputs), options.absWorkingDir);
   const bundles = Object.entries(entryPoints).map(([name, entry]) => ({
     name,
     entry,
+    hash,
     ...divide(inputs, entry),
   }));
   const exposed = [...new Set(bundles.flatMap(({ exposed }) => [...exposed]))];
@@ -82,7 +91,7 @@ async function namesOfExports(paths, options) {
  * `moduleOf` reads from there, after it has loaded the part if necessary.
  */
 function buildPart(part, bundle, inputs, exportsOf, options) {
-  const { name, entry, partOf, exposed, lazyParts } = bundle;
+  const { name, entry, hash, partOf, exposed, lazyParts } = bundle;
   const own = [...exposed].filter((path) => partOf.get(path) === part);
   const start = `'use strict'; ${name === 'library' ? IN_JEST : ''}`;
   const common = {
@@ -99,7 +108,7 @@ function buildPart(part, bundle, inputs, exportsOf, options) {
       // V8 compiles a function in parentheses at once. Otherwise it would parse the file twice.
       // If the part required the main file, it would get a second copy after `jest.resetModules()`.
       banner: {
-        js: `${start}module.exports = (function (modules, moduleOf, mainVersion) {${CHECK_VERSION}`,
+        js: `${start}module.exports = (function (modules, moduleOf, mainHash) {${checkBuild(hash)}`,
       },
       footer: { js: '});' },
     });
@@ -113,7 +122,7 @@ function buildPart(part, bundle, inputs, exportsOf, options) {
     const modules = {};
     const parts = { ${loaders} };
     function moduleOf(part, path) {
-      if (modules[path] === undefined) parts[part]()(modules, moduleOf, '${version}');
+      if (modules[path] === undefined) parts[part]()(modules, moduleOf, '${hash}');
       return modules[path]();
     }`;
   return build({

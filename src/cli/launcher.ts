@@ -7,12 +7,18 @@ import { loadWithCache } from '../platform/cached-code';
 
 type Command = typeof import('./main');
 
+/** By then V8 has compiled all functions that a start needs. */
+const SAVE_AFTER_MS = 1000;
+/** The caches that are waiting to be written. One listener for `exit` serves them all. */
+const unsaved = new Set<() => void>();
+
 const args = process.argv.slice(2);
 // From Node 22.8 on. It also covers packages, but not the functions that V8 compiles on first call.
 require('node:module').enableCompileCache?.();
 const name = nameOfCache();
 const cached =
-  name && loadWithCache('./command.js', { folder: __dirname, name, saves: true, require });
+  name &&
+  loadWithCache('./command.js', { folder: __dirname, name, onOutdated: saveLater, require });
 const command = (cached ?? require('./command.js')) as Command;
 // Cached code cannot call import(), so this file does it.
 void command.main(args, () => import('yargs'));
@@ -23,4 +29,18 @@ function nameOfCache(): string | undefined {
   if (args.includes('--help')) return undefined;
   if (/^(start|exec|container)$/.test(command)) return command;
   return /^(kafka-.*|z.*|[cd]?ub|rpk)$/.test(command) ? 'tools' : undefined;
+}
+
+function saveLater(save: () => void): void {
+  if (unsaved.size === 0) process.on('exit', saveAfterSuccess);
+  unsaved.add(save);
+  setTimeout(() => {
+    unsaved.delete(save);
+    if (unsaved.size === 0) process.off('exit', saveAfterSuccess);
+    save();
+  }, SAVE_AFTER_MS).unref();
+}
+
+function saveAfterSuccess(exitCode: number): void {
+  if (exitCode === 0) for (const save of unsaved) save();
 }

@@ -5,15 +5,17 @@
 import type * as Fs from 'node:fs';
 import { join } from 'node:path';
 import { type Context, isContext, runInThisContext, Script } from 'node:vm';
-import { systemErrorCode } from '../base/system-error';
 
 export interface CacheOptions {
   /** The folder of the bundle. Only users who can change the code can change a cache there. */
   readonly folder: string;
   /** Programs that run the same functions share a name, and with it their caches. */
   readonly name: string;
-  /** Whether to write the caches that are missing or outdated, if the folder allows it. */
-  readonly saves: boolean;
+  /**
+   * Called for each cache that is missing or outdated, if the folder is writable. V8 compiles a
+   * function on its first call, so a later `save` covers more. It never throws.
+   */
+  readonly onOutdated: (save: () => void) => void;
   /** Loads packages, and the files of the bundle for which there is no compiled code. */
   readonly require: (name: string) => unknown;
 }
@@ -22,11 +24,20 @@ export interface CacheOptions {
 const HASH_BYTES = 64;
 const BEFORE = '(function (module, require, __filename, __dirname) {';
 const AFTER = '\n})';
-/** By then V8 has compiled all functions that a start needs. */
-const SAVE_AFTER_MS = 1000;
 
-/** The real module, even in a test that has replaced it with a mock. */
-const fs = (): typeof Fs => process.getBuiltinModule('node:fs');
+interface Loading extends CacheOptions {
+  readonly sandbox: Context | undefined;
+  readonly fs: ReturnType<typeof realFs>;
+  readonly canSave: boolean;
+}
+
+/** The real functions, even if a test has mocked the module, or spies on them later. */
+function realFs() {
+  const fs: typeof Fs = process.getBuiltinModule('node:fs');
+  const { accessSync, constants, existsSync, readFileSync, renameSync, unlinkSync } = fs;
+  const { writeFileSync } = fs;
+  return { accessSync, constants, existsSync, readFileSync, renameSync, unlinkSync, writeFileSync };
+}
 
 /**
  * Returns the exports of `file`, which is relative to the folder. The parts of the bundle that it
@@ -36,9 +47,9 @@ export function loadWithCache(file: string, options: CacheOptions): unknown {
   if (!mayUseCaches()) return undefined;
   const sandbox = findSandbox();
   if (sandbox === undefined && runInThisContext('globalThis') !== globalThis) return undefined;
-  const { folder, saves } = options;
-  const canSave = saves && ifPossible(() => fs().accessSync(folder, fs().constants.W_OK)) !== null;
-  return load(file, { ...options, saves: canSave }, sandbox);
+  const fs = realFs();
+  const canSave = ifPossible(() => fs.accessSync(options.folder, fs.constants.W_OK)) !== null;
+  return load(file, { ...options, sandbox, fs, canSave });
 }
 
 /** Node.js finds source maps only for files that it loads itself. */
@@ -66,15 +77,15 @@ function findSandbox(): Context | undefined {
   return isContext(owner) ? owner : undefined;
 }
 
-function load(file: string, options: CacheOptions, sandbox: Context | undefined): unknown {
-  const { folder, name, saves } = options;
+function load(file: string, options: Loading): unknown {
+  const { folder, name, sandbox, fs, canSave } = options;
   const filename = join(folder, file);
   const { version, platform, arch } = process;
   const path = `${filename}-${name}-${version}-${platform}-${arch}.cache`;
-  const cache = fs().existsSync(path) ? ifPossible(() => fs().readFileSync(path)) : null;
+  const cache = fs.existsSync(path) ? ifPossible(() => fs.readFileSync(path)) : null;
   // Unlike Jest's way to compile, a script gets the code of an earlier one with the same source.
-  if (cache === null && !saves && sandbox === undefined) return undefined;
-  const bundle = ifPossible(() => fs().readFileSync(filename));
+  if (cache === null && !canSave && sandbox === undefined) return undefined;
+  const bundle = ifPossible(() => fs.readFileSync(filename));
   if (bundle === null) return undefined;
   const hash = Buffer.from(bundle.subarray(-HASH_BYTES));
   const isCurrent = cache?.subarray(0, HASH_BYTES).equals(hash) === true;
@@ -84,46 +95,37 @@ function load(file: string, options: CacheOptions, sandbox: Context | undefined)
     filename,
     cachedData: isCurrent ? cache.subarray(HASH_BYTES) : undefined,
   });
-  if (saves && (!isCurrent || script.cachedDataRejected === true)) saveLater(script, hash, path);
+  if (canSave && (!isCurrent || script.cachedDataRejected === true)) {
+    options.onOutdated(() => save(script, hash, path, fs));
+  }
   const requireInBundle = (other: string): unknown =>
-    (other.startsWith('./') ? load(other, options, sandbox) : undefined) ?? options.require(other);
+    (other.startsWith('./') ? load(other, options) : undefined) ?? options.require(other);
   const run = sandbox === undefined ? script.runInThisContext() : script.runInContext(sandbox);
   const loaded = { exports: {} };
   run(loaded, Object.assign(requireInBundle, options.require), filename, folder);
   return loaded.exports;
 }
 
-/** The caches that are waiting to be written. One listener for `exit` serves them all. */
-const unsaved = new Set<() => void>();
-
-function saveLater(script: Script, hash: Buffer, path: string): void {
-  const save = (): void => {
-    unsaved.delete(save);
-    if (unsaved.size === 0) process.off('exit', saveAfterSuccess);
-    // Other processes must never read an incomplete file, not even after a power loss.
-    const temporary = `${path}.${process.pid}.cache`;
-    ifPossible(() => {
-      const content = Buffer.concat([hash, script.createCachedData()]);
-      fs().writeFileSync(temporary, content, { flag: 'wx', flush: true });
-      fs().renameSync(temporary, path);
-    });
-    ifPossible(() => fs().rmSync(temporary));
-  };
-  if (unsaved.size === 0) process.on('exit', saveAfterSuccess);
-  unsaved.add(save);
-  setTimeout(save, SAVE_AFTER_MS).unref();
+/**
+ * Many processes and threads may do this at once, and none must ever read an incomplete file, not
+ * even after a power loss. On Windows the rename fails while another one reads the file.
+ */
+function save(script: Script, hash: Buffer, path: string, fs: Loading['fs']): void {
+  const temporary = `${path}.${process.getBuiltinModule('node:crypto').randomUUID()}.cache`;
+  const result = ifPossible(() => {
+    const content = Buffer.concat([hash, script.createCachedData()]);
+    fs.writeFileSync(temporary, content, { flag: 'wx', flush: true });
+    fs.renameSync(temporary, path);
+  });
+  if (result === null) ifPossible(() => fs.unlinkSync(temporary));
 }
 
-function saveAfterSuccess(exitCode: number): void {
-  if (exitCode === 0) for (const save of unsaved) save();
-}
-
-/** Returns null if a file operation fails. Without its cache, ottla only starts more slowly. */
+/** Returns null if a file operation fails. A test's mock of the file system can throw anything. */
 function ifPossible<T>(operation: () => T): T | null {
   try {
     return operation();
-  } catch (error) {
-    if (systemErrorCode(error) === undefined) throw error;
+  } catch {
+    // Without its cache, ottla only starts more slowly.
     return null;
   }
 }

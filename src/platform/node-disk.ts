@@ -11,9 +11,11 @@ import { coalesceCalls } from './coalesce-calls';
 import { FileDescriptors } from './file-descriptors';
 import { lockFile } from './folder-lock';
 import type { Disk, DiskEntry, OpenMode } from './platform';
+import { isSafeToSend, systemLibc } from './sendfile';
 import { SyncDurations } from './sync-durations';
 import { syncFileSystem } from './sync-file-system';
 import { ThreadPool } from './thread-pool';
+import { unshare } from './unshare';
 import { type ClosableFile, type SystemDisk, windowsDisk } from './windows-disk';
 
 /** Like libuv's threads, all disks of a process share it. */
@@ -160,7 +162,7 @@ class NodeFile implements ClosableFile {
     this.#assertOpen();
     this.#runningLoads += 1;
     try {
-      const libc = length >= MIN_LOAD_WITHOUT_COPY_BYTES ? loadSendfile().libc : undefined;
+      const libc = length >= MIN_LOAD_WITHOUT_COPY_BYTES ? systemLibc() : undefined;
       if (libc && (await threads.count(libc.load(this.#descriptor, position, length)))) return;
       for (let at = 0; at < length && !this.#isClosed; at += DISCARDED_BYTES) {
         const count = Math.min(DISCARDED_BYTES, length - at);
@@ -174,7 +176,7 @@ class NodeFile implements ClosableFile {
 
   sendTo(socket: number, position: number, length: number): number | undefined {
     this.#assertOpen();
-    const { libc, isSafeToSend } = loadSendfile();
+    const libc = systemLibc();
     this.#isSafeToSend ??= isSafeToSend(this.#descriptor);
     if (libc === undefined || !this.#isSafeToSend) return undefined;
     return Math.max(0, libc.sendfile(socket, this.#descriptor, position, length));
@@ -183,7 +185,6 @@ class NodeFile implements ClosableFile {
   unshare(position: number): void {
     this.#assertOpen();
     if (process.platform !== 'linux' || position === 0) return;
-    const { unshare }: typeof import('./unshare') = require('./unshare');
     unshare(this.#descriptor, position);
   }
 
@@ -295,13 +296,6 @@ class NodeFile implements ClosableFile {
       else end(null);
     });
   }
-}
-
-let sendfile: typeof import('./sendfile') | undefined;
-
-function loadSendfile(): typeof import('./sendfile') {
-  sendfile ??= require('./sendfile');
-  return sendfile as typeof import('./sendfile');
 }
 
 /** Below this size, a copy costs less than a call of the C library. */

@@ -11,6 +11,7 @@ import { isLoopback } from '../base/addresses';
 import { asError, systemErrorCode } from '../base/system-error';
 import type { AcceptBursts } from './accept-bursts';
 import type { FileSender, Link, LinkOwner, Logger } from './platform';
+import { systemLibc } from './sendfile';
 
 const { setImmediate } = timers;
 const { writeSync } = fs;
@@ -110,8 +111,7 @@ export class NodeLink implements Link {
     if (this.#descriptor < 0) return undefined;
     if (!this.#mayUseDescriptor()) return 0;
     if (!this.#hasSentFile && isLoopback(this.remoteAddress)) {
-      const { libc }: typeof import('./sendfile') = require('./sendfile');
-      libc?.stopPacing(this.#descriptor);
+      systemLibc()?.stopPacing(this.#descriptor);
     }
     this.#hasSentFile = true;
     return file.sendTo(this.#descriptor, position, length);

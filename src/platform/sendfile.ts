@@ -4,8 +4,6 @@
  * more than one of Node's. See docs/decisions/zero-copy.md.
  */
 import * as fs from 'node:fs';
-import { createRequire } from 'node:module';
-import { isMainThread } from 'node:worker_threads';
 import { systemErrorCode } from '../base/system-error';
 import { BLOCK_BYTES, unshare } from './unshare';
 
@@ -94,18 +92,24 @@ function offsetOf(position: number): Buffer {
   return offset;
 }
 
+let loaded: { readonly libc: Libc | undefined } | undefined;
+
 /** Undefined if the package is not installed, has no build for this machine, or is unsafe here. */
-export const libc = loadLibc();
+export function systemLibc(): Libc | undefined {
+  loaded ??= { libc: loadLibc() };
+  return loaded.libc;
+}
 
 function loadLibc(): Libc | undefined {
   const { arch, platform, versions } = process;
   const isNode = versions.bun === undefined && versions.deno === undefined;
   if (platform !== 'linux' || !isNode || (arch !== 'x64' && arch !== 'arm64')) return undefined;
   // The package causes a segmentation fault if worker threads that use it are terminated.
-  if (!isMainThread) return undefined;
+  if (!process.getBuiltinModule('node:worker_threads').isMainThread) return undefined;
   // The package's own loader asks for a diagnostic report, which looks up each client's host name.
   const flavor = fs.existsSync('/etc/alpine-release') ? 'musl' : 'gnu';
   try {
+    const { createRequire }: typeof import('node:module') = require('node:module');
     const fromPackage = createRequire(require.resolve('ffi-rs'));
     return new Libc(fromPackage(`@yuuang/ffi-rs-linux-${arch}-${flavor}`));
   } catch {
@@ -121,6 +125,7 @@ const safeDevices = new Map<number, boolean>();
  * `unshare`. It depends on the file system, so this tries it once for each, next to the file.
  */
 export function isSafeToSend(file: number): boolean {
+  const libc = systemLibc();
   if (libc === undefined) return false;
   const { dev } = fs.fstatSync(file);
   try {

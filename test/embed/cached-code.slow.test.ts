@@ -1,5 +1,5 @@
 /** What the built package loads for a start, and how the library uses compiled code. */
-import { execFileSync, spawnSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import {
   cpSync,
   mkdtempSync,
@@ -7,6 +7,7 @@ import {
   readFileSync,
   realpathSync,
   rmSync,
+  statSync,
   symlinkSync,
   truncateSync,
 } from 'node:fs';
@@ -54,17 +55,18 @@ beforeEach(() => {
 afterAll(() => rmSync(join(dist, '..'), { recursive: true }));
 
 const caches = (): string[] => readdirSync(dist).filter((name) => name.endsWith('.cache'));
-const cacheCode = () => execFileSync(process.execPath, [join(dist, 'ottla.js'), 'cache-code']);
 
-function run(program: string): Loaded {
+function run(program: string, env = {}): Loaded {
   const { stdout } = spawnSync(process.execPath, ['-e', SPY + program], {
     cwd: dist,
+    env: { ...process.env, ...env },
     encoding: 'utf8',
   });
   return JSON.parse(stdout.trim().split('\n').at(-1) ?? '');
 }
 
-const startLibrary = (): Loaded => run("require('./index.js').startBroker().then(report);");
+const startLibrary = (env = {}): Loaded =>
+  run("require('./index.js').startBroker().then(report);", env);
 
 /** It reports when the command prints that it is ready. */
 const startCommand = (): Loaded =>
@@ -113,24 +115,45 @@ describe('a plain start', () => {
   );
 });
 
-test('a lazy part refuses to work with the main file of another release', () => {
+test('a lazy part refuses to work with the main file of another build', () => {
   const register = require(join(dist, 'library.group.js'));
-  expect(() => register({}, undefined, '0.0.0')).toThrow('while it was running');
+  expect(() => register({}, undefined, 'another hash')).toThrow('while it was running');
 });
 
 describe('the library', () => {
-  test('writes no cache, not even when its process ends normally', () => {
-    const program = "require('./index.js').startBroker().then((broker) => broker.stop())";
-    execFileSync(process.execPath, ['-e', program], { cwd: dist });
+  test('saves its code for later processes, which replace it only if it is damaged', () => {
+    const files = () => caches().map((name) => statSync(join(dist, name)).mtimeMs);
+    expect(startLibrary().scripts).toEqual({ 'library.js': false });
+    const saved = files();
+    expect(startLibrary().scripts).toEqual({ 'library.js': true });
+    expect(files()).toEqual(saved);
+    for (const name of caches()) truncateSync(join(dist, name), 1000);
+    expect(startLibrary().scripts).toEqual({ 'library.js': false });
+    expect(startLibrary().scripts).toEqual({ 'library.js': true });
+  });
+
+  test.each(['broker.stop', 'broker[Symbol.asyncDispose]'])(
+    'saves the code that a test has used in %s()',
+    (stop) => {
+      run(`require('./index.js').startBroker().then(async (broker) => {
+        await broker.groups({ timeout: 60000 });
+        await ${stop}();
+      }).then(report);`);
+      expect(caches()).toContainEqual(expect.stringMatching(/^library\.testing\.js-/));
+    },
+  );
+
+  test('saves nothing with NODE_DISABLE_COMPILE_CACHE', () => {
+    startLibrary({ NODE_DISABLE_COMPILE_CACHE: '1' });
     expect(caches()).toEqual([]);
   });
 
-  test('uses the code that `ottla cache-code` has saved, unless that is damaged', () => {
-    cacheCode();
-    expect(caches()).toContainEqual(expect.stringMatching(/^library\.group\.js-/));
-    expect(startLibrary().scripts).toEqual({ 'library.js': true });
-    for (const name of caches()) truncateSync(join(dist, name), 1000);
-    expect(startLibrary().scripts).toEqual({ 'library.js': false });
+  test('starts, and leaves no file behind, if a mock of the file system throws', () => {
+    const { scripts } = run(`
+      require('node:fs').renameSync = () => { throw new Error('mock'); };
+      require('./index.js').startBroker().then(report);`);
+    expect(scripts).toEqual({ 'library.js': false });
+    expect(caches()).toEqual([]);
   });
 
   test("runs in the context of Jest's test file, but Jest does not have to compile it", async () => {

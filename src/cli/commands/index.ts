@@ -5,7 +5,6 @@ import type { Argv } from 'yargs';
 import { ADMIN_USAGES, addAdminCommands } from '../admin';
 import { ExitError, FAILED, printLine, USAGE } from '../output';
 import { readProperties } from '../properties-file';
-import { cacheCodeCommand } from './cache-code';
 import { CLUSTER_OPTIONS, type ClusterOptions, clusterCommand } from './cluster';
 import { EXEC_OPTIONS } from './exec';
 import { logCommands } from './log';
@@ -38,12 +37,6 @@ const COMMANDS: readonly Command[] = [
   ],
   ['log', 'show and check the files in log folders', logCommands],
   ['storage', 'format and inspect log folders', storage],
-  [
-    'cache-code',
-    'make startBroker() faster by saving its compiled code',
-    (yargs) => yargs,
-    cacheCodeCommand,
-  ],
 ];
 
 export type ImportYargs = () => Promise<{ readonly default: (args: readonly string[]) => Argv }>;

@@ -6,7 +6,7 @@
  * Without a native module, JavaScript computes everything. Unless the provider is `aws-crt`, which
  * is fast enough, very long inputs are first folded into short ones (`crc32c-folding.ts`).
  */
-import type { Fold } from './crc32c-folding';
+import { type Fold, loadFolding } from './crc32c-folding';
 
 export type Crc32cProvider = 'aws-crt' | '@node-rs/crc32' | 'javascript';
 
@@ -127,15 +127,12 @@ function chooseInstalled(): Crc32cFunction {
   return withFolding((bytes) => crc32cInJavaScript(bytes, 0, bytes.length));
 }
 
-/** Loads the code for folding with the first input that is long enough. */
+/** Compiles the code for folding with the first input that is long enough. */
 function withFolding(compute: Crc32cFunction): Crc32cFunction {
   let fold: Fold | undefined;
   return (bytes) => {
     if (bytes.length < FOLD_FROM_BYTES) return compute(bytes);
-    if (fold === undefined) {
-      const { loadFolding }: typeof import('./crc32c-folding') = require('./crc32c-folding');
-      fold = loadFolding() ?? ((whole) => whole);
-    }
+    fold ??= loadFolding() ?? ((whole) => whole);
     return compute(fold(bytes));
   };
 }
