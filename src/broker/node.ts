@@ -131,6 +131,7 @@ export class KafkaNode implements TestableNode {
       {
         ...logManagerSettings(settings),
         folders: this.#folders.all,
+        overwritesLentBytes,
         metadataOnlyFolder: metadataOnlyFolder(platform.disk, settings),
         cleaner: settings.get('log.cleaner.enable')
           ? { offload: platform.offload, settings }

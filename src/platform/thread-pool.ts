@@ -53,7 +53,7 @@ export class ThreadPool {
     return result;
   }
 
-  /** An event loop that has time writes by itself, because then the client waits the least. */
+  /** If the event loop is not busy, it does the write itself. A thread would only add a delay. */
   shouldTakeWrite(bytes: number): boolean {
     if (bytes < MIN_BACKGROUND_BYTES) return false;
     if (this.#largeWrites++ < this.#pausedUntil) return false;

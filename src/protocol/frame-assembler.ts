@@ -148,12 +148,12 @@ export class FrameAssembler {
   }
 
   /**
-   * Whether the buffered bytes are copied in front of a read. That is of no use if their frame
-   * stays incomplete, as it often does with TLS, which delivers 16 KiB at a time. They are too many
-   * if the buffer was requested while paused, and delivery was resumed since.
+   * Whether to copy the buffered bytes in front of a read. That helps only if the read completes
+   * their frame. With TLS it often does not, because each read has at most 16 KiB.
    */
   private movesToShared(length: number): boolean {
     const { bufferedBytes } = this;
+    // This happens if the buffer was requested while paused, and delivery was resumed since.
     if (bufferedBytes > HEADROOM_BYTES) return false;
     return bufferedBytes === 0 || this.incompleteFrameBytes <= bufferedBytes + length;
   }

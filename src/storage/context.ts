@@ -1,12 +1,12 @@
 /** What all logs of a broker share: the platform, caches, and limits. */
 import type { Offset } from '../base/ids';
 import type { Clock, Disk, Logger, LogId, Random } from '../platform/platform';
-import { BufferPool } from '../protocol/buffer-pool';
 import { DelayedDeletion } from './files/delayed-deletion';
 import { OpenFiles } from './files/open-files';
 import { IndexCache } from './segment/index-cache';
 import { PageCache } from './segment/page-cache';
 import { ReadBuffer } from './segment/read-buffer';
+import { BackgroundWrites } from './segment/write-queue';
 
 /** The parts of the platform that storage uses. */
 export interface StoragePlatform {
@@ -23,6 +23,8 @@ export interface StorageContextOptions {
   readonly indexCacheBytes?: number;
   /** How many `.log` files may be open. */
   readonly maxOpenFiles?: number | undefined;
+  /** For simulations: see `BufferPoolOptions.overwrites`. */
+  readonly overwritesLentBytes?: boolean | undefined;
   /** A recovery point, start offset or high watermark changed. */
   readonly onCheckpointsChanged?: () => void;
   /** A log was truncated below its recovery point, so the checkpoint must be written now. */
@@ -45,8 +47,7 @@ export class StorageContext {
   readonly openFiles: OpenFiles;
   readonly indexes: IndexCache;
   readonly readBuffer: ReadBuffer;
-  /** For batches that another thread writes. */
-  readonly writeBuffers = new BufferPool();
+  readonly backgroundWrites: BackgroundWrites;
   /** Undefined if reads never wait, as with a disk in memory. */
   readonly pageCache: PageCache | undefined;
   producerIdExpirationMs: number;
@@ -63,6 +64,7 @@ export class StorageContext {
     this.openFiles = new OpenFiles(this.disk, options.maxOpenFiles ?? MAX_OPEN_FILES);
     this.#stopClosingFiles = this.disk.onShortage(() => this.openFiles.closeAll());
     this.indexes = new IndexCache(this.disk, options.indexCacheBytes ?? INDEX_CACHE_BYTES);
+    this.backgroundWrites = new BackgroundWrites(options.overwritesLentBytes === true);
     this.readBuffer = new ReadBuffer();
     this.pageCache = this.disk.hasPageCache ? new PageCache(this.clock) : undefined;
     this.#deletion = new DelayedDeletion(this.disk, this.clock, this.log);

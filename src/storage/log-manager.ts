@@ -45,6 +45,7 @@ export interface LogManagerOptions extends BackgroundTaskIntervals {
   readonly cleaner?: CleanerOptions | undefined;
   /** `ottla.max.open.files` */
   readonly maxOpenFiles?: number;
+  readonly overwritesLentBytes?: boolean | undefined;
 }
 
 export interface LoadProgress {
@@ -83,6 +84,7 @@ export class LogManager {
     this.#context = new StorageContext(platform, {
       producerIdExpirationMs: options.producerIdExpirationMs,
       maxOpenFiles: options.maxOpenFiles,
+      overwritesLentBytes: options.overwritesLentBytes,
       onCheckpointsChanged: () => this.#tasks.scheduleCheckpoints(),
       onRecoveryPointDecreased: () => {
         this.#tasks.checkpointNow(RECOVERY_POINT_FILE);
@@ -421,7 +423,7 @@ export class LogManager {
           .catch(ignoreStorageError);
       }
     } finally {
-      this.#release();
+      await this.#release();
     }
   }
 
@@ -429,7 +431,7 @@ export class LogManager {
   async closeWithoutFlush(): Promise<void> {
     await this.#stopTasks();
     for (const log of this.#logs.values()) log.closeWithoutFlush();
-    this.#release();
+    await this.#release();
   }
 
   async #stopTasks(): Promise<void> {
@@ -440,7 +442,8 @@ export class LogManager {
     for (const folder of this.folders) await folder.checkpointsCleaned().catch(ignoreStorageError);
   }
 
-  #release(): void {
+  async #release(): Promise<void> {
+    await this.#context.backgroundWrites.ended();
     this.#context.close();
     this.unlock();
     this.#isOpen = false;

@@ -844,3 +844,28 @@ test('an existing folder with the name of a new log is renamed, not overwritten'
   const stray = namesIn(host.disk, '/d').find((name) => name.endsWith('-stray'));
   expect(host.text(`/d/${stray}/00000000000000000000.log`)).toBe('data');
 });
+
+test.each([
+  ['without a flush', (logs: LogManager) => logs.closeWithoutFlush()],
+  [
+    'after the folder has failed',
+    (logs: LogManager) => {
+      logs.folders[0]?.fail('a test', new Error('EIO'));
+      return logs.close(1);
+    },
+  ],
+])('a stop %s keeps the lock while another thread writes', async (_, stop) => {
+  const host = await new Host().format('/d');
+  const logs = await host.open('/d');
+  host.disk.prefersBackground = true;
+  fill(logs.create(ORDERS, TOPIC_ID), 1);
+  await new Promise(setImmediate);
+  const stopped = stop(logs);
+  const { simulation } = host.world;
+  await simulation.run(simulation.nowMs + 1000);
+  await new Promise(setImmediate);
+  expect(() => host.logs(['/d']).lock()).toThrow(FolderLockedError);
+  host.disk.backgroundWrites.shift()?.();
+  await host.world.outcome(stopped);
+  expect(() => host.logs(['/d']).lock()).not.toThrow();
+});

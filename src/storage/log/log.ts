@@ -62,9 +62,10 @@ export * from './types';
 
 /**
  * Every method that uses the disk throws StorageError once the log folder is offline. If the disk
- * fails during a call, the folder goes offline; an append that throws leaves nothing. Reading a
+ * fails during a call, the folder goes offline; a call that throws appends nothing. Reading a
  * damaged batch throws CorruptLogError, and the folder stays online. End offsets are exclusive.
- * Everything except `flush` and `close` is synchronous.
+ * Every method except `flush` and `close` is synchronous, but `appendAsLeader` can leave its write
+ * to another thread. If that write fails, it stays in the file in part, and recovery removes it.
  */
 export class Log implements LogFolderListener {
   readonly topic: string;
@@ -201,7 +202,8 @@ export class Log implements LogFolderListener {
   /**
    * Appends batches of format 2 whose sizes and CRCs were checked. It writes base offsets and
    * leader epoch into `batches`, then writes all of them to the file at once. With origin `client`,
-   * `batches` is exactly one batch, and another thread may write it: see `reportedEndOffset`.
+   * `batches` is exactly one batch, and another thread may write it. Later batches of any origin
+   * then wait behind it. They all count only when `reportedEndOffset` includes them.
    */
   appendAsLeader(
     batches: Buffer,
@@ -479,8 +481,8 @@ export class Log implements LogFolderListener {
     segment.prepareChange(producers.abortsAny);
     const sizeBefore = segment.size;
     try {
-      const buffers = by === 'client' ? this.#context.writeBuffers : undefined;
-      const write = segment.append(batches, this.#settings, buffers);
+      const background = by === 'client' ? this.#context.backgroundWrites : undefined;
+      const write = segment.append(batches, this.#settings, background);
       if (write !== undefined) this.#flusher.waitForWrite(write, baseOffset);
       this.#endOffset = lastOffset + 1;
       this.#producers.endOffset = this.#endOffset;

@@ -2,12 +2,11 @@
 import { invariant } from '../../base/invariant';
 import { systemErrorCode } from '../../base/system-error';
 import type { DiskFile, FileSender } from '../../platform/platform';
-import type { BufferPool } from '../../protocol/buffer-pool';
 import type { OpaqueBytes } from '../../protocol/schema';
 import { StorageError } from '../errors';
 import type { OpenFiles } from '../files/open-files';
 import type { ReadBuffer } from './read-buffer';
-import { WriteQueue } from './write-queue';
+import { type BackgroundWrites, WriteQueue } from './write-queue';
 
 /**
  * If a reader or an fsync needs bytes that another thread is still writing, they are written twice.
@@ -89,14 +88,14 @@ export class DataFile {
   /**
    * Writes all `bytes` at once. If that fails, the file gets its old length back.
    *
-   * With `buffers` for a copy, it may leave the write to another thread, and later appends may have
+   * With `background`, it may leave the write to another thread, and later appends may have
    * to follow. Then it returns the promise of `WriteQueue.add`. The bytes can be read and synced at
    * once, but the file cannot be truncated until the promise has settled.
    */
-  append(bytes: Uint8Array, buffers?: BufferPool): Promise<void> | undefined {
+  append(bytes: Uint8Array, background?: BackgroundWrites): Promise<void> | undefined {
     const file = this.#open();
     this.#hasUnsyncedChanges = true;
-    const written = this.#queueFor(file, bytes.length, buffers)?.add(bytes, this.#size);
+    const written = this.#queueFor(file, bytes.length, background)?.add(bytes, this.#size);
     if (written === undefined) {
       this.catchUp();
       try {
@@ -188,15 +187,15 @@ export class DataFile {
   }
 
   /** Undefined if this thread should write the bytes. */
-  #queueFor(file: DiskFile, bytes: number, buffers?: BufferPool): WriteQueue | undefined {
-    const isPreferred = buffers !== undefined && file.prefersBackground?.(bytes) === true;
+  #queueFor(file: DiskFile, bytes: number, background?: BackgroundWrites): WriteQueue | undefined {
+    const isPreferred = background !== undefined && file.prefersBackground?.(bytes) === true;
     if (this.#queue !== undefined && this.#queue.unwrittenFrom < this.#size) return this.#queue;
     if (this.#foregroundAppendsLeft > 0) {
       this.#foregroundAppendsLeft--;
       return undefined;
     }
-    if (!isPreferred || !WriteQueue.hasRoom(buffers, bytes)) return undefined;
-    this.#queue ??= new WriteQueue(file, buffers, () => this.#writesEnded());
+    if (!isPreferred || !background.hasRoom(bytes)) return undefined;
+    this.#queue ??= new WriteQueue(file, background, () => this.#writesEnded());
     return this.#queue;
   }
 

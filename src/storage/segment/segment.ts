@@ -1,7 +1,6 @@
 /** One segment of a log: a `.log` file with batches, and its indexes. */
 import type { Offset } from '../../base/ids';
 import type { WallMs } from '../../base/times';
-import type { BufferPool } from '../../protocol/buffer-pool';
 import { BATCH_OVERHEAD } from '../../protocol/records/batch';
 import type { StorageContext } from '../context';
 import { CorruptLogError } from '../errors';
@@ -25,6 +24,7 @@ import { FreshTail, leaveToTheRead, type PageCache } from './page-cache';
 import type { ReadBuffer } from './read-buffer';
 import { RecentPositions } from './recent-positions';
 import { TransactionIndex } from './transaction-index';
+import type { BackgroundWrites } from './write-queue';
 
 /** Index entries store offsets relative to the base offset, in 31 bits. */
 export const MAX_RELATIVE_OFFSET = 0x7fffffff;
@@ -176,12 +176,16 @@ export class LogSegment {
   }
 
   /**
-   * Writes the batches at once, then updates the indexes. Call `prepareChange` first. If the write
-   * fails, the file is as before. See `DataFile.append` for `buffers` and the result.
+   * Appends the batches to the file, then updates the indexes. Call `prepareChange` first. If the
+   * write throws, the file is as before. `DataFile.append` explains the rest.
    */
-  append(batches: Buffer, settings: LogSettings, buffers?: BufferPool): Promise<void> | undefined {
+  append(
+    batches: Buffer,
+    settings: LogSettings,
+    background?: BackgroundWrites,
+  ): Promise<void> | undefined {
     let position = this.size;
-    const written = this.#data.append(batches, buffers);
+    const written = this.#data.append(batches, background);
     this.#tail?.appended(header.baseOffset(batches, 0), position);
     for (let at = 0; at < batches.length; ) {
       const size = header.sizeInBytes(batches, at);

@@ -3,11 +3,42 @@
  * docs/decisions/background-writes.md.
  */
 import type { DiskFile } from '../../platform/platform';
-import type { BufferPool } from '../../protocol/buffer-pool';
+import { BufferPool } from '../../protocol/buffer-pool';
 
 /** The most bytes that wait in all files together, and for the next write of one file. */
 const MAX_BYTES = 16 * 1024 * 1024;
 const MAX_WRITE_BYTES = 4 * 1024 * 1024;
+
+/** What the queues of all logs share. */
+export class BackgroundWrites {
+  /** For the copies of the batches. */
+  readonly buffers: BufferPool;
+  readonly #running = new Set<Promise<void>>();
+
+  /** `overwrites` is that of `BufferPoolOptions`. */
+  constructor(overwrites: boolean) {
+    this.buffers = new BufferPool({ overwrites });
+  }
+
+  /** `waitingBytes` already wait for the same write. */
+  hasRoom(bytes: number, waitingBytes = 0): boolean {
+    if (waitingBytes + bytes > MAX_WRITE_BYTES) return false;
+    return this.buffers.allocatedBytes + bytes <= MAX_BYTES;
+  }
+
+  /** One read often brings several requests. They share a write, because it starts after them. */
+  start(work: () => Promise<void>): void {
+    const running: Promise<void> = Promise.resolve()
+      .then(work)
+      .finally(() => this.#running.delete(running));
+    this.#running.add(running);
+  }
+
+  /** Close the logs first. Resolves when no thread writes to their files any more. */
+  async ended(): Promise<void> {
+    await Promise.all(this.#running);
+  }
+}
 
 /** One write. It has copies of appends that follow each other. */
 class Write {
@@ -32,22 +63,17 @@ class Write {
 /** One write runs at a time, so the file never has a hole. */
 export class WriteQueue {
   readonly #file: DiskFile;
-  readonly #pool: BufferPool;
+  readonly #shared: BackgroundWrites;
   readonly #onEnded: () => void;
   #running: Write | undefined;
   #next: Write | undefined;
 
   /** `file` must have `writeInBackground`, and stay open until `onEnded`. Call `add` at once. */
-  constructor(file: DiskFile, pool: BufferPool, onEnded: () => void) {
+  constructor(file: DiskFile, shared: BackgroundWrites, onEnded: () => void) {
     this.#file = file;
-    this.#pool = pool;
+    this.#shared = shared;
     this.#onEnded = onEnded;
-    // One read often brings several requests. They share a write if it starts after them.
-    void Promise.resolve().then(() => this.#run());
-  }
-
-  static hasRoom(pool: BufferPool, bytes: number, waitingBytes = 0): boolean {
-    return pool.allocatedBytes + bytes <= MAX_BYTES && waitingBytes + bytes <= MAX_WRITE_BYTES;
+    shared.start(() => this.#run());
   }
 
   /** Where the first byte belongs that may not be in the file yet. */
@@ -62,10 +88,10 @@ export class WriteQueue {
    */
   add(bytes: Uint8Array, position: number): Promise<void> | undefined {
     const { length } = bytes;
-    if (!WriteQueue.hasRoom(this.#pool, length, this.#next?.length)) return undefined;
+    if (!this.#shared.hasRoom(length, this.#next?.length)) return undefined;
     this.#next ??= new Write();
     const write = this.#next;
-    const buffer = this.#pool.allocate(length);
+    const buffer = this.#shared.buffers.allocate(length);
     buffer.set(bytes);
     if (write.parts.length === 0) write.position = position;
     write.parts.push(buffer.subarray(0, length));
@@ -86,7 +112,7 @@ export class WriteQueue {
     }
   }
 
-  /** Rejects what waits for the running write, and does not write it. */
+  /** Drops the appends that no thread has started to write. Their promise rejects with `error`. */
   discard(error: unknown): void {
     if (this.#next === undefined) return;
     this.#release(this.#next);
@@ -112,6 +138,6 @@ export class WriteQueue {
   }
 
   #release({ buffers }: Write): void {
-    for (const buffer of buffers) this.#pool.release(buffer);
+    for (const buffer of buffers) this.#shared.buffers.release(buffer);
   }
 }

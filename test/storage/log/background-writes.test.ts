@@ -40,7 +40,7 @@ test('records count when they are in the file, and those that waited share one w
   await finishWrite();
   await finishWrite();
   expect(reported).toEqual([2, 7]);
-  expect(fixture.context.writeBuffers.allocatedBytes).toBe(0);
+  expect(fixture.context.backgroundWrites.buffers.allocatedBytes).toBe(0);
   expect(offsetsOf(fixture.reopen())).toEqual(range(0, 7));
 });
 
@@ -85,7 +85,7 @@ test('a segment is complete before the next one starts', async () => {
 test('only a limited number of bytes waits', async () => {
   const { fixture, append } = await writing();
   for (let count = 0; count < 8; count++) append(batchOf(1, 1000, { valueBytes: 1_000_000 }));
-  expect(fixture.context.writeBuffers.allocatedBytes).toBeLessThan(5 * 2 ** 20);
+  expect(fixture.context.backgroundWrites.buffers.allocatedBytes).toBeLessThan(5 * 2 ** 20);
 });
 
 test('a failed write takes the folder offline, and nothing more is written or counts', async () => {
@@ -94,7 +94,7 @@ test('a failed write takes the folder offline, and nothing more is written or co
   await finishWrite();
   expect(log.failure).toBeInstanceOf(StorageError);
   expect([log.reportedEndOffset, disk.backgroundWrites.length, fileSize()]).toEqual([0, 0, 10]);
-  expect(fixture.context.writeBuffers.allocatedBytes).toBe(0);
+  expect(fixture.context.backgroundWrites.buffers.allocatedBytes).toBe(0);
 });
 
 test('a deleted log keeps its file open for the thread, and nothing counts', async () => {
@@ -103,7 +103,7 @@ test('a deleted log keeps its file open for the thread, and nothing counts', asy
   expect(disk.openHandles).toBe(1);
   await finishAll();
   expect([disk.openHandles, log.reportedEndOffset, log.failure]).toEqual([0, 0, undefined]);
-  expect(fixture.context.writeBuffers.allocatedBytes).toBe(0);
+  expect(fixture.context.backgroundWrites.buffers.allocatedBytes).toBe(0);
 });
 
 test('a shortage of descriptors closes the file only after the writes', async () => {
