@@ -225,6 +225,12 @@ export class Cleaning {
           const { path } = segment.data;
           throw new CorruptLogError(`wrong offset at position ${position + at} of ${path}`);
         });
+        // The header that told the size may be an older copy in the read buffer.
+        if (end === 0) {
+          throw new CorruptLogError(
+            `no valid batch at position ${position} of ${segment.data.path}`,
+          );
+        }
         position += end;
         yield bytes.subarray(0, end);
       }
