@@ -34,9 +34,10 @@ interface Loading extends CacheOptions {
 /** The real functions, even if a test has mocked the module, or spies on them later. */
 function realFs() {
   const fs: typeof Fs = process.getBuiltinModule('node:fs');
-  const { accessSync, constants, existsSync, readFileSync, renameSync, unlinkSync } = fs;
-  const { writeFileSync } = fs;
-  return { accessSync, constants, existsSync, readFileSync, renameSync, unlinkSync, writeFileSync };
+  const { accessSync, closeSync, existsSync, fstatSync, openSync, readFileSync, readSync } = fs;
+  const { constants, renameSync, unlinkSync, writeFileSync } = fs;
+  const reading = { closeSync, existsSync, fstatSync, openSync, readFileSync, readSync };
+  return { ...reading, accessSync, constants, renameSync, unlinkSync, writeFileSync };
 }
 
 /**
@@ -85,12 +86,11 @@ function load(file: string, options: Loading): unknown {
   const cache = fs.existsSync(path) ? ifPossible(() => fs.readFileSync(path)) : null;
   // Unlike Jest's way to compile, a script gets the code of an earlier one with the same source.
   if (cache === null && !canSave && sandbox === undefined) return undefined;
-  const bundle = ifPossible(() => fs.readFileSync(filename));
-  if (bundle === null) return undefined;
-  const hash = Buffer.from(bundle.subarray(-HASH_BYTES));
+  const source = ifPossible(() => readAsFunction(filename, fs));
+  if (source === null) return undefined;
+  const hash = Buffer.from(source.subarray(-HASH_BYTES - AFTER.length, -AFTER.length));
   const isCurrent = cache?.subarray(0, HASH_BYTES).equals(hash) === true;
   // The build checks that the bundle is ASCII. So this needs no decoding and no copy on the heap.
-  const source = Buffer.concat([Buffer.from(BEFORE), bundle, Buffer.from(AFTER)]);
   const script = new Script(source.toString('latin1'), {
     filename,
     cachedData: isCurrent ? cache.subarray(HASH_BYTES) : undefined,
@@ -104,6 +104,20 @@ function load(file: string, options: Loading): unknown {
   const loaded = { exports: {} };
   run(loaded, Object.assign(requireInBundle, options.require), filename, folder);
   return loaded.exports;
+}
+
+/** Reads the file into the middle of the result, because a copy of so many bytes takes 2 ms. */
+function readAsFunction(filename: string, fs: Loading['fs']): Buffer | null {
+  const file = fs.openSync(filename, 'r');
+  try {
+    const { size } = fs.fstatSync(file);
+    const source = Buffer.allocUnsafe(BEFORE.length + size + AFTER.length);
+    source.write(BEFORE);
+    source.write(AFTER, BEFORE.length + size);
+    return fs.readSync(file, source, BEFORE.length, size, 0) === size ? source : null;
+  } finally {
+    fs.closeSync(file);
+  }
 }
 
 /**

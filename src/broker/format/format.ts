@@ -107,9 +107,14 @@ export async function formatFolders(
     const own = voters?.get(options.nodeId)?.key.directoryId;
     const directoryId = own ?? freshDirectoryId(platform.random, taken);
     taken.add(directoryId);
-    await makeFolder(platform.disk, folder);
-    if (isMetadata && options.isController)
-      await writeBootstrap(platform, folder, records, features, voters);
+    const hasBootstrap = isMetadata && options.isController;
+    const logFolder = `${folder}/${METADATA_PARTITION}`;
+    // The folders exist at once. Their fsyncs need no order, but must precede `meta.properties`.
+    await Promise.all([
+      makeFolder(platform.disk, folder),
+      hasBootstrap && makeFolder(platform.disk, logFolder),
+      hasBootstrap && writeBootstrap(platform, logFolder, records, features, voters),
+    ]);
     const { clusterId, nodeId } = options;
     await writeMetaProperties(platform.disk, folder, { clusterId, nodeId, directoryId });
     const kind = describe(options, isMetadata, own !== undefined);
@@ -224,13 +229,11 @@ function firstRecords(
 
 async function writeBootstrap(
   { disk, random, clock }: FormatPlatform,
-  folder: string,
+  path: string,
   records: readonly MetadataRecord[],
   features: BootstrapFeatures,
   voters: VoterSet | undefined,
 ): Promise<void> {
-  const path = `${folder}/${METADATA_PARTITION}`;
-  await makeFolder(disk, path);
   // The snapshot can contain SCRAM credentials. If this fails, the start of the node warns.
   disk.makePrivate?.(path);
   const nowMs = clock.wallMs();
