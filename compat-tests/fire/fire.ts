@@ -10,6 +10,7 @@ import { CreateTopics } from '../../src/protocol/apis/create-topics';
 import { UpdateFeatures } from '../../src/protocol/apis/update-features';
 import { seededNumbers } from '../../test/support/seeded-numbers';
 import { LocalCluster } from '../support/local-cluster';
+import { stressOptions } from '../support/ottla';
 import { check, type Verdict } from './check';
 import type { FireClient } from './clients';
 import { Load, PARTITIONS } from './load';
@@ -52,6 +53,7 @@ export async function fire(options: FireOptions): Promise<FireReport> {
   const { folder, nodes, say } = options;
   const violations: string[] = [];
   const cluster = await LocalCluster.start(folder, {
+    optionsOfStart: stressOptions,
     nodes,
     settings: SETTINGS,
     died: (nodeId, output) => {

@@ -34,6 +34,8 @@ export interface LocalClusterOptions {
   readonly nodes: number;
   /** Settings in addition to those of `ottla cluster`. */
   readonly settings?: Readonly<Record<string, string>>;
+  /** More options for the command, asked at each start of a node. */
+  readonly optionsOfStart?: () => readonly string[];
   /** Called when a node ends unexpectedly, with its output. */
   readonly died?: (nodeId: number, output: string) => void;
 }
@@ -41,15 +43,17 @@ export interface LocalClusterOptions {
 export class LocalCluster {
   readonly nodes: readonly LocalNode[];
   readonly #died: (nodeId: number, output: string) => void;
+  readonly #optionsOfStart: LocalClusterOptions['optionsOfStart'];
 
-  private constructor(nodes: readonly LocalNode[], died: LocalClusterOptions['died']) {
+  private constructor(nodes: readonly LocalNode[], { died, optionsOfStart }: LocalClusterOptions) {
+    this.#optionsOfStart = optionsOfStart;
     this.nodes = nodes;
     this.#died = died ?? (() => undefined);
   }
 
   /** Creates the nodes in `folder` with free ports, starts them, and waits until they are ready. */
   static async start(folder: string, options: LocalClusterOptions): Promise<LocalCluster> {
-    const { nodes: brokers, settings = {}, died } = options;
+    const { nodes: brokers, settings = {} } = options;
     const ports: number[] = [];
     while (ports.length < 2 * brokers) {
       const port = await freePort();
@@ -72,7 +76,7 @@ export class LocalCluster {
       const { nodeId, port } = node;
       nodes.push({ nodeId, port, propertiesFile, server: undefined });
     }
-    const cluster = new LocalCluster(nodes, died);
+    const cluster = new LocalCluster(nodes, options);
     await Promise.all(nodes.map(({ nodeId }) => cluster.startNode(nodeId)));
     return cluster;
   }
@@ -90,7 +94,7 @@ export class LocalCluster {
   /** Starts a stopped node and waits until it is ready. */
   async startNode(nodeId: number): Promise<void> {
     const node = this.node(nodeId);
-    const server = await startOttlaNode(node.propertiesFile);
+    const server = await startOttlaNode(node.propertiesFile, this.#optionsOfStart?.());
     node.server = server;
     void server.ended.then(() => {
       if (node.server !== server) return;

@@ -9,6 +9,17 @@ export const COMMAND = resolve(__dirname, '../../dist/ottla.js');
 /** Options for all nodes that this file starts. `npm run compat -- --set` adds some. */
 export const commonOptions: string[] = [];
 
+let stressedNodes = 0;
+
+/**
+ * Options for a node in a test with faults. Its batches are small, and ottla has other paths for
+ * large ones. So every other process that is started takes those paths for all batches.
+ */
+export function stressOptions(): readonly string[] {
+  if (stressedNodes++ % 2 === 1) return [];
+  return ['--set', 'ottla.zero.copy.min.bytes=1', '--set', 'ottla.background.writes=always'];
+}
+
 /** The exit code of a node after a bug. */
 const BUG = 70;
 const FATAL_SIGNALS = ['SIGABRT', 'SIGBUS', 'SIGFPE', 'SIGILL', 'SIGSEGV', 'SIGTRAP'];
@@ -110,9 +121,12 @@ export async function startOttlaCluster(
 }
 
 /** Starts one node of a cluster with these properties, and waits until it is ready. */
-export async function startOttlaNode(propertiesFile: string): Promise<Server> {
+export async function startOttlaNode(
+  propertiesFile: string,
+  options: readonly string[] = [],
+): Promise<Server> {
   const args = [COMMAND, 'start', propertiesFile, '--json', '--log-level', 'warn'];
-  const server = watched(new Server(process.execPath, [...args, ...commonOptions]));
+  const server = watched(new Server(process.execPath, [...args, ...commonOptions, ...options]));
   await server.until(/^\{"ready":true.*\}$/m);
   return server;
 }

@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { freePorts } from '../support/free-port';
-import { COMMAND, formatOttla } from '../support/ottla';
+import { COMMAND, formatOttla, stressOptions } from '../support/ottla';
 import type { Door, Links } from './links';
 
 /** The maximum time for starting or stopping a node, in milliseconds. */
@@ -115,8 +115,7 @@ export class StormNode {
     for (const door of this.#options.doors) await door.open();
     const log = openSync(this.logFile, 'a');
     const args = [COMMAND, 'start', this.#options.file, '--json', '--log-level', 'info'];
-    // Most responses are small here. So every other process sends even those without a copy.
-    if (started++ % 2 === 0) args.push('--set', 'ottla.zero.copy.min.bytes=1');
+    args.push(...stressOptions());
     const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', log] });
     closeSync(log);
     this.#child = child;
@@ -209,7 +208,6 @@ export class StormNode {
 
 /** All child processes are killed when this process exits. */
 const RUNNING = new Set<ChildProcess>();
-let started = 0;
 process.on('exit', () => {
   for (const child of RUNNING) child.kill('SIGKILL');
 });

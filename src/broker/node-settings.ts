@@ -1,4 +1,5 @@
 /** Converts the node's settings into the options of the other modules. */
+
 import { normalizedIp } from '../base/ip-address';
 import { OperatorError } from '../base/operator-error';
 import type { ControllerSettings } from '../controller/context';
@@ -9,6 +10,7 @@ import type { ServerLimits } from '../server/server';
 import { interBrokerListenerName, type ListenerConfig } from '../settings/listeners';
 import type { Settings } from '../settings/settings';
 import type { LogManagerOptions } from '../storage/log-manager';
+import type { BackgroundWriteMode } from '../storage/segment/write-queue';
 
 const MIB = 1024 * 1024;
 /** The limit for all incomplete requests together, unless `queued.max.request.bytes` is set. */
@@ -92,6 +94,7 @@ export function logManagerSettings(
       'replica.high.watermark.checkpoint.interval.ms',
     ),
     maxOpenFiles: settings.get('ottla.max.open.files'),
+    backgroundWrites: settings.get('ottla.background.writes') as BackgroundWriteMode,
     producerIdExpirationMs: settings.get('producer.id.expiration.ms'),
     producerIdExpirationCheckIntervalMs: settings.get('producer.id.expiration.check.interval.ms'),
   };

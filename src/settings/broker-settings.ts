@@ -1148,6 +1148,10 @@ const ROWS = [
   int('ottla.max.open.files', '2048', 'low',
     'How many segment files stay open; at most half of `ulimit -n`. The others are opened when ' +
     'they are needed.', { valid: atLeast(1) }),
+  string('ottla.background.writes', 'auto', 'low',
+    'Whether [other threads](decisions/background-writes.md) write the batches of clients. With ' +
+    '`auto`, they write large ones while the broker is busy.',
+    { valid: oneOf('auto', 'always', 'never') }),
   int('ottla.zero.copy.min.bytes', '131072', 'low',
     'If a response has at least this many bytes of a partition, they are sent without a copy; ' +
     '-1 turns that off. See [performance](performance.md#zero-copy).', { valid: atLeast(-1) }),

@@ -6,7 +6,7 @@ import { OpenFiles } from './files/open-files';
 import { IndexCache } from './segment/index-cache';
 import { PageCache } from './segment/page-cache';
 import { ReadBuffer } from './segment/read-buffer';
-import { BackgroundWrites } from './segment/write-queue';
+import { type BackgroundWriteMode, BackgroundWrites } from './segment/write-queue';
 
 /** The parts of the platform that storage uses. */
 export interface StoragePlatform {
@@ -16,15 +16,19 @@ export interface StoragePlatform {
   readonly log: Logger;
 }
 
-export interface StorageContextOptions {
+export interface StorageSettings {
   /** `producer.id.expiration.ms` */
   readonly producerIdExpirationMs: number;
   /** How much memory the indexes of closed segments may use. */
   readonly indexCacheBytes?: number;
   /** How many `.log` files may be open. */
   readonly maxOpenFiles?: number | undefined;
+  readonly backgroundWrites?: BackgroundWriteMode | undefined;
   /** For simulations: see `BufferPoolOptions.overwrites`. */
   readonly overwritesLentBytes?: boolean | undefined;
+}
+
+export interface StorageContextOptions extends StorageSettings {
   /** A recovery point, start offset or high watermark changed. */
   readonly onCheckpointsChanged?: () => void;
   /** A log was truncated below its recovery point, so the checkpoint must be written now. */
@@ -64,7 +68,10 @@ export class StorageContext {
     this.openFiles = new OpenFiles(this.disk, options.maxOpenFiles ?? MAX_OPEN_FILES);
     this.#stopClosingFiles = this.disk.onShortage(() => this.openFiles.closeAll());
     this.indexes = new IndexCache(this.disk, options.indexCacheBytes ?? INDEX_CACHE_BYTES);
-    this.backgroundWrites = new BackgroundWrites(options.overwritesLentBytes === true);
+    this.backgroundWrites = new BackgroundWrites(
+      options.overwritesLentBytes === true,
+      options.backgroundWrites,
+    );
     this.readBuffer = new ReadBuffer();
     this.pageCache = this.disk.hasPageCache ? new PageCache(this.clock) : undefined;
     this.#deletion = new DelayedDeletion(this.disk, this.clock, this.log);

@@ -12,7 +12,7 @@ import {
   CHECKPOINT_FILES,
 } from './background-tasks';
 import { type CleanerOptions, LogCleaner } from './cleaner/log-cleaner';
-import { StorageContext, type StoragePlatform } from './context';
+import { StorageContext, type StoragePlatform, type StorageSettings } from './context';
 import { CorruptLogError, ignoreStorageError, StorageError } from './errors';
 import { deletedFolderName, futureFolderName } from './files/names';
 import { closeAllLogs } from './folder/close-logs';
@@ -32,20 +32,15 @@ import type { LogSettings } from './settings';
 
 export type { StoragePlatform } from './context';
 
-export interface LogManagerOptions extends BackgroundTaskIntervals {
+export interface LogManagerOptions extends BackgroundTaskIntervals, StorageSettings {
   /** The folders in `log.dirs` and `metadata.log.dir`, as absolute paths. */
   readonly folders: readonly string[];
   /** `metadata.log.dir` if it is not in `log.dirs`. It gets no replicas. */
   readonly metadataOnlyFolder?: string | undefined;
   /** The settings of a topic, as far as they are known when its logs are opened or created. */
   readonly settingsOf: (topic: string) => LogSettings;
-  /** `producer.id.expiration.ms` */
-  readonly producerIdExpirationMs: number;
   /** Without it no log is compacted: `log.cleaner.enable=false`. */
   readonly cleaner?: CleanerOptions | undefined;
-  /** `ottla.max.open.files` */
-  readonly maxOpenFiles?: number;
-  readonly overwritesLentBytes?: boolean | undefined;
 }
 
 export interface LoadProgress {
@@ -82,9 +77,7 @@ export class LogManager {
   constructor(platform: StoragePlatform, options: LogManagerOptions) {
     this.#options = options;
     this.#context = new StorageContext(platform, {
-      producerIdExpirationMs: options.producerIdExpirationMs,
-      maxOpenFiles: options.maxOpenFiles,
-      overwritesLentBytes: options.overwritesLentBytes,
+      ...options,
       onCheckpointsChanged: () => this.#tasks.scheduleCheckpoints(),
       onRecoveryPointDecreased: () => {
         this.#tasks.checkpointNow(RECOVERY_POINT_FILE);

@@ -188,9 +188,9 @@ export class DataFile {
 
   /** Undefined if this thread should write the bytes. */
   #queueFor(file: DiskFile, bytes: number, background?: BackgroundWrites): WriteQueue | undefined {
-    const isPreferred = background !== undefined && file.prefersBackground?.(bytes) === true;
+    const isPreferred = background?.isPreferred(file, bytes) === true;
     if (this.#queue !== undefined && this.#queue.unwrittenFrom < this.#size) return this.#queue;
-    if (this.#foregroundAppendsLeft > 0) {
+    if (this.#foregroundAppendsLeft > 0 && background?.mode !== 'always') {
       this.#foregroundAppendsLeft--;
       return undefined;
     }

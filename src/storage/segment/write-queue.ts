@@ -9,6 +9,9 @@ import { BufferPool } from '../../protocol/buffer-pool';
 const MAX_BYTES = 16 * 1024 * 1024;
 const MAX_WRITE_BYTES = 4 * 1024 * 1024;
 
+/** `ottla.background.writes` */
+export type BackgroundWriteMode = 'auto' | 'always' | 'never';
+
 /** What the queues of all logs share. */
 export class BackgroundWrites {
   /** For the copies of the batches. */
@@ -16,8 +19,17 @@ export class BackgroundWrites {
   readonly #running = new Set<Promise<void>>();
 
   /** `overwrites` is that of `BufferPoolOptions`. */
-  constructor(overwrites: boolean) {
+  constructor(
+    overwrites: boolean,
+    readonly mode: BackgroundWriteMode = 'auto',
+  ) {
     this.buffers = new BufferPool({ overwrites });
+  }
+
+  /** Whether another thread should write an append of this size to the file. */
+  isPreferred(file: DiskFile, bytes: number): boolean {
+    if (this.mode === 'auto') return file.prefersBackground?.(bytes) === true;
+    return this.mode === 'always' && file.writeInBackground !== undefined;
   }
 
   /** `waitingBytes` already wait for the same write. */
