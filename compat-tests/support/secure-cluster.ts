@@ -68,7 +68,7 @@ export async function startSecureCluster(
     await formatOttla(file, 'three-secure-nodes-000', ...users);
     files.push(file);
   }
-  const nodes = await Promise.all(files.map(startOttlaNode));
+  const nodes = await Promise.all(files.map((file) => startOttlaNode(file)));
   return {
     stop: async () => {
       await Promise.all(nodes.map((node) => node.stop()));

@@ -1,6 +1,7 @@
 /** What can happen to a log while another thread writes its last batches. */
 import { StorageError } from '../../../src/storage/errors';
 import { APPENDS_AFTER_CATCHING_UP } from '../../../src/storage/segment/data-file';
+import { BackgroundWrites } from '../../../src/storage/segment/write-queue';
 import { FaultyDisk } from '../faulty-disk';
 import { batchBy, batchOf, offsetsOf, PARTITION_PATH, range, StorageFixture } from '../support';
 
@@ -135,3 +136,20 @@ test('closing fails if the write fails', async () => {
   await failed;
   expect(log.flushedEndOffset).toBe(0);
 });
+
+test.each([
+  ['auto', [false, true]],
+  ['always', [true, true]],
+  ['never', [false, false]],
+] as const)(
+  'ottla.background.writes=%s decides for an idle and a busy broker',
+  (mode, expected) => {
+    const disk = new FaultyDisk();
+    const file = disk.open('/file', 'create');
+    const choices = [false, true].map((isBusy) => {
+      disk.prefersBackground = isBusy;
+      return new BackgroundWrites(false, mode).isPreferred(file, 100);
+    });
+    expect(choices).toEqual(expected);
+  },
+);
