@@ -4,7 +4,7 @@ import { performance } from 'node:perf_hooks';
 /** For a shorter write, waking a thread costs about as much as the write. */
 const MIN_BACKGROUND_BYTES = 32 * 1024;
 /** The event loop is busy if it waits for less than this part of its time. */
-const BUSY_IDLE_SHARE = 0.1;
+const BUSY_IDLE_SHARE = 0.35;
 /**
  * A single client that waits for each response can keep the event loop busy too, but a thread only
  * delays it. So after a few writes during which no other one came, many stay on the event loop.

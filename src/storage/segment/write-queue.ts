@@ -6,8 +6,8 @@ import type { DiskFile } from '../../platform/platform';
 import { BufferPool } from '../../protocol/buffer-pool';
 
 /** The most bytes that wait in all files together, and for the next write of one file. */
-const MAX_BYTES = 16 * 1024 * 1024;
-const MAX_WRITE_BYTES = 4 * 1024 * 1024;
+const MAX_BYTES = 64 * 1024 * 1024;
+const MAX_WRITE_BYTES = 16 * 1024 * 1024;
 
 /** `ottla.background.writes` */
 export type BackgroundWriteMode = 'auto' | 'always' | 'never';

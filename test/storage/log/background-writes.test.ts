@@ -85,8 +85,8 @@ test('a segment is complete before the next one starts', async () => {
 
 test('only a limited number of bytes waits', async () => {
   const { fixture, append } = await writing();
-  for (let count = 0; count < 8; count++) append(batchOf(1, 1000, { valueBytes: 1_000_000 }));
-  expect(fixture.context.backgroundWrites.buffers.allocatedBytes).toBeLessThan(5 * 2 ** 20);
+  for (let count = 0; count < 24; count++) append(batchOf(1, 1000, { valueBytes: 1_000_000 }));
+  expect(fixture.context.backgroundWrites.buffers.allocatedBytes).toBeLessThan(17 * 2 ** 20);
 });
 
 test('a failed write takes the folder offline, and nothing more is written or counts', async () => {
