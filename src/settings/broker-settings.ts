@@ -1150,7 +1150,7 @@ const ROWS = [
     'they are needed.', { valid: atLeast(1) }),
   string('ottla.background.writes', 'auto', 'low',
     'Whether [other threads](decisions/background-writes.md) write the batches of clients. With ' +
-    '`auto`, they write large ones while the broker is busy.',
+    '`auto`, they write large ones while the broker is busy. The others are `always` and `never`.',
     { valid: oneOf('auto', 'always', 'never') }),
   int('ottla.zero.copy.min.bytes', '131072', 'low',
     'If a response has at least this many bytes of a partition, they are sent without a copy; ' +
