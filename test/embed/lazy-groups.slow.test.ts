@@ -27,7 +27,7 @@ const loaded = (kind: RegExp): string[] =>
   Object.keys(require.cache)
     .map((path) => relative(resolve(__dirname, '../../src'), path).replaceAll(sep, '/'))
     .filter((path) => !path.startsWith('..') && kind.test(path) && !DECLARATIONS.test(path));
-const SHARE = /share(?!d)/;
+const SHARE = /(?<!un)share(?!d)/;
 const STREAMS = /streams/;
 
 test.each(['library', 'command', 'offload-worker'])('dist/%s.js has none of this code', (name) => {

@@ -29,6 +29,8 @@ async function start(options: Partial<ClusterOptions> = {}) {
   });
   const client = clientOf(cluster.broker(2));
   await cluster.outcome(createTopics(client, [{ topic: 'orders', replicas: [[2], [3]] }]));
+  // At the client's first request, broker 2 may not have known broker 3 yet.
+  await cluster.outcome(client.metadata([]));
   return { cluster, client };
 }
 
