@@ -1,6 +1,10 @@
 import fc from 'fast-check';
 import { computeTargets } from '../../src/group/consumer/assignors/compute';
-import type { AssignorMember, AssignorTopic } from '../../src/group/consumer/assignors/input';
+import {
+  type AssignorTopic,
+  inputOf,
+  type MemberWithTarget,
+} from '../../src/group/consumer/assignors/input';
 import { keysOf, topicIdOf } from '../../src/group/epochs/partitions';
 
 const range = (count: number): number[] => Array.from({ length: count }, (_, index) => index);
@@ -16,8 +20,8 @@ const topicsOf = (counts: readonly number[], racks: readonly string[] = []): Ass
 const member = (
   id: number,
   topics: readonly AssignorTopic[],
-  more: Partial<AssignorMember> = {},
-): AssignorMember => ({
+  more: Partial<MemberWithTarget> = {},
+): MemberWithTarget => ({
   memberId: `m${id}`,
   instanceId: null,
   rackId: null,
@@ -29,19 +33,19 @@ const member = (
 /** The members with their new targets. */
 function assign(
   topics: readonly AssignorTopic[],
-  members: readonly AssignorMember[],
+  members: readonly MemberWithTarget[],
   assignor = 'uniform',
-): AssignorMember[] {
+): MemberWithTarget[] {
   const targets = new Map(
-    computeTargets({ assignor, topics, members }).map((one) => [one.memberId, one.target]),
+    computeTargets(inputOf(assignor, topics, members)).map((one) => [one.memberId, one.target]),
   );
   return members.map((one) => ({ ...one, target: targets.get(one.memberId) ?? one.target }));
 }
 
-const owned = (one: AssignorMember | undefined): string[] => keysOf(one?.target ?? []);
+const owned = (one: MemberWithTarget | undefined): string[] => keysOf(one?.target ?? []);
 
 /** The partitions that members lose. Both lists start with the same members. */
-const lost = (before: readonly AssignorMember[], after: readonly AssignorMember[]): string[] =>
+const lost = (before: readonly MemberWithTarget[], after: readonly MemberWithTarget[]): string[] =>
   before.flatMap((one, at) => owned(one).filter((key) => !owned(after[at]).includes(key)));
 
 const counts = fc.array(fc.integer({ min: 1, max: 20 }), { minLength: 1, maxLength: 4 });
@@ -56,7 +60,7 @@ test.each(['uniform', 'range'])(
   (assignor) => {
     fc.assert(
       fc.property(fc.array(fc.tuple(counts, wishes), { maxLength: 4 }), (rounds) => {
-        let members: AssignorMember[] = [];
+        let members: MemberWithTarget[] = [];
         for (const [sizes, wanted] of rounds) {
           const topics = topicsOf(sizes, ['a', 'b']);
           const next = wanted.map(({ topics: bits, rackId }, id) =>
@@ -78,7 +82,7 @@ test.each(['uniform', 'range'])(
           expect(
             members.flatMap((one) => owned(one).filter((key) => !one.topics.has(topicIdOf(key)))),
           ).toEqual([]);
-          expect(computeTargets({ assignor, topics, members })).toEqual([]);
+          expect(computeTargets(inputOf(assignor, topics, members))).toEqual([]);
         }
       }),
     );
@@ -90,7 +94,7 @@ describe('uniform', () => {
     fc.assert(
       fc.property(counts, wishes, (sizes, wanted) => {
         const topics = topicsOf(sizes);
-        let members: AssignorMember[] = [];
+        let members: MemberWithTarget[] = [];
         for (const [id, { topics: bits }] of wanted.entries()) {
           members = assign(topics, [
             ...members,
@@ -143,7 +147,7 @@ describe('uniform', () => {
 
   test('gives members that join one by one the partitions of their racks', () => {
     const topics = topicsOf([6], ['a', 'b', 'c']);
-    let members: AssignorMember[] = [];
+    let members: MemberWithTarget[] = [];
     for (const [id, rackId] of ['c', 'a', 'b'].entries()) {
       members = assign(topics, [...members, member(id, topics, { rackId })]);
     }

@@ -3,7 +3,7 @@
 import { assignorNames } from '../../settings/group-settings';
 import { hashOf } from '../epochs/target-assignment';
 import type { EpochGroupUpdate } from '../epochs/update';
-import type { AssignorInput, AssignorTopic } from './assignors/input';
+import { type AssignorInput, type AssignorTopic, inputOf } from './assignors/input';
 import type { ConsumerGroup } from './group';
 
 type Update = EpochGroupUpdate<ConsumerGroup>;
@@ -43,7 +43,7 @@ export function assignorInput(update: Update): AssignorInput {
     subscriptions.set(key, topics);
     return { memberId, instanceId, rackId, topics, target: group.targets.get(memberId) };
   });
-  return { assignor: assignorOf(update), topics: topicsToAssign(update), members };
+  return inputOf(assignorOf(update), topicsToAssign(update), members);
 }
 
 /** The work grows with the partitions, and with the pairs of members and topics. */

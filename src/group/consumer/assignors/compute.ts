@@ -9,22 +9,11 @@ import { assignRanges } from './range';
 import { assignUniformly } from './uniform';
 
 export function computeTargets(input: AssignorInput): NewTargets<PartitionList> {
-  const owners = previousOwners(input);
+  const owners = new Map(Array.from(input.previous, ([id, ofTopic]) => [id, ofTopic.slice()]));
   const assign = input.assignor === 'range' ? assignRanges : assignUniformly;
   assign(input, owners);
   checkOwners(input, owners);
-  const targets = targetsOf(owners);
-  return input.members.flatMap((member) => {
-    const { memberId, instanceId } = member;
-    const target = targets.get(member) ?? [];
-    const isSame =
-      member.target !== undefined &&
-      countOf(member.target) === countOf(target) &&
-      member.target.every(({ topicId, partitions }) =>
-        partitions.every((partition) => owners.get(topicId)?.[partition] === member),
-      );
-    return isSame ? [] : [{ memberId, instanceId, target }];
-  });
+  return targetsOf(changedMembers(input, owners), owners);
 }
 
 export const computeTargetsTask = { name: 'compute-targets', work: computeTargets };
@@ -40,36 +29,37 @@ function checkOwners({ topics, members }: AssignorInput, owners: Owners): void {
   }
 }
 
-/** Leaves out partitions that no longer exist, and owners that no longer subscribe to them. */
-function previousOwners({ topics, members }: AssignorInput): Owners {
-  const names = new Map(topics.map(({ id, name }) => [id, name]));
-  const owners: Owners = new Map(
-    topics.map(({ id, partitionCount }) => [id, new Array(partitionCount).fill(undefined)]),
-  );
-  for (const member of members) {
-    for (const { topicId, partitions } of member.target ?? []) {
-      const ofTopic = owners.get(topicId);
-      if (ofTopic === undefined || !member.topics.has(names.get(topicId) ?? '')) continue;
-      for (const partition of partitions) if (partition in ofTopic) ofTopic[partition] = member;
-    }
-  }
-  return owners;
-}
-
-function targetsOf(owners: Owners): ReadonlyMap<AssignorMember, PartitionList> {
-  const targets = new Map<AssignorMember, { topicId: Uuid; partitions: number[] }[]>();
+/** A target stays the same if the member gets no new partition and keeps as many as it had. */
+function changedMembers({ members, previous }: AssignorInput, owners: Owners): AssignorMember[] {
+  const kept = new Map<AssignorMember, number>();
+  const gaining = new Set<AssignorMember>();
   for (const [topicId, ofTopic] of owners) {
+    const before = previous.get(topicId);
     ofTopic.forEach((member, partition) => {
       if (member === undefined) return;
-      const target = targets.get(member) ?? [];
+      if (member === before?.[partition]) kept.set(member, (kept.get(member) ?? 0) + 1);
+      else gaining.add(member);
+    });
+  }
+  return members.filter((one) => gaining.has(one) || one.targetSize !== (kept.get(one) ?? 0));
+}
+
+function targetsOf(members: readonly AssignorMember[], owners: Owners): NewTargets<PartitionList> {
+  const targets = new Map<AssignorMember, { topicId: Uuid; partitions: number[] }[]>(
+    members.map((member) => [member, []]),
+  );
+  for (const [topicId, ofTopic] of owners) {
+    ofTopic.forEach((member, partition) => {
+      const target = member && targets.get(member);
+      if (target === undefined) return;
       const last = target.at(-1);
       if (last?.topicId === topicId) last.partitions.push(partition);
       else target.push({ topicId, partitions: [partition] });
-      targets.set(member, target);
     });
   }
-  return targets;
+  return Array.from(targets, ([{ memberId, instanceId }, target]) => ({
+    memberId,
+    instanceId,
+    target,
+  }));
 }
-
-const countOf = (list: PartitionList): number =>
-  list.reduce((count, { partitions }) => count + partitions.length, 0);

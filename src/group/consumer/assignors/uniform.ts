@@ -40,6 +40,8 @@ interface Partition {
   readonly previous: Share | undefined;
 }
 
+const NO_RACKS: readonly string[] = [];
+
 export const assignUniformly: Assignor = (input, owners) => {
   const loads = new Map<AssignorMember, Load>(
     input.members.map((member) => [member, { total: 0, shares: [] }]),
@@ -70,7 +72,7 @@ function poolsOf(
     pools.set(key, pool);
     owners.get(topicId)?.forEach((owner, index) => {
       const previous = owner && pool.shares.get(owner);
-      pool.partitions.push({ topicId, index, racks: racks[index] ?? [], previous });
+      pool.partitions.push({ topicId, index, racks: racks[index] ?? NO_RACKS, previous });
       if (previous === undefined) return;
       previous.previous += 1;
       changeQuota(previous, 1);
@@ -157,8 +159,9 @@ function choosePartitions(pool: Pool, owners: Owners): void {
   const growing = new Set(
     shares.filter((one) => one.quota > one.previous).map(({ member }) => member.rackId),
   );
-  const isWanted = ({ racks }: Partition): number => Number(racks.some((one) => growing.has(one)));
-  let open = pool.partitions.sort((a, b) => isWanted(a) - isWanted(b) || a.index - b.index);
+  const isWanted = ({ racks }: Partition): boolean => racks.some((one) => growing.has(one));
+  const sorted = pool.partitions.sort((a, b) => a.index - b.index);
+  let open = sorted.filter((one) => !isWanted(one)).concat(sorted.filter(isWanted));
 
   const offerTo = (choose: (partition: Partition) => Share | undefined): void => {
     open = open.filter((partition) => {
@@ -177,7 +180,8 @@ function choosePartitions(pool: Pool, owners: Owners): void {
 
 /** Has only the racks with replicas. To other members, all partitions are equally close. */
 function sharesByRack(pool: Pool, shares: readonly Share[]): ReadonlyMap<string, Share[]> {
-  const racks = new Set(pool.partitions.flatMap((partition) => partition.racks));
+  const racks = new Set<string>();
+  for (const partition of pool.partitions) for (const rack of partition.racks) racks.add(rack);
   return new Map(
     Array.from(racks, (rack) => [rack, shares.filter(({ member }) => member.rackId === rack)]),
   );
