@@ -29,6 +29,8 @@ const ALWAYS_READ = 500;
 const MAX_READ_MS = 10;
 /** A request may load this much from the disk, even if its response is smaller. */
 const MIN_LOAD_BYTES = 8 * 1024 * 1024;
+/** To look at more partitions twice would make the turn too long. */
+const MAX_LOADED_PARTITIONS = 5000;
 
 interface ReadOptions extends Pick<ReadRequest, 'upTo' | 'isLeaderRequired'> {
   readonly replicaId: NodeId;
@@ -79,7 +81,8 @@ export class PartitionReader {
     let remainingBytes = Math.max(2 * this.#maxBytes, MIN_LOAD_BYTES);
     let loads: Promise<unknown>[] | undefined;
     let index = 0;
-    for (; index < partitions.length && remainingBytes > 0; index++) {
+    const count = Math.min(partitions.length, MAX_LOADED_PARTITIONS);
+    for (; index < count && remainingBytes > 0; index++) {
       const wanted = partitions[index] as FetchRequestPartition;
       const partition = this.find(wanted);
       const log = typeof partition === 'number' ? undefined : partition.log;
