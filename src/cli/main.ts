@@ -1,8 +1,9 @@
 /** The command `ottla`. `launcher.ts` loads and calls it. */
+
+import { KAFKA_TOOLS } from '../kafka-tools';
 import type { ImportYargs } from './commands';
 import { startCommand } from './commands/start';
 import { parseStart } from './commands/start-options';
-import { KAFKA_TOOLS } from './kafka-tools';
 import { reportFailure } from './output';
 
 // image/build/layout.sh creates a link for each tool.
@@ -24,12 +25,14 @@ async function run(args: readonly string[], importYargs: ImportYargs): Promise<v
     return;
   }
   if (args[0] === 'container') {
-    const container: typeof import('./container/command') = require('./container/command');
+    const container: typeof import('../image/command') = require('../image/command');
     await container.containerCommand(args.slice(1));
     return;
   }
   if (args[0] === 'rpk') {
-    const { startAsRedpanda }: typeof import('./redpanda/start') = require('./redpanda/start');
+    const {
+      startAsRedpanda,
+    }: typeof import('../image/redpanda/start') = require('../image/redpanda/start');
     if (await startAsRedpanda(args)) return;
   }
   if (args[0] === 'exec' && args[1] !== '--help') {
@@ -40,7 +43,7 @@ async function run(args: readonly string[], importYargs: ImportYargs): Promise<v
   const name = args[0]?.replace(/\.sh$/, '') ?? '';
   const loadTool = KAFKA_TOOLS[name];
   if (loadTool !== undefined && Object.hasOwn(KAFKA_TOOLS, name)) {
-    const { toolCommand }: typeof import('./kafka-tools/run') = require('./kafka-tools/run');
+    const { toolCommand }: typeof import('../kafka-tools/run') = require('../kafka-tools/run');
     await toolCommand(name, loadTool(), args.slice(1));
     return;
   }

@@ -9,9 +9,9 @@ import { PRODUCE } from '../../src/cli/admin/produce';
 import { type CommonArgs, runAdmin } from '../../src/cli/admin/run';
 import { TOPICS } from '../../src/cli/admin/topics';
 import { USERS } from '../../src/cli/admin/users';
-import { KAFKA_TOOLS } from '../../src/cli/kafka-tools';
-import { runTool } from '../../src/cli/kafka-tools/run';
-import type { Tool } from '../../src/cli/kafka-tools/tool';
+import { KAFKA_TOOLS } from '../../src/kafka-tools';
+import { runTool } from '../../src/kafka-tools/run';
+import type { Tool } from '../../src/kafka-tools/tool';
 import { COMMAND, Workplace } from './command';
 
 const place = new Workplace();

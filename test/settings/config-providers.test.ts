@@ -2,8 +2,8 @@
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { clientOf } from '../../src/cli/admin/run';
 import { clientAccess } from '../../src/cli/client-files';
-import { readCompose, singleNodeSetup } from '../../src/cli/compose';
 import { nodeSetup } from '../../src/cli/start/properties';
+import { readCompose, singleNodeSetup } from '../../src/compose';
 import { startBroker, startCluster } from '../../src/index';
 import { nodeFiles, nodePlatform } from '../../src/platform/node';
 import { resolvePlaceholders } from '../../src/settings/config-providers';

@@ -2,12 +2,12 @@
 import { connect, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import { errorMessage, systemErrorCode } from '../../base/system-error';
+import { keepTrying } from '../../kafka-tools/connection';
 import { ApiVersions } from '../../protocol/apis/api-versions';
 import { encodeBytes } from '../../protocol/codec/codec';
 import { writeRequestFrame } from '../../protocol/header';
 import { text } from '../admin/command';
 import { COMMON_OPTIONS, parseAddress } from '../admin/run';
-import { keepTrying } from '../kafka-tools/connection';
 import { ExitError, FAILED, printLine, USAGE } from '../output';
 import { itemsOf } from '../start/lists';
 import { wholeNumber } from './start-options';

@@ -51,7 +51,7 @@ async function runNodes(options: StartOptions): Promise<void> {
     singleNodeSetup,
     startClusters,
     readyLines,
-  }: typeof import('../compose') = require('../compose');
+  }: typeof import('../../compose') = require('../../compose');
   const file = await readCompose(options, process.env, platform.log);
   if (file.isSingleNode)
     return runNode(options, await singleNodeSetup(file, options, platform.log), platform);

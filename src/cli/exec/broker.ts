@@ -54,7 +54,7 @@ export async function startForCommand(
     singleNodeSetup,
     sharedSetup,
     startClusters,
-  }: typeof import('../compose') = require('../compose');
+  }: typeof import('../../compose') = require('../../compose');
   const file = await readCompose(options, process.env, log);
   if (file.isSingleNode && (nodes ?? 1) === 1) {
     return startOne(options, await singleNodeSetup(file, options, log), platform);

@@ -113,7 +113,7 @@ const isForKafka = ({ env }: StartOptions, file: Properties): boolean =>
 function topicsToCreate(options: StartOptions, variables: NodeJS.ProcessEnv): TopicOptions[] {
   const topics = topicsOf(options.topics);
   if (options.env !== true) return topics;
-  const ofImage: typeof import('../container/topics') = require('../container/topics');
+  const ofImage: typeof import('../../image/topics') = require('../../image/topics');
   const all = [...ofImage.withoutReplicas(ofImage.topicsToCreate(variables)), ...topics];
   return [...new Map(all.map((one) => [one.topic, one])).values()];
 }
@@ -196,7 +196,7 @@ async function readSources(
   const providers = new ConfigProviders(all, { files: nodeFiles, variables });
   const [file, set] = [providers.resolveAll(inFile), providers.resolveAll(inSet)];
   if (options.env !== true) return { file, existing: file, set };
-  const { translate }: typeof import('../container/translate') = require('../container/translate');
+  const { translate }: typeof import('../../image/translate') = require('../../image/translate');
   const { outsideContainer }: typeof import('./outside-container') = require('./outside-container');
   // No port is published here, so the old settings for one listener mean the advertised port.
   const own = { ...variables, KAFKA_PORT: variables.KAFKA_ADVERTISED_PORT };
@@ -206,7 +206,7 @@ async function readSources(
 }
 
 function environmentSettings(variables: NodeJS.ProcessEnv): Properties {
-  const ofImage: typeof import('../container/variables') = require('../container/variables');
+  const ofImage: typeof import('../../image/variables') = require('../../image/variables');
   return ofImage.variablesAsSettings(variables);
 }
 

@@ -1,0 +1,197 @@
+/** Finds the services that run a node of Kafka or Redpanda, their settings, and their clusters. */
+import { existsSync } from 'node:fs';
+import { posix } from 'node:path';
+import { isLoopback } from '../base/addresses';
+import { settingsOf } from '../cli/commands/start-options';
+import { readProperties } from '../cli/properties-file';
+import { itemsOf } from '../cli/start/lists';
+import { redpandaNode, rpkWords, startFlags } from '../image/redpanda/settings';
+import { translate } from '../image/translate';
+import type { Logger } from '../platform/platform';
+import type { Properties } from '../settings/settings';
+import type { TopicOptions } from '../testing/types';
+import type { Service } from './file';
+import { blaming, checkIdentity, checkUnset } from './mistakes';
+import { mountedPath } from './mounts';
+import { type Call, callsOf } from './shell';
+import { UNKNOWN } from './shell-words';
+import type { Variables } from './variables';
+
+export interface ComposeNode {
+  readonly service: Service;
+  readonly variables: Variables;
+  /** As they are in the container, but without its data folders. */
+  readonly properties: Properties;
+  /** Those of `KAFKA_CREATE_TOPICS`. */
+  readonly topics: readonly TopicOptions[];
+  /** The controllers, ZooKeeper servers or seeds that it names. */
+  readonly peers: readonly string[];
+  readonly notes: readonly string[];
+}
+
+const BROKER_IMAGE =
+  /(^|\/)(ottla|kafka|kafka-native|cp-(enterprise-)?kafka|cp-server|confluent-local)([:@]|$)/;
+const REDPANDA_IMAGE = /(^|\/)redpanda([:@]|$)/;
+const BROKER_VARIABLE =
+  /^KAFKA_(CFG_)?(PROCESS_ROLES|(ADVERTISED_)?LISTENERS|ADVERTISED_HOST_NAME)$/;
+const START_PROGRAM = /^(run|launch|kafka-server-start|start-kafka|(.*[-_])?entrypoint|ottla)$/;
+const CLIENT_PROGRAM = /^(kafka-(?!storage)|rpk$|sleep$|tail$)/;
+/** These are paths in the container. On this machine, they could hold the data of a real Kafka. */
+const FOLDER_SETTINGS = ['log.dirs', 'log.dir', 'metadata.log.dir'];
+
+export const isZookeeper = ({ name, image }: Service): boolean =>
+  /zookeeper/i.test(`${name} ${image.replace(/:[^/]*$/, '')}`) || /^(zk|zoo)[-_]?\d*$/.test(name);
+
+/** Empty if there is none. */
+export function findBrokers(services: readonly Service[]): Service[] {
+  const all = services.map((service) => {
+    const calls = callsOf(service, service.command);
+    const runs = (pattern: RegExp) => calls.some(({ program }) => pattern.test(program));
+    // A container that creates topics has the same image, and often the same variables.
+    const starts = service.command.length === 0 || runs(START_PROGRAM);
+    const hasVariables = Object.keys(service.variables).some((name) => BROKER_VARIABLE.test(name));
+    return {
+      service,
+      isRedpanda: redpandaFlags(service) !== undefined,
+      hasImage: BROKER_IMAGE.test(service.image),
+      isConfigured: hasVariables && (starts || !runs(CLIENT_PROGRAM)),
+      starts: starts && !isZookeeper(service),
+    };
+  });
+  // An application can share its `env_file` with the broker. So only the best matches count.
+  const kinds = [
+    all.filter(({ hasImage, isConfigured }) => hasImage && isConfigured),
+    all.filter(({ isConfigured }) => isConfigured),
+    all.filter(({ hasImage, starts }) => hasImage && starts),
+  ];
+  const surest = kinds.find((kind) => kind.length > 0) ?? [];
+  return all.filter((one) => one.isRedpanda || surest.includes(one)).map(({ service }) => service);
+}
+
+/** Undefined unless the service starts Redpanda. */
+function redpandaFlags(service: Service): string[] | undefined {
+  const { image, command } = service;
+  const isRedpanda = REDPANDA_IMAGE.test(image);
+  if (command.length === 0) return isRedpanda ? [] : undefined;
+  return callsOf(service, command)
+    .map(({ program, args }) => (program === 'entrypoint' ? args : [program, ...args]))
+    .filter((words) => isRedpanda || rpkWords(words).includes('redpanda'))
+    .map(startFlags)
+    .find((flags) => flags !== undefined);
+}
+
+/** `overriding` are variables of the shell. Throws an Error that names the service. */
+export function readNode(service: Service, overriding: Variables, log: Logger): ComposeNode {
+  return blaming(service, () => {
+    const [problem] = service.problems;
+    if (problem !== undefined) throw new Error(problem);
+    const locate = (path: string) => mountedPath(service.mounts, path);
+    const flags = redpandaFlags(service);
+    if (flags === undefined) return kafkaNode(service, overriding, log);
+    const { variables } = service;
+    const { properties, seeds, notes } = redpandaNode(flags, { variables, locate });
+    return {
+      service,
+      variables,
+      properties,
+      topics: [],
+      peers: seeds.map(({ host }) => host),
+      notes,
+    };
+  });
+}
+
+function kafkaNode(service: Service, overriding: Variables, log: Logger): ComposeNode {
+  const notes = checkUnset(service);
+  const locate = (path: string) =>
+    mountedPath(service.mounts, posix.resolve(service.workingFolder, path));
+  const calls = callsOf(service, service.command);
+  const start = calls.filter(({ program }) => START_PROGRAM.test(program)).at(-1);
+  const isKnown = ([name, value = '']: readonly [string, string | undefined]): boolean => {
+    if (!value.includes(UNKNOWN)) return true;
+    notes.push(
+      `ottla does not run its command, so it does not know the value that ${name} gets there.`,
+    );
+    return false;
+  };
+  const exported = Object.entries(start?.exported ?? {}).filter(([name]) =>
+    /^KAFKA_|^CLUSTER_ID$/.test(name),
+  );
+  const variables = withoutCommands({
+    ...service.variables,
+    ...Object.fromEntries(exported.filter(isKnown)),
+    ...overriding,
+  });
+  const [path, ...rest] = start?.program === 'kafka-server-start' ? start.args : [];
+  const file = path === undefined ? undefined : locate(path);
+  const overrides = [
+    ...settingsOf(
+      rest.filter((word) => word.includes('=')),
+      '--override',
+    ),
+  ];
+  const {
+    properties: all,
+    topics,
+    zookeeper = '',
+  } = translate(
+    {
+      variables,
+      locate,
+      file: file !== undefined && existsSync(file) ? readProperties(file) : undefined,
+      overrides: new Map([...overrides, ...scramUsers(calls)].filter(isKnown)),
+    },
+    log,
+  );
+  checkIdentity(all);
+  const properties = new Map([...all].filter(([name]) => !FOLDER_SETTINGS.includes(name)));
+  const controllers = ['controller.quorum.voters', 'controller.quorum.bootstrap.servers'].flatMap(
+    (name) => itemsOf(all.get(name)),
+  );
+  const [servers, root = ''] = zookeeper.split(/(?=\/.)/);
+  const peers = (all.has('process.roles') ? controllers : itemsOf(servers)).flatMap((address) => {
+    const [host = '', port] = address.replace(/^\d+@/, '').split(':');
+    if (!isLoopback(host)) return host + root;
+    return service.isOnHostNetwork ? `localhost:${port}${root}` : [];
+  });
+  return { service, variables, properties, topics, peers, notes };
+}
+
+/**
+ * wurstmeister/kafka runs commands that find the host and the published port. Outside a container
+ * they must not run, and the answers are known. `addresses.ts` corrects the port.
+ */
+function withoutCommands(variables: Variables): Variables {
+  const answered = (value = '') =>
+    value.replaceAll('_{HOSTNAME_COMMAND}', 'localhost').replaceAll('_{PORT_COMMAND}', '0');
+  return Object.fromEntries(
+    Object.entries(variables).map(([name, value]) => [name, answered(value)]),
+  );
+}
+
+/** The users of `kafka-storage format --add-scram`. */
+function scramUsers(calls: readonly Call[]): [string, string][] {
+  const users = calls
+    .filter(({ program }) => program === 'kafka-storage')
+    .flatMap(({ args }) =>
+      args.filter((_word, at) => ['--add-scram', '-S'].includes(args[at - 1] ?? '')),
+    );
+  return users.length === 0 ? [] : [['ottla.format.add.scram', users.join('\n')]];
+}
+
+/** Nodes belong to one cluster if one names the other, or if both name the same peer. */
+export function clustersOf<Node extends ComposeNode>(nodes: readonly Node[]): Node[][] {
+  const names = (one: ComposeNode, other: ComposeNode): boolean =>
+    one.peers.some((peer) => other.peers.includes(peer) || other.service.hosts.includes(peer));
+  const clusters: Node[][] = [];
+  for (const first of nodes) {
+    if (clusters.flat().includes(first)) continue;
+    const members = new Set([first]);
+    for (const member of members) {
+      for (const other of nodes)
+        if (names(member, other) || names(other, member)) members.add(other);
+    }
+    clusters.push(nodes.filter((node) => members.has(node)));
+  }
+  return clusters;
+}

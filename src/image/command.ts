@@ -1,0 +1,141 @@
+/**
+ * `ottla container [FILE.properties] [--override key=value …]`: runs the node of a container. The
+ * start scripts of all images end in this command. `--write FILE` only writes the settings.
+ */
+import { rmSync, writeFileSync } from 'node:fs';
+import { hostname } from 'node:os';
+import type { KafkaNode } from '../broker/node';
+import { type StartNodeOptions, startNode } from '../broker/start-node';
+import { workerFile } from '../broker/worker-file';
+import { holdingProcess } from '../cli/commands/start';
+import { settingsOf } from '../cli/commands/start-options';
+import { ExitError, printLine, USAGE } from '../cli/output';
+import { readProperties, writeProperties } from '../cli/properties-file';
+import { exitOnFailure, stopOnSignals } from '../cli/signals';
+import { hasOtherNodes, merge } from '../cli/start/lists';
+import { localHost } from '../cli/start/prepare-node';
+import { nodePlatform } from '../platform/node';
+import type { Logger } from '../platform/platform';
+import { preferFastestCrc32c } from '../protocol/records/crc32c';
+import { completeNode } from './complete-node';
+import { httpLogLines, openContainerPort } from './http-port';
+import { hasTlsListener } from './listeners';
+import { logLevelIn, logLine, readyLines, warnOfMissingParts } from './log-lines';
+import { runInitScripts, withResultsOfCommands } from './scripts';
+import { type ContainerTopic, createTopics, createTopicsLater, withoutReplicas } from './topics';
+import { startInTopology } from './topology';
+import { type Container, translate } from './translate';
+import { variablesAsSettings } from './variables';
+import { standInCommand } from './zookeeper/command';
+import { isZooKeeper } from './zookeeper/role';
+
+const USAGE_LINE = 'ottla container [FILE.properties] [--override key=value …] [--write FILE]';
+
+export async function containerCommand(
+  args: readonly string[],
+  environment = process.env,
+): Promise<void> {
+  const { file, overrides, target } = parseArguments(args);
+  const isPlainStart = file === undefined && target === undefined;
+  if (isPlainStart && isZooKeeper(environment)) return standInCommand(environment);
+  const platform = nodePlatform({
+    // The start that follows `--write` has the same warnings.
+    level: target === undefined ? logLevelIn(environment) : 'error',
+    write: (level, event, fields) => printLine(logLine(level, event, fields)),
+    workerFile,
+  });
+  const { log } = platform;
+  const signals = stopOnSignals();
+  // If nobody reads the lines any more, they are lost, but the broker goes on.
+  process.stdout.on('error', () => undefined);
+  const variables = await withResultsOfCommands(environment, log);
+  const containerNow = (): Container => ({
+    variables,
+    locate: (path) => path,
+    // Kafka reads only a file that its command names, so the variables merely complete it.
+    file: file === undefined ? undefined : new Map(),
+    overrides: merge(file === undefined ? new Map() : readProperties(file), overrides),
+  });
+  if (target !== undefined) return writeSettings(target, containerNow(), log);
+
+  const { OTTLA_READY_FILE: readyFile } = environment;
+  // A container that is restarted can still have the file of its last run.
+  if (readyFile) rmSync(readyFile, { force: true });
+  await runInitScripts(variables);
+  warnOfMissingParts(variables, log);
+  const { properties: given, topics, zookeeper } = translate(containerNow(), log);
+
+  let created: KafkaNode | undefined;
+  const port = await openContainerPort(given, platform, () => created);
+  const onCreated = (node: KafkaNode) => {
+    created = node;
+    port?.onNodeCreated();
+  };
+  const running = await holdingProcess(() =>
+    startInTopology({
+      zookeeper,
+      given,
+      platform,
+      start: (properties) => start({ platform, properties, onCreated }, topics),
+    }),
+  );
+  exitOnFailure(running);
+  printLine([...httpLogLines(port), ...readyLines(running.node, running.properties)].join('\n'));
+  // With the id of the process, the health check notices when the node is gone.
+  if (readyFile) writeFileSync(readyFile, `${process.pid}\n`);
+  signals.nodeRuns(running);
+  preferFastestCrc32c();
+}
+
+/** The topics exist before the ports open, unless they need brokers that have not started yet. */
+async function start(
+  options: Pick<StartNodeOptions, 'platform' | 'properties' | 'onCreated'>,
+  topics: readonly ContainerTopic[],
+): Promise<KafkaNode> {
+  const { platform, properties } = options;
+  const { log } = platform;
+  let waiting = hasOtherNodes(properties) ? topics : withoutReplicas(topics);
+  const node = await startNode({
+    ...options,
+    // Certificates contain names, not the addresses that Docker chooses.
+    localHost: hasTlsListener(properties) ? hostname : localHost,
+    beforeClients: async (started) => {
+      waiting = await createTopics(started, waiting, log);
+    },
+  });
+  void createTopicsLater(node, waiting, platform);
+  const wanted = properties.get('ottla.format.cluster.id') ?? node.clusterId;
+  if (wanted !== node.clusterId) {
+    log.warn('the data folder keeps the cluster id that it has', { ignored: wanted });
+  }
+  return node;
+}
+
+/**
+ * For the script `configure` of cp-kafka. `kafka-storage format` reads the file, and so do clients
+ * in containers that run no broker. So it also has the variables that are settings of clients.
+ */
+async function writeSettings(target: string, container: Container, log: Logger): Promise<void> {
+  // cp-kafka requires this variable, so a container without a broker sets it to any word.
+  const { KAFKA_ADVERTISED_LISTENERS: advertised, ...others } = container.variables;
+  const variables = advertised?.includes('://') ? container.variables : others;
+  const { properties, zookeeper } = translate({ ...container, variables }, log);
+  const isKraft = zookeeper === undefined && properties.has('process.roles');
+  const own = isKraft ? await completeNode(properties, log) : properties;
+  writeProperties(target, merge(variablesAsSettings(variables), own));
+}
+
+/** The arguments are those of `kafka-server-start.sh`, and `--write`. Throws ExitError. */
+function parseArguments(args: readonly string[]) {
+  const words = args.flatMap((arg) => /^(--\w+)=(.*)$/s.exec(arg)?.slice(1) ?? [arg]);
+  const file = words[0]?.startsWith('-') ? undefined : words.shift();
+  const pairs: string[] = [];
+  let target: string | undefined;
+  while (words.length > 0) {
+    const [option, value] = words.splice(0, 2);
+    if (option === '--override' && value !== undefined) pairs.push(value);
+    else if (option === '--write' && value !== undefined) target = value;
+    else throw new ExitError(USAGE, `ottla: cannot use '${option}'. Usage: ${USAGE_LINE}`);
+  }
+  return { file, overrides: settingsOf(pairs, '--override'), target };
+}

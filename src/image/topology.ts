@@ -1,0 +1,53 @@
+/** Starts the node of a container alone, in a KRaft cluster, or in the place that ZooKeeper had. */
+import { errorMessage } from '../base/system-error';
+import type { KafkaNode } from '../broker/node';
+import { hasOtherNodes } from '../cli/start/lists';
+import { localHost } from '../cli/start/prepare-node';
+import type { Properties } from '../settings/settings';
+import { prepareClusterNode } from './cluster-node';
+import { completeNode } from './complete-node';
+import { ZooKeeperBroker, type ZooKeeperBrokerOptions } from './zookeeper/broker';
+import { namesBroker, readRole } from './zookeeper/role';
+import { StandIn } from './zookeeper/stand-in';
+
+export interface TopologyOptions extends Omit<ZooKeeperBrokerOptions, 'connect'> {
+  /** The value of `zookeeper.connect`. */
+  readonly zookeeper: string | undefined;
+}
+
+export interface RunningContainer extends Pick<KafkaNode, 'stop' | 'failed'> {
+  readonly node: KafkaNode;
+  readonly properties: Properties;
+}
+
+/** Resolves when the node is ready for clients. Rejects like `startNode`. */
+export async function startInTopology(options: TopologyOptions): Promise<RunningContainer> {
+  const { zookeeper, given, start, platform } = options;
+  if (zookeeper !== undefined && !given.has('process.roles')) {
+    return ZooKeeperBroker.start({ ...options, connect: zookeeper });
+  }
+  let properties = await completeNode(given, platform.log);
+  if (hasOtherNodes(properties) || properties.has('controller.quorum.bootstrap.servers')) {
+    const initialControllers = platform.variables.KAFKA_INITIAL_CONTROLLERS;
+    properties = await prepareClusterNode(properties, initialControllers, platform, localHost);
+  }
+  const standIn = namesBroker(given) ? undefined : await standInIfPossible(options);
+  const node = await start(properties).catch(async (error: unknown) => {
+    await standIn?.stop();
+    throw error;
+  });
+  return {
+    node,
+    properties,
+    failed: Promise.race([node.failed, standIn?.failed ?? node.failed]),
+    stop: (progress) => Promise.all([node.stop(progress), standIn?.stop()]).then(() => undefined),
+  };
+}
+
+/** Most such containers are only brokers, so they must start even if the port is in use. */
+function standInIfPossible({ platform }: TopologyOptions): Promise<StandIn | undefined> {
+  return StandIn.start({ ...readRole({}), adminPort: undefined }, platform).catch((error) => {
+    platform.log.warn('this container cannot replace ZooKeeper', { reason: errorMessage(error) });
+    return undefined;
+  });
+}

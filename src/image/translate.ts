@@ -1,0 +1,121 @@
+/**
+ * Turns the variables and mounted files of a container into settings, as the images of Apache,
+ * Confluent, Bitnami and wurstmeister do. It only reads, so it also works outside a container.
+ */
+
+import { ExitError, USAGE } from '../cli/output';
+import { readProperties } from '../cli/properties-file';
+import { hasOtherNodes, merge } from '../cli/start/lists';
+import { nodeFiles } from '../platform/node';
+import type { Logger } from '../platform/platform';
+import { ConfigProviders } from '../settings/config-providers';
+import { ignoredSecurityProblem } from '../settings/ignored-security';
+import { isKnownSetting, type Properties } from '../settings/settings';
+import { type Container, findFile, take } from './container';
+import { httpVariables } from './http-port';
+import { listenerNames, meantSetting, translateListeners } from './listeners';
+import { translateOtherVersions } from './other-versions';
+import { translateSasl } from './sasl';
+import { translateTls } from './tls';
+import { type ContainerTopic, topicsToCreate } from './topics';
+import { isForBitnami, settingNames, variablesAsSettings, withValuesOfFiles } from './variables';
+
+export type { Container } from './container';
+
+export interface Translation {
+  /** What the user has asked for, without placeholders and without the defaults of a node. */
+  readonly properties: Properties;
+  readonly topics: readonly ContainerTopic[];
+  /** The value of `zookeeper.connect`, which is not in `properties`. */
+  readonly zookeeper: string | undefined;
+}
+
+/** The default of apache/kafka. With it, all nodes of a compose file form one cluster. */
+export const DEFAULT_CLUSTER_ID = '5L6g3nShT-eMCtK--X86sw';
+
+/**
+ * `givenProviders` replace the placeholders. By default, they are those that the container defines.
+ * Throws ExitError or OperatorError.
+ */
+export function translate(
+  original: Container,
+  log: Logger,
+  givenProviders?: ConfigProviders,
+): Translation {
+  const variables = withValuesOfFiles(original);
+  const container = { ...original, variables };
+  const ofVariables = variablesAsSettings(variables);
+  const { below, above } = filesOf(container);
+  const all = merge(
+    below,
+    httpVariables(variables),
+    ofVariables,
+    above,
+    container.overrides ?? new Map(),
+  );
+  const providers = givenProviders ?? new ConfigProviders(all, { files: nodeFiles, variables });
+  const properties = new Map(providers.resolveAll(all));
+
+  const zookeeper = translateOtherVersions(properties, variables, log);
+  const clusterId =
+    [take(properties, 'kraft.cluster.id'), take(properties, 'cluster.id'), variables.CLUSTER_ID]
+      .map((id) => id?.trim())
+      .find(Boolean) ?? (hasOtherNodes(properties) ? DEFAULT_CLUSTER_ID : undefined);
+  if (clusterId !== undefined && !properties.has('ottla.format.cluster.id')) {
+    properties.set('ottla.format.cluster.id', clusterId);
+  }
+  translateListeners(
+    properties,
+    ofVariables.has('advertised.listeners') && !isForBitnami(variables),
+  );
+  const listeners = listenerNames(properties);
+  for (const name of ofVariables.keys()) {
+    const meant = meantSetting(name, listeners);
+    const value = meant === name ? undefined : take(properties, name);
+    if (value !== undefined && !properties.has(meant)) properties.set(meant, value);
+  }
+  translateTls(properties, container);
+  translateSasl(properties, container, providers, log);
+  dropUnknownVariables(properties, variables, log);
+  return { properties, topics: topicsToCreate(variables), zookeeper };
+}
+
+/** The variables override a mounted `server.properties`, except in the volume of bitnami/kafka. */
+function filesOf(container: Container): Record<'below' | 'above', Properties> {
+  if (container.file !== undefined) return { below: container.file, above: new Map() };
+  const read = (folder: string, name = 'server.properties'): Properties => {
+    const path = findFile(container, `${folder}/${name}`);
+    return path === undefined ? new Map() : readProperties(path);
+  };
+  const { KAFKA_MOUNTED_CONF_DIR: volume } = container.variables;
+  return {
+    below: merge(
+      // Scripts add lines to the file that `configure` has written.
+      read('/etc/kafka', 'kafka.properties'),
+      read('/opt/bitnami/kafka/config'),
+      read('/opt/kafka/config'),
+    ),
+    above: read(volume || '/bitnami/kafka/config'),
+  };
+}
+
+/** Throws ExitError if one of them is meant to protect the node. */
+function dropUnknownVariables(
+  properties: Map<string, string>,
+  variables: NodeJS.ProcessEnv,
+  log: Logger,
+): void {
+  const unknown = [...settingNames(variables)].filter(
+    ([, setting]) => properties.has(setting) && !isKnownSetting(setting),
+  );
+  if (unknown.length === 0) return;
+  for (const [variable, setting] of unknown) {
+    const problem = ignoredSecurityProblem(setting, variables[variable] ?? '', properties);
+    if (problem === undefined) continue;
+    throw new ExitError(USAGE, `ottla: cannot use ${variable}: ${problem}`);
+  }
+  log.warn('variables are ignored, because Kafka 4 has no such settings', {
+    variables: unknown.map(([variable]) => variable),
+  });
+  for (const [, setting] of unknown) properties.delete(setting);
+}

@@ -1,0 +1,41 @@
+/** Runs the stand-in for ZooKeeper as this process. */
+import { writeFileSync } from 'node:fs';
+import { printLine } from '../../cli/output';
+import { exitOnFailure, stopOnSignals } from '../../cli/signals';
+import { nodePlatform } from '../../platform/node';
+import { logLine } from '../log-lines';
+import { hasBrokerVariables, ignoredSecurity, readRole } from './role';
+import { StandIn } from './stand-in';
+
+/** Resolves when it listens. `file` is a `zookeeper.properties`. Rejects with an OperatorError. */
+export async function standInCommand(variables: NodeJS.ProcessEnv, file?: string): Promise<void> {
+  const signals = stopOnSignals();
+  // If nobody reads the lines any more, they are lost, but the controller goes on.
+  process.stdout.on('error', () => undefined);
+  const role = readRole(variables, file);
+  const isNextToBroker = hasBrokerVariables(variables);
+  const platform = nodePlatform({
+    level: 'warn',
+    write: (...entry) => printLine(logLine(...entry)),
+  });
+  // Next to a broker, the JAAS file is that of the broker.
+  const ignored = isNextToBroker ? [] : ignoredSecurity(variables);
+  if (ignored.length > 0) {
+    platform.log.warn('whoever reaches this container can change the cluster without a login', {
+      ignored,
+      fix: "do not publish ZooKeeper's ports, or use KRaft settings",
+    });
+  }
+  const standIn = await StandIn.start(
+    // Something else in the container of a broker may want that port.
+    isNextToBroker ? { ...role, adminPort: undefined } : role,
+    platform,
+  );
+  exitOnFailure(standIn);
+  // Scripts wait for the first words, which ZooKeeper logs too.
+  const event = `binding to port 0.0.0.0/0.0.0.0:${role.clientPort}`;
+  printLine(logLine('info', `${event}: ottla is the controller in the place of ZooKeeper`));
+  const { OTTLA_READY_FILE: readyFile } = variables;
+  if (readyFile && !isNextToBroker) writeFileSync(readyFile, `${process.pid}\n`);
+  signals.nodeRuns(standIn);
+}

@@ -1,0 +1,71 @@
+/** The variables of ZooKeeper's images, and the forms of its address. */
+import { tmpdir } from 'node:os';
+import { dirname } from 'node:path';
+import { parseConnect } from '../../src/image/zookeeper/messages';
+import {
+  dataFolderOf,
+  ignoredSecurity,
+  isZooKeeper,
+  readRole,
+} from '../../src/image/zookeeper/role';
+import { silentLogger } from '../../src/platform/logger';
+
+test.each([
+  [{ ZOOKEEPER_CLIENT_PORT: '2181', KAFKA_OPTS: '-Dx=y' }, true],
+  [{ ALLOW_ANONYMOUS_LOGIN: 'yes' }, true],
+  [{ ZOO_MY_ID: '1' }, true],
+  [{}, false],
+  [{ ZOOKEEPER_PORT: 'tcp://10.0.0.1:2181', ZOOKEEPER_SERVICE_HOST: '10.0.0.1' }, false],
+  [{ ALLOW_ANONYMOUS_LOGIN: 'yes', KAFKA_CFG_ZOOKEEPER_CONNECT: 'zk:2181' }, false],
+])('with %j, that the container is ZooKeeper is %s', (variables, expected) => {
+  expect(isZooKeeper(variables)).toBe(expected);
+});
+
+test.each([
+  { ZOOKEEPER_SERVER_ID: '2', ZOOKEEPER_SERVERS: 'a:2888:3888;b:2889:3889;c:2890:3890' },
+  { ZOO_SERVER_ID: '2', ZOO_SERVERS: 'a:2888:3888,b:2889:3889,c:2890:3890' },
+  { ZOO_SERVER_ID: '2', ZOO_SERVERS: 'c:2890:3890::3,a:2888:3888::1,b:2889:3889::2' },
+  {
+    ZOO_MY_ID: '2',
+    ZOO_SERVERS:
+      'server.1=a:2888:3888;2181 server.2=b:2889:3889:participant;0.0.0.0:2181 ' +
+      'server.3=c:2890:3890;2181',
+  },
+])('%j is the second of three servers', (variables) => {
+  const { self, ensemble, clientPort } = readRole(variables);
+  expect(self).toMatchObject({ id: 2, host: 'b', quorumPort: 2889, electionPort: 3889 });
+  expect([clientPort, ...ensemble.map(({ host }) => host)]).toEqual([2181, 'a', 'b', 'c']);
+});
+
+test.each([
+  [{ ZOO_ENABLE_AUTH: 'yes', ZOO_SERVER_PASSWORDS: 'secret' }, ['ZOO_ENABLE_AUTH']],
+  [{ ZOO_ENABLE_AUTH: 'no', ZOO_TLS_CLIENT_ENABLE: 'false', ALLOW_ANONYMOUS_LOGIN: 'yes' }, []],
+  [{ ZOO_TLS_CLIENT_ENABLE: 'true' }, ['ZOO_TLS_CLIENT_ENABLE']],
+  [{ ZOOKEEPER_SECURE_CLIENT_PORT: '2182' }, ['ZOOKEEPER_SECURE_CLIENT_PORT']],
+  [{ ZOOKEEPER_AUTH_PROVIDER_SASL: 'a.B' }, ['ZOOKEEPER_AUTH_PROVIDER_SASL']],
+  [{ KAFKA_OPTS: '-Djava.security.auth.login.config=/jaas.conf' }, ['KAFKA_OPTS']],
+  [{ KAFKA_OPTS: '-Dzookeeper.4lw.commands.whitelist=*' }, []],
+])('of %j, the stand-in ignores the security in %j', (variables, names) => {
+  expect(ignoredSecurity(variables)).toEqual(names);
+});
+
+test('a server that is missing in its ensemble does not start as one of its own', () => {
+  const variables = { ZOO_MY_ID: '3', ZOO_SERVERS: 'server.1=a:1:2 server.2=b:1:2' };
+  expect(() => readRole(variables)).toThrow('the ensemble has only 1, 2');
+});
+
+test.each([
+  ['zk', 'zk:2181', ''],
+  ['a:1, b:2/kafka/one/', 'a:1 b:2', '/kafka/one'],
+  ['a:1/kafka,b:2/kafka', 'a:1 b:2', '/kafka'],
+  ['PLAINTEXT://zk:22181/', 'zk:22181', ''],
+])('zookeeper.connect=%s', (text, servers, chroot) => {
+  const parsed = parseConnect(text);
+  expect(parsed.servers.map(({ host, port }) => `${host}:${port}`).join(' ')).toBe(servers);
+  expect(parsed.chroot).toBe(chroot);
+});
+
+test('if its folder is unusable, the metadata goes where people mount no volume for ZooKeeper', () => {
+  const role = { ...readRole({}, undefined), dataDir: `${__filename}/data` };
+  expect(dirname(dataFolderOf(role, silentLogger))).toBe(tmpdir());
+});
