@@ -35,6 +35,7 @@ export function controllerSettings(settings: Settings, clusterId: string): Contr
     },
     given: settings.propertiesAndOldDefaults,
     brokerValue: (name) => settings.staticText(name),
+    forgives: (difference) => settings.forgives(difference),
   };
 }
 

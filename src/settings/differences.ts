@@ -191,6 +191,12 @@ export const FORGIVEN = {
     kafka: 'DescribeConfigs has an empty error message if there is no error.',
     ottla: 'Before version 4 the message is null.',
   },
+  'upgrade-to-older-level': {
+    kafka:
+      '`kafka-features upgrade` to `share.version=1` or to an older `metadata.version` gets ' +
+      'INVALID_UPDATE_VERSION, because a new cluster has a higher level.',
+    ottla: 'It succeeds, as it did with the Kafka of that level. The higher level stays.',
+  },
   'repeated-nonce': {
     kafka: 'SCRAM rejects the repeated nonce of librdkafka before 2.6.1.',
     ottla: 'The login succeeds.',

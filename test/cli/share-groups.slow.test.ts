@@ -189,6 +189,8 @@ test('if share groups are disabled, each command says how to enable them', async
 
     await upgrade('share.version=1');
     expect(await consume()).toBe('');
+    await upgrade('share.version=2');
+    expect(JSON.parse(await upgrade('share.version=1'))).toEqual({ 'share.version': 2 });
     await expect(upgrade('share.version=0')).rejects.toThrow('INVALID_UPDATE_VERSION');
     await expect(upgrade('share.version=two')).rejects.toThrow('share.version needs');
   } finally {

@@ -36,6 +36,7 @@ export const SETTINGS: ControllerSettings = {
   },
   given: new Map(),
   brokerValue: () => null,
+  forgives: () => true,
 };
 
 const FEATURES = [

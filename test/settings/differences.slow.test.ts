@@ -15,6 +15,7 @@ import {
   StreamsGroupHeartbeat,
   SyncGroup,
   TxnOffsetCommit,
+  UpdateFeatures,
 } from '../../src/protocol/apis';
 import { errorName } from '../../src/protocol/errors';
 import {
@@ -335,6 +336,15 @@ const CASES: Readonly<Record<Forgiven, Case>> = {
     },
     usual: null,
     strict: '',
+  },
+  'upgrade-to-older-level': {
+    async observe(settings) {
+      const node = await WholeNode.start(settings);
+      const featureUpdates = [{ feature: 'share.version', maxVersionLevel: 1 }];
+      return nameOf(await node.ask(UpdateFeatures, 2, { featureUpdates }));
+    },
+    usual: 'NONE',
+    strict: 'INVALID_UPDATE_VERSION',
   },
   'repeated-nonce': {
     async observe(settings) {

@@ -20,7 +20,12 @@ const upgrade: AdminCommand<{ levels: string[] }> = {
   async run(args, { client, print }) {
     const given = [...settingsOf(args.levels, 'features upgrade')];
     const levels = new Map(given.map(([name, text]) => [name, wholeNumber(name, text, MAX_LEVEL)]));
+    const before = await client.retry(() => listFeatures(client));
     await client.retry(() => upgradeFeatures(client, levels));
+    // ottla accepts an upgrade to some lower levels, and keeps the higher one.
+    for (const { feature, level } of before) {
+      if (level > (levels.get(feature) ?? level)) levels.set(feature, level);
+    }
     const lines = [...levels].map(([name, level]) => `${name} has level ${level}.`);
     await print(Object.fromEntries(levels), lines.join('\n'));
   },

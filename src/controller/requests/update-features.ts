@@ -5,6 +5,8 @@ import {
   FEATURES,
   KRAFT_VERSION,
   METADATA_VERSION,
+  MINIMUM_METADATA_VERSION,
+  SHARE_VERSION,
   SUPPORTED_FEATURES,
   supports,
 } from '../../metadata/features';
@@ -48,10 +50,11 @@ export function updateFeatures(
     const upgradeType = now.apiVersion === 0 ? downgrade : requested.upgradeType;
     updates.set(name, { name, level, upgradeType });
   }
+  const needed = [...updates.values()].filter((update) => !isForOlderKafka(context, update));
   const proposed = new Map(context.image.features);
-  for (const { name, level } of updates.values()) proposed.set(name, level);
+  for (const { name, level } of needed) proposed.set(name, level);
   const records: MetadataRecord[] = [];
-  for (const update of updates.values()) {
+  for (const update of needed) {
     const outcome = updateOne(context, update, proposed, now);
     if (isRejected(outcome)) return { records: [], response: rejectedAll(outcome) };
     records.push(...outcome);
@@ -73,6 +76,21 @@ export function updateFeatures(
       ...(now.apiVersion <= 1 ? { results } : {}),
     },
   };
+}
+
+/**
+ * Init scripts ask for the highest level of the Kafka that they were written for. Only these two
+ * features have got higher ones since, and those include what the script wants to enable.
+ */
+function isForOlderKafka(
+  { image, settings }: ControllerContext,
+  { name, level, upgradeType }: Update,
+): boolean {
+  if (upgradeType !== UPGRADE || (name !== SHARE_VERSION && name !== METADATA_VERSION))
+    return false;
+  const lowest = name === METADATA_VERSION ? MINIMUM_METADATA_VERSION : 1;
+  const isLower = level >= lowest && level < image.featureLevel(name);
+  return isLower && settings.forgives('upgrade-to-older-level');
 }
 
 const rejectedAll = ({ errorCode, errorMessage }: Rejected): Response => ({

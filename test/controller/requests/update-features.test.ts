@@ -22,6 +22,8 @@ const update = (
   return `${errorName(response.errorCode)} ${response.errorMessage ?? ''}`;
 };
 
+const STRICT = { forgives: () => false };
+
 describe('UpdateFeatures', () => {
   test('raises metadata.version, and brokers must then register with the new record version', () => {
     const harness = new ControllerHarness({}, 17).withBrokers(1);
@@ -32,7 +34,7 @@ describe('UpdateFeatures', () => {
   });
 
   test('allows a downgrade only if no metadata is lost', () => {
-    const harness = new ControllerHarness({}, 29).withBrokers(1);
+    const harness = new ControllerHarness(STRICT, 29).withBrokers(1);
     expect(update(harness, 'metadata.version', 28)).toMatch(/Can't downgrade the version/);
     expect(update(harness, 'metadata.version', 28, 2)).toBe('NONE ');
     expect(update(harness, 'metadata.version', 22, 2)).toMatch(/might delete metadata information/);
@@ -40,6 +42,46 @@ describe('UpdateFeatures', () => {
     expect(update(harness, 'metadata.version', 29, 2)).toMatch(
       /Can't downgrade to a newer version/,
     );
+  });
+
+  describe('an upgrade to a lower level', () => {
+    const newCluster = (settings = {}): ControllerHarness => {
+      const harness = new ControllerHarness(settings);
+      expect(update(harness, 'share.version', 2)).toBe('NONE ');
+      expect(update(harness, 'transaction.version', 2)).toBe('NONE ');
+      return harness;
+    };
+    const REFUSED = /^INVALID_UPDATE_VERSION .*Can't downgrade the version/;
+
+    test.each([
+      ['share.version', 1],
+      ['metadata.version', 27],
+    ])('changes nothing if an older Kafka had %s=%d, and fails with strict', (feature, older) => {
+      const harness = newCluster();
+      const before = harness.records.length;
+      expect(update(harness, feature, older)).toBe('NONE ');
+      expect(harness.records.length).toBe(before);
+      expect(update(newCluster(STRICT), feature, older)).toMatch(REFUSED);
+    });
+
+    test.each([
+      ['share.version', 0],
+      ['transaction.version', 1],
+    ])('fails for %s=%d, which no new cluster of any Kafka accepts', (feature, lower) => {
+      expect(update(newCluster(), feature, lower)).toMatch(REFUSED);
+    });
+
+    test('does not hinder the other updates of its request, or a real downgrade', () => {
+      const harness = newCluster();
+      const featureUpdates = [
+        { feature: 'metadata.version', maxVersionLevel: 21 },
+        { feature: 'eligible.leader.replicas.version', maxVersionLevel: 1 },
+      ];
+      expect(harness.request(UpdateFeatures, { featureUpdates }, 1).results).toHaveLength(2);
+      expect(harness.image.featureLevel('eligible.leader.replicas.version')).toBe(1);
+      expect(update(harness, 'share.version', 1, 2)).toBe('NONE ');
+      expect(harness.image.featureLevel('share.version')).toBe(1);
+    });
   });
 
   test.each([
