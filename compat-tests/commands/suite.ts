@@ -5,7 +5,7 @@ import { checked } from '../../src/admin/cluster-client';
 import { describeGroup } from '../../src/admin/groups';
 import { lagOf } from '../../src/admin/lag';
 import { unreadOf } from '../../src/admin/unread';
-import { clientOf } from '../../src/cli/admin/run';
+import { clientOf } from '../../src/command/connect';
 import { ConsumerGroupHeartbeat } from '../../src/protocol/apis';
 import { missingKafka, withNewKafka } from '../support/apache-kafka';
 import { COMMAND } from '../support/ottla';

@@ -1,6 +1,6 @@
 /** The rows for `kafka-consumer-groups`. */
 import { type ClusterClient, checked } from '../../src/admin/cluster-client';
-import { clientOf } from '../../src/cli/admin/run';
+import { clientOf } from '../../src/command/connect';
 import { ConsumerGroupHeartbeat, JoinGroup, SyncGroup } from '../../src/protocol/apis';
 import { encodeAssignment, encodeSubscription } from '../../src/protocol/consumer-protocol';
 import type { LocalCluster } from '../support/local-cluster';

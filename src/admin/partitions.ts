@@ -199,3 +199,9 @@ export async function offsetsOnLeader<
     }),
   );
 }
+
+/** For each topic a text such as `orders:0,1`. */
+export const topicsWithPartitions = (partitions: readonly TopicPartition[]): string[] =>
+  byTopic([...partitions].sort(byPartition), ({ partition }) => partition).map(
+    ({ name, partitions }) => `${name}:${partitions}`,
+  );

@@ -19,14 +19,14 @@ import {
 } from '../broker/client-access';
 import { logFolders } from '../broker/format/log-folders';
 import { listenersIn } from '../broker/sole-node';
+import { ExitError, USAGE } from '../command/output';
+import { readProperties, writePrivate, writeProperties } from '../command/properties-file';
 import { type GeneratedCertificate, generateCertificate } from '../platform/generate-certificate';
 import { nodeDisk } from '../platform/node-disk';
 import type { Platform } from '../platform/platform';
 import { isWildcardAddress } from '../settings/listeners';
 import { type Properties, Settings } from '../settings/settings';
 import type { StartOptions } from './commands/start-options';
-import { ExitError, USAGE } from './output';
-import { readProperties, writePrivate, writeProperties } from './properties-file';
 
 /** The files that clients need. */
 export interface ClientFiles {

@@ -1,10 +1,10 @@
 /** The command `ottla`. `launcher.ts` loads and calls it. */
 
+import { reportFailure } from '../command/output';
 import { KAFKA_TOOLS } from '../kafka-tools';
 import type { ImportYargs } from './commands';
 import { startCommand } from './commands/start';
 import { parseStart } from './commands/start-options';
-import { reportFailure } from './output';
 
 // image/build/layout.sh creates a link for each tool.
 export { KAFKA_TOOLS };

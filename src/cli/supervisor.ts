@@ -6,9 +6,9 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { constants } from 'node:os';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
-import { ExitError, printError, USAGE } from './output';
-import { STOP_SIGNALS } from './signals';
-import type { HttpUrls } from './start/http-port';
+import type { HttpUrls } from '../command/http-port';
+import { ExitError, printError, USAGE } from '../command/output';
+import { STOP_SIGNALS } from '../command/signals';
 
 /** The pause before a crashed node is restarted. */
 const RESTART_MS = 1_000;

@@ -4,7 +4,8 @@
  */
 import { isIP } from 'node:net';
 import { isLoopback } from '../base/addresses';
-import { endpointsOf, itemsOf, setEndpoints } from '../cli/start/lists';
+import { itemsOf } from '../base/items-of';
+import { endpointsOf, setEndpoints } from '../plan/lists';
 import { addressesOf, isThisMachine } from '../platform/host-names';
 import { type Endpoint, isWildcardAddress } from '../settings/listeners';
 import type { Properties } from '../settings/settings';

@@ -2,9 +2,9 @@
 import { existsSync } from 'node:fs';
 import { posix } from 'node:path';
 import { isLoopback } from '../base/addresses';
-import { settingsOf } from '../cli/commands/start-options';
-import { readProperties } from '../cli/properties-file';
-import { itemsOf } from '../cli/start/lists';
+import { itemsOf } from '../base/items-of';
+import { readProperties } from '../command/properties-file';
+import { settingsOf } from '../command/values';
 import { redpandaNode, rpkWords, startFlags } from '../image/redpanda/settings';
 import { translate } from '../image/translate';
 import type { Logger } from '../platform/platform';

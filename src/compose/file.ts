@@ -1,8 +1,8 @@
 /** Reads the services of a compose file. Source: the Compose Specification. */
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, posix, resolve } from 'node:path';
+import { itemsOf } from '../base/items-of';
 import { errorMessage } from '../base/system-error';
-import { itemsOf } from '../cli/start/lists';
 import { environmentOf, type Fields, isMap, listOf, mapOf, namesOf, textOf } from './fields';
 import { type Mount, readMounts } from './mounts';
 import { ALL_PORTS, type Published, readPorts } from './ports';

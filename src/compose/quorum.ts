@@ -1,11 +1,13 @@
 /** Gives the nodes of a compose file the ids, controllers and defaults that a cluster needs. */
+
+import { itemsOf } from '../base/items-of';
 import { plainLoginModule } from '../broker/client-access';
 import { defaultControllerCount } from '../broker/local-cluster';
 import { listenersIn } from '../broker/sole-node';
-import { endpointsOf, itemsOf, setEndpoints } from '../cli/start/lists';
 import { FIRST_GENERATED_ID } from '../image/complete-node';
 import { hasTlsListener } from '../image/listeners';
 import { DEFAULT_CLUSTER_ID } from '../image/translate';
+import { endpointsOf, setEndpoints } from '../plan/lists';
 import { listenerPrefix } from '../settings/listener-settings';
 import { hostAndPort } from '../settings/listeners';
 import type { Properties } from '../settings/settings';

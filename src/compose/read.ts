@@ -2,8 +2,8 @@
 import { OperatorError } from '../base/operator-error';
 import { errorMessage } from '../base/system-error';
 import { type StartOptions, topicsOf as topicsOfFlag } from '../cli/commands/start-options';
-import { ExitError, USAGE } from '../cli/output';
-import { endpointsOf } from '../cli/start/lists';
+import { ExitError, USAGE } from '../command/output';
+import { endpointsOf } from '../plan/lists';
 import type { Logger } from '../platform/platform';
 import type { TopicOptions } from '../testing/types';
 import { type PlacedNode, placeNodes } from './addresses';

@@ -1,8 +1,6 @@
 /** Combines the settings of a compose file with the options of the command. */
 
-import { type StartOptions, settingsOf } from '../cli/commands/start-options';
-import { printError } from '../cli/output';
-import { hasOtherNodes, merge } from '../cli/start/lists';
+import type { StartOptions } from '../cli/commands/start-options';
 import { outsideContainer } from '../cli/start/outside-container';
 import {
   type NodeSetup,
@@ -10,9 +8,13 @@ import {
   type Sources,
   sharedProperties,
 } from '../cli/start/properties';
+import { printError } from '../command/output';
+import { settingsOf } from '../command/values';
+import { hasOtherNodes } from '../plan/lists';
 import { nodeFiles } from '../platform/node';
 import type { Logger } from '../platform/platform';
 import { ConfigProviders } from '../settings/config-providers';
+import { merge } from '../settings/merge';
 import type { TopicOptions } from '../testing/types';
 import { closedToOthers, type PlacedNode } from './addresses';
 import { checkNode, explainStart } from './mistakes';

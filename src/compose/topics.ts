@@ -1,7 +1,7 @@
 /** Finds the topics that services create with `kafka-topics` or `rpk topic create`. */
 import { parseArgs } from 'node:util';
 import { errorMessage } from '../base/system-error';
-import { settingsOf } from '../cli/commands/start-options';
+import { settingsOf } from '../command/values';
 import { RPK_OPTIONS } from '../image/redpanda/rpk-options';
 import { rpkWords } from '../image/redpanda/settings';
 import type { TopicOptions } from '../testing/types';

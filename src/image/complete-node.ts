@@ -1,9 +1,10 @@
 /** Adds what the node of a container needs and its settings leave open. */
 import { hostname } from 'node:os';
 import { isLoopback } from '../base/addresses';
+import { itemsOf } from '../base/items-of';
 import { withInternalListeners } from '../broker/sole-node';
-import { endpointsOf, hasOtherNodes, itemsOf, setEndpoints } from '../cli/start/lists';
 import { isOwnAddress } from '../cli/start/outside-container';
+import { endpointsOf, hasOtherNodes, setEndpoints } from '../plan/lists';
 import { nodeDisk } from '../platform/node-disk';
 import type { Logger } from '../platform/platform';
 import type { Properties } from '../settings/settings';

@@ -1,7 +1,7 @@
 /** What ottla knows of a container, and how it reads the files in it. */
 import { existsSync, readFileSync } from 'node:fs';
 import { errorMessage } from '../base/system-error';
-import { ExitError, USAGE } from '../cli/output';
+import { ExitError, USAGE } from '../command/output';
 import type { Properties } from '../settings/settings';
 
 export interface Container {

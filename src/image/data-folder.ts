@@ -1,9 +1,9 @@
 /** Chooses the data folder, so that a volume at the path of any image keeps the data. */
 import { accessSync, constants, existsSync, mkdirSync, readFileSync, rmdirSync } from 'node:fs';
 import { dirname, posix } from 'node:path';
+import { itemsOf } from '../base/items-of';
 import { OperatorError } from '../base/operator-error';
 import { systemErrorCode } from '../base/system-error';
-import { itemsOf } from '../cli/start/lists';
 import type { Logger } from '../platform/platform';
 import type { Properties } from '../settings/settings';
 

@@ -1,11 +1,12 @@
 /** The HTTP port of a container: health and metrics for everybody, and the console if asked for. */
 import type { KafkaNode } from '../broker/node';
-import { ExitError, USAGE } from '../cli/output';
-import { openHttpPort, warnIfClosed } from '../cli/start/http-port';
-import { endpointsOf, merge } from '../cli/start/lists';
+import { openHttpPort, warnIfClosed } from '../command/http-port';
+import { ExitError, USAGE } from '../command/output';
 import type { HttpPort } from '../http-port/port';
+import { endpointsOf } from '../plan/lists';
 import type { Platform } from '../platform/platform';
 import { CONSOLE_ENABLE, HTTP_PORT, refusesHttpPort } from '../settings/http-port';
+import { merge } from '../settings/merge';
 import type { Properties } from '../settings/settings';
 import { logLine } from './log-lines';
 

@@ -1,7 +1,8 @@
 /** Brings the many ways in which the images describe listeners into the form of Kafka 4. */
 
-import { wholeNumber } from '../cli/commands/start-options';
-import { endpointsOf, itemsOf, setEndpoints } from '../cli/start/lists';
+import { itemsOf } from '../base/items-of';
+import { wholeNumber } from '../command/values';
+import { endpointsOf, setEndpoints } from '../plan/lists';
 import { type Endpoint, SECURITY_PROTOCOLS } from '../settings/listeners';
 import { isKnownSetting, type Properties } from '../settings/settings';
 import { take } from './container';

@@ -1,7 +1,7 @@
 /** What `docker logs` shows: lines in the layout of Kafka, for people and for scripts that wait. */
 import { types } from 'node:util';
 import type { KafkaNode } from '../broker/node';
-import { endpointsOf } from '../cli/start/lists';
+import { endpointsOf } from '../plan/lists';
 import type { LogFields, Logger, LogLevel } from '../platform/platform';
 import { hostAndPort } from '../settings/listeners';
 import type { Properties } from '../settings/settings';

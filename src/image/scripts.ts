@@ -1,7 +1,7 @@
 /** Runs the commands and scripts with which users change wurstmeister/kafka and bitnami/kafka. */
 import { accessSync, constants, existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { systemErrorCode } from '../base/system-error';
-import { ExitError, USAGE } from '../cli/output';
+import { ExitError, USAGE } from '../command/output';
 import type { Logger } from '../platform/platform';
 
 type Variables = NodeJS.ProcessEnv;

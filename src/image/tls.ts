@@ -1,6 +1,6 @@
 /** Finds the key stores and their passwords where the images expect them. */
 import { resolve } from 'node:path';
-import { itemsOf } from '../cli/start/lists';
+import { itemsOf } from '../base/items-of';
 import type { Properties } from '../settings/settings';
 import { type Container, findFile, readText, take } from './container';
 import { hasTlsListener, listenerNames } from './listeners';

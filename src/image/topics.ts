@@ -1,6 +1,6 @@
 /** `KAFKA_CREATE_TOPICS` of wurstmeister/kafka. */
 import type { KafkaNode } from '../broker/node';
-import { MOST_PARTITIONS, wholeNumber } from '../cli/commands/start-options';
+import { MOST_PARTITIONS, wholeNumber } from '../command/values';
 import type { Logger, Platform } from '../platform/platform';
 import { ApiError, Errors } from '../protocol/errors';
 import type { TopicOptions } from '../testing/types';

@@ -1,8 +1,8 @@
 /** Starts the node of a container alone, in a KRaft cluster, or in the place that ZooKeeper had. */
 import { errorMessage } from '../base/system-error';
 import type { KafkaNode } from '../broker/node';
-import { hasOtherNodes } from '../cli/start/lists';
-import { localHost } from '../cli/start/prepare-node';
+import { hasOtherNodes } from '../plan/lists';
+import { localHost } from '../platform/host-names';
 import type { Properties } from '../settings/settings';
 import { prepareClusterNode } from './cluster-node';
 import { completeNode } from './complete-node';

@@ -3,13 +3,14 @@
  * Confluent, Bitnami and wurstmeister do. It only reads, so it also works outside a container.
  */
 
-import { ExitError, USAGE } from '../cli/output';
-import { readProperties } from '../cli/properties-file';
-import { hasOtherNodes, merge } from '../cli/start/lists';
+import { ExitError, USAGE } from '../command/output';
+import { readProperties } from '../command/properties-file';
+import { hasOtherNodes } from '../plan/lists';
 import { nodeFiles } from '../platform/node';
 import type { Logger } from '../platform/platform';
 import { ConfigProviders } from '../settings/config-providers';
 import { ignoredSecurityProblem } from '../settings/ignored-security';
+import { merge } from '../settings/merge';
 import { isKnownSetting, type Properties } from '../settings/settings';
 import { type Container, findFile, take } from './container';
 import { httpVariables } from './http-port';

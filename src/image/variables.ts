@@ -1,6 +1,6 @@
 /** Finds the variables that are settings, and the names of these settings. */
 
-import { unescapeValue } from '../cli/properties-file';
+import { unescapeValue } from '../command/properties-file';
 import type { Properties } from '../settings/settings';
 import { type Container, findFile, readText } from './container';
 

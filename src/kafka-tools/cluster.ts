@@ -1,7 +1,7 @@
 /** `kafka-cluster cluster-id` and `kafka-metadata-quorum describe`. Health checks call them. */
 import { describeControllers, describeQuorum, type Quorum } from '../admin/quorum';
 import { ZERO_UUID } from '../base/ids';
-import { readProperties } from '../cli/properties-file';
+import { readProperties } from '../command/properties-file';
 import { ApiError, Errors } from '../protocol/errors';
 import { hostAndPort } from '../settings/listeners';
 import { type Arguments, flag, text, UsageError } from './arguments';

@@ -8,8 +8,8 @@ import {
   type Resource,
 } from '../admin/configs';
 import { listGroupsUnsorted } from '../admin/groups';
-import { readProperties } from '../cli/properties-file';
 import { ChannelError } from '../client/channel';
+import { readProperties } from '../command/properties-file';
 import { Errors } from '../protocol/errors';
 import { type Arguments, flag, integerOf, text, UsageError } from './arguments';
 import { alterClients, CLIENT_TYPES, describeClients, type Entity } from './configs-of-clients';

@@ -3,7 +3,7 @@ import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Received, Subscriber, type SubscriberOptions } from '../admin/subscriber';
 import { errorMessage } from '../base/system-error';
-import { explain } from '../cli/admin/run';
+import { explain } from '../command/connect';
 import { prepareZstd } from '../protocol/records/compression/zstd';
 import type { Properties } from '../settings/settings';
 import { type Arguments, flag, integerOf, text, UsageError } from './arguments';

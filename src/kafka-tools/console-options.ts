@@ -1,6 +1,6 @@
 /** What the options of the console producer and the console consumer have in common. */
 
-import { readProperties } from '../cli/properties-file';
+import { readProperties } from '../command/properties-file';
 import type { Properties } from '../settings/settings';
 import type { Arguments } from './arguments';
 import type { Terminal } from './tool';

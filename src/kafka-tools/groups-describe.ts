@@ -3,8 +3,8 @@ import { type ClusterClient, partitionName, ResponseError } from '../admin/clust
 import { describeAnyGroup, type GroupDescription, type Member } from '../admin/groups';
 import { lagOf } from '../admin/lag';
 import { committedOffsets } from '../admin/offsets';
+import { topicsWithPartitions } from '../admin/partitions';
 import type { TopicPartition } from '../base/ids';
-import { topicsWithPartitions } from '../cli/admin/command';
 import { Errors } from '../protocol/errors';
 import type { Arguments } from './arguments';
 import { type Column, columns, consumerGroup } from './groups-shared';

@@ -6,7 +6,7 @@ import { type PartitionState, type Position, partitionsOf } from '../admin/parti
 import { groupBy } from '../base/group-by';
 import { isoDurationMs } from '../base/iso-duration';
 import { errorMessage } from '../base/system-error';
-import { topicSelections } from '../cli/admin/command';
+import { topicSelections } from '../command/values';
 import { ApiError, Errors } from '../protocol/errors';
 import { type Arguments, flag, integerOf, text, UsageError } from './arguments';
 import { columns, consumerGroup, errorLine, type GroupAction } from './groups-shared';

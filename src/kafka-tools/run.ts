@@ -1,8 +1,8 @@
 /** Runs a tool: reads its options, prints its help, and turns its errors into exit codes. */
 import type { ClusterClient } from '../admin/cluster-client';
 import { OperatorError } from '../base/operator-error';
-import { explain } from '../cli/admin/run';
-import { ExitError, FAILED, isSystemError } from '../cli/output';
+import { explain } from '../command/connect';
+import { ExitError, FAILED, isSystemError } from '../command/output';
 import { bootstrapServersBehind, ignoringLoopback } from '../image/zookeeper/find-brokers';
 import { keepProcessAlive } from '../platform/keep-alive';
 import { Arguments, optionsOf, UsageError } from './arguments';

@@ -1,12 +1,12 @@
 /** `kafka-storage`. It does the same as `ottla storage`. */
 import { type BootstrapFeatures, bootstrapLevels } from '../broker/format/bootstrap-features';
-import { newUuid, storageFormat, storageInfoOf } from '../cli/commands/storage';
-import { FAILED } from '../cli/output';
-import { readProperties } from '../cli/properties-file';
+import { FAILED } from '../command/output';
+import { readProperties } from '../command/properties-file';
 import { completeNode } from '../image/complete-node';
 import { translate } from '../image/translate';
 import { nodePlatform } from '../platform/node';
 import { type Arguments, flag, text, UsageError } from './arguments';
+import { newUuid, storageFormat, storageInfoOf } from './folders';
 import type { Terminal, Tool } from './tool';
 
 export const STORAGE: Tool = {

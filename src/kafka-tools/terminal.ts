@@ -1,6 +1,6 @@
 /** Gives a tool the streams and signals of this process. */
-import { isClosedPipe, printError, reportFailure } from '../cli/output';
-import { handleSignals } from '../cli/signals';
+import { isClosedPipe, printError, reportFailure } from '../command/output';
+import { handleSignals } from '../command/signals';
 import type { Terminal } from './tool';
 
 export function processTerminal(): Terminal {

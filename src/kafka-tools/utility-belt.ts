@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { accessSync, constants } from 'node:fs';
 import { connect } from 'node:net';
 import { errorMessage, systemErrorCode } from '../base/system-error';
-import { readProperties } from '../cli/properties-file';
+import { readProperties } from '../command/properties-file';
 import { bootstrapServersBehind } from '../image/zookeeper/find-brokers';
 import { parseConnect, probe } from '../image/zookeeper/messages';
 import { type Arguments, flag, integerOf, text, UsageError } from './arguments';

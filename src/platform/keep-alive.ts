@@ -17,3 +17,17 @@ export async function keepProcessAlive<T>(work: () => Promise<T>): Promise<T> {
     clearInterval(timer);
   }
 }
+
+/**
+ * The timers of a node do not keep the process alive, and a starting node may have no connection
+ * yet. So this interval keeps the process alive until the start fails or `process.exit` is called.
+ */
+export async function holdingProcess<Node>(start: () => Promise<Node>): Promise<Node> {
+  const hold = setInterval(() => undefined, SELDOM_MS);
+  try {
+    return await start();
+  } catch (error) {
+    clearInterval(hold);
+    throw error;
+  }
+}

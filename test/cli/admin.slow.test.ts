@@ -9,9 +9,10 @@ import { CONFIGS } from '../../src/cli/admin/configs';
 import { CONSUME } from '../../src/cli/admin/consume';
 import { GROUPS } from '../../src/cli/admin/groups';
 import { PRODUCE } from '../../src/cli/admin/produce';
-import { type CommonArgs, runAdmin } from '../../src/cli/admin/run';
+import { runAdmin } from '../../src/cli/admin/run';
 import { TOPICS } from '../../src/cli/admin/topics';
 import { TRANSACTIONS } from '../../src/cli/admin/transactions';
+import type { CommonArgs } from '../../src/command/connect';
 import { Workplace } from './command';
 
 const place = new Workplace();

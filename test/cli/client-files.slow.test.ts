@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { Kafka, logLevel } from 'kafkajs';
 import { passwordIn } from '../../src/broker/client-access';
-import { readProperties } from '../../src/cli/properties-file';
+import { readProperties } from '../../src/command/properties-file';
 import { readyOf, Workplace } from './command';
 
 let place: Workplace;

@@ -1,5 +1,5 @@
 import type { KafkaNode } from '../../src/broker/node';
-import { stopOnSignals } from '../../src/cli/signals';
+import { stopOnSignals } from '../../src/command/signals';
 
 let exits: (number | undefined)[];
 beforeEach(() => {

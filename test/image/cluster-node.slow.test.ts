@@ -6,7 +6,7 @@ import { freePorts } from '../../compat-tests/support/free-port';
 import { randomUuid } from '../../src/broker/format/random-uuid';
 import type { KafkaNode } from '../../src/broker/node';
 import { startNode } from '../../src/broker/start-node';
-import { clientOf } from '../../src/cli/admin/run';
+import { clientOf } from '../../src/command/connect';
 import { prepareClusterNode } from '../../src/image/cluster-node';
 import { nodePlatform } from '../../src/platform/node';
 import { FindCoordinator } from '../../src/protocol/apis/find-coordinator';

@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { run, Server } from '../../compat-tests/support/process';
-import { readProperties } from '../../src/cli/properties-file';
+import { readProperties } from '../../src/command/properties-file';
 import { runInitScripts, withResultsOfCommands } from '../../src/image/scripts';
 import { silentLogger } from '../../src/platform/logger';
 import { COMMAND, ENV, Workplace } from '../cli/command';

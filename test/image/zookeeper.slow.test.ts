@@ -9,7 +9,7 @@ import type { ClusterClient } from '../../src/admin/cluster-client';
 import { createTopics } from '../../src/admin/topics';
 import { listUsers } from '../../src/admin/users';
 import { startNode } from '../../src/broker/start-node';
-import { clientOf } from '../../src/cli/admin/run';
+import { clientOf } from '../../src/command/connect';
 import { ZooKeeperBroker } from '../../src/image/zookeeper/broker';
 import { leavePasswords } from '../../src/image/zookeeper/early-passwords';
 import { bootstrapServersBehind } from '../../src/image/zookeeper/find-brokers';

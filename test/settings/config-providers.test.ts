@@ -1,8 +1,8 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are Kafka's placeholders
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
-import { clientOf } from '../../src/cli/admin/run';
 import { clientAccess } from '../../src/cli/client-files';
 import { nodeSetup } from '../../src/cli/start/properties';
+import { clientOf } from '../../src/command/connect';
 import { readCompose, singleNodeSetup } from '../../src/compose';
 import { startBroker, startCluster } from '../../src/index';
 import { nodeFiles, nodePlatform } from '../../src/platform/node';

@@ -11,9 +11,9 @@ import {
   ROLES,
 } from '../../admin/acls';
 import { NotFoundError } from '../../admin/cluster-client';
+import { itemsOf } from '../../base/items-of';
+import { ExitError, USAGE } from '../../command/output';
 import { CLUSTER_NAME, OPERATIONS, WILDCARD } from '../../protocol/acl-codes';
-import { ExitError, USAGE } from '../output';
-import { itemsOf } from '../start/lists';
 import { type AdminCommand, flag, table, text, texts } from './command';
 
 interface ResourceArgs {

@@ -1,11 +1,9 @@
 /** What all admin commands have in common: their definition, their output and some options. */
 import type { Options } from 'yargs';
-import { byTopic, type ClusterClient } from '../../admin/cluster-client';
-import { byPartition, type Position } from '../../admin/partitions';
-import type { TopicPartition } from '../../base/ids';
+import type { ClusterClient } from '../../admin/cluster-client';
+import type { Position } from '../../admin/partitions';
 import { millisecondsOf } from '../../base/times';
-import { wholeNumber } from '../commands/start-options';
-import { ExitError, USAGE } from '../output';
+import { ExitError, USAGE } from '../../command/output';
 
 /** `Args` has the positional arguments and options, as the user typed them. */
 export interface AdminCommand<Args = never> {
@@ -55,24 +53,6 @@ export const cell = (value: unknown): string =>
 
 /** ISO 8601. Null for -1, and for other numbers that are no time. */
 export const timeOf = (ms: number): string | null => (ms < 0 ? null : new Date(ms).toJSON());
-
-/** Parses an option with an int32, if it is given. Throws ExitError. */
-export const optionalNumber = (name: string, value?: string, least = 0): number | undefined =>
-  value === undefined ? undefined : wholeNumber(name, value, 2 ** 31 - 1, least);
-
-/** Parses values such as `orders` and `orders:0,1`. Without `only`, all partitions are meant. */
-export const topicSelections = (values: readonly string[]) =>
-  values.flatMap((value) => {
-    const [topic = '', numbers] = value.split(/:(.*)/s);
-    const all = numbers?.split(',') ?? [undefined];
-    return all.map((one) => ({ topic, only: optionalNumber(`--topic ${topic}:`, one) }));
-  });
-
-/** For each topic a text such as `orders:0,1`. */
-export const topicsWithPartitions = (partitions: readonly TopicPartition[]): string[] =>
-  byTopic([...partitions].sort(byPartition), ({ partition }) => partition).map(
-    ({ name, partitions }) => `${name}:${partitions}`,
-  );
 
 export const POSITIONS =
   'earliest, latest, an offset (42), a distance (-10), a time (2026-01-31T12:00Z) or an age (15m)';

@@ -1,7 +1,7 @@
 /** `ottla configs`: the settings of topics, brokers and groups. */
 import { alterConfigs, describeConfigs, RESOURCE_TYPES, type Resource } from '../../admin/configs';
-import { settingsOf } from '../commands/start-options';
-import { ExitError, USAGE } from '../output';
+import { ExitError, USAGE } from '../../command/output';
+import { settingsOf } from '../../command/values';
 import { type AdminCommand, type AdminContext, flag, table } from './command';
 
 type ResourceArgs = Record<keyof Resource, string>;

@@ -1,12 +1,17 @@
 /** `ottla console`: serves the web console for any Kafka cluster, until a signal stops it. */
 import { workerFile } from '../../broker/worker-file';
+import {
+  bootstrapServersOf,
+  type CommonArgs,
+  clientOf,
+  clientProperties,
+} from '../../command/connect';
+import { STOP_SIGNALS } from '../../command/signals';
+import { wholeNumber } from '../../command/values';
 import { nodePlatform } from '../../platform/node';
 import { prepareZstd } from '../../protocol/records/compression/zstd';
 import { HTTP_PORT } from '../../settings/http-port';
-import { wholeNumber } from '../commands/start-options';
-import { STOP_SIGNALS } from '../signals';
 import { type AdminCommand, flag, text, texts } from './command';
-import { bootstrapServersOf, type CommonArgs, clientOf, clientProperties } from './run';
 
 interface Args extends CommonArgs {
   httpPort?: string;

@@ -4,7 +4,7 @@ import { currentOffsets } from '../../admin/group-offsets';
 import { partitionsOf } from '../../admin/partitions';
 import { type Delivery, ShareConsumer } from '../../admin/share-consumer';
 import { shellCommand } from '../../base/shell-command';
-import { ExitError, printError, USAGE } from '../output';
+import { ExitError, printError, USAGE } from '../../command/output';
 import type { AdminContext } from './command';
 
 interface Options {

@@ -3,19 +3,11 @@
 import { consume } from '../../admin/consumer';
 import { headersByName } from '../../admin/message-json';
 import type { Message } from '../../admin/messages';
+import { printError } from '../../command/output';
+import { optionalNumber } from '../../command/values';
 import { prepareZstd } from '../../protocol/records/compression/zstd';
 import { NO_BYTES } from '../../protocol/schema';
-import { printError } from '../output';
-import {
-  type AdminCommand,
-  cell,
-  flag,
-  optionalNumber,
-  POSITIONS,
-  positionOf,
-  text,
-  timeOf,
-} from './command';
+import { type AdminCommand, cell, flag, POSITIONS, positionOf, text, timeOf } from './command';
 
 const sharing = (): typeof import('./consume-shared') => require('./consume-shared');
 

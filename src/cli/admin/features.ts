@@ -1,6 +1,6 @@
 /** `ottla features`: enables what an older data folder lacks, for example share groups. */
 import { listFeatures, upgradeFeatures } from '../../admin/features';
-import { settingsOf, wholeNumber } from '../commands/start-options';
+import { settingsOf, wholeNumber } from '../../command/values';
 import { type AdminCommand, table } from './command';
 
 const MAX_LEVEL = 2 ** 15 - 1;

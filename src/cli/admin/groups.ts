@@ -15,8 +15,9 @@ import {
 import { inspect } from '../../admin/inspect';
 import { lagOf } from '../../admin/lag';
 import { planOffsets } from '../../admin/offsets';
-import { partitionsOf } from '../../admin/partitions';
-import { ExitError, FAILED, USAGE } from '../output';
+import { partitionsOf, topicsWithPartitions } from '../../admin/partitions';
+import { ExitError, FAILED, USAGE } from '../../command/output';
+import { topicSelections } from '../../command/values';
 import {
   type AdminCommand,
   cell,
@@ -27,8 +28,6 @@ import {
   text,
   texts,
   timeOf,
-  topicSelections,
-  topicsWithPartitions,
 } from './command';
 
 /** How often `explain --follow` looks at the group. */

@@ -1,7 +1,7 @@
 /** Adds the admin commands to yargs. They work with any Kafka cluster. */
 import type { Argv } from 'yargs';
-import { ExitError, isClosedPipe, printError, USAGE, write } from '../output';
-import { handleSignals } from '../signals';
+import { ExitError, isClosedPipe, printError, USAGE, write } from '../../command/output';
+import { handleSignals } from '../../command/signals';
 import { ACLS } from './acls';
 import type { AdminCommand } from './command';
 import { CONFIGS } from './configs';

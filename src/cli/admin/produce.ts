@@ -4,9 +4,10 @@ import { messageFromJson } from '../../admin/message-json';
 import type { NewMessage } from '../../admin/messages';
 import { Producer } from '../../admin/producer';
 import { errorMessage } from '../../base/system-error';
-import { settingsOf } from '../commands/start-options';
-import { ExitError, USAGE } from '../output';
-import { type AdminCommand, optionalNumber, table, text, texts } from './command';
+import { linesOf } from '../../command/input';
+import { ExitError, USAGE } from '../../command/output';
+import { optionalNumber, settingsOf } from '../../command/values';
+import { type AdminCommand, table, text, texts } from './command';
 
 interface ProduceArgs {
   topic: string;
@@ -18,11 +19,6 @@ interface ProduceArgs {
   input?: 'lines' | 'json';
   encoding?: BufferEncoding;
 }
-
-const NEWLINE = 0x0a;
-const CARRIAGE_RETURN = 0x0d;
-/** The default of `socket.request.max.bytes`. */
-const MAX_LINE_BYTES = 100 * 1024 * 1024;
 
 export const PRODUCE: AdminCommand<ProduceArgs> = {
   usage: 'produce <topic> [values..]',
@@ -58,27 +54,6 @@ export const PRODUCE: AdminCommand<ProduceArgs> = {
     await report();
   },
 };
-
-/** Yields the lines that have arrived, without their ends. They need not be text. */
-export async function* linesOf(input: AsyncIterable<Buffer>): AsyncGenerator<Buffer[]> {
-  let parts: Buffer[] = [];
-  for await (const chunk of input) {
-    const lines: Buffer[] = [];
-    let start = 0;
-    for (let end = chunk.indexOf(NEWLINE); end >= 0; end = chunk.indexOf(NEWLINE, start)) {
-      const line = Buffer.concat([...parts, chunk.subarray(start, end)]);
-      lines.push(line.at(-1) === CARRIAGE_RETURN ? line.subarray(0, -1) : line);
-      parts = [];
-      start = end + 1;
-    }
-    if (start < chunk.length) parts.push(chunk.subarray(start));
-    yield lines;
-    if (parts.reduce((sum, { length }) => sum + length, 0) > MAX_LINE_BYTES) {
-      throw new ExitError(USAGE, 'ottla: a line of the input is longer than 100 MiB.');
-    }
-  }
-  if (parts.length > 0) yield [Buffer.concat(parts)];
-}
 
 function parser(args: ProduceArgs): (line: Buffer) => NewMessage {
   const { keySeparator, input, encoding = 'utf8' } = args;

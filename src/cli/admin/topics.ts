@@ -7,10 +7,11 @@ import {
   describeTopic,
   listTopics,
 } from '../../admin/topics';
+import { ExitError, FAILED } from '../../command/output';
+import { optionalNumber, settingsOf, wholeNumber } from '../../command/values';
 import { ApiError, Errors } from '../../protocol/errors';
-import { settingsOf, topicsOf, wholeNumber } from '../commands/start-options';
-import { ExitError, FAILED } from '../output';
-import { type AdminCommand, flag, optionalNumber, table, text, texts } from './command';
+import { topicsOf } from '../commands/start-options';
+import { type AdminCommand, flag, table, text, texts } from './command';
 
 const list: AdminCommand<{ internal?: boolean }> = {
   usage: 'list',

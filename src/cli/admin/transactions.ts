@@ -6,7 +6,7 @@ import {
   listTransactions,
   OPEN_STATES,
 } from '../../admin/transactions';
-import { ExitError, FAILED } from '../output';
+import { ExitError, FAILED } from '../../command/output';
 import { type AdminCommand, flag, table, timeOf } from './command';
 
 const list: AdminCommand<{ open?: boolean }> = {

@@ -11,8 +11,9 @@ import {
   type Mechanism,
   setPassword,
 } from '../../admin/users';
-import { ExitError, printError, USAGE } from '../output';
-import { type AdminCommand, type AdminContext, optionalNumber, table, text } from './command';
+import { ExitError, printError, USAGE } from '../../command/output';
+import { optionalNumber } from '../../command/values';
+import { type AdminCommand, type AdminContext, table, text } from './command';
 
 const MECHANISM = text(`only ${MECHANISMS.join(' or ')} (both)`);
 

@@ -9,18 +9,19 @@ import {
   formatClusterNode,
   planCluster,
 } from '../../broker/local-cluster';
+import { consoleLine, isForPerson, metricsNote, warnIfClosed } from '../../command/http-port';
+import { ExitError, printLine, USAGE } from '../../command/output';
+import { readProperties, writeProperties } from '../../command/properties-file';
+import { stopAtEof } from '../../command/signals';
+import { settingsOf, wholeNumber } from '../../command/values';
 import { freePorts } from '../../embed/free-ports';
 import { nodePlatform } from '../../platform/node';
 import type { Platform } from '../../platform/platform';
 import { withFastDefaults } from '../../settings/differences';
 import { asksForHttpPort, HTTP_PORT, refusesHttpPort } from '../../settings/http-port';
 import type { Properties } from '../../settings/settings';
-import { ExitError, printLine, USAGE } from '../output';
-import { readProperties, writeProperties } from '../properties-file';
-import { stopAtEof } from '../signals';
-import { consoleLine, isForPerson, metricsNote, warnIfClosed } from '../start/http-port';
 import { type ReadyNode, Supervisor } from '../supervisor';
-import { httpFlags, START_OPTIONS, settingsOf, wholeNumber } from './start-options';
+import { httpFlags, START_OPTIONS } from './start-options';
 
 /** The options as strings, as the user typed them. */
 export interface ClusterOptions {

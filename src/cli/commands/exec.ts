@@ -7,15 +7,16 @@ import { parseArgs } from 'node:util';
 import { errorMessage, systemErrorCode } from '../../base/system-error';
 import { clientProperties } from '../../broker/client-access';
 import { workerFile } from '../../broker/worker-file';
+import { ExitError, printError, reportCrash, USAGE } from '../../command/output';
+import { ECHO_MS, STOP_SIGNALS } from '../../command/signals';
+import { wholeNumber } from '../../command/values';
 import { keepProcessAlive } from '../../platform/keep-alive';
 import { nodePlatform } from '../../platform/node';
 import { writeClientFiles } from '../client-files';
 import { startForCommand } from '../exec/broker';
 import { checkExports, commandVariables, firstUser } from '../exec/variables';
-import { ExitError, printError, reportCrash, USAGE } from '../output';
-import { ECHO_MS, STOP_SIGNALS } from '../signals';
 import { endWithChildren, spawnOnWindows } from '../windows-command';
-import { logLevelOf, START_OPTIONS, wholeNumber } from './start-options';
+import { logLevelOf, START_OPTIONS } from './start-options';
 
 /** Used by `parseArgs`, and by yargs for the help. */
 export const EXEC_OPTIONS = {

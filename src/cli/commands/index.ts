@@ -2,16 +2,16 @@
  * The subcommands and options for yargs. It also prints the help and the errors of `start`.
  */
 import type { Argv } from 'yargs';
+import { ExitError, FAILED, printLine, USAGE } from '../../command/output';
+import { readProperties } from '../../command/properties-file';
+import { type FormatFlags, newUuid, storageFormat, storageInfoOf } from '../../kafka-tools/folders';
 import { ADMIN_USAGES, addAdminCommands } from '../admin';
-import { ExitError, FAILED, printLine, USAGE } from '../output';
-import { readProperties } from '../properties-file';
 import { CLUSTER_OPTIONS, type ClusterOptions, clusterCommand } from './cluster';
 import { EXEC_OPTIONS } from './exec';
 import { logCommands } from './log';
 import { READY_OPTIONS, type ReadyOptions, readyCommand } from './ready';
 import { startCommand } from './start';
 import { START_OPTIONS, type StartOptions } from './start-options';
-import { type FormatFlags, newUuid, storageFormat, storageInfoOf } from './storage';
 
 type Command = readonly [
   usage: string,

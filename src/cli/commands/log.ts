@@ -3,10 +3,10 @@ import { once } from 'node:events';
 import { statSync } from 'node:fs';
 import type { Argv } from 'yargs';
 import { systemErrorCode } from '../../base/system-error';
+import { printError, printLine } from '../../command/output';
 import { prepareZstd } from '../../protocol/records/compression/zstd';
 import { preferFastestCrc32c } from '../../protocol/records/crc32c';
 import type { DumpOptions } from '../log/dump';
-import { printError, printLine } from '../output';
 
 const DAMAGED = 1;
 

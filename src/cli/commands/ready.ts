@@ -1,16 +1,17 @@
 /** `ottla ready`: waits for a broker that was started in the background. It need not be ottla. */
 import { connect, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
+import { itemsOf } from '../../base/items-of';
 import { errorMessage, systemErrorCode } from '../../base/system-error';
+import { parseAddress } from '../../command/connect';
+import { ExitError, FAILED, printLine, USAGE } from '../../command/output';
+import { wholeNumber } from '../../command/values';
 import { keepTrying } from '../../kafka-tools/connection';
 import { ApiVersions } from '../../protocol/apis/api-versions';
 import { encodeBytes } from '../../protocol/codec/codec';
 import { writeRequestFrame } from '../../protocol/header';
 import { text } from '../admin/command';
-import { COMMON_OPTIONS, parseAddress } from '../admin/run';
-import { ExitError, FAILED, printLine, USAGE } from '../output';
-import { itemsOf } from '../start/lists';
-import { wholeNumber } from './start-options';
+import { COMMON_OPTIONS } from '../admin/run';
 
 export interface ReadyOptions {
   readonly bootstrapServer?: string;

@@ -1,10 +1,11 @@
-/** The options of `ottla start`, and parsers for values that other commands have too. */
+/** The options of `ottla start`. */
+
 import { parseArgs } from 'node:util';
+import { itemsOf } from '../../base/items-of';
+import { ExitError, USAGE } from '../../command/output';
+import { MOST_PARTITIONS, wholeNumber } from '../../command/values';
 import { CONSOLE_ENABLE, HTTP_PORT, NO_HTTP_PORT } from '../../settings/http-port';
-import type { Properties } from '../../settings/settings';
 import type { TopicOptions } from '../../testing/types';
-import { ExitError, USAGE } from '../output';
-import { itemsOf } from '../start/lists';
 
 /** The options as strings, as the user typed them. */
 export interface StartOptions {
@@ -70,7 +71,6 @@ export const START_OPTIONS = {
 } as const;
 
 const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'silent'] as const;
-export const MOST_PARTITIONS = 10_000;
 
 /** Undefined if yargs must print the help or an error. */
 export function parseStart(args: readonly string[]): StartOptions | undefined {
@@ -89,17 +89,6 @@ export function parseStart(args: readonly string[]): StartOptions | undefined {
 
 export const isComposeFile = (file = ''): boolean => /\.ya?ml$/i.test(file);
 
-/** Parses the values of `--set`. Throws ExitError. */
-export function settingsOf(pairs: readonly string[], flag = '--set'): Properties {
-  return new Map(
-    pairs.map((pair) => {
-      const equals = pair.indexOf('=');
-      if (equals < 1) throw new ExitError(USAGE, `ottla: ${flag} needs key=value, not '${pair}'.`);
-      return [pair.slice(0, equals), pair.slice(equals + 1)] as const;
-    }),
-  );
-}
-
 /** The settings that `--http-port`, `--no-http` and `--console` stand for. Throws ExitError. */
 export function httpFlags(options: StartOptions): Map<string, string> {
   const { 'http-port': port, 'no-http': isRefused, console: hasConsole } = options;
@@ -109,18 +98,6 @@ export function httpFlags(options: StartOptions): Map<string, string> {
   if (isRefused !== true) return properties;
   if (properties.size === 0) return new Map([[HTTP_PORT, NO_HTTP_PORT]]);
   throw new ExitError(USAGE, 'ottla: --no-http cannot be used with --http-port or --console.');
-}
-
-/** Parses the value of an option that needs a number. Throws ExitError. */
-export function wholeNumber(flag: string, text: string, most: number, least = 0): number {
-  const value = /^\d+$/.test(text) ? Number(text) : Number.NaN;
-  if (!(value >= least && value <= most)) {
-    throw new ExitError(
-      USAGE,
-      `ottla: ${flag} needs a number from ${least} to ${most}, not '${text}'.`,
-    );
-  }
-  return value;
 }
 
 /**

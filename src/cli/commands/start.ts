@@ -1,11 +1,22 @@
 /** `ottla start`: runs one node until a signal stops it. */
+
 import { existsSync, writeFileSync } from 'node:fs';
 import { warnOfUnknownHosts } from '../../broker/advertised-hosts';
 import { logFolders } from '../../broker/format/log-folders';
 import type { KafkaNode } from '../../broker/node';
 import { type StartNodeOptions, startNode } from '../../broker/start-node';
 import { workerFile } from '../../broker/worker-file';
+import {
+  type HttpUrls,
+  httpLines,
+  isForPerson,
+  openHttpPort,
+  warnIfClosed,
+} from '../../command/http-port';
+import { printLine } from '../../command/output';
+import { exitOnFailure, type Signals, stopAtEof, stopOnSignals } from '../../command/signals';
 import type { HttpPort } from '../../http-port/port';
+import { holdingProcess } from '../../platform/keep-alive';
 import { nodePlatform } from '../../platform/node';
 import type { Platform } from '../../platform/platform';
 import { preferFastestCrc32c } from '../../protocol/records/crc32c';
@@ -14,15 +25,6 @@ import { advertisedAddresses, hostAndPort, type ListenerConfig } from '../../set
 import { type Properties, Settings } from '../../settings/settings';
 import type { TopicOptions } from '../../testing/types';
 import { type ClientFiles, shortPath, writeClientFiles } from '../client-files';
-import { printLine } from '../output';
-import { exitOnFailure, type Signals, stopAtEof, stopOnSignals } from '../signals';
-import {
-  type HttpUrls,
-  httpLines,
-  isForPerson,
-  openHttpPort,
-  warnIfClosed,
-} from '../start/http-port';
 import { prepareNode } from '../start/prepare-node';
 import { type NodeSetup, nodeSetup } from '../start/properties';
 import { isComposeFile, logLevelOf, type StartOptions } from './start-options';
@@ -148,20 +150,6 @@ function startWithTopics(
   if (topics.length === 0) return startNode(options);
   const { createTopics }: typeof import('../../embed/topics') = require('../../embed/topics');
   return startNode({ ...options, beforeClients: (node) => createTopics(node, topics) });
-}
-
-/**
- * The timers of a node do not keep the process alive, and a starting node may have no connection
- * yet. So this interval keeps the process alive until the start fails or `process.exit` is called.
- */
-export async function holdingProcess<Node>(start: () => Promise<Node>): Promise<Node> {
-  const hold = setInterval(() => undefined, 2 ** 30);
-  try {
-    return await start();
-  } catch (error) {
-    clearInterval(hold);
-    throw error;
-  }
 }
 
 const clientListeners = ({ listeners }: StartedNode): readonly ListenerConfig[] =>

@@ -1,19 +1,15 @@
 /** Starts the broker or cluster of `ottla exec`, from the same sources as `ottla start`. */
 import { invariant } from '../../base/invariant';
 import type { KafkaNode } from '../../broker/node';
+import { ExitError, USAGE } from '../../command/output';
+import { settingsOf, wholeNumber } from '../../command/values';
 import { startNodes } from '../../embed/start-cluster';
 import { checkSettingNames } from '../../embed/topics';
 import type { Platform } from '../../platform/platform';
 import { hostAndPort, interBrokerListenerName } from '../../settings/listeners';
 import { JOURNAL_SIZE, type WithHelpers } from '../../testing/with-helpers';
 import { clientAccess, type StoredAccess } from '../client-files';
-import {
-  isComposeFile,
-  type StartOptions,
-  settingsOf,
-  wholeNumber,
-} from '../commands/start-options';
-import { ExitError, USAGE } from '../output';
+import { isComposeFile, type StartOptions } from '../commands/start-options';
 import { mainListener } from '../start/address-flags';
 import { startWithControl } from '../start/control';
 import { prepareNode } from '../start/prepare-node';

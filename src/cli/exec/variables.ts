@@ -1,8 +1,8 @@
 /** The environment variables that `ottla exec` gives its command. docs/commands.md lists them. */
 import { type ClientAccess, protocolOf } from '../../broker/client-access';
+import { ExitError, USAGE } from '../../command/output';
 import type { ClientFiles } from '../client-files';
 import type { StartOptions } from '../commands/start-options';
-import { ExitError, USAGE } from '../output';
 import type { CommandBroker } from './broker';
 
 type Options = StartOptions & { readonly export?: readonly string[] };

@@ -2,14 +2,14 @@
 
 import { isLoopback } from '../../base/addresses';
 import { isSingleNodeCluster } from '../../broker/format/log-folders';
+import { ExitError, USAGE } from '../../command/output';
+import { endpointsOf, setEndpoints } from '../../plan/lists';
 import {
   type Endpoint,
   interBrokerListenerName,
   isWildcardAddress,
 } from '../../settings/listeners';
 import { type Properties, Settings } from '../../settings/settings';
-import { ExitError, USAGE } from '../output';
-import { endpointsOf, setEndpoints } from './lists';
 
 export interface AddressFlags {
   readonly port: number | undefined;

@@ -5,11 +5,12 @@
 import { accessSync, constants, existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { isLoopback } from '../../base/addresses';
+import { itemsOf } from '../../base/items-of';
+import { endpointsOf, hasOtherNodes, setEndpoints } from '../../plan/lists';
 import { addressesOf, isThisMachine } from '../../platform/host-names';
 import type { Logger } from '../../platform/platform';
 import { isWildcardAddress } from '../../settings/listeners';
 import type { Properties } from '../../settings/settings';
-import { endpointsOf, hasOtherNodes, itemsOf, setEndpoints } from './lists';
 
 /** Changes only single nodes, because other nodes rely on the addresses of a cluster. */
 export async function outsideContainer(given: Properties, log: Logger): Promise<Properties> {

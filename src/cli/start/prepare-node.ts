@@ -1,14 +1,15 @@
 /** Turns the options of `ottla start` or `ottla exec` into everything that one node starts with. */
-import { networkInterfaces } from 'node:os';
+
 import { withClientAccess } from '../../broker/client-access';
 import { isSingleNodeCluster } from '../../broker/format/log-folders';
 import type { StartNodeOptions } from '../../broker/start-node';
+import { ExitError, USAGE } from '../../command/output';
+import { localHost } from '../../platform/host-names';
 import { memoryDisk } from '../../platform/memory-disk';
 import type { Platform } from '../../platform/platform';
 import { Settings } from '../../settings/settings';
 import { clientAccess, type StoredAccess } from '../client-files';
 import type { StartOptions } from '../commands/start-options';
-import { ExitError, USAGE } from '../output';
 import type { NodeSetup } from './properties';
 
 export interface PreparedNode {
@@ -52,14 +53,4 @@ function whyOnlySingleNodes(options: StartOptions): string | undefined {
     '--user, --users-file and --tls are only for single nodes, because other nodes would not ' +
     'know the generated secrets. Set the security in the properties: see docs/security.md.'
   );
-}
-
-/** An address at which other machines can reach this one, or else `localhost`. */
-export function localHost(): string {
-  const addresses = Object.values(networkInterfaces()).flatMap((list) => list ?? []);
-  const reachable = addresses.filter(
-    ({ internal, address }) => !internal && !address.startsWith('fe80:'),
-  );
-  const first = reachable.find(({ family }) => family === 'IPv4') ?? reachable[0];
-  return first?.address ?? 'localhost';
 }

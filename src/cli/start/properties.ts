@@ -5,23 +5,19 @@
 import { resolve } from 'node:path';
 import { folderProperties } from '../../broker/format/existing-folder';
 import { listenersIn, singleNodeProperties, withInternalListeners } from '../../broker/sole-node';
+import { ExitError, USAGE } from '../../command/output';
+import { readProperties } from '../../command/properties-file';
+import { settingsOf, wholeNumber } from '../../command/values';
+import { hasOtherNodes } from '../../plan/lists';
 import { nodeFiles } from '../../platform/node';
 import { nodeDisk } from '../../platform/node-disk';
 import type { Logger } from '../../platform/platform';
 import { ConfigProviders } from '../../settings/config-providers';
 import { type Use, withFastDefaults } from '../../settings/differences';
+import { merge } from '../../settings/merge';
 import { isKnownSetting, type Properties } from '../../settings/settings';
 import type { TopicOptions } from '../../testing/types';
-import {
-  httpFlags,
-  type StartOptions,
-  settingsOf,
-  topicsOf,
-  wholeNumber,
-} from '../commands/start-options';
-import { ExitError, USAGE } from '../output';
-import { readProperties } from '../properties-file';
-import { hasOtherNodes, merge } from './lists';
+import { httpFlags, type StartOptions, topicsOf } from '../commands/start-options';
 
 /** The path of the data on the disk in memory. */
 const MEMORY_FOLDER = '/ottla';

@@ -3,9 +3,10 @@
  * container. Source: Redpanda's reference of `rpk redpanda start` and of its properties.
  */
 import { existsSync, readFileSync } from 'node:fs';
+import { itemsOf } from '../../base/items-of';
 import { OperatorError } from '../../base/operator-error';
 import { errorMessage } from '../../base/system-error';
-import { itemsOf, setEndpoints } from '../../cli/start/lists';
+import { setEndpoints } from '../../plan/lists';
 import { type Endpoint, isWildcardAddress } from '../../settings/listeners';
 import type { Properties } from '../../settings/settings';
 import type { Container } from '../translate';

@@ -1,7 +1,7 @@
 /** Runs the stand-in for ZooKeeper as this process. */
 import { writeFileSync } from 'node:fs';
-import { printLine } from '../../cli/output';
-import { exitOnFailure, stopOnSignals } from '../../cli/signals';
+import { printLine } from '../../command/output';
+import { exitOnFailure, stopOnSignals } from '../../command/signals';
 import { nodePlatform } from '../../platform/node';
 import { logLine } from '../log-lines';
 import { hasBrokerVariables, ignoredSecurity, readRole } from './role';

@@ -4,8 +4,8 @@
  */
 import { connect } from 'node:net';
 import type { NewPassword } from '../../admin/users';
+import { itemsOf } from '../../base/items-of';
 import { OperatorError } from '../../base/operator-error';
-import { itemsOf } from '../../cli/start/lists';
 import { sharedLookup } from '../../platform/host-names';
 import type { SecurityProtocol } from '../../settings/listeners';
 

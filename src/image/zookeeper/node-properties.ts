@@ -1,6 +1,8 @@
 /** The settings that make a controller of a stand-in, and a KRaft broker of a ZooKeeper broker. */
+
+import { itemsOf } from '../../base/items-of';
 import { plainLoginModule } from '../../broker/client-access';
-import { endpointsOf, itemsOf, setEndpoints } from '../../cli/start/lists';
+import { endpointsOf, setEndpoints } from '../../plan/lists';
 import { listenerPrefix } from '../../settings/listener-settings';
 import { bracketIpv6, SECURITY_PROTOCOLS } from '../../settings/listeners';
 import type { Properties } from '../../settings/settings';

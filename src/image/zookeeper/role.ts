@@ -3,7 +3,7 @@ import { accessSync, constants, existsSync, mkdirSync, readFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { OperatorError } from '../../base/operator-error';
-import { readProperties } from '../../cli/properties-file';
+import { readProperties } from '../../command/properties-file';
 import type { Logger } from '../../platform/platform';
 import type { Properties } from '../../settings/settings';
 import { mountPoints } from '../data-folder';

@@ -3,7 +3,7 @@ import { type RunningBroker, startBroker } from '../../../src';
 import type { ClusterClient } from '../../../src/admin/cluster-client';
 import { commitOffsets } from '../../../src/admin/offsets';
 import { addPartitions } from '../../../src/admin/topics';
-import { clientOf } from '../../../src/cli/admin/run';
+import { clientOf } from '../../../src/command/connect';
 import {
   AlterClientQuotas,
   ConsumerGroupHeartbeat,

@@ -1,7 +1,7 @@
 /** The HTTP port of `ottla start` and `ottla cluster`: when it opens, and what they print of it. */
-import { OperatorError } from '../../base/operator-error';
-import type { HttpPort, HttpPortOptions } from '../../http-port/port';
-import type { Logger } from '../../platform/platform';
+import { OperatorError } from '../base/operator-error';
+import type { HttpPort, HttpPortOptions } from '../http-port/port';
+import type { Logger } from '../platform/platform';
 
 export interface HttpUrls {
   readonly httpUrl?: string | undefined;
@@ -13,7 +13,7 @@ export const isForPerson = ({ json }: { readonly json?: boolean }): boolean =>
   json !== true && process.stdout.isTTY === true;
 
 export function openHttpPort(options: HttpPortOptions): Promise<HttpPort> {
-  const loaded: typeof import('../../http-port/port') = require('../../http-port/port');
+  const loaded: typeof import('../http-port/port') = require('../http-port/port');
   return loaded.openHttpPort(options);
 }
 

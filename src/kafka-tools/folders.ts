@@ -8,15 +8,15 @@ import {
   parseScramUser,
   randomUuid,
   storageInfo,
-} from '../../broker/format/format';
-import { logFolders } from '../../broker/format/log-folders';
-import { nodePlatform } from '../../platform/node';
-import { findBrokerSetting } from '../../settings/broker-synonyms';
-import { ConfigProviders } from '../../settings/config-providers';
-import { readListeners } from '../../settings/listeners';
-import { type Properties, Settings } from '../../settings/settings';
-import { ExitError, USAGE } from '../output';
-import { readProperties } from '../properties-file';
+} from '../broker/format/format';
+import { logFolders } from '../broker/format/log-folders';
+import { ExitError, USAGE } from '../command/output';
+import { readProperties } from '../command/properties-file';
+import { nodePlatform } from '../platform/node';
+import { findBrokerSetting } from '../settings/broker-synonyms';
+import { ConfigProviders } from '../settings/config-providers';
+import { readListeners } from '../settings/listeners';
+import { type Properties, Settings } from '../settings/settings';
 
 export interface FormatFlags {
   readonly config: string;

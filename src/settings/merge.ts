@@ -1,0 +1,20 @@
+/** Combines the properties of several sources, such as a file and the environment. */
+import type { Properties } from './settings';
+
+/** Settings that say the same thing in different ways. A source overrides both with either. */
+const ALTERNATIVES = [
+  ['node.id', 'broker.id'],
+  ['log.dirs', 'log.dir'],
+  ['inter.broker.listener.name', 'security.inter.broker.protocol'],
+];
+
+/** Later sources win. */
+export function merge(...sources: readonly Properties[]): Properties {
+  const merged = new Map<string, string>();
+  for (const source of sources) {
+    const overridden = ALTERNATIVES.filter((names) => names.some((name) => source.has(name)));
+    for (const name of overridden.flat()) merged.delete(name);
+    for (const [name, value] of source) merged.set(name, value);
+  }
+  return merged;
+}
