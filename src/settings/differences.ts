@@ -262,6 +262,13 @@ export const KEPT: readonly (Difference & { readonly reason: string })[] = [
     reason: 'These are faults, and no application can rely on them.',
   },
   {
+    kafka:
+      'One connection can open all of `group.share.max.share.sessions`. Every other member then ' +
+      'gets SHARE_SESSION_LIMIT_REACHED.',
+    ottla: 'The user or connection that has the most [loses a session](share-groups.md#limits).',
+    reason: 'One client must not lock out all others.',
+  },
+  {
     kafka: 'AlterShareGroupOffsets accepts offsets below -1 and beyond the end of the partition.',
     ottla: 'They get OFFSET_OUT_OF_RANGE.',
     reason: 'The group would skip records that are not written yet, and show a negative lag.',

@@ -1,6 +1,13 @@
-/** Share sessions: the partitions that each member fetches from this broker (KIP-932). */
+/**
+ * Share sessions: the partitions that each member fetches from this broker (KIP-932). While there
+ * is room, a client gets as many sessions and partitions as it wants. After that, it can take room
+ * from a user or a connection that has more, so those who came first cannot lock others out.
+ */
+import { groupBy } from '../../base/group-by';
 import type { Uuid } from '../../base/ids';
+import type { Logger } from '../../platform/platform';
 import { ApiError, Errors } from '../../protocol/errors';
+import { principalText } from '../../security/principal';
 import type { RequestContext } from '../context';
 import type { LedPartition } from './led-partition';
 
@@ -23,6 +30,24 @@ export interface SessionPartition extends TopicIdPartition {
 export const partitionKey = ({ topicId, partition }: TopicIdPartition): string =>
   `${topicId}:${partition}`;
 
+/** Who has opened a session. */
+interface Owner {
+  readonly user: string;
+  readonly connectionId: number;
+}
+
+/** What all sessions compete for. */
+interface Room {
+  readonly usedBy: (session: ShareSession) => number;
+  readonly fix: string;
+}
+
+const SESSIONS: Room = { usedBy: () => 1, fix: 'raise group.share.max.share.sessions' };
+const PARTITIONS: Room = {
+  usedBy: ({ partitions }) => partitions.size,
+  fix: `let all members together fetch at most ${MAX_PARTITIONS} partitions from this broker`,
+};
+
 export class ShareSession {
   /** What the next request must have. */
   epoch = OPENING_EPOCH;
@@ -38,6 +63,7 @@ export class ShareSession {
   constructor(
     readonly groupId: string,
     readonly memberId: string,
+    public owner: Owner,
   ) {}
 }
 
@@ -45,20 +71,26 @@ export class ShareSessions {
   readonly #all = new Map<string, ShareSession>();
   #partitionCount = 0;
 
+  constructor(private readonly logger: Logger) {}
+
   get size(): number {
     return this.#all.size;
   }
 
   /**
    * Opens a session that ends with the connection. If the member has one already, it moves to this
-   * connection and keeps its locks. Undefined if there are `maxSessions` others.
+   * connection and keeps its locks. Undefined if there is no room among `maxSessions`.
    */
   open(groupId: string, memberId: string, context: RequestContext, maxSessions: number) {
     const key = sessionKey(groupId, memberId);
-    if (!this.#all.has(key) && this.#all.size >= maxSessions) return undefined;
-    const session = this.#all.get(key) ?? new ShareSession(groupId, memberId);
+    const { principal, connectionId } = context.session;
+    const owner = { user: principalText(principal), connectionId };
+    const isFull = !this.#all.has(key) && this.#all.size >= maxSessions;
+    if (isFull && !this.#makeRoom(SESSIONS, owner)) return undefined;
+    const session = this.#all.get(key) ?? new ShareSession(groupId, memberId, owner);
     this.#all.set(key, session);
     this.#detach(session);
+    session.owner = owner;
     session.epoch = OPENING_EPOCH + 1;
     session.leaveConnection = context.onClosed(() => this.close(session));
     return session;
@@ -78,11 +110,14 @@ export class ShareSessions {
     return this.#all.get(sessionKey(session.groupId, session.memberId)) === session;
   }
 
-  /** If the session would get more than `maxPartitions`, closes it and throws an ApiError. */
+  /** Closes the session and throws an ApiError if it has `maxPartitions`, or gets no room. */
   add(session: ShareSession, added: TopicIdPartition, maxPartitions: number): void {
     const key = partitionKey(added);
     if (session.partitions.has(key)) return;
-    if (session.partitions.size >= maxPartitions || this.#partitionCount >= MAX_PARTITIONS) {
+    const fits =
+      session.partitions.size < maxPartitions &&
+      (this.#partitionCount < MAX_PARTITIONS || this.#makeRoom(PARTITIONS, session.owner));
+    if (!fits) {
       this.close(session);
       throw new ApiError(Errors.SHARE_SESSION_LIMIT_REACHED, 'There are too many partitions.');
     }
@@ -122,12 +157,52 @@ export class ShareSessions {
     for (const session of this.#all.values()) this.close(session);
   }
 
+  /** Closes a session of somebody who has more than `owner`. False if there is nobody. */
+  #makeRoom(room: Room, owner: Owner): boolean {
+    const closed = beyondFairPart([...this.#all.values()], room, owner);
+    const { user } = closed?.owner ?? owner;
+    const event = `a share session is ${closed ? 'closed' : 'refused'} for lack of room`;
+    this.logger.warnOncePerMinute(event, { user, fix: room.fix }, room.fix);
+    if (closed !== undefined) this.close(closed);
+    return closed !== undefined;
+  }
+
   #detach(session: ShareSession): void {
     session.endFetch?.();
     session.leaveConnection?.();
     this.#partitionCount -= session.partitions.size;
     session.partitions.clear();
   }
+}
+
+/**
+ * The session that must make room for `asker`: one of the user who has the most, or else one of the
+ * asker's own user. Of that user's connections, the one that has the most loses its largest
+ * session. A lead of one does not count, or else two clients would take turns at closing each other.
+ */
+function beyondFairPart(sessions: readonly ShareSession[], { usedBy }: Room, asker: Owner) {
+  const total = (some: readonly ShareSession[] = []) =>
+    some.reduce((sum, session) => sum + usedBy(session), 0);
+  const byUser = groupBy(sessions, ({ owner }) => owner.user);
+  const own = byUser.get(asker.user) ?? [];
+  const ofUser = greatest(byUser.values(), total) ?? [];
+  const isOtherUser = total(ofUser) > total(own) + 1;
+  const byConnection = groupBy(isOtherUser ? ofUser : own, ({ owner }) => owner.connectionId);
+  const ofConnection = greatest(byConnection.values(), total) ?? [];
+  const hasMore =
+    isOtherUser || total(ofConnection) > total(byConnection.get(asker.connectionId)) + 1;
+  return hasMore ? greatest(ofConnection, usedBy) : undefined;
+}
+
+/** Among equals it is the last, so that the oldest sessions stay. */
+function greatest<Item>(items: Iterable<Item>, sizeOf: (item: Item) => number): Item | undefined {
+  let found: Item | undefined;
+  let most = 0;
+  for (const item of items) {
+    const size = sizeOf(item);
+    if (size >= most) [found, most] = [item, size];
+  }
+  return found;
 }
 
 /** Both ids can contain any character, so only the length tells where the first one ends. */

@@ -21,7 +21,7 @@ export type ShareLeaderOptions = Omit<
 const MAX_GIVING_UP = 10_000;
 
 export class ShareLeader {
-  readonly sessions = new ShareSessions();
+  readonly sessions: ShareSessions;
   /** How many records were rejected or out of attempts. The stored state does not tell. */
   readonly givenUp = new Map<string, SharePartitionKey & { count: number; lastOffset: Offset }>();
   /** Only partitions that a session uses, or whose last changes are being stored. */
@@ -31,6 +31,7 @@ export class ShareLeader {
   #tick = 0;
 
   constructor(private readonly options: ShareLeaderOptions) {
+    this.sessions = new ShareSessions(options.logger);
     this.#context = {
       ...options,
       rulesOf: (groupId) => this.rulesOf(groupId),

@@ -180,6 +180,19 @@ describe('sessions', () => {
     expect(textOf(await late.response(200))).toBe('SHARE_SESSION_LIMIT_REACHED');
   });
 
+  test('a connection that has opened all sessions loses one to another member', async () => {
+    const queue = await newQueue();
+    const [greedy, late] = [queue.member(), queue.member()];
+    const fetchAs = (memberId: string, shareSessionEpoch: number) =>
+      greedy.fetch({ memberId, shareSessionEpoch });
+    for (const memberId of 'abcd') expect(await fetchAs(memberId, 0)).toBe('');
+    queue.write(1);
+    expect(await fetchAs('d', 1)).toBe('0-0:1');
+    expect(await late.fetch()).toBe('0-0:2');
+    expect(await fetchAs('d', 2)).toBe('SHARE_SESSION_NOT_FOUND');
+    expect(await fetchAs('d', 0)).toBe('SHARE_SESSION_LIMIT_REACHED');
+  });
+
   test('later responses leave out partitions without news', async () => {
     const member = (await newQueue()).member();
     member.send();
