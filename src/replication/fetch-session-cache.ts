@@ -328,7 +328,14 @@ export class FetchSessionCache {
    */
   #makeRoom(isFromFollower: boolean, size: number, nowMs: MonotonicMs): boolean {
     const { maxSessions, maxPartitions, evictionMs } = this.limits;
-    if (maxSessions === 0 || size > maxPartitions - this.#partitionCount) return false;
+    if (maxSessions === 0 || size > maxPartitions) return false;
+    const fits = () => size <= maxPartitions - this.#partitionCount;
+    // A few consumers can take all partitions, and a follower without a session slows down acks=all.
+    for (const session of isFromFollower ? this.#sessions.values() : []) {
+      if (fits()) break;
+      if (!session.isFromFollower) this.#remove(session);
+    }
+    if (!fits()) return false;
     if (this.#sessions.size < maxSessions) return true;
     const oldest: FetchSession | undefined = this.#sessions.values().next().value;
     if (oldest !== undefined && nowMs - oldest.usedMs > evictionMs) {

@@ -215,6 +215,16 @@ describe('when the cache is full', () => {
     expect(open(cache, 1, at(0), { isFromFollower: true })).toBeGreaterThan(0);
     expect(open(cache, 9, at(LIMITS.evictionMs))).toBe(0);
   });
+
+  test('consumers that hold all partitions make room for a follower, and followers do not', () => {
+    const cache = newCache({ maxSessions: 9, maxPartitions: 8 });
+    const follow = (count: number) => open(cache, count, at(0), { isFromFollower: true });
+    follow(2);
+    for (let count = 0; count < 3; count++) open(cache, 2);
+    expect(follow(3)).toBeGreaterThan(0);
+    expect([cache.sessionCount, cache.partitionCount]).toEqual([3, 7]);
+    expect(follow(4)).toBe(0);
+  });
 });
 
 test('the cache never has more partitions than the limit', () => {
