@@ -1,0 +1,23 @@
+/**
+ * Jest's environment for Node.js, with a cache of compiled code.
+ *
+ * Each test file gets a new instance of every module, and Jest also compiles the module again for
+ * that. A `Script` belongs to no context, so here a worker compiles each module only once.
+ */
+const vm = require('node:vm');
+const { TestEnvironment } = require('jest-environment-node');
+
+const { compileFunction } = vm;
+const compiled = new Map();
+
+vm.compileFunction = (code, parameters, options) => {
+  const { filename, parsingContext } = options ?? {};
+  if (parsingContext === undefined) return compileFunction(code, parameters, options);
+  if (compiled.get(filename)?.code !== code) {
+    const source = `(function (${parameters}) {\n${code.replace(/^#!/, '//')}\n})`;
+    compiled.set(filename, { code, script: new vm.Script(source, { filename, lineOffset: -1 }) });
+  }
+  return compiled.get(filename).script.runInContext(parsingContext);
+};
+
+module.exports = TestEnvironment;
