@@ -3,12 +3,11 @@
  * stops it cleanly when the supervisor stops.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { constants } from 'node:os';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import type { HttpUrls } from '../command/http-port';
 import { ExitError, printError, USAGE } from '../command/output';
-import { STOP_SIGNALS } from '../command/signals';
+import { onStop } from '../command/signals';
 
 /** The pause before a crashed node is restarted. */
 const RESTART_MS = 1_000;
@@ -35,9 +34,10 @@ export class Supervisor {
   constructor(logLevel: string, variables = process.env) {
     this.#variables = variables;
     this.#logLevel = logLevel;
-    for (const signal of STOP_SIGNALS) {
-      process.on(signal, () => this.#signalled(128 + constants.signals[signal]));
-    }
+    onStop(
+      () => this.stop(),
+      () => this.#kill(),
+    );
   }
 
   /**
@@ -112,14 +112,6 @@ export class Supervisor {
       // The node was able to start before, so the reason may be temporary. Keep trying.
       this.#watch(running, served, (error) => printError(error.message));
     }, RESTART_MS);
-  }
-
-  #signalled(exitCode: number): void {
-    if (this.#isStopping) {
-      this.#kill();
-      process.exit(exitCode);
-    }
-    this.stop();
   }
 
   /** Stops the nodes and then exits. It sends no SIGTERM, because on Windows that is a crash. */

@@ -1,6 +1,6 @@
 /**
- * Handles signals such as SIGTERM and SIGINT: the first one stops the node cleanly, the second one
- * ends the process immediately.
+ * The only handler of the signals that stop a command, such as SIGTERM and SIGINT. The first one
+ * stops the command cleanly, and the second one ends the process (docs/decisions/signals.md).
  */
 import { constants } from 'node:os';
 import type { KafkaNode } from '../broker/node';
@@ -12,12 +12,55 @@ const QUIET_STOP_PARTITIONS = 100;
 const PROGRESS_MS = 1_000;
 /** How long a signal during the start waits for the start to finish. */
 const START_MS = 1_000;
-/** If ottla runs under npm, it receives Ctrl-C twice: from the terminal and from npm. */
-export const ECHO_MS = 100;
+/** Under npm, ottla receives Ctrl-C from the terminal, and within this time again from npm. */
+const ECHO_MS = 500;
 
 /** On Windows they come only from the console: Ctrl-C, Ctrl-Break, and closing its window. */
-export const STOP_SIGNALS: readonly NodeJS.Signals[] =
+const STOP_SIGNALS: readonly NodeJS.Signals[] =
   process.platform === 'win32' ? ['SIGINT', 'SIGBREAK', 'SIGHUP'] : ['SIGTERM', 'SIGINT'];
+
+type Listener = (signal: NodeJS.Signals, isFirst: boolean) => void;
+
+let listener: Listener | undefined;
+let hasReceived = false;
+/** The first signal, for as long as it may come again as an echo. */
+let echo: NodeJS.Signals | undefined;
+
+/** From now on, `next` gets each stop signal that is no echo, instead of the former listener. */
+export function onStopSignal(next: Listener): void {
+  if (listener === undefined) {
+    for (const signal of STOP_SIGNALS) process.on(signal, () => receive(signal));
+  }
+  listener = next;
+}
+
+function receive(signal: NodeJS.Signals): void {
+  if (signal === echo) return;
+  const isFirst = !hasReceived;
+  hasReceived = true;
+  if (isFirst) {
+    echo = signal;
+    const endEcho = (): void => {
+      echo = undefined;
+    };
+    // If the stop blocks the event loop, timers run before the echo that has arrived meanwhile.
+    setTimeout(() => setImmediate(endEcho), ECHO_MS).unref();
+  }
+  listener?.(signal, isFirst);
+}
+
+/**
+ * From now on, the first signal calls `stop` with the exit code that a shell gives that signal.
+ * The second one calls `kill` and ends the process.
+ */
+export function onStop(stop: (exitCode: number) => void, kill?: () => void): void {
+  onStopSignal((signal, isFirst) => {
+    const exitCode = 128 + constants.signals[signal];
+    if (isFirst) return stop(exitCode);
+    kill?.();
+    process.exit(exitCode);
+  });
+}
 
 export interface Signals {
   /** Stops the node, like the first signal. */
@@ -26,51 +69,26 @@ export interface Signals {
   nodeRuns(broker: Pick<KafkaNode, 'stop'>): void;
 }
 
+/** For a command that is about to start a node. */
 export function stopOnSignals(): Signals {
   let running: Pick<KafkaNode, 'stop'> | undefined;
   let endOfStart: NodeJS.Timeout | undefined;
-  let asked: { readonly signal: NodeJS.Signals; readonly atMs: number } | undefined;
-  const signalled = (signal: NodeJS.Signals): void => {
-    const endAtOnce = () => process.exit(128 + constants.signals[signal]);
-    const isEcho = signal === asked?.signal && Date.now() - asked.atMs < ECHO_MS;
-    if (isEcho) return;
-    if (asked !== undefined) endAtOnce();
-    asked = { signal, atMs: Date.now() };
+  let isAsked = false;
+  const ask = (exitCode: number): void => {
+    if (isAsked) return;
+    isAsked = true;
     if (running !== undefined) void stop(running);
     // The node has not accepted any data, so a crash loses nothing.
-    else endOfStart = setTimeout(endAtOnce, START_MS).unref();
+    else endOfStart = setTimeout(() => process.exit(exitCode), START_MS).unref();
   };
-  for (const signal of STOP_SIGNALS) process.on(signal, () => signalled(signal));
+  onStop(ask);
   return {
-    stop() {
-      if (asked === undefined) signalled('SIGTERM');
-    },
+    stop: () => ask(128 + constants.signals.SIGTERM),
     nodeRuns(broker) {
       running = broker;
       clearTimeout(endOfStart);
-      if (asked !== undefined) void stop(broker);
+      if (isAsked) void stop(broker);
     },
-  };
-}
-
-/**
- * For commands without a node. Signals end the process until the returned function gets a `stop`.
- * From then on, the first one calls `stop`, and only the second one ends the process.
- */
-export function handleSignals(): (stop: (exitCode: number) => void) => void {
-  let stop: (exitCode: number) => void = (exitCode) => process.exit(exitCode);
-  let firstAtMs: number | undefined;
-  for (const signal of STOP_SIGNALS) {
-    const exitCode = 128 + constants.signals[signal];
-    process.on(signal, () => {
-      if (firstAtMs === undefined) {
-        firstAtMs = performance.now();
-        stop(exitCode);
-      } else if (performance.now() - firstAtMs >= ECHO_MS) process.exit(exitCode);
-    });
-  }
-  return (ofCommand) => {
-    stop = ofCommand;
   };
 }
 

@@ -1,6 +1,6 @@
 /** Gives a tool the streams and signals of this process. */
 import { isClosedPipe, printError, reportFailure } from '../command/output';
-import { handleSignals } from '../command/signals';
+import { onStop } from '../command/signals';
 import type { Terminal } from './tool';
 
 export function processTerminal(): Terminal {
@@ -11,6 +11,8 @@ export function processTerminal(): Terminal {
       if (!isClosedPipe(error)) process.exit(reportFailure(error));
     });
   }
+  // Every tool needs a handler, because the first process of a container has no default one.
+  onStop((exitCode) => process.exit(exitCode));
   let isOutputClosed = false;
   const write: Terminal['write'] = (data) =>
     new Promise((resolve) => {
@@ -25,7 +27,6 @@ export function processTerminal(): Terminal {
     write,
     isOutputClosed: () => isOutputClosed,
     warn: printError,
-    // Every tool needs handlers, because the first process of a container has no default ones.
-    onStop: handleSignals(),
+    onStop,
   };
 }

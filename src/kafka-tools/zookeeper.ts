@@ -20,9 +20,7 @@ export const SERVER_START: Tool = {
 };
 
 /** Never resolves. A signal ends the process. */
-async function startInForeground({ env, onStop }: ToolContext, file?: string): Promise<void> {
-  // The stand-in handles signals itself, so that its controllers stop cleanly.
-  onStop(() => undefined);
+async function startInForeground({ env }: ToolContext, file?: string): Promise<void> {
   await standInCommand(env, file);
   await new Promise(() => undefined);
 }

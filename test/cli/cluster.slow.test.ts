@@ -58,6 +58,18 @@ describe('ottla cluster', () => {
     }
   });
 
+  test('stops cleanly after one Ctrl-C, which npm sends again while the nodes stop', async () => {
+    const server = await place.cluster('--port', '0', '--nodes', '1', '--json', '--data', 'c');
+    const { pid } = readyOf(server).nodes[0] as { pid: number };
+    // The frozen node cannot finish its stop before the echo.
+    process.kill(pid, 'SIGSTOP');
+    for (let count = 0; count < 1000; count++) server.signal('SIGINT');
+    process.kill(pid, 'SIGCONT');
+    await server.ended;
+    expect(server.exitCode).toBe(0);
+    expect(existsSync(place.path('c/node-1/.kafka_cleanshutdown'))).toBe(true);
+  });
+
   test('stops cleanly at the end of its standard input with --stop-at-eof', async () => {
     const args = ['--port', '0', '--nodes', '1', '--data', 'c', '--stop-at-eof'];
     // `run` closes the standard input at once.

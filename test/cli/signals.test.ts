@@ -1,8 +1,13 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import type { KafkaNode } from '../../src/broker/node';
-import { stopOnSignals } from '../../src/command/signals';
 
+let signals: typeof import('../../src/command/signals');
 let exits: (number | undefined)[];
 beforeEach(() => {
+  // A process has only one first signal.
+  jest.resetModules();
+  signals = require('../../src/command/signals');
   exits = [];
   jest.useFakeTimers();
   jest.spyOn(process, 'exit').mockImplementation(((code?: number) => {
@@ -26,27 +31,72 @@ function slowNode() {
 
 describe('a signal during the start', () => {
   test('ends the process after a timeout if the start does not finish', () => {
-    stopOnSignals();
+    signals.stopOnSignals();
     process.emit('SIGTERM');
     jest.advanceTimersByTime(60_000);
     expect(exits).toEqual([143]);
   });
 
   test('is the same as the end of standard input, with which a cluster stops its nodes', () => {
-    stopOnSignals().stop();
+    signals.stopOnSignals().stop();
     jest.advanceTimersByTime(60_000);
     expect(exits).toEqual([143]);
   });
 
   test('stops the node cleanly if the start finishes, without a timeout', async () => {
-    const signals = stopOnSignals();
+    const starting = signals.stopOnSignals();
     process.emit('SIGTERM');
     const { broker, stopped } = slowNode();
-    signals.nodeRuns(broker);
+    starting.nodeRuns(broker);
     jest.advanceTimersByTime(60_000);
     expect(exits).toEqual([]);
     stopped();
     await jest.advanceTimersByTimeAsync(0);
     expect(exits).toEqual([0]);
   });
+});
+
+describe('after the first signal', () => {
+  let calls: string[];
+  beforeEach(() => {
+    calls = [];
+    signals.onStop(
+      (exitCode) => calls.push(`stop ${exitCode}`),
+      () => calls.push('kill'),
+    );
+    process.emit('SIGINT');
+  });
+
+  test('its echo from npm changes nothing', () => {
+    jest.advanceTimersByTime(300);
+    process.emit('SIGINT');
+    expect({ calls, exits }).toEqual({ calls: ['stop 130'], exits: [] });
+  });
+
+  test('its echo changes nothing if the event loop was blocked until the timer was due', () => {
+    // As in the event loop, the timer runs, then the signal arrives, and then immediates run.
+    jest.spyOn(global, 'setImmediate').mockImplementation(() => ({}) as NodeJS.Immediate);
+    jest.advanceTimersByTime(60_000);
+    process.emit('SIGINT');
+    expect(exits).toEqual([]);
+  });
+
+  test.each([
+    ['a later one', 'SIGINT', 60_000, 130],
+    ['another one', 'SIGTERM', 0, 143],
+  ] as const)('%s ends the process', (_what, signal, laterMs, exitCode) => {
+    jest.advanceTimersByTime(laterMs);
+    process.emit(signal);
+    expect({ calls, exits }).toEqual({ calls: ['stop 130', 'kill'], exits: [exitCode] });
+  });
+});
+
+test('no other file of the command handles SIGINT or SIGTERM', () => {
+  const source = join(__dirname, '../../src');
+  const handlers = readdirSync(source, { recursive: true, encoding: 'utf8' })
+    .filter((path) => path.endsWith('.ts') && !path.startsWith('runners'))
+    .filter((path) =>
+      /\['SIG(INT|TERM)'|\.(on|once)\('SIG/.test(readFileSync(join(source, path), 'utf8')),
+    );
+  expect(handlers.map((path) => basename(path))).toEqual(['signals.ts']);
 });

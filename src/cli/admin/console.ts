@@ -6,7 +6,7 @@ import {
   clientOf,
   clientProperties,
 } from '../../command/connect';
-import { STOP_SIGNALS } from '../../command/signals';
+import { onStop } from '../../command/signals';
 import { wholeNumber } from '../../command/values';
 import { nodePlatform } from '../../platform/node';
 import { prepareZstd } from '../../protocol/records/compression/zstd';
@@ -43,9 +43,7 @@ export const CONSOLE: AdminCommand<Args> = {
       newClient: () => clientOf(args, given),
       bootstrapServers: () => bootstrapServersOf(args, given),
     });
-    const stopped = new Promise((resolve) => {
-      for (const signal of STOP_SIGNALS) process.once(signal, resolve);
-    });
+    const stopped = new Promise((resolve) => onStop(resolve));
     await print({ consoleUrl }, `Console for ${bootstrapServersOf(args, given)}: ${consoleUrl}`);
     await stopped;
     await close();

@@ -1,7 +1,7 @@
 /** Adds the admin commands to yargs. They work with any Kafka cluster. */
 import type { Argv } from 'yargs';
 import { ExitError, isClosedPipe, printError, USAGE, write } from '../../command/output';
-import { handleSignals } from '../../command/signals';
+import { onStop } from '../../command/signals';
 import { ACLS } from './acls';
 import type { AdminCommand } from './command';
 import { CONFIGS } from './configs';
@@ -72,7 +72,7 @@ function add(yargs: Argv, command: AdminCommand, isDefault: boolean): void {
       // The write that has failed reports the error, so that the command can clean up.
       process.stdout.on('error', () => undefined);
       try {
-        await runAdmin(command, args as never, { input, write, onStop });
+        await runAdmin(command, args as never, { input, write, onStop: stopWithExitCode });
       } catch (error) {
         // A reader such as `head` closes the pipe when it has enough.
         if (!isClosedPipe(error)) throw error;
@@ -89,8 +89,8 @@ function addRest(args: Record<string, unknown>, list: string | undefined): void 
   args[list] = [args[list] ?? [], rest].flat();
 }
 
-function onStop(stop: () => void): void {
-  handleSignals()((exitCode) => {
+function stopWithExitCode(stop: () => void): void {
+  onStop((exitCode) => {
     process.exitCode = exitCode;
     stop();
   });

@@ -8,7 +8,7 @@ import { errorMessage, systemErrorCode } from '../../base/system-error';
 import { clientProperties } from '../../broker/client-access';
 import { workerFile } from '../../broker/worker-file';
 import { ExitError, printError, reportCrash, USAGE } from '../../command/output';
-import { ECHO_MS, STOP_SIGNALS } from '../../command/signals';
+import { onStop, onStopSignal } from '../../command/signals';
 import { wholeNumber } from '../../command/values';
 import { keepProcessAlive } from '../../platform/keep-alive';
 import { nodePlatform } from '../../platform/node';
@@ -49,7 +49,8 @@ const MOST_NODES = 100;
 const SETTINGS_FILE = /\.(ya?ml|properties)$/i;
 /** Only the end of the log is kept. */
 const MAX_LOG_LINES = 100;
-const FORWARDED = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGUSR2'] as const;
+/** Besides the signals that stop ottla, these belong to the command. Windows does not have them. */
+const FORWARDED = ['SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGUSR2'] as const;
 /** The exit codes of a shell. */
 const NOT_EXECUTABLE = 126;
 const NOT_FOUND = 127;
@@ -149,20 +150,16 @@ function parseExec(args: readonly string[]) {
 /** Resolves with the exit code; 128 + the number of the signal if one ended the command. */
 function run([program = '', ...args]: readonly string[], env: NodeJS.ProcessEnv): Promise<number> {
   const isWindows = process.platform === 'win32';
-  const signals = isWindows ? STOP_SIGNALS : FORWARDED;
-  // A terminal sends Ctrl-C to the command too. A second SIGINT would interrupt its clean-up.
-  const isFromTerminal = (signal: string): boolean =>
-    isWindows || (signal === 'SIGINT' && isatty(0));
-  let interruptedAtMs: number | undefined;
   const forward = (signal: NodeJS.Signals): void => {
-    if (isFromTerminal(signal)) {
-      interruptedAtMs ??= Date.now();
-      if (Date.now() - interruptedAtMs < ECHO_MS) return;
-    }
     if (isWindows) endWithChildren(child);
     else child.kill(signal);
   };
-  for (const signal of signals) process.on(signal, forward);
+  onStopSignal((signal, isFirst) => {
+    // A terminal sends Ctrl-C to the command too. A second SIGINT would interrupt its clean-up.
+    const isFromTerminal = isWindows || (signal === 'SIGINT' && isatty(0));
+    if (!(isFirst && isFromTerminal)) forward(signal);
+  });
+  if (!isWindows) for (const signal of FORWARDED) process.on(signal, forward);
   const start = isWindows ? spawnOnWindows : spawn;
   const child = start(program, args, { stdio: 'inherit', env: { ...process.env, ...env } });
   return new Promise<number>((resolve, reject) => {
@@ -178,6 +175,7 @@ function run([program = '', ...args]: readonly string[], env: NodeJS.ProcessEnv)
       resolve(code ?? 128 + constants.signals[signal ?? 'SIGKILL']),
     );
   }).finally(() => {
-    for (const signal of signals) process.off(signal, forward);
+    for (const signal of FORWARDED) process.off(signal, forward);
+    onStop((exitCode) => process.exit(exitCode));
   });
 }
