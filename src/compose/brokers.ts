@@ -31,6 +31,7 @@ export interface ComposeNode {
 
 const BROKER_IMAGE =
   /(^|\/)(ottla|kafka|kafka-native|cp-(enterprise-)?kafka|cp-server|confluent-local)([:@]|$)/;
+const BITNAMI_IMAGE = /(^|\/)bitnami\w*\//;
 const REDPANDA_IMAGE = /(^|\/)redpanda([:@]|$)/;
 const BROKER_VARIABLE =
   /^KAFKA_(CFG_)?(PROCESS_ROLES|(ADVERTISED_)?LISTENERS|ADVERTISED_HOST_NAME)$/;
@@ -118,6 +119,8 @@ function kafkaNode(service: Service, overriding: Variables, log: Logger): Compos
     /^KAFKA_|^CLUSTER_ID$/.test(name),
   );
   const variables = withoutCommands({
+    // The image itself sets this variable.
+    ...(BITNAMI_IMAGE.test(service.image) && { BITNAMI_APP_NAME: 'kafka' }),
     ...service.variables,
     ...Object.fromEntries(exported.filter(isKnown)),
     ...overriding,

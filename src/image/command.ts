@@ -18,6 +18,7 @@ import { nodePlatform } from '../platform/node';
 import type { Logger } from '../platform/platform';
 import { preferFastestCrc32c } from '../protocol/records/crc32c';
 import { merge } from '../settings/merge';
+import { warnOfBitnamiPort, warnOfClosedPorts } from './closed-ports';
 import { completeNode } from './complete-node';
 import { httpLogLines, openContainerPort } from './http-port';
 import { hasTlsListener } from './listeners';
@@ -64,7 +65,10 @@ export async function containerCommand(
   if (readyFile) rmSync(readyFile, { force: true });
   await runInitScripts(variables);
   warnOfMissingParts(variables, log);
+  warnOfBitnamiPort(variables, log);
   const { properties: given, topics, zookeeper } = translate(containerNow(), log);
+  // The start does not wait for a name server.
+  void warnOfClosedPorts(given, log);
 
   let created: KafkaNode | undefined;
   const port = await openContainerPort(given, platform, () => created);

@@ -19,7 +19,13 @@ import { translateOtherVersions } from './other-versions';
 import { translateSasl } from './sasl';
 import { translateTls } from './tls';
 import { type ContainerTopic, topicsToCreate } from './topics';
-import { isForBitnami, settingNames, variablesAsSettings, withValuesOfFiles } from './variables';
+import {
+  isForBitnami,
+  settingNames,
+  strayVariables,
+  variablesAsSettings,
+  withValuesOfFiles,
+} from './variables';
 
 export type { Container } from './container';
 
@@ -78,6 +84,12 @@ export function translate(
   translateTls(properties, container);
   translateSasl(properties, container, providers, log);
   dropUnknownVariables(properties, variables, log);
+  const stray = strayVariables(variables);
+  if (stray.length > 0) {
+    log.warn('variables of bitnami/kafka are ignored, because the others are for another image', {
+      variables: stray,
+    });
+  }
   return { properties, topics: topicsToCreate(variables), zookeeper };
 }
 

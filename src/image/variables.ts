@@ -19,7 +19,7 @@ const INJECTED = /_SERVICE_(HOST|PORT)(_|$)|_PORT_\d+_(TCP|UDP)(_|$)/;
 /** In bitnami/kafka, `NAME_FILE` names a file with the value of `NAME`. */
 const IN_FILE = /^(KAFKA_(CFG_)?\w*(PASSWORDS?|USERS?|CLUSTER_ID|OPTS|TLS_TYPE|_AUTH))_FILE$/;
 
-/** If one of these is set both with and without `CFG_`, all images use the one without. */
+/** bitnami/kafka prefers a variable with `CFG_` to one without, except for these. */
 const PLAIN_WINS =
   /^KAFKA_((ADVERTISED_)?LISTENERS|LISTENER_SECURITY_\w+|INTER_BROKER_LISTENER_NAME)$/;
 
@@ -40,29 +40,53 @@ const NOT_IN_BITNAMI = /^KAFKA_(ADVERTISED_)?(HOST_NAME|PORT)$/;
 const MAY_BE_EMPTY = /_(IDENTIFICATION_ALGORITHM|KEYSTORE_PASSWORD)$/;
 
 /**
+ * The main variables of bitnami/kafka that are set, and whether the node needs each one. It does
+ * not if variables without `CFG_` tell another image the same.
+ */
+function mainOfBitnami(variables: Variables): { name: string; isNeeded: boolean }[] {
+  const has = (name: string): boolean => Boolean(variables[`KAFKA_${name}`]?.trim());
+  const hasCluster = has('ZOOKEEPER_CONNECT') || has('PROCESS_ROLES');
+  // Files for bitnami/kafka often still have the host name of wurstmeister/kafka.
+  const hasAddress =
+    has('ADVERTISED_LISTENERS') ||
+    (has('ADVERTISED_HOST_NAME') && !variables.ALLOW_PLAINTEXT_LISTENER);
+  return Object.entries({
+    CFG_ZOOKEEPER_CONNECT: hasCluster,
+    CFG_PROCESS_ROLES: hasCluster,
+    CFG_ADVERTISED_LISTENERS: hasAddress,
+    CFG_LISTENERS: has('LISTENERS') || (hasAddress && !has('PROCESS_ROLES')),
+  })
+    .filter(([name]) => has(name))
+    .map(([name, isTold]) => ({ name: `KAFKA_${name}`, isNeeded: !isTold }));
+}
+
+/**
  * Whether the variables were written for bitnami/kafka, which has defaults of its own. People copy
- * single lines between files, so only the main variables with `CFG_` count. A file that sets the
- * replication factor without `CFG_` is for another image, even with `ALLOW_PLAINTEXT_LISTENER`.
+ * single lines between files, so only a variable counts without which no other image could run the
+ * node, and the one that bitnami/kafka sets itself.
  */
 export const isForBitnami = (variables: Variables): boolean =>
-  Object.keys(variables).some((name) =>
-    /^KAFKA_CFG_(ZOOKEEPER_CONNECT|PROCESS_ROLES|(ADVERTISED_)?LISTENERS)$/.test(name),
-  ) ||
-  (variables.ALLOW_PLAINTEXT_LISTENER !== undefined &&
-    variables.KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR === undefined);
+  variables.BITNAMI_APP_NAME === 'kafka' ||
+  mainOfBitnami(variables).some(({ isNeeded }) => isNeeded);
+
+/** The main variables of bitnami/kafka in a file for another image, which ignores them. */
+export const strayVariables = (variables: Variables): string[] =>
+  isForBitnami(variables) ? [] : mainOfBitnami(variables).map(({ name }) => name);
 
 /** The variables that are settings, and the name of each setting. Later entries win. */
 export function settingNames(variables: Variables): ReadonlyMap<string, string> {
   const isBitnami = isForBitnami(variables);
+  const stray = strayVariables(variables);
   const isSetting = (name: string, value = ''): boolean =>
     name.startsWith('KAFKA_') &&
     (value.trim() !== '' || MAY_BE_EMPTY.test(name)) &&
     !NO_SETTINGS.some((other) => other.test(name)) &&
     !(isBitnami && NOT_IN_BITNAMI.test(name)) &&
+    !stray.includes(name) &&
     !INJECTED.test(name) &&
     !(name.endsWith('_PORT') && value.includes('://'));
   const rankOf = (name: string): number =>
-    PLAIN_WINS.test(name) ? 2 : Number(name.startsWith('KAFKA_CFG_'));
+    name.startsWith('KAFKA_CFG_') ? 1 : isBitnami && !PLAIN_WINS.test(name) ? 0 : 2;
   const aliases = isBitnami ? BITNAMI_ALIASES : undefined;
   return new Map(
     Object.keys(variables)

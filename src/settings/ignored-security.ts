@@ -6,6 +6,8 @@ import { editDistance } from '../base/closest';
 import { findBrokerSetting } from './broker-synonyms';
 import { settingOfListener } from './listener-settings';
 
+type Properties = ReadonlyMap<string, string>;
+
 const kafka = (...names: readonly string[]): string[] =>
   names.map((name) => `org.apache.kafka.common.security.${name}`);
 /** Kafka 3 had these classes in the package `secured`. */
@@ -88,13 +90,24 @@ const PROTECTIONS = [
 const BITNAMI_CLIENT_AUTH = /^tls\.(.+\.)?client\.auth$/;
 /** Names from Strimzi's and Confluent's plug-ins. */
 const OTHER_PROTECTIONS = /^(authorizer\.class|ldap\..+|broker\.users)$/;
-const MOST_TYPING_ERRORS = 2;
+/** Settings whose value can ask for logins or TLS. Only clients have `security.protocol`. */
+const WITH_PROTOCOL = [
+  'advertised.listeners',
+  'listener.security.protocol.map',
+  'listeners',
+  'security.inter.broker.protocol',
+  'security.protocol',
+];
+const SECURE_PROTOCOL = /(^|[,:])\s*(SASL_SSL|SASL_PLAINTEXT|SSL)\s*(:\/\/|,|$)/i;
+/** Kafka has no such switches, but people expect them. */
+const SWITCH = /^(?=.*enable)(enable\.)?(sasl|ssl|tls|acls?|auth\w*)(\.enabled?)?$/i;
+const MAX_TYPING_ERRORS = 2;
 
 /** Why a node must not run with this setting; undefined if it can. `others` are its properties. */
 export function ignoredSecurityProblem(
   name: string,
   text: string,
-  others?: ReadonlyMap<string, string>,
+  others?: Properties,
 ): string | undefined {
   const value = text.trim();
   if (value === '') return undefined;
@@ -109,17 +122,57 @@ export function ignoredSecurityProblem(
   }
   const isKnown = findBrokerSetting(name) !== undefined;
   const meant = isKnown ? setting : meantProtection(name, setting);
-  if (meant !== undefined && isInForce(meant, value, others)) return undefined;
-  const fix = isKnown ? prefixFix(name, setting) : nameFix(name, meant);
+  if (meant !== undefined && changesNothing(meant, value, others)) return undefined;
+  const fix = isKnown
+    ? prefixFix(name, setting)
+    : (nameFix(name, meant) ?? switchFix(name, value, others));
   return fix && `${name} would have no effect, but it is meant to protect the node: ${fix}.`;
 }
 
-/** Whether the node already behaves as `value` asks. Then it does no harm to ignore the setting. */
-function isInForce(meant: string, value: string, others?: ReadonlyMap<string, string>): boolean {
-  // A listener with SASL does not inherit this setting.
+/** Whether the node would behave the same with the right name. Then the wrong one does no harm. */
+function changesNothing(meant: string, value: string, others: Properties | undefined): boolean {
+  // It asks for logins with certificates, and a listener with SASL does not inherit it.
   if (meant === 'ssl.client.auth') return value.toLowerCase() === 'none';
-  return others?.get(meant)?.trim() === value;
+  if (meant === 'listener.security.protocol.map' && !SECURE_PROTOCOL.test(value)) return true;
+  if (others === undefined) return false;
+  if (/^(sasl|connections)\./.test(meant) && !hasListenerWith(/SASL/, others)) return true;
+  if (meant.startsWith('ssl.') && !hasListenerWith(/SSL/, others)) return true;
+  return others.get(meant)?.trim() === value;
 }
+
+/** Whether the node listens, or connects to its controllers, with such a security protocol. */
+function hasListenerWith(protocol: RegExp, properties: Properties): boolean {
+  const pairsIn = (setting: string): string[][] =>
+    (properties.get(setting) ?? '')
+      .toUpperCase()
+      .split(',')
+      .map((item) => item.trim().split(/\s*:\s*/));
+  const protocols = pairsIn('listener.security.protocol.map');
+  return [...pairsIn('listeners'), ...pairsIn('controller.listener.names')].some(([name = '']) =>
+    protocol.test(protocols.find(([other]) => other === name)?.[1] ?? name),
+  );
+}
+
+/** For an unknown setting that asks for logins, TLS or ACLs on a node that has none. */
+function switchFix(
+  name: string,
+  value: string,
+  others: Properties = new Map(),
+): string | undefined {
+  const isOn = SWITCH.test(name) && /^(true|yes|on|1)$/i.test(value);
+  if (isOn && /acl|authori[sz]/i.test(name)) {
+    return others.has('authorizer.class.name') ? undefined : 'set authorizer.class.name';
+  }
+  const namesProtocol =
+    SECURE_PROTOCOL.test(value) && WITH_PROTOCOL.some((known) => isClose(name, known));
+  return (isOn || namesProtocol) && !hasListenerWith(/SASL|SSL/, others)
+    ? 'give a listener SASL or SSL in listeners or listener.security.protocol.map'
+    : undefined;
+}
+
+const isClose = (typed: string, known: string): boolean =>
+  Math.abs(typed.length - known.length) <= MAX_TYPING_ERRORS &&
+  editDistance(typed.toLowerCase(), known) <= MAX_TYPING_ERRORS;
 
 function nameFix(name: string, meant: string | undefined): string | undefined {
   if (meant !== undefined) return `write ${meant}, or listener.name.<listener>.${meant}`;
@@ -133,10 +186,8 @@ function meantProtection(name: string, setting: string): string | undefined {
   const lower = setting.toLowerCase();
   // The name can have a mechanism in front, or the rest of a listener's name with dots.
   const isMeant = (known: string): boolean =>
-    [lower, ...(name === setting ? [] : [lower.slice(lower.indexOf('.') + 1)])].some(
-      (typed) =>
-        Math.abs(typed.length - known.length) <= MOST_TYPING_ERRORS &&
-        editDistance(typed, known) <= MOST_TYPING_ERRORS,
+    [lower, ...(name === setting ? [] : [lower.slice(lower.indexOf('.') + 1)])].some((typed) =>
+      isClose(typed, known),
     ) ||
     (/^listeners?\./i.test(name) && lower.endsWith(`.${known}`));
   return PROTECTIONS.find(isMeant);

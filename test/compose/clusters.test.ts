@@ -47,6 +47,18 @@ test('brokers keep their ids, settings and published ports, and stay on this mac
   expect(addresses?.filter((address) => !/^localhost:[1-9]/.test(address ?? ''))).toEqual([]);
 });
 
+test.each([
+  ['bitnamilegacy/kafka:3.4', '5'],
+  ['confluentinc/cp-kafka', undefined],
+])("the image %s decides whether Bitnami's names count", async (image, bytes) => {
+  const environment = { ALLOW_PLAINTEXT_LISTENER: 'yes', KAFKA_MAX_MESSAGE_BYTES: 5 };
+  const [cluster] = await plan({
+    a: { ...broker('a', 1, environment), image },
+    b: broker('b', 2),
+  });
+  expect(cluster?.nodes[0]?.properties.get('message.max.bytes')).toBe(bytes);
+});
+
 test('--port moves the brokers', async () => {
   const [cluster] = await plan({ a: broker('a', 1), b: broker('b', 2) }, { port: '7' });
   expect(cluster?.bootstrapServers).toBe('localhost:7,localhost:8');

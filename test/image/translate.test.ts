@@ -1,5 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
+import { hostname } from 'node:os';
 import { dirname } from 'node:path';
+import { warnOfBitnamiPort, warnOfClosedPorts } from '../../src/image/closed-ports';
 import { logLevelIn, warnOfMissingParts } from '../../src/image/log-lines';
 import { topicsToCreate } from '../../src/image/topics';
 import { translate } from '../../src/image/translate';
@@ -35,8 +37,8 @@ test.each<[string, Variables, string | undefined, string | undefined]>([
   ['cp-kafka', { KAFKA_ADVERTISED_LISTENERS: ADVERTISED }, 'PLAINTEXT://:29092', ADVERTISED],
   ['bitnami', { KAFKA_CFG_ADVERTISED_LISTENERS: ADVERTISED }, 'PLAINTEXT://:9092', ADVERTISED],
   [
-    'bitnami without CFG_',
-    { KAFKA_ADVERTISED_LISTENERS: ADVERTISED, ALLOW_PLAINTEXT_LISTENER: 'yes' },
+    'bitnami with and without CFG_',
+    { KAFKA_ADVERTISED_LISTENERS: ADVERTISED, KAFKA_CFG_ZOOKEEPER_CONNECT: 'zk' },
     'PLAINTEXT://:9092',
     ADVERTISED,
   ],
@@ -79,6 +81,54 @@ test.each<[string, Variables, string | undefined, string | undefined]>([
 ])('the listeners are those of the image: %s', (_name, variables, listeners, advertised) => {
   const settings = read(variables);
   expect([settings.listeners, settings['advertised.listeners']]).toEqual([listeners, advertised]);
+});
+
+describe.each<[string, Variables]>([
+  ['cp-kafka', { KAFKA_ZOOKEEPER_CONNECT: 'zk', KAFKA_ADVERTISED_LISTENERS: ADVERTISED }],
+  ['SASL', { KAFKA_ZOOKEEPER_CONNECT: 'zk', KAFKA_ADVERTISED_LISTENERS: 'SASL_PLAINTEXT://a:1' }],
+  [
+    'apache/kafka',
+    {
+      KAFKA_PROCESS_ROLES: 'broker,controller',
+      KAFKA_LISTENERS: 'SASL_PLAINTEXT://:1,CONTROLLER://:2',
+      KAFKA_ADVERTISED_LISTENERS: 'SASL_PLAINTEXT://a:1',
+    },
+  ],
+  ['wurstmeister', { KAFKA_ZOOKEEPER_CONNECT: 'zk', KAFKA_ADVERTISED_HOST_NAME: 'a' }],
+])('a stray variable of bitnami/kafka changes nothing in a file for %s', (_name, own) => {
+  const variables = { ...own, KAFKA_NUM_PARTITIONS: '2', KAFKA_MAX_MESSAGE_BYTES: '5' };
+  test.each([
+    ['ALLOW_PLAINTEXT_LISTENER', 'yes'],
+    ['KAFKA_CFG_ZOOKEEPER_CONNECT', 'other'],
+    ['KAFKA_CFG_PROCESS_ROLES', 'broker'],
+    ['KAFKA_CFG_LISTENERS', 'PLAINTEXT://:7'],
+    ['KAFKA_CFG_ADVERTISED_LISTENERS', 'PLAINTEXT://other:7'],
+    ['KAFKA_CFG_NUM_PARTITIONS', '7'],
+  ])('%s', (name, value) => {
+    expect(read({ ...variables, [name]: value })).toEqual(read(variables));
+  });
+});
+
+test('a warning names the stray variables, and the port that bitnami/kafka would use', () => {
+  const variables = { KAFKA_ADVERTISED_LISTENERS: ADVERTISED };
+  read({ ...variables, KAFKA_CFG_LISTENERS: 'PLAINTEXT://:7' });
+  expect(warnings).toMatchObject([{ variables: ['KAFKA_CFG_LISTENERS'] }]);
+  warnings = [];
+  warnOfBitnamiPort(variables, log);
+  warnOfBitnamiPort({ ...variables, ALLOW_PLAINTEXT_LISTENER: 'yes' }, log);
+  expect(warnings).toMatchObject([{ port: '29092', fix: expect.stringContaining('://:9092') }]);
+});
+
+test.each([
+  [`${hostname()}:9093`, 1],
+  [`${hostname()}:9092`, 0],
+  // Docker may publish the port under this number.
+  ['localhost:9093', 0],
+  ['192.0.2.99:9093', 0],
+])('a node on port 9092 that advertises %s gets %d warnings', async (address, count) => {
+  const settings = read({ KAFKA_CFG_ADVERTISED_LISTENERS: `PLAINTEXT://${address}` });
+  await warnOfClosedPorts(new Map(Object.entries(settings)), log);
+  expect(warnings).toMatchObject(Array(count).fill({ advertised: address, listensOn: 9092 }));
 });
 
 test('empty variables, and those of Kubernetes, Java and ZooKeeper, leave no trace', () => {

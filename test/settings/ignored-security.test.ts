@@ -45,7 +45,6 @@ test.each([
   ['listener.name.sasl.ssl.ssl.client.auth', 'required'],
   ['listener.name.a.b.c.ssl.client.auth', 'required'],
   ['listener.clients.ssl.client.auth', 'required'],
-  ['listener.name.a.oauthbearer.sasl.oauthbearer.jwks.endpoint.uri', 'https://example.org'],
 ])('%s=%s prevents the start', async (name, value) => {
   await expect(WholeNode.start({ [name]: value })).rejects.toThrow(name);
 });
@@ -84,8 +83,45 @@ describe('a protection with a wrong name', () => {
     await expect(setup(variables)).resolves.toBeUndefined();
   });
 
+  const SASL = { KAFKA_LISTENERS: 'A://:1', KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: 'a:SASL_SSL' };
+  const UNUSED = { KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: 'PLAINTEXT:PLAINTEXT,B:SASL_SSL' };
+
+  test.each([
+    ['KAFKA_SSL_ENABLED_MECHANISMS', 'PLAIN'],
+    ['KAFKA_SSL_TRUSTORE_LOCATION', '/a'],
+    ['KAFKA_LISTENER_NAME_A_OAUTHBEARER_SASL_OAUTHBEARER_JWKS_ENDPOINT_URI', 'https://a'],
+    [MECHANISMS, 'PLAIN'],
+  ])('is refused only if a listener uses that security: %s', async (name, value) => {
+    await expect(setup({ ...UNUSED, [name]: value })).resolves.toBeUndefined();
+    await expect(setup({ ...SASL, [name]: value })).rejects.toThrow('meant to protect');
+  });
+
+  test.each([
+    ['KAFKA_AUTHORISER_CLASS_NAME', 'kafka.security.authorizer.AclAuthorizer', ''],
+    ['KAFKA_LISTENERS_SECURITY_PROTOCOL_MAP', 'PLAINTEXT:SSL', 'PLAINTEXT:PLAINTEXT'],
+    ['KAFKA_LISTENER', 'SASL_PLAINTEXT://:1', 'PLAINTEXT://sasl:1'],
+    ['KAFKA_ADVERTIZED_LISTENERS', 'A://a:1,SSL://a:2', 'PLAINTEXT://ssl:1'],
+    ['KAFKA_SECURITY_PROTOCOL', 'SASL_SSL', 'PLAINTEXT'],
+    ['KAFKA_ENABLE_SASL', 'yes', 'no'],
+    ['KAFKA_TLS_ENABLED', 'true', 'false'],
+    ['KAFKA_ACL_ENABLE', 'true', 'false'],
+  ])('is refused if it may be meant to turn security on: %s=%s', async (name, on, off) => {
+    await expect(setup({ [name]: on })).rejects.toThrow(name);
+    await expect(setup({ [name]: off })).resolves.toBeUndefined();
+  });
+
+  test('is accepted if the security that it would turn on is on', () => {
+    const others = new Map([['listeners', 'SASL_SSL://:1']]);
+    expect(ignoredSecurityProblem('security.protocol', 'SASL_SSL', others)).toBeUndefined();
+    expect(ignoredSecurityProblem('ssl.enabled', 'true', others)).toBeUndefined();
+  });
+
   test('is refused if its value differs, or if a listener does not inherit the value', async () => {
-    const differing = { KAFKA_SASL_ENABLED_MECHANISMS: 'PLAIN,OAUTHBEARER', [MECHANISMS]: 'PLAIN' };
+    const mechanisms = {
+      KAFKA_SASL_ENABLED_MECHANISMS: 'PLAIN,OAUTHBEARER',
+      [MECHANISMS]: 'PLAIN',
+    };
+    const differing = { ...SASL, ...mechanisms };
     await expect(setup(differing)).rejects.toThrow('sasl.enabled.mechanisms would have no effect');
     const auth = { KAFKA_SSL_CLIENT_AUTH: 'required', KAFKA_TLS_CLIENT_AUTH: 'required' };
     await expect(setup(auth)).rejects.toThrow('KAFKA_TLS_CLIENT_AUTH');

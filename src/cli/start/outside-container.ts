@@ -6,6 +6,7 @@ import { accessSync, constants, existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { isLoopback } from '../../base/addresses';
 import { itemsOf } from '../../base/items-of';
+import { warnOfClosedPorts } from '../../image/closed-ports';
 import { endpointsOf, hasOtherNodes, setEndpoints } from '../../plan/lists';
 import { addressesOf, isThisMachine } from '../../platform/host-names';
 import type { Logger } from '../../platform/platform';
@@ -14,6 +15,7 @@ import type { Properties } from '../../settings/settings';
 
 /** Changes only single nodes, because other nodes rely on the addresses of a cluster. */
 export async function outsideContainer(given: Properties, log: Logger): Promise<Properties> {
+  await warnOfClosedPorts(given, log);
   if (hasOtherNodes(given)) {
     await warnOfUnknownControllers(given, log);
     return given;
