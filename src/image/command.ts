@@ -16,7 +16,6 @@ import { localHost } from '../platform/host-names';
 import { holdingProcess } from '../platform/keep-alive';
 import { nodePlatform } from '../platform/node';
 import type { Logger } from '../platform/platform';
-import { preferFastestCrc32c } from '../protocol/records/crc32c';
 import { merge } from '../settings/merge';
 import { warnOfBitnamiPort, warnOfClosedPorts } from './closed-ports';
 import { completeNode } from './complete-node';
@@ -89,7 +88,6 @@ export async function containerCommand(
   // With the id of the process, the health check notices when the node is gone.
   if (readyFile) writeFileSync(readyFile, `${process.pid}\n`);
   signals.nodeRuns(running);
-  preferFastestCrc32c();
 }
 
 /** The topics exist before the ports open, unless they need brokers that have not started yet. */

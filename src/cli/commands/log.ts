@@ -5,7 +5,6 @@ import type { Argv } from 'yargs';
 import { systemErrorCode } from '../../base/system-error';
 import { printError, printLine } from '../../command/output';
 import { prepareZstd } from '../../protocol/records/compression/zstd';
-import { preferFastestCrc32c } from '../../protocol/records/crc32c';
 import type { DumpOptions } from '../log/dump';
 
 const DAMAGED = 1;
@@ -68,6 +67,5 @@ async function prepare(): Promise<void> {
     if (systemErrorCode(error) === 'EPIPE') process.exit();
     throw error;
   });
-  preferFastestCrc32c();
   await prepareZstd();
 }

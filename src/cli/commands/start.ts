@@ -19,7 +19,6 @@ import type { HttpPort } from '../../http-port/port';
 import { holdingProcess } from '../../platform/keep-alive';
 import { nodePlatform } from '../../platform/node';
 import type { Platform } from '../../platform/platform';
-import { preferFastestCrc32c } from '../../protocol/records/crc32c';
 import { asksForHttpPort, refusesHttpPort } from '../../settings/http-port';
 import { advertisedAddresses, hostAndPort, type ListenerConfig } from '../../settings/listeners';
 import { type Properties, Settings } from '../../settings/settings';
@@ -65,7 +64,6 @@ async function runNodes(options: StartOptions): Promise<void> {
   if (isForPerson(options)) await warnIfClosed(running.openHttpPorts(mayOpen), platform.log);
   printLine(readyLines(running, options.json === true));
   signals.nodeRuns(running);
-  preferFastestCrc32c();
 }
 
 async function runNode(options: StartOptions, setup: NodeSetup, platform: Platform): Promise<void> {
@@ -96,7 +94,6 @@ async function runNode(options: StartOptions, setup: NodeSetup, platform: Platfo
   }
   signals.nodeRuns(broker);
   void warnOfUnknownHosts(broker.listeners, platform.log);
-  preferFastestCrc32c();
 }
 
 function signalsOf(options: StartOptions): Signals {

@@ -1,20 +1,15 @@
 /**
  * Computes the CRC-32C (Castagnoli, RFC 3720 appendix B.4) of record batches and snapshots.
  *
- * Short inputs are computed in JavaScript with slicing-by-8. Longer ones use a native module:
- * `@node-rs/crc32`, which is loaded when needed, or `aws-crt` after `preferFastestCrc32c`.
- * Without a native module, JavaScript computes everything. Unless the provider is `aws-crt`, which
- * is fast enough, very long inputs are first folded into short ones (`crc32c-folding.ts`).
+ * Short inputs are computed in JavaScript with slicing-by-8. Longer ones use the native module
+ * `@node-rs/crc32`, which is loaded when needed. Without it, JavaScript computes everything. Very
+ * long inputs are first folded into short ones (`crc32c-folding.ts`).
  */
 import { type Fold, loadFolding } from './crc32c-folding';
-
-export type Crc32cProvider = 'aws-crt' | '@node-rs/crc32' | 'javascript';
 
 /** Returns the unsigned CRC of `bytes`. */
 export type Crc32cFunction = (bytes: Uint8Array) => number;
 
-/** Users can install it themselves. It is not a dependency, because it has an install script. */
-const AWS_CRT_CHECKSUMS: string = 'aws-crt/dist/native/checksums';
 /** Below this size, calling a native module is slower than JavaScript. */
 const NATIVE_FROM_BYTES = 200;
 /** Below this size, folding saves nothing. */
@@ -22,9 +17,7 @@ export const FOLD_FROM_BYTES = 16 * 1024;
 
 /** Loading a native module takes longer than JavaScript needs for the few batches of a start. */
 let bytesUntilLoading = 64 * 1024;
-let candidates: readonly Crc32cProvider[] = ['@node-rs/crc32'];
 let longRuns: Crc32cFunction | undefined;
-let chosen: Crc32cProvider | undefined;
 
 /** The unsigned CRC of the bytes in [start, end). */
 export function crc32c(buffer: Uint8Array, start = 0, end = buffer.length): number {
@@ -32,40 +25,18 @@ export function crc32c(buffer: Uint8Array, start = 0, end = buffer.length): numb
   if (longRuns === undefined) {
     bytesUntilLoading -= end - start;
     if (bytesUntilLoading > 0) return crc32cInJavaScript(buffer, start, end);
-    longRuns = chooseInstalled();
+    longRuns = withFolding(loadNativeCrc32c() ?? ((all) => crc32cInJavaScript(all, 0, all.length)));
   }
   return longRuns(buffer.subarray(start, end));
 }
 
-/** The provider that currently computes long inputs. */
-export function crc32cProvider(): Crc32cProvider {
-  longRuns ??= chooseInstalled();
-  return chosen as Crc32cProvider;
-}
-
-/**
- * Uses `aws-crt` from now on if it is installed; it is twice as fast for long inputs. Loading
- * it takes about 75 ms and 8 MB, which is too much for a broker inside a test.
- */
-export function preferFastestCrc32c(): void {
-  candidates = ['aws-crt', '@node-rs/crc32'];
-  longRuns = undefined;
-}
-
-/** Loads a provider; `undefined` if it is not installed or fails to load. */
-export function loadCrc32cProvider(provider: Crc32cProvider): Crc32cFunction | undefined {
-  if (provider === 'javascript') return (bytes) => crc32cInJavaScript(bytes, 0, bytes.length);
+/** Undefined if the native module is not installed, or has no build for this platform. */
+export function loadNativeCrc32c(): Crc32cFunction | undefined {
   try {
-    if (provider === '@node-rs/crc32') {
-      const nodeRs = require('@node-rs/crc32') as typeof import('@node-rs/crc32');
-      return (bytes) => nodeRs.crc32c(bytes);
-    }
-    const checksums = require(AWS_CRT_CHECKSUMS) as {
-      crc32c(bytes: Uint8Array): number;
-    };
-    return (bytes) => checksums.crc32c(bytes) >>> 0;
+    const nodeRs = require('@node-rs/crc32') as typeof import('@node-rs/crc32');
+    return (bytes) => nodeRs.crc32c(bytes);
   } catch {
-    // Not installed, or not available for this platform: the caller tries the next provider.
+    // JavaScript computes the same result, only more slowly.
     return undefined;
   }
 }
@@ -115,16 +86,6 @@ function makeTable(): Int32Array {
     table[at] = (table[before & 0xff] as number) ^ (before >>> 8);
   }
   return table;
-}
-
-function chooseInstalled(): Crc32cFunction {
-  for (const provider of candidates) {
-    const native = loadCrc32cProvider(provider);
-    chosen = provider;
-    if (native !== undefined) return provider === 'aws-crt' ? native : withFolding(native);
-  }
-  chosen = 'javascript';
-  return withFolding((bytes) => crc32cInJavaScript(bytes, 0, bytes.length));
 }
 
 /** Compiles the code for folding with the first input that is long enough. */

@@ -4,10 +4,8 @@ import {
   type Crc32cFunction,
   crc32c,
   crc32cInJavaScript,
-  crc32cProvider,
   FOLD_FROM_BYTES,
-  loadCrc32cProvider,
-  preferFastestCrc32c,
+  loadNativeCrc32c,
 } from '../../../src/protocol/records/crc32c';
 import { loadFolding } from '../../../src/protocol/records/crc32c-folding';
 
@@ -33,17 +31,12 @@ function slowly(bytes: Uint8Array): number {
   return ~crc >>> 0;
 }
 
-const installed = (['@node-rs/crc32', 'javascript', 'aws-crt'] as const)
-  .map((name) => [name, loadCrc32cProvider(name)] as const)
-  .filter((entry): entry is [(typeof entry)[0], Crc32cFunction] => entry[1] !== undefined);
+const native = loadNativeCrc32c() as Crc32cFunction;
 
-test('the native module in package.json and the JavaScript version are available', () => {
-  expect(installed.map(([name]) => name)).toEqual(
-    expect.arrayContaining(['@node-rs/crc32', 'javascript']),
-  );
-});
-
-describe.each(installed)('%s', (_, compute) => {
+describe.each<[string, Crc32cFunction]>([
+  ['the native module', native],
+  ['JavaScript', (bytes) => crc32cInJavaScript(bytes, 0, bytes.length)],
+])('%s', (_, compute) => {
   test.each(VECTORS)('computes test vector %#', (bytes, expected) => {
     expect(compute(bytes)).toBe(expected);
   });
@@ -79,7 +72,6 @@ test('the CRC of a range does not depend on the bytes around it', () => {
 
 describe('folding', () => {
   const noise = createHash('shake256', { outputLength: 1_100_000 }).digest();
-  const unfolded = loadCrc32cProvider('@node-rs/crc32') as Crc32cFunction;
 
   test('keeps the CRC for all sizes and alignments, whatever was folded before', () => {
     const fold = loadFolding();
@@ -92,7 +84,7 @@ describe('folding', () => {
       fc.property(sizes, fc.nat({ max: 99 }), (size, start) => {
         const bytes = noise.subarray(start, start + size);
         const folded = fold?.(bytes) ?? new Uint8Array();
-        expect([folded.length, unfolded(folded)]).toEqual([5275, unfolded(bytes)]);
+        expect([folded.length, native(folded)]).toEqual([5275, native(bytes)]);
       }),
       { numRuns: 500, examples: [[5279, 0]] },
     );
@@ -102,9 +94,10 @@ describe('folding', () => {
     'the CRC of %d bytes is right, and they do not change',
     (size) => {
       const bytes = noise.subarray(21, 21 + size);
-      const expected = unfolded(bytes);
-      crc32cProvider();
-      expect([crc32c(noise, 21, 21 + size), unfolded(bytes)]).toEqual([expected, expected]);
+      const expected = native(bytes);
+      // So many bytes end the time in which JavaScript computes everything.
+      crc32c(noise);
+      expect([crc32c(noise, 21, 21 + size), native(bytes)]).toEqual([expected, expected]);
     },
   );
 
@@ -112,16 +105,12 @@ describe('folding', () => {
     const missing = jest.replaceProperty(globalThis as { WebAssembly?: unknown }, 'WebAssembly', 0);
     try {
       expect(loadFolding()).toBeUndefined();
-      preferFastestCrc32c();
-      expect(crc32c(noise)).toBe(unfolded(noise));
+      jest.isolateModules(() => {
+        const fresh = require('../../../src/protocol/records/crc32c');
+        expect(fresh.crc32c(noise)).toBe(native(noise));
+      });
     } finally {
       missing.restore();
     }
   });
-});
-
-test('without aws-crt the default provider stays selected', () => {
-  const expected = installed.some(([name]) => name === 'aws-crt') ? 'aws-crt' : crc32cProvider();
-  preferFastestCrc32c();
-  expect(crc32cProvider()).toBe(expected);
 });
