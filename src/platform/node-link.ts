@@ -7,11 +7,9 @@
 import fs from 'node:fs';
 import type { Socket } from 'node:net';
 import timers from 'node:timers';
-import { isLoopback } from '../base/addresses';
 import { asError, systemErrorCode } from '../base/system-error';
 import type { AcceptBursts } from './accept-bursts';
 import type { FileSender, Link, LinkOwner, Logger } from './platform';
-import { systemLibc } from './sendfile';
 
 const { setImmediate } = timers;
 const { writeSync } = fs;
@@ -54,7 +52,6 @@ export class NodeLink implements Link {
   #early: (() => void)[] = [];
   /** The file descriptor of the socket; -1 if all writes must go through the stream. */
   #descriptor = -1;
-  #hasSentFile = false;
   #error: Error | undefined;
   #isPaused = false;
   #isParked = false;
@@ -110,10 +107,6 @@ export class NodeLink implements Link {
   trySendFile(file: FileSender, position: number, length: number): number | undefined {
     if (this.#descriptor < 0) return undefined;
     if (!this.#mayUseDescriptor()) return 0;
-    if (!this.#hasSentFile && isLoopback(this.remoteAddress)) {
-      systemLibc()?.stopPacing(this.#descriptor);
-    }
-    this.#hasSentFile = true;
     return file.sendTo(this.#descriptor, position, length);
   }
 

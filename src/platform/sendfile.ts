@@ -9,15 +9,13 @@ import { BLOCK_BYTES, unshare } from './unshare';
 
 /** The part of the package's binary that is used here. */
 interface Ffi {
-  readonly DataType: Readonly<Record<'I32' | 'I64' | 'U64' | 'U8Array' | 'String', number>>;
+  readonly DataType: Readonly<Record<'I32' | 'I64' | 'U64' | 'U8Array', number>>;
   readonly FFITypeTag: { readonly Array: number };
   open(library: { readonly library: string; readonly path: string }): void;
   load(call: object): number | Promise<number>;
 }
 
 const LIBRARY = 'ottla-libc';
-const IPPROTO_TCP = 6;
-const TCP_CONGESTION = 13;
 
 class Libc {
   readonly #eightBytes: object;
@@ -49,28 +47,18 @@ class Libc {
     }
   }
 
-  /**
-   * Some systems use the congestion control BBR, which spaces packets out with timers. On loopback
-   * that only costs CPU time. Every process may choose Reno instead, which does not do it.
-   */
-  stopPacing(socket: number): void {
-    const { I32, String: text } = this.ffi.DataType;
-    const values = [socket, IPPROTO_TCP, TCP_CONGESTION, 'reno', 'reno'.length];
-    // If the system refuses, the connection only stays as slow as it was.
-    this.#call('setsockopt', [I32, I32, I32, text, I32], values);
-  }
-
   /** The two ends of a new pipe; undefined if no descriptors are free. */
   pipe(): readonly [reading: number, writing: number] | undefined {
     const ends = Buffer.alloc(8);
-    const result = this.#call('pipe', [this.#eightBytes], [ends]);
+    const result = this.ffi.load({
+      library: LIBRARY,
+      funcName: 'pipe',
+      retType: this.ffi.DataType.I32,
+      paramsType: [this.#eightBytes],
+      paramsValue: [ends],
+      freeResultMemory: false,
+    });
     return result === 0 ? [ends.readInt32LE(0), ends.readInt32LE(4)] : undefined;
-  }
-
-  #call(funcName: string, paramsType: readonly unknown[], paramsValue: readonly unknown[]) {
-    const retType = this.ffi.DataType.I32;
-    const call = { library: LIBRARY, funcName, retType, paramsType, paramsValue };
-    return this.ffi.load({ ...call, freeResultMemory: false }) as number;
   }
 
   #sendfile(to: number, file: number, offset: Buffer, length: number, runInNewThread: boolean) {
