@@ -90,13 +90,12 @@ const PROTECTIONS = [
 const BITNAMI_CLIENT_AUTH = /^tls\.(.+\.)?client\.auth$/;
 /** Names from Strimzi's and Confluent's plug-ins. */
 const OTHER_PROTECTIONS = /^(authorizer\.class|ldap\..+|broker\.users)$/;
-/** Settings whose value can ask for logins or TLS. Only clients have `security.protocol`. */
+/** Settings whose value can ask for logins or TLS. `security.protocol` is for clients. */
 const WITH_PROTOCOL = [
   'advertised.listeners',
   'listener.security.protocol.map',
   'listeners',
   'security.inter.broker.protocol',
-  'security.protocol',
 ];
 const SECURE_PROTOCOL = /(^|[,:])\s*(SASL_SSL|SASL_PLAINTEXT|SSL)\s*(:\/\/|,|$)/i;
 /** Kafka has no such switches, but people expect them. */

@@ -51,6 +51,7 @@ test.each([
 
 test.each([
   ['zookeeper.ssl.truststore.location', '/a'],
+  ['security.protocol', 'SSL'],
   ['ssl.secure.random.implementation', 'SHA1PRNG'],
   ['listener.name.sasl_ssl.ssl.client.auth', 'required'],
   ['listener.name.a.scram-sha-256.connections.max.reauth.ms', '1'],
@@ -101,7 +102,7 @@ describe('a protection with a wrong name', () => {
     ['KAFKA_LISTENERS_SECURITY_PROTOCOL_MAP', 'PLAINTEXT:SSL', 'PLAINTEXT:PLAINTEXT'],
     ['KAFKA_LISTENER', 'SASL_PLAINTEXT://:1', 'PLAINTEXT://sasl:1'],
     ['KAFKA_ADVERTIZED_LISTENERS', 'A://a:1,SSL://a:2', 'PLAINTEXT://ssl:1'],
-    ['KAFKA_SECURITY_PROTOCOL', 'SASL_SSL', 'PLAINTEXT'],
+    ['KAFKA_SECURITY_INTERBROKER_PROTOCOL', 'SASL_SSL', 'PLAINTEXT'],
     ['KAFKA_ENABLE_SASL', 'yes', 'no'],
     ['KAFKA_TLS_ENABLED', 'true', 'false'],
     ['KAFKA_ACL_ENABLE', 'true', 'false'],
@@ -112,7 +113,7 @@ describe('a protection with a wrong name', () => {
 
   test('is accepted if the security that it would turn on is on', () => {
     const others = new Map([['listeners', 'SASL_SSL://:1']]);
-    expect(ignoredSecurityProblem('security.protocol', 'SASL_SSL', others)).toBeUndefined();
+    expect(ignoredSecurityProblem('listener', 'SSL://:2', others)).toBeUndefined();
     expect(ignoredSecurityProblem('ssl.enabled', 'true', others)).toBeUndefined();
   });
 
