@@ -35,13 +35,17 @@ const BITNAMI_IMAGE = /(^|\/)bitnami\w*\//;
 const REDPANDA_IMAGE = /(^|\/)redpanda([:@]|$)/;
 const BROKER_VARIABLE =
   /^KAFKA_(CFG_)?(PROCESS_ROLES|(ADVERTISED_)?LISTENERS|ADVERTISED_HOST_NAME)$/;
-const START_PROGRAM = /^(run|launch|kafka-server-start|start-kafka|(.*[-_])?entrypoint|ottla)$/;
+export const START_PROGRAM =
+  /^(run|launch|kafka-server-start|start-kafka|(.*[-_])?entrypoint|ottla)$/;
 const CLIENT_PROGRAM = /^(kafka-(?!storage)|rpk$|sleep$|tail$)/;
 /** These are paths in the container. On this machine, they could hold the data of a real Kafka. */
 const FOLDER_SETTINGS = ['log.dirs', 'log.dir', 'metadata.log.dir'];
 
 export const isZookeeper = ({ name, image }: Service): boolean =>
   /zookeeper/i.test(`${name} ${image.replace(/:[^/]*$/, '')}`) || /^(zk|zoo)[-_]?\d*$/.test(name);
+
+export const hasKafkaImage = ({ image }: Service): boolean =>
+  BROKER_IMAGE.test(image) || REDPANDA_IMAGE.test(image);
 
 /** Empty if there is none. */
 export function findBrokers(services: readonly Service[]): Service[] {

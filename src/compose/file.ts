@@ -23,8 +23,9 @@ export interface Service {
   readonly unset: ReadonlyMap<string, string>;
   /** The words of `entrypoint` and `command`. Empty if the service runs what its image says. */
   readonly command: readonly string[];
-  /** The commands of `post_start` and of the health check. */
+  /** The commands of `post_start`. */
   readonly hooks: readonly (readonly string[])[];
+  readonly healthCheck: readonly string[];
   readonly workingFolder: string;
   readonly ports: readonly Published[];
   readonly mounts: readonly Mount[];
@@ -140,12 +141,10 @@ function readService(name: string, source: Source, depth: number): Service {
     variables,
     unset,
     command: [...words('entrypoint', fields.entrypoint), ...words('command', fields.command)],
-    hooks: [
-      ...listOf('post_start', fields.post_start).map((hook) =>
-        words('post_start', mapOf('post_start', hook).command),
-      ),
-      kind === 'CMD' ? check : ['sh', '-c', ...check],
-    ],
+    hooks: listOf('post_start', fields.post_start).map((hook) =>
+      words('post_start', mapOf('post_start', hook).command),
+    ),
+    healthCheck: kind === 'CMD' ? check : ['sh', '-c', ...check],
     workingFolder: posix.resolve('/', text('working_dir')),
     ports:
       mode === 'host'

@@ -44,7 +44,10 @@ export async function readCompose(
       services,
     );
   });
-  const created = services.map((service) => ({ service, ...topicsOf(service) }));
+  const created = services.map((service) => ({
+    service,
+    ...topicsOf(service, needsBroker(service, nodes)),
+  }));
   const notes = [
     ...nodes.flatMap(({ service, notes }) => about(service, notes)),
     ...created.flatMap(({ service, notes }) => about(service, notes)),

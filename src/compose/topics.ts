@@ -1,12 +1,16 @@
-/** Finds the topics that services create with `kafka-topics` or `rpk topic create`. */
+/**
+ * Finds the topics that services create with `kafka-topics` or `rpk topic create`, and says what
+ * else their commands could do to a cluster.
+ */
 import { parseArgs } from 'node:util';
 import { errorMessage } from '../base/system-error';
 import { settingsOf } from '../command/values';
 import { RPK_OPTIONS } from '../image/redpanda/rpk-options';
 import { rpkWords } from '../image/redpanda/settings';
 import type { TopicOptions } from '../testing/types';
+import { hasKafkaImage, START_PROGRAM } from './brokers';
 import type { Service } from './file';
-import { type Call, callsOf } from './shell';
+import { type Call, type Condition, callsOf } from './shell';
 import { UNKNOWN } from './shell-words';
 
 export interface CreatedTopic extends TopicOptions {
@@ -41,17 +45,49 @@ const KAFKA_OPTIONS = {
   zookeeper: TEXT,
   'command-config': TEXT,
 } as const;
-/** These change a cluster in other ways. */
-const NOT_RUN = /^kafka-(acls|configs|console-producer)$/;
+/** These programs change no cluster, so the user need not hear that they do not run. */
+const HARMLESS = new Set(
+  `: [ [[ test true false echo printf set shopt trap shift exit return break continue cd pushd popd
+  wait sleep tail head cat grep egrep fgrep awk cut tr sort uniq wc seq date ls pwd which type mkdir
+  touch chmod chown rm ps kill nc ncat netstat ss ping cub dub ub rpk kafka-topics kafka-storage
+  kafka-cluster kafka-broker-api-versions kafka-metadata-quorum kafka-console-consumer
+  kafka-get-offsets kafka-server-stop zookeeper-server-start`.split(/\s+/),
+);
+/** The start scripts of the images, whose work ottla does. */
+const SCRIPT_OF_IMAGE = /^\/(etc\/(confluent|kafka)\/docker|opt\/bitnami\/scripts)\//;
 
-export function topicsOf(service: Service): ServiceTopics {
-  const notes = new Set<string>();
+/** `usesBroker` says that the service would connect to a broker of the file. */
+export function topicsOf(service: Service, usesBroker: boolean): ServiceTopics {
   const calls = [service.command, ...service.hooks].flatMap((command) => callsOf(service, command));
-  const topics = calls.flatMap((call) => {
-    if (NOT_RUN.test(call.program)) notes.add(`ottla does not run its ${call.program}.`);
+  const isTool = ({ program }: Call) => /^(kafka-|rpk$)/.test(program);
+  const hasTools = hasKafkaImage(service) || calls.some(isTool);
+  // An application runs many programs, but only a shell script is likely to call Kafka's tools.
+  const mayChangeCluster = (call: Call): boolean =>
+    hasTools ? !isUnderstood(call) : usesBroker && call.path.endsWith('.sh');
+  const notes = new Set<string>();
+  const starts = calls.filter(({ program, args }) => isStart(program, args));
+  if (hasTools && starts.filter(({ conditions }) => conditions.length > 0).length > 1) {
+    notes.add(
+      'ottla cannot tell which branch of its command starts the broker. Check its settings.',
+    );
+  }
+  const seen = new Set<string>();
+  // Some health checks create a topic. What else they run only looks at the broker.
+  const checks = callsOf(service, service.healthCheck);
+  const topics = [...calls, ...checks].flatMap((call) => {
     try {
       const request = requestOf(call);
-      return request === undefined ? [] : topicsIn(request);
+      if (request === undefined) {
+        if (mayChangeCluster(call) && !checks.includes(call)) notes.add(notRun(call));
+        return [];
+      }
+      // The first command for a topic decides about it, also if that is unclear.
+      const fresh = topicsIn(request).filter(({ topic, host }) => !seen.has(`${host} ${topic}`));
+      for (const { topic, host } of fresh) seen.add(`${host} ${topic}`);
+      if (fresh.every(({ topic }) => call.conditions.every((test) => looksFor(test, topic)))) {
+        return fresh;
+      }
+      throw new Error('it depends on a condition, whose result only a running shell knows');
     } catch (error) {
       const text = [call.program, ...call.args]
         .join(' ')
@@ -68,6 +104,38 @@ export function topicsOf(service: Service): ServiceTopics {
   });
   return { topics, notes: [...notes] };
 }
+
+const isStart = (program: string, args: readonly string[]): boolean =>
+  START_PROGRAM.test(program) ||
+  (/^(rpk|redpanda|start)$/.test(program) && [program, ...args].includes('start'));
+
+const isUnderstood = ({ program, path, args }: Call): boolean =>
+  SCRIPT_OF_IMAGE.test(path) ||
+  // A script of the user can have the same name as one of an image.
+  (isStart(program, args) && (path === program || !/^(run|launch|entrypoint)$/.test(program))) ||
+  path === '/entrypoint.sh' ||
+  HARMLESS.has(program);
+
+function notRun({ program, path, args }: Call): string {
+  if (program === '>') return `ottla does not see what its command writes into ${args[0]}.`;
+  if (path.includes(UNKNOWN)) return 'ottla does not understand a part of its command.';
+  if (program.startsWith('kafka-') || !/\.sh$|^\./.test(path)) {
+    return `ottla does not run its ${program}.`;
+  }
+  return (
+    `ottla cannot read its script ${path}, and creates no topics for it. It reads only mounted ` +
+    'shell scripts, and after cd only those with an absolute path. Use --topics.'
+  );
+}
+
+/** A script that first looks for a topic creates it if it is missing, as ottla does. */
+const looksFor = (condition: Condition, topic: string): boolean =>
+  !condition.some(({ program }) => /^(\[\[?|test)$/.test(program)) &&
+  condition.some(
+    ({ program, args }) =>
+      /^([ef]?grep|kafka-topics|rpk)$/.test(program) &&
+      args.some((word) => word.split(/[^\w.-]+/).includes(topic)),
+  );
 
 /** Undefined if the call creates no topic. Throws if it does, but is not clear. */
 function requestOf({ program, args }: Call): Request | undefined {

@@ -72,7 +72,17 @@ test.each([
   ['for i in {0..1} %(seq 2 3); do CREATE --topic t%i; done', 't0 t1 t2 t3'],
   ['N=2; for i in `seq %N`; do CREATE --topic t%i; done', 't1 t2'],
   ['rpk --brokers kafka:9092 topic create a b', 'a b'],
-  ['again() { again; again; }; again; CREATE --topic a', 'a'],
+  ['kafka-topics --describe --topic a || CREATE --topic a --partitions 2', 'a:2'],
+  [
+    'for t in a b; do if kafka-topics --list | grep -q "^%t%"; then continue; fi; CREATE --topic %t; done',
+    'a b',
+  ],
+  ['for i in 1 2 3; do CREATE --topic a && break; sleep 1; done; CREATE --topic b', 'a b'],
+  ['while true; do CREATE --topic a && break; done', 'a'],
+  ['until nc -z kafka 9092; do [ %N -gt 9 ] && exit 1; done; CREATE --topic a', 'a'],
+  ['up() { if nc -z kafka 9092; then return; fi; sleep 9; }; up &&\n CREATE --topic a', 'a'],
+  ['case %STAGE in prod) echo ;; *) sleep 1 ;; esac; cd /tmp; CREATE --topic a', 'a'],
+  ['CREATE --topic a || true && CREATE --topic b; exit 0', 'a b'],
 ])('%j creates %s', async (script, names) => {
   expect(await readScript(script)).toMatchObject({ names, notes: [] });
 });
@@ -91,6 +101,20 @@ test.each([
   'cat list | xargs -n1 CREATE --topic',
   'CREATE --topic a --replica-assignment 1:2',
   'CREATE --topic "a',
+  'if [ "%STAGE" = prod ]; then CREATE --topic a --partitions 12; else CREATE --topic a; fi',
+  'if [ "%STAGE" = prod ]; then echo; elif grep -q b f; then CREATE --topic a; fi',
+  'if [ %STAGE = prod ]; then CREATE --topic a --partitions 12; fi; CREATE --topic a',
+  'if ! grep a f; then if [ %STAGE = a ]; then CREATE --topic a; fi; fi',
+  'case %STAGE in prod|qa) CREATE --topic a ;; *) CREATE --topic b ;; esac',
+  '[ %STAGE = prod ] && echo yes &&\n CREATE --topic a || CREATE --topic b',
+  '[[ %A = 1 && %B = 2 ]] && { echo; CREATE --topic a; }',
+  'test -f big && (echo; CREATE --topic a)',
+  '((N > 1)) && for t in a b; do CREATE --topic %t; done',
+  'prod() { [ %STAGE = prod ]; }; prod && CREATE --topic a',
+  'make() { CREATE --topic %1; }; while [ -f big ]; do make a; done',
+  '[ %STAGE = prod ] || exit 0; CREATE --topic a',
+  'make() { if [ -f big ]; then return; fi; CREATE --topic a; }; make',
+  'for t in a b; do [ %t = a ] && continue; CREATE --topic %t; done',
 ])('%j creates nothing, and a note says so', async (script) => {
   const { topics, notes } = await readScript(script);
   expect(topics).toEqual([]);
@@ -108,6 +132,55 @@ test('a mounted script is read, but not run', async () => {
     (await readWith({ volumes, command: 'bash init.sh b', working_dir: '/scripts' })).names,
   ).toBe('b');
   expect(existsSync(place.path('ran'))).toBe(false);
+});
+
+test.each([
+  ['cd /scripts && ./topics.sh', 'cannot read its script ./topics.sh,'],
+  ['cd /scripts; sh topics.sh', 'cannot read its script topics.sh,'],
+  ['/scripts/absent.sh', 'cannot read its script /scripts/absent.sh,'],
+  ['. /built-in/run.sh', 'cannot read its script /built-in/run.sh,'],
+  ['for f in /scripts/*.sh; do $$f; done', 'cannot read its script /scripts/*.sh,'],
+  ['cat /scripts/topics.sh | bash', 'does not run its bash.'],
+  ['python3 /scripts/topics.py', 'does not run its python3.'],
+  ['eval "$$SETUP"', 'does not run its eval.'],
+  ['$$(cat setup)', 'does not understand a part of its command.'],
+  ['again() { again; again; }; again', 'does not run its again.'],
+  ['echo num.partitions=3 >> config/server.properties', 'writes into config/server.properties.'],
+])('%j could change the cluster, and a note says so', async (script, note) => {
+  place.file(`${CREATE} --topic right`, 'scripts/topics.sh');
+  place.file(`${CREATE} --topic wrong`, 'home/topics.sh');
+  const { topics, notes } = await readWith({
+    image: 'confluentinc/cp-kafka',
+    volumes: ['./scripts:/scripts', './home:/home'],
+    working_dir: '/home',
+    command: ['sh', '-c', `kafka-topics --list; ${script}`],
+  });
+  expect(topics).toEqual([]);
+  expect(notes).toContainEqual(expect.stringContaining(note));
+});
+
+test('a note names the script of another image only if that service uses the broker', async () => {
+  const init = { image: 'tools', command: ['sh', '-c', 'make; cd /scripts && ./topics.sh'] };
+  expect((await readWith(init)).notes).toEqual([]);
+  expect((await readWith({ ...init, depends_on: ['kafka'] })).notes).toEqual([
+    expect.stringContaining('cannot read its script ./topics.sh'),
+    expect.stringContaining('cannot reach a broker'),
+  ]);
+});
+
+test('a health check can create a topic, and its other programs get no note', async () => {
+  const test = `curl -f localhost:9644 && ${CREATE} --topic a`;
+  const { clusters, notes } = await place.read(withKafka({ healthcheck: { test } }));
+  expect(clusters[0].topics).toMatchObject([{ topic: 'a' }]);
+  expect(notes).toEqual([]);
+});
+
+test('a note says that the branches of a command start the broker in different ways', async () => {
+  const start = 'kafka-server-start.sh server.properties --override num.partitions=';
+  const command = ['sh', '-c', `if [ -f big ]; then ${start}9; else ${start}1; fi`];
+  expect((await place.read(withKafka({ command }))).notes).toEqual([
+    expect.stringContaining('cannot tell which branch of its command starts the broker'),
+  ]);
 });
 
 test("the broker's own command and hooks create topics, and --topics wins", async () => {
