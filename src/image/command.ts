@@ -78,6 +78,7 @@ export async function containerCommand(
   const running = await holdingProcess(() =>
     startInTopology({
       zookeeper,
+      isBroker: !isPlainStart || topics.length > 0 || !!variables.OTTLA_PUBLISHED_PORT,
       given,
       platform,
       start: (properties) => start({ platform, properties, onCreated }, topics),

@@ -1,18 +1,22 @@
 /** Starts the node of a container alone, in a KRaft cluster, or in the place that ZooKeeper had. */
 import { errorMessage } from '../base/system-error';
 import type { KafkaNode } from '../broker/node';
+import { printLine } from '../command/output';
 import { hasOtherNodes } from '../plan/lists';
 import { localHost } from '../platform/host-names';
 import type { Properties } from '../settings/settings';
 import { prepareClusterNode } from './cluster-node';
 import { completeNode } from './complete-node';
+import { logLine } from './log-lines';
 import { ZooKeeperBroker, type ZooKeeperBrokerOptions } from './zookeeper/broker';
-import { namesBroker, readRole } from './zookeeper/role';
+import { readRole } from './zookeeper/role';
 import { StandIn } from './zookeeper/stand-in';
 
 export interface TopologyOptions extends Omit<ZooKeeperBrokerOptions, 'connect'> {
   /** The value of `zookeeper.connect`. */
   readonly zookeeper: string | undefined;
+  /** Whether something other than a setting shows that the container is not meant as ZooKeeper. */
+  readonly isBroker: boolean;
 }
 
 export interface RunningContainer extends Pick<KafkaNode, 'stop' | 'failed'> {
@@ -31,7 +35,8 @@ export async function startInTopology(options: TopologyOptions): Promise<Running
     const initialControllers = platform.variables.KAFKA_INITIAL_CONTROLLERS;
     properties = await prepareClusterNode(properties, initialControllers, platform, localHost);
   }
-  const standIn = namesBroker(given) ? undefined : await standInIfPossible(options);
+  // Some images of ZooKeeper need no variable. Any setting shows that this is not one of them.
+  const standIn = given.size > 0 || options.isBroker ? undefined : await standInIfPossible(options);
   const node = await start(properties).catch(async (error: unknown) => {
     await standIn?.stop();
     throw error;
@@ -45,9 +50,17 @@ export async function startInTopology(options: TopologyOptions): Promise<Running
 }
 
 /** Most such containers are only brokers, so they must start even if the port is in use. */
-function standInIfPossible({ platform }: TopologyOptions): Promise<StandIn | undefined> {
-  return StandIn.start({ ...readRole({}), adminPort: undefined }, platform).catch((error) => {
+async function standInIfPossible({ platform }: TopologyOptions): Promise<StandIn | undefined> {
+  try {
+    const role = { ...readRole(platform.variables), adminPort: undefined };
+    const standIn = await StandIn.start(role, platform);
+    const line =
+      `This container has no settings, so it also replaces ZooKeeper on port ${role.clientPort}. ` +
+      'Set KAFKA_NODE_ID=1 for only a broker, or ZOO_PORT=2181 for only ZooKeeper.';
+    printLine(logLine('info', line));
+    return standIn;
+  } catch (error) {
     platform.log.warn('this container cannot replace ZooKeeper', { reason: errorMessage(error) });
     return undefined;
-  });
+  }
 }

@@ -4,7 +4,7 @@ import { text } from 'node:stream/consumers';
 import { standInCommand } from '../image/zookeeper/command';
 import { bootstrapServersBehind, listBrokers } from '../image/zookeeper/find-brokers';
 import { exchange, parseConnect, probe } from '../image/zookeeper/messages';
-import { readRole } from '../image/zookeeper/role';
+import { hasBrokerVariables, readRole } from '../image/zookeeper/role';
 import { UsageError } from './arguments';
 import { ToolError } from './java-errors';
 import type { Tool, ToolContext } from './tool';
@@ -27,8 +27,9 @@ async function startInForeground({ env }: ToolContext, file?: string): Promise<v
 
 function startDaemon(file: string | undefined): void {
   const args = [process.argv[1] ?? '', 'zookeeper-server-start', ...(file ? [file] : [])];
-  // Whatever stays in the foreground decides about the health of the container.
-  const env = { ...process.env, OTTLA_READY_FILE: '' };
+  // Whatever stays in the foreground decides about the health of the container. Next to a broker,
+  // the stand-in leaves that file alone anyway, and needs its name to share the secret.
+  const env = { ...process.env, ...(!hasBrokerVariables(process.env) && { OTTLA_READY_FILE: '' }) };
   spawn(process.execPath, args, { detached: true, stdio: ['ignore', 1, 2], env }).unref();
 }
 
@@ -73,7 +74,7 @@ async function list(connect: string, line: string, context: ToolContext) {
   if (standIn === undefined && !findings.includes('zookeeper')) {
     throw new ToolError(`nothing answers at ${connect}`);
   }
-  const listing = standIn && (await listBrokers(standIn, connect));
+  const listing = standIn && (await listBrokers(standIn, connect, context.env));
   const hasBrokers = listing !== undefined && (listing.clusterId || listing.brokers.length > 0);
   // Of a real ZooKeeper, ottla knows only the node that each one has.
   if (path === '') return hasBrokers ? ['brokers', 'zookeeper'] : ['zookeeper'];

@@ -1,19 +1,16 @@
 /** The variables of ZooKeeper's images, and the forms of its address. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname } from 'node:path';
+import { dirname, join } from 'node:path';
 import { parseConnect } from '../../src/image/zookeeper/messages';
-import {
-  dataFolderOf,
-  ignoredSecurity,
-  isZooKeeper,
-  readRole,
-} from '../../src/image/zookeeper/role';
+import { dataFolderOf, isZooKeeper, mayHaveLogins, readRole } from '../../src/image/zookeeper/role';
 import { silentLogger } from '../../src/platform/logger';
 
 test.each([
   [{ ZOOKEEPER_CLIENT_PORT: '2181', KAFKA_OPTS: '-Dx=y' }, true],
   [{ ALLOW_ANONYMOUS_LOGIN: 'yes' }, true],
   [{ ZOO_MY_ID: '1' }, true],
+  [{ JVMFLAGS: '-Djava.security.auth.login.config=/jaas.conf' }, true],
   [{}, false],
   [{ ZOOKEEPER_PORT: 'tcp://10.0.0.1:2181', ZOOKEEPER_SERVICE_HOST: '10.0.0.1' }, false],
   [{ ALLOW_ANONYMOUS_LOGIN: 'yes', KAFKA_CFG_ZOOKEEPER_CONNECT: 'zk:2181' }, false],
@@ -45,8 +42,32 @@ test.each([
   [{ ZOOKEEPER_AUTH_PROVIDER_SASL: 'a.B' }, ['ZOOKEEPER_AUTH_PROVIDER_SASL']],
   [{ KAFKA_OPTS: '-Djava.security.auth.login.config=/jaas.conf' }, ['KAFKA_OPTS']],
   [{ KAFKA_OPTS: '-Dzookeeper.4lw.commands.whitelist=*' }, []],
-])('of %j, the stand-in ignores the security in %j', (variables, names) => {
-  expect(ignoredSecurity(variables)).toEqual(names);
+  [{ ZOO_CFG_EXTRA: 'authProvider.1=a.B' }, ['ZOO_CFG_EXTRA']],
+  [{ ZOO_CFG_EXTRA: 'sslQuorum=false' }, []],
+  [{ ZOOKEEPER_SSL_QUORUM: 'true' }, ['ZOOKEEPER_SSL_QUORUM']],
+  [
+    { KAFKA_ZOOKEEPER_SET_ACL: 'true', ZOOKEEPER_SASL_ENABLED: 'FALSE' },
+    ['KAFKA_ZOOKEEPER_SET_ACL'],
+  ],
+  [{ KAFKA_ZOOKEEPER_PROTOCOL: 'SASL' }, ['KAFKA_ZOOKEEPER_PROTOCOL']],
+  [{ KAFKA_ZOOKEEPER_PROTOCOL: 'PLAINTEXT' }, []],
+])('of %j, these turn on SASL or TLS in ZooKeeper: %j', (variables, names) => {
+  expect(readRole(variables).securedBy).toEqual(names);
+});
+
+test('a file can turn on SASL or TLS in ZooKeeper too', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'ottla-zoo-'));
+  writeFileSync(`${folder}/zoo.cfg`, 'clientPort=1\nauthProvider.1=a.B\nsecureClientPort=2');
+  const { securedBy } = readRole({}, `${folder}/zoo.cfg`);
+  rmSync(folder, { recursive: true });
+  expect(securedBy).toEqual(['authProvider.1', 'secureClientPort']);
+});
+
+test.each([
+  ['A:PLAINTEXT,SASL_SSL:SASL_SSL', false],
+  ['A:SASL_SSL,SASL_SSL:SASL_SSL', true],
+])('that the protocols %s hint at logins is %s', (map, expected) => {
+  expect(mayHaveLogins({ KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: map })).toBe(expected);
 });
 
 test('a server that is missing in its ensemble does not start as one of its own', () => {

@@ -5,9 +5,11 @@
 import { hostname } from 'node:os';
 import { isLoopback } from '../../base/addresses';
 import { OperatorError } from '../../base/operator-error';
+import { errorMessage } from '../../base/system-error';
 import { type LogFolders, logFolders } from '../../broker/format/log-folders';
 import { takeOverMetadata } from '../../broker/format/metadata-copy';
 import type { KafkaNode, StopProgress } from '../../broker/node';
+import { isProtected } from '../../http-port/options';
 import { addressesOf } from '../../platform/host-names';
 import { nodePlatform } from '../../platform/node';
 import type { Platform } from '../../platform/platform';
@@ -28,6 +30,8 @@ import {
   type RunningBroker,
 } from './messages';
 import { brokerProperties, settingsForController } from './node-properties';
+import { zooKeeperSecurity } from './role';
+import { SET_SECRET, secretOf } from './secret';
 import { discardData, hasRecords, readStoredData, type StoredData } from './stored-data';
 
 const RETRY_MS = 100;
@@ -120,7 +124,8 @@ export class ZooKeeperBroker {
       if (stored?.was === 'only')
         await takeOverMetadata(disk, this.#folders.metadata, stored.nodeId);
       const event = 'this broker runs without ZooKeeper, as a cluster of its own';
-      log.log(this.#needsOthers ? 'error' : 'warn', event, { zookeeper: connect, fix: FIX });
+      const fix = this.#lacksSecret() ? `${FIX}. ${SET_SECRET}` : FIX;
+      log.log(this.#needsOthers ? 'error' : 'warn', event, { zookeeper: connect, fix });
       this.#properties = await completeNode(given, log, { hadZooKeeper: true });
     }
     this.#node = await start(this.#properties);
@@ -136,6 +141,19 @@ export class ZooKeeperBroker {
     return names.some((name) => Number(this.#options.given.get(name)) > 1);
   }
 
+  /** A stand-in in this container makes its secret only when it starts. */
+  get #secret(): string | undefined {
+    return secretOf(this.#options.platform.variables);
+  }
+
+  /** Without a secret, anybody can be the controller, or use it to get around logins and ACLs. */
+  #lacksSecret(
+    node: Parameters<typeof isProtected>[0] = { settings: this.#settings, listeners: [] },
+  ) {
+    const ofZooKeeper = zooKeeperSecurity(Object.entries(this.#options.platform.variables));
+    return this.#secret === undefined && (isProtected(node) || ofZooKeeper.length > 0);
+  }
+
   /** Undefined if the broker shall run alone. Rejects if its data needs a lost controller. */
   async #join(brokerId?: number, stored?: StoredData): Promise<Admission | undefined> {
     const { platform, patience, connect } = this.#options;
@@ -145,7 +163,6 @@ export class ZooKeeperBroker {
       brokerId,
       clusterId: stored?.clusterId,
       address: this.#address,
-      settings: settingsForController(this.#settings.properties),
     };
     const mayRunAlone = stored?.was !== 'one-of-several';
     const startMs = clock.monotonicMs();
@@ -155,7 +172,15 @@ export class ZooKeeperBroker {
       let reason = 'it does not answer';
       for (const server of this.#servers.filter((_, index) => findings[index] === 'stand-in')) {
         patienceMs = Number.POSITIVE_INFINITY;
-        const answer = await ask(server, 'join', request);
+        if (this.#lacksSecret()) {
+          throw new OperatorError(
+            'This broker uses logins or ACLs, so it needs a shared secret to join the cluster at ' +
+              `${connect}. ${SET_SECRET} A single broker also runs without the ZooKeeper service.`,
+          );
+        }
+        const secret = this.#secret;
+        const settings = settingsForController(this.#settings.properties, secret !== undefined);
+        const answer = await ask(server, 'join', { ...request, settings }, secret);
         if (answer?.kind === 'admitted') return withHostName(answer.admission, server);
         if (answer?.kind === 'wait') reason = answer.reason;
         if (answer?.kind !== 'unknown-cluster') continue;
@@ -196,8 +221,19 @@ export class ZooKeeperBroker {
     const { clock, log } = platform;
     let contactMs = clock.monotonicMs();
     while (!this.#isStopped && this.#real.size === 0) {
-      const listings = await this.#announce();
+      // A refusal can come from anybody, so it must neither stop this broker nor restart it.
+      const listings = await this.#announce().catch((error: unknown) => {
+        if (!(error instanceof OperatorError)) throw error;
+        const reason = errorMessage(error);
+        log.recurring('error', 'this broker cannot use the ZooKeeper service', { reason });
+        contactMs = clock.monotonicMs();
+        return [];
+      });
       if (this.#isStopped) return;
+      if (!this.#isAlone && this.#lacksSecret(this.#node)) {
+        const event = 'anybody can get around the logins of this broker through its controller';
+        log.recurring('error', event, { fix: SET_SECRET });
+      }
       const others = listings
         .flatMap(({ brokers }) => brokers)
         .filter(({ address, isAlone }) => address !== this.#address && (isAlone || this.#isAlone));
@@ -229,9 +265,13 @@ export class ZooKeeperBroker {
   async #announce(): Promise<Listing[]> {
     const request = { chroot: this.#chroot, self: this.#describe() };
     const listings = await Promise.all(
-      this.#servers.map(async (server) =>
-        (await this.#probe(server)) === 'stand-in' ? ask(server, 'list', request) : undefined,
-      ),
+      this.#servers.map(async (server) => {
+        if ((await this.#probe(server)) !== 'stand-in') return undefined;
+        if (this.#isAlone && this.#lacksSecret(this.#node)) {
+          throw new OperatorError(`It uses logins or ACLs, so it stays alone. ${SET_SECRET}`);
+        }
+        return ask(server, 'list', request, this.#secret);
+      }),
     );
     return listings.filter((listing) => listing !== undefined);
   }

@@ -10,10 +10,10 @@ import { hostname } from 'node:os';
 import { isDeepStrictEqual } from 'node:util';
 import { OperatorError } from '../../base/operator-error';
 import { errorMessage } from '../../base/system-error';
-import { randomPassword } from '../../broker/client-access';
 import { randomUuid } from '../../broker/format/random-uuid';
 import type { KafkaNode } from '../../broker/node';
 import { startNode } from '../../broker/start-node';
+import { generateCertificate } from '../../platform/generate-certificate';
 import type { Platform } from '../../platform/platform';
 import { isWildcardAddress } from '../../settings/listeners';
 import { FIRST_GENERATED_ID } from '../complete-node';
@@ -25,15 +25,20 @@ import {
   type EarlyPassword,
   type Join,
   type JoinAnswer,
+  MAX_REQUEST_BYTES,
 } from './messages';
-import { controllerProperties } from './node-properties';
+import { CONTROLLER_NAME, controllerProperties } from './node-properties';
 import type { Role, Server } from './role';
+import { keyFor, SET_SECRET } from './secret';
 
 const MAX_CLUSTERS = 16;
-const MAX_BROKERS = 1000;
-const MAX_EARLY_PASSWORDS = 1000;
+/** Of the record of a cluster, as JSON. The records of all clusters must fit into one message. */
+const MAX_CLUSTER_BYTES = 60 * 1024;
 /** Servers on one host often have adjacent ports. */
 const PORT_STEP = 10;
+const WAS_OPEN =
+  'it has a cluster from before it had a secret, which anybody could have changed: start a broker ' +
+  'that has data of that cluster, or delete the volume of the ZooKeeper service';
 
 export class Clusters {
   readonly #clusters = new Map<string, Cluster>();
@@ -48,6 +53,7 @@ export class Clusters {
   constructor(
     private readonly role: Role,
     private readonly folder: string,
+    private readonly secret: string | undefined,
     private readonly platform: Platform,
     private readonly failed: (error: unknown) => void,
   ) {
@@ -59,6 +65,9 @@ export class Clusters {
     return this.#inTurn(async () => {
       if (!existsSync(this.#file)) return;
       const stored: Cluster[] = JSON.parse(readFileSync(this.#file, 'utf8'));
+      if (this.secret === undefined && stored.some(({ certificate }) => certificate)) {
+        throw new OperatorError(`The cluster in ${this.folder} had a secret. ${SET_SECRET}`);
+      }
       for (const cluster of stored) this.#clusters.set(cluster.chroot, cluster);
       for (const cluster of stored) await this.#startController(cluster);
     });
@@ -93,23 +102,33 @@ export class Clusters {
     const known = this.idOf(chroot);
     if (known === undefined) return { kind: 'wait', reason: 'most servers are not running' };
     if (clusterId !== undefined && clusterId !== known) return { kind: 'unknown-cluster' };
+    const before = this.#clusters.get(chroot);
+    if (before !== undefined && this.#awaitsSecret(before) && clusterId === undefined) {
+      return { kind: 'wait', reason: WAS_OPEN };
+    }
     let { brokerId } = request;
     if (first === self) {
       brokerId = await this.#inTurn(() => this.#register(request));
     } else {
-      const answer = await ask({ host: first.host, port: first.electionPort }, 'join', request);
+      const address = { host: first.host, port: first.electionPort };
+      const answer = await ask(address, 'join', request, this.secret);
       if (answer?.kind === 'admitted') brokerId = answer.admission.brokerId;
     }
     await this.sync();
     const cluster = this.#clusters.get(chroot);
-    if (brokerId === undefined || cluster?.brokers[brokerId] === undefined) {
+    if (
+      brokerId === undefined ||
+      cluster?.brokers[brokerId] === undefined ||
+      this.#awaitsSecret(cluster)
+    ) {
       return { kind: 'wait', reason: `a new broker needs the first server, ${first.host}` };
     }
     const admission = {
       clusterId: cluster.id,
       brokerId,
       isOnlyBroker: Object.keys(cluster.brokers).length === 1,
-      password: cluster.password,
+      password: this.#passwordOf(cluster),
+      authority: cluster.certificate?.authority,
       controllers: ensemble.map((server) => ({
         ...voterOf(server, cluster),
         ...(server === self && { host: ownIp }),
@@ -123,10 +142,11 @@ export class Clusters {
   async addPasswords(chroot: string, passwords: readonly EarlyPassword[]): Promise<void> {
     const controller = await this.#inTurn(async () => this.#controllers.get(chroot));
     if (controller !== undefined) return storePasswords(controller, this.platform, passwords);
-    if (this.#passwords.length + passwords.length > MAX_EARLY_PASSWORDS) {
+    const all = [...this.#passwords, ...passwords.map((password) => ({ chroot, password }))];
+    if (JSON.stringify(all).length > MAX_REQUEST_BYTES) {
       throw new OperatorError('Too many passwords wait for a broker: start one first.');
     }
-    this.#passwords.push(...passwords.map((password) => ({ chroot, password })));
+    this.#passwords = all;
   }
 
   /** Exchanges the clusters with those other servers that are running. */
@@ -135,7 +155,12 @@ export class Clusters {
     await Promise.all(
       others.map(async (server) => {
         const address = { host: server.host, port: server.electionPort };
-        const answer = await ask(address, 'sync', { clusters: this.all });
+        const answer = await ask(address, 'sync', { clusters: this.all }, this.secret).catch(
+          (error: unknown) =>
+            this.platform.log.recurring('error', 'another server refuses this one', {
+              reason: errorMessage(error),
+            }),
+        );
         if (answer === undefined) return;
         await this.adopt(answer.clusters);
         this.#heard.add(server);
@@ -148,9 +173,9 @@ export class Clusters {
     return this.#inTurn(async () => {
       for (const cluster of clusters) {
         const own = this.#clusters.get(cluster.chroot);
-        if (own === undefined || (own.id === cluster.id && own.version < cluster.version)) {
-          await this.#store(cluster);
-        }
+        // It would make a stranger's cluster pass for one that had the secret from its start.
+        if (this.secret === undefined && cluster.certificate) throw new OperatorError(SET_SECRET);
+        if (own === undefined || isNewer(cluster, own)) await this.#store(cluster);
       }
     });
   }
@@ -166,6 +191,16 @@ export class Clusters {
     return `${this.folder}/clusters.json`;
   }
 
+  /** Whether the cluster is from before this server had a secret. Its controller does not run. */
+  #awaitsSecret({ certificate }: Cluster): boolean {
+    return this.secret !== undefined && certificate === undefined;
+  }
+
+  /** It is not stored, so a new secret locks out whoever knew the old password. */
+  #passwordOf({ id }: Cluster): string {
+    return keyFor(`nodes of ${id}`, this.secret ?? '').toString('base64url');
+  }
+
   #inTurn<T>(change: () => Promise<T>): Promise<T> {
     // A request during the stop gets no answer, so that its broker asks again.
     const result = this.#lastChange.then(() =>
@@ -178,13 +213,12 @@ export class Clusters {
 
   /** Returns the id of the broker. */
   async #register({ chroot, brokerId, address, settings }: Join): Promise<number> {
-    const { random } = this.platform;
-    const old = this.#clusters.get(chroot) ?? {
+    const { random, clock } = this.platform;
+    const old: Cluster = this.#clusters.get(chroot) ?? {
       chroot,
       id: randomUuid(random),
       version: 0,
       portOffset: this.#clusters.size * PORT_STEP,
-      password: randomPassword(random),
       settings,
       brokers: {},
     };
@@ -195,6 +229,9 @@ export class Clusters {
       ids.find((one) => old.brokers[one] === address) ??
       Math.max(FIRST_GENERATED_ID - 1, ...ids) + 1;
     const next = { ...old, settings, brokers: { ...old.brokers, [id]: address } };
+    if (this.#awaitsSecret(old)) {
+      next.certificate = generateCertificate([CONTROLLER_NAME], clock.wallMs());
+    }
     if (!isDeepStrictEqual(next, old)) await this.#store({ ...next, version: old.version + 1 });
     return id;
   }
@@ -202,11 +239,14 @@ export class Clusters {
   /** Only a cluster whose controller has started is stored, so wrong settings do not stay. */
   async #store(cluster: Cluster): Promise<void> {
     const old = this.#clusters.get(cluster.chroot);
-    const isTooMany = old === undefined && this.#clusters.size >= MAX_CLUSTERS;
-    if (isTooMany || Object.keys(cluster.brokers).length > MAX_BROKERS) {
-      throw new OperatorError(`It serves ${MAX_CLUSTERS} chroot paths of ${MAX_BROKERS} brokers.`);
+    if (old === undefined && this.#clusters.size >= MAX_CLUSTERS) {
+      throw new OperatorError(`It serves at most ${MAX_CLUSTERS} chroot paths.`);
     }
-    if (!isDeepStrictEqual(old?.settings, cluster.settings)) {
+    if (Buffer.byteLength(JSON.stringify(cluster)) > MAX_CLUSTER_BYTES) {
+      throw new OperatorError('It knows too many brokers: give each broker a fixed broker.id.');
+    }
+    const { settings, certificate } = cluster;
+    if (!isDeepStrictEqual(old && [old.settings, old.certificate], [settings, certificate])) {
       await this.#controllers.get(cluster.chroot)?.close();
       await this.#startController(cluster).catch(async (error: unknown) => {
         if (old !== undefined) await this.#startController(old).catch(this.failed);
@@ -220,10 +260,12 @@ export class Clusters {
   async #startController(cluster: Cluster): Promise<void> {
     const { self, ensemble } = this.role;
     if (!/^[\w-]+$/.test(cluster.id)) throw new OperatorError('The cluster id is not valid.');
-    // The records contain passwords.
+    if (this.#awaitsSecret(cluster)) return;
+    // The records contain passwords and keys.
     mkdirSync(this.folder, { recursive: true, mode: 0o700 });
     const properties = controllerProperties(
       cluster,
+      this.#passwordOf(cluster),
       voterOf(self, cluster),
       ensemble.map((server) => voterOf(server, cluster)),
       `${this.folder}/${cluster.id}`,
@@ -240,6 +282,12 @@ export class Clusters {
       this.platform.log.error('cannot store the passwords of kafka-configs', { error }),
     );
   }
+}
+
+/** Without a secret, anybody could choose the version. So a record with a certificate wins. */
+function isNewer(cluster: Cluster, own: Cluster): boolean {
+  const gain = Number(cluster.certificate !== undefined) - Number(own.certificate !== undefined);
+  return cluster.id === own.id && (gain || cluster.version - own.version) > 0;
 }
 
 /** In the list of an ensemble, a server can call itself 0.0.0.0. */

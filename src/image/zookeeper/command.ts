@@ -4,7 +4,8 @@ import { printLine } from '../../command/output';
 import { exitOnFailure, stopOnSignals } from '../../command/signals';
 import { nodePlatform } from '../../platform/node';
 import { logLine } from '../log-lines';
-import { hasBrokerVariables, ignoredSecurity, readRole } from './role';
+import { hasBrokerVariables, mayHaveLogins, readRole } from './role';
+import { makeLocalSecret } from './secret';
 import { StandIn } from './stand-in';
 
 /** Resolves when it listens. `file` is a `zookeeper.properties`. Rejects with an OperatorError. */
@@ -18,13 +19,9 @@ export async function standInCommand(variables: NodeJS.ProcessEnv, file?: string
     level: 'warn',
     write: (...entry) => printLine(logLine(...entry)),
   });
-  // Next to a broker, the JAAS file is that of the broker.
-  const ignored = isNextToBroker ? [] : ignoredSecurity(variables);
-  if (ignored.length > 0) {
-    platform.log.warn('whoever reaches this container can change the cluster without a login', {
-      ignored,
-      fix: "do not publish ZooKeeper's ports, or use KRaft settings",
-    });
+  // Testcontainers starts both in one container, so nobody else needs to know their secret.
+  if (isNextToBroker && (role.securedBy.length > 0 || mayHaveLogins(variables))) {
+    makeLocalSecret(variables);
   }
   const standIn = await StandIn.start(
     // Something else in the container of a broker may want that port.

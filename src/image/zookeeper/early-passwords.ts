@@ -7,6 +7,7 @@ import type { KafkaNode } from '../../broker/node';
 import type { Platform } from '../../platform/platform';
 import { findStandIn, listBrokers, ownListeners } from './find-brokers';
 import { ask, type EarlyPassword, parseConnect } from './messages';
+import { secretOf } from './secret';
 
 type Variables = Platform['variables'];
 
@@ -26,11 +27,13 @@ export async function leavePasswords(
   if (mayStartBroker) appendFileSync(file, `${JSON.stringify(passwords)}\n`, { mode: 0o600 });
   // A container can also have the variables of a broker and never start one.
   const standIn = await findStandIn(connect);
-  const listing = standIn && (await listBrokers(standIn, connect));
+  const listing = standIn && (await listBrokers(standIn, connect, variables));
   if (!standIn || !listing) return mayStartBroker;
   if (listing.brokers.some(({ isAlone }) => isAlone)) return false;
   const { chroot } = parseConnect(connect);
-  return (await ask(standIn, 'passwords', { chroot, passwords })) !== undefined;
+  return (
+    (await ask(standIn, 'passwords', { chroot, passwords }, secretOf(variables))) !== undefined
+  );
 }
 
 /** Stores the passwords that were left in this container. They stay there for a second start. */

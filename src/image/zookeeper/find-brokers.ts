@@ -4,7 +4,10 @@ import type { Transport } from '../../admin/transport';
 import { isLoopback } from '../../base/addresses';
 import { OperatorError } from '../../base/operator-error';
 import { hostAndPort } from '../../settings/listeners';
-import { type Address, ask, type Listing, PATIENCE, parseConnect, probe } from './messages';
+import { type Address, ask, PATIENCE, parseConnect, probe } from './messages';
+import { secretOf } from './secret';
+
+type Variables = Readonly<Record<string, string | undefined>>;
 
 const RETRY_MS = 100;
 const BROKER_WAIT_MS = 60_000;
@@ -23,8 +26,8 @@ export async function findStandIn(connect: string): Promise<Address | undefined>
   }
 }
 
-export const listBrokers = (standIn: Address, connect: string): Promise<Listing | undefined> =>
-  ask(standIn, 'list', { chroot: parseConnect(connect).chroot });
+export const listBrokers = (standIn: Address, connect: string, variables: Variables) =>
+  ask(standIn, 'list', { chroot: parseConnect(connect).chroot }, secretOf(variables));
 
 /**
  * The bootstrap servers for the value of `--zookeeper`. Only a stand-in knows them. Without one,
@@ -33,7 +36,7 @@ export const listBrokers = (standIn: Address, connect: string): Promise<Listing 
  */
 export async function bootstrapServersBehind(
   connect: string,
-  variables: Readonly<Record<string, string | undefined>>,
+  variables: Variables,
   warn: (line: string) => void,
   deletes = false,
 ): Promise<string> {
@@ -49,7 +52,7 @@ export async function bootstrapServersBehind(
     return servers;
   }
   for (const startMs = performance.now(); performance.now() - startMs < BROKER_WAIT_MS; ) {
-    const { brokers = [] } = (await listBrokers(standIn, connect)) ?? {};
+    const { brokers = [] } = (await listBrokers(standIn, connect, variables)) ?? {};
     // With ZooKeeper, the tool needed neither a password nor a certificate.
     const addresses = brokers.flatMap(
       ({ listeners }) =>
@@ -62,7 +65,7 @@ export async function bootstrapServersBehind(
 }
 
 /** The ports of the broker that the variables of this container describe. */
-export function ownListeners(variables: Readonly<Record<string, string | undefined>>): string[] {
+export function ownListeners(variables: Variables): string[] {
   const names = ['CFG_LISTENERS', 'LISTENERS', 'CFG_ADVERTISED_LISTENERS', 'ADVERTISED_LISTENERS'];
   const text = names.map((name) => variables[`KAFKA_${name}`]).find(Boolean) ?? '';
   return text.match(/(?<=:)\d+\b/g) ?? [];

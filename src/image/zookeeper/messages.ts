@@ -2,18 +2,23 @@
  * What brokers, tools and the stand-ins for ZooKeeper tell each other. A connection carries one
  * line of JSON in each direction. Only ottla understands it, so `probe` comes first.
  */
-import { connect } from 'node:net';
+import { connect, type Socket } from 'node:net';
 import type { NewPassword } from '../../admin/users';
 import { itemsOf } from '../../base/items-of';
 import { OperatorError } from '../../base/operator-error';
+import type { GeneratedCertificate } from '../../platform/generate-certificate';
 import { sharedLookup } from '../../platform/host-names';
 import type { SecurityProtocol } from '../../settings/listeners';
+import { keyFor, SET_SECRET, TLS_WITH_SECRET } from './secret';
 
 const CLIENT_PORT = 2181;
 /** The node id of a controller is this plus the id of its server. No broker has such an id. */
 export const CONTROLLER_IDS = 1_000_000_000;
 export const ANNOUNCE_INTERVAL_MS = 2_000;
+/** Of answers, and of the requests between servers. */
 export const MAX_MESSAGE_BYTES = 1024 * 1024;
+/** Of the requests of brokers and tools. */
+export const MAX_REQUEST_BYTES = 32 * 1024;
 /** The first line of the answer to `srvr`. */
 export const VERSION_LINE = 'Zookeeper version: ottla, a KRaft controller in place of ZooKeeper';
 
@@ -45,8 +50,8 @@ export interface Cluster {
   readonly version: number;
   /** Added to the port of each server, so that each cluster has its own. */
   readonly portOffset: number;
-  /** Of the user with which nodes connect to the controllers. */
-  readonly password: string;
+  /** Of the controllers. A cluster gets it when the first broker with the secret joins. */
+  readonly certificate?: GeneratedCertificate | undefined;
   /** The settings of the last broker that joined, as far as a controller uses them. */
   readonly settings: Readonly<Record<string, string>>;
   /** The address of each broker that has ever joined, by its id. */
@@ -68,7 +73,10 @@ export interface Admission {
   readonly clusterId: string;
   readonly brokerId: number;
   readonly isOnlyBroker: boolean;
+  /** Of the user with which nodes connect to the controllers. */
   readonly password: string;
+  /** It has signed the certificate of the controllers. Missing if they have no TLS. */
+  readonly authority?: string | undefined;
   /** The host of the server that answers is its IP address. */
   readonly controllers: readonly (Address & { readonly id: number; readonly isSelf: boolean })[];
 }
@@ -120,11 +128,27 @@ export function parseConnect(text: string): { servers: Address[]; chroot: string
   return { servers, chroot: /\/.*[^/]/.exec(items.at(-1) ?? '')?.[0] ?? '' };
 }
 
-/** Sends `text` and resolves with all that the server sends. Rejects if that takes too long. */
-export function exchange({ host, port }: Address, text: string, timeoutMs: number) {
+function open({ host, port }: Address, secret: string | undefined): Socket {
+  const options = { host, port, lookup: sharedLookup };
+  if (secret === undefined) return connect(options);
+  const tls: typeof import('node:tls') = require('node:tls');
+  return tls.connect({
+    ...options,
+    ...TLS_WITH_SECRET,
+    pskCallback: () => ({ identity: 'ottla', psk: keyFor('TLS', secret) }),
+    // There is no certificate. The key identifies the server.
+    checkServerIdentity: () => undefined,
+  });
+}
+
+/**
+ * Sends `text` and resolves with all that the server sends. Rejects if that takes too long, or if
+ * the server does not know `secret`.
+ */
+export function exchange(address: Address, text: string, timeoutMs: number, secret?: string) {
   return new Promise<string>((resolve, reject) => {
     let answer = '';
-    const socket = connect({ host, port, lookup: sharedLookup }).setEncoding('utf8');
+    const socket = open(address, secret).setEncoding('utf8');
     const timer = setTimeout(() => socket.destroy(new Error('no answer')), timeoutMs);
     socket.on('data', (part) => {
       answer += part;
@@ -155,11 +179,22 @@ export async function ask<Kind extends keyof Exchanges>(
   address: Address,
   kind: Kind,
   body: Exchanges[Kind][0],
+  secret: string | undefined,
 ): Promise<Exchanges[Kind][1] | undefined> {
   const timeoutMs = kind === 'join' || kind === 'passwords' ? ANSWER_TIMEOUT_MS : PROBE_TIMEOUT_MS;
-  const answer = await exchange(address, `${JSON.stringify({ ...body, kind })}\n`, timeoutMs)
+  const line = `${JSON.stringify({ ...body, kind })}\n`;
+  if (kind !== 'sync' && Buffer.byteLength(line) > MAX_REQUEST_BYTES) {
+    throw new OperatorError(
+      `The request to ${address.host} exceeds ${MAX_REQUEST_BYTES} bytes: use fewer users.`,
+    );
+  }
+  const answer = await exchange(address, line, timeoutMs, secret)
     .then((text) => JSON.parse(text))
-    .catch(() => undefined);
+    .catch(({ code = '' }: NodeJS.ErrnoException) =>
+      /^(ERR_SSL_|EPROTO$)/.test(code)
+        ? { error: `It has no secret, or another one. ${SET_SECRET}` }
+        : undefined,
+    );
   if (answer?.error === undefined) return answer;
   throw new OperatorError(`The controller at ${address.host} refuses: ${answer.error}`);
 }

@@ -16,6 +16,8 @@ const LISTENER = 'ZOOKEEPER';
  * would be one too, because the controller authorizes the requests that brokers forward.
  */
 const USER = 'ottla-zookeeper-node';
+/** In the certificate of the controllers. Nodes check only who has signed it. */
+export const CONTROLLER_NAME = 'controller';
 
 /** With ZooKeeper, a broker was the controller. So the brokers have the controller's settings. */
 const OF_CONTROLLER = [
@@ -23,15 +25,31 @@ const OF_CONTROLLER = [
   /^(auto\.leader|leader\.imbalance|unclean\.leader|delegation\.token|group|compression)\./,
   /^(log\.(?!dirs?$).*|message\.max\.bytes|broker\.session\.timeout\.ms)$/,
   /^(authorizer\.class\.name|super\.users|allow\.everyone\.if\.no\.acl\.found)$/,
-  /^ottla\.(strict|compatibility\.level|format\.add\.scram|broker\.lost\..*|metadata\..*)$/,
+  /^ottla\.(strict|compatibility\.level|broker\.lost\..*|metadata\..*)$/,
 ];
+/** It contains passwords, and can name a file that the controller reads. */
+const SCRAM_USERS = 'ottla.format.add.scram';
 
-export const settingsForController = (all: Iterable<readonly [string, string]>) =>
-  Object.fromEntries([...all].filter(([name]) => OF_CONTROLLER.some((one) => one.test(name))));
+export const settingsForController = (
+  all: Iterable<readonly [string, string]>,
+  hasSecret: boolean,
+) =>
+  Object.fromEntries(
+    [...all].filter(([name]) =>
+      name === SCRAM_USERS ? hasSecret : OF_CONTROLLER.some((pattern) => pattern.test(name)),
+    ),
+  );
 
 type Voter = Address & { readonly id: number };
 
-const quorumProperties = (clusterId: string, password: string, voters: readonly Voter[]) =>
+/** Without TLS, whoever took the address of a controller would get the password and the brokers. */
+const protocolFor = (authority: string | undefined): string =>
+  `${LISTENER}:${authority === undefined ? 'SASL_PLAINTEXT' : 'SASL_SSL'}`;
+
+const quorumProperties = (
+  { clusterId, password, authority }: Pick<Admission, 'clusterId' | 'password' | 'authority'>,
+  voters: readonly Voter[],
+) =>
   Object.entries({
     'ottla.format.cluster.id': clusterId,
     'controller.listener.names': LISTENER,
@@ -44,16 +62,26 @@ const quorumProperties = (clusterId: string, password: string, voters: readonly 
       ['password', password],
       [`user_${USER}`, password],
     ]),
+    ...(authority !== undefined && {
+      [`${listenerPrefix(LISTENER)}ssl.truststore.type`]: 'PEM',
+      [`${listenerPrefix(LISTENER)}ssl.truststore.certificates`]: authority,
+      [`${listenerPrefix(LISTENER)}ssl.endpoint.identification.algorithm`]: '',
+    }),
   });
 
 export function controllerProperties(
   cluster: Cluster,
+  password: string,
   self: Voter,
   voters: readonly Voter[],
   folder: string,
 ): Properties {
-  // Anybody can send settings, so filter them here too.
-  const settings = settingsForController(Object.entries(cluster.settings));
+  const { id: clusterId, certificate } = cluster;
+  // Without a secret, anybody can send settings, so filter them here too.
+  const settings = settingsForController(
+    Object.entries(cluster.settings),
+    certificate !== undefined,
+  );
   return new Map([
     ...Object.entries({
       ...settings,
@@ -62,11 +90,16 @@ export function controllerProperties(
       'log.dirs': folder,
       listeners: `${LISTENER}://:${self.port}`,
       'advertised.listeners': `${LISTENER}://${self.host}:${self.port}`,
-      'listener.security.protocol.map': `${LISTENER}:SASL_PLAINTEXT`,
+      'listener.security.protocol.map': protocolFor(certificate?.authority),
       'sasl.enabled.mechanisms': 'PLAIN',
       'super.users': `${settings['super.users'] ?? ''};User:${USER}`,
+      ...(certificate && {
+        'ssl.keystore.type': 'PEM',
+        'ssl.keystore.key': certificate.key,
+        'ssl.keystore.certificate.chain': certificate.certificate,
+      }),
     }),
-    ...quorumProperties(cluster.id, cluster.password, voters),
+    ...quorumProperties({ clusterId, password, authority: certificate?.authority }, voters),
   ]);
 }
 
@@ -80,6 +113,7 @@ export function brokerProperties(single: Properties, given: Properties, admissio
     const kept = endpointsOf(single, setting).filter(({ name }) => !controllers.includes(name));
     setEndpoints(properties, setting, kept);
   }
+  if (admission.authority !== undefined) moveTlsToListeners(properties);
   const protocols =
     single.get('listener.security.protocol.map') ??
     SECURITY_PROTOCOLS.map((name) => `${name}:${name}`);
@@ -87,7 +121,19 @@ export function brokerProperties(single: Properties, given: Properties, admissio
     ...properties,
     ['process.roles', 'broker'],
     ['node.id', String(admission.brokerId)],
-    ['listener.security.protocol.map', `${protocols},${LISTENER}:SASL_PLAINTEXT`],
-    ...quorumProperties(admission.clusterId, admission.password, admission.controllers),
+    ['listener.security.protocol.map', `${protocols},${protocolFor(admission.authority)}`],
+    ...quorumProperties(admission, admission.controllers),
   ]);
+}
+
+/** The connections to the controllers would inherit the broker's stores, and cannot unset them. */
+function moveTlsToListeners(properties: Map<string, string>): void {
+  for (const [setting, value] of properties) {
+    if (!/^ssl\.(key|trust|cipher|enabled)/.test(setting)) continue;
+    properties.delete(setting);
+    for (const { name } of endpointsOf(properties, 'listeners')) {
+      const own = listenerPrefix(name) + setting;
+      if (!properties.has(own)) properties.set(own, value);
+    }
+  }
 }

@@ -12,8 +12,15 @@ import { mountPoints } from '../data-folder';
 const OF_ZOOKEEPER =
   /^(ZOO_|ALLOW_ANONYMOUS_LOGIN$|ZOOKEEPER_((SECURE_)?CLIENT_PORT|SERVERS?(_ID)?|TICK_TIME)$)/;
 const OF_BROKER = /^KAFKA_(CFG_)?(ZOOKEEPER_CONNECT|PROCESS_ROLES|(ADVERTISED_)?LISTENERS)$/;
-const OF_SECURITY =
-  /^ZOO_(ENABLE_\w*AUTH|TLS_\w+_ENABLE)$|^ZOOKEEPER_\w*(AUTH_PROVIDER|AUTH_SCHEME|SASL|SECURE)/;
+/** The variables with which a server or a broker turns on ZooKeeper's SASL or TLS. */
+const SECURITY_VARIABLES = [
+  /^ZOO_(ENABLE_\w*AUTH|TLS_\w+_ENABLE)$/,
+  /^ZOOKEEPER_\w*(AUTH_?PROVIDER|AUTH_?SCHEME|AUTH_ENABLED|SASL|SECURE|SSL_?QUORUM$)/,
+  /^KAFKA_(CFG_)?ZOOKEEPER_(SET_ACL|SSL_CLIENT_ENABLE)$/,
+];
+/** The same as `name=value`: in `zoo.cfg`, in `ZOO_CFG_EXTRA`, or in the options of Java. */
+const SECURITY_SETTING =
+  /(auth\.login\.config|authProvider\.\w+|ClientAuthScheme|SASLAuth|enableSasl|enforce\.auth\.enabled|secureClientPort|sslQuorum|portUnification)=(?!false\b)|^KAFKA_ZOOKEEPER_PROTOCOL=S/i;
 const MOUNTED_FILES = ['/conf/zoo.cfg', '/opt/bitnami/zookeeper/conf/zoo.cfg'];
 /** Where the images of ZooKeeper have their data. */
 const DATA_MOUNT =
@@ -41,6 +48,8 @@ export interface Role {
   /** All servers including this one, by id. */
   readonly ensemble: readonly Server[];
   readonly dataDir: string | undefined;
+  /** The variables and settings that turn on SASL or TLS. The stand-in then needs a secret. */
+  readonly securedBy: readonly string[];
 }
 
 const hasAny = (variables: Variables, pattern: RegExp): boolean =>
@@ -50,22 +59,27 @@ export const hasBrokerVariables = (variables: Variables): boolean => hasAny(vari
 
 export const isZooKeeper = (variables: Variables): boolean =>
   !hasBrokerVariables(variables) &&
-  (hasAny(variables, OF_ZOOKEEPER) || MOUNTED_FILES.some((path) => existsSync(path)));
+  (hasAny(variables, OF_ZOOKEEPER) ||
+    zooKeeperSecurity(Object.entries(variables)).some((name) => name.endsWith('JVMFLAGS')) ||
+    MOUNTED_FILES.some((path) => existsSync(path)));
 
-/** The names of the variables that turn on SASL or TLS in ZooKeeper. The stand-in has neither. */
-export const ignoredSecurity = (variables: Variables): string[] =>
-  Object.entries(variables)
-    .filter(([, value = '']) => !/^(false|no|)$/i.test(value))
-    .filter(([name, value]) => OF_SECURITY.test(name) || value?.includes('auth.login.config'))
+/** The names of the variables or settings that turn on SASL or TLS in ZooKeeper. */
+export const zooKeeperSecurity = (entries: Iterable<readonly [string, string | undefined]>) =>
+  [...entries]
+    .filter(([, value = '']) => !/^(false|no|)$/i.test(value.trim()))
+    .filter(
+      ([name, value]) =>
+        SECURITY_VARIABLES.some((pattern) => pattern.test(name)) ||
+        SECURITY_SETTING.test(`${name}=${value}`),
+    )
     .map(([name]) => name);
 
-/**
- * Without these settings, a container can be meant as a broker or as ZooKeeper, because some images
- * of ZooKeeper need no variable.
- */
-export const namesBroker = (given: Properties): boolean =>
-  ['listeners', 'advertised.listeners', 'process.roles', 'node.id', 'broker.id'].some((name) =>
-    given.has(name),
+/** Whether the variables of a broker hint at logins or ACLs. Many files map all four protocols. */
+export const mayHaveLogins = (variables: Variables): boolean =>
+  Object.entries(variables).some(([name, value = '']) =>
+    /^KAFKA_.*(SASL|AUTHORIZER|CLIENT_AUTH)/s.test(
+      `${name}=${value.replace(/(SASL_\w+):\1/g, '')}`,
+    ),
   );
 
 /** `path` is a `zoo.cfg` or `zookeeper.properties`, which need not exist. Throws OperatorError. */
@@ -111,6 +125,7 @@ export function readRole(variables: Variables, path?: string): Role {
     self,
     ensemble: self === alone ? [self] : listed,
     dataDir,
+    securedBy: zooKeeperSecurity([...Object.entries(variables), ...file]),
   };
 }
 

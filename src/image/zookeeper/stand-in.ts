@@ -3,7 +3,7 @@
  * `messages.ts`. It does not speak ZooKeeper's own protocol. See docs/decisions/zookeeper.md.
  */
 import { once } from 'node:events';
-import { createServer, type Server, type Socket } from 'node:net';
+import type { Server, Socket } from 'node:net';
 import { OperatorError } from '../../base/operator-error';
 import { errorMessage } from '../../base/system-error';
 import type { Platform } from '../../platform/platform';
@@ -12,16 +12,21 @@ import {
   ANNOUNCE_INTERVAL_MS,
   CONTROLLER_IDS,
   MAX_MESSAGE_BYTES,
+  MAX_REQUEST_BYTES,
   type Request,
   type RunningBroker,
   VERSION_LINE,
 } from './messages';
+import { newPort } from './port';
 import { dataFolderOf, type Role } from './role';
+import { SET_SECRET, secretOf } from './secret';
 
-const MAX_CONNECTIONS = 256;
-const MAX_ANNOUNCEMENTS = 1000;
-const MAX_ANNOUNCEMENT_BYTES = 8192;
-const IDLE_MS = 30_000;
+const FOR_CLIENTS = { maxConnections: 256, maxRequestBytes: MAX_REQUEST_BYTES };
+const FOR_SERVERS = { maxConnections: 32, maxRequestBytes: MAX_MESSAGE_BYTES };
+const MAX_ANNOUNCEMENTS = 100;
+const MAX_ANNOUNCEMENT_BYTES = 4096;
+/** One command sets a password for each of the two SCRAM mechanisms. Each costs milliseconds. */
+const MAX_PASSWORDS = 2;
 const SYNC_INTERVAL_MS = 250;
 /** A broker counts as running for this long after it has announced itself. */
 const ANNOUNCEMENT_MS = 3 * ANNOUNCE_INTERVAL_MS;
@@ -45,16 +50,25 @@ export class StandIn {
   private constructor(
     private readonly role: Role,
     private readonly platform: Platform,
+    private readonly secret: string | undefined,
   ) {
     this.failed = new Promise((_resolve, reject) => {
       this.#fail = reject;
     });
-    this.#clusters = new Clusters(role, dataFolderOf(role, platform.log), platform, this.#fail);
+    const folder = dataFolderOf(role, platform.log);
+    this.#clusters = new Clusters(role, folder, secret, platform, this.#fail);
   }
 
-  /** Rejects with an OperatorError if a port is in use or a controller cannot start. */
+  /** Rejects with an OperatorError if the secret is missing, or a port or controller cannot start. */
   static async start(role: Role, platform: Platform): Promise<StandIn> {
-    const standIn = new StandIn(role, platform);
+    const secret = secretOf(platform.variables);
+    if (secret === undefined && role.securedBy.length > 0) {
+      throw new OperatorError(
+        `ZooKeeper has SASL or TLS (${role.securedBy.join(', ')}). In its place, ottla keeps ` +
+          `strangers out with a shared secret. ${SET_SECRET}`,
+      );
+    }
+    const standIn = new StandIn(role, platform, secret);
     try {
       await standIn.#start();
       return standIn;
@@ -77,8 +91,10 @@ export class StandIn {
     if (ensemble.length > 1) await this.#listen(this.#newServer(true), self.electionPort);
     this.#findMajority().catch(this.#fail);
     if (adminPort === undefined) return;
-    await this.#listen(this.#newAdminServer(), adminPort).catch((error: unknown) =>
-      this.platform.log.warn('the AdminServer is off', { reason: errorMessage(error) }),
+    const answer = (text: string) => this.#answerHttp(text);
+    await this.#listen(newPort({ ...FOR_CLIENTS, secret: undefined, answer }), adminPort).catch(
+      (error: unknown) =>
+        this.platform.log.warn('the AdminServer is off', { reason: errorMessage(error) }),
     );
   }
 
@@ -90,7 +106,6 @@ export class StandIn {
   }
 
   async #listen(server: Server, port: number): Promise<void> {
-    server.maxConnections = MAX_CONNECTIONS;
     await once(server.listen(port), 'listening').catch((error: unknown) => {
       throw new OperatorError(`Cannot use ZooKeeper's port ${port}: ${errorMessage(error)}.`);
     });
@@ -98,32 +113,31 @@ export class StandIn {
   }
 
   #newServer(isForServers: boolean): Server {
-    // `nc` ends its side after it has sent the command.
-    return createServer({ allowHalfOpen: true }, (socket) => {
-      let text = '';
-      let isComplete = false;
-      const close = () => socket.destroy();
-      socket.setEncoding('utf8').setTimeout(IDLE_MS, close).on('error', close);
-      socket.on('end', () => isComplete || socket.end());
-      socket.on('data', (part: string) => {
-        if (isComplete) return;
-        text += part;
-        if (text.length > MAX_MESSAGE_BYTES) close();
-        const isJson = text.startsWith('{');
-        isComplete = isJson ? part.includes('\n') : text.length >= 4;
-        if (!isComplete) return;
-        if (!isJson) socket.end(this.#answerWord(text.slice(0, 4), socket));
-        else {
-          void this.#answer(text, socket, isForServers)
-            .catch((error: unknown) => ({ error: errorMessage(error) }))
-            .then((answer) => socket.end(`${JSON.stringify(answer)}\n`));
-        }
-      });
+    return newPort({
+      ...(isForServers ? FOR_SERVERS : FOR_CLIENTS),
+      secret: this.secret,
+      answer: (text, socket, hasSecret) =>
+        text.startsWith('{')
+          ? this.#answer(text, socket, isForServers, hasSecret)
+              .catch((error: unknown) => ({ error: errorMessage(error) }))
+              .then((answer) => `${JSON.stringify(answer)}\n`)
+          : this.#answerWord(text.slice(0, 4), socket),
     });
   }
 
-  async #answer(text: string, socket: Socket, isForServers: boolean): Promise<object> {
-    const request: Request = JSON.parse(text);
+  async #answer(text: string, socket: Socket, isForServers: boolean, hasSecret: boolean) {
+    // Only other servers send large requests, and a stranger's must not cost time to parse.
+    const isStranger = this.secret !== undefined && !hasSecret;
+    const request: Request | undefined = isStranger && isForServers ? undefined : JSON.parse(text);
+    // As in ZooKeeper, everybody may read the addresses of the brokers.
+    const onlyReads = request?.kind === 'list' && request.self === undefined;
+    if (request === undefined || (isStranger && !onlyReads)) {
+      this.platform.log.warnOncePerMinute('a request without the secret is refused', {
+        client: plainIp(socket.remoteAddress),
+        fix: SET_SECRET,
+      });
+      throw new OperatorError(`It has a secret. ${SET_SECRET}`);
+    }
     if (request.kind === 'sync' && isForServers) {
       await this.#clusters.adopt(request.clusters);
       return { clusters: this.#clusters.all };
@@ -131,7 +145,7 @@ export class StandIn {
     if (request.kind === 'join' && isJoin(request)) {
       return this.#clusters.join(request, plainIp(socket.localAddress));
     }
-    if (request.kind === 'passwords') {
+    if (request.kind === 'passwords' && request.passwords.length <= MAX_PASSWORDS) {
       await this.#clusters.addPasswords(request.chroot, request.passwords);
       return {};
     }
@@ -143,11 +157,13 @@ export class StandIn {
     for (const [key, { atMs: thenMs }] of this.#announcements) {
       if (atMs - thenMs > ANNOUNCEMENT_MS) this.#announcements.delete(key);
     }
-    if (self !== undefined && this.#announcements.size < MAX_ANNOUNCEMENTS) {
+    const key = `${chroot} ${self?.address}`;
+    const hasRoom = this.#announcements.has(key) || this.#announcements.size < MAX_ANNOUNCEMENTS;
+    if (self !== undefined && hasRoom) {
       const ip = plainIp(socket.remoteAddress);
       const listeners = self.listeners.map((one) => ({ ...one, host: one.host || ip }));
       const broker = { ...self, listeners };
-      this.#announcements.set(`${chroot} ${self.address}`, { chroot, broker, atMs });
+      this.#announcements.set(key, { chroot, broker, atMs });
     }
     const brokers = [...this.#announcements.values()]
       .filter((one) => one.chroot === chroot)
@@ -188,18 +204,25 @@ export class StandIn {
     return '';
   }
 
-  #newAdminServer(): Server {
-    const http: typeof import('node:http') = require('node:http');
-    return http.createServer(({ url = '' }, response) => {
-      const command = /^\/commands\/(ruok|srvr|stats?|mntr|monitor|server_stats)\b/.exec(url)?.[1];
-      const mode = this.#mode;
-      const problem = mode === undefined && command !== 'ruok' ? NOT_SERVING.trim() : null;
-      const error = command === undefined ? 'ottla does not have this command' : problem;
-      response.writeHead(command === undefined ? 404 : 200, { 'content-type': 'application/json' });
-      // Health checks search the text, so it has the spaces of ZooKeeper's JSON.
-      const json = JSON.stringify({ server_state: mode, command, error }, null, 2);
-      response.end(json.replaceAll('": ', '" : '));
-    });
+  /** The AdminServer. It reads only the first line, and then closes the connection. */
+  #answerHttp(text: string): string {
+    const command = /^\w+ \/commands\/(ruok|srvr|stats?|mntr|monitor|server_stats)\b/.exec(
+      text,
+    )?.[1];
+    const mode = this.#mode;
+    const problem = mode === undefined && command !== 'ruok' ? NOT_SERVING.trim() : null;
+    const error = command === undefined ? 'ottla does not have this command' : problem;
+    // Health checks search the text, so it has the spaces of ZooKeeper's JSON.
+    const json = JSON.stringify({ server_state: mode, command, error }, null, 2);
+    const body = json.replaceAll('": ', '" : ');
+    return [
+      `HTTP/1.1 ${command === undefined ? '404 Not Found' : '200 OK'}`,
+      'Content-Type: application/json',
+      `Content-Length: ${body.length}`,
+      'Connection: close',
+      '',
+      text.startsWith('HEAD') ? '' : body,
+    ].join('\r\n');
   }
 }
 

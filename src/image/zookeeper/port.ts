@@ -1,0 +1,69 @@
+/** A port of the stand-in. Each connection carries one request and one answer, within limits. */
+import { createServer, type Server, type Socket } from 'node:net';
+import { keyFor, SET_SECRET, TLS_WITH_SECRET } from './secret';
+
+const MAX_CONNECTION_MS = 30_000;
+const TLS_HANDSHAKE = 0x16;
+
+export interface PortOptions {
+  readonly maxConnections: number;
+  readonly maxRequestBytes: number;
+  /** With it, the port also accepts TLS from those who know it. */
+  readonly secret: string | undefined;
+  /** `text` is a line, or else a command of four letters. Must not reject. */
+  readonly answer: (text: string, socket: Socket, hasSecret: boolean) => string | Promise<string>;
+}
+
+/** The server does not listen yet. */
+export function newPort({ maxConnections, maxRequestBytes, secret, answer }: PortOptions): Server {
+  const open = new Set<Socket>();
+  // A request can wait for others long after its connection has closed.
+  let unanswered = 0;
+
+  function read(socket: Socket, hasSecret: boolean): void {
+    let text = '';
+    let bytes = 0;
+    let isComplete = false;
+    socket.on('error', () => socket.destroy()).on('end', () => isComplete || socket.end());
+    socket.on('data', async (part: string) => {
+      bytes += Buffer.byteLength(part);
+      if (bytes > maxRequestBytes || unanswered >= maxConnections) socket.destroy();
+      if (isComplete || socket.destroyed) return;
+      text += part;
+      isComplete = /^(\{|GET |HEAD)/.test(text) ? part.includes('\n') : text.length >= 4;
+      if (!isComplete) return;
+      unanswered++;
+      socket.end(await answer(text, socket, hasSecret));
+      unanswered--;
+    });
+    socket.setEncoding('utf8').resume();
+  }
+
+  const tls = secret === undefined ? undefined : newTlsServer(secret, (peer) => read(peer, true));
+  // `nc` ends its side after it has sent the command.
+  return createServer({ allowHalfOpen: true }, (socket) => {
+    // If the newest had to go instead, idle connections could keep the brokers out.
+    const [oldest] = open;
+    if (oldest !== undefined && open.size >= maxConnections) open.delete(oldest.destroy());
+    open.add(socket);
+    const close = () => socket.destroy();
+    const timer = setTimeout(close, MAX_CONNECTION_MS).unref();
+    socket.on('error', close).on('end', close);
+    socket.on('close', () => {
+      clearTimeout(timer);
+      open.delete(socket);
+    });
+    socket.once('data', (first) => {
+      socket.off('end', close).pause().unshift(first);
+      if (first[0] !== TLS_HANDSHAKE) read(socket, false);
+      else if (tls !== undefined) tls.emit('connection', socket);
+      // Any text makes the handshake fail, which tells the client that the secrets differ.
+      else socket.resume().end(SET_SECRET);
+    });
+  });
+}
+
+function newTlsServer(secret: string, accept: (socket: Socket) => void): Server {
+  const tls: typeof import('node:tls') = require('node:tls');
+  return tls.createServer({ ...TLS_WITH_SECRET, pskCallback: () => keyFor('TLS', secret) }, accept);
+}
