@@ -1,38 +1,75 @@
-/** Keeps idle and slow clients from using up the connections, which would fail health checks. */
+/** Limits what the connections of a server can take together: time, memory and their number. */
 import type http from 'node:http';
 import type { Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
+import type { TakeTurn } from '../base/shared-turns';
+import type { Logger } from '../platform/platform';
+import { PacedSocket } from './paced-socket';
 
 /** How many requests a client may send before it has the responses to the earlier ones. */
 const MAX_PIPELINED = 16;
+const CHECK_MEMORY_AFTER_BYTES = 1024 * 1024;
 
 type Handler = (request: http.IncomingMessage, response: http.ServerResponse) => void;
 
-/**
- * Calls `handle` for the requests of each connection, one after another. A connection beyond
- * `limit` replaces the oldest one that is idle, still sends its request, or does not take its
- * response.
- */
-export function serveConnections(server: http.Server, limit: number, handle: Handler): void {
-  /** The requests that have no complete response yet. */
-  const open = new Map<Socket, Set<http.IncomingMessage>>();
-  server.on('connection', (socket) => {
-    open.set(socket, new Set());
-    socket.unref().once('close', () => open.delete(socket));
-    if (open.size <= limit) return;
-    for (const [other, [request]] of open) {
-      if (request?.complete === true && other.writableLength === 0) continue;
-      open.delete(other);
-      other.destroy();
-      return;
+export interface ConnectionLimits {
+  /**
+   * A further connection replaces the oldest one that is idle, still sends its request, or does
+   * not take its response.
+   */
+  readonly maxConnections: number;
+  /**
+   * For the requests and unsent responses of all connections. The one that has the most does not
+   * count, so a single response can have any size.
+   */
+  readonly maxHeldBytes: number;
+  readonly takeTurn: TakeTurn;
+  readonly log: Logger;
+}
+
+/** Calls `handle` for the requests of each connection, one after another. */
+export function serveConnections(server: http.Server, limits: ConnectionLimits, handle: Handler) {
+  const { maxConnections, maxHeldBytes, takeTurn, log } = limits;
+  const open = new Set<PacedSocket>();
+  const close = (connection: PacedSocket): void => {
+    open.delete(connection);
+    connection.destroy();
+  };
+  const refuse = (connection: PacedSocket, fix: string): void => {
+    log.warnOncePerMinute('an HTTP client sends too much at once, and is closed', { fix }, fix);
+    close(connection);
+  };
+
+  let uncheckedBytes = 0;
+  const limitMemory = (addedBytes: number): void => {
+    uncheckedBytes += addedBytes;
+    if (uncheckedBytes < CHECK_MEMORY_AFTER_BYTES) return;
+    uncheckedBytes = 0;
+    let heldBytes = 0;
+    for (const connection of [...open].sort((a, b) => a.heldBytes - b.heldBytes).slice(0, -1)) {
+      heldBytes += connection.heldBytes;
+      if (heldBytes <= maxHeldBytes) continue;
+      refuse(connection, 'send fewer large requests at once, and read all responses');
     }
+  };
+
+  // Node's own listener accepts any stream in place of the socket.
+  const [parse] = server.listeners('connection') as [(stream: Duplex) => void];
+  server.removeAllListeners('connection').on('connection', (socket: Socket) => {
+    const connection = new PacedSocket(socket.unref(), takeTurn, limitMemory);
+    open.add(connection.once('close', () => open.delete(connection)));
+    parse.call(server, connection);
+    if (open.size > maxConnections)
+      close([...open].find(({ isServed }) => !isServed) ?? connection);
   });
+
   server.on('request', (request, response) => {
-    const requests = open.get(request.socket);
-    if (requests === undefined || requests.add(request).size > MAX_PIPELINED) {
-      request.socket.destroy();
-      return;
+    const connection = request.socket as Duplex as PacedSocket;
+    if (connection.destroyed) return;
+    if (connection.requests.add(request).size > MAX_PIPELINED) {
+      return refuse(connection, `send at most ${MAX_PIPELINED} requests before their responses`);
     }
-    response.once('close', () => requests.delete(request));
+    response.once('close', () => connection.onAnswered(request));
     // A pipelined request waits until its response has the socket. Before that, the response
     // would not notice that the client has left.
     if (response.socket === null) response.once('socket', () => handle(request, response));

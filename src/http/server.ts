@@ -5,8 +5,10 @@ import { URLSearchParams } from 'node:url';
 import { types } from 'node:util';
 import type createRouter from 'find-my-way';
 import { closest } from '../base/closest';
+import { sharedTurns, type TakeTurn } from '../base/shared-turns';
 import { errorMessage } from '../base/system-error';
 import { FileDescriptors } from '../platform/file-descriptors';
+import { nodeClock } from '../platform/node-clock';
 import type { ListeningSocket, Logger } from '../platform/platform';
 import { serveConnections } from './connections';
 import { HttpError, type HttpResponse, jsonResponse, type Mount, type Route } from './types';
@@ -16,8 +18,9 @@ const MAX_CONNECTIONS = 1000;
 const SHARE_OF_DESCRIPTORS = 1 / 8;
 /** These limit how long a client may take to send its request. A route may take longer. */
 const TIMEOUTS = { headersTimeout: 60_000, requestTimeout: 300_000 };
-/** A client that takes nothing of a response for this long loses its connection. */
-const STALLED_MS = 60_000;
+const MAX_HELD_BYTES = 128 * 1024 * 1024;
+/** Node's limit of 16 KiB admits thousands of tiny headers, which take far more memory. */
+const MAX_HEADERS = 100;
 
 export interface HttpServerOptions {
   readonly host: string;
@@ -27,6 +30,7 @@ export interface HttpServerOptions {
   readonly mounts: readonly Mount[];
   readonly log: Logger;
   readonly maxConnections?: number;
+  readonly maxHeldBytes?: number;
   /** Builds the routers now. Otherwise the first request does, which stalls the event loop. */
   readonly isEager?: boolean;
 }
@@ -36,12 +40,17 @@ type RoutedMount = Mount & { router?: Router };
 
 /** The server does not keep the process alive. Rejects with Node's error if it cannot listen. */
 export async function startHttpServer(options: HttpServerOptions): Promise<ListeningSocket> {
-  const { host, port, log } = options;
+  const { host, port, log, maxHeldBytes = MAX_HELD_BYTES } = options;
   const mounts = options.mounts.map((mount): RoutedMount => ({ ...mount }));
   if (options.isEager) for (const mount of mounts) mount.router = routerOf(mount);
   const server = http.createServer(TIMEOUTS);
-  const limit = Math.min(MAX_CONNECTIONS, new FileDescriptors().limit * SHARE_OF_DESCRIPTORS);
-  serveConnections(server, options.maxConnections ?? limit, async (request, response) => {
+  server.maxHeadersCount = MAX_HEADERS + 1;
+  const maxConnections =
+    options.maxConnections ??
+    Math.min(MAX_CONNECTIONS, new FileDescriptors().limit * SHARE_OF_DESCRIPTORS);
+  const takeTurn = sharedTurns(nodeClock());
+  const limits = { maxConnections, maxHeldBytes, takeTurn, log };
+  serveConnections(server, limits, async (request, response) => {
     const left = new AbortController();
     response.once('close', () => left.abort());
     const [path = ''] = String(request.url).split('?', 1);
@@ -50,11 +59,11 @@ export async function startHttpServer(options: HttpServerOptions): Promise<Liste
       failure(error, log),
     );
     const headers = { ...mount?.headers, ...result.headers };
-    // Node would go on to read the body of a refused request, and tiny chunks stall the event loop.
+    // Node would go on to read the body of a refused request, which may never end.
     if (isChunked(request) && !request.complete) {
       response.setHeader('connection', 'close').once('finish', () => request.socket.destroy());
     }
-    await send(response, { ...result, headers }).catch((error: unknown) => {
+    await send(response, { ...result, headers }, takeTurn).catch((error: unknown) => {
       failure(error, log);
       response.destroy();
     });
@@ -98,6 +107,9 @@ async function respond(
   request: http.IncomingMessage,
   signal: AbortSignal,
 ): Promise<HttpResponse> {
+  if (request.rawHeaders.length > 2 * MAX_HEADERS) {
+    throw new HttpError(431, `Send at most ${MAX_HEADERS} headers.`);
+  }
   if (mount === undefined) throw new HttpError(404, `There is no ${path}.`);
   for (const guard of mount.guards) guard(request.headers);
   mount.router ??= routerOf(mount);
@@ -112,12 +124,14 @@ async function respond(
   return await route.handle({ params: found.params, query, headers, body, signal });
 }
 
-async function send(response: http.ServerResponse, result: HttpResponse): Promise<void> {
+async function send(response: http.ServerResponse, result: HttpResponse, takeTurn: TakeTurn) {
   const { status, headers, body } = result;
   if (typeof body === 'string' || types.isUint8Array(body)) {
     response.writeHead(status, { ...headers, 'content-length': Buffer.byteLength(body) });
     await write(response, body);
   } else {
+    // Hundreds of requests can have waited for the same source, such as one scrape of the metrics.
+    await takeTurn();
     response.writeHead(status, headers);
     for await (const piece of body) {
       await write(response, piece);
@@ -130,10 +144,9 @@ async function send(response: http.ServerResponse, result: HttpResponse): Promis
 /** Resolves when the client is ready for more, or has left. */
 async function write(response: http.ServerResponse, piece: string | Uint8Array): Promise<void> {
   if (response.destroyed || response.write(piece)) return;
-  response.setTimeout(STALLED_MS);
   await new Promise<void>((resolve) => {
     const goOn = () => {
-      response.off('drain', goOn).off('close', goOn).setTimeout(0);
+      response.off('drain', goOn).off('close', goOn);
       resolve();
     };
     response.on('drain', goOn).on('close', goOn);

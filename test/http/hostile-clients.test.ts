@@ -1,0 +1,149 @@
+/** No client of an HTTP port may keep the event loop to itself, or fill the memory. */
+import { once } from 'node:events';
+import { IncomingMessage } from 'node:http';
+import { connect, Socket } from 'node:net';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { deferred } from '../../src/base/deferred';
+import { startHttpServer } from '../../src/http/server';
+import { jsonResponse, type Route } from '../../src/http/types';
+import { silentLogger } from '../../src/platform/logger';
+import type { ListeningSocket } from '../../src/platform/platform';
+
+const MIB = 1024 * 1024;
+/** More than the buffers of the operating system take. */
+const LARGE = Buffer.alloc(16 * MIB);
+
+let release = deferred();
+let started = 0;
+async function* pieces() {
+  yield 'piece';
+}
+const ROUTES: Route[] = [
+  { method: 'GET', path: '/small', handle: () => jsonResponse('1') },
+  { method: 'GET', path: '/large', handle: () => ({ status: 200, headers: {}, body: LARGE }) },
+  { method: 'PUT', path: '/body', maxBodyBytes: 16 * MIB, handle: () => jsonResponse('1') },
+  {
+    method: 'GET',
+    path: '/shared',
+    async handle() {
+      started++;
+      await release.promise;
+      return { status: 200, headers: {}, body: pieces() };
+    },
+  },
+];
+
+let server: ListeningSocket;
+const sockets: Socket[] = [];
+beforeEach(async () => {
+  [release, started] = [deferred(), 0];
+  const mounts = [{ prefix: '', guards: [], routes: ROUTES }];
+  const options = { host: '127.0.0.1', port: 0, mounts, log: silentLogger, maxHeldBytes: MIB };
+  server = await startHttpServer(options);
+});
+afterEach(async () => {
+  jest.restoreAllMocks();
+  for (const socket of sockets.splice(0)) socket.destroy();
+  await server.close();
+});
+
+const head = (line: string, headers = '') => `${line} HTTP/1.1\r\nHost: a\r\n${headers}\r\n`;
+
+/** Resolves when the server has accepted all of them. It may reset them later. */
+async function open(count: number): Promise<Socket[]> {
+  const opened = Array.from({ length: count }, () =>
+    connect(server.port, '127.0.0.1').on('error', () => undefined),
+  );
+  sockets.push(...opened);
+  for (const socket of opened) socket.write(head('GET /small'));
+  await Promise.all(opened.map((socket) => once(socket, 'data').then(() => socket.pause())));
+  return opened;
+}
+
+/** Resolves with all that the server sends until it closes the connection. */
+const rest = (socket: Socket) =>
+  new Promise<string>((resolve) => {
+    let text = '';
+    socket.on('close', () => resolve(text)).setEncoding('latin1');
+    socket.on('data', (piece) => (text += piece)).resume();
+  });
+
+/** By how much `count` grows in one turn of the event loop at most, until `work` is done. */
+async function mostPerTurn(count: () => number, work: Promise<unknown>): Promise<number> {
+  let isDone = false;
+  void work.then(() => (isDone = true));
+  let most = 0;
+  for (let before = count(); !isDone; before = count()) {
+    await nextTurn();
+    most = Math.max(most, count() - before);
+  }
+  return most;
+}
+
+const CHUNKED = 'Transfer-Encoding: chunked\r\nConnection: close\r\n';
+const CHUNKS = `${'1\r\na\r\n'.repeat(2000)}0\r\n\r\n`;
+
+test.each([
+  ['pipelined requests', head('GET /small').repeat(1000)],
+  ['pipelined requests for no route', head('GET /').repeat(1000)],
+  ['tiny chunks', head('PUT /body', CHUNKED) + CHUNKS],
+])('a turn parses only a few of the %s of many connections', async (_, text) => {
+  const clients = await open(20);
+  // The parser calls this for each chunk, and at the end of each request.
+  const { mock } = jest.spyOn(IncomingMessage.prototype, 'push');
+  for (const client of clients) client.write(text);
+  const most = await mostPerTurn(() => mock.calls.length, Promise.all(clients.map(rest)));
+  expect(most).toBeGreaterThan(0);
+  expect(most).toBeLessThan(6000);
+});
+
+test('requests that have waited for the same result are answered over several turns', async () => {
+  const clients = await open(50);
+  for (const client of clients) client.write(head('GET /shared', 'Connection: close\r\n'));
+  while (started < clients.length) await nextTurn();
+  const { mock } = jest.spyOn(Socket.prototype, 'write');
+  const answered = () => new Set(mock.contexts).size;
+  const most = mostPerTurn(answered, Promise.all(clients.map(rest)));
+  release.resolve();
+  expect(await most).toBeLessThanOrEqual(16);
+});
+
+test('the server does not parse far beyond a request that waits', async () => {
+  const [client] = (await open(1)) as [Socket];
+  const { mock } = jest.spyOn(IncomingMessage.prototype, 'push');
+  const long = head('GET /small', `Long: ${'a'.repeat(10_000)}\r\n`);
+  client.write(head('GET /shared') + long.repeat(10) + head('GET /small', 'Connection: close\r\n'));
+  for (let turn = 0; turn < 200 || started === 0; turn++) await nextTurn();
+  expect(mock.calls.length).toBeLessThanOrEqual(3);
+  release.resolve();
+  expect((await rest(client)).match(/200 OK/g)).toHaveLength(12);
+});
+
+test('of the clients that do not read large responses, only one keeps its connection', async () => {
+  const clients = await open(3);
+  for (const client of clients) client.write(head('GET /large', 'Connection: close\r\n'));
+  await Promise.all(clients.map((client) => once(client, 'readable')));
+  const texts = await Promise.all(clients.map(rest));
+  expect(texts.filter(({ length }) => length > LARGE.length)).toHaveLength(1);
+});
+
+test('of the clients that never finish large bodies, only one keeps its connection', async () => {
+  const clients = await open(2);
+  const start = head('PUT /body', `Content-Length: ${4 * MIB}\r\nConnection: close\r\n`);
+  for (const client of clients) client.write(start + 'a'.repeat(4 * MIB - 1));
+  const texts = clients.map(rest);
+  await Promise.race(texts);
+  for (const client of clients) client.write('a');
+  expect((await Promise.all(texts)).filter((text) => text.includes('200 OK'))).toHaveLength(1);
+});
+
+test.each([
+  ['100 headers', head('GET /small', 'a:\r\n'.repeat(99)), ['200']],
+  ['101 headers', head('GET /small', 'a:\r\n'.repeat(100)), ['431']],
+  ['3,000 headers', head('GET /small', 'a:\r\n'.repeat(3000)), ['431']],
+  ['something else than HTTP', 'hello\r\n\r\n', ['400']],
+  ['three requests', head('GET /small').repeat(3), ['200', '200', '200']],
+])('a client that sends %s and then ends its side gets its answer', async (_, text, statuses) => {
+  const [client] = (await open(1)) as [Socket];
+  expect((await rest(client.end(text))).match(/(?<=HTTP\/1.1 )\d+/g)).toEqual(statuses);
+});
