@@ -13,7 +13,7 @@ export interface StepClock {
 const TURN_MS = 2;
 /** Small work ends in the turn of its caller, and reads no clock. */
 const FREE_STEPS = 16;
-/** The clock stands still after a pause of the process, until its next timer fires. */
+/** A simulated clock does not see how long work takes. */
 const MAX_STEPS = 2000;
 
 /** A step must be short, such as the work for one partition. The clock is read after each. */

@@ -25,7 +25,7 @@ export function nodeClock(): Clock {
   const afterTurn = afterTurnQueue();
   return {
     monotonicMs: () => monotonicMs(Math.floor(ticker.nowMs())),
-    preciseMs: () => ticker.nowMs(),
+    preciseMs: rawMs,
     wallMs: () => wallMs(wallNow()),
     setTimer: (delayMs, callback) => ticker.setTimer(delayMs, callback),
     sleep: (delayMs) => new Promise((resolve) => void ticker.setTimer(delayMs, resolve)),

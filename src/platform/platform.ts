@@ -33,7 +33,10 @@ export interface Clock {
    * it.
    */
   monotonicMs(): MonotonicMs;
-  /** The same with fractions, to measure how long the work of one turn takes. */
+  /**
+   * Milliseconds with fractions, to measure and limit the work of one turn. Gaps count here.
+   * `monotonicMs` cannot end a turn, because it stands still for the rest of a turn that is late.
+   */
   preciseMs(): number;
   wallMs(): WallMs;
   /**

@@ -13,7 +13,7 @@ export class Backlog {
   /** How many jobs the next turn runs. 0 if none is scheduled. */
   #nextTurnJobs = 0;
 
-  constructor(private readonly clock: Pick<Clock, 'monotonicMs' | 'nextTurn'>) {}
+  constructor(private readonly clock: Pick<Clock, 'preciseMs' | 'nextTurn'>) {}
 
   /** Call it for each metadata change. Its first jobs run at once, so small changes never wait. */
   beginChange(): void {
@@ -63,9 +63,9 @@ export class Backlog {
     this.clock.nextTurn(() => {
       const maxJobs = this.#nextTurnJobs;
       this.#nextTurnJobs = 0;
-      const untilMs = this.clock.monotonicMs() + MAX_TURN_MS;
+      const untilMs = this.clock.preciseMs() + MAX_TURN_MS;
       let count = 0;
-      this.#runWhile(() => ++count < maxJobs && this.clock.monotonicMs() < untilMs);
+      this.#runWhile(() => ++count < maxJobs && this.clock.preciseMs() < untilMs);
       if (this.#jobs.size > 0) this.#schedule(maxJobs);
     });
   }

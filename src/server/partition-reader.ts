@@ -105,10 +105,10 @@ export class PartitionReader {
     let isFirst = true;
     this.partitions = partitions;
     const { clock } = this.services;
-    const untilMs = partitions.length > ALWAYS_READ ? clock.monotonicMs() + MAX_READ_MS : 0;
+    const untilMs = partitions.length > ALWAYS_READ ? clock.preciseMs() + MAX_READ_MS : 0;
     this.reads = partitions.map((wanted, index) => {
       const mayStop = remainingBytes > 0 && remainingBytes < this.#maxBytes;
-      const isLate = mayStop && index >= ALWAYS_READ && clock.monotonicMs() >= untilMs;
+      const isLate = mayStop && index >= ALWAYS_READ && clock.preciseMs() >= untilMs;
       if (isLate || (mayStop && index >= this.#loadedCount)) {
         remainingBytes = 0;
         isFirst = false;

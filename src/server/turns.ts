@@ -3,7 +3,7 @@ import { nextTurn } from '../base/next-turn';
 import { isPromise, whenReady } from '../base/when-ready';
 import type { Clock } from '../platform/platform';
 
-type TurnClock = Pick<Clock, 'monotonicMs' | 'nextTurn'>;
+type TurnClock = Pick<Clock, 'preciseMs' | 'nextTurn'>;
 
 /** The count also covers work that the clock does not see, because it runs in promises. */
 const ITEMS_PER_TURN = 1000;
@@ -56,11 +56,11 @@ function runTurn<Item, Result>(
 ): boolean {
   const end = Math.min(items.length, results.length + ITEMS_PER_TURN);
   // Most requests have one item, and need no clock.
-  const untilMs = items.length > 1 ? clock.monotonicMs() + MAX_TURN_MS : 0;
+  const untilMs = items.length > 1 ? clock.preciseMs() + MAX_TURN_MS : 0;
   try {
     while (results.length < end) {
       results.push(each(items[results.length] as Item));
-      if (results.length < end && clock.monotonicMs() >= untilMs) break;
+      if (results.length < end && clock.preciseMs() >= untilMs) break;
     }
   } catch (error) {
     // The caller gets this error. If an earlier item fails too, that must not end the process.

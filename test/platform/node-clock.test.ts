@@ -1,6 +1,7 @@
 import { connect, createServer } from 'node:net';
 import timers from 'node:timers';
 import { nodeClock } from '../../src/platform/node-clock';
+import { TOLERATED_LATENESS_MS } from '../../src/platform/platform';
 import { eventually } from '../support/eventually';
 
 /** Blocks the event loop. */
@@ -91,6 +92,17 @@ test('time during which the process was stopped does not count, and is reported'
   expect(clock.monotonicMs() - againMs).toBeGreaterThanOrEqual(50);
   client.destroy();
   server.close();
+});
+
+test('a turn that is late still sees how long its work takes', () => {
+  const clock = nodeClock();
+  const timer = clock.setTimer(0, () => undefined);
+  block(TOLERATED_LATENESS_MS + 20);
+  const before = { monotonicMs: clock.monotonicMs(), preciseMs: clock.preciseMs() };
+  block(5);
+  expect(clock.monotonicMs()).toBe(before.monotonicMs);
+  expect(clock.preciseMs()).toBeGreaterThan(before.preciseMs);
+  timer.cancel();
 });
 
 test('a callback that blocks the event loop does not make later timers fire early', async () => {

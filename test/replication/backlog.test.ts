@@ -1,12 +1,10 @@
-import type { MonotonicMs } from '../../src/base/times';
-import { monotonicMs } from '../../src/base/times';
 import { Backlog } from '../../src/replication/backlog';
 
 function setUp() {
   const turns: (() => void)[] = [];
   const done: number[] = [];
   const backlog = new Backlog({
-    monotonicMs: () => monotonicMs(0) as MonotonicMs,
+    preciseMs: () => 0,
     nextTurn: (run) => void turns.push(run),
   });
   for (const index of [0, 1, 2, 3]) backlog.addWithoutHurry('state', index, () => done.push(index));

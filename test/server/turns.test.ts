@@ -1,12 +1,11 @@
 /** Work for many items is spread over turns. */
-import { monotonicMs } from '../../src/base/times';
 import { mapInTurns } from '../../src/server/turns';
 
 function testClock() {
   const clock = {
     turn: 0,
     nowMs: 0,
-    monotonicMs: () => monotonicMs(clock.nowMs),
+    preciseMs: () => clock.nowMs,
     nextTurn: (callback: () => void) =>
       void setImmediate(() => {
         clock.turn += 1;

@@ -13,11 +13,11 @@ interface Job {
 
 /** A job that has used up a slice continues after all others. */
 export class TimeSlicedScheduler implements TaskScheduler {
-  readonly #clock: Pick<Clock, 'monotonicMs' | 'nextTurn'>;
+  readonly #clock: Pick<Clock, 'preciseMs' | 'nextTurn'>;
   readonly #jobs: Job[] = [];
   #isScheduled = false;
 
-  constructor(clock: Pick<Clock, 'monotonicMs' | 'nextTurn'>) {
+  constructor(clock: Pick<Clock, 'preciseMs' | 'nextTurn'>) {
     this.#clock = clock;
   }
 
@@ -44,8 +44,8 @@ export class TimeSlicedScheduler implements TaskScheduler {
   }
 
   #runSlice(): void {
-    const untilMs = this.#clock.monotonicMs() + SLICE_MS;
-    while (this.#jobs.length > 0 && this.#clock.monotonicMs() < untilMs) {
+    const untilMs = this.#clock.preciseMs() + SLICE_MS;
+    while (this.#jobs.length > 0 && this.#clock.preciseMs() < untilMs) {
       const job = this.#jobs[0];
       invariant(job !== undefined, 'there is a job');
       if (this.#isFinished(job, untilMs)) continue;
@@ -59,8 +59,8 @@ export class TimeSlicedScheduler implements TaskScheduler {
     let error: unknown;
     try {
       for (;;) {
-        if (job.work.next().done === true) break;
-        if (this.#clock.monotonicMs() >= untilMs) return false;
+        if (job.work.next().done === true || this.#jobs[0] !== job) break;
+        if (this.#clock.preciseMs() >= untilMs) return false;
       }
     } catch (thrown) {
       error = thrown ?? new Error('the job failed without an error');

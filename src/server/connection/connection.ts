@@ -70,7 +70,7 @@ export class Connection implements LinkOwner, RequestConnection {
   #requestsThisTurn = 0;
   #msThisTurn = 0;
   /** The time up to which `#msThisTurn` has counted. */
-  #countedUntilMs: MonotonicMs;
+  #countedUntilMs = 0;
   #isTurnOver = false;
   #isNextTurnScheduled = false;
   #isFlushScheduled = false;
@@ -100,7 +100,6 @@ export class Connection implements LinkOwner, RequestConnection {
     );
     this.#sendQueue = new SendQueue(link, dependencies, (error) => this.#onSent(error));
     this.#lastActiveMs = clock.monotonicMs();
-    this.#countedUntilMs = this.#lastActiveMs;
   }
 
   /** When the connection last received or sent something. */
@@ -165,7 +164,7 @@ export class Connection implements LinkOwner, RequestConnection {
     this.#lastActiveMs = this.dependencies.clock.monotonicMs();
     if (!this.#hasReceived && this.#isOtherProtocol(length)) return;
     this.#hasReceived = true;
-    this.#countedUntilMs = this.#lastActiveMs;
+    this.#countedUntilMs = this.dependencies.clock.preciseMs();
     this.#handleRequests(() => this.#frames.onReceived(length));
   }
 
@@ -189,7 +188,7 @@ export class Connection implements LinkOwner, RequestConnection {
       this.#encodeSeparately(request, result);
       this.#inFlight.push(request);
     }
-    const nowMs = clock.monotonicMs();
+    const nowMs = clock.preciseMs();
     this.#msThisTurn += nowMs - this.#countedUntilMs;
     this.#countedUntilMs = nowMs;
     this.#isTurnOver =
@@ -336,7 +335,7 @@ export class Connection implements LinkOwner, RequestConnection {
   /** Handles requests that have arrived and waited, if possible now. */
   #resume(): void {
     if (!this.#frames.isPaused || !this.#canHandleRequest()) return;
-    this.#countedUntilMs = this.dependencies.clock.monotonicMs();
+    this.#countedUntilMs = this.dependencies.clock.preciseMs();
     this.#handleRequests(() => this.#frames.resume());
   }
 

@@ -66,9 +66,9 @@ export class DelayedDeletion {
   #deleteDue(): void {
     for (const [path, steps] of this.#due) {
       while (this.#due.has(path)) {
-        const startMs = this.#clock.monotonicMs();
+        const startMs = this.#clock.preciseMs();
         if (this.#attempt(path, () => steps.next().done) !== false) this.#due.delete(path);
-        this.#spentMs += this.#clock.monotonicMs() - startMs;
+        this.#spentMs += this.#clock.preciseMs() - startMs;
         if (this.#spentMs < TURN_MS) continue;
         this.#clock.nextTurn(() => {
           this.#spentMs = 0;

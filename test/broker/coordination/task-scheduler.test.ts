@@ -1,4 +1,3 @@
-import { monotonicMs } from '../../../src/base/times';
 import { TimeSlicedScheduler } from '../../../src/broker/coordination/task-scheduler';
 
 /** Each step of a job takes 1 ms. The test starts each turn of the event loop. */
@@ -7,7 +6,7 @@ function start() {
   const trace: string[] = [];
   let nowMs = 0;
   const scheduler = new TimeSlicedScheduler({
-    monotonicMs: () => monotonicMs(nowMs),
+    preciseMs: () => nowMs,
     nextTurn: (callback) => turns.push(callback),
   });
   function* work(name: string, steps: number, failsAt = -1): Generator<void> {
@@ -30,7 +29,7 @@ function start() {
     while (turns.length > 0) turn();
     return trace.join(' ');
   };
-  return { run, turn, finish, trace, turns };
+  return { scheduler, work, run, turn, finish, trace, turns };
 }
 
 test('short jobs finish in one slice', () => {
@@ -62,4 +61,15 @@ test('a cancelled job does not call done', () => {
   run('b', 1);
   expect(finish()).toBe('| a1 a2 a3 a4 a5 a6 a7 a8 a9 a10 | b1 b done');
   expect(turns).toEqual([]);
+});
+
+test('a job that cancels itself at the end of a slice does not take another job with it', () => {
+  const { scheduler, work, run, finish } = start();
+  function* cancelling(): Generator<void> {
+    Array.from(work('a', 10));
+    yield job.cancel();
+  }
+  const job = scheduler.run(cancelling(), () => undefined);
+  run('b', 1);
+  expect(finish()).toMatch(/a10 \| b1 b done$/);
 });

@@ -54,7 +54,7 @@ class Node {
     return {
       nodeId: 1,
       clusterId: 'cluster',
-      clock: { monotonicMs: () => 0 },
+      clock: { monotonicMs: () => 0, preciseMs: () => 0 },
       listeners: { problemOf: () => undefined },
       image: () => controller.image,
       settings: testSettings({

@@ -1,5 +1,5 @@
 /** ShareFetch and ShareAcknowledge on a whole node. */
-import { after, wallMs } from '../../../src/base/times';
+import { wallMs } from '../../../src/base/times';
 import { WorkerLostError } from '../../../src/platform/worker-lost-error';
 import {
   AlterClientQuotas,
@@ -343,10 +343,7 @@ describe('records', () => {
       replicas.get(queue.name, one)?.appendAsLeader(buildBatch([RECORD]), true);
     // Each partition takes 10 ms to read.
     const reads = jest.spyOn(LedPartition.prototype, 'acquire');
-    const nowMs = clock.monotonicMs.bind(clock);
-    jest
-      .spyOn(clock, 'monotonicMs')
-      .mockImplementation(() => after(nowMs(), 10 * reads.mock.calls.length));
+    jest.spyOn(clock, 'preciseMs').mockImplementation(() => 10 * reads.mock.calls.length);
     expect((await member.fetch()).split(' ')).toHaveLength(read);
   });
 

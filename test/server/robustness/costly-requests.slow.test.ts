@@ -1,6 +1,5 @@
 /** Small requests that demand much work. The tests count that work; `npm run bench` times it. */
 
-import { after } from '../../../src/base/times';
 import { MarkerWriter } from '../../../src/broker/coordination/marker-writer';
 import { Groups } from '../../../src/group/groups';
 import { AddPartitionsToTxn } from '../../../src/protocol/apis/add-partitions-to-txn';
@@ -355,8 +354,7 @@ describe('large numbers', () => {
     const count = () => removals.mock.calls.length;
     // Each removal seems to take a whole turn.
     const { clock } = node.machine;
-    const monotonicMs = clock.monotonicMs.bind(clock);
-    clock.monotonicMs = () => after(monotonicMs(), 10 * count());
+    clock.preciseMs = () => 10 * count();
     const deletion = node.ask(DeleteTopics, 5, { topicNames: ['a'], timeoutMs: 1000 });
     expect(await largestStep(count, deletion)).toBe(1);
     expect(count()).toBe(2);

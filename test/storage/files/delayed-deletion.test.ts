@@ -1,6 +1,6 @@
 /** Deleted files are removed after a delay, and large ones step by step. */
 
-import { monotonicMs, wallMs } from '../../../src/base/times';
+import { wallMs } from '../../../src/base/times';
 import type { Disk } from '../../../src/platform/platform';
 import { DelayedDeletion } from '../../../src/storage/files/delayed-deletion';
 import { TestWorld } from '../../support/world';
@@ -119,7 +119,7 @@ describe.each([0, 1000])('with a delay of %i ms', (delayMs) => {
     const slowClock: typeof clock = {
       ...clock,
       setTimer: (ms, callback) => clock.setTimer(ms, callback),
-      monotonicMs: () => monotonicMs(spentMs),
+      preciseMs: () => spentMs,
       nextTurn: (turn) => void turns.push(turn),
     };
     const deletion = new DelayedDeletion(disk, slowClock, log);

@@ -182,7 +182,7 @@ export class RecordSearch {
     const { memberId, services } = this.delivery;
     const { batchSize, shareAcquireMode } = this.request;
     const isExact = shareAcquireMode === ACQUIRE_MODES.recordLimit;
-    const untilMs = services.clock.monotonicMs() + MAX_READ_MS;
+    const untilMs = services.clock.preciseMs() + MAX_READ_MS;
     let { maxRecords } = this.request;
     let partitionsRead = 0;
     for (const partition of this.partitions) {
@@ -194,7 +194,7 @@ export class RecordSearch {
       this.bytes += partition.delivery?.records?.length ?? 0;
       for (const range of partition.delivery?.acquiredRecords ?? []) maxRecords -= sizeOf(range);
       if (maxRecords <= 0 || this.bytes >= maxBytes) break;
-      if (partitionsRead >= ALWAYS_READ && services.clock.monotonicMs() >= untilMs) break;
+      if (partitionsRead >= ALWAYS_READ && services.clock.preciseMs() >= untilMs) break;
     }
     return partitionsRead > 0;
   }
