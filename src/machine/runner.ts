@@ -31,6 +31,8 @@ import { NamedTimers, type Timers } from './timers';
 
 /** How long a request waits for a log that is being replayed. */
 const LOADING_TIMEOUT_MS = 500;
+/** One request of a client can name 50,000 groups. Those beyond this number do not wait. */
+const MAX_DELAYED = 1000;
 /**
  * When the log rejects the records of a timer or a response, the runner tries again after this
  * time.
@@ -121,6 +123,8 @@ export class MachineRunner<R, S, N extends Now = Now> {
   /** The size of the last part that the log accepted. */
   #partBytes = PART_BYTES;
   #isBusy = false;
+  /** Set while a delayed request has its turn. */
+  #isProceeding = false;
 
   constructor(machine: StateMachine<R, S, N>, context: MachineContext<R, S, N>) {
     this.#machine = machine;
@@ -172,7 +176,7 @@ export class MachineRunner<R, S, N extends Now = Now> {
   handle<Response>(
     decide: Decide<R, S, N>,
   ): RequestResult<Response> | Promise<RequestResult<Response>> {
-    if (this.#phase !== 'leading') return this.#whenLeading(() => this.request(decide));
+    if (!this.#isReady) return this.#whenLeading(() => this.request(decide));
     const ticket = this.#newTicket();
     const current: CurrentRequest = { ticket, result: undefined };
     this.#current = current;
@@ -223,33 +227,40 @@ export class MachineRunner<R, S, N extends Now = Now> {
     for (const retry of this.#retries) retry.cancel();
     this.#retries.clear();
     for (const ticket of [...this.#waiting.keys()]) this.#reject(ticket, 'not-leader');
-    this.#proceedWithDelayed();
+    for (const delayed of this.#delayed) this.#proceed(delayed);
   }
 
   #load({ steps, scheduler, onReplayed }: LogToReplay<R>): void {
-    const loaded = (error?: unknown): void => {
-      if (error !== undefined) {
-        this.close();
-        this.#context.failed(error);
-      } else if (this.#phase === 'loading') {
-        onReplayed?.();
-        this.#lead();
-      }
+    const ended = (error?: unknown): void => {
+      if (error === undefined) return;
+      this.close();
+      this.#context.failed(error);
+    };
+    const lead = (): void => {
+      if (this.#phase !== 'loading') return;
+      onReplayed?.();
+      this.#lead();
     };
     try {
       const first = steps.next();
-      if (first.done === true) loaded();
-      else this.#replay = scheduler.run(this.#replayAll(first.value, steps), loaded);
+      if (first.done === true) lead();
+      else this.#replay = scheduler.run(this.#replayAll(first.value, steps, lead), ended);
     } catch (error) {
-      loaded(error);
+      ended(error);
     }
   }
 
-  *#replayAll(first: LoadStep<R>, steps: Iterator<LoadStep<R>>): Generator<void, void> {
+  /** The requests that have waited meanwhile are steps too, because each of them can be large. */
+  *#replayAll(first: LoadStep<R>, steps: Iterator<LoadStep<R>>, lead: () => void) {
     this.#replayStep(first);
     for (let step = steps.next(); step.done !== true; step = steps.next()) {
       yield;
       this.#replayStep(step.value);
+    }
+    lead();
+    for (const delayed of this.#delayed) {
+      this.#proceed(delayed);
+      yield;
     }
   }
 
@@ -268,13 +279,18 @@ export class MachineRunner<R, S, N extends Now = Now> {
   #lead(): void {
     this.#phase = 'leading';
     this.#input({ kind: 'loaded' });
-    this.#proceedWithDelayed();
+  }
+
+  /** A new request must not overtake those that have waited for the log. */
+  get #isReady(): boolean {
+    return this.#phase === 'leading' && (this.#delayed.size === 0 || this.#isProceeding);
   }
 
   /** Requests wait while the log is being replayed, but only for a short time. */
   #whenLeading<T>(start: () => Promise<RequestResult<T>>): Promise<RequestResult<T>> {
-    if (this.#phase === 'leading') return start();
+    if (this.#isReady) return start();
     if (this.#phase === 'closed') return Promise.resolve(rejected('not-leader'));
+    if (this.#delayed.size >= MAX_DELAYED) return Promise.resolve(rejected('loading'));
     return new Promise((resolve) => {
       const timer = this.#context.timers.setTimer(LOADING_TIMEOUT_MS, () => {
         this.#delayed.delete(delayed);
@@ -285,11 +301,12 @@ export class MachineRunner<R, S, N extends Now = Now> {
     });
   }
 
-  #proceedWithDelayed(): void {
-    const delayed = [...this.#delayed];
-    this.#delayed.clear();
-    for (const { timer } of delayed) timer.cancel();
-    for (const { proceed } of delayed) proceed();
+  #proceed(delayed: DelayedRequest): void {
+    this.#delayed.delete(delayed);
+    delayed.timer.cancel();
+    this.#isProceeding = true;
+    delayed.proceed();
+    this.#isProceeding = false;
   }
 
   /**

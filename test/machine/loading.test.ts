@@ -113,6 +113,25 @@ describe('loading a log', () => {
     expect(machine.inputs).toEqual(['loaded']);
   });
 
+  test('each request that has waited is a step, and a new one does not overtake them', async () => {
+    const { scheduler, read } = live([records(0, 1)]);
+    const answers = [read(), read()];
+    scheduler.step();
+    answers.push(read());
+    for (const texts of ['1 waiting waiting', '1 1 waiting', '1 1 1']) {
+      await settled();
+      expect(answers.map(({ text }) => text).join(' ')).toBe(texts);
+      scheduler.step();
+    }
+  });
+
+  test('at most 1,000 requests wait', async () => {
+    const { read } = live([records(0, 1)]);
+    const answers = Array.from({ length: 1001 }, read);
+    await settled();
+    expect(answers.slice(-2).map(({ text }) => text)).toEqual(['waiting', 'loading']);
+  });
+
   test('requests wait for at most half a second', async () => {
     const { scheduler, read, clock } = live([records(0, 1)]);
     const impatient = read();
