@@ -158,7 +158,7 @@ export class SharePartition {
     rules: ShareRules,
     nowMs: number,
   ): readonly AcquiredRecords[] {
-    for (const [range] of this.#cut(log.filter(({ isSkipped }) => isSkipped))) {
+    for (const { range } of this.#cut(log.filter(({ isSkipped }) => isSkipped))) {
       if (isAvailable(range)) change(range, RecordState.archived);
     }
     // The records that are available again come first. The window may grow for the rest.
@@ -170,7 +170,7 @@ export class SharePartition {
     );
     if (!isIsolating) this.#extend(log, maxRecords - again, request);
     const chosen = this.#choose(log, maxRecords, request.isExact, rules);
-    const acquired = this.#cut(chosen).map(([range]) => {
+    const acquired = this.#cut(chosen).map(({ range }) => {
       range.state = RecordState.acquired;
       range.deliveryCount += 1;
       range.memberId = request.memberId;
@@ -247,12 +247,13 @@ export class SharePartition {
     const parts = this.#cut(acknowledgements);
     try {
       if (this.#ranges.length > maxRanges) throw new ApiError(Errors.INVALID_REQUEST, TOO_MANY);
-      for (const [range, { type }] of parts) {
+      for (const { range, span } of parts) {
         if (!isLocked(range) || range.lockedUntilMs <= nowMs) throw invalidState(NOT_ACQUIRED);
         if (range.memberId !== memberId) throw invalidState(NOT_OWNER);
-        if (type === 'renew' && !rules.mayRenew) throw invalidState(NO_RENEWING);
+        if (span.type === 'renew' && !rules.mayRenew) throw invalidState(NO_RENEWING);
       }
-      for (const [range, { type }] of parts) {
+      for (const { range, span } of parts) {
+        const { type } = span;
         if (type === 'renew') range.lockedUntilMs = nowMs + rules.lockDurationMs;
         else {
           range.pending = stateAfter(type, range.deliveryCount, rules);
@@ -260,7 +261,7 @@ export class SharePartition {
           range.write = 'due';
         }
       }
-      return parts.some(([, { type }]) => type !== 'renew');
+      return parts.some(({ span }) => span.type !== 'renew');
     } finally {
       this.#tidy();
     }
@@ -315,7 +316,7 @@ export class SharePartition {
   }
 
   archive(dead: readonly DeadRange[]): void {
-    for (const [range] of this.#cut(dead)) change(range, RecordState.archived);
+    for (const { range } of this.#cut(dead)) change(range, RecordState.archived);
     this.#tidy();
   }
 
@@ -389,10 +390,10 @@ export class SharePartition {
   }
 
   /** Splits ranges at the borders of ascending `spans`. Returns those inside, with their span. */
-  #cut<Span extends OffsetRange>(spans: readonly Span[]): readonly (readonly [Range, Span])[] {
+  #cut<Span extends OffsetRange>(spans: readonly Span[]): readonly { range: Range; span: Span }[] {
     if (spans.length === 0) return [];
     const all: Range[] = [];
-    const inside: [Range, Span][] = [];
+    const inside: { range: Range; span: Span }[] = [];
     let at = 0;
     for (const whole of this.#ranges) {
       for (let range: Range | undefined = whole; range !== undefined; ) {
@@ -401,7 +402,7 @@ export class SharePartition {
         const span = spans[at];
         if (span === undefined) break;
         const isInside: boolean = span.firstOffset <= range.firstOffset;
-        if (isInside) inside.push([range, span]);
+        if (isInside) inside.push({ range, span });
         range = splitOff(range, isInside ? span.lastOffset + 1 : span.firstOffset);
       }
     }
@@ -452,7 +453,19 @@ function change(range: Range, state: RecordState): void {
 /** Ends the range before `offset`, and returns the rest of it if there is one. */
 function splitOff(range: Range, offset: Offset): Range | undefined {
   if (offset > range.lastOffset) return undefined;
-  const rest = { ...range, firstOffset: offset };
+  // One request can split off 50,000 ranges, and `...range` takes several times as long.
+  const rest: Range = {
+    firstOffset: offset,
+    lastOffset: range.lastOffset,
+    state: range.state,
+    deliveryCount: range.deliveryCount,
+    origin: range.origin,
+    memberId: range.memberId,
+    lockedUntilMs: range.lockedUntilMs,
+    pending: range.pending,
+    write: range.write,
+    cause: range.cause,
+  };
   range.lastOffset = offset - 1;
   return rest;
 }

@@ -4,6 +4,7 @@
  */
 import { deferred } from '../../base/deferred';
 import type { LeaderEpoch, Offset } from '../../base/ids';
+import { nextTurn } from '../../base/next-turn';
 import type { Timer } from '../../platform/platform';
 import { type ErrorCode, Errors } from '../../protocol/errors';
 import type { Partition } from '../../replication/partition/partition';
@@ -25,6 +26,8 @@ import { WaitingFetches } from './waiting-fetches';
 
 /** A fetch usually acquires less. The connection loads the rest when it sends it. */
 const LOADED_BYTES = 1024 * 1024;
+/** With more state batches, changing, storing and finishing them each get a turn of their own. */
+const MAX_BATCHES_IN_SAME_TURN = 1000;
 
 export interface LeaderContext extends StoreContext {
   readonly activity: Pick<Activity, 'counters'>;
@@ -331,7 +334,10 @@ export class LedPartition {
     const acknowledged = this.#nextWrite;
     this.#nextWrite = undefined;
     this.#isWriting = true;
+    const isLarge = change.stateBatches.length > MAX_BATCHES_IN_SAME_TURN;
+    if (isLarge) await nextTurn(this.context.clock);
     const failure = await this.#store.write(change);
+    if (isLarge) await nextTurn(this.context.clock);
     this.#isWriting = false;
     acknowledged?.resolve(failure?.errorCode ?? Errors.NONE);
     this.records?.finishWrite(failure === undefined);

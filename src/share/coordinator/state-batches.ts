@@ -14,8 +14,19 @@ export function mergeBatches(
   changes: readonly StateBatch[],
   startOffset: Offset,
 ): readonly StateBatch[] {
+  if (stored.length === 0 && isMerged(changes, startOffset)) return changes;
   return overlay(stored, withoutOverlaps(changes), startOffset);
 }
+
+/** What a leader sends usually is. The check is much cheaper than a merge. */
+const isMerged = (batches: readonly StateBatch[], startOffset: Offset): boolean =>
+  batches.every((batch, at) => {
+    if (batch.firstOffset > batch.lastOffset) return false;
+    if (at === 0) return batch.firstOffset >= startOffset;
+    const previous = batches[at - 1] as StateBatch;
+    const gap = batch.firstOffset - previous.lastOffset - 1;
+    return gap > 0 || (gap === 0 && compare(previous, batch) !== 0);
+  });
 
 /** A merge sort, so that no order of the batches takes quadratic time. */
 function withoutOverlaps(batches: readonly StateBatch[]): readonly StateBatch[] {
@@ -41,7 +52,8 @@ function overlay(
   for (let from = startOffset, leftAt = 0, rightAt = 0; ; ) {
     while ((left[leftAt]?.lastOffset ?? Infinity) < from) leftAt++;
     while ((right[rightAt]?.lastOffset ?? Infinity) < from) rightAt++;
-    const [one, other] = [left[leftAt], right[rightAt]];
+    const one = left[leftAt];
+    const other = right[rightAt];
     from = Math.max(from, Math.min(one?.firstOffset ?? Infinity, other?.firstOffset ?? Infinity));
     const winner = winnerOf(covering(one, from), covering(other, from));
     if (winner === undefined) return merged;
