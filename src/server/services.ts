@@ -18,7 +18,7 @@ import type { Purgatory } from '../replication/purgatory';
 import type { ReplicaManager } from '../replication/replica-manager';
 import type { Authorizer } from '../security/authorizer/authorizer';
 import type { Settings } from '../settings/settings';
-import type { DeadLetters, Persister } from '../share/persister';
+import type { DeadLetters, Persister, SummaryReader } from '../share/persister';
 import type { Activity } from './activity/activity';
 import type { RequestContext } from './context';
 import type { GroupCoordinator, ShareCoordinators, TransactionCoordinator } from './coordinators';
@@ -73,7 +73,7 @@ export interface ShareServices {
   readonly endOffsets: EndOffsets;
   readonly persister: Persister;
   /** For admin requests. However much they ask, no acknowledgement waits behind them. */
-  readonly summaries: Pick<Persister, 'readSummary'>;
+  readonly summaries: SummaryReader;
   readonly deadLetters: DeadLetters;
   readonly leader: ShareLeader;
 }

@@ -88,6 +88,11 @@ export interface Persister {
   readSummary(key: SharePartitionKey): Promise<Persisted<StateSummary>>;
 }
 
+export interface SummaryReader {
+  /** Like `Persister.readSummary` for each key, but it asks for only a few at a time. */
+  readSummaries(keys: readonly SharePartitionKey[]): Promise<readonly Persisted<StateSummary>[]>;
+}
+
 /** Records that a share group gives up, with the number of their deliveries. */
 export interface DeadRange {
   readonly firstOffset: Offset;

@@ -11,6 +11,7 @@ import { LATEST_TIMESTAMP } from '../../storage/log/log';
 import type { InterBrokerClient } from '../connections/inter-broker-client';
 
 type Found = Awaited<ReturnType<EndOffsets>>[number];
+type Answer = (partition: TopicPartition) => Found;
 
 const NO_LEADER = -1;
 const CONSUMER = -1;
@@ -33,7 +34,7 @@ export function endOffsetsFinder(
   };
 
   /** Resolves with a function that has the result for each of the partitions. */
-  const ask = async (leader: NodeId, partitions: readonly TopicPartition[]) => {
+  const ask = async (leader: NodeId, partitions: readonly TopicPartition[]): Promise<Answer> => {
     if (leader === settings.nodeId) return findHere;
     if (leader === NO_LEADER) return () => failure(Errors.LEADER_NOT_AVAILABLE);
     const topics = Array.from(
@@ -69,10 +70,11 @@ export function endOffsetsFinder(
     const leaderOf = ({ topic, partition }: TopicPartition): NodeId =>
       asked.topicByName(topic)?.partitions.get(partition)?.leader ?? NO_LEADER;
     const byLeader = groupBy(partitions, leaderOf);
-    const answers = new Map(Array.from(byLeader, ([id, led]) => [id, ask(id, led)]));
-    return mapInTurns(partitions, clock, async (one) => {
-      const answer = await (answers.get(leaderOf(one)) as ReturnType<typeof ask>);
-      return answer(one);
-    });
+    const answers = new Map(
+      await Promise.all(
+        Array.from(byLeader, async ([id, led]) => [id, await ask(id, led)] as const),
+      ),
+    );
+    return mapInTurns(partitions, clock, (each) => (answers.get(leaderOf(each)) as Answer)(each));
   };
 }

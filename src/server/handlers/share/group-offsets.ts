@@ -12,13 +12,14 @@ import type {
   DescribeShareGroupOffsets,
 } from '../../../protocol/apis';
 import { ApiError, type ErrorCode, Errors, errorCodeOf } from '../../../protocol/errors';
-import type { PersisterError } from '../../../share/persister';
-import type { RequestContext } from '../../context';
+import type { PersisterError, SharePartitionKey } from '../../../share/persister';
 import type { Handler } from '../../handler';
 import type { Services } from '../../services';
+import type { Session } from '../../session';
 import { mapInTurns, mapPartitionsInTurns } from '../../turns';
 
 type AskedGroup = RequestOf<typeof DescribeShareGroupOffsets>['groups'][number];
+type AskedTopic = NonNullable<AskedGroup['topics']>[number];
 
 const problem = (errorCode: ErrorCode, errorMessage: string | null): PersisterError => ({
   errorCode,
@@ -40,77 +41,100 @@ const OUT_OF_RANGE = problem(
   'The start offset must be between 0 and the end offset, or -1 for share.auto.offset.reset.',
 );
 
-const NO_SUMMARY = { startOffset: -1, leaderEpoch: 0, deliveryCompleteCount: -1 };
+/** A partition of a response. As in OffsetFetch, one without state has offset -1 and no error. */
+interface DescribedPartition extends SharePartitionKey {
+  readonly topic: string;
+  readonly partitionIndex: number;
+  startOffset: Offset;
+  leaderEpoch: number;
+  deliveryCompleteCount: number;
+  lag: number;
+  errorCode: number;
+  errorMessage: string | null;
+}
 
+/** Each step covers all groups. Steps within each group would all get their turns at once. */
 export const describeOffsets: Handler<typeof DescribeShareGroupOffsets>['handle'] = async (
   request,
-  context,
+  { session, apiVersion },
   services,
 ) => {
-  const describe = async (group: AskedGroup) => {
-    const { groupId } = group;
-    if (!context.session.isAllowed('describe', { type: 'group', name: groupId })) {
-      return { groupId, topics: [], errorCode: Errors.GROUP_AUTHORIZATION_FAILED };
-    }
-    return describeGroup(group, context, services).then(
-      (topics) => ({ groupId, topics, errorCode: Errors.NONE }),
-      (error) => ({ groupId, topics: [], errorCode: errorCodeOf(error) }),
-    );
-  };
+  const { share, clock, image } = services;
   // A few bytes ask for all partitions of a group, so the request must not repeat that.
   const seen = new Set<string>();
-  const groups = request.groups.filter(
+  const distinct = request.groups.filter(
     ({ groupId, topics }) => topics !== null || (!seen.has(groupId) && seen.add(groupId)),
   );
-  return { groups: await mapInTurns(groups, services.clock, describe) };
+  const asked = await mapInTurns(distinct, clock, (group) => askedTopics(group, session, services));
+
+  const existing: DescribedPartition[] = [];
+  const describeTopic = (groupId: string, { topicName, partitions }: AskedTopic) => {
+    const isAllowed = session.isAllowed('describe', { type: 'topic', name: topicName });
+    const topic = isAllowed ? image().topicByName(topicName) : undefined;
+    const topicId = topic?.id ?? ZERO_UUID;
+    const { errorCode, errorMessage } = isAllowed ? NO_PROBLEM : DENIED;
+    const described = partitions.map((partition) => {
+      const row: DescribedPartition = {
+        groupId,
+        topicId,
+        topic: topicName,
+        partition,
+        partitionIndex: partition,
+        startOffset: -1,
+        leaderEpoch: 0,
+        deliveryCompleteCount: -1,
+        lag: -1,
+        errorCode,
+        errorMessage,
+      };
+      if (topic?.partitions.get(partition) !== undefined) existing.push(row);
+      return row;
+    });
+    return { topicName, topicId, partitions: described };
+  };
+  const groups = await mapInTurns(asked, clock, ({ groupId, errorCode, topics }) => ({
+    groupId,
+    errorCode,
+    topics: topics.map((topic) => describeTopic(groupId, topic)),
+  }));
+
+  const summaries = (await share.summaries.readSummaries(existing)).values();
+  await mapInTurns(existing, clock, (row) => Object.assign(row, summaries.next().value));
+
+  const withLag = existing.filter(
+    (row) => apiVersion >= 1 && row.startOffset >= 0 && row.deliveryCompleteCount >= 0,
+  );
+  const ends = await share.endOffsets(withLag);
+  for (const [index, { errorCode, offset }] of ends.entries()) {
+    const row = withLag[index] as DescribedPartition;
+    row.errorCode = errorCode;
+    if (errorCode !== Errors.NONE) continue;
+    row.lag = Math.max(0, offset - row.startOffset - row.deliveryCompleteCount);
+  }
+  return { groups };
 };
 
-/** As in OffsetFetch, a partition without state has the offset -1 and no error. */
-async function describeGroup(
+/** The topics that the request names, or else all of the group that the client may see. */
+function askedTopics(
   { groupId, topics: named }: AskedGroup,
-  { session, apiVersion }: RequestContext,
-  { groups, share, clock, image }: Services,
+  session: Session,
+  { groups, image }: Services,
 ) {
-  const resourceOf = (name: string) => ({ type: 'topic', name }) as const;
-  const topics =
-    named ??
-    (
-      await groups.request<ChangedTopic[]>(groupId, (all, ticket) =>
-        all.share.initialized(groupId, ticket),
-      )
-    ).filter(
-      ({ topicId, topicName }) =>
-        image().topicById(topicId) && session.isAllowedSilently('describe', resourceOf(topicName)),
+  const result = (errorCode: ErrorCode, topics: readonly AskedTopic[] = []) => {
+    return { groupId, errorCode, topics };
+  };
+  if (!session.isAllowed('describe', { type: 'group', name: groupId })) {
+    return result(Errors.GROUP_AUTHORIZATION_FAILED);
+  }
+  if (named !== null) return result(Errors.NONE, named);
+  const isVisible = ({ topicId, topicName: name }: ChangedTopic) =>
+    image().topicById(topicId) && session.isAllowedSilently('describe', { type: 'topic', name });
+  return groups
+    .request<ChangedTopic[]>(groupId, (all, ticket) => all.share.initialized(groupId, ticket))
+    .then(
+      (topics) => result(Errors.NONE, topics.filter(isVisible)),
+      (error) => result(errorCodeOf(error)),
     );
-  const asked = topics.map(({ topicName: name, partitions }) => ({ name, partitions }));
-  const stored = await mapPartitionsInTurns(asked, clock, async (name, partition) => {
-    const none = { topic: name, partition, ...NO_SUMMARY, ...NO_PROBLEM };
-    if (!session.isAllowed('describe', resourceOf(name))) return { ...none, ...DENIED };
-    const topic = image().topicByName(name);
-    if (topic?.partitions.get(partition) === undefined) return none;
-    const key = { groupId, topicId: topic.id, partition };
-    return { ...none, ...(await share.summaries.readSummary(key)) };
-  });
-
-  const withLag = stored
-    .flatMap(({ partitions }) => partitions)
-    .filter((one) => apiVersion >= 1 && one.startOffset >= 0 && one.deliveryCompleteCount >= 0);
-  const ends = await share.endOffsets(withLag);
-  const endOf = new Map(withLag.map((one, index) => [one, ends[index]]));
-  return mapInTurns(stored, clock, ({ name, partitions }) => ({
-    topicName: name,
-    topicId: visibleId(name, session.isAllowedSilently('describe', resourceOf(name)), image),
-    partitions: partitions.map((one) => {
-      const { partition: partitionIndex, startOffset, leaderEpoch, errorMessage } = one;
-      const end = endOf.get(one);
-      const errorCode = end?.errorCode ?? one.errorCode;
-      const lag =
-        end?.errorCode === Errors.NONE
-          ? Math.max(0, end.offset - startOffset - one.deliveryCompleteCount)
-          : -1;
-      return { partitionIndex, startOffset, leaderEpoch, lag, errorCode, errorMessage };
-    }),
-  }));
 }
 
 export const alterOffsets: Handler<typeof AlterShareGroupOffsets>['handle'] = async (
