@@ -1,4 +1,6 @@
 /** The requests that `--hostile` sends: known attacks, and large requests of ordinary clients. */
+import { once } from 'node:events';
+import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { AnyApi, RequestDraft } from '../../src/protocol/api';
 import * as apis from '../../src/protocol/apis';
@@ -8,6 +10,7 @@ import { Errors, errorName } from '../../src/protocol/errors';
 import { readResponseHeader, writeRequestFrame } from '../../src/protocol/header';
 import { buildBatch } from '../../src/protocol/records/builder';
 import { hostileRequests } from '../../test/support/hostile-requests';
+import { streamsJoin, topologyOf } from '../../test/support/topologies';
 import { batchOf } from '../frames';
 import { RawConnection } from './raw-connection';
 import { createTopics, creationOf, USER, type Victim } from './victim';
@@ -94,7 +97,7 @@ async function connectionAt(victim: Victim, stage: Stage): Promise<RawConnection
 
 function outcomeOf(api: AnyApi, version: number, response: Buffer | undefined): Outcome {
   if (response === undefined) return { text: 'connection closed', isServed: false };
-  const reader = new Reader(response.subarray(4));
+  const reader = new Reader(response.subarray(4)).limit(response.length);
   readResponseHeader(reader, api, version);
   const errors = new Set<number>();
   collectErrors(decodeResponse(api, version, reader), errors);
@@ -192,6 +195,80 @@ async function createLongTransactionalIds({ client }: Victim): Promise<void> {
 const gzipBatchOf = (bytes: number): Buffer =>
   buildBatch([{ timestamp: Date.now(), value: Buffer.alloc(bytes) }], { compression: 'gzip' });
 
+const shareOffsetsOf = (groups: number, partitions: readonly number[]) => ({
+  groups: times(groups, (index) => ({
+    groupId: `group-${index}`,
+    topics: [{ topicName: 'queue', partitions }],
+  })),
+});
+
+const createQueue = ({ client }: Victim) => createTopics(client, ['queue'], 10);
+
+/** A member acquires one batch, and then accepts and releases its records in turn. */
+async function alternatingAcknowledgements(victim: Victim): Promise<Shot> {
+  const { client } = victim;
+  const count = 49_000;
+  const member = { groupId: 'queue', memberId: 'member' };
+  await client.askAny(apis.FindCoordinator, { coordinatorKeys: [member.groupId] });
+  const join = { ...member, memberEpoch: 0, subscribedTopicNames: ['queue'] };
+  const { assignment } = await client.askAny(apis.ShareGroupHeartbeat, join);
+  const topicId = assignment?.topicPartitions[0]?.topicId ?? '';
+  const records = buildBatch(times(count, () => ({ timestamp: Date.now(), value: '' })));
+  await (await request(apis.Produce, 9, () => produceOf(['queue'], 1, records))(victim)).fire();
+  const topicsWith = <Batch>(acknowledgementBatches: Batch[]) => [
+    { topicId, partitions: [{ partitionIndex: 0, partitionMaxBytes: 0, acknowledgementBatches }] },
+  ];
+  await client.askAny(apis.ShareFetch, {
+    ...{ ...member, shareSessionEpoch: 0, maxWaitMs: 30_000, minBytes: 1 },
+    ...{ maxRecords: 1, batchSize: 1, topics: topicsWith<never>([]), forgottenTopicsData: [] },
+  });
+  const acknowledgeTypes = times(count, (index) => 2 - (index % 2));
+  const topics = topicsWith([{ firstOffset: 0n, lastOffset: BigInt(count - 1), acknowledgeTypes }]);
+  const body = { ...member, shareSessionEpoch: 1, topics };
+  return request(apis.ShareAcknowledge, 2, () => body)(victim);
+}
+
+const STREAMS_GROUPS = times(60, (index) => `streams-${index}`);
+
+async function createStreamsGroups(victim: Victim): Promise<void> {
+  const { client } = victim;
+  await createTopics(client, ['input'], 12);
+  await client.askAny(apis.FindCoordinator, { coordinatorKeys: STREAMS_GROUPS });
+  const topology = topologyOf(times(2000, () => 'input').join('|'));
+  const resources = STREAMS_GROUPS.map((resourceName) => ({
+    ...{ resourceType: 32, resourceName },
+    configs: [{ name: 'streams.initial.rebalance.delay.ms', value: '0', configOperation: 0 }],
+  }));
+  await client.askAny(apis.IncrementalAlterConfigs, { resources, validateOnly: false });
+  for (const groupId of STREAMS_GROUPS) {
+    const join = { ...streamsJoin(''), groupId, topology };
+    const shot = await request(apis.StreamsGroupHeartbeat, 1, () => join)(victim);
+    const { isServed, text } = (await shot.fire())();
+    if (!isServed) throw new Error(`a member cannot join: ${text}`);
+  }
+}
+
+/** Each connection sends the text to the HTTP port, and reads nothing. */
+const httpFlood =
+  (connections: number, text: string): Attack['aim'] =>
+  async ({ httpPort }) => {
+    // The broker may reset them.
+    const sockets = times(connections, () => connect(httpPort).on('error', () => undefined));
+    await Promise.all(sockets.map((socket) => once(socket, 'connect')));
+    const bytes = Buffer.from(text);
+    return {
+      bytes: connections * bytes.length,
+      async fire() {
+        for (const socket of sockets) socket.write(bytes);
+        await sleep(UNFINISHED_FOR_MS);
+        for (const socket of sockets) socket.destroy();
+        return () => ({ text: 'sent', isServed: false });
+      },
+    };
+  };
+
+const LIVEZ = 'GET /livez HTTP/1.1\r\nHost: localhost\r\n';
+
 /** Each of these once stopped the broker, or blocked it for seconds. */
 export const KNOWN_ATTACKS: readonly Attack[] = [
   {
@@ -282,6 +359,48 @@ export const KNOWN_ATTACKS: readonly Attack[] = [
         maxLifetimeMs: -1n,
       }),
       'after login',
+    ),
+  },
+  {
+    name: 'DescribeShareGroupOffsets: 3,400 groups with 10 partitions each',
+    prepare: createQueue,
+    aim: request(apis.DescribeShareGroupOffsets, 1, () => shareOffsetsOf(3400, times(10, Number))),
+  },
+  {
+    name: 'DescribeShareGroupOffsets: one partition 49,000 times',
+    prepare: createQueue,
+    aim: request(apis.DescribeShareGroupOffsets, 1, () =>
+      shareOffsetsOf(
+        1,
+        times(49_000, () => 0),
+      ),
+    ),
+  },
+  {
+    name: 'ShareAcknowledge: 49,000 alternating acknowledgements in one batch',
+    prepare: createQueue,
+    aim: alternatingAcknowledgements,
+  },
+  {
+    name: 'StreamsGroupDescribe: 60 groups with 2,000 subtopologies each',
+    prepare: createStreamsGroups,
+    aim: request(apis.StreamsGroupDescribe, 1, () => ({
+      ...{ groupIds: STREAMS_GROUPS, includeAuthorizedOperations: false },
+    })),
+  },
+  {
+    name: 'HTTP: 40 connections with 64 kB of pipelined requests each',
+    aim: httpFlood(40, `${LIVEZ}\r\n`.repeat(1600)),
+  },
+  {
+    name: 'HTTP: 500 connections with 1,000 headers in each of 16 requests',
+    aim: httpFlood(500, `${LIVEZ}${times(1000, (at) => `h${at}:\r\n`).join('')}\r\n`.repeat(16)),
+  },
+  {
+    name: 'HTTP: 200 connections with 100,000 chunks of one byte each',
+    aim: httpFlood(
+      200,
+      `${LIVEZ}Transfer-Encoding: chunked\r\n\r\n${'1\r\na\r\n'.repeat(100_000)}`,
     ),
   },
 ];

@@ -23,6 +23,7 @@ export interface Victim {
   /** The listener on which `USER` can log in with PLAIN. */
   readonly saslPort: number;
   readonly controllerPort: number;
+  readonly httpPort: number;
   /** For preparations. */
   readonly client: WireClient;
   end(): Promise<void>;
@@ -32,6 +33,7 @@ export interface Victim {
 export async function startVictim(): Promise<Victim> {
   const folder = temporaryFolder();
   const [port, saslPort, controllerPort] = [await freePort(), await freePort(), await freePort()];
+  const httpPort = await freePort();
   const file = join(folder.path, 'server.properties');
   const node = { folder: join(folder.path, 'logs'), port, controllerPort, hasStaticVoters: true };
   const module = 'org.apache.kafka.common.security.plain.PlainLoginModule';
@@ -41,6 +43,7 @@ export async function startVictim(): Promise<Victim> {
       .replace('protocol.map=', '$&SASL:SASL_PLAINTEXT,'),
     'sasl.enabled.mechanisms=PLAIN',
     `listener.name.sasl.plain.sasl.jaas.config=${module} required user_${USER.name}="${USER.password}";`,
+    `ottla.http.port=${httpPort}`,
     'delegation.token.secret.key=benchmark',
     'ottla.format.cluster.id=benchmark-of-attacks0A',
   ];
@@ -53,7 +56,7 @@ export async function startVictim(): Promise<Victim> {
     await server.stop('SIGKILL');
     folder.end();
   };
-  return { server, port, saslPort, controllerPort, client, end };
+  return { server, port, saslPort, controllerPort, httpPort, client, end };
 }
 
 export const creationOf = (names: readonly string[], numPartitions: number) => ({
