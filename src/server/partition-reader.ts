@@ -185,7 +185,24 @@ export class PartitionReader {
       // report other errors immediately.
       else if (!isUnavailable(read.errorCode)) return true;
     }
-    return !isAnyReadable || bytes >= this.#minBytes;
+    if (!isAnyReadable || bytes >= this.#minBytes) return true;
+    return bytes > 0 && this.#hasEnoughWithLargeBatch();
+  }
+
+  /**
+   * Kafka's first read counts a batch that exceeds its partition's limit in full, and fills the
+   * other limits with parts of batches. While a fetch waits, only the limits count.
+   */
+  #hasEnoughWithLargeBatch(): boolean {
+    const sizeAt = (index: number) => this.reads[index]?.sizeInBytes ?? 0;
+    if (this.partitions.every(({ maxBytes }, index) => sizeAt(index) <= maxBytes)) return false;
+    let bytes = 0;
+    for (const [index, wanted] of this.partitions.entries()) {
+      const partition = sizeAt(index) > 0 ? this.find(wanted) : undefined;
+      if (typeof partition !== 'object') continue;
+      bytes += Math.max(sizeAt(index), this.#availableBytes(partition, wanted)());
+    }
+    return bytes >= this.#minBytes;
   }
 
   /**
@@ -282,6 +299,7 @@ export class PartitionReader {
       lastFetchedEpoch: wanted.lastFetchedEpoch,
       isLeaderRequired: this.options.isLeaderRequired,
       minBytes: this.#minBytes,
+      maxBytes: wanted.maxBytes,
       upTo: this.options.upTo,
     };
     if (!this.isForFollower) return () => partition.readableBytes(read);

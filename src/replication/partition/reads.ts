@@ -35,7 +35,7 @@ export interface ReadRequest extends ExpectedLeader {
 }
 
 /** A read that waits until there are `minBytes`. */
-export interface WaitingRead extends Omit<ReadRequest, 'maxBytes' | 'isAtLeastOneBatch'> {
+export interface WaitingRead extends Omit<ReadRequest, 'isAtLeastOneBatch'> {
   readonly minBytes: number;
   /** The position of the fetch offset, once it was looked up. */
   position?: LogPosition;
@@ -129,7 +129,7 @@ export function readLog(
     if (divergence === 'out-of-range') return failedRead(Errors.OFFSET_OUT_OF_RANGE);
     if (divergence !== undefined) return { ...EMPTY_READ, ...visible, divergingEpoch: divergence };
     if (fetchOffset === log.endOffset || (fetchOffset >= until && isWithin(log, fetchOffset))) {
-      return readOf(visible, undefined, 0, true);
+      return readOf(visible, undefined, 0, fetchOffset <= until);
     }
     const { maxBytes, isAtLeastOneBatch: atLeastOneBatch } = request;
     if (maxBytes <= 0 && !atLeastOneBatch && isWithin(log, fetchOffset)) {
@@ -149,25 +149,26 @@ export function readLog(
 }
 
 /**
- * How many bytes are between the fetch offset of a waiting read and `until`. Only counts positions
- * in the file: whole batches that fit into `minBytes` would hardly ever add up to it. Infinity if
- * the read would return an error or a diverging epoch.
+ * How many bytes are between the fetch offset of a waiting read and `until`, but at most its
+ * `maxBytes`, as in Kafka's DelayedFetch. Only counts positions in the file: whole batches that fit
+ * into `minBytes` would hardly ever add up to it. Infinity if the read would return an error or a
+ * diverging epoch, or begins after `until`.
  */
 export function readableBytes(log: Log, waiting: WaitingRead, until: Offset): number {
-  const { lastFetchedEpoch, minBytes } = waiting;
+  const { lastFetchedEpoch, minBytes, maxBytes } = waiting;
   const fetchOffset = Number(waiting.fetchOffset);
-  if (!isWithin(log, fetchOffset)) return Infinity;
+  if (!isWithin(log, fetchOffset) || fetchOffset > until) return Infinity;
   if (findDivergence(log, lastFetchedEpoch, fetchOffset) !== undefined) return Infinity;
   try {
     if (isGapUntil(log, fetchOffset, until)) return 0;
     // Most fetches wait for any record at all, so that no position is needed.
-    if (minBytes <= 1) return fetchOffset < until ? 1 : 0;
+    if (minBytes <= 1 && maxBytes > 0) return fetchOffset < until ? 1 : 0;
     waiting.position ??= log.positionOf(fetchOffset);
-    if (fetchOffset >= until) return 0;
+    if (fetchOffset === until) return 0;
     const end = log.positionOf(until);
     // A read returns batches of one segment only, so this one cannot get more.
     if (end.segment !== waiting.position.segment) return minBytes;
-    return end.position - waiting.position.position;
+    return Math.min(end.position - waiting.position.position, Math.max(0, maxBytes));
   } catch (error) {
     storageErrorCode(error);
     return Infinity;

@@ -52,6 +52,12 @@ export interface Delivery {
   readonly records: FileSlice | undefined;
 }
 
+/** What a fetch waits for, and how much of it one partition may provide. */
+export interface ByteLimits {
+  readonly minBytes: number;
+  readonly maxBytes: number;
+}
+
 export class LedPartition {
   readonly waiting: WaitingFetches;
   /** Undefined while the state loads, and after `close`. */
@@ -151,8 +157,13 @@ export class LedPartition {
     return !this.isReady || (!this.#store.isProven(tick) && this.#nextOffset(rules) !== undefined);
   }
 
-  /** About how many bytes a fetch that arrived at `tick` could get now, up to `minBytes`. */
-  availableBytes(tick: number, minBytes: number, rules: ShareRules): number {
+  /** Whether members could get records if the log had some. */
+  hasRoom(rules: ShareRules): boolean {
+    return this.records?.nextOffset(rules) !== Infinity;
+  }
+
+  /** About how many bytes a fetch that arrived at `tick` could get now. */
+  availableBytes(tick: number, { minBytes, maxBytes }: ByteLimits, rules: ShareRules): number {
     const from = this.#nextOffset(rules);
     if (from === undefined) return 0;
     if (!this.#store.isProven(tick)) {
@@ -167,6 +178,7 @@ export class LedPartition {
       lastFetchedEpoch: -1,
       isLeaderRequired: true,
       minBytes,
+      maxBytes,
       upTo: rules.isReadCommitted ? 'last-stable' : 'high-watermark',
     });
   }

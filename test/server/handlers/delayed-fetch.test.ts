@@ -198,6 +198,59 @@ describe.each(READERS)('a waiting Fetch of $name', (reader) => {
   });
 });
 
+/** The results are those of Apache Kafka 4.4: `npm run compat -- differences` asks it the same. */
+describe.each(READERS)('despite a backlog, a Fetch of $name', (reader) => {
+  const batchOf = (bytes: number) => buildBatch([{ timestamp: 1, value: 'x'.repeat(bytes - 70) }]);
+  const FULL = [400, 400, 400, 400, 400, 400];
+
+  describe.each([-1, 0])('with session epoch %i', (sessionEpoch) => {
+    // biome-ignore format: a table
+    test.each<[string, string, (number | 'roll')[][], Partial<Request>]>([
+      ['waits', 'min_bytes exceed the limit of its partition', [FULL], { minBytes: 1001 }],
+      ['returns', 'min_bytes equal that limit', [FULL], { minBytes: 1000 }],
+      ['waits', 'only one of two partitions is full', [FULL, [400]], { minBytes: 1500 }],
+      ['returns', 'two limits add up to min_bytes', [FULL, FULL], { minBytes: 2000 }],
+      ['returns', 'max_bytes are lower', [FULL], { minBytes: 5000, maxBytes: 1000 }],
+      ['returns', 'it reads an older segment', [[400, 'roll', 400]], { minBytes: 5000 }],
+      ['returns', 'the first batch alone is enough', [[1600]], { minBytes: 1600 }],
+      ['returns', 'that batch and the next limit are enough', [[1600], FULL], { minBytes: 2600 }],
+      ['waits', 'they lack one byte', [[1600], FULL], { minBytes: 2601 }],
+    ])('%s if %s', async (expected, _, logs, limits) => {
+      const spec = { name: 't', partitions: 2, replicas: [NODE_ID, FOLLOWER], isr: [NODE_ID] };
+      const broker = await DataBroker.start([spec]);
+      const partitions = logs.map((sizes, index) => {
+        const partition = broker.replicas.get('t', index) as Partition;
+        for (const size of sizes) {
+          if (size === 'roll') partition.log?.roll();
+          else partition.appendAsLeader(batchOf(size), false);
+        }
+        return { partition: index, fetchOffset: 0n, partitionMaxBytes: 1000 };
+      });
+      const client = await broker.connect();
+      const topics = [{ topic: 't', partitions }];
+      const request = { ...reader.request, ...limits, sessionEpoch, topics };
+      client.send(Fetch, V, { minBytes: 1, ...request, maxWaitMs: 500, forgottenTopicsData: [] });
+      await broker.world.advance(400);
+      const early = client.responses().length;
+      await broker.world.advance(200);
+      expect([early, client.responses().length]).toEqual(expected === 'waits' ? [0, 1] : [1, 0]);
+    });
+  });
+});
+
+test('a read_committed Fetch beyond the last stable offset does not wait', async () => {
+  const broker = await DataBroker.start([{ name: 't' }]);
+  const open = { ...PRODUCER, isTransactional: true, baseSequence: 0 };
+  broker.replicas.get('t', 0)?.appendAsCoordinator(buildBatch([{ timestamp: 1 }], open));
+  const client = await broker.connect();
+  const partitions = [{ partition: 0, fetchOffset: 1n, partitionMaxBytes: 1000 }];
+  const waits = { maxWaitMs: 60_000, minBytes: 1, isolationLevel: 1, forgottenTopicsData: [] };
+  const opening = { ...waits, sessionEpoch: 0, topics: [{ topic: 't', partitions }] };
+  const { sessionId } = await broker.ask(client, Fetch, V, opening);
+  const next = { ...waits, sessionId, sessionEpoch: 1, topics: [] };
+  expect(await broker.ask(client, Fetch, V, next)).toMatchObject({ errorCode: 0, responses: [] });
+});
+
 /**
  * Without an error, a consumer would continue at its old offset and skip the first records of a
  * recreated topic. The error codes are those of Apache Kafka 4.4.

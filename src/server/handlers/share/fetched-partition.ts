@@ -3,7 +3,7 @@ import { Errors } from '../../../protocol/errors';
 import { storageErrorCode } from '../../../replication/partition/reads';
 import type { ShareRules } from '../../../share/rules';
 import type { AcquireRequest } from '../../../share/share-partition';
-import type { AcquireLimit, Delivery, LedPartition } from '../../share/led-partition';
+import type { AcquireLimit, ByteLimits, Delivery, LedPartition } from '../../share/led-partition';
 import type { SessionPartition, ShareSession } from '../../share/sessions';
 import type { DeliveryRequest } from './delivery-request';
 
@@ -66,8 +66,8 @@ export class FetchedPartition {
   }
 
   /** See `LedPartition.availableBytes`. This also notices if the share partition was closed. */
-  availableBytes(tick: number, minBytes: number, rules: ShareRules): number {
-    const bytes = this.led?.availableBytes(tick, minBytes, rules) ?? 0;
+  availableBytes(tick: number, limits: ByteLimits, rules: ShareRules): number {
+    const bytes = this.led?.availableBytes(tick, limits, rules) ?? 0;
     if (this.led?.closedWith !== undefined) this.#onClosed(this.led.closedWith);
     return bytes;
   }

@@ -11,6 +11,7 @@ import type { ShareFetch } from '../../../protocol/apis/share-fetch';
 import { Errors } from '../../../protocol/errors';
 import { sizeOf } from '../../../share/acknowledgements';
 import type { ShareRules } from '../../../share/rules';
+import type { ByteLimits } from '../../share/led-partition';
 import type { ShareSession } from '../../share/sessions';
 import { CONFIRMED_FOR_MS } from '../../share/state-store';
 import { mapInTurns } from '../../turns';
@@ -30,6 +31,7 @@ const MAX_READ_MS = 5;
 const GATHERING_MS = 100;
 /** How much longer than it has asked a fetch waits if only the coordinator keeps it waiting. */
 const GRACE_MS = 500;
+const ANY_RECORD: ByteLimits = { minBytes: 1, maxBytes: 1 };
 
 export class RecordSearch {
   /** All partitions of the session with their results. Empty unless `run` was called. */
@@ -39,6 +41,8 @@ export class RecordSearch {
 
   #phase: 'gathering' | 'waiting' | 'overdue' = 'gathering';
   #isCancelled = false;
+  /** The last attempt found records, but fewer than MinBytes. */
+  #hasTooFew = false;
   /** Set while it waits. */
   #stopWaiting: (() => void) | undefined;
   /** Set while it looks at its partitions, because that can make them call `#onChanged`. */
@@ -78,8 +82,8 @@ export class RecordSearch {
       return partition;
     });
     if (!wantsRecords) return;
-    const maxWaitMs = Math.min(request.maxWaitMs, settings.get('ottla.fetch.max.wait.ms'));
-    const untilMs = clock.monotonicMs() + maxWaitMs;
+    const startMs = clock.monotonicMs();
+    const idleWaitMs = Math.min(request.maxWaitMs, settings.get('ottla.fetch.max.wait.ms'));
 
     // If all partitions must be loaded, the first one does not wait for the others, as in Kafka.
     // Otherwise the first member of a new group could take a whole backlog before a second joins.
@@ -89,7 +93,9 @@ export class RecordSearch {
     }
 
     this.#phase = 'waiting';
-    if (this.#attempt() || (await this.#waitForRecords(untilMs))) return;
+    if (this.#attempt() || (await this.#waitForRecords(startMs + idleWaitMs))) return;
+    const waitsLonger = this.#hasTooFew && idleWaitMs < request.maxWaitMs;
+    if (waitsLonger && (await this.#waitForRecords(startMs + request.maxWaitMs))) return;
 
     this.#phase = 'overdue';
     if (!this.#attempt()) await this.#wait(GRACE_MS);
@@ -138,7 +144,7 @@ export class RecordSearch {
     if (this.#isLooking || this.#stopWaiting === undefined) return;
     const wasPreparing = this.#preparing.has(partition);
     this.#isLooking = true;
-    const bytes = this.#lookAt(partition, 1, this.delivery.rules);
+    const bytes = this.#lookAt(partition, ANY_RECORD, this.delivery.rules);
     this.#isLooking = false;
     const hasSettled = wasPreparing ? this.#preparing.size === 0 : partition.led === undefined;
     const hasRecords = bytes > 0 && this.#phase !== 'gathering';
@@ -157,9 +163,13 @@ export class RecordSearch {
     );
     const minBytes =
       this.#phase === 'overdue' ? 1 : Math.max(1, Math.min(request.minBytes, maxBytes));
+    // As in Kafka, each partition that can deliver records has an equal part of MaxBytes.
+    const parts = minBytes > 1 ? partitions.filter(({ led }) => led?.hasRoom(rules)).length : 1;
+    const limits = { minBytes, maxBytes: Math.ceil(maxBytes / Math.max(1, parts)) };
     this.#isLooking = true;
     let available = 0;
-    for (const partition of partitions) available += this.#lookAt(partition, minBytes, rules);
+    for (const partition of partitions) available += this.#lookAt(partition, limits, rules);
+    this.#hasTooFew = available > 0 && available < minBytes;
     const mayAcquire = this.#phase !== 'gathering' && available >= minBytes;
     const hasResult = mayAcquire && this.#acquire(maxBytes, rules);
     this.#isLooking = false;
@@ -169,9 +179,9 @@ export class RecordSearch {
     return this.#phase !== 'waiting' && this.#preparing.size === 0;
   }
 
-  /** Returns how many bytes the partition has, up to `minBytes`, and notes if it is preparing. */
-  #lookAt(partition: FetchedPartition, minBytes: number, rules: ShareRules): number {
-    const bytes = partition.availableBytes(this.#tick, minBytes, rules);
+  /** Returns how many bytes the partition has, and notes if it is preparing. */
+  #lookAt(partition: FetchedPartition, limits: ByteLimits, rules: ShareRules): number {
+    const bytes = partition.availableBytes(this.#tick, limits, rules);
     if (partition.led?.isPreparing(this.#tick, rules) === true) this.#preparing.add(partition);
     else this.#preparing.delete(partition);
     return bytes;
