@@ -18,7 +18,11 @@ import { batchSizeAt, CORRUPT, TORN } from './batches';
 import { copyRecords, wrapRecords } from './builder';
 import { asBuffer } from './bytes';
 import { ZstdUnavailableError } from './compression/zstd';
-import { CorruptRecordError, DecompressionLimitError } from './corrupt-record-error';
+import {
+  CorruptRecordError,
+  DecompressionLimitError,
+  RecordTooLargeError,
+} from './corrupt-record-error';
 import { MAX_MESSAGE_SET_BYTES, toRecordBatch } from './message-set';
 import {
   decompressedRecords,
@@ -74,6 +78,8 @@ export interface RejectedBatch {
   readonly message: string;
   /** Empty if the batch as a whole is invalid. */
   readonly recordErrors: readonly RecordError[];
+  /** Only if the records are too large: what the user can change, with the name of the setting. */
+  readonly fix?: string;
 }
 
 interface RecordError {
@@ -212,7 +218,7 @@ function validateMessageSet(
   const result = validate(converted, settings, nowMs, isInline);
   // These clients do not know INVALID_RECORD.
   const isInvalid = result.outcome === 'rejected' && result.errorCode === Errors.INVALID_RECORD;
-  return isInvalid ? reject(Errors.CORRUPT_MESSAGE, result.message) : result;
+  return isInvalid ? { ...result, errorCode: Errors.CORRUPT_MESSAGE, recordErrors: [] } : result;
 }
 
 function checkHeader(records: Buffer, settings: ValidationSettings): RejectedBatch | undefined {
@@ -285,6 +291,12 @@ function checkRecords(
         : undefined,
     });
   } catch (error) {
+    if (error instanceof RecordTooLargeError) {
+      return {
+        ...reject(Errors.INVALID_RECORD, `The records are too large: ${error.message}.`),
+        fix: 'send smaller records, or raise max.decompressed.message.bytes of the topic',
+      };
+    }
     if (!(error instanceof CorruptRecordError)) throw error;
     return reject(Errors.INVALID_RECORD, `The records are malformed: ${error.message}.`);
   }
@@ -461,21 +473,25 @@ function reject(
 }
 
 const rejectTooLarge = (size: number, settings: ValidationSettings): RejectedBatch =>
-  reject(
-    Errors.MESSAGE_TOO_LARGE,
-    `The record batch has ${size} bytes. max.message.bytes is ${settings.maxMessageBytes}.`,
-  );
+  rejectSize(Errors.MESSAGE_TOO_LARGE, size, 'max.message.bytes', settings.maxMessageBytes);
 
 const rejectTooLargeForSegment = (stored: Buffer, settings: ValidationSettings): RejectedBatch =>
-  reject(
-    Errors.RECORD_LIST_TOO_LARGE,
-    `The record batch has ${stored.length} bytes. segment.bytes is ${settings.segmentBytes}.`,
-  );
+  rejectSize(Errors.RECORD_LIST_TOO_LARGE, stored.length, 'segment.bytes', settings.segmentBytes);
+
+const rejectSize = (errorCode: number, size: number, setting: string, limit: number) => ({
+  ...reject(errorCode, `The record batch has ${size} bytes. ${setting} is ${limit}.`),
+  fix: `send smaller batches, or raise ${setting} of the topic`,
+});
 
 /** Kafka has no specific error code for records that it cannot decompress. */
 function rejectCompressed(error: unknown): RejectedBatch {
   if (error instanceof DecompressionLimitError) {
-    return reject(Errors.MESSAGE_TOO_LARGE, `The record batch is too large: ${error.message}.`);
+    return {
+      ...reject(Errors.MESSAGE_TOO_LARGE, `The record batch is too large: ${error.message}.`),
+      fix:
+        'send smaller batches, or set max.decompressed.message.bytes of the topic to their size, ' +
+        'up to 128 MiB',
+    };
   }
   if (error instanceof ZstdUnavailableError) {
     return reject(Errors.UNSUPPORTED_COMPRESSION_TYPE, `${error.message}.`);

@@ -445,13 +445,13 @@ export class Connection implements LinkOwner, RequestConnection {
     const protocol = detectProtocol(firstBytes);
     if (protocol === undefined) return false;
     const reason = `the client speaks ${protocol} instead of Kafka's protocol in plain text`;
-    this.closeWithReason(reason, this.#howToConnect());
+    this.closeWithReason(reason, { fix: this.#howToConnect() });
     return true;
   }
 
   /** For clients that may not be Kafka clients, or have the wrong settings. */
-  #howToConnect(): LogFields {
-    return { fix: `use a Kafka client with security.protocol=${this.session.securityProtocol}` };
+  #howToConnect(): string {
+    return `use a Kafka client with security.protocol=${this.session.securityProtocol}`;
   }
 
   #closeAfterError(error: unknown): void {
@@ -460,8 +460,8 @@ export class Connection implements LinkOwner, RequestConnection {
     if (isExpected && error.cause === undefined) {
       const isLoggingIn = this.session.authenticator?.isLoggingIn === true;
       const setting = isLoggingIn ? 'sasl.server.max.receive.size' : 'socket.request.max.bytes';
-      const fix = `use the APIs in docs/apis.md, and at most ${setting} per request`;
-      const fields = this.#hasHandledRequest ? { fix } : this.#howToConnect();
+      const first = this.#hasHandledRequest ? 'use the APIs in docs/apis.md' : this.#howToConnect();
+      const fields = { fix: `${first}, and at most ${setting} per request` };
       this.closeWithReason(error.message, 'fields' in error ? error.fields : fields);
       return;
     }

@@ -68,7 +68,7 @@ export const listOffsets = serve({
         const found = search(0);
         if (!('unfinished' in found)) return found;
         // The batch is read again when it is its turn, so that only one is in memory.
-        return tasks.run(() => findOnWorker(partition, search, services));
+        return tasks.run(() => findOnWorker(name, partition, search, services));
       });
     });
     return whenReady(topics, (topics) => ({ topics }));
@@ -126,15 +126,20 @@ function find(
 
 /** Searches like `find`, and reads large batches on a worker thread. */
 async function findOnWorker(
+  topic: string,
   asked: Partition,
   search: (from: Offset) => Found | Unfinished,
-  { offload }: Services,
+  { offload, logger }: Services,
 ): Promise<Found> {
   for (let from = 0; ; ) {
     const found = search(from);
     if (!('unfinished' in found)) return found;
     const record = await offload.run(findRecordTask, found.unfinished);
-    if (record === 'too-large') return none(asked, Errors.INVALID_RECORD);
+    if (record === 'too-large') {
+      const fields = { topic, fix: 'raise max.decompressed.message.bytes of the topic' };
+      logger.warnOncePerMinute('a stored record is too large to search by time', fields, topic);
+      return none(asked, Errors.INVALID_RECORD);
+    }
     if (record !== undefined) {
       return {
         ...found.response,

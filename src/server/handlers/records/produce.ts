@@ -268,6 +268,13 @@ function appendValidated(
   const { topic, index } = partition;
   if (validated.outcome === 'rejected') {
     countRejection(topic, validated.errorCode, services);
+    const { message: reason, fix } = validated;
+    if (fix !== undefined) {
+      // The response does not say which limit it was.
+      const { session, clientId } = context;
+      const fields = { ...session.logFields, clientId, topic, reason, fix };
+      services.logger.warnOncePerMinute('records are too large', fields, `${topic} ${fix}`);
+    }
     return invalid(partition, validated, rules);
   }
   const outcome = partition.appendAsLeader(validated.batch, rules.isAllAcks, options);

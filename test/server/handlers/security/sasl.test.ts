@@ -171,6 +171,6 @@ test.each([
   await world.advance(10);
   expect(client.isClosed).toBe(true);
   expect(client.receivedBytes).toBe(0);
-  const fix = 'use a Kafka client with security.protocol=SASL_PLAINTEXT';
+  const fix = expect.stringContaining('use a Kafka client with security.protocol=SASL_PLAINTEXT');
   expect(linesAbout(...LINES)).toMatchObject([{ fields: { fix } }]);
 });
