@@ -13,7 +13,7 @@ import type { ConsumerGroupUpdate } from './update';
 /** The characters of topic names that one part tests, times the size of the expression. */
 const PART_STEPS = 200_000;
 const PART_PAUSE_MS = 10;
-/** Kafka looks for new topics no sooner than this after its last search. */
+/** Kafka starts a search no sooner than this after the last one of the group. */
 const KAFKA_SEARCH_PAUSE_MS = 10_000;
 
 /**
@@ -31,12 +31,15 @@ export function resolveRegex(
   if (last !== undefined && (last.progress !== undefined || isCurrent(update, last))) return;
   const { image, nowMs } = update.now;
   const pattern = compilePattern(regex);
+  const isAtOnce = update.settings.forgives('regex-at-once');
+  if (!isAtOnce && isPausing(update)) return;
   const names = [...image.topicIdsByName.keys()];
   const progress = { pattern, mayDescribe, names, next: 0, found: [] };
   const search = { image, startedAtMs: nowMs, progress };
   // As in Kafka, a member first gets the topics that it names. librdkafka's tests rely on that.
-  if (last === undefined && member.subscribedTopicNames.length > 0) keep(update, regex, search);
-  else searchPart(update, regex, search);
+  const hasNamesFirst = last === undefined && member.subscribedTopicNames.length > 0;
+  if (isAtOnce && !hasNamesFirst) searchPart(update, regex, search);
+  else keep(update, regex, search);
 }
 
 /** The timer for the next part of a search has expired. */
@@ -60,9 +63,14 @@ function isCurrent({ now, settings }: ConsumerGroupUpdate, search: TopicSearch):
   const ageMs = now.nowMs - search.startedAtMs;
   if (ageMs >= settings.get('group.consumer.regex.refresh.interval.ms')) return false;
   const hasSameTopics = search.image.topicIdsByName === now.image.topicIdsByName;
-  if (!settings.forgives('regex-at-once')) return hasSameTopics || ageMs < KAFKA_SEARCH_PAUSE_MS;
+  if (!settings.forgives('regex-at-once')) return hasSameTopics;
   return hasSameTopics && search.image.aclsById === now.image.aclsById;
 }
+
+const isPausing = ({ soft, now }: ConsumerGroupUpdate): boolean =>
+  [...soft.searches.values()].some(
+    ({ startedAtMs }) => now.nowMs - startedAtMs < KAFKA_SEARCH_PAUSE_MS,
+  );
 
 function searchPart(update: ConsumerGroupUpdate, regex: string, search: TopicSearch): void {
   if (search.progress === undefined) return;

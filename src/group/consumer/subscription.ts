@@ -14,18 +14,21 @@ export function updateMember(update: ConsumerGroupUpdate, before: Member, member
   const assignor = assignorOf(update);
   update.write(memberRecord(update.groupId, member.memberId, member));
   forgetRegexIfUnused(update, before.subscribedTopicRegex);
-  const hasNewSubscription =
-    !areSame(before.subscribedTopicNames, member.subscribedTopicNames) ||
-    (before.subscribedTopicRegex ?? '') !== (member.subscribedTopicRegex ?? '');
+  const regex = member.subscribedTopicRegex ?? '';
+  const hasNewNames = !areSame(before.subscribedTopicNames, member.subscribedTopicNames);
+  const hasNewRegex = (before.subscribedTopicRegex ?? '') !== regex;
+  // Kafka raises the epoch for a new expression only when it has found its topics.
+  const isUnresolved = regex !== '' && !update.group.regexTopics.has(regex);
+  const waitsForSearch = isUnresolved && !update.settings.forgives('regex-at-once');
   const rebalanceFor = (change: string): void => {
     update.cause ??= isNew
       ? { kind: 'member_joined', member, reason: 'member joined' }
       : { kind: 'member_changed', member, reason: `member changed its ${change}` };
   };
-  if (hasNewSubscription) rebalanceFor('subscription');
+  if (hasNewNames || (hasNewRegex && !waitsForSearch)) rebalanceFor('subscription');
   else if (assignor !== assignorOf(update)) rebalanceFor('assignor');
   else if (before.rackId !== member.rackId) rebalanceFor('rack');
-  return hasNewSubscription;
+  return hasNewNames || hasNewRegex;
 }
 
 /** Most heartbeats repeat no field. Then all values are identical, which is quick to see. */

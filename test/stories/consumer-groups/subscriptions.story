@@ -187,3 +187,35 @@
   B: epoch 3, gets nothing
   info rebalance started: member joined (B)
   g is Reconciling 3/3 [A@2 t:0+1+2+3 -> t:0+1; B@3 nothing waits -> t:2+3]
+
+# a strict node finds the topics of an expression after the heartbeat, and pauses 10 s, as Kafka 4.4
+> set ottla.strict=true
+> A enters regex=t
+  A: epoch 1, gets nothing
+  g is Stable 1/1 [A@1 nothing]
+> time 10ms
+  info rebalance started: the topics that match t changed
+  g is Assigning 2/1 [A@1 nothing]
+> A pings
+  A: epoch 2, gets t:0+1+2+3
+  g is Stable 2/2 [A@2 t:0+1+2+3]
+> topic u 1
+> B enters regex=u
+  B: epoch 2, gets nothing
+  g is Stable 2/2 [A@2 t:0+1+2+3; B@2 nothing]
+> time 1s
+> B pings
+  B: epoch 2
+> time 9s
+> B pings
+  B: epoch 2
+> time 10ms
+  info rebalance started: the topics that match u changed
+  g is Assigning 3/2 [A@2 t:0+1+2+3; B@2 nothing]
+> B pings
+  B: epoch 3, gets u:0
+  g is Reconciling 3/3 [A@2 t:0+1+2+3; B@3 u:0]
+> C enters regex=u
+  C: epoch 4, gets nothing
+  info rebalance started: member joined (C)
+  g is Reconciling 4/4 [A@2 t:0+1+2+3; B@3 u:0; C@4 nothing]
