@@ -85,10 +85,15 @@ export class ClusterClient {
 
   /** The brokers and these topics; all topics for null. Does not check the topics' error codes. */
   async metadata(topics: readonly string[] | null, mayCreate = false): Promise<ClusterMetadata> {
-    const metadata = await this.toAny(Metadata, {
+    const request = {
       topics: topics?.map((name) => ({ name })) ?? null,
       allowAutoTopicCreation: mayCreate,
-    });
+    };
+    let metadata = await this.toAny(Metadata, request);
+    // The request that creates a topic does not return it. The next one usually does.
+    if (mayCreate && metadata.topics.some(({ errorCode }) => errorCode !== Errors.NONE)) {
+      metadata = await this.toAny(Metadata, request);
+    }
     this.#brokers = metadata.brokers.map(({ nodeId, host, port }) => ({ id: nodeId, host, port }));
     return metadata;
   }

@@ -82,6 +82,8 @@ export class Session implements AclClient {
   /** Clients report their software with ApiVersions, from version 3 on. */
   clientSoftwareName = 'unknown';
   clientSoftwareVersion = 'unknown';
+  /** The version of the client's ApiVersions request, if it has sent one. */
+  apiVersionsVersion: number | undefined;
   /** The client has sent only requests with which it looks for brokers. */
   isBootstrapping = true;
   /**

@@ -107,7 +107,7 @@ export function withFastDefaults(properties: Texts, use: Use): Texts {
 export const FORGIVEN = {
   'new-topic-at-once': {
     kafka: 'The Metadata request that creates a topic gets UNKNOWN_TOPIC_OR_PARTITION for it.',
-    ottla: 'It returns the topic, in every version.',
+    ottla: '[kafkajs gets the topic](decisions/new-topics.md), because it would give up.',
   },
   'coordinator-at-once': {
     kafka: 'The FindCoordinator that creates an internal topic gets COORDINATOR_NOT_AVAILABLE.',
@@ -122,8 +122,10 @@ export const FORGIVEN = {
     ottla: 'They get them after 0.5 s.',
   },
   'regex-at-once': {
-    kafka: 'A KIP-848 pattern finds new topics after up to 10 s, and new ACLs after 10 min.',
-    ottla: 'It finds both with the next heartbeat.',
+    kafka:
+      'The first heartbeat with a KIP-848 pattern gets no partitions. The pattern finds new ' +
+      'topics after up to 10 s, and new ACLs after 10 min.',
+    ottla: 'The first heartbeat gets the partitions, and the next one finds new topics and ACLs.',
   },
   'hidden-unknown-group': {
     kafka: 'A member of a KIP-848 group that no longer exists gets the fatal GROUP_ID_NOT_FOUND.',

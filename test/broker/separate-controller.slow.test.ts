@@ -28,7 +28,8 @@ test.each([
     const ofController = { 'num.partitions': '5', 'default.replication.factor': '2' };
     const settingsOfNodes = { [CONTROLLER]: ofController, [BROKER]: ofBroker };
     const cluster = await BrokerCluster.start({ roles: ROLES, settingsOfNodes });
-    const response = await cluster.ask(BROKER, Metadata, { topics, allowAutoTopicCreation: true });
+    await cluster.ask(BROKER, Metadata, { topics, allowAutoTopicCreation: true });
+    const response = await cluster.ask(BROKER, Metadata, { topics });
     const replicaCounts = response.topics[0]?.partitions.map((each) => each.replicaNodes.length);
     expect(replicaCounts).toEqual(Array(partitionCount).fill(replicaCount));
   },

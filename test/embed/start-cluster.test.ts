@@ -72,7 +72,9 @@ describe('a cluster in this process', () => {
     await killed.restart();
     expect(killed.state).toBe('running');
     await eventually(async () => (await liveBrokers(other?.port as number)).length === 3);
-    const { topics } = await ask(killed.port, Metadata, { topics: [{ name: 'after' }] });
+    const request = { topics: [{ name: 'after' }] };
+    await ask(killed.port, Metadata, request);
+    const { topics } = await ask(killed.port, Metadata, request);
     expect(topics).toMatchObject([{ name: 'after', errorCode: Errors.NONE }]);
   });
 

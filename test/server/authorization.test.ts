@@ -378,6 +378,7 @@ describe('a client with some ACLs', () => {
     expect(errorsOf(denied.topics)).toEqual({ new: 'TOPIC_AUTHORIZATION_FAILED' });
     expect(cluster.image.topicByName('new')).toBeUndefined();
     await permit(allow('topic', 'new', 'create'));
+    await cluster.ask(client, Metadata, { topics });
     const created = await cluster.ask(client, Metadata, { topics });
     expect(errorsOf(created.topics)).toEqual({ new: 'NONE' });
   });

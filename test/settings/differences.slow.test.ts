@@ -98,7 +98,7 @@ const CASES: Readonly<Record<Forgiven, Case>> = {
     async observe(settings) {
       const node = await WholeNode.start(settings);
       const request = { topics: [{ name: 't' }], allowAutoTopicCreation: true };
-      const next = async () => nameOf((await node.ask(Metadata, 12, request)).topics[0]);
+      const next = async () => nameOf((await node.ask(Metadata, 6, request)).topics[0]);
       return [await next(), await next()];
     },
     usual: ['NONE', 'NONE'],
@@ -152,6 +152,7 @@ const CASES: Readonly<Record<Forgiven, Case>> = {
       };
       if (await isAssigned()) return 'at once';
       await node.world.advance(10_000);
+      await isAssigned();
       return (await isAssigned()) ? 'later' : 'never';
     },
     usual: 'at once',

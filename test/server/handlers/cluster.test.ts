@@ -141,9 +141,9 @@ describe('Metadata', () => {
     expect(await names([], 0)).toEqual(['t']);
   });
 
-  test('a missing topic is created, and the response already contains it', async () => {
+  test('a missing topic is created, and the response to version 6 already contains it', async () => {
     const node = new Node();
-    const { topics } = await metadata(node, byName('new', 'a b'), 9);
+    const { topics } = await metadata(node, byName('new', 'a b'), 6);
     expect(topics).toMatchObject([
       { name: 'new', errorCode: 0, partitions: [{ leaderId: 1 }, { leaderId: 2 }] },
       { name: 'a b', partitions: [] },
@@ -165,7 +165,7 @@ describe('Metadata', () => {
   test('coordinator topics are created with their own settings', async () => {
     const node = new Node();
     const request = byName('__consumer_offsets', '__transaction_state', '__share_group_state');
-    const { topics } = await metadata(node, request, 9);
+    const { topics } = await metadata(node, request, 6);
     for (const [index, count] of [50, 20, 10].entries()) {
       expect(topics[index]).toMatchObject({ errorCode: 0, isInternal: true });
       expect(topics[index]?.partitions.length).toBe(count);

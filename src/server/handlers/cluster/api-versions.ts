@@ -17,6 +17,7 @@ export const apiVersions = serve({
     if (apiVersion >= 5 && (clusterId === null) !== (nodeId === -1)) {
       throw new ApiError(Errors.INVALID_REQUEST, 'cluster id and node id must be sent together');
     }
+    session.apiVersionsVersion = apiVersion;
     if (apiVersion >= 3) {
       if (!SOFTWARE.test(clientSoftwareName) || !SOFTWARE.test(clientSoftwareVersion)) {
         throw new ApiError(Errors.INVALID_REQUEST, 'invalid client software name or version');

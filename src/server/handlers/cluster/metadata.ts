@@ -84,7 +84,8 @@ export const metadata = serve({
     return Promise.resolve(checked)
       .then(() => createMissingTopics(creatable, context, services))
       .then((errors) => {
-        if (services.settings.forgives('new-topic-at-once')) return respondWith(errors);
+        const isAtOnce = isLikeKafkaJs(context) && services.settings.forgives('new-topic-at-once');
+        if (isAtOnce) return respondWith(errors);
         const unknown = creatable.map((name) => [name, Errors.UNKNOWN_TOPIC_OR_PARTITION] as const);
         return respondWith(new Map([...unknown, ...errors]));
       });
@@ -92,6 +93,13 @@ export const metadata = serve({
 });
 
 const NO_ERRORS: TopicCreationErrors = new Map();
+
+/**
+ * Other clients ask again, or use this request to learn whether a topic exists. One of those,
+ * kafka-go, also sends version 6, but after ApiVersions 0. See docs/decisions/new-topics.md.
+ */
+const isLikeKafkaJs = ({ apiVersion, session }: RequestContext): boolean =>
+  apiVersion === 6 && (session.apiVersionsVersion ?? 2) === 2;
 
 const mayCreate = (name: string, session: Session): boolean =>
   session.isAllowedSilently('create', CLUSTER) ||
@@ -182,8 +190,9 @@ function topicByName(
 ): Described {
   const image = services.image();
   const topic = image.topicByName(name);
-  const isHidden = creationError !== undefined && !services.settings.forgives('new-topic-at-once');
-  if (topic !== undefined && !isHidden) return topicResponse(topic, image, context, services);
+  if (topic !== undefined && creationError === undefined) {
+    return topicResponse(topic, image, context, services);
+  }
   const isValid = topicNameError(name) === undefined;
   const missing = isValid ? Errors.UNKNOWN_TOPIC_OR_PARTITION : Errors.INVALID_TOPIC_EXCEPTION;
   const errorCode = creationError ?? missing;
