@@ -3,6 +3,7 @@ import type { NodeId, Offset, TopicPartition } from '../base/ids';
 import { eachInTurns, inTurns, type Steps } from '../base/steps';
 import type { ResponseOf } from '../protocol/api';
 import { AlterShareGroupOffsets } from '../protocol/apis/alter-share-group-offsets';
+import { DeleteShareGroupOffsets } from '../protocol/apis/delete-share-group-offsets';
 import { DescribeShareGroupOffsets } from '../protocol/apis/describe-share-group-offsets';
 import { OffsetFetch } from '../protocol/apis/offset-fetch';
 import { Errors } from '../protocol/errors';
@@ -138,4 +139,32 @@ export async function setOffsets(
   for (const { topicName, partitions } of checked(response, `group ${group}`).responses) {
     for (const one of partitions) checked(one, `partition ${topicName}-${one.partitionIndex}`);
   }
+}
+
+/**
+ * Each partition for which a share group has a state, also those that it has not read yet. A value
+ * is -1 if it is unknown. `offset` is the start offset.
+ */
+export async function sharePartitions(client: ClusterClient, group: string) {
+  const request = { groups: [{ groupId: group, topics: null }] };
+  const { groups } = await client.toCoordinator('group', group, DescribeShareGroupOffsets, request);
+  checkEnabled('share', groups[0]?.errorCode);
+  return checked(groups[0], `group ${group}`).topics.flatMap(({ topicName: topic, partitions }) =>
+    partitions.map((result) => {
+      const { partitionIndex, startOffset, leaderEpoch, lag } = checked(result, `topic ${topic}`);
+      return { topic, partition: partitionIndex, offset: startOffset, leaderEpoch, lag };
+    }),
+  );
+}
+
+/** Returns the error code of each topic. Rejects only if the error concerns the whole group. */
+export async function deleteShareOffsets(
+  client: ClusterClient,
+  group: string,
+  topics: readonly string[],
+) {
+  const request = { groupId: group, topics: topics.map((topicName) => ({ topicName })) };
+  const response = await client.toCoordinator('group', group, DeleteShareGroupOffsets, request);
+  checkEnabled('share', response.errorCode);
+  return checked(response, `group ${group}`).responses;
 }

@@ -49,6 +49,7 @@ export interface Subtopology {
 export interface Tasks {
   readonly active: readonly string[];
   readonly standby: readonly string[];
+  readonly warmup: readonly string[];
 }
 
 export interface Member {
@@ -124,6 +125,14 @@ export async function describeAnyGroup(client: ClusterClient, group: string) {
     group,
     types.filter((one) => one === type),
   );
+}
+
+/** Rejects with the broker's own error if the group does not exist or has another type. */
+export async function describeGroupOfType(client: ClusterClient, group: string, type: GroupType) {
+  const send: Send = (api, body) => client.toCoordinator('group', group, api, body);
+  const [result] = await DESCRIBE[type](send, [group]);
+  checkEnabled(type, result?.errorCode);
+  return checked(result, `group ${group}`).description;
 }
 
 /** As `describeAnyGroup`, but it never makes a broker create `__consumer_offsets`. */
@@ -290,6 +299,7 @@ export const DESCRIBE: Readonly<
           assignment: readBy(member.assignment),
           epoch: member.memberEpoch,
           targetAssignment: readBy(member.targetAssignment),
+          isClassic: member.isClassic,
           processId: member.processId,
           endpoint:
             member.userEndpoint && `${member.userEndpoint.host}:${member.userEndpoint.port}`,
@@ -307,12 +317,16 @@ type TaskAssignment = ResponseOf<
   typeof StreamsGroupDescribe
 >['groups'][number]['members'][number]['assignment'];
 
-function tasksIn({ activeTasks, standbyTasks }: TaskAssignment): Tasks {
+function tasksIn({ activeTasks, standbyTasks, warmupTasks }: TaskAssignment): Tasks {
   const namesOf = (tasks: typeof activeTasks) =>
     sortedBy(tasks, ({ subtopologyId }) => subtopologyId).flatMap(({ subtopologyId, partitions }) =>
       [...partitions].sort((one, other) => one - other).map((one) => `${subtopologyId}_${one}`),
     );
-  return { active: namesOf(activeTasks), standby: namesOf(standbyTasks) };
+  return {
+    active: namesOf(activeTasks),
+    standby: namesOf(standbyTasks),
+    warmup: namesOf(warmupTasks),
+  };
 }
 
 const described = (

@@ -7,6 +7,7 @@ import { ShareFetch } from '../protocol/apis/share-fetch';
 import { ShareGroupHeartbeat } from '../protocol/apis/share-group-heartbeat';
 import { ApiError, Errors } from '../protocol/errors';
 import { fetchedRecords } from '../protocol/records/fetched';
+import type { BatchRecord } from '../protocol/records/record';
 import { NO_BYTES } from '../protocol/schema';
 import {
   type ClusterClient,
@@ -30,6 +31,7 @@ interface Source extends TopicPartition {
 export interface Delivery extends Message, Source {
   /** The first delivery has the count 1. */
   readonly deliveryCount: number;
+  readonly record: BatchRecord;
 }
 
 interface Range extends Source {
@@ -319,7 +321,7 @@ function deliveriesIn(fetched: Fetched, source: Source, gaps: Range[]): Delivery
       const { offset, timestamp, key, value, headers } = record;
       if (offset < firstOffset) continue;
       if (offset > next) gaps.push({ ...source, firstOffset: next, lastOffset: offset - 1 });
-      deliveries.push({ ...source, offset, timestamp, key, value, headers, deliveryCount });
+      deliveries.push({ ...source, offset, timestamp, key, value, headers, deliveryCount, record });
       next = offset + 1;
     }
     if (next <= lastOffset) gaps.push({ ...source, firstOffset: next, lastOffset });

@@ -54,7 +54,7 @@ function checkCommand({ words }: Arguments, supported: string): void {
 }
 
 /** Waits for a broker, or for the active controller. */
-async function reach(args: Arguments, { connect, open, warn }: ToolContext) {
+export async function reach(args: Arguments, { connect, open, warn }: ToolContext) {
   args.forbid('bootstrap-controller', 'bootstrap-server');
   const controllers = args.text('bootstrap-controller');
   if (controllers === undefined) {

@@ -1,168 +1,45 @@
 /** `kafka-console-consumer`: prints the messages of topics. */
 import { randomInt } from 'node:crypto';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { type Received, Subscriber, type SubscriberOptions } from '../admin/subscriber';
-import { errorMessage } from '../base/system-error';
-import { explain } from '../command/connect';
-import { prepareZstd } from '../protocol/records/compression/zstd';
+import { Subscriber, type SubscriberOptions } from '../admin/subscriber';
 import type { Properties } from '../settings/settings';
 import { type Arguments, flag, integerOf, text, UsageError } from './arguments';
-import { CONNECTION_OPTIONS } from './connection';
-import {
-  deprecatedAmong,
-  fileOf,
-  isTrue,
-  pairsOf,
-  type Renamed,
-  warnOfUnused,
-} from './console-options';
-import { ToolError } from './java-errors';
-import { formatterOf } from './message-formatter';
-import type { Tool, ToolContext } from './tool';
+import { isTrue, warnOfUnused } from './console-options';
+import { consumerOptions, consumerProperties, groupOf, printMessages } from './console-reader';
+import type { Tool } from './tool';
 import { wholePattern } from './topic-pattern';
 
-const PROPERTY: Renamed = ['command-property', 'consumer-property'];
-const CONFIG: Renamed = ['command-config', 'consumer.config'];
-const FORMATTER_PROPERTY: Renamed = ['formatter-property', 'property'];
-
+const OLD_CONFIG = 'consumer.config';
 const UNUSED_PROPERTIES = [
   ...['group.protocol', 'group.instance.id', 'partition.assignment.strategy'],
   ...['exclude.internal.topics', 'interceptor.classes'],
 ];
-/** Docker kills a container ten seconds after it has asked it to stop. */
-const CLOSE_MS = 5_000;
-const MAX_TIMER_MS = 2 ** 31 - 1;
 
 export const CONSUMER: Tool = {
   summary: 'prints the messages of topics',
   options: {
-    ...CONNECTION_OPTIONS,
-    topic: text('the topic to read'),
+    ...consumerOptions(OLD_CONFIG),
     include: text('a regular expression for the topics to read', 'whitelist'),
     group: text('the group to join; its offsets are committed'),
     'from-beginning': flag('without a committed offset, start with the first message'),
     partition: text('read only this partition, without a group'),
     offset: text('where to start in that partition: earliest, latest or a number'),
-    'max-messages': text('stop after this many messages'),
-    'timeout-ms': text('stop if no message arrives for this long'),
     'isolation-level': text('read_uncommitted or read_committed'),
-    'formatter-property': text('what to print, such as print.key=true; can be repeated'),
-    'formatter-config': text('a file with such properties'),
-    formatter: text('only DefaultMessageFormatter'),
-    'key-deserializer': text("one of Kafka's classes for strings, UUIDs and whole numbers"),
-    'value-deserializer': text('the same for values'),
     'skip-message-on-error': flag('go on if a deserializer refuses a message'),
-    'command-property': text('a setting of the client, name=value; can be repeated'),
-    property: text('the old name of --formatter-property'),
-    'consumer-property': text('the old name of --command-property'),
-    'consumer.config': text('the old name of --command-config'),
   },
   unsupported: ['enable-systest-events', 'blacklist', 'new-consumer'],
   async run(args, context) {
-    const properties = new Map([
-      ['client.id', 'console-consumer'],
-      ...fileOf(args, ...CONFIG),
-      ...pairsOf(args, PROPERTY),
-      ['bootstrap.servers', args.required('bootstrap-server')],
-    ]);
+    const properties = consumerProperties(args, 'console-consumer', OLD_CONFIG);
     const options = subscriptionOf(args, properties);
-    for (const [current, old] of deprecatedAmong(args, PROPERTY, CONFIG, FORMATTER_PROPERTY)) {
-      await context.print(
-        `Option --${old} is deprecated and will be removed in a future version. ` +
-          `Use --${current} instead.`,
-      );
-    }
     const unused = UNUSED_PROPERTIES.filter((name) => properties.has(name));
     warnOfUnused(unused, context.warn);
-    await prepareZstd();
-    const client = context.open(properties);
-    const told = new Set<string>();
-    const warn = (message: string): void => {
-      if (!told.has(message)) context.warn(`WARN ${message}`);
-      told.add(message);
-    };
-    const report = (error: unknown): Received[] => {
-      const sentence = explain(error, client, { commandConfig: args.among(...CONFIG)[0] });
-      if (sentence === undefined) throw error;
-      context.warn(`ERROR ${sentence}`);
-      return [];
-    };
-    return printMessages(new Subscriber(client, { ...options, warn }), args, context, report);
+    return printMessages(args, context, {
+      properties,
+      oldConfig: OLD_CONFIG,
+      skipsErrors: args.has('skip-message-on-error'),
+      open: (client, warn) => new Subscriber(client, { ...options, warn }),
+    });
   },
 };
-
-/** As in the original, the exit code is 0 after a timeout, and also if the cluster refuses. */
-async function printMessages(
-  subscriber: Subscriber,
-  args: Arguments,
-  { write, isOutputClosed, warn, onStop }: ToolContext,
-  report: (error: unknown) => Received[],
-): Promise<number> {
-  const format = formatOf(args, warn);
-  const [max = -1, timeoutMs = -1] = [args.integer('max-messages'), args.integer('timeout-ms')];
-  const limit = max === -1 ? Number.POSITIVE_INFINITY : max;
-  let [count, exitCode] = [0, 0];
-  onStop((code) => {
-    exitCode = code;
-    subscriber.stop();
-  });
-  const timeOut = (): void => {
-    warn(`ERROR no message has arrived for ${timeoutMs} ms (TimeoutException)`);
-    subscriber.stop();
-  };
-  // Messages that were fetched but not printed must not be committed.
-  let isAllPrinted = true;
-  try {
-    while (count < limit && isAllPrinted) {
-      const timer =
-        timeoutMs < 0 ? undefined : setTimeout(timeOut, Math.min(timeoutMs, MAX_TIMER_MS));
-      const messages = await subscriber.poll(limit - count).catch(report);
-      clearTimeout(timer);
-      if (messages.length === 0) break;
-      isAllPrinted = false;
-      const lines: Buffer[] = [];
-      try {
-        for (const message of messages) lines.push(format(message));
-      } finally {
-        await write(Buffer.concat(lines));
-      }
-      count += lines.length;
-      isAllPrinted = isOutputClosed?.() !== true;
-    }
-  } finally {
-    // A member that does not leave blocks its group until its session ends.
-    const closed = subscriber.close({ commits: isAllPrinted });
-    await Promise.race([closed, sleep(CLOSE_MS, null, { ref: false })]).catch(report);
-  }
-  warn(`Processed a total of ${count} messages`);
-  return exitCode;
-}
-
-function formatOf(args: Arguments, warn: ToolContext['warn']): (message: Received) => Buffer {
-  const formatter = args.text('formatter');
-  if (formatter !== undefined && !formatter.endsWith('.DefaultMessageFormatter')) {
-    throw new UsageError(`ottla does not support the formatter ${formatter}`);
-  }
-  const deserializers = args
-    .among('key-deserializer', 'value-deserializer')
-    .map((name) => [name.replace('-', '.'), args.required(name)] as const);
-  const format = formatterOf(
-    new Map([
-      ...fileOf(args, 'formatter-config'),
-      ...deserializers,
-      ...pairsOf(args, FORMATTER_PROPERTY),
-    ]),
-  );
-  return (message) => {
-    try {
-      return format(message);
-    } catch (error) {
-      if (!(error instanceof ToolError && args.has('skip-message-on-error'))) throw error;
-      warn(`ERROR a message is skipped: ${errorMessage(error)}`);
-      return Buffer.alloc(0);
-    }
-  };
-}
 
 function subscriptionOf(args: Arguments, properties: Properties): Omit<SubscriberOptions, 'warn'> {
   args.forbid('include', 'topic', 'partition');
@@ -190,9 +67,7 @@ function sourceOf(
   properties: Properties,
   start: 'earliest' | 'latest',
 ): SubscriberOptions['source'] {
-  const named = [args.text('group'), properties.get('group.id')];
-  const [group, other] = new Set(named.filter((one) => one !== undefined));
-  if (other !== undefined) throw new UsageError(`--group ${group} contradicts group.id=${other}`);
+  const group = groupOf(args, properties);
   const partition = args.integer('partition');
   if (partition !== undefined) {
     if (group !== undefined) throw new UsageError('--partition cannot be used with a group');

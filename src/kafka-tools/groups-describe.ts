@@ -3,15 +3,11 @@ import { type ClusterClient, partitionName, ResponseError } from '../admin/clust
 import { describeAnyGroup, type GroupDescription, type Member } from '../admin/groups';
 import { lagOf } from '../admin/lag';
 import { committedOffsets } from '../admin/offsets';
-import { topicsWithPartitions } from '../admin/partitions';
-import type { TopicPartition } from '../base/ids';
 import { Errors } from '../protocol/errors';
 import type { Arguments } from './arguments';
-import { type Column, columns, consumerGroup } from './groups-shared';
+import { assignmentText, columns, consumerGroup, GROWING, hostOf, when } from './groups-shared';
 import { byCodeUnits } from './java-order';
 import type { ToolContext } from './tool';
-
-const GROWING = { least: 15 };
 
 export async function describeGroups(
   client: ClusterClient,
@@ -115,10 +111,3 @@ async function stateTable(found: GroupDescription, isVerbose: boolean, client: C
     ],
   );
 }
-
-const when = <Row>(isShown: boolean, ...some: Column<Row>[]) => (isShown ? some : []);
-
-const hostOf = ({ host }: Member): string => `/${host}`;
-
-const assignmentText = (partitions: readonly TopicPartition[] = []): string | null =>
-  topicsWithPartitions(partitions).sort().join(';') || null;

@@ -1,7 +1,9 @@
-/** `kafka-consumer-groups --reset-offsets`. */
+/** `--reset-offsets` of the tools for groups. */
 import { readFileSync } from 'node:fs';
 import { type ClusterClient, NotFoundError, partitionName } from '../admin/cluster-client';
-import { commitOffsets, planOffsets } from '../admin/offsets';
+import { setOffsets, sharePartitions } from '../admin/group-offsets';
+import { describeGroupOfType } from '../admin/groups';
+import { committedOffsets, planOffsets } from '../admin/offsets';
 import { type PartitionState, type Position, partitionsOf } from '../admin/partitions';
 import { groupBy } from '../base/group-by';
 import { isoDurationMs } from '../base/iso-duration';
@@ -9,8 +11,8 @@ import { errorMessage } from '../base/system-error';
 import { topicSelections } from '../command/values';
 import { ApiError, Errors } from '../protocol/errors';
 import { type Arguments, flag, integerOf, text, UsageError } from './arguments';
-import { columns, consumerGroup, errorLine, type GroupAction } from './groups-shared';
-import { ToolError } from './java-errors';
+import { columns, errorLine, GROWING, type Kind } from './groups-shared';
+import { javaMessage, ToolError } from './java-errors';
 import { inHashOrder, partitionHash } from './java-order';
 import type { ToolContext } from './tool';
 
@@ -19,89 +21,126 @@ const TARGETS = {
   'to-latest': flag('to the end'),
   'to-current': flag('to the committed offset, or else to the end'),
   'to-offset': text('to this offset'),
-  'shift-by': text('by this distance, which can be negative'),
   'to-datetime': text('to a time, by default in UTC: 2026-01-31T12:00:00.000'),
-  'by-duration': text('to a time so long ago: P1DT2H30M'),
   'from-file': text('to the offsets in a file that --export wrote'),
 };
 
+/** `kafka-share-groups` does not have these. */
+export const RELATIVE_TARGETS = {
+  'shift-by': text('by this distance, which can be negative'),
+  'by-duration': text('to a time so long ago: P1DT2H30M'),
+};
+
+export const ALL_TOPICS_OPTION = flag('all partitions in which the group has an offset');
+
 export const RESET_OPTIONS = {
   'reset-offsets': flag('change the offsets of groups that have no members'),
-  'all-topics': flag('instead of --topic: all partitions in which the group has an offset'),
-  ...TARGETS,
-  'dry-run': flag('only show the new offsets, which is the default'),
+  'dry-run': flag('only show the new offsets'),
   execute: flag('commit the new offsets'),
   export: flag('print the new offsets as CSV'),
+  ...TARGETS,
 };
 
 type Plan = Awaited<ReturnType<typeof planOffsets>>;
 type Planner = (client: ClusterClient, group: string) => Promise<Plan>;
+export type ResetRow = Plan[number] & { readonly group: string };
 
-export function resetOf(args: Arguments, { print, warn }: ToolContext): GroupAction {
+/**
+ * Checks the options. The function returns the new offsets of a group without members, and commits
+ * them only with `--execute`.
+ */
+export function resetterOf(kind: Kind, args: Arguments, print: ToolContext['print']) {
   args.forbid('dry-run', 'execute');
-  const targets = Object.keys(TARGETS);
+  if (kind !== 'consumer') args.needs('reset-offsets', 'dry-run', 'execute');
+  const targets = Object.keys({ ...TARGETS, ...(kind !== 'share' && RELATIVE_TARGETS) });
   if (args.among(...targets).length !== 1) {
     throw new UsageError(`--reset-offsets needs exactly one of --${targets.join(', --')}`);
   }
-  const isOneGroup = args.all('group').length === 1;
-  const planOf = args.has('from-file') ? filePlanner(args, print) : positionPlanner(args, print);
-  if (args.among('dry-run', 'execute').length === 0) {
-    warn('This is a preview. Add --execute to commit the offsets.');
-  }
-  return async (client, groups) => {
-    const rows: (Plan[0] & { group: string })[] = [];
-    for (const group of groups) {
-      const { state = 'Empty' } = (await consumerGroup(client, group)) ?? {};
-      if (state !== 'Empty') {
-        const rule = `Assignments can only be reset if the group '${group}' is inactive`;
-        await print(errorLine(`${rule}, but the current state is ${state}.`));
-        continue;
-      }
-      const plan = inHashOrder(await planOf(client, group), partitionHash);
-      if (args.has('execute') && plan.length > 0) {
-        await commit(client, group, plan);
-      }
-      for (const one of plan) rows.push({ group, ...one });
-    }
-    if (args.has('export')) {
-      const lines = rows.map(({ group, topic, partition, newOffset }) =>
-        [...(isOneGroup ? [] : [csvField(group)]), csvField(topic), partition, newOffset].join(),
-      );
-      return print(...lines, '');
-    }
-    if (groups.length === 0) return print('');
-    const table = columns(rows, [
-      ['GROUP', Math.max(15, ...groups.map(({ length }) => length)), ({ group }) => group],
-      ['TOPIC', { least: 15 }, ({ topic }) => topic],
-      ['PARTITION', 10, ({ partition }) => partition],
-      ['NEW-OFFSET', 0, ({ newOffset }) => newOffset],
-    ]);
-    await print('', ...table);
+  const planOf = args.has('from-file')
+    ? filePlanner(args, print)
+    : positionPlanner(kind, args, print);
+  return async (client: ClusterClient, group: string): Promise<ResetRow[]> => {
+    const plan = inHashOrder(await planOf(client, group), partitionHash);
+    if (args.has('execute') && plan.length > 0) await commit(client, kind, group, plan);
+    return plan.map((row) => ({ group, ...row }));
   };
 }
 
-/** As in the original, a share group, or a streams group with members, only shows up here. */
-async function commit(client: ClusterClient, group: string, plan: Readonly<Plan>): Promise<void> {
+export const activeGroupLine = (group: string, state: string): string =>
+  errorLine(
+    `Assignments can only be reset if the group '${group}' is inactive, ` +
+      `but the current state is ${state}.`,
+  );
+
+/** The lines for `--export`. */
+export function csvOf(rows: readonly ResetRow[], args: Arguments): string[] {
+  const isOneGroup = args.all('group').length === 1;
+  const lines = rows.map(({ group, topic, partition, newOffset }) =>
+    [...(isOneGroup ? [] : [csvField(group)]), csvField(topic), partition, newOffset].join(),
+  );
+  return [...lines, ''];
+}
+
+/** The lines without `--export`. Only the table of streams groups has fixed widths. */
+export function resetTable(rows: readonly ResetRow[], groups: readonly string[], isFixed = false) {
+  if (groups.length === 0) return [''];
+  const widest = groups.reduce((width, { length }) => Math.max(width, length), 15);
+  const table = columns(rows, [
+    ['GROUP', isFixed ? 30 : widest, ({ group }) => group],
+    ['TOPIC', isFixed ? 30 : GROWING, ({ topic }) => topic],
+    ['PARTITION', 10, ({ partition }) => partition],
+    ['NEW-OFFSET', isFixed ? 15 : 0, ({ newOffset }) => newOffset],
+  ]);
+  return ['', ...table];
+}
+
+/** The committed offsets of a streams group without those in its repartition topics. */
+export async function inputOffsets(client: ClusterClient, group: string) {
+  const { topology } = await describeGroupOfType(client, group, 'streams');
+  const inputs = new Set(topology?.subtopologies.flatMap(({ sources }) => sources));
+  const offsets = await committedOffsets(client, group);
+  return new Map([...offsets].filter(([, { topic }]) => inputs.has(topic)));
+}
+
+/** As in the originals, a group of another kind only shows up here. */
+async function commit(client: ClusterClient, type: Kind, group: string, plan: Readonly<Plan>) {
   try {
-    await client.retry(() => commitOffsets(client, group, plan));
+    await client.retry(() => setOffsets(client, { group, type }, plan));
   } catch (error) {
-    const codes: number[] = [Errors.GROUP_ID_NOT_FOUND, Errors.UNKNOWN_MEMBER_ID];
-    if (!(error instanceof ApiError && codes.includes(error.code))) throw error;
+    if (!(error instanceof ApiError)) throw error;
     const names = plan.map(partitionName).join(', ');
-    throw new ToolError(`Failed altering group offsets for the following partitions: [${names}]`);
+    const message = `Failed altering group offsets for the following partitions: [${names}]`;
+    if (type === 'share') throw new ToolError(`${javaMessage(error, '')} ${message}`);
+    const codes: number[] = [Errors.GROUP_ID_NOT_FOUND, Errors.UNKNOWN_MEMBER_ID];
+    throw codes.includes(error.code) ? new ToolError(message) : error;
   }
 }
 
-function positionPlanner(args: Arguments, print: ToolContext['print']): Planner {
-  args.needs('reset-offsets', 'topic', 'all-topics');
+function positionPlanner(kind: Kind, args: Arguments, print: ToolContext['print']): Planner {
+  const [some, all] =
+    kind === 'streams' ? ['input-topic', 'all-input-topics'] : ['topic', 'all-topics'];
+  args.needs('reset-offsets', some, all);
   const position = positionOf(args);
-  const selections = args.has('all-topics') ? undefined : topicSelections(args.all('topic'));
+  const selections = args.has(all) ? undefined : topicSelections(args.all(some));
+  const currentOf = async (client: ClusterClient, group: string) => {
+    if (args.has('all-input-topics')) return inputOffsets(client, group);
+    if (kind !== 'share') return committedOffsets(client, group);
+    return new Map((await sharePartitions(client, group)).map((row) => [partitionName(row), row]));
+  };
   return async (client, group) => {
-    const plan = await client.retry(async () =>
-      planOffsets(client, group, position, selections && (await selected(client, selections))),
-    );
+    const plan = await client.retry(async () => {
+      const partitions = selections && (await selected(client, selections));
+      return planOffsets(client, group, position, partitions, await currentOf(client, group));
+    });
+    if (kind === 'streams' && plan.some(({ committed }) => committed === null)) {
+      await print(errorLine(`One or more topics are not part of the group '${group}'.`));
+      return [];
+    }
     if (args.has('to-current')) {
-      return plan.map((one) => ({ ...one, newOffset: one.committed ?? one.newOffset }));
+      // A share group has -1 in a partition that it has not read yet.
+      return plan.map((row) =>
+        row.committed === null || row.committed < 0 ? row : { ...row, newOffset: row.committed },
+      );
     }
     for (const one of inHashOrder(plan, partitionHash)) {
       if (position.kind === 'relative' && one.committed === null) {
@@ -161,7 +200,13 @@ function filePlanner(args: Arguments, print: ToolContext['print']): Planner {
     for (const some of groupBy(own, ({ topic }) => topic).values()) {
       const values = Object.fromEntries(some.map(({ only, offset }) => [only, offset]));
       const plan = async () =>
-        planOffsets(client, group, { kind: 'offsets', values }, await selected(client, some));
+        planOffsets(
+          client,
+          group,
+          { kind: 'offsets', values },
+          await selected(client, some),
+          new Map(),
+        );
       plans.push(await client.retry(plan));
     }
     return plans.flat();

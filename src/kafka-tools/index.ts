@@ -8,6 +8,11 @@ export const KAFKA_TOOLS: Readonly<Record<string, () => Tool>> = {
   'kafka-acls': () => (require('./acls') as typeof import('./acls')).ACLS,
   'kafka-configs': () => (require('./configs') as typeof import('./configs')).CONFIGS,
   'kafka-consumer-groups': () => (require('./groups') as typeof import('./groups')).GROUPS,
+  'kafka-share-groups': () =>
+    (require('./share-groups') as typeof import('./share-groups')).SHARE_GROUPS,
+  'kafka-streams-groups': () =>
+    (require('./streams-groups') as typeof import('./streams-groups')).STREAMS_GROUPS,
+  'kafka-features': () => (require('./features') as typeof import('./features')).FEATURE_TOOL,
   'kafka-storage': () => (require('./storage') as typeof import('./storage')).STORAGE,
   'kafka-cluster': () => (require('./cluster') as typeof import('./cluster')).CLUSTER,
   'kafka-topics': () => (require('./topics') as typeof import('./topics')).TOPICS,
@@ -17,6 +22,9 @@ export const KAFKA_TOOLS: Readonly<Record<string, () => Tool>> = {
     (require('./console-producer') as typeof import('./console-producer')).PRODUCER,
   'kafka-console-consumer': () =>
     (require('./console-consumer') as typeof import('./console-consumer')).CONSUMER,
+  'kafka-console-share-consumer': () =>
+    (require('./console-share-consumer') as typeof import('./console-share-consumer'))
+      .SHARE_CONSUMER,
   'kafka-get-offsets': () =>
     (require('./get-offsets') as typeof import('./get-offsets')).GET_OFFSETS,
   'kafka-metadata-quorum': () => (require('./cluster') as typeof import('./cluster')).QUORUM,

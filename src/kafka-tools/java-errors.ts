@@ -24,6 +24,12 @@ const DEFAULT_MESSAGES: Readonly<Record<number, string>> = {
   [Errors.TOPIC_DELETION_DISABLED]: 'Topic deletion is disabled.',
 };
 
+/** The error in a part of a response, if it has one. */
+export function errorIn(part: { errorCode: number; errorMessage?: string | null } | undefined) {
+  if (part === undefined || part.errorCode === Errors.NONE) return undefined;
+  return new ResponseError(part.errorCode, 'the cluster', part.errorMessage || undefined);
+}
+
 /** What `getMessage()` of the exception returns. `call` is the method of Java's `Admin`. */
 export function javaMessage(error: unknown, call: string): string {
   if (error instanceof ResponseError) {

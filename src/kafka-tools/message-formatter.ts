@@ -5,6 +5,9 @@ import { UsageError } from './arguments';
 import { isTrue } from './console-options';
 import { ToolError } from './java-errors';
 
+/** Only share groups count deliveries. */
+export type Printed = Received & { readonly deliveryCount?: number };
+
 type Part = Buffer | string;
 type Deserializer = (bytes: Buffer) => Part;
 
@@ -25,19 +28,19 @@ const DESERIALIZERS = new Map<string, Deserializer>([
 ]);
 
 /** Throws a UsageError. The function throws a ToolError if a deserializer refuses the message. */
-export function formatterOf(properties: Properties): (message: Received) => Buffer {
+export function formatterOf(properties: Properties): (message: Printed) => Buffer {
   const [key, value, header] = [
     deserializerOf(properties, 'key.deserializer'),
     deserializerOf(properties, 'value.deserializer'),
     deserializerOf(properties, 'headers.deserializer'),
   ];
   const betweenHeaders = properties.get('headers.separator') ?? ',';
-  const all: Readonly<Record<string, (message: Received) => Part[]>> = {
+  const all: Readonly<Record<string, (message: Printed) => Part[]>> = {
     timestamp: ({ record }) => [`${record.timestampType}:${record.exactTimestamp}`],
     partition: ({ partition }) => [`Partition:${partition}`],
     offset: ({ record }) => [`Offset:${record.offset}`],
-    // Only share groups count deliveries, and the original does not pass the epoch on.
-    delivery: () => ['Delivery:NOT_PRESENT'],
+    delivery: ({ deliveryCount }) => [`Delivery:${deliveryCount ?? 'NOT_PRESENT'}`],
+    // The originals do not pass the epoch on.
     epoch: () => ['Epoch:NOT_PRESENT'],
     headers({ record }) {
       const parts = record.headers.flatMap((one) => [

@@ -10,8 +10,12 @@ const TOOLS_BY_CLASS = new Map([
   ['ConfigCommand', 'kafka-configs'],
   ['ConsoleConsumer', 'kafka-console-consumer'],
   ['ConsoleProducer', 'kafka-console-producer'],
+  ['ConsoleShareConsumer', 'kafka-console-share-consumer'],
   ['ConsumerGroupCommand', 'kafka-consumer-groups'],
+  ['FeatureCommand', 'kafka-features'],
   ['GetOffsetShell', 'kafka-get-offsets'],
+  ['ShareGroupCommand', 'kafka-share-groups'],
+  ['StreamsGroupCommand', 'kafka-streams-groups'],
   ['TopicCommand', 'kafka-topics'],
 ]);
 

@@ -69,6 +69,10 @@ export const FEATURES: readonly Feature[] = [
   { name: STREAMS_VERSION, bootstrapFrom: [29], requires: [0] },
 ];
 
+/** The level that a new cluster with this `metadata.version` has in Kafka. */
+export const defaultLevel = ({ bootstrapFrom }: Feature, metadataVersion: number): number =>
+  bootstrapFrom.filter((level) => level <= metadataVersion).length;
+
 /**
  * The feature levels that ottla fully supports. Nodes register them and return them in ApiVersions.
  * Add a level only when everything it promises works.

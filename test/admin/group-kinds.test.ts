@@ -40,6 +40,7 @@ test('a member of a streams group has the partitions that its active tasks read'
   const tasks = (subtopologyId: string) => ({
     activeTasks: [{ subtopologyId, partitions: [2] }],
     standbyTasks: [{ subtopologyId, partitions: [10, 9] }],
+    warmupTasks: [{ subtopologyId, partitions: [3] }],
   });
   const members = [{ ...MEMBER, assignment: tasks('0'), targetAssignment: tasks('1') }];
   const client = await clientOf({
@@ -51,7 +52,7 @@ test('a member of a streams group has the partitions that its active tasks read'
     members: [
       {
         host: '127.0.0.1',
-        tasks: { active: ['0_2'], standby: ['0_9', '0_10'] },
+        tasks: { active: ['0_2'], standby: ['0_9', '0_10'], warmup: ['0_3'] },
         assignment: [{ topic: 'in', partition: 2 }],
         targetAssignment: [{ topic: 'by-key', partition: 2 }],
       },

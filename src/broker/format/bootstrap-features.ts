@@ -1,6 +1,7 @@
 /** The feature levels of a new cluster, from `--release-version` and `--feature`. */
 import { OperatorError } from '../../base/operator-error';
 import {
+  defaultLevel,
   FEATURES,
   KRAFT_VERSION,
   LATEST_METADATA_VERSION,
@@ -38,13 +39,14 @@ export function bootstrapFeatures(choice: FeatureChoice): BootstrapFeatures {
     }
   }
   const levels = new Map<string, number>();
-  for (const { name, bootstrapFrom } of FEATURES) {
+  for (const feature of FEATURES) {
+    const { name } = feature;
     const range = SUPPORTED_FEATURES.get(name);
     if (range === undefined) continue;
     const usual =
       name === KRAFT_VERSION
         ? Number(choice.isDynamic)
-        : bootstrapFrom.filter((level) => level <= metadataVersion.level).length;
+        : defaultLevel(feature, metadataVersion.level);
     const level = choice.features.get(name) ?? Math.min(usual, range.max);
     checkLevel(name, level, metadataVersion, choice.isDynamic);
     levels.set(name, level);

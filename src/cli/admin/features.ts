@@ -1,5 +1,6 @@
 /** `ottla features`: enables what an older data folder lacks, for example share groups. */
-import { listFeatures, upgradeFeatures } from '../../admin/features';
+import { checked } from '../../admin/cluster-client';
+import { describeFeatures, updateFeatures } from '../../admin/features';
 import { settingsOf, wholeNumber } from '../../command/values';
 import { type AdminCommand, table } from './command';
 
@@ -9,8 +10,9 @@ const list: AdminCommand<object> = {
   usage: 'list',
   describe: 'list the features and their levels; 0 means disabled',
   async run(_args, { client, print }) {
-    const features = await client.retry(() => listFeatures(client));
-    await print(features, table(features, ['feature', 'level', 'maxLevel']));
+    const { features } = await client.retry(() => describeFeatures(client));
+    const rows = features.map(({ feature, level, maxLevel }) => ({ feature, level, maxLevel }));
+    await print(rows, table(rows, ['feature', 'level', 'maxLevel']));
   },
 };
 
@@ -20,10 +22,11 @@ const upgrade: AdminCommand<{ levels: string[] }> = {
   async run(args, { client, print }) {
     const given = [...settingsOf(args.levels, 'features upgrade')];
     const levels = new Map(given.map(([name, text]) => [name, wholeNumber(name, text, MAX_LEVEL)]));
-    const before = await client.retry(() => listFeatures(client));
-    await client.retry(() => upgradeFeatures(client, levels));
+    const before = await client.retry(() => describeFeatures(client));
+    const results = await client.retry(() => updateFeatures(client, levels));
+    for (const result of results) checked(result, `feature ${result.feature}`);
     // ottla accepts an upgrade to some lower levels, and keeps the higher one.
-    for (const { feature, level } of before) {
+    for (const { feature, level } of before.features) {
       if (level > (levels.get(feature) ?? level)) levels.set(feature, level);
     }
     const lines = [...levels].map(([name, level]) => `${name} has level ${level}.`);
