@@ -14,10 +14,14 @@ const CLASSES: Readonly<Record<string, string>> = {
   'kafka-configs': 'org.apache.kafka.tools.ConfigCommand',
   'kafka-console-consumer': 'org.apache.kafka.tools.consumer.ConsoleConsumer',
   'kafka-console-producer': 'org.apache.kafka.tools.ConsoleProducer',
+  'kafka-console-share-consumer': 'org.apache.kafka.tools.consumer.ConsoleShareConsumer',
   'kafka-consumer-groups': 'org.apache.kafka.tools.consumer.group.ConsumerGroupCommand',
+  'kafka-features': 'org.apache.kafka.tools.FeatureCommand',
   'kafka-get-offsets': 'org.apache.kafka.tools.GetOffsetShell',
   'kafka-metadata-quorum': 'org.apache.kafka.tools.MetadataQuorumCommand',
+  'kafka-share-groups': 'org.apache.kafka.tools.consumer.group.ShareGroupCommand',
   'kafka-storage': 'kafka.tools.StorageTool',
+  'kafka-streams-groups': 'org.apache.kafka.tools.streams.StreamsGroupCommand',
   'kafka-topics': 'org.apache.kafka.tools.TopicCommand',
 };
 
@@ -53,6 +57,11 @@ export interface Row {
 
 export const given = (line: string, input = ''): Row => ({ line, input, isGiven: true });
 export const fails = (line: string, input = ''): Row => ({ line, input, exitCode: 1 });
+/** As `fails`. In ToolRunner.java, the original catches its own exit, and reports it. */
+export const exitsLate = (line: string): Row => ({
+  ...fails(line),
+  varies: /^(\n.*due to null\n)?/g,
+});
 
 /** They have the same length, so that the columns of tables have the same width. */
 const WHO = { kafka: 'apache', ottla: 'little' } as const;

@@ -4,7 +4,7 @@ import { clientOf } from '../../src/command/connect';
 import { ConsumerGroupHeartbeat, JoinGroup, SyncGroup } from '../../src/protocol/apis';
 import { encodeAssignment, encodeSubscription } from '../../src/protocol/consumer-protocol';
 import type { LocalCluster } from '../support/local-cluster';
-import { fails, given, type Scenario } from './compare';
+import { exitsLate, fails, given, type Scenario } from './compare';
 
 const G = 'kafka-consumer-groups $B';
 const RESET = `${G} --reset-offsets --group $WHO`;
@@ -56,9 +56,8 @@ export const GROUPS: readonly Scenario[] = [
       `${G} --delete --group $WHO`,
       `${G} --delete --group $WHO`,
       `${G} --describe --group $WHO`,
-      // In ToolRunner.java, the original catches its own exit here, and reports it.
-      { ...fails(`${RESET} --to-earliest`), varies: /^(\n.*due to null\n)?/g },
-      { ...fails(`${RESET} --all-topics`), varies: /^(\n.*due to null\n)?/g },
+      exitsLate(`${RESET} --to-earliest`),
+      exitsLate(`${RESET} --all-topics`),
       fails(`${RESET} --all-topics --to-latest --execute --dry-run`),
       fails(`${G} --describe`),
       fails(`${G} --list --state sleepy`),

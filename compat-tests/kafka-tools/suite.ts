@@ -6,17 +6,18 @@ import { compare } from './compare';
 import { CONFIGS } from './configs';
 import { CONSOLE } from './console';
 import { GROUPS } from './groups';
+import { SHARE_AND_STREAMS } from './share-and-streams';
 import { STORAGE } from './storage';
 import { TOPICS } from './topics';
 
 const SCENARIOS = [
-  // One file for each tool.
   ...TOPICS,
   ...GROUPS,
   ...CONFIGS,
   ...ACLS,
   ...STORAGE,
   ...CONSOLE,
+  SHARE_AND_STREAMS,
 ];
 
 export const suite: OwnBrokersSuite = {
