@@ -45,7 +45,8 @@ USER 1000
 WORKDIR /home/appuser
 EXPOSE 9092 8080
 # A health check in a compose file inherits every option that it does not set. So the timeout
-# stays at Docker's default, and the start period makes up for the short interval.
-HEALTHCHECK --interval=1s --start-period=120s CMD ["/usr/lib/ottla/image/scripts/health"]
+# stays at Docker's default, and the start period makes up for the short interval. The
+# script itself makes the checks rare, because engines before Docker 25 refuse --start-interval.
+HEALTHCHECK --interval=1s --start-period=120s CMD ["/usr/lib/ottla/image/scripts/health", "--watch"]
 # There is no ENTRYPOINT, because the `command` of a compose file must run as it is.
 CMD ["/etc/confluent/docker/run"]

@@ -44,6 +44,11 @@ const START_COMMANDS = [
 const HEALTH = '/usr/lib/ottla/image/scripts/health';
 
 const health = (container: Container): Promise<string> => container.sh(`${HEALTH}; echo $?`);
+const untilWatching = (container: Container): Promise<void> =>
+  container.until(
+    'a check that watches the node',
+    async () => (await container.sh('cat $OTTLA_READY_FILE.checked || true')) === 'watching',
+  );
 
 export const cases: readonly ImageCase[] = [
   {
@@ -215,6 +220,29 @@ export const cases: readonly ImageCase[] = [
       await kafka.untilHealth();
       await kafka.sh('kill -9 $(cat $OTTLA_READY_FILE)');
       await kafka.untilHealth('unhealthy');
+    },
+  },
+  {
+    name: 'the health check becomes rare after the start, and fails while the node hangs',
+    async run(docker) {
+      const kafka = await docker.start();
+      await untilWatching(kafka);
+      strictEqual(await kafka.inspect('{{.State.Health.Status}}'), 'healthy');
+      // The old time saves the wait for it.
+      await kafka.sh('kill -STOP $(cat $OTTLA_READY_FILE); touch -d -1min $OTTLA_READY_FILE');
+      strictEqual(await health(kafka), 'The node does not respond.\n1');
+      await kafka.sh('kill -CONT $(cat $OTTLA_READY_FILE)');
+      strictEqual(await health(kafka), '0');
+    },
+  },
+  {
+    name: 'a container stays healthy if the timeout of its health check is short',
+    async run(docker) {
+      const kafka = await docker.start(['--health-timeout=3s']);
+      await untilWatching(kafka);
+      const results = () => kafka.inspect('{{range .State.Health.Log}}{{.ExitCode}} {{end}}');
+      await kafka.until('checks that pass again', async () => /-1 0 0/.test(await results()));
+      strictEqual(await kafka.inspect('{{.State.Health.Status}}'), 'healthy');
     },
   },
   {

@@ -2,13 +2,15 @@
  * `ottla container [FILE.properties] [--override key=value …]`: runs the node of a container. The
  * start scripts of all images end in this command. `--write FILE` only writes the settings.
  */
-import { rmSync, writeFileSync } from 'node:fs';
+
+import { rmSync } from 'node:fs';
 import { hostname } from 'node:os';
 import type { KafkaNode } from '../broker/node';
 import { type StartNodeOptions, startNode } from '../broker/start-node';
 import { workerFile } from '../broker/worker-file';
 import { ExitError, printLine, USAGE } from '../command/output';
 import { readProperties, writeProperties } from '../command/properties-file';
+import { writeReadyFile } from '../command/ready-file';
 import { exitOnFailure, stopOnSignals } from '../command/signals';
 import { settingsOf } from '../command/values';
 import { hasOtherNodes } from '../plan/lists';
@@ -86,8 +88,7 @@ export async function containerCommand(
   );
   exitOnFailure(running);
   printLine([...httpLogLines(port), ...readyLines(running.node, running.properties)].join('\n'));
-  // With the id of the process, the health check notices when the node is gone.
-  if (readyFile) writeFileSync(readyFile, `${process.pid}\n`);
+  if (readyFile) writeReadyFile(readyFile);
   signals.nodeRuns(running);
 }
 

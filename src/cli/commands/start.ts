@@ -1,6 +1,6 @@
 /** `ottla start`: runs one node until a signal stops it. */
 
-import { existsSync, writeFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { warnOfUnknownHosts } from '../../broker/advertised-hosts';
 import { logFolders } from '../../broker/format/log-folders';
 import type { KafkaNode } from '../../broker/node';
@@ -14,6 +14,7 @@ import {
   warnIfClosed,
 } from '../../command/http-port';
 import { printLine } from '../../command/output';
+import { writeReadyFile } from '../../command/ready-file';
 import { exitOnFailure, type Signals, stopAtEof, stopOnSignals } from '../../command/signals';
 import type { HttpPort } from '../../http-port/port';
 import { holdingProcess } from '../../platform/keep-alive';
@@ -39,7 +40,7 @@ export async function startCommand(options: StartOptions): Promise<void> {
   await runNodes(options);
   // For the health check of the image. If the container has a node already, that one counts.
   const { OTTLA_READY_FILE: readyFile } = process.env;
-  if (readyFile && !existsSync(readyFile)) writeFileSync(readyFile, `${process.pid}\n`);
+  if (readyFile && !existsSync(readyFile)) writeReadyFile(readyFile);
 }
 
 async function runNodes(options: StartOptions): Promise<void> {

@@ -1,6 +1,7 @@
 /** Runs the stand-in for ZooKeeper as this process. */
-import { writeFileSync } from 'node:fs';
+
 import { printLine } from '../../command/output';
+import { writeReadyFile } from '../../command/ready-file';
 import { exitOnFailure, stopOnSignals } from '../../command/signals';
 import { nodePlatform } from '../../platform/node';
 import { logLine } from '../log-lines';
@@ -33,6 +34,6 @@ export async function standInCommand(variables: NodeJS.ProcessEnv, file?: string
   const event = `binding to port 0.0.0.0/0.0.0.0:${role.clientPort}`;
   printLine(logLine('info', `${event}: ottla is the controller in the place of ZooKeeper`));
   const { OTTLA_READY_FILE: readyFile } = variables;
-  if (readyFile && !isNextToBroker) writeFileSync(readyFile, `${process.pid}\n`);
+  if (readyFile && !isNextToBroker) writeReadyFile(readyFile);
   signals.nodeRuns(standIn);
 }
