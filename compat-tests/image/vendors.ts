@@ -74,6 +74,19 @@ export const cases: readonly ImageCase[] = [
     },
   },
   {
+    name: 'cp-kafka starts with a stray variable of bitnami/kafka and a misspelt one for SASL',
+    async run(docker) {
+      const { start, use } = await broker(docker, {
+        KAFKA_ADVERTISED_LISTENERS: `PLAINTEXT://${HOST}:9093`,
+        KAFKA_GROUP_INITIAL_REBALANCE_DELAY_MS: '0',
+        ALLOW_PLAINTEXT_LISTENER: 'yes',
+        KAFKA_SSL_ENABLED_MECHANISMS: 'PLAIN',
+      });
+      match(await (await start()).logs(), /WARN .*KAFKA_SSL_ENABLED_MECHANISMS/);
+      deepStrictEqual(await use(9093, {}), ['a']);
+    },
+  },
+  {
     name: 'apache/kafka reads a mounted file, and a volume of root is an error with the fix',
     async run(docker) {
       const config = docker.folder({
