@@ -1,5 +1,5 @@
 /** What the image promises, whatever it replaces. */
-import { deepStrictEqual, match, notStrictEqual, ok, strictEqual } from 'node:assert';
+import { deepStrictEqual, match, ok, strictEqual } from 'node:assert';
 import { chmodSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { freePort } from '../support/free-port';
@@ -21,14 +21,6 @@ vm.Script = class extends vm.Script {
     console.error(args[1].filename, this.cachedDataRejected === false ? 'cached' : 'compiled');
   }
 };`;
-const DATA_FOLDERS = [
-  '/var/lib/kafka/data',
-  '/var/lib/kafka',
-  '/bitnami',
-  '/bitnami/kafka',
-  '/kafka',
-  '/tmp/kraft-combined-logs',
-];
 const START_COMMANDS = [
   '/etc/kafka/docker/run KAFKA_NODE_ID=7',
   '/__cacert_entrypoint.sh /etc/kafka/docker/run',
@@ -123,23 +115,6 @@ export const cases: readonly ImageCase[] = [
       match(await kafka.logs(), /command\.js cached/);
       const printed = await kafka.sh('kafka-topics --bootstrap-server localhost:9092 --list 2>&1');
       match(printed, /command\.js cached\n.*command\.cli-kafka-tools\.js cached/);
-    },
-  },
-  {
-    name: 'any user can keep data in a volume on the folder of any image, with a read-only root',
-    async run(docker) {
-      const users = ['12345', '12345:12345', '1001', 'root'];
-      for (const [index, folder] of DATA_FOLDERS.entries()) {
-        const kafka = await docker.start([
-          `--user=${users[index % users.length]}`,
-          `--volume=${await docker.create('volume')}:${folder}`,
-          '--read-only',
-        ]);
-        await kafka.untilLog(/Kafka Server started/);
-        await kafka.sh(HEALTH);
-        notStrictEqual(await kafka.sh(`find ${folder} -name meta.properties`), '');
-        await docker.run('kill', kafka.id);
-      }
     },
   },
   {

@@ -10,6 +10,7 @@ import { Docker, type ImageCase } from './support/docker';
 import { type Engine, findEngine } from './support/engine';
 import { cases as testcontainers } from './testcontainers';
 import { cases as vendors } from './vendors';
+import { cases as volumes } from './volumes';
 
 const CASES: readonly ImageCase[] = [
   // One line for each file.
@@ -19,6 +20,7 @@ const CASES: readonly ImageCase[] = [
   ...redpanda,
   ...clusters,
   ...vendors,
+  ...volumes,
   ...testcontainers,
 ];
 

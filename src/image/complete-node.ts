@@ -9,11 +9,10 @@ import { nodeDisk } from '../platform/node-disk';
 import type { Logger } from '../platform/platform';
 import type { Properties } from '../settings/settings';
 import { readMetaProperties } from '../storage/folder/meta-properties';
-import { checkDataFolders, dataFolder, mountPoints } from './data-folder';
+import { checkDataFolders, dataFolder, inVolumeOfUser } from './data-folder';
+import { readMounts } from './volumes';
 
 export interface Surroundings {
-  /** The paths at which volumes are mounted. By default, those of this process. */
-  readonly mounts?: readonly string[];
   /** Whether the settings were those of a broker with ZooKeeper. */
   readonly hadZooKeeper?: boolean;
 }
@@ -32,11 +31,14 @@ export const OF_INTERNAL_TOPICS = [
 export async function completeNode(
   given: Properties,
   log: Logger,
-  { mounts, hadZooKeeper = false }: Surroundings = {},
+  { hadZooKeeper = false }: Surroundings = {},
 ): Promise<Properties> {
   const properties = new Map(given);
-  if (!given.has('log.dirs')) {
-    properties.set('log.dirs', dataFolder(given, mounts ?? mountPoints(), log));
+  const mounts = readMounts();
+  if (!given.has('log.dirs')) properties.set('log.dirs', dataFolder(given, mounts));
+  for (const name of ['log.dirs', 'metadata.log.dir'].filter((name) => properties.has(name))) {
+    const folders = itemsOf(properties.get(name));
+    properties.set(name, folders.map((folder) => inVolumeOfUser(folder, mounts, log)).join());
   }
   properties.delete('log.dir');
   checkDataFolders(properties);

@@ -6,9 +6,9 @@ import { OperatorError } from '../base/operator-error';
 import { systemErrorCode } from '../base/system-error';
 import type { Logger } from '../platform/platform';
 import type { Properties } from '../settings/settings';
+import { isOfUser, KAFKA_VOLUME, type Mounts, mountOf } from './volumes';
 
-const DEFAULT_FOLDER = '/var/lib/kafka/data';
-const APACHE_FOLDER = '/tmp/kraft-combined-logs';
+const DEFAULT_FOLDER = KAFKA_VOLUME;
 /** The image has these empty folders, so that volumes can be mounted on them. */
 const MOUNT_POINTS = [
   '/var/lib/kafka/data',
@@ -18,16 +18,9 @@ const MOUNT_POINTS = [
   '/bitnami/kafka/data',
 ];
 
-/** The paths at which something is mounted. Only Linux has containers, and this file. */
-export function mountPoints(): string[] {
-  const path = '/proc/self/mountinfo';
-  const lines = existsSync(path) ? readFileSync(path, 'utf8').split('\n') : [];
-  return lines.map((line) => line.split(' ')[4] ?? '');
-}
-
 /** The folder for a node without `log.dirs`. */
-export function dataFolder(properties: Properties, mounts: readonly string[], log: Logger): string {
-  const isMounted = (path: string): boolean => mounts.includes(path);
+export function dataFolder(properties: Properties, mounts: Mounts): string {
+  const isMounted = (path: string): boolean => mounts.ofUser.includes(path);
   const id = (properties.get('node.id') ?? properties.get('broker.id'))?.trim();
   // Several brokers of wurstmeister/kafka can share a volume. That image does not have KRaft.
   const wurstmeister = properties.has('controller.quorum.voters')
@@ -37,23 +30,37 @@ export function dataFolder(properties: Properties, mounts: readonly string[], lo
   const found = [
     [DEFAULT_FOLDER],
     ['/bitnami/kafka/data', '/bitnami/kafka', '/bitnami'],
-    [APACHE_FOLDER],
+    ['/tmp/kraft-combined-logs'],
     ['/tmp/kafka-logs'],
     ['/var/lib/redpanda/data', '/var/lib/redpanda'],
     ...wurstmeister,
   ].find((paths) => paths.some(isMounted))?.[0];
-  // In most images `log.dirs` has a default, so `log.dir` counts last.
-  const folder = found ?? properties.get('log.dir');
-  if (folder !== undefined) return folder;
-  // cp-kafka never writes to such a volume, because it has one of its own inside it.
-  if (!isMounted('/var/lib/kafka') || whyNotWritable(DEFAULT_FOLDER) === undefined) {
-    return DEFAULT_FOLDER;
-  }
+  // In most images `log.dirs` has a default, so `log.dir` must not take the data out of a volume.
+  const named = properties.get('log.dir') ?? DEFAULT_FOLDER;
+  return found ?? (mounts.ofImage.length === 0 || isOfUser(named, mounts) ? named : DEFAULT_FOLDER);
+}
+
+/**
+ * People mount `/var/lib/kafka`, but the image's anonymous volume hides `data` in it. Returns the
+ * folder that takes the place of one in that volume, or else the folder itself.
+ */
+export function inVolumeOfUser(given: string, mounts: Mounts, log: Logger): string {
+  if (!mounts.ofImage.includes(KAFKA_VOLUME)) return given;
+  const path = posix.resolve(given);
+  // A new data folder must be empty, and nobody can remove the volume from this one.
+  const isAround = path === dirname(KAFKA_VOLUME) && !existsSync(`${path}/meta.properties`);
+  const folder = isAround ? KAFKA_VOLUME : path;
+  if (mountOf(folder, [...mounts.ofUser, KAFKA_VOLUME]) !== KAFKA_VOLUME) return given;
+  const volume = mountOf(folder, mounts.ofUser);
+  if (volume === undefined) return folder;
+  const beside = `${KAFKA_VOLUME}-ottla${folder.slice(KAFKA_VOLUME.length)}`;
+  if (whyNotWritable(beside) === undefined) return beside;
+  // cp-kafka never writes to such a volume, so files for it work with any owner.
   log.warn('the volume does not keep the data, because this user cannot write to it', {
-    volume: '/var/lib/kafka',
-    fix: `mount a named volume at ${DEFAULT_FOLDER}`,
+    volume,
+    fix: `mount a named volume at ${KAFKA_VOLUME}`,
   });
-  return APACHE_FOLDER;
+  return folder;
 }
 
 /** Creates the data folders. Throws an OperatorError with the fix if one cannot be used. */

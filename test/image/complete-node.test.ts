@@ -1,7 +1,8 @@
 import { mkdirSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { completeNode } from '../../src/image/complete-node';
-import { dataFolder } from '../../src/image/data-folder';
+import { dataFolder, inVolumeOfUser } from '../../src/image/data-folder';
+import { readMounts } from '../../src/image/volumes';
 import { silentLogger } from '../../src/platform/logger';
 import { readListeners } from '../../src/settings/listeners';
 import { Settings } from '../../src/settings/settings';
@@ -73,16 +74,43 @@ test.each<[string, Texts, number]>([
 });
 
 test.each<[string[], Texts, string]>([
-  [['/', '/tmp', '/etc/hosts'], {}, '/var/lib/kafka/data'],
+  [['/tmp', '/etc/hosts'], {}, '/var/lib/kafka/data'],
   [['/bitnami'], {}, '/bitnami/kafka/data'],
   [['/bitnami/kafka'], { 'log.dir': '/opt/bitnami/kafka/logs' }, '/bitnami/kafka/data'],
   [['/bitnami/kafka/config'], {}, '/var/lib/kafka/data'],
   [['/kafka'], { 'broker.id': '2' }, '/kafka/kafka-logs-2'],
   [['/kafka'], { 'controller.quorum.voters': '1@a:1' }, '/var/lib/kafka/data'],
   [['/tmp/kraft-combined-logs'], {}, '/tmp/kraft-combined-logs'],
-  [[], { 'log.dir': '/data' }, '/data'],
-])('with volumes at %j and %j, the data is in %s', (mounts, given, folder) => {
-  expect(dataFolder(new Map(Object.entries(given)), mounts, silentLogger)).toBe(folder);
+  [['/data'], { 'log.dir': '/data/kafka' }, '/data/kafka'],
+  [[], { 'log.dir': '/data' }, '/var/lib/kafka/data'],
+])('with volumes at %j and %j, the data is in %s', (ofUser, given, folder) => {
+  const mounts = { ofUser, ofImage: ['/var/lib/kafka/data'] };
+  expect(dataFolder(new Map(Object.entries(given)), mounts)).toBe(folder);
+});
+
+const ID = '0f'.repeat(32);
+
+test.each([
+  [`/var/lib/docker/volumes/${ID}/_data`, '/kafka', 'ofImage'],
+  [`/${ID}/_data`, '/var/lib/kafka/data', 'ofImage'],
+  [`/var/lib/containerd/io.containerd.grpc.v1.cri/containers/a/volumes/${ID}`, '/kafka', 'ofImage'],
+  [`/var/lib/docker/volumes/${ID}/_data`, '/bitnami', 'ofUser'],
+  ['/var/lib/docker/volumes/shop_kafka/_data', '/kafka', 'ofUser'],
+  [`/home/ci/${ID}`, '/kafka', 'ofUser'],
+])('%s at %s is a mount %s', (source, target, kind) => {
+  const lines = ['1 0 0:1 / / rw - overlay overlay rw', `2 1 8:1 ${source} ${target} rw - ext4`];
+  place.write('mountinfo', `${lines.join('\n')}\n`);
+  const expected = { ofUser: [], ofImage: [], [kind]: [target] };
+  expect(readMounts(place.path('mountinfo'))).toEqual(expected);
+});
+
+test.each([
+  ['/var/lib/kafka/data', []],
+  ['/var/lib/kafka/data/a', ['/var/lib/kafka', '/var/lib/kafka/data/a']],
+  ['/var/lib/kafka/database', ['/var/lib/kafka']],
+])('the folder %s stays where it is with volumes at %j', (folder, ofUser) => {
+  const mounts = { ofUser, ofImage: ['/var/lib/kafka/data'] };
+  expect(inVolumeOfUser(folder, mounts, silentLogger)).toBe(folder);
 });
 
 test('a data folder that cannot be used is an error with the fix', async () => {

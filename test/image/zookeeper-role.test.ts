@@ -90,3 +90,12 @@ test('if its folder is unusable, the metadata goes where people mount no volume 
   const role = { ...readRole({}, undefined), dataDir: `${__filename}/data` };
   expect(dirname(dataFolderOf(role, silentLogger))).toBe(tmpdir());
 });
+
+test.each([
+  ['/data', [], '/var/lib/zookeeper/data/ottla'],
+  [__dirname, [__dirname], `${__dirname}/ottla`],
+  [`${__filename}/data`, [__dirname], '/var/lib/zookeeper/data/ottla-zookeeper'],
+])('with dataDir %s, the metadata is always in a volume', (dataDir, ofUser, folder) => {
+  const mounts = { ofUser, ofImage: ['/kafka', '/var/lib/zookeeper/data'] };
+  expect(dataFolderOf({ ...readRole({}), dataDir }, silentLogger, mounts)).toBe(folder);
+});

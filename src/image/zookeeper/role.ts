@@ -6,7 +6,7 @@ import { OperatorError } from '../../base/operator-error';
 import { readProperties } from '../../command/properties-file';
 import type { Logger } from '../../platform/platform';
 import type { Properties } from '../../settings/settings';
-import { mountPoints } from '../data-folder';
+import { isOfUser, readMounts, WURSTMEISTER_VOLUME, ZOOKEEPER_VOLUME } from '../volumes';
 
 /** Of cp-zookeeper, bitnami/zookeeper and zookeeper. Kubernetes adds others with `ZOOKEEPER_`. */
 const OF_ZOOKEEPER =
@@ -25,7 +25,6 @@ const MOUNTED_FILES = ['/conf/zoo.cfg', '/opt/bitnami/zookeeper/conf/zoo.cfg'];
 /** Where the images of ZooKeeper have their data. */
 const DATA_MOUNT =
   /^(\/data|\/bitnami\/zookeeper|\/(var\/lib|tmp|opt)\/zookeeper[\d.-]*)(\/data)?$/;
-const DEFAULT_FOLDER = '/var/lib/zookeeper/data';
 /** A server on port 2181 uses 2888 for other servers. */
 const QUORUM_PORT_DISTANCE = 707;
 
@@ -153,10 +152,13 @@ function serversOf(variables: Variables, file: Properties) {
 }
 
 /** A folder of ottla's own inside ZooKeeper's, on a volume if there is one. It is not created. */
-export function dataFolderOf({ dataDir }: Role, log: Logger): string {
-  const folder = dataDir ?? mountPoints().find((path) => DATA_MOUNT.test(path));
+export function dataFolderOf({ dataDir }: Role, log: Logger, mounts = readMounts()): string {
+  // Brokers keep their data when Compose recreates them, and cannot start without this metadata.
+  const isKept =
+    dataDir !== undefined && (mounts.ofImage.length === 0 || isOfUser(dataDir, mounts));
+  const folder = isKept ? dataDir : mounts.ofUser.find((path) => DATA_MOUNT.test(path));
   try {
-    if (folder === undefined) return `${DEFAULT_FOLDER}/ottla`;
+    if (folder === undefined) return `${ZOOKEEPER_VOLUME}/ottla`;
     mkdirSync(folder, { recursive: true });
     accessSync(folder, constants.W_OK);
     return `${folder}/ottla`;
@@ -165,6 +167,9 @@ export function dataFolderOf({ dataDir }: Role, log: Logger): string {
     const fix = 'let the user of this container write to it';
     log.warn('the metadata stays in this container, not in its volume', { folder, error, fix });
     // The volume can be at the default folder itself.
-    return join(tmpdir(), 'ottla-zookeeper');
+    const spare = [ZOOKEEPER_VOLUME, WURSTMEISTER_VOLUME].find((path) =>
+      mounts.ofImage.includes(path),
+    );
+    return join(spare ?? tmpdir(), 'ottla-zookeeper');
   }
 }
