@@ -27,7 +27,7 @@ export interface Judged extends Omit<TestResult, 'status'> {
   readonly verdict: Verdict;
 }
 
-/** What Jest writes with `--json`. */
+/** The results of files, as `reporter.js` writes them. */
 export interface JestReport {
   readonly testResults: readonly {
     readonly name: string;
@@ -82,6 +82,22 @@ export function judge(results: readonly TestResult[], tests: readonly ExpectedTe
   });
   const missing = left.map((test) => judgeOne({ ...test, status: 'missing', message: '' }, test));
   return [...judged, ...missing];
+}
+
+/** Like `judge`, after Jest was stopped. That is one failure, and the other tests are skipped. */
+export function judgeUnfinished(
+  results: readonly TestResult[],
+  tests: readonly ExpectedTest[],
+  reason: string,
+): Judged[] {
+  const hasRun = (test: Named): boolean => results.some((result) => isSameTest(test, result));
+  const left = tests.filter((test) => !hasRun(test));
+  const message = `${reason}\n${left.length} tests did not run, and count as skipped.`;
+  return [
+    ...judge(results, tests.filter(hasRun)),
+    ...left.map(({ file, name }): Judged => ({ file, name, verdict: 'skipped', message: '' })),
+    { file: 'Jest', name: 'the run as a whole', verdict: 'failed', message },
+  ];
 }
 
 type Named = Pick<TestResult, 'file' | 'name'>;

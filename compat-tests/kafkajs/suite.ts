@@ -1,22 +1,23 @@
 /** The tests that kafkajs's own project has, unchanged. */
-import { existsSync, mkdirSync, readFileSync, realpathSync, rmSync } from 'node:fs';
+import { mkdirSync, readFileSync, realpathSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { delimiter, join } from 'node:path';
 import { neededSettings, writeResults } from '../support/docs';
 import { temporaryFolder } from '../support/ottla';
-import { isInstalled, run } from '../support/process';
+import { isInstalled } from '../support/process';
 import { NODE_IDS, startSecureCluster } from '../support/secure-cluster';
-import type { ClientTestsSuite, Counts, SuiteOptions } from '../support/suite';
+import type { ClientTestsSuite, SuiteOptions } from '../support/suite';
 import { kafkajsCheckout } from './checkout';
 import {
   countsOf,
   isSameTest,
   judge,
+  judgeUnfinished,
   parseExpected,
   reportOf,
-  resultsOf,
   type TestResult,
 } from './results';
+import { type JestRun, runJest } from './run-jest';
 
 const FIRST_PORT = 9092;
 const LISTENERS = ['PLAINTEXT', 'SSL', 'SASL_SSL'];
@@ -39,6 +40,7 @@ const SLOW = {
 
 export const suite: ClientTestsSuite = {
   name: 'kafkajs',
+  isLong: true,
   missing: async ({ checkout }) => {
     if (!(await isInstalled('openssl'))) return 'openssl is not installed';
     const ports = await portsInUse();
@@ -55,7 +57,7 @@ export const suite: ClientTestsSuite = {
 };
 
 /** Runs each test once in each round: the slow ones on their own cluster, after the others. */
-async function runTests(options: SuiteOptions): Promise<Counts> {
+async function runTests(options: SuiteOptions): ReturnType<ClientTestsSuite['runTests']> {
   const { only = '', usesOauth } = options;
   const list = readFileSync(join(__dirname, 'expected.tsv'), 'utf8');
   const expected = parseExpected(list, usesOauth ? 'oauthbearer' : 'normal').filter(({ file }) =>
@@ -73,26 +75,32 @@ async function runTests(options: SuiteOptions): Promise<Counts> {
   const normalArgs = [...files, `--testNamePattern=^(?!(${slowNames})$)`];
   const normalRounds = await runRounds(join(folder.path, 'normal'), {}, normalArgs, options);
   const slowArgs = [...filesOf(slow), `--testNamePattern=^(${slowNames})$`];
-  const slowRounds =
-    slow.length === 0 ? [] : await runRounds(join(folder.path, 'slow'), SLOW, slowArgs, options);
-  const rounds = normalRounds.map((results, round) => {
-    const ofSlow = slowRounds[round]?.filter((each) => isSlow(each) || each.status === 'failed');
-    return judge([...results.filter((each) => !isSlow(each)), ...(ofSlow ?? [])], expected);
+  const needsSlow = slow.length > 0 && normalRounds.at(-1)?.stop === undefined;
+  const slowRounds = needsSlow
+    ? await runRounds(join(folder.path, 'slow'), SLOW, slowArgs, options)
+    : [];
+  const stop = normalRounds.at(-1)?.stop ?? slowRounds.at(-1)?.stop;
+  const rounds = normalRounds.map(({ results }, round) => {
+    const ofSlow = slowRounds[round]?.results.filter(
+      (each) => isSlow(each) || each.status === 'failed',
+    );
+    const all = [...results.filter((each) => !isSlow(each)), ...(ofSlow ?? [])];
+    return stop === undefined ? judge(all, expected) : judgeUnfinished(all, expected, stop.reason);
   });
   const settings = neededSettings(SETTINGS_FILE);
   for (const judged of rounds) say(reportOf(judged));
   say(`kafkajs: the tests need the settings ${settings.join(', ')}`);
-  if (slow.length > 0) {
+  if (needsSlow) {
     say(`kafkajs: ${slow.length} of them ran with delayed requests and ${SLOW.moreSettings}`);
   }
   const counts = countsOf(rounds.flat());
   if (counts.failed === 0) folder.end();
-  else say(`The data and logs of the nodes are in ${folder.path}.`);
-  if (options.writesDocs) {
+  else say(`The results, and the data and logs of the nodes, are in ${folder.path}.`);
+  if (options.writesDocs && stop === undefined) {
     const client = usesOauth ? 'kafkajs with OAUTHBEARER' : 'kafkajs';
     writeResults(client, VERSION, { ...countsOf(rounds.at(-1) ?? []), settings });
   }
-  return counts;
+  return { ...counts, isInterrupted: stop?.isInterrupt ?? false };
 }
 
 const filesOf = (tests: readonly { readonly file: string }[]): string[] => [
@@ -120,13 +128,13 @@ function canListen(port: number): Promise<boolean> {
   });
 }
 
-/** Starts a cluster in a new folder, and returns the results of each round. */
+/** Starts a cluster in a new folder, and returns each round up to the first that was stopped. */
 async function runRounds(
   folder: string,
   slowness: Partial<typeof SLOW>,
   args: readonly string[],
   options: SuiteOptions,
-): Promise<TestResult[][]> {
+): Promise<JestRun[]> {
   // Jest reports real paths.
   const checkout = realpathSync(await kafkajsCheckout(options.checkout));
   mkdirSync(folder);
@@ -137,42 +145,20 @@ async function runRounds(
     ...slowness,
   });
   try {
-    const rounds: TestResult[][] = [];
-    while (rounds.length < options.rounds) {
-      rounds.push(await runJest(checkout, folder, options.usesOauth, args));
+    const rounds: JestRun[] = [];
+    const env = {
+      KAFKA_VERSION: '2.4',
+      TEST_RETRIES: '0',
+      KAFKAJS_DEBUG_PROTOCOL_BUFFERS: '1',
+      PATH: `${join(__dirname, 'bin')}${delimiter}${process.env.PATH}`,
+      ...(options.usesOauth ? { OAUTHBEARER_ENABLED: '1' } : {}),
+    };
+    while (rounds.length < options.rounds && rounds.at(-1)?.stop === undefined) {
+      const log = join(folder, `round-${rounds.length + 1}.jsonl`);
+      rounds.push(await runJest({ checkout, args, env, log, timeoutMs: TIMEOUT_MS, say }));
     }
     return rounds;
   } finally {
     await cluster.stop();
   }
-}
-
-/** Runs Jest as the scripts of kafkajs do. */
-async function runJest(
-  checkout: string,
-  folder: string,
-  usesOauth: boolean,
-  args: readonly string[],
-): Promise<TestResult[]> {
-  const report = join(folder, 'report.json');
-  rmSync(report, { force: true });
-  const options = ['--ci', '--no-watchman', '--forceExit', '--maxWorkers=2'];
-  const { stderr } = await run(
-    process.execPath,
-    ['node_modules/jest/bin/jest.js', ...options, '--json', '--outputFile', report, ...args],
-    {
-      cwd: checkout,
-      timeoutMs: TIMEOUT_MS,
-      env: {
-        KAFKA_VERSION: '2.4',
-        TEST_RETRIES: '0',
-        KAFKAJS_DEBUG_PROTOCOL_BUFFERS: '1',
-        JEST_JUNIT_OUTPUT_DIR: folder,
-        PATH: `${join(__dirname, 'bin')}${delimiter}${process.env.PATH}`,
-        ...(usesOauth ? { OAUTHBEARER_ENABLED: '1' } : {}),
-      },
-    },
-  );
-  if (!existsSync(report)) throw new Error(`Jest did not run:\n${stderr}`);
-  return resultsOf(JSON.parse(readFileSync(report, 'utf8')), checkout);
 }
