@@ -30,6 +30,7 @@ import { suite as kcat } from './kcat/suite';
 import { suites as librdkafkaGroups } from './librdkafka/consumer-protocol';
 import { suites as librdkafkaShare } from './librdkafka/share-consumer';
 import { suite as librdkafka } from './librdkafka/suite';
+import { checkLongTests, isLongTest, testsOf } from './long-tests';
 import { suite as mixed } from './mixed/suite';
 import { suites as moving } from './moving/suite';
 import { suite as oldClients } from './old-clients/suite';
@@ -40,57 +41,72 @@ import { suites as security } from './security/suite';
 import { suites as share } from './share/suite';
 import * as streamsGroups from './streams/groups';
 import { suite as streams } from './streams/suite';
-import { commandLine, numberOf } from './support/command-line';
+import { commandLine, numberOf, oneOf } from './support/command-line';
 import { commonOptions } from './support/ottla';
 import { type Command, runSuites } from './support/runner';
 import type { AnySuite } from './support/suite';
 import { suite as torture } from './torture/suite';
 import { suites as windows } from './windows/suite';
 
-const SUITES: readonly AnySuite[] = [
-  crash,
-  disks,
-  torture,
-  cluster,
-  prometheus,
-  embed,
-  httpMocks,
-  ...nodeVersions,
-  ...windows,
-  ...install,
-  ...commands,
-  kafkaTools,
-  consoleOfKafka,
-  ...reset,
-  ...randomResets,
-  ...examples,
-  falsePasses,
-  kcat,
-  kafkajs,
-  librdkafka,
-  oldClients,
-  java,
-  ...groups,
-  ...librdkafkaGroups,
-  ...share,
-  ...librdkafkaShare,
-  mixed,
-  ...moving,
-  ...security,
-  compaction,
-  ...kafkaFolders,
-  shareState,
-  streamsGroups.onOttla,
-  streamsGroups.onKafka,
-  streams,
-  ...fire,
-  ...image,
-];
+/**
+ * CI runs `waiting` and `computing` at the same time, each in a process of its own, and then
+ * `alone`. Put a new suite into `alone` unless you have seen it pass on a very busy machine.
+ */
+const PARTS: Readonly<Record<string, readonly AnySuite[]>> = {
+  // These mostly wait for timers and containers. Only their long tests use Kafka's jars, because
+  // two processes must not compile Java into the cache at the same time.
+  waiting: [
+    crash,
+    disks,
+    torture,
+    prometheus,
+    ...reset,
+    ...randomResets,
+    falsePasses,
+    kcat,
+    oldClients,
+    ...fire,
+    ...image,
+  ],
+  // These mostly start JVMs, compilers and test runners.
+  computing: [
+    embed,
+    httpMocks,
+    ...nodeVersions,
+    ...windows,
+    ...install,
+    ...examples,
+    ...commands,
+    kafkaTools,
+    consoleOfKafka,
+    cluster,
+    java,
+    ...groups,
+    ...share,
+    mixed,
+    ...moving,
+    ...security,
+    compaction,
+    ...kafkaFolders,
+    shareState,
+    streamsGroups.onOttla,
+    streamsGroups.onKafka,
+    streams,
+  ],
+  // These have time limits that a busy machine can break.
+  alone: [kafkajs, librdkafka, ...librdkafkaGroups, ...librdkafkaShare],
+};
+const SUITES = Object.values(PARTS).flat();
 const USAGE = `npm run compat -- [SUITE …] [--checkout DIR] [--only PATTERN] [--oauth] [--rounds N]
-                  [--write-docs] [--all] [--set KEY=VALUE]
+                  [--write-docs] [--all] [--short] [--part PART] [--prepare] [--list]
+                  [--set KEY=VALUE]
 
   SUITE         one of: ${[...new Set(SUITES.map(({ name }) => name))].join(', ')}
   --all         without SUITE: also runs the long suites and tests
+  --short       with SUITE: leaves out long tests, and skips a suite whose tools are missing
+  --part        runs only the suites of one part: ${Object.keys(PARTS).join(', ')}
+  --prepare     downloads and builds what the suites need, and runs no test
+  --list        prints all suites and tests, and marks the long ones
   --only        runs only the tests (kafkajs: the files) that match this regular expression
   --rounds      kafkajs and examples: runs the tests several times on the same brokers
   --set         a setting for the brokers that run as the command, for example
@@ -104,7 +120,7 @@ The suite kafkajs has these options, and librdkafka has --only and --write-docs:
 void main(commandLine(USAGE, parse));
 
 /** Returns undefined if the user asks for help. Throws if there is no such suite or option. */
-function parse(args: readonly string[]): Command | undefined {
+function parse(args: readonly string[]): Command | 'list' | undefined {
   const { values, positionals: names } = parseArgs({
     args: [...args],
     allowPositionals: true,
@@ -116,10 +132,16 @@ function parse(args: readonly string[]): Command | undefined {
       'write-docs': { type: 'boolean', default: false },
       set: { type: 'string', multiple: true, default: [] },
       all: { type: 'boolean', default: false },
+      short: { type: 'boolean', default: false },
+      part: { type: 'string' },
+      prepare: { type: 'boolean', default: false },
+      list: { type: 'boolean', default: false },
       help: { type: 'boolean', default: false },
     },
   });
   if (values.help) return undefined;
+  checkLongTests(SUITES);
+  if (values.list) return 'list';
   if (values['write-docs'] && values.only !== undefined) {
     throw new Error('--write-docs needs the results of all tests: remove --only');
   }
@@ -127,23 +149,27 @@ function parse(args: readonly string[]): Command | undefined {
   const known = SUITES.map(({ name }) => name);
   const unknown = names.find((name) => !known.includes(name));
   if (unknown !== undefined) throw new Error(`there is no suite '${unknown}'`);
+  const part = values.part && PARTS[oneOf('part', Object.keys(PARTS), values.part)];
+  const areNamed = names.length > 0 && !values.short;
   return {
-    suites: SUITES.filter(({ name, isLong }) =>
+    suites: (part || SUITES).filter(({ name, isLong }) =>
       names.length === 0 ? values.all || isLong !== true : names.includes(name),
     ),
-    areNamed: names.length > 0,
+    areNamed,
+    onlyPrepares: values.prepare,
     options: {
       checkout: values.checkout,
       only: values.only,
       usesOauth: values.oauth,
       rounds: numberOf('rounds', values.rounds),
-      includesLong: values.all || names.length > 0 || values['write-docs'],
+      includesLong: values.all || areNamed || values['write-docs'],
       writesDocs: values['write-docs'],
     },
   };
 }
 
-async function main(command: Command): Promise<void> {
+async function main(command: Command | 'list'): Promise<void> {
+  if (command === 'list') return list();
   // Node.js exits by itself if a test waits for something that can no longer happen.
   process.exitCode = 1;
   execFileSync(process.execPath, ['scripts/build.js'], { stdio: 'inherit' });
@@ -151,6 +177,15 @@ async function main(command: Command): Promise<void> {
   say(`${passed} passed, ${failed} failed, ${skipped} skipped`);
   // After a failed test, a client that still retries would keep the process running.
   process.exit(failed === 0 ? 0 : 1);
+}
+
+function list(): void {
+  for (const suite of SUITES) {
+    say(`${suite.name}${suite.isLong ? ' (long)' : ''}`);
+    for (const test of testsOf(suite)) {
+      say(`  ${test}${isLongTest(suite.name, test) ? ' (long)' : ''}`);
+    }
+  }
 }
 
 function say(line: string): void {

@@ -38,6 +38,12 @@ jobs:
           # The name of an image has no capital letters.
           echo "image=ghcr.io/${GITHUB_REPOSITORY,,}" >> "$GITHUB_OUTPUT"
 
+  checks:
+    needs: names
+    permissions:
+      contents: read
+    uses: ./.github/workflows/checks.yml
+
   package-tests:
     needs: names
     permissions:
@@ -52,7 +58,7 @@ jobs:
 
   # Each image is built on its own kind of processor, because it contains compiled code.
   image:
-    needs: [names, package-tests, image-tests]
+    needs: [names, checks, package-tests, image-tests]
     strategy:
       matrix:
         include:

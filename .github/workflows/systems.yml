@@ -1,5 +1,5 @@
 # Installs the packed package on Linux, macOS and Windows and uses it there. `npm test` sends
-# signals and reads /proc, so it runs only on Linux. `.ci/run` has all other checks.
+# signals and reads /proc, so it runs only on Linux. checks.yml has the other checks.
 name: systems
 
 on:
@@ -65,18 +65,3 @@ jobs:
         run: node dist/ottla.js topics list -b "$SERVERS" | grep orders
         env:
           SERVERS: ${{ steps.ottla.outputs.bootstrap-servers }}
-
-  tests:
-    runs-on: ubuntu-latest
-    timeout-minutes: 30
-    steps:
-      - uses: actions/checkout@v5
-        with:
-          persist-credentials: false
-      - uses: actions/setup-node@v5
-        with:
-          node-version: 24
-      - run: npm ci
-      - run: npm run lint
-      - run: npm test
-      - run: npm run test:slow

@@ -30,6 +30,7 @@ const VIEWS: Readonly<Record<string, readonly string[]>> = {
 export const suite: OwnBrokersSuite = {
   name: 'console',
   broker: 'own',
+  isLong: true,
   missing: async () => (findChromium() === undefined ? 'Chromium is missing' : missingKafka()),
   cases: [
     {

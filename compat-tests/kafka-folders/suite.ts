@@ -140,6 +140,7 @@ const caseOf = (scenario: Scenario) => ({
 export const suites: readonly OwnBrokersSuite[] = [
   {
     name: 'kafka-folders',
+    isLong: true,
     broker: 'own',
     missing: missingKafka,
     cases: [caseOf({ quorum: 'static', signal: 'SIGKILL', isLong: false })],

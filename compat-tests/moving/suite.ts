@@ -178,6 +178,7 @@ export const suites: readonly OwnBrokersSuite[] = [
   {
     name: 'moving',
     broker: 'own',
+    isLong: true,
     missing: missingStreams,
     cases: [caseOf('a single node moves to Kafka and back', singleNode)],
   },

@@ -1,4 +1,5 @@
 /** Runs suites and counts their results. Nothing that went wrong counts as passed or skipped. */
+import { isLongTest } from '../long-tests';
 import { stopKafkaTools } from './apache-kafka';
 import { startOttla, takeCrashes, temporaryFolder } from './ottla';
 import type { AnySuite, Counts, ForeignSuite, SuiteOptions } from './suite';
@@ -7,52 +8,63 @@ export interface Command {
   readonly suites: readonly AnySuite[];
   /** The user has named the suites, so each of them must run. */
   readonly areNamed: boolean;
+  /** Only installs what the suites need. */
+  readonly onlyPrepares: boolean;
   readonly options: SuiteOptions;
 }
 
 type Say = (line: string) => void;
 
-/** Reports each result with `say`, and returns the sum. */
-export async function runSuites({ suites, areNamed, options }: Command, say: Say): Promise<Counts> {
-  const run = new Run(options, say);
-  const withTests = new Set<string>();
-  for (const suite of suites.flatMap((each) => matching(each, options.only))) {
-    const before = run.count;
-    await run.guard(suite.name, () => run.suite(suite, areNamed));
-    stopKafkaTools();
-    if (run.count > before) withTests.add(suite.name);
+/** Reports each result and the duration of each suite with `say`, and returns the sum. */
+export async function runSuites(command: Command, say: Say): Promise<Counts> {
+  const { suites, areNamed, onlyPrepares, options } = command;
+  const run = new Run(command, say);
+  const names = new Set(suites.map(({ name }) => name));
+  const reason = `no test matches '${options.only ?? ''}'`;
+  for (const name of names) {
+    if (run.isInterrupted) break;
+    const [startedAt, before] = [Date.now(), run.count];
+    const chosen = suites.filter((suite) => suite.name === name);
+    for (const suite of chosen.flatMap((each) => run.withWantedTests(each))) {
+      await run.guard(name, () => run.suite(suite));
+      stopKafkaTools();
+    }
+    if (areNamed && !onlyPrepares && run.count === before) run.fail(name, reason);
+    say(`${name}: took ${Math.round((Date.now() - startedAt) / 1000)} s`);
   }
   for (const suite of suites) {
     if ('end' in suite) await run.guard(suite.name, async () => suite.end?.());
   }
-  const reason = `no test matches '${options.only ?? ''}'`;
-  if (areNamed) {
-    for (const name of new Set(suites.map((suite) => suite.name))) {
-      if (!withTests.has(name)) run.fail(name, reason);
-    }
-  } else if (run.counts.passed + run.counts.failed === 0) {
+  if (run.longTests > 0) say(`${run.longTests} long tests of these suites run only with --all`);
+  if (!onlyPrepares && run.counts.passed + run.counts.failed === 0 && !areNamed) {
     run.fail('compat', `${reason} in the suites that are available`);
   }
   return run.counts;
 }
 
-/** The suite with only the tests whose names match; nothing if there are none. */
-function matching(suite: AnySuite, pattern = ''): AnySuite[] {
-  if (!('cases' in suite)) return [suite];
-  const cases = suite.cases.filter(({ name }) => new RegExp(pattern).test(name));
-  return cases.length === 0 ? [] : [{ ...suite, cases } as AnySuite];
-}
-
 class Run {
   readonly counts = { passed: 0, failed: 0, skipped: 0 };
+  /** How many tests were left out because they are long. */
+  longTests = 0;
+  isInterrupted = false;
 
   constructor(
-    private readonly options: SuiteOptions,
+    private readonly command: Command,
     private readonly say: Say,
   ) {}
 
   get count(): number {
     return this.counts.passed + this.counts.failed + this.counts.skipped;
+  }
+
+  /** The suite with only the tests that are to run; nothing if there are none. */
+  withWantedTests(suite: AnySuite): AnySuite[] {
+    if (!('cases' in suite)) return [suite];
+    const { only = '', includesLong } = this.command.options;
+    const matching = suite.cases.filter(({ name }) => new RegExp(only).test(name));
+    const cases = matching.filter(({ name }) => includesLong || !isLongTest(suite.name, name));
+    this.longTests += matching.length - cases.length;
+    return cases.length === 0 ? [] : [{ ...suite, cases } as AnySuite];
   }
 
   fail(suite: string, what: string): void {
@@ -73,17 +85,21 @@ class Run {
     return problems.length === 0;
   }
 
-  async suite(suite: AnySuite, isNamed: boolean): Promise<void> {
-    const { options, counts } = this;
+  async suite(suite: AnySuite): Promise<void> {
+    const { options, areNamed, onlyPrepares } = this.command;
+    const { counts } = this;
     const reason = await suite.missing(options);
-    if (reason !== undefined && isNamed) {
+    if (reason !== undefined && areNamed) {
       this.fail(suite.name, `because ${reason}`);
+    } else if (onlyPrepares) {
+      if (reason !== undefined) this.say(`${suite.name}: not prepared, since ${reason}`);
     } else if (reason !== undefined) {
       const skipped = 'cases' in suite ? suite.cases.length : 1;
       counts.skipped += skipped;
       this.say(`${suite.name}: ${skipped} skipped, since ${reason}`);
     } else if ('runTests' in suite) {
-      const { passed, failed, skipped } = await suite.runTests(options);
+      const { passed, failed, skipped, isInterrupted = false } = await suite.runTests(options);
+      this.isInterrupted = isInterrupted;
       counts.passed += passed;
       counts.failed += failed;
       counts.skipped += skipped;

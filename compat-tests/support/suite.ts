@@ -35,7 +35,8 @@ export interface ClientTestsSuite {
   readonly isLong?: boolean;
   /** Why it cannot run on this machine; undefined if it can. */
   missing(options: SuiteOptions): Promise<string | undefined>;
-  runTests(options: SuiteOptions): Promise<Counts>;
+  /** After `isInterrupted`, which means that the user wants to stop, no other suite runs. */
+  runTests(options: SuiteOptions): Promise<Counts & { readonly isInterrupted?: boolean }>;
 }
 
 /** What `npm run compat` accepts besides the names of suites. */

@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import * as kafkajs from '../../compat-tests/kafkajs/results';
 import * as librdkafka from '../../compat-tests/librdkafka/build';
+import { checkLongTests } from '../../compat-tests/long-tests';
 import { neededSettings } from '../../compat-tests/support/docs';
 import { freePorts, reserve } from '../../compat-tests/support/free-port';
 import { watched } from '../../compat-tests/support/ottla';
@@ -27,7 +28,12 @@ describe('npm run compat', () => {
   const unavailable = suite('other', { missing: async () => 'a tool is missing' });
   const ofClient = (runTests: () => Promise<Counts>) => ({ name: 'c', missing: nothing, runTests });
 
-  async function run(suites: readonly AnySuite[], areNamed: boolean, only?: string) {
+  async function run(
+    suites: readonly AnySuite[],
+    areNamed: boolean,
+    only?: string,
+    { includesLong = false, onlyPrepares = false } = {},
+  ) {
     const lines: string[] = [];
     const options = {
       checkout: undefined,
@@ -35,9 +41,10 @@ describe('npm run compat', () => {
       usesOauth: false,
       rounds: 1,
       writesDocs: false,
-      includesLong: false,
+      includesLong,
     };
-    const total = await runSuites({ suites, areNamed, options }, (line) => lines.push(line));
+    const command = { suites, areNamed, onlyPrepares, options };
+    const total = await runSuites(command, (line) => lines.push(line));
     return { ...total, output: lines.join('\n') };
   }
 
@@ -55,6 +62,30 @@ describe('npm run compat', () => {
     expect(await run([unavailable], false)).toMatchObject(counts(0, 1, 1));
     expect(await run([good, empty, suite('b')], true, 'good')).toMatchObject(counts(1, 2, 0));
     expect(await run([good, empty, suite('b')], false, 'good')).toMatchObject(counts(1, 0, 0));
+  });
+
+  test('prints one duration for each name of a suite', async () => {
+    const { output } = await run([good, unavailable, good], false);
+    expect(output.match(/^\w+(?=: took \d+ s$)/gm)).toEqual(['good', 'other']);
+  });
+
+  test('leaves out long tests unless they are wanted, and says so', async () => {
+    const cases = ['on Node 24', 'on Node 26'].map((name) => ({ name, run: nothing }));
+    const suites = [suite('node', { cases })];
+    const output = expect.stringContaining('1 long tests');
+    expect(await run(suites, false)).toEqual({ ...counts(1, 0, 0), output });
+    expect(await run(suites, false, '', { includesLong: true })).toMatchObject(counts(2, 0, 0));
+    expect(() => checkLongTests(suites)).toThrow('no test of');
+  });
+
+  test('can prepare suites without running them, and then fails only if a build does', async () => {
+    const suites = [good, unavailable, suite('bad', { missing: broken })];
+    expect(await run(suites, false, '', { onlyPrepares: true })).toMatchObject(counts(0, 1, 0));
+  });
+
+  test('runs no other suite after an interrupt', async () => {
+    const interrupted = ofClient(async () => ({ ...counts(3, 1, 5), isInterrupted: true }));
+    expect(await run([interrupted, good], true)).toMatchObject(counts(3, 1, 5));
   });
 
   test.each([
@@ -169,8 +200,11 @@ describe('a free port', () => {
 });
 
 describe('CI', () => {
-  const { countsOfStep, failuresIn } = require('../../scripts/ci') as {
-    countsOfStep(name: string, exitCode: number, counts: Counts | undefined): Counts;
+  const { countsOfStep, failuresIn, Run } = require('../../scripts/steps') as {
+    Run: new (
+      say: (line: string) => void,
+    ) => { together(...lists: object[][]): Promise<void>; end(): number };
+    countsOfStep(step: object, exitCode: number, counts: Counts | undefined): Counts;
     failuresIn(output: string): string[];
   };
 
@@ -186,14 +220,37 @@ describe('CI', () => {
   );
 
   test.each([
-    ['layers', 0, undefined, counts(1, 0, 0)],
-    ['tests', 0, counts(5, 0, 1), counts(5, 0, 1)],
-    ['tests', 0, counts(5, 2, 0), counts(5, 2, 0)],
-    ['speed', 1, undefined, counts(0, 1, 0)],
-    ['tests', 1, counts(5, 0, 0), counts(5, 1, 0)],
-    ['simulation', 0, undefined, counts(0, 1, 0)],
-    ['client compatibility', 0, counts(0, 0, 9), counts(0, 1, 9)],
-  ])('the step %s with exit code %d and the counts %j adds %j', (name, code, printed, added) => {
-    expect(countsOfStep(name, code, printed)).toEqual(added);
+    ['once', 0, undefined, counts(1, 0, 0)],
+    ['printed', 0, counts(5, 0, 1), counts(5, 0, 1)],
+    ['printed', 0, counts(5, 2, 0), counts(5, 2, 0)],
+    ['once', 1, undefined, counts(0, 1, 0)],
+    ['printed', 1, counts(5, 0, 0), counts(5, 1, 0)],
+    ['printed', 0, undefined, counts(0, 1, 0)],
+    ['printed', 0, counts(0, 0, 9), counts(0, 1, 9)],
+    ['never', 0, undefined, counts(0, 0, 0)],
+    ['never', 1, undefined, counts(0, 1, 0)],
+  ])(
+    'a step with counts %s, exit code %d and the line %j adds %j',
+    (kind, code, printed, added) => {
+      expect(countsOfStep({ counts: kind }, code, printed)).toEqual(added);
+    },
+  );
+
+  test('fails if a step beside another one fails, and ends with durations and the sum', async () => {
+    const step = (name: string, text: string) => ({
+      name,
+      counts: 'printed',
+      command: ['sh', '-c', text],
+    });
+    const lines: string[] = [];
+    const run = new Run((line) => lines.push(line));
+    await run.together(
+      [step('first', 'echo "kcat: took 2 s"; echo "java: took 10 s"; printf "3 passed, 0 failed"')],
+      [step('second', 'echo "a: FAILED b" >&2; echo "1 passed, 1 failed, 2 skipped"; exit 1')],
+    );
+    expect(run.end()).toBe(1);
+    expect(lines.join('\n')).toMatch(
+      /== durations.* s {2}first: java 10, kcat 2\n.*in all.*\| a: FAILED b.*\n4 passed, 1 failed, 2 skipped$/s,
+    );
   });
 });

@@ -1,0 +1,65 @@
+# The steps of `.ci/run` as separate jobs, with lint and types first.
+name: checks
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+  workflow_call:
+
+permissions:
+  contents: read
+
+jobs:
+  lint:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+      - run: npm ci
+      - run: npm run lint
+      - run: npm run layers
+      - run: npm run build
+
+  tests:
+    needs: lint
+    strategy:
+      fail-fast: false
+      matrix:
+        script: [test, "test:slow", "test:browser", simulate -- --ci, fuzz]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+      - run: npm ci
+      - run: npm run ${{ matrix.script }}
+
+  clients:
+    needs: lint
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [waiting, computing, alone]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+      - uses: mamba-org/setup-micromamba@v2
+      - run: sudo bash .ci/install
+      - run: npm ci
+      - run: npm run compat -- --part ${{ matrix.part }}

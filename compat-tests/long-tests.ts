@@ -1,0 +1,46 @@
+/**
+ * The tests that CI leaves to `--all`, because they take long or differ little from another test.
+ * Whole suites have `isLong` instead.
+ */
+import type { AnySuite } from './support/suite';
+
+/** Patterns for the names of tests, by the name of their suite. */
+const LONG_TESTS: Readonly<Record<string, readonly RegExp[]>> = {
+  commands: [/with Apache Kafka$/],
+  compaction: [/^each broker continues/],
+  embed: [/^Jest in (jsdom|happy-dom)/, /^Vitest in happy-dom/, /moduleResolution bundler$/],
+  examples: [/^the recipe '(nestjs|go|junit|bun|deno|mocha-shared|playwright-shared)'/],
+  fire: [/^java /],
+  'http-mocks': [
+    /jest works with (?!nock14)/,
+    /vitest works with (?!msw3)/,
+    /node-test works with (?!nock15)/,
+  ],
+  image: [
+    /^Testcontainers for (Java|Python|Go)/,
+    /Testcontainers for (Python|Go) runs/,
+    /prints the figures/,
+  ],
+  install: [/^a git URL/],
+  node: [/Node (22|26)$/],
+  reset: [/^the Java client/],
+  'reset-random': [/\((cooperative|eager, committed|KIP-848)\)/],
+  share: [/on Apache Kafka$/, /each of three nodes is killed$/],
+};
+
+export const isLongTest = (suite: string, test: string): boolean =>
+  LONG_TESTS[suite]?.some((pattern) => pattern.test(test)) ?? false;
+
+/** The names of the tests. A client's own runner does not tell them before it runs. */
+export const testsOf = (suite: AnySuite): string[] =>
+  'cases' in suite ? suite.cases.map(({ name }) => name) : [];
+
+/** Throws if a pattern matches nothing. Otherwise a renamed test would return to CI unnoticed. */
+export function checkLongTests(suites: readonly AnySuite[]): void {
+  for (const [name, patterns] of Object.entries(LONG_TESTS)) {
+    const tests = suites.filter((suite) => suite.name === name).flatMap(testsOf);
+    const unused = patterns.find((pattern) => !tests.some((test) => pattern.test(test)));
+    if (unused !== undefined)
+      throw new Error(`long-tests.ts: no test of ${name} matches ${unused}`);
+  }
+}
