@@ -1,0 +1,126 @@
+/** `npm run check` runs the tests that `check-table.js` names for the changed files. */
+const { execFileSync, spawnSync } = require('node:child_process');
+const { existsSync } = require('node:fs');
+const { parseArgs } = require('node:util');
+const TABLE = require('./check-table');
+const { print, Run, script, STEPS } = require('./steps');
+
+const USAGE = `npm run check -- [PATH …] [--base COMMIT] [--dry-run]
+
+  PATH       checks these files or folders instead of the changed files
+  --base     the changes are those since this commit; by default, since the upstream branch
+  --dry-run  prints what it would run, and why`;
+const ALWAYS = ['lint', 'layers', 'tests'];
+/** A new branch has no upstream yet. */
+const DEFAULT_BASES = ['@{upstream}', 'origin/HEAD', 'main'];
+const SLOW_TEST = /\.slow\.test\.ts$/;
+
+const git = (cwd, ...args) =>
+  execFileSync('git', args, { cwd, encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'] });
+const gitPaths = (cwd, command, ...args) =>
+  git(cwd, command, '-z', ...args)
+    .split('\0')
+    .slice(0, -1);
+const untracked = ['ls-files', '--others', '--exclude-standard'];
+
+function defaultBase(cwd) {
+  const exists = (name) => spawnSync('git', ['rev-parse', '--verify', name], { cwd }).status === 0;
+  const base = DEFAULT_BASES.find(exists);
+  if (base === undefined) throw new Error('This branch has no upstream. Use --base.');
+  return base;
+}
+
+/** All files that differ from the last commit that the branch shares with `base`, or are new. */
+function changedFiles(cwd, base) {
+  const fork = git(cwd, 'merge-base', base, 'HEAD').trim();
+  // A file that has moved counts for both of its folders.
+  const changed = gitPaths(cwd, 'diff', '--name-only', '--no-renames', fork, '--');
+  return [...changed, ...gitPaths(cwd, ...untracked)];
+}
+
+/** Returns the rows that the files match, with their words and files. Throws if a file has none. */
+function rowsOf(files) {
+  const paths = Object.keys(TABLE).sort((first, second) => second.length - first.length);
+  const rows = new Map();
+  const add = (path, words, file) => {
+    if (!rows.has(path)) rows.set(path, { path, words: new Set(), files: [] });
+    for (const word of words) rows.get(path).words.add(word);
+    rows.get(path).files.push(file);
+  };
+  const unknown = [];
+  for (const file of files) {
+    const path = paths.find((each) => (each.endsWith('/') ? file.startsWith(each) : file === each));
+    const ownFolder = /^(test\/[^/]+|compat-tests\/kafkajs)(?=\/)/.exec(file)?.slice(1) ?? [];
+    if (file.endsWith('.md')) add('*.md', ['tests'], file);
+    else if (path === undefined) unknown.push(file);
+    else add(path, [...TABLE[path].split(' '), ...ownFolder], file);
+  }
+  if (unknown.length > 0) {
+    throw new Error(`Add a row to scripts/check-table.js for:\n  ${unknown.join('\n  ')}`);
+  }
+  return [...rows.values()];
+}
+
+const isSuite = (word) => !(word in STEPS) && !word.includes('/');
+
+/** The steps for these rows, the quick ones first. `slowTests` are the paths of all slow tests. */
+function stepsOf(rows, slowTests) {
+  const wordsOf = (some) => [...new Set(some.flatMap(({ words }) => [...words]))];
+  const words = [...ALWAYS, ...wordsOf(rows)];
+  const folders = words
+    .filter((word) => word.includes('/') && !words.includes('slow'))
+    .map((word) => `${word}/`)
+    .filter((folder) => slowTests.some((path) => path.startsWith(folder)));
+  const whole = wordsOf(rows.filter(({ path }) => /^(compat-tests|examples)\//.test(path))).filter(
+    isSuite,
+  );
+  const short = words.filter((word) => isSuite(word) && !whole.includes(word));
+  const ifAny = (args, ...step) => (args.length > 0 ? [script(...step, ...args)] : []);
+  return [
+    ...Object.keys(STEPS).flatMap((name) => (words.includes(name) ? [STEPS[name]] : [])),
+    ...ifAny(folders, 'slow tests', 'printed', 'test:slow'),
+    ...ifAny(short, 'clients', 'printed', 'compat', '--short'),
+    ...ifAny(whole, 'changed suites', 'printed', 'compat'),
+  ];
+}
+
+function filesToCheck(paths, givenBase) {
+  if (paths.length > 0) {
+    return gitPaths('.', ...untracked, '--cached', '--error-unmatch', '--', ...paths);
+  }
+  const base = givenBase ?? defaultBase('.');
+  print(`Comparing with ${base}.`);
+  return changedFiles('.', base);
+}
+
+async function main() {
+  const flag = { type: 'boolean' };
+  const options = { base: { type: 'string' }, 'dry-run': flag, help: flag };
+  const { values, positionals } = parseArgs({ options, allowPositionals: true });
+  if (values.help) return print(USAGE);
+  const rows = rowsOf(filesToCheck(positionals, values.base));
+  if (rows.length === 0) return print('No file has changed, so nothing was checked.');
+  for (const { path, words, files } of rows) {
+    const more = files.length > 1 ? ` and ${files.length - 1} more` : '';
+    print(`${files[0]}${more}, by the row ${path}\n  ${[...words].join(' ')}`);
+  }
+  const existing = gitPaths('.', ...untracked, '--cached').filter((path) => existsSync(path));
+  const steps = stepsOf(
+    rows,
+    existing.filter((path) => SLOW_TEST.test(path)),
+  );
+  print(`\nSo the steps are:\n${steps.map(({ command }) => `  ${command.join(' ')}`).join('\n')}`);
+  if (values['dry-run']) return;
+  const run = new Run();
+  await run.together(steps);
+  process.exitCode = run.end();
+}
+
+if (require.main === module) {
+  main().catch((error) => {
+    process.stderr.write(`${error.message}\n\n${USAGE}\n`);
+    process.exitCode = 2;
+  });
+}
+
+module.exports = { changedFiles, defaultBase, isSuite, rowsOf, stepsOf };

@@ -1,0 +1,92 @@
+/** `npm run check` finds the changed files, and picks their tests. */
+import { execFileSync } from 'node:child_process';
+import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+const TABLE = require('../../scripts/check-table') as Readonly<Record<string, string>>;
+const { changedFiles, defaultBase, rowsOf, stepsOf } = require('../../scripts/check') as {
+  changedFiles(folder: string, base: string): string[];
+  defaultBase(folder: string): string;
+  rowsOf(files: readonly string[]): object[];
+  stepsOf(rows: object[], slowTests: readonly string[]): { command: string[] }[];
+};
+
+const SLOW_TESTS = ['kafka-tools', 'group', 'http-port'].map(
+  (name) => `test/${name}/a.slow.test.ts`,
+);
+
+test.each([
+  [['src/group/README.md'], []],
+  [['src/kafka-tools/a.ts'], ['test:slow test/kafka-tools/', 'compat --short kafka-tools']],
+  [['test/group/a.ts', 'test/http/a.ts'], ['test:slow test/group/']],
+  [['test/group/a.ts', 'jest.config.js'], ['test:slow']],
+  [
+    ['web/a.tsx', 'test/fuzz/a.ts'],
+    ['test:browser', 'fuzz'],
+  ],
+  [
+    ['Dockerfile', 'action.yml', 'compat-tests/image/a.ts'],
+    ['compat --short install', 'compat image'],
+  ],
+])('%j runs lint, layers, npm test and %j', (files, more) => {
+  const commands = stepsOf(rowsOf(files), SLOW_TESTS).map(({ command }) =>
+    command.filter((word) => !['npm', 'run', '--silent', '--'].includes(word)).join(' '),
+  );
+  expect(commands).toEqual(['lint', 'layers', 'test', ...more]);
+});
+
+test.each(['src/new/a.ts', 'src/groups/a.ts', 'compat-tests/new/suite.ts', 'Dockerfile.old'])(
+  'a file without a row is an error: %s',
+  (file) => expect(() => rowsOf(['README.md', file])).toThrow(`check-table.js for:\n  ${file}`),
+);
+
+test('the table has a row for every module, and for every folder of compat-tests', () => {
+  const paths = ['src', 'compat-tests'].flatMap((folder) =>
+    readdirSync(folder, { withFileTypes: true }).map(
+      (entry) => `${folder}/${entry.name}${entry.isDirectory() ? '/' : ''}`,
+    ),
+  );
+  expect(() => rowsOf(paths)).not.toThrow();
+});
+
+test('the table names only paths that exist', () => {
+  const words = Object.values(TABLE).flatMap((row) => row.split(' '));
+  const paths = [...Object.keys(TABLE), ...words.filter((word) => word.includes('/'))];
+  expect(paths.filter((path) => !existsSync(path))).toEqual([]);
+});
+
+test('changes are the commits, edits and new files of this branch, but not those of its base', () => {
+  const cwd = mkdtempSync(join(tmpdir(), 'ottla-check-'));
+  const identity = [
+    '-c',
+    'user.name=a',
+    '-c',
+    'user.email=a@example.com',
+    '-c',
+    'commit.gpgsign=false',
+  ];
+  const git = (...args: string[]) =>
+    execFileSync('git', [...identity, ...args], { cwd, stdio: 'pipe' });
+  const commit = (...names: string[]): void => {
+    for (const name of names) writeFileSync(join(cwd, name), name);
+    git('add', '.');
+    git('commit', '-m', 'a commit');
+  };
+  try {
+    git('init', '--initial-branch=trunk');
+    commit('same', 'edited', 'moved');
+    git('branch', 'mine');
+    commit('theirs');
+    git('checkout', 'mine');
+    git('mv', 'moved', 'arrived');
+    commit('committed');
+    for (const name of ['edited', 'nëw file']) writeFileSync(join(cwd, name), 'text');
+    expect(() => defaultBase(cwd)).toThrow('Use --base');
+    git('branch', '--set-upstream-to=trunk');
+    const changed = changedFiles(cwd, defaultBase(cwd));
+    expect(changed).toEqual(['arrived', 'committed', 'edited', 'moved', 'nëw file']);
+  } finally {
+    rmSync(cwd, { recursive: true, force: true });
+  }
+});
