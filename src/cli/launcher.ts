@@ -13,8 +13,6 @@ const SAVE_AFTER_MS = 1000;
 const unsaved = new Set<() => void>();
 
 const args = process.argv.slice(2);
-// From Node 22.8 on. It also covers packages, but not the functions that V8 compiles on first call.
-require('node:module').enableCompileCache?.();
 const name = nameOfCache();
 const cached =
   name &&

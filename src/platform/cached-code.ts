@@ -7,12 +7,12 @@ import { join } from 'node:path';
 import { type Context, isContext, runInThisContext, Script } from 'node:vm';
 
 export interface CacheOptions {
-  /** The folder of the bundle. Only users who can change the code can change a cache there. */
+  /** The folder of the bundle, and of its caches. */
   readonly folder: string;
   /** Programs that run the same functions share a name, and with it their caches. */
   readonly name: string;
   /**
-   * Called for each cache that is missing or outdated, if the folder is writable. V8 compiles a
+   * Called for each cache that is missing or unusable, if the folder is writable. V8 compiles a
    * function on its first call, so a later `save` covers more. It never throws.
    */
   readonly onOutdated: (save: () => void) => void;
@@ -22,6 +22,8 @@ export interface CacheOptions {
 
 /** Each file ends with its hash. V8 itself only checks that cached code is for the same length. */
 const HASH_BYTES = 64;
+/** A cache has that hash, the CRC-32 of the code, and the code. V8 crashes if code is damaged. */
+const HEADER_BYTES = HASH_BYTES + 4;
 const BEFORE = '(function (module, require, __filename, __dirname) {';
 const AFTER = '\n})';
 
@@ -35,8 +37,8 @@ interface Loading extends CacheOptions {
 function realFs() {
   const fs: typeof Fs = process.getBuiltinModule('node:fs');
   const { accessSync, closeSync, existsSync, fstatSync, openSync, readFileSync, readSync } = fs;
-  const { constants, renameSync, unlinkSync, writeFileSync } = fs;
-  const reading = { closeSync, existsSync, fstatSync, openSync, readFileSync, readSync };
+  const { constants, renameSync, statSync, unlinkSync, writeFileSync } = fs;
+  const reading = { closeSync, existsSync, fstatSync, openSync, readFileSync, readSync, statSync };
   return { ...reading, accessSync, constants, renameSync, unlinkSync, writeFileSync };
 }
 
@@ -83,7 +85,7 @@ function load(file: string, options: Loading): unknown {
   const filename = join(folder, file);
   const { version, platform, arch } = process;
   const path = `${filename}-${name}-${version}-${platform}-${arch}.cache`;
-  const cache = fs.existsSync(path) ? ifPossible(() => fs.readFileSync(path)) : null;
+  const cache = fs.existsSync(path) ? ifPossible(() => readCache(path, filename, fs)) : null;
   // Unlike Jest's way to compile, a script gets the code of an earlier one with the same source.
   if (cache === null && !canSave && sandbox === undefined) return undefined;
   const source = ifPossible(() => readAsFunction(filename, fs));
@@ -93,10 +95,10 @@ function load(file: string, options: Loading): unknown {
   // The build checks that the bundle is ASCII. So this needs no decoding and no copy on the heap.
   const script = new Script(source.toString('latin1'), {
     filename,
-    cachedData: isCurrent ? cache.subarray(HASH_BYTES) : undefined,
+    cachedData: isCurrent ? cache.subarray(HEADER_BYTES) : undefined,
   });
   if (canSave && (!isCurrent || script.cachedDataRejected === true)) {
-    options.onOutdated(() => save(script, hash, path, fs));
+    options.onOutdated(() => save(script, hash, path, filename, fs));
   }
   const requireInBundle = (other: string): unknown =>
     (other.startsWith('./') ? load(other, options) : undefined) ?? options.require(other);
@@ -105,6 +107,30 @@ function load(file: string, options: Loading): unknown {
   run(loaded, Object.assign(requireInBundle, options.require), filename, folder);
   return loaded.exports;
 }
+
+/** Returns null unless the cache is intact and can be trusted like the code in `filename`. */
+function readCache(path: string, filename: string, fs: Loading['fs']): Buffer | null {
+  // A link can lead to a folder of another user, and a pipe would block.
+  const { O_NOFOLLOW, O_NONBLOCK, O_RDONLY } = fs.constants;
+  const file = fs.openSync(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
+  try {
+    if (!isAsSafeAs(fs.statSync(filename), fs.fstatSync(file))) return null;
+    const cache = fs.readFileSync(file);
+    return cache.readUInt32LE(HASH_BYTES) === crc32(cache.subarray(HEADER_BYTES)) ? cache : null;
+  } finally {
+    fs.closeSync(file);
+  }
+}
+
+/** Whoever can write a cache can run code in this process. */
+function isAsSafeAs(code: Fs.Stats, cache: Fs.Stats): boolean {
+  const isOwnerTrusted = [code.uid, process.geteuid?.(), 0].includes(cache.uid);
+  const allowed = cache.gid === code.gid ? code.mode : code.mode & ~0o020;
+  return cache.isFile() && isOwnerTrusted && (cache.mode & ~allowed & 0o222) === 0;
+}
+
+/** A broker loads zlib anyway. */
+const crc32 = (bytes: Buffer): number => process.getBuiltinModule('node:zlib').crc32(bytes);
 
 /** Reads the file into the middle of the result, because a copy of so many bytes takes 2 ms. */
 function readAsFunction(filename: string, fs: Loading['fs']): Buffer | null {
@@ -124,11 +150,14 @@ function readAsFunction(filename: string, fs: Loading['fs']): Buffer | null {
  * Many processes and threads may do this at once, and none must ever read an incomplete file, not
  * even after a power loss. On Windows the rename fails while another one reads the file.
  */
-function save(script: Script, hash: Buffer, path: string, fs: Loading['fs']): void {
+function save(script: Script, hash: Buffer, path: string, filename: string, fs: Loading['fs']) {
   const temporary = `${path}.${process.getBuiltinModule('node:crypto').randomUUID()}.cache`;
   const result = ifPossible(() => {
-    const content = Buffer.concat([hash, script.createCachedData()]);
-    fs.writeFileSync(temporary, content, { flag: 'wx', flush: true });
+    const code = script.createCachedData();
+    const content = Buffer.concat([hash, Buffer.alloc(HEADER_BYTES - HASH_BYTES), code]);
+    content.writeUInt32LE(crc32(code), HASH_BYTES);
+    const mode = fs.statSync(filename).mode & 0o644;
+    fs.writeFileSync(temporary, content, { flag: 'wx', flush: true, mode });
     fs.renameSync(temporary, path);
   });
   if (result === null) ifPossible(() => fs.unlinkSync(temporary));

@@ -1,16 +1,24 @@
 /** Runs the launcher with a small program in place of the bundle, so that tests can change it. */
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFile, execFileSync, spawnSync } from 'node:child_process';
 import {
+  chmodSync,
+  chownSync,
   copyFileSync,
+  lstatSync,
+  mkdirSync,
   mkdtempSync,
   readdirSync,
+  readFileSync,
+  renameSync,
   rmSync,
   statSync,
+  symlinkSync,
   truncateSync,
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 
 let folder: string;
 beforeEach(() => {
@@ -20,12 +28,16 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(folder, { recursive: true }));
 
-function install(letter: string): void {
+function install(letter: string, hash = letter): void {
   const program = `module.exports = { main: () => process.stdout.write('${letter}') };`;
-  writeFileSync(join(folder, 'command.js'), `${program}\n// ${letter.repeat(64)}`);
+  writeFileSync(join(folder, 'command.js'), `${program}\n// ${hash.repeat(64)}`);
 }
 const start = (env = {}, command = 'start'): string =>
-  execFileSync(process.execPath, [join(folder, 'ottla.js'), command], { env, encoding: 'utf8' });
+  execFileSync(process.execPath, [join(folder, 'ottla.js'), command], {
+    env,
+    encoding: 'utf8',
+    timeout: 20_000,
+  });
 const caches = (): string[] =>
   readdirSync(folder)
     .filter((name) => name.endsWith('.cache'))
@@ -45,12 +57,95 @@ test('a new bundle of the same length does not run the cached code of the old on
   expect(start()).toBe('b');
 });
 
-test('an incomplete cache is replaced', () => {
+/** Leaves a cache whose code prints `a`, next to a bundle that prints `b`. Returns its path. */
+function plantCache(): string {
   start();
-  const [path = ''] = caches();
-  truncateSync(path, 200);
-  expect(start()).toBe('a');
-  expect(statSync(path).size).toBeGreaterThan(200);
+  install('b', 'a');
+  chmodSync(join(folder, 'command.js'), 0o644);
+  return caches()[0] ?? '';
+}
+
+function expectReplaced(spoil: (path: string) => void): void {
+  const path = plantCache();
+  spoil(path);
+  expect(start()).toBe('b');
+  // Only the new cache can still print `b`.
+  install('c', 'a');
+  expect([start(), lstatSync(path).isFile(), caches()]).toEqual(['b', true, [path]]);
+}
+
+const rewrite = (change: (bytes: Buffer) => Buffer) => (path: string) =>
+  writeFileSync(path, change(readFileSync(path)));
+
+describe('a damaged cache does not run, and is replaced', () => {
+  test.each<[string, (path: string) => void]>([
+    ['it ends in its code', (path) => truncateSync(path, 200)],
+    ['it ends in its header', (path) => truncateSync(path, 66)],
+    ['a block of it is zeroed', rewrite((bytes) => bytes.fill(0, 128, 256))],
+    ['its last byte is wrong', rewrite((bytes) => bytes.fill(0x55, bytes.length - 1))],
+  ])('if %s', (_, spoil) => expectReplaced(spoil));
+});
+
+test('a folder in the place of the cache stays, and no other file is left behind', () => {
+  const path = plantCache();
+  rmSync(path);
+  mkdirSync(path);
+  expect([start(), caches()]).toEqual(['b', [path]]);
+});
+
+test('parallel first starts leave one cache that works', async () => {
+  const run = () => promisify(execFile)(process.execPath, [join(folder, 'ottla.js'), 'start']);
+  await Promise.all([run(), run(), run()]);
+  install('b', 'a');
+  expect([start(), caches().length]).toEqual(['a', 1]);
+});
+
+(process.platform === 'win32' ? describe.skip : describe)('where files have owners', () => {
+  function link(path: string): void {
+    renameSync(path, `${path}.target`);
+    symlinkSync(`${path}.target`, path);
+  }
+
+  function pipe(path: string): void {
+    rmSync(path);
+    execFileSync('mkfifo', [path]);
+  }
+
+  test.each<[string, (path: string) => void]>([
+    ['its group can write it', (path) => chmodSync(path, 0o664)],
+    ['everybody can write it', (path) => chmodSync(path, 0o646)],
+    ['it is a link', link],
+    ['it is a pipe', pipe],
+  ])('a cache does not run, and is replaced, if %s', (_, spoil) => expectReplaced(spoil));
+
+  // Only root can give a file away.
+  (process.getuid?.() === 0 ? test : test.skip)("another user's cache is replaced", () =>
+    expectReplaced((path) => chownSync(path, 12345, 0)),
+  );
+
+  test.each(['644', '600', '444'])(
+    'with umask 000, code with mode %s gets such a cache',
+    (mode) => {
+      chmodSync(join(folder, 'command.js'), mode);
+      const command = [process.execPath, join(folder, 'ottla.js'), 'start'];
+      execFileSync('sh', ['-c', 'umask 000 && "$@"', 'sh', ...command]);
+      expect(caches().map((path) => (statSync(path).mode & 0o777).toString(8))).toEqual([mode]);
+    },
+  );
+
+  test('a read-only installation uses its cache', () => {
+    for (const path of [plantCache(), join(folder, 'command.js')]) chmodSync(path, 0o444);
+    chmodSync(folder, 0o555);
+    const printed = start();
+    chmodSync(folder, 0o700);
+    expect(printed).toBe('a');
+  });
+});
+
+test("Node's own cache, whose folder other users may own, stays off", () => {
+  const spy = join(folder, 'spy.js');
+  writeFileSync(spy, "require('node:module').enableCompileCache = () => process.exit(1);");
+  expect(start({ NODE_OPTIONS: `--require ${JSON.stringify(spy)}` })).toBe('a');
 });
 
 test('NODE_DISABLE_COMPILE_CACHE turns the cache off', () => {
