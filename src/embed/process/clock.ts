@@ -5,6 +5,8 @@ import type { VirtualProcess } from './virtual-process';
 
 export class ProcessClock implements Clock {
   readonly #gapListeners = new Set<(gapMs: number) => void>();
+  /** On the base clock, they would keep a killed process in memory until they are due. */
+  readonly #timers = new Set<Timer>();
   #pausedAtMs: MonotonicMs | undefined;
   #leftOutMs = 0;
 
@@ -15,7 +17,10 @@ export class ProcessClock implements Clock {
     const stopListening = base.onGap((gapMs) => this.nodeProcess.run(() => this.#reportGap(gapMs)));
     nodeProcess.addListener({
       pauseChanged: (isPaused) => (isPaused ? this.#pause() : this.#resume()),
-      killed: stopListening,
+      killed: () => {
+        stopListening();
+        for (const timer of this.#timers) timer.cancel();
+      },
     });
   }
 
@@ -37,24 +42,29 @@ export class ProcessClock implements Clock {
 
   setTimer(delayMs: number, callback: () => void): Timer {
     const dueMs = after(this.monotonicMs(), delayMs);
-    let isCancelled = false;
-    let timer: Timer | undefined;
-    const fire = (): void => {
-      if (isCancelled) return;
-      const leftMs = dueMs - this.monotonicMs();
-      if (leftMs <= 0) callback();
-      else arm(leftMs);
-    };
-    const arm = (leftMs: number): void => {
-      timer = this.base.setTimer(leftMs, () => this.nodeProcess.run(fire));
-    };
-    arm(delayMs);
-    return {
+    let onBase: Timer | undefined;
+    const timer = {
       cancel: () => {
-        isCancelled = true;
-        timer?.cancel();
+        this.#timers.delete(timer);
+        onBase?.cancel();
       },
     };
+    const fire = (): void => {
+      if (!this.#timers.has(timer)) return;
+      const leftMs = dueMs - this.monotonicMs();
+      if (leftMs > 0) arm(leftMs);
+      else {
+        this.#timers.delete(timer);
+        callback();
+      }
+    };
+    const arm = (leftMs: number): void => {
+      onBase = this.base.setTimer(leftMs, () => this.nodeProcess.run(fire));
+    };
+    if (this.nodeProcess.isKilled) return timer;
+    this.#timers.add(timer);
+    arm(delayMs);
+    return timer;
   }
 
   sleep(delayMs: number): Promise<void> {

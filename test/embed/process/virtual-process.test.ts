@@ -133,6 +133,18 @@ describe('a killed process', () => {
     expect(nodes.closed).toEqual(['other']);
   });
 
+  test('leaves no timer on the clock of the machine, which would keep it in memory', async () => {
+    const { world, machine, one, lives } = new Nodes();
+    const due = jest.fn();
+    const setTimer = machine.clock.setTimer.bind(machine.clock);
+    jest.spyOn(machine.clock, 'setTimer').mockImplementation((delayMs) => setTimer(delayMs, due));
+    one.clock.setTimer(10, () => undefined);
+    lives[0].kill();
+    one.clock.setTimer(10, () => undefined);
+    await world.advance(1_000);
+    expect(due).not.toHaveBeenCalled();
+  });
+
   test('writes nothing more, and the next process can lock its folder', async () => {
     const { world, one, other, lives } = new Nodes();
     one.disk.makeFolder('/data');
