@@ -449,6 +449,16 @@ describe('Fetch', () => {
     expect(partitionsOf(response)).toMatchObject([{ errorCode, highWatermark: -1 }]);
   });
 
+  test.each([
+    [4, Errors.NOT_LEADER_OR_FOLLOWER],
+    [10, Errors.NOT_LEADER_OR_FOLLOWER],
+    [11, Errors.NONE],
+  ])('consumers read from followers only from version 11 on: %d', async (version, errorCode) => {
+    const broker = await DataBroker.start([{ name: 't', replicas: [2, 1], leader: 2 }]);
+    const response = await broker.ask(await broker.connect(), Fetch, version, fetchRequest([{}]));
+    expect(partitionsOf(response)).toMatchObject([{ errorCode }]);
+  });
+
   test('a debugging consumer can read beyond the high watermark, other consumers cannot', async () => {
     const broker = await DataBroker.start([{ name: 't', replicas: [1, 2] }]);
     const client = await broker.connect();
