@@ -4,6 +4,7 @@
  * ranges and not on the number of records. Times are those of the monotonic clock.
  */
 import type { Offset } from '../base/ids';
+import { invariant } from '../base/invariant';
 import { ApiError, Errors } from '../protocol/errors';
 import { type Acknowledgement, type OffsetRange, sizeOf } from './acknowledgements';
 import type { DeadRange, StateBatch, StateChange } from './persister';
@@ -80,7 +81,9 @@ export class SharePartition {
     this.#startOffset = startOffset;
     this.#writtenStartOffset = startOffset;
     for (const { firstOffset, lastOffset, deliveryState, deliveryCount } of stored) {
-      if (lastOffset < this.endOffset) continue;
+      // The batches come from a disk or another broker, so they can be anything.
+      const isValid = firstOffset <= lastOffset && lastOffset < Number.MAX_SAFE_INTEGER;
+      if (!isValid || lastOffset < this.endOffset) continue;
       if (firstOffset > this.endOffset) this.#append(firstOffset - 1);
       const range = this.#append(lastOffset);
       range.deliveryCount = Math.min(deliveryCount, MAX_DELIVERY_COUNT - 1);
@@ -171,6 +174,7 @@ export class SharePartition {
     if (!isIsolating) this.#extend(log, maxRecords - again, request);
     const chosen = this.#choose(log, maxRecords, request.isExact, rules);
     const acquired = this.#cut(chosen).map(({ range }) => {
+      invariant(isAvailable(range), 'a member acquires only records that are available');
       range.state = RecordState.acquired;
       range.deliveryCount += 1;
       range.memberId = request.memberId;
@@ -316,7 +320,10 @@ export class SharePartition {
   }
 
   archive(dead: readonly DeadRange[]): void {
-    for (const { range } of this.#cut(dead)) change(range, RecordState.archived);
+    for (const { range } of this.#cut(dead)) {
+      invariant(range.state === RecordState.archiving, 'only given-up records have dead letters');
+      change(range, RecordState.archived);
+    }
     this.#tidy();
   }
 
@@ -414,7 +421,10 @@ export class SharePartition {
   #tidy(): void {
     const ranges = this.#ranges;
     let count = 0;
+    let nextOffset = this.#startOffset;
     for (const range of ranges) {
+      checkRange(range, nextOffset);
+      nextOffset = range.lastOffset + 1;
       const previous = count === 0 ? undefined : ranges[count - 1];
       if (previous === undefined && isFinished(range.state)) {
         this.#startOffset = range.lastOffset + 1;
@@ -442,6 +452,15 @@ const endOfBatch = (log: readonly LogSpan[], offset: Offset): Offset =>
 function causeOf(state: RecordState, type: Acknowledgement['type']): Range['cause'] {
   if (type === 'accept' || type === 'gap' || state === RecordState.available) return undefined;
   return type === 'reject' ? 'rejected' : 'delivery-limit';
+}
+
+/** What is true of each range after each change. The range before it ends below `nextOffset`. */
+function checkRange(range: Range, nextOffset: Offset): void {
+  invariant(range.firstOffset === nextOffset, 'the window has no holes and no overlaps');
+  invariant(range.lastOffset >= nextOffset, 'no range is empty');
+  if (range.pending === undefined) return;
+  invariant(range.state === RecordState.acquired, 'records stay acquired until they are stored');
+  invariant(range.write !== undefined, 'a write ends each acknowledgement that is pending');
 }
 
 /** A change that no member waits for. It takes effect at once, and is stored afterwards. */

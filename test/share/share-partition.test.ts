@@ -396,3 +396,20 @@ test('acknowledgements cannot split a huge batch into any number of ranges', () 
   expect(leader.records.locks).toHaveLength(1);
   expect(leader.say('accept', 0, 999_999)).toBe(Errors.NONE);
 });
+
+test('stored batches that make no sense break no rule of the window', () => {
+  const random = seededNumbers(7);
+  const offsets = [-5, -1, 0, 1, 2, 5, 9, 10, 30, 2 ** 53 - 1, 2 ** 53, 2 ** 63];
+  const anyOffset = () => offsets[random(offsets.length)] ?? 0;
+  for (let round = 0; round < 300; round++) {
+    const state = [0, 1, 2].map(() => stored(anyOffset(), anyOffset(), random(7) - 1, random(9)));
+    const leader = new Leader([10, 10], {}, random(3), state);
+    expect(() => {
+      leader.say('accept', anyOffset(), anyOffset());
+      for (const { firstOffset } of leader.acquire())
+        leader.say('release', firstOffset, firstOffset);
+      leader.write();
+      leader.records.archive(leader.records.takeDeadRanges());
+    }).not.toThrow();
+  }
+});
