@@ -3,6 +3,7 @@
  * high watermark, asks the controller for ISR changes and throttles replication (KIP-73).
  */
 import type { BrokerEpoch, NodeId, Offset, Uuid } from '../../base/ids';
+import { invariant } from '../../base/invariant';
 import type { MonotonicMs } from '../../base/times';
 import type { PartitionRegistration } from '../../metadata/image/topics';
 import type { Clock, Logger } from '../../platform/platform';
@@ -129,14 +130,23 @@ export class LeaderRole {
   /** Recomputes the high watermark. It never decreases. */
   advanceHighWatermark(nowMs = this.#options.context.clock.monotonicMs()): void {
     const { log, context, watchers, settings } = this.#options;
-    const next = this.#state.highWatermark(
-      log.reportedEndOffset,
-      settings().minInsyncReplicas,
+    const state = this.#state;
+    const ownEnd = log.reportedEndOffset;
+    const { minInsyncReplicas } = settings();
+    const next = state.highWatermark(
+      ownEnd,
+      minInsyncReplicas,
       context.replicaLagTimeMaxMs,
       context.brokers,
       nowMs,
     );
     if (next === undefined || next <= log.highWatermark) return;
+    invariant(next <= ownEnd, 'the leader has written all committed records');
+    invariant(!state.isUnderMinIsr(minInsyncReplicas), 'an ISR that is too small commits nothing');
+    for (const id of state.maximalIsr) {
+      const endOffset = state.follower(id)?.endOffset ?? ownEnd;
+      invariant(endOffset >= next, 'each replica that may be in the ISR has all committed records');
+    }
     log.setHighWatermark(next);
     watchers.changed(Change.highWatermark | Change.lastStable);
   }
@@ -164,6 +174,7 @@ export class LeaderRole {
     const { leaderEpoch, partitionEpoch } = this.#registration;
     const ownEpoch = context.brokerEpoch();
     const state = this.#state;
+    this.#checkIsr(isr);
     const pending = state.beginIsrChange(isr);
     context.alterPartitionManager.submit({
       topicId,
@@ -187,6 +198,19 @@ export class LeaderRole {
         this.advanceHighWatermark();
       },
     });
+  }
+
+  /** Checks only what this leader changes. The rest of the ISR comes from the controller. */
+  #checkIsr(isr: readonly NodeId[]): void {
+    const { log, context } = this.#options;
+    const state = this.#state;
+    const isLeaving = state.isr.has(context.nodeId) && !isr.includes(context.nodeId);
+    invariant(!isLeaving, 'a leader never removes itself from the ISR');
+    for (const id of isr.filter((member) => !state.isr.has(member))) {
+      const endOffset = state.follower(id)?.endOffset ?? -1;
+      invariant(endOffset >= log.highWatermark, 'a new ISR member has all committed records');
+      invariant(endOffset >= state.epochStartOffset, 'a new ISR member has all earlier epochs');
+    }
   }
 
   /**
