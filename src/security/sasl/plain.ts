@@ -1,5 +1,6 @@
 /** The SASL mechanism PLAIN (RFC 4616): the client sends its user name and password. */
 import { createHash, timingSafeEqual } from 'node:crypto';
+import { invariant } from '../../base/invariant';
 import { OperatorError } from '../../base/operator-error';
 import type { Principal } from '../principal';
 import { jaasSetting, parseJaasConfig } from './jaas';
@@ -40,10 +41,12 @@ class PlainServer implements SaslServer {
   }
 
   get principal(): Principal {
-    return { type: 'User', name: this.#user ?? '' };
+    invariant(this.#user !== undefined, 'a client is a user only after the right password');
+    return { type: 'User', name: this.#user };
   }
 
   respond(message: Uint8Array): Uint8Array {
+    invariant(!this.isComplete, 'a login that is complete has no more steps');
     const tokens = Buffer.from(message).toString().split('\0', 4);
     const [authorizationId, user = '', password = ''] = tokens;
     if (tokens.length !== 3) {

@@ -9,10 +9,10 @@ import type { Principal } from '../principal';
 export interface SaslServer {
   /**
    * Returns the response to the client's next message. Fails with a `SaslError` if the client
-   * cannot be authenticated.
+   * cannot be authenticated. One call at a time, and none after `isComplete`.
    */
   respond(message: Uint8Array): Uint8Array | Promise<Uint8Array>;
-  /** The client has authenticated; `principal` and `expiresAtMs` are valid. */
+  /** The client has authenticated; only then may `principal` and `expiresAtMs` be read. */
   readonly isComplete: boolean;
   readonly principal: Principal;
   /** When the client's credentials expire. It must then authenticate again. */

@@ -5,10 +5,11 @@
  * and the password its secret.
  */
 import { timingSafeEqual } from 'node:crypto';
+import { invariant } from '../../base/invariant';
 import { type WallMs, wallMs } from '../../base/times';
 import { isExpired, tokenHmac } from '../../metadata/delegation-tokens';
 import { type DelegationToken, type ScramCredential, scramKey } from '../../metadata/image/access';
-import { ANONYMOUS, type Principal, parsePrincipal } from '../principal';
+import { type Principal, parsePrincipal } from '../principal';
 import { type SaslContext, SaslError, type SaslMechanism, type SaslServer } from './sasl-server';
 import {
   MIN_ITERATIONS,
@@ -74,7 +75,8 @@ class ScramServer implements SaslServer {
   }
 
   get principal(): Principal {
-    return this.#proven?.principal ?? ANONYMOUS;
+    invariant(this.#proven !== undefined, 'a client is a user only after its proof');
+    return this.#proven.principal;
   }
 
   get expiresAtMs(): WallMs | undefined {
@@ -82,6 +84,7 @@ class ScramServer implements SaslServer {
   }
 
   respond(message: Uint8Array): Uint8Array {
+    invariant(!this.isComplete, 'a login that is complete has no more steps');
     const text = Buffer.from(message).toString();
     return Buffer.from(
       this.#first === undefined ? this.#start(text) : this.#finish(text, this.#first),

@@ -2,6 +2,7 @@
  * The SASL mechanism OAUTHBEARER (RFC 7628, KIP-255): the client sends a token that it got from an
  * identity provider.
  */
+import { invariant } from '../../../base/invariant';
 import { OperatorError } from '../../../base/operator-error';
 import type { Principal } from '../../principal';
 import { jaasSetting, parseJaasConfig } from '../jaas';
@@ -73,7 +74,9 @@ class OAuthBearerServer implements SaslServer {
   }
 
   get principal(): Principal {
-    return { type: 'User', name: this.#token?.user ?? '' };
+    invariant(this.#token !== undefined, 'a client is a user only after a valid token');
+    invariant(this.#rejection === undefined, 'a login that was rejected never succeeds');
+    return { type: 'User', name: this.#token.user };
   }
 
   get expiresAtMs(): ValidToken['expiresAtMs'] | undefined {
@@ -85,6 +88,7 @@ class OAuthBearerServer implements SaslServer {
   }
 
   async respond(message: Uint8Array): Promise<Uint8Array> {
+    invariant(!this.isComplete, 'a login that is complete has no more steps');
     const text = Buffer.from(message).toString();
     // A second token would avoid `connection.failed.authentication.delay.ms`.
     if (this.#rejection !== undefined) throw this.#rejection;

@@ -85,6 +85,16 @@ test('a client cannot change its user', async () => {
   expect(linesAbout(...LINES)).toHaveLength(1);
 });
 
+test('after a login as another user, the next message of the client is not handled', async () => {
+  const { world, client, handshake } = await setUp();
+  await world.advance(5_000);
+  await handshake(client);
+  client.authenticate(BOB);
+  client.authenticate(ALICE);
+  await world.advance(500);
+  expect([client.responses().length, client.isClosed]).toEqual([1, true]);
+});
+
 test('a client cannot change its mechanism', async () => {
   const { world, client, handshake, linesAbout } = await setUp();
   await world.advance(5_000);
