@@ -1,5 +1,5 @@
 /** Several containers form one cluster: with KRaft, and with ottla in the place of ZooKeeper. */
-import { deepStrictEqual, match, strictEqual } from 'node:assert';
+import { deepStrictEqual, match, notStrictEqual, strictEqual } from 'node:assert';
 import { type Docker, type ImageCase, missingCompose, type Project } from './support/docker';
 import { exchange } from './support/kafkajs';
 
@@ -28,6 +28,14 @@ const zooKeeperBroker = (id: number) => `
       KAFKA_ZOOKEEPER_CONNECT: zookeeper:32181
       KAFKA_ADVERTISED_LISTENERS: PLAINTEXT://kafka${id}:9092
       KAFKA_GROUP_INITIAL_REBALANCE_DELAY_MS: 0`;
+
+const withSasl = (secret: string) => `
+      OTTLA_ZOOKEEPER_SECRET: '${secret}'
+      KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: PLAINTEXT:SASL_PLAINTEXT
+      KAFKA_INTER_BROKER_LISTENER_NAME: PLAINTEXT
+      KAFKA_SASL_MECHANISM_INTER_BROKER_PROTOCOL: PLAIN
+      KAFKA_CLIENT_USERS: admin
+      KAFKA_CLIENT_PASSWORDS: secret`;
 
 function orders(docker: Docker, { network }: Project, host: string) {
   return (send: string[], count = 0) =>
@@ -98,6 +106,41 @@ ${IDS.map(zooKeeperBroker).join('')}`);
       strictEqual((await orders(docker, project, 'kafka2')(['d'], 4)).join(''), 'abcd');
       await project.run('start', 'kafka1');
       await untilInSync(project, 'kafka2');
+    },
+  },
+  {
+    name: 'brokers with SASL and ZooKeeper name the secret that they need, and join with it',
+    missing: missingCompose,
+    async run(docker) {
+      const file = (secret: string) => `services:
+  zookeeper:
+    image: $IMAGE
+    environment: { ZOOKEEPER_CLIENT_PORT: 32181, OTTLA_ZOOKEEPER_SECRET: '${secret}' }
+${[1, 2].map((id) => zooKeeperBroker(id) + withSasl(secret)).join('')}`;
+      const without = docker.compose(file(''));
+      await without.run('up', '--detach');
+      const refused = await without.container('kafka1');
+      notStrictEqual(await refused.exitCode(), 0);
+      match(await refused.logs(), /OTTLA_ZOOKEEPER_SECRET .* ZooKeeper services, on all brokers/);
+      const project = docker.compose(file('sixteen or more characters'));
+      await project.run('up', '--wait');
+      const stranger = async (line: string) =>
+        (await docker.complete([`--network=${project.network}`], ['sh', '-c', line])).stdout;
+      match(await stranger('zookeeper-shell zookeeper:32181 ls /brokers/ids'), /\[1, 2]/);
+      const join = '{"kind":"join","chroot":"","address":"a","settings":{}}';
+      match(await stranger(`echo '${join}' | nc -w 60 zookeeper 32181`), /"It has a secret/);
+    },
+  },
+  {
+    name: 'only a container without settings opens the port of ZooKeeper, and says so',
+    async run(docker) {
+      for (const options of [[], ['--env=KAFKA_NUM_PARTITIONS=2']]) {
+        const container = await docker.start(options);
+        await container.untilLog(/Kafka Server started/);
+        const isBare = options.length === 0;
+        strictEqual((await container.sh('netstat -ltn')).includes(':2181'), isBare);
+        strictEqual(/replaces ZooKeeper on port 2181/.test(await container.logs()), isBare);
+      }
     },
   },
   {

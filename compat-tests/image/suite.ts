@@ -9,6 +9,7 @@ import { buildImage, provideBase } from './support/build';
 import { Docker, type ImageCase } from './support/docker';
 import { type Engine, findEngine } from './support/engine';
 import { cases as testcontainers } from './testcontainers';
+import { cases as usedVolumes } from './used-volumes';
 import { cases as vendors } from './vendors';
 import { cases as volumes } from './volumes';
 
@@ -19,6 +20,7 @@ const CASES: readonly ImageCase[] = [
   ...scripts,
   ...redpanda,
   ...clusters,
+  ...usedVolumes,
   ...vendors,
   ...volumes,
   ...testcontainers,

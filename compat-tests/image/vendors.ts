@@ -111,7 +111,7 @@ export const cases: readonly ImageCase[] = [
         `--volume=${docker.folder()}:/var/lib/kafka/data`,
       ]);
       notStrictEqual(await refused.exitCode(), 0);
-      match(await refused.logs(), /Cannot write to the data folder.*chown -R 4321/);
+      match(await refused.logs(), /Cannot write to the data folder.*chown -R 4321/s);
     },
   },
   {

@@ -9,7 +9,7 @@ import { nodeDisk } from '../platform/node-disk';
 import type { Logger } from '../platform/platform';
 import type { Properties } from '../settings/settings';
 import { readMetaProperties } from '../storage/folder/meta-properties';
-import { checkDataFolders, dataFolder, inVolumeOfUser } from './data-folder';
+import { dataFolder, prepareDataFolders } from './data-folder';
 import { readMounts } from './volumes';
 
 export interface Surroundings {
@@ -36,12 +36,8 @@ export async function completeNode(
   const properties = new Map(given);
   const mounts = readMounts();
   if (!given.has('log.dirs')) properties.set('log.dirs', dataFolder(given, mounts));
-  for (const name of ['log.dirs', 'metadata.log.dir'].filter((name) => properties.has(name))) {
-    const folders = itemsOf(properties.get(name));
-    properties.set(name, folders.map((folder) => inVolumeOfUser(folder, mounts, log)).join());
-  }
   properties.delete('log.dir');
-  checkDataFolders(properties);
+  prepareDataFolders(properties, mounts, log);
   completeAdvertised(properties);
   return hasOtherNodes(given) ? properties : singleNode(properties, hadZooKeeper, log);
 }

@@ -1,11 +1,11 @@
 /** Chooses the data folder, so that a volume at the path of any image keeps the data. */
-import { accessSync, constants, existsSync, mkdirSync, readFileSync, rmdirSync } from 'node:fs';
+import { existsSync, rmdirSync } from 'node:fs';
 import { dirname, posix } from 'node:path';
 import { itemsOf } from '../base/items-of';
-import { OperatorError } from '../base/operator-error';
 import { systemErrorCode } from '../base/system-error';
 import type { Logger } from '../platform/platform';
 import type { Properties } from '../settings/settings';
+import { usableFolders, whyNotWritable } from './used-volumes';
 import { isOfUser, KAFKA_VOLUME, type Mounts, mountOf } from './volumes';
 
 const DEFAULT_FOLDER = KAFKA_VOLUME;
@@ -52,7 +52,8 @@ export function inVolumeOfUser(given: string, mounts: Mounts, log: Logger): stri
   const folder = isAround ? KAFKA_VOLUME : path;
   if (mountOf(folder, [...mounts.ofUser, KAFKA_VOLUME]) !== KAFKA_VOLUME) return given;
   const volume = mountOf(folder, mounts.ofUser);
-  if (volume === undefined) return folder;
+  // Compose passes on the anonymous volume of the image that the service had before.
+  if (volume === undefined || existsSync(`${folder}/meta.properties`)) return folder;
   const beside = `${KAFKA_VOLUME}-ottla${folder.slice(KAFKA_VOLUME.length)}`;
   if (whyNotWritable(beside) === undefined) return beside;
   // cp-kafka never writes to such a volume, so files for it work with any owner.
@@ -63,26 +64,22 @@ export function inVolumeOfUser(given: string, mounts: Mounts, log: Logger): stri
   return folder;
 }
 
-/** Creates the data folders. Throws an OperatorError with the fix if one cannot be used. */
-export function checkDataFolders(properties: Properties): void {
-  for (const folder of ['log.dirs', 'metadata.log.dir'].flatMap((one) =>
-    itemsOf(properties.get(one)),
-  )) {
-    const code = whyNotWritable(folder);
-    if (code !== undefined) {
-      throw new OperatorError(
-        `Cannot write to the data folder ${folder} (${code}). ${fixOf(code)}`,
-      );
-    }
-    removeMountPointsIn(folder);
-    const meta = `${folder}/meta.properties`;
-    if (existsSync(meta) && /^version=0\s*$/m.test(readFileSync(meta, 'utf8'))) {
-      throw new OperatorError(
-        `${folder} has the data of a Kafka broker with ZooKeeper. ottla cannot use it, because ` +
-          'its topics are described in ZooKeeper. Mount another volume, or delete this data, for ' +
-          'example with `docker compose down --volumes`.',
-      );
-    }
+/** Creates the data folders, and names those that the node can use. Throws like `usableFolders`. */
+export function prepareDataFolders(
+  properties: Map<string, string>,
+  mounts: Mounts,
+  log: Logger,
+): void {
+  const names = ['log.dirs', 'metadata.log.dir'].filter((name) => properties.has(name));
+  const given = names.flatMap((name) => itemsOf(properties.get(name)));
+  const usable = usableFolders(
+    given.map((folder) => inVolumeOfUser(folder, mounts, log)),
+    log,
+  );
+  for (const folder of usable) removeMountPointsIn(folder);
+  for (const name of names) {
+    const folders = itemsOf(properties.get(name)).map((folder) => usable[given.indexOf(folder)]);
+    properties.set(name, folders.join());
   }
 }
 
@@ -96,33 +93,3 @@ function removeMountPointsIn(folder: string): void {
     }
   }
 }
-
-function fixOf(code: string): string {
-  if (code === 'EROFS') return 'Mount a volume there that is not read-only.';
-  if (code !== 'EACCES' && code !== 'EPERM') return 'Set KAFKA_LOG_DIRS to a folder.';
-  const user = process.getuid?.();
-  return (
-    `The container runs as the user ${user}. Give that user the folder that is mounted there ` +
-    `(\`chown -R ${user} FOLDER\`), or run the container as its owner (\`user: root\`). If ` +
-    `nothing is mounted there, set KAFKA_LOG_DIRS to ${DEFAULT_FOLDER}.`
-  );
-}
-
-/** Returns the code of the error. It also checks files, which another image may have left there. */
-function whyNotWritable(folder: string): string | undefined {
-  try {
-    // For a missing folder that it may not create, `mkdirSync` can report ENOENT.
-    if (!existsSync(folder)) accessSync(nearestExisting(folder), constants.W_OK);
-    mkdirSync(folder, { recursive: true });
-    const paths = [folder, `${folder}/.lock`, `${folder}/__cluster_metadata-0`];
-    for (const path of paths.filter((one) => existsSync(one))) accessSync(path, constants.W_OK);
-    return undefined;
-  } catch (error) {
-    const code = systemErrorCode(error);
-    if (code === undefined) throw error;
-    return code;
-  }
-}
-
-const nearestExisting = (path: string): string =>
-  existsSync(path) || dirname(path) === path ? path : nearestExisting(dirname(path));

@@ -17,12 +17,19 @@ export interface Mounts {
   readonly ofImage: readonly string[];
 }
 
-/** Only Linux has containers, and this file. */
-export function readMounts(path = '/proc/self/mountinfo'): Mounts {
-  const mounts = { ofUser: [] as string[], ofImage: [] as string[] };
+/** The source of each mount point but the root. Only Linux has containers, and this file. */
+export function readMountSources(path = '/proc/self/mountinfo'): ReadonlyMap<string, string> {
+  const sources = new Map<string, string>();
   for (const line of existsSync(path) ? readFileSync(path, 'utf8').split('\n') : []) {
     const [source = '', target = '/'] = line.split(' ').slice(3);
-    if (target === '/') continue;
+    if (target !== '/') sources.set(target, source);
+  }
+  return sources;
+}
+
+export function readMounts(path?: string): Mounts {
+  const mounts = { ofUser: [] as string[], ofImage: [] as string[] };
+  for (const [target, source] of readMountSources(path)) {
     const isOfImage = DECLARED.includes(target) && ANONYMOUS.test(source);
     (isOfImage ? mounts.ofImage : mounts.ofUser).push(target);
   }

@@ -118,7 +118,7 @@ test('a data folder that cannot be used is an error with the fix', async () => {
   await expect(complete({})).rejects.toThrow(/Cannot write to the data folder .*KAFKA_LOG_DIRS/);
 });
 
-test('the data of a broker with ZooKeeper is an error with the fix', async () => {
+test('the node starts beside the files of a broker with ZooKeeper', async () => {
   writeMeta('version=0\nbroker.id=1\n');
-  await expect(complete({}, true)).rejects.toThrow(/with ZooKeeper.*Mount another volume/);
+  expect((await complete({}, true)).get('log.dirs')).toEqual([`${place.path('data')}/ottla`]);
 });

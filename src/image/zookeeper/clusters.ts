@@ -262,7 +262,8 @@ export class Clusters {
     if (!/^[\w-]+$/.test(cluster.id)) throw new OperatorError('The cluster id is not valid.');
     if (this.#awaitsSecret(cluster)) return;
     // The records contain passwords and keys.
-    mkdirSync(this.folder, { recursive: true, mode: 0o700 });
+    mkdirSync(this.folder, { recursive: true });
+    this.platform.disk.makePrivate?.(this.folder);
     const properties = controllerProperties(
       cluster,
       this.#passwordOf(cluster),

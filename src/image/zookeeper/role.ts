@@ -1,11 +1,12 @@
 /** Tells whether a container takes the place of ZooKeeper, and reads its settings. */
-import { accessSync, constants, existsSync, mkdirSync, readFileSync } from 'node:fs';
+import { accessSync, constants, cpSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { OperatorError } from '../../base/operator-error';
 import { readProperties } from '../../command/properties-file';
 import type { Logger } from '../../platform/platform';
 import type { Properties } from '../../settings/settings';
+import { commandToOwn } from '../used-volumes';
 import { isOfUser, readMounts, WURSTMEISTER_VOLUME, ZOOKEEPER_VOLUME } from '../volumes';
 
 /** Of cp-zookeeper, bitnami/zookeeper and zookeeper. Kubernetes adds others with `ZOOKEEPER_`. */
@@ -24,7 +25,7 @@ const SECURITY_SETTING =
 const MOUNTED_FILES = ['/conf/zoo.cfg', '/opt/bitnami/zookeeper/conf/zoo.cfg'];
 /** Where the images of ZooKeeper have their data. */
 const DATA_MOUNT =
-  /^(\/data|\/bitnami\/zookeeper|\/(var\/lib|tmp|opt)\/zookeeper[\d.-]*)(\/data)?$/;
+  /^(\/data|\/bitnami(\/zookeeper)?|\/(var\/lib|tmp|opt)\/zookeeper[\d.-]*)(\/data)?$/;
 /** A server on port 2181 uses 2888 for other servers. */
 const QUORUM_PORT_DISTANCE = 707;
 
@@ -151,25 +152,32 @@ function serversOf(variables: Variables, file: Properties) {
     .sort((one, other) => one.id - other.id);
 }
 
-/** A folder of ottla's own inside ZooKeeper's, on a volume if there is one. It is not created. */
+/** A folder of ottla's own inside ZooKeeper's, on a volume if there is one. */
 export function dataFolderOf({ dataDir }: Role, log: Logger, mounts = readMounts()): string {
   // Brokers keep their data when Compose recreates them, and cannot start without this metadata.
   const isKept =
     dataDir !== undefined && (mounts.ofImage.length === 0 || isOfUser(dataDir, mounts));
   const folder = isKept ? dataDir : mounts.ofUser.find((path) => DATA_MOUNT.test(path));
+  if (folder === undefined) return `${ZOOKEEPER_VOLUME}/ottla`;
+  const own = `${folder}/ottla`;
+  // The user's volume can be at the default folder itself.
+  const volume = [ZOOKEEPER_VOLUME, WURSTMEISTER_VOLUME].find((path) =>
+    mounts.ofImage.includes(path),
+  );
+  const spare = join(volume ?? tmpdir(), 'ottla-zookeeper');
   try {
-    if (folder === undefined) return `${ZOOKEEPER_VOLUME}/ottla`;
     mkdirSync(folder, { recursive: true });
-    accessSync(folder, constants.W_OK);
-    return `${folder}/ottla`;
+    accessSync(existsSync(own) ? own : folder, constants.W_OK);
   } catch (error) {
     // Most images of ZooKeeper run as root. Brokers notice if the controller loses its data.
-    const fix = 'let the user of this container write to it';
+    const fix = `restart this container after: ${commandToOwn([own])}`;
     log.warn('the metadata stays in this container, not in its volume', { folder, error, fix });
-    // The volume can be at the default folder itself.
-    const spare = [ZOOKEEPER_VOLUME, WURSTMEISTER_VOLUME].find((path) =>
-      mounts.ofImage.includes(path),
-    );
-    return join(spare ?? tmpdir(), 'ottla-zookeeper');
+    return spare;
   }
+  // The brokers still need the metadata from before that command.
+  const hasClusters = (path: string) => existsSync(`${path}/clusters.json`);
+  if (volume !== undefined && hasClusters(spare) && !hasClusters(own)) {
+    cpSync(spare, own, { recursive: true });
+  }
+  return own;
 }
