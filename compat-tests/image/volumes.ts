@@ -70,6 +70,11 @@ ${withZooKeeper(2)}
       await project.run('up', '--wait', '--force-recreate');
       strictEqual(await sh('single', `${TOPICS} --list`), 'prices');
       deepStrictEqual(await exchange(docker, { ...orders, count: 2 }), ['a', 'b']);
+
+      await project.run('stop', 'single');
+      const { id } = await project.container('single');
+      const { stderr } = await docker.complete([`--volumes-from=${id}`, '--env=KAFKA_NODE_ID=2']);
+      match(stderr, /belongs to node 1.*--renew-anon-volumes/);
     },
   },
 ];

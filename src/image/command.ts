@@ -29,6 +29,7 @@ import { type ContainerTopic, createTopics, createTopicsLater, withoutReplicas }
 import { startInTopology } from './topology';
 import { type Container, translate } from './translate';
 import { variablesAsSettings } from './variables';
+import { explainVolume } from './volumes';
 import { standInCommand } from './zookeeper/command';
 import { isZooKeeper } from './zookeeper/role';
 
@@ -85,7 +86,7 @@ export async function containerCommand(
       platform,
       start: (properties) => start({ platform, properties, onCreated }, topics),
     }),
-  );
+  ).catch((error) => Promise.reject(explainVolume(error)));
   exitOnFailure(running);
   printLine([...httpLogLines(port), ...readyLines(running.node, running.properties)].join('\n'));
   if (readyFile) writeReadyFile(readyFile);

@@ -3,6 +3,7 @@
  * the Dockerfile's `VOLUME`. Those keep data only until `docker compose down`, so they count last.
  */
 import { existsSync, readFileSync } from 'node:fs';
+import { OperatorError } from '../base/operator-error';
 
 export const KAFKA_VOLUME = '/var/lib/kafka/data';
 export const ZOOKEEPER_VOLUME = '/var/lib/zookeeper/data';
@@ -45,3 +46,18 @@ export const mountOf = (folder: string, points: readonly string[]): string | und
 /** Whether files in the folder go to something that the user has mounted. */
 export const isOfUser = (folder: string, { ofUser, ofImage }: Mounts): boolean =>
   ofUser.includes(mountOf(folder, [...ofUser, ...ofImage]) ?? '');
+
+/** Nobody expects old data in a container without a volume, so an error about it says more. */
+export function explainVolume(error: unknown, mounts = readMounts()): unknown {
+  if (!(error instanceof OperatorError)) return error;
+  const volume = (error.message.match(/(?<!\S)\/[\w/-]+/g) ?? [])
+    .filter((path) => !isOfUser(path, mounts))
+    .map((path) => mountOf(path, mounts.ofImage))
+    .find((path) => path !== undefined);
+  if (volume !== undefined) {
+    error.message +=
+      ` ${volume} is an anonymous volume, which Compose passes on to each new container. To ` +
+      'start without its data, run `docker compose up --renew-anon-volumes`.';
+  }
+  return error;
+}

@@ -4,6 +4,7 @@ import { FAILED } from '../command/output';
 import { readProperties } from '../command/properties-file';
 import { completeNode } from '../image/complete-node';
 import { translate } from '../image/translate';
+import { explainVolume } from '../image/volumes';
 import { nodePlatform } from '../platform/node';
 import { type Arguments, flag, text, UsageError } from './arguments';
 import { newUuid, storageFormat, storageInfoOf } from './folders';
@@ -78,7 +79,7 @@ async function format(args: Arguments, env: Terminal['env']): Promise<readonly s
       'no-initial-controllers': args.has('no-initial-controllers'),
     },
     properties,
-  );
+  ).catch((error) => Promise.reject(explainVolume(error)));
   return formatted.length === 0 ? lines : [bootstrapLine(features), ...lines];
 }
 

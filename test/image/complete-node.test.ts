@@ -1,8 +1,9 @@
 import { mkdirSync } from 'node:fs';
 import { hostname } from 'node:os';
+import { OperatorError } from '../../src/base/operator-error';
 import { completeNode } from '../../src/image/complete-node';
 import { dataFolder, inVolumeOfUser } from '../../src/image/data-folder';
-import { readMounts } from '../../src/image/volumes';
+import { explainVolume, readMounts } from '../../src/image/volumes';
 import { silentLogger } from '../../src/platform/logger';
 import { readListeners } from '../../src/settings/listeners';
 import { Settings } from '../../src/settings/settings';
@@ -86,6 +87,17 @@ test.each<[string[], Texts, string]>([
 ])('with volumes at %j and %j, the data is in %s', (ofUser, given, folder) => {
   const mounts = { ofUser, ofImage: ['/var/lib/kafka/data'] };
   expect(dataFolder(new Map(Object.entries(given)), mounts)).toBe(folder);
+});
+
+test.each([
+  ['/kafka/logs belongs to node 1.', true],
+  ['Cannot write to /kafka.', true],
+  ['/kafka/own belongs to node 1.', false],
+  ['/kafka-logs and /etc/kafka are wrong.', false],
+])('the error "%s" says how to renew the anonymous volume: %s', (message, isExplained) => {
+  const mounts = { ofUser: ['/kafka/own'], ofImage: ['/kafka'] };
+  const explained = explainVolume(new OperatorError(message), mounts);
+  expect(String(explained).includes('--renew-anon-volumes')).toBe(isExplained);
 });
 
 const ID = '0f'.repeat(32);
