@@ -2,13 +2,10 @@
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import {
-  clusterNodeProperties,
-  defaultControllerCount,
-  formatClusterNode,
-  planCluster,
-} from '../../src/broker/local-cluster';
+import { formatClusterNode, newLocalCluster, plansOf } from '../../src/broker/local-cluster';
 import { Channel, channelBuffers } from '../../src/client/channel';
+import { defaultControllerCount } from '../../src/plan/complete';
+import { toSettings } from '../../src/plan/node-plan';
 import { nodePlatform } from '../../src/platform/node';
 import type { AnyApi, RequestDraft, ResponseOf } from '../../src/protocol/api';
 import { DescribeQuorum } from '../../src/protocol/apis/describe-quorum';
@@ -59,7 +56,7 @@ export class LocalCluster {
       const port = await freePort();
       if (!ports.includes(port)) ports.push(port);
     }
-    const plan = planCluster(platform.random, {
+    const plan = newLocalCluster(platform.random, {
       brokers,
       controllers: defaultControllerCount(brokers),
       host: HOST,
@@ -67,8 +64,9 @@ export class LocalCluster {
       dataFolder: (nodeId) => join(folder, `node-${nodeId}`),
     });
     const nodes: LocalNode[] = [];
-    for (const node of plan.nodes) {
-      const given = new Map([...clusterNodeProperties(plan, node), ...Object.entries(settings)]);
+    const all = plansOf(plan).map(toSettings);
+    for (const [at, node] of plan.nodes.entries()) {
+      const given = new Map([...(all[at] ?? []), ...Object.entries(settings)]);
       const properties = [...withFastDefaults(given, 'development')];
       const propertiesFile = join(folder, `node-${node.nodeId}.properties`);
       writeFileSync(propertiesFile, properties.map((pair) => `${pair.join('=')}\n`).join(''));

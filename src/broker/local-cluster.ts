@@ -1,12 +1,14 @@
-/** The nodes of a cluster on one machine: their ids, ports, folders and properties. */
+/** The nodes of a cluster on one machine: their ids, ports, folders and plans. */
+
 import type { NodeId, Uuid } from '../base/ids';
+import { complete, replicationFor, withDefaultListener } from '../plan/complete';
+import { type NodePlan, planOf } from '../plan/node-plan';
 import type { Platform } from '../platform/platform';
-import type { Properties } from '../settings/settings';
 import { formatFolders } from './format/format';
 import type { InitialController } from './format/initial-controllers';
 import { randomUuid } from './format/random-uuid';
 
-export interface ClusterNodePlan {
+export interface LocalClusterNode {
   readonly nodeId: NodeId;
   readonly isController: boolean;
   readonly host: string;
@@ -17,9 +19,9 @@ export interface ClusterNodePlan {
   readonly directoryId: Uuid;
 }
 
-export interface ClusterPlan {
+export interface LocalCluster {
   readonly clusterId: string;
-  readonly nodes: readonly ClusterNodePlan[];
+  readonly nodes: readonly LocalClusterNode[];
 }
 
 export interface ClusterSize {
@@ -32,11 +34,8 @@ export interface ClusterSize {
   readonly dataFolder: (nodeId: NodeId) => string;
 }
 
-/** Three controllers tolerate the failure of one. */
-export const defaultControllerCount = (brokers: number): number => (brokers >= 3 ? 3 : 1);
-
-/** Plans a new cluster. The ids of the nodes start with 1. */
-export function planCluster(random: Platform['random'], size: ClusterSize): ClusterPlan {
+/** Describes a new cluster. The ids of the nodes start with 1. */
+export function newLocalCluster(random: Platform['random'], size: ClusterSize): LocalCluster {
   const { brokers, controllers, host, ports, dataFolder } = size;
   const nodes = Array.from({ length: brokers }, (_, index) => ({
     nodeId: index + 1,
@@ -50,42 +49,33 @@ export function planCluster(random: Platform['random'], size: ClusterSize): Clus
   return { clusterId: randomUuid(random), nodes };
 }
 
-/** Kafka's defaults, except where they need more nodes or cause a useless delay. */
-export function clusterNodeProperties(plan: ClusterPlan, node: ClusterNodePlan): Properties {
-  const { nodeId, isController, host, port, controllerPort, dataFolder } = node;
-  const replicas = String(Math.min(3, plan.nodes.length));
-  const minInsyncReplicas = plan.nodes.length >= 3 ? '2' : '1';
-  const client = `PLAINTEXT://${host}:${port}`;
-  const controllers = plan.nodes.filter((each) => each.isController);
-  return new Map([
-    ['process.roles', isController ? 'broker,controller' : 'broker'],
-    ['node.id', String(nodeId)],
-    ['listeners', isController ? `${client},CONTROLLER://${host}:${controllerPort}` : client],
-    ['controller.listener.names', 'CONTROLLER'],
-    [
-      'controller.quorum.bootstrap.servers',
-      controllers.map((each) => `${each.host}:${each.controllerPort}`).join(','),
-    ],
-    ['log.dirs', dataFolder],
-    ['default.replication.factor', replicas],
-    ['min.insync.replicas', minInsyncReplicas],
-    ['offsets.topic.replication.factor', replicas],
-    ['transaction.state.log.replication.factor', replicas],
-    ['transaction.state.log.min.isr', minInsyncReplicas],
-    ['share.coordinator.state.topic.replication.factor', replicas],
-    ['share.coordinator.state.topic.min.isr', minInsyncReplicas],
-    // All nodes start at the same time, so the first election can be quick.
-    ['controller.quorum.election.timeout.ms', '250'],
-  ]);
+/** The complete plans of the nodes, in their order. Topics get as many replicas as is usual. */
+export function plansOf({ nodes }: LocalCluster): NodePlan[] {
+  const { factor, minIsr } = replicationFor(nodes.length);
+  const plans = nodes.map(({ nodeId, host, port, dataFolder }) => {
+    const settings = new Map([
+      ['node.id', String(nodeId)],
+      ['log.dirs', dataFolder],
+      ['default.replication.factor', factor],
+      ['min.insync.replicas', minIsr],
+    ]);
+    return withDefaultListener(planOf(settings), { host, port });
+  });
+  return complete(plans, {
+    controllers: nodes.filter(({ isController }) => isController).length,
+    host: nodes[0]?.host ?? 'localhost',
+    controllerPort: (index) => nodes[index]?.controllerPort ?? 0,
+    quorum: 'dynamic',
+  });
 }
 
 /** Formats the log folder of a node, if necessary. */
 export async function formatClusterNode(
   platform: Platform,
-  plan: ClusterPlan,
-  node: ClusterNodePlan,
+  cluster: LocalCluster,
+  node: LocalClusterNode,
 ): Promise<void> {
-  const controllers: InitialController[] = plan.nodes
+  const controllers: InitialController[] = cluster.nodes
     .filter(({ isController }) => isController)
     .map(({ nodeId, host, controllerPort, directoryId }) => ({
       id: nodeId,
@@ -97,7 +87,7 @@ export async function formatClusterNode(
     folders: [node.dataFolder],
     metadataFolder: node.dataFolder,
     nodeId: node.nodeId,
-    clusterId: plan.clusterId,
+    clusterId: cluster.clusterId,
     isController: node.isController,
     hasStaticVoters: false,
     controllerListenerName: 'CONTROLLER',

@@ -1,13 +1,18 @@
 /** Converts the node's settings into the options of the other modules. */
 
 import { normalizedIp } from '../base/ip-address';
-import { OperatorError } from '../base/operator-error';
 import type { ControllerSettings } from '../controller/context';
 import type { Destination } from '../raft/core/voter-set';
 import type { QuorumSettings } from '../raft/options';
 import type { ConnectionQuotaOptions } from '../server/quotas/connection-quotas';
 import type { ServerLimits } from '../server/server';
-import { interBrokerListenerName, type ListenerConfig } from '../settings/listeners';
+import {
+  type Address,
+  interBrokerListenerName,
+  type ListenerConfig,
+  parseController,
+  wrongController,
+} from '../settings/listeners';
 import type { Settings } from '../settings/settings';
 import type { LogManagerOptions } from '../storage/log-manager';
 import type { BackgroundWriteMode } from '../storage/segment/write-queue';
@@ -60,29 +65,19 @@ export function quorumSettings(settings: Settings): QuorumSettings {
   };
 }
 
-/** `controller.quorum.voters`: id@host:port, … */
-export function staticVoters(settings: Settings): readonly Destination[] {
-  return settings.get('controller.quorum.voters').map((text) => {
-    const match = /^(\d+)@(?:\[([^\]]+)\]|([^:]+)):(\d+)$/.exec(text.trim());
-    if (match === null) {
-      throw new OperatorError(`controller.quorum.voters has '${text}': write id@host:port.`);
-    }
-    return { id: Number(match[1]), host: match[2] ?? match[3] ?? '', port: Number(match[4]) };
+export const staticVoters = (settings: Settings): readonly Destination[] =>
+  settings.get('controller.quorum.voters').map((text) => {
+    const { id, host, port } = parseController('controller.quorum.voters', text);
+    if (id === undefined || host === '') throw wrongController('controller.quorum.voters', text);
+    return { id, host, port };
   });
-}
 
-/** `controller.quorum.bootstrap.servers`: host:port, … */
-export function bootstrapServers(settings: Settings): readonly { host: string; port: number }[] {
-  return settings.get('controller.quorum.bootstrap.servers').map((text) => {
-    const match = /^(?:\[([^\]]+)\]|([^:]+)):(\d+)$/.exec(text.trim());
-    if (match === null) {
-      throw new OperatorError(
-        `controller.quorum.bootstrap.servers has '${text}': write host:port.`,
-      );
-    }
-    return { host: match[1] ?? match[2] ?? '', port: Number(match[3]) };
+export const bootstrapServers = (settings: Settings): readonly Address[] =>
+  settings.get('controller.quorum.bootstrap.servers').map((text) => {
+    const { id, host, port } = parseController('controller.quorum.bootstrap.servers', text);
+    if (id === undefined && host !== '') return { host, port };
+    throw wrongController('controller.quorum.bootstrap.servers', text);
   });
-}
 
 export function logManagerSettings(
   settings: Settings,

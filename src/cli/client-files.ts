@@ -10,17 +10,17 @@ import { tmpdir } from 'node:os';
 import { join, relative, resolve } from 'node:path';
 import { errorMessage } from '../base/system-error';
 import { wallMs } from '../base/times';
+import { logFolders } from '../broker/format/log-folders';
+import { ExitError, USAGE } from '../command/output';
+import { readProperties, writePrivate, writeProperties } from '../command/properties-file';
 import {
   type ClientAccess,
   clientProperties,
   passwordIn,
   randomPassword,
   resolvePasswords,
-} from '../broker/client-access';
-import { logFolders } from '../broker/format/log-folders';
-import { listenersIn } from '../broker/sole-node';
-import { ExitError, USAGE } from '../command/output';
-import { readProperties, writePrivate, writeProperties } from '../command/properties-file';
+} from '../plan/client-access';
+import { type NodePlan, toSettings } from '../plan/node-plan';
 import { type GeneratedCertificate, generateCertificate } from '../platform/generate-certificate';
 import { nodeDisk } from '../platform/node-disk';
 import type { Platform } from '../platform/platform';
@@ -55,12 +55,13 @@ export interface StoredAccess extends ClientAccess {
  */
 export function clientAccess(
   options: StartOptions,
-  properties: Properties,
+  plan: NodePlan,
   platform: Platform,
   localHost: () => string,
 ): StoredAccess | undefined {
   const { user: users = [], 'users-file': usersFile, tls = false } = options;
   if (users.length === 0 && usersFile === undefined && !tls) return undefined;
+  const properties = toSettings(plan);
   refuseContradictions(options, properties);
   const folder = folderOfFiles(options, properties);
   const { random } = platform;
@@ -76,7 +77,7 @@ export function clientAccess(
   }
   const nodePassword = randomPassword(random);
   if (!tls) return { passwords, nodePassword, folder };
-  const advertised = listenersIn(properties).hosts.map((host) =>
+  const advertised = [...plan.advertised, ...plan.listeners].map(({ host }) =>
     isWildcardAddress(host) ? localHost() : host,
   );
   const hosts = [...new Set([...advertised, 'localhost', '127.0.0.1', '::1'])];

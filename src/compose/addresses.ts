@@ -2,13 +2,13 @@
  * Moves the listeners of a container to this machine. Each one gets the port under which Docker
  * would publish it, and none reaches further than it would in Docker.
  */
+
 import { isIP } from 'node:net';
 import { isLoopback } from '../base/addresses';
-import { itemsOf } from '../base/items-of';
-import { endpointsOf, setEndpoints } from '../plan/lists';
+import { withDefaultListener } from '../plan/complete';
+import { interBrokerName, type NodePlan, named } from '../plan/node-plan';
 import { addressesOf, isThisMachine } from '../platform/host-names';
 import { type Endpoint, isWildcardAddress } from '../settings/listeners';
-import type { Properties } from '../settings/settings';
 import type { ComposeNode } from './brokers';
 import type { Service } from './file';
 import { blaming } from './mistakes';
@@ -38,10 +38,7 @@ export async function placeNodes(
   nodes: readonly ComposeNode[],
   services: readonly Service[],
 ): Promise<PlacedNode[]> {
-  const all = nodes.map((node) => ({
-    node,
-    listeners: blaming(node.service, () => listenersOf(node)),
-  }));
+  const all = nodes.map((node) => ({ node, listeners: listenersOf(node) }));
   const owners = new Map<number, Service>();
   for (const { node, listeners } of all) {
     for (const { port = 0 } of listeners.flatMap(({ published }) => published ?? [])) {
@@ -70,18 +67,10 @@ export async function placeNodes(
   return placed;
 }
 
-function listenersOf({ properties, service }: ComposeNode): Listener[] {
-  const given = endpointsOf(properties, 'listeners');
-  const allAdvertised = endpointsOf(properties, 'advertised.listeners');
-  const controllers = itemsOf(
-    properties.get('controller.listener.names')?.toUpperCase() ?? 'CONTROLLER',
-  );
-  const ofBrokers =
-    properties.get('inter.broker.listener.name') ??
-    properties.get('security.inter.broker.protocol') ??
-    'PLAINTEXT';
-  return (given.length > 0 ? given : [{ name: 'PLAINTEXT', host: '', port: 9092 }]).map((one) => {
-    const advertised = allAdvertised.find(({ name }) => name === one.name);
+function listenersOf({ plan, service }: ComposeNode): Listener[] {
+  const controllers = plan.controllerNames.length > 0 ? plan.controllerNames : ['CONTROLLER'];
+  return withDefaultListener(plan, { host: '', port: 9092 }).listeners.map((one) => {
+    const advertised = named(plan.advertised, one.name);
     const isForOthers = advertised !== undefined && !isLocal(advertised.host, [service]);
     const places = publicationsOf(service.ports, one.port);
     const suitable = places.filter(
@@ -91,7 +80,7 @@ function listenersOf({ properties, service }: ComposeNode): Listener[] {
       ...one,
       advertised,
       isForControllers: controllers.includes(one.name),
-      isForBrokers: one.name === ofBrokers.toUpperCase(),
+      isForBrokers: one.name === interBrokerName(plan),
       published: suitable.find(({ port }) => port === advertised?.port) ?? suitable[0] ?? places[0],
     };
   });
@@ -142,13 +131,9 @@ async function placeNode(
       );
     }
   }
-  const properties = new Map(node.properties);
-  const unmatched = endpointsOf(properties, 'advertised.listeners').filter(
-    ({ name }) => !bound.some((one) => one.name === name),
-  );
-  setEndpoints(properties, 'listeners', bound);
-  setEndpoints(properties, 'advertised.listeners', [...told, ...unmatched]);
-  return { ...node, properties, notes, mainListener: main?.name };
+  const unmatched = node.plan.advertised.filter(({ name }) => !named(bound, name));
+  const plan = { ...node.plan, listeners: bound, advertised: [...told, ...unmatched] };
+  return { ...node, plan, notes, mainListener: main?.name };
 }
 
 /** A public IP address can belong to a proxy or a router in front of this machine. */
@@ -178,15 +163,12 @@ function mainOf(
  * Other machines cannot use a listener that is advertised as `localhost`, so it does not stay open
  * to them, even if Docker published its port.
  */
-export function closedToOthers(given: Properties): Properties {
-  const advertised = endpointsOf(given, 'advertised.listeners');
-  const listeners = endpointsOf(given, 'listeners').map((one) => {
-    const host = advertised.find(({ name }) => name === one.name)?.host ?? 'localhost';
+export function closedToOthers(plan: NodePlan): NodePlan {
+  const listeners = plan.listeners.map((one) => {
+    const host = named(plan.advertised, one.name)?.host ?? 'localhost';
     return isLoopback(host) && !isLoopback(one.host)
       ? { ...one, host: host === '127.0.0.1' ? 'localhost' : host }
       : one;
   });
-  const properties = new Map(given);
-  setEndpoints(properties, 'listeners', listeners);
-  return properties;
+  return { ...plan, listeners };
 }

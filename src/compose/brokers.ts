@@ -1,4 +1,5 @@
 /** Finds the services that run a node of Kafka or Redpanda, their settings, and their clusters. */
+
 import { existsSync } from 'node:fs';
 import { posix } from 'node:path';
 import { isLoopback } from '../base/addresses';
@@ -7,9 +8,8 @@ import { readProperties } from '../command/properties-file';
 import { settingsOf } from '../command/values';
 import { redpandaNode, rpkWords, startFlags } from '../image/redpanda/settings';
 import { translate } from '../image/translate';
+import { type NodePlan, planOf, withoutSettings } from '../plan/node-plan';
 import type { Logger } from '../platform/platform';
-import type { Properties } from '../settings/settings';
-import type { TopicOptions } from '../testing/types';
 import type { Service } from './file';
 import { blaming, checkIdentity, checkUnset } from './mistakes';
 import { mountedPath } from './mounts';
@@ -20,10 +20,8 @@ import type { Variables } from './variables';
 export interface ComposeNode {
   readonly service: Service;
   readonly variables: Variables;
-  /** As they are in the container, but without its data folders. */
-  readonly properties: Properties;
-  /** Those of `KAFKA_CREATE_TOPICS`. */
-  readonly topics: readonly TopicOptions[];
+  /** As it is in the container, but without its data folders. */
+  readonly plan: NodePlan;
   /** The controllers, ZooKeeper servers or seeds that it names. */
   readonly peers: readonly string[];
   readonly notes: readonly string[];
@@ -98,8 +96,7 @@ export function readNode(service: Service, overriding: Variables, log: Logger): 
     return {
       service,
       variables,
-      properties,
-      topics: [],
+      plan: planOf(properties),
       peers: seeds.map(({ host }) => host),
       notes,
     };
@@ -151,17 +148,17 @@ function kafkaNode(service: Service, overriding: Variables, log: Logger): Compos
     log,
   );
   checkIdentity(all);
-  const properties = new Map([...all].filter(([name]) => !FOLDER_SETTINGS.includes(name)));
-  const controllers = ['controller.quorum.voters', 'controller.quorum.bootstrap.servers'].flatMap(
-    (name) => itemsOf(all.get(name)),
-  );
+  const plan = withoutSettings(planOf(all, topics), FOLDER_SETTINGS);
   const [servers, root = ''] = zookeeper.split(/(?=\/.)/);
-  const peers = (all.has('process.roles') ? controllers : itemsOf(servers)).flatMap((address) => {
-    const [host = '', port] = address.replace(/^\d+@/, '').split(':');
+  const addresses =
+    plan.roles.length > 0
+      ? [...plan.voters, ...plan.bootstrapServers].map(({ host, port }) => [host, port] as const)
+      : itemsOf(servers).map((server) => server.split(':'));
+  const peers = addresses.flatMap(([host = '', port]) => {
     if (!isLoopback(host)) return host + root;
     return service.isOnHostNetwork ? `localhost:${port}${root}` : [];
   });
-  return { service, variables, properties, topics, peers, notes };
+  return { service, variables, plan, peers, notes };
 }
 
 /**

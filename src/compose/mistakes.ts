@@ -4,8 +4,8 @@ import { InvariantError } from '../base/invariant';
 import { OperatorError } from '../base/operator-error';
 import { errorMessage } from '../base/system-error';
 import { checkSettings } from '../broker/settings-check';
-import { hasTlsListener } from '../image/listeners';
 import { variablesAsSettings } from '../image/variables';
+import { hasTlsListener, type NodePlan, toSettings } from '../plan/node-plan';
 import { findBrokerSetting } from '../settings/broker-synonyms';
 import { isSettingProblem, parseSetting } from '../settings/definition';
 import { readListeners } from '../settings/listeners';
@@ -78,7 +78,8 @@ export function checkIdentity(properties: Properties): void {
  * Throws an OperatorError if the node cannot work in a cluster with this many brokers. Returns
  * notes about what will not work.
  */
-export function checkNode(service: Service, properties: Properties, brokers: number): string[] {
+export function checkNode(service: Service, plan: NodePlan, brokers: number): string[] {
+  const properties = toSettings(plan);
   const tooHigh = (name: string): string[] => {
     const factor = Number(properties.get(name));
     const count = brokers === 1 ? 'one broker' : `${brokers} brokers`;
@@ -90,7 +91,7 @@ export function checkNode(service: Service, properties: Properties, brokers: num
     const settings = new Settings(properties);
     readListeners(settings, () => 'localhost');
     checkSettings(settings);
-    for (const [name, path] of hasTlsListener(properties) ? properties : []) {
+    for (const [name, path] of hasTlsListener(plan) ? properties : []) {
       if (!/\bssl\.(key|trust)store\.location$/.test(name) || existsSync(path)) continue;
       throw new Error(`${name} is ${path}, but no volume has that file.`);
     }

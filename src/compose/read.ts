@@ -1,22 +1,19 @@
 /** Turns a compose file into clusters of nodes for this machine, and says what it leaves out. */
 import { OperatorError } from '../base/operator-error';
 import { errorMessage } from '../base/system-error';
-import { type StartOptions, topicsOf as topicsOfFlag } from '../cli/commands/start-options';
 import { ExitError, USAGE } from '../command/output';
-import { endpointsOf } from '../plan/lists';
+import { isBroker, type PlannedTopic } from '../plan/node-plan';
 import type { Logger } from '../platform/platform';
-import type { TopicOptions } from '../testing/types';
 import { type PlacedNode, placeNodes } from './addresses';
-import { type ComposeNode, clustersOf, findBrokers, isZookeeper, readNode } from './brokers';
+import { clustersOf, findBrokers, isZookeeper, readNode } from './brokers';
 import { readServices, type Service } from './file';
 import { type CreatedTopic, topicsOf } from './topics';
 import type { Variables } from './variables';
 
 export interface ComposeCluster {
-  /** The brokers come first. */
+  /** The brokers come first. The first one creates the topics of the cluster. */
   readonly nodes: readonly [PlacedNode, ...PlacedNode[]];
   readonly brokers: number;
-  readonly topics: readonly TopicOptions[];
 }
 
 export interface Compose {
@@ -28,21 +25,25 @@ export interface Compose {
   readonly notes: readonly string[];
 }
 
-/** `shell` has the values for `${NAME}`. Rejects with an ExitError that says what is wrong. */
+export interface ComposeOptions {
+  /** The values for `${NAME}`. */
+  readonly shell: Variables;
+  /** They override the variables of each broker. */
+  readonly overriding: Variables;
+  /** They win over those of the file. */
+  readonly topics: readonly PlannedTopic[];
+}
+
+/** Rejects with an ExitError that says what is wrong. */
 export async function readCompose(
-  options: StartOptions,
-  shell: Variables,
+  file: string,
+  { shell, overriding, topics: firstTopics }: ComposeOptions,
   log: Logger,
 ): Promise<Compose> {
-  const { file = '' } = options;
-  const flagTopics = topicsOfFlag(options.topics);
   const services = activeServices(file, shell);
   const nodes = await inFile(file, () => {
-    const overriding = options.env === true ? shell : {};
-    return placeNodes(
-      findBrokers(services).map((one) => readNode(one, overriding, log)),
-      services,
-    );
+    const brokers = findBrokers(services).map((service) => readNode(service, overriding, log));
+    return placeNodes(brokers, services);
   });
   const created = services.map((service) => ({
     service,
@@ -53,25 +54,28 @@ export async function readCompose(
     ...created.flatMap(({ service, notes }) => about(service, notes)),
   ];
   const [first, ...others] = clustersOf(nodes).map((members, index): ComposeCluster => {
-    const [one, ...rest] = [...members].sort((a, b) => Number(isBroker(b)) - Number(isBroker(a)));
+    const brokers = members.filter(({ plan }) => isBroker(plan));
     const isOurs = ({ host }: CreatedTopic, creator: Service): boolean => {
       const target =
         nodes.find(({ service }) => service.hosts.includes(host)) ??
         nodes.find(({ service }) => service === creator);
       return target === undefined ? index === 0 : members.includes(target);
     };
-    const brokers = members.filter(isBroker).length;
     const topics = [
-      ...members.flatMap((node) => node.topics),
+      ...members.flatMap((node) => node.plan.topics),
       ...created.flatMap(({ service, topics }) =>
         topics.filter((topic) => isOurs(topic, service)).map(({ host: _host, ...topic }) => topic),
       ),
     ];
     // The first command that creates a topic wins, as in Docker.
-    const all = [...flagTopics, ...topics].filter(
+    const all = [...firstTopics, ...topics].filter(
       (topic, at, list) => list.findIndex((other) => other.topic === topic.topic) === at,
     );
-    return { nodes: [one as PlacedNode, ...rest], brokers, topics: all };
+    const [head, ...rest] = [...new Set([...brokers, ...members])].map((node, at) => ({
+      ...node,
+      plan: { ...node.plan, topics: at === 0 ? all : [] },
+    }));
+    return { nodes: [head as PlacedNode, ...rest], brokers: brokers.length };
   });
   if (first === undefined) {
     throw new ExitError(
@@ -94,9 +98,6 @@ export async function readCompose(
 
 export const about = ({ name }: Service, notes: readonly string[]): string[] =>
   notes.map((note) => `service ${name}: ${note}`);
-
-export const isBroker = ({ properties }: ComposeNode): boolean =>
-  properties.get('process.roles')?.includes('broker') ?? true;
 
 /** Adds the name of the file to an OperatorError of `work`. */
 export async function inFile<T>(file: string, work: () => T | Promise<T>): Promise<T> {
@@ -132,7 +133,7 @@ function needsBroker(service: Service, nodes: readonly PlacedNode[]): boolean {
   const hosts = addresses.map((address) => address.replace(/:.*/, ''));
   if (brokers.some((broker) => broker.hosts.some((host) => hosts.includes(host)))) return true;
   const stillOpen = nodes
-    .flatMap(({ properties }) => endpointsOf(properties, 'advertised.listeners'))
+    .flatMap(({ plan }) => plan.advertised)
     .filter(({ host }) => host !== 'localhost');
   if (stillOpen.some(({ host, port }) => addresses.includes(`${host}:${port}`))) return false;
   return brokers.some(({ name }) => service.dependsOn.includes(name));

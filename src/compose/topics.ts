@@ -7,13 +7,13 @@ import { errorMessage } from '../base/system-error';
 import { settingsOf } from '../command/values';
 import { RPK_OPTIONS } from '../image/redpanda/rpk-options';
 import { rpkWords } from '../image/redpanda/settings';
-import type { TopicOptions } from '../testing/types';
+import type { PlannedTopic } from '../plan/node-plan';
 import { hasKafkaImage, START_PROGRAM } from './brokers';
 import type { Service } from './file';
 import { type Call, type Condition, callsOf } from './shell';
 import { UNKNOWN } from './shell-words';
 
-export interface CreatedTopic extends TopicOptions {
+export interface CreatedTopic extends PlannedTopic {
   /** The first host that the command connects to. Empty if it names none. */
   readonly host: string;
 }

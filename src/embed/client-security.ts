@@ -1,5 +1,5 @@
 /** The options `users` and `tls` of `startBroker` and `startCluster`, and what clients need. */
-import { type ClientAccess, randomPassword, resolvePasswords } from '../broker/client-access';
+import { type ClientAccess, randomPassword, resolvePasswords } from '../plan/client-access';
 import { generateCertificate } from '../platform/generate-certificate';
 import type { Platform } from '../platform/platform';
 import type { Properties } from '../settings/settings';

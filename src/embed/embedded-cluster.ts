@@ -5,6 +5,7 @@ import { deferred } from '../base/deferred';
 import { invariant } from '../base/invariant';
 import { OperatorError } from '../base/operator-error';
 import type { KafkaNode } from '../broker/node';
+import { idOf } from '../plan/node-plan';
 import { keepProcessAlive } from '../platform/keep-alive';
 import type { Platform } from '../platform/platform';
 import { asksForHttpPort } from '../settings/http-port';
@@ -16,22 +17,9 @@ import { BrokerTime } from '../testing/state/broker-time';
 import { Traffic } from '../testing/traffic/traffic';
 import type { TopicOptions } from '../testing/types';
 import { ControlledShutdowns } from './controlled-shutdowns';
-import { EmbeddedNode, type NodePlan } from './embedded-node';
+import { EmbeddedNode, type EmbeddedSetup } from './embedded-node';
 import { NetworkPartitions } from './network-partitions';
 import { topicOptions } from './topics';
-
-/** One node that is broker and controller, and uses the disk of `platform`. Call `start` next. */
-export function singleNodeCluster(
-  platform: Platform,
-  properties: Properties,
-  localHost: () => string,
-): EmbeddedCluster {
-  const nodeId = Number(properties.get('node.id') ?? properties.get('broker.id'));
-  const { disk } = platform;
-  return new EmbeddedCluster(platform, [
-    { nodeId, isController: true, properties, localHost, disk, ports: [] },
-  ]);
-}
 
 export class EmbeddedCluster implements TestCluster {
   readonly nodes: readonly EmbeddedNode[];
@@ -48,13 +36,13 @@ export class EmbeddedCluster implements TestCluster {
   /** `platform` is the real one, which no kill or pause affects. */
   constructor(
     readonly platform: Platform,
-    plans: readonly NodePlan[],
+    setups: readonly EmbeddedSetup[],
   ) {
     const { promise, reject: failed } = deferred<never>();
     this.failed = promise;
     const networkPartitions = new NetworkPartitions();
     const shutdowns = new ControlledShutdowns(() => this.#hasMajority);
-    const nodeIds = plans.map(({ nodeId }) => nodeId);
+    const nodeIds = setups.map(({ plan }) => Number(idOf(plan)));
     this.time = new BrokerTime(platform.clock);
     this.clients = new LiveClients(platform.clock, this.traffic.connections, () => this.running);
     this.traffic.inner = (call) => this.clients.handle(call);
@@ -64,10 +52,8 @@ export class EmbeddedCluster implements TestCluster {
       beforeOutage: (nodeId: number) => this.clients.beforeOutage(nodeId),
       isStopped: () => this.isStopped,
     };
-    this.nodes = plans.map((plan) => {
-      for (const port of plan.ports) networkPartitions.addPort(plan.nodeId, port);
-      return new EmbeddedNode(plan, { ...shared, nodeIds, networkPartitions, shutdowns, failed });
-    });
+    const options = { ...shared, nodeIds, networkPartitions, shutdowns, failed };
+    this.nodes = setups.map((setup) => new EmbeddedNode(setup, options));
   }
 
   /** Starts all nodes and creates the topics. If it rejects, nothing stays open. */

@@ -7,6 +7,7 @@ import type { BoundListener } from '../broker/bind-listener';
 import type { KafkaNode } from '../broker/node';
 import { startNode } from '../broker/start-node';
 import type { HttpPort } from '../http-port/port';
+import { idOf, isController, type NodePlan, named, toSettings } from '../plan/node-plan';
 import { keepProcessAlive } from '../platform/keep-alive';
 import type { Disk, Platform } from '../platform/platform';
 import type { Properties } from '../settings/settings';
@@ -19,17 +20,14 @@ import { VirtualProcess } from './process/virtual-process';
 import { createTopics } from './topics';
 
 /** What stays the same in all starts of a node. */
-export interface NodePlan {
-  readonly nodeId: NodeId;
-  readonly isController: boolean;
-  readonly properties: Properties;
+export interface EmbeddedSetup {
+  /** It must be complete. */
+  readonly plan: NodePlan;
   /** The address to advertise for a listener that is bound to all interfaces. */
   readonly localHost: () => string;
   readonly disk: Disk;
   /** Formats the log folders, if the node cannot do that itself. Runs before each start. */
   readonly format?: (platform: Platform) => Promise<void>;
-  /** The ports to which other nodes connect. */
-  readonly ports: readonly number[];
 }
 
 /** What the nodes of a cluster share. */
@@ -53,7 +51,9 @@ export class EmbeddedNode implements ClusterNode {
   httpPort: HttpPort | undefined;
   /** Unlike `broker`, it is there during a start and after a stop. */
   lastCreated: KafkaNode | undefined;
-  readonly #plan: NodePlan;
+  readonly isController: boolean;
+  readonly properties: Properties;
+  readonly #setup: EmbeddedSetup;
   readonly #options: NodeOptions;
   #listeners: readonly BoundListener[] = [];
   #process: VirtualProcess | undefined;
@@ -70,9 +70,13 @@ export class EmbeddedNode implements ClusterNode {
   /** How often the node was stopped or killed. */
   #stopCount = 0;
 
-  constructor(plan: NodePlan, options: NodeOptions) {
-    this.nodeId = plan.nodeId;
-    this.#plan = plan;
+  constructor(setup: EmbeddedSetup, options: NodeOptions) {
+    const { plan } = setup;
+    this.nodeId = Number(idOf(plan));
+    this.isController = isController(plan);
+    this.properties = toSettings(plan);
+    for (const { port } of plan.listeners) options.networkPartitions.addPort(this.nodeId, port);
+    this.#setup = setup;
     this.#options = options;
   }
 
@@ -93,10 +97,6 @@ export class EmbeddedNode implements ClusterNode {
     return this.httpPort?.url;
   }
 
-  get properties(): Properties {
-    return this.#plan.properties;
-  }
-
   /** A node cannot tell by itself that a test has killed or paused it. */
   get outage(): string | undefined {
     if (this.#process === undefined) return 'This node is stopped.';
@@ -111,10 +111,6 @@ export class EmbeddedNode implements ClusterNode {
   get state(): ClusterNode['state'] {
     if (this.#broker === undefined || this.#process === undefined) return 'stopped';
     return this.#process.isPaused ? 'frozen' : 'running';
-  }
-
-  get isController(): boolean {
-    return this.#plan.isController;
   }
 
   /** Whether the node still votes in the quorum, if it is a controller. */
@@ -224,7 +220,12 @@ export class EmbeddedNode implements ClusterNode {
 
   async #startNode(nodeProcess: VirtualProcess): Promise<KafkaNode> {
     const { base, networkPartitions, traffic } = this.#options;
-    const { disk, format, properties, localHost } = this.#plan;
+    const { disk, format, plan, localHost } = this.#setup;
+    // A listener keeps the free port that it had before, where clients look for the node.
+    const listeners = plan.listeners.map((listener) => ({
+      ...listener,
+      port: listener.port || (named(this.#listeners, listener.name)?.port ?? 0),
+    }));
     const platform = processPlatform(
       { ...base, disk },
       nodeProcess,
@@ -240,7 +241,7 @@ export class EmbeddedNode implements ClusterNode {
         this.lastCreated = node;
         this.httpPort?.onNodeCreated();
       },
-      properties: withPorts(properties, this.#listeners),
+      properties: toSettings({ ...plan, listeners }),
       localHost,
     });
   }
@@ -276,15 +277,4 @@ export class EmbeddedNode implements ClusterNode {
     if (this.#process === nodeProcess) this.kill();
     this.#options.failed(error);
   }
-}
-
-/** Replaces port 0 with the port that the listener had before, where clients look for the node. */
-function withPorts(properties: Properties, bound: readonly BoundListener[]): Properties {
-  const listeners = properties.get('listeners');
-  if (listeners === undefined || bound.length === 0) return properties;
-  const fixed = listeners.split(',').map((text) => {
-    const former = bound.find(({ name }) => text.trim().toUpperCase().startsWith(`${name}://`));
-    return former === undefined ? text : text.trim().replace(/:0$/, `:${former.port}`);
-  });
-  return new Map([...properties, ['listeners', fixed.join(',')]]);
 }

@@ -4,9 +4,10 @@
  */
 import { resolve } from 'node:path';
 import { warnOfUnknownHosts } from '../broker/advertised-hosts';
-import { withClientAccess } from '../broker/client-access';
 import { nodeIdOf } from '../broker/format/existing-folder';
-import { singleNodeProperties, withInternalListeners } from '../broker/sole-node';
+import { withClientAccess } from '../plan/client-access';
+import { completeAlone, withDefaultListener } from '../plan/complete';
+import { planOf } from '../plan/node-plan';
 import { keepProcessAlive } from '../platform/keep-alive';
 import { memoryDisk } from '../platform/memory-disk';
 import { withFastDefaults } from '../settings/differences';
@@ -22,7 +23,7 @@ import {
 import type { ClientSecurity } from '../testing/types';
 import { JOURNAL_SIZE, type WithHelpers, withHelpers } from '../testing/with-helpers';
 import { clientAccess, clientSecurity } from './client-security';
-import { type EmbeddedCluster, singleNodeCluster } from './embedded-cluster';
+import { EmbeddedCluster } from './embedded-cluster';
 import { platformFor, type Running, SHARED_OPTIONS, type SharedOptions } from './shared';
 import { brokerSettings } from './topics';
 
@@ -102,25 +103,18 @@ async function start(options: StartBrokerOptions): Promise<RunningBroker> {
     options.nodeId ?? (dataFolder === undefined ? 1 : nodeIdOf(platform.disk, dataFolder));
   const settings = brokerSettings(platform, options);
   const access = clientAccess(options, host, settings, platform);
-  const properties = singleNodeProperties({
-    nodeId,
-    host,
-    port,
-    controllerPort: 0,
-    advertisedHost: undefined,
-    dataFolder: dataFolder === undefined ? '/ottla' : resolve(dataFolder),
-  });
+  const given = new Map([
+    JOURNAL_SIZE,
+    ['node.id', String(nodeId)],
+    ['log.dirs', dataFolder === undefined ? '/ottla' : resolve(dataFolder)],
+    ...settings,
+  ]);
   const use = dataFolder === undefined ? 'tests with one broker in memory' : 'tests';
-  const cluster = singleNodeCluster(
-    { ...platform, disk },
-    withClientAccess(
-      withInternalListeners(
-        withFastDefaults(new Map([JOURNAL_SIZE, ...properties, ...settings]), use),
-      ),
-      access,
-    ),
-    () => 'localhost',
-  );
+  const open = withDefaultListener(planOf(withFastDefaults(given, use)), { host, port });
+  const plan = withClientAccess(completeAlone(open), access);
+  const cluster = new EmbeddedCluster({ ...platform, disk }, [
+    { plan, disk, localHost: () => 'localhost' },
+  ]);
   await cluster.start(options.topics ?? []);
   if ((options.logLevel ?? 'silent') !== 'silent') {
     void warnOfUnknownHosts(cluster.runningNode.listeners, platform.log);

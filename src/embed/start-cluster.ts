@@ -2,19 +2,18 @@
  * `startCluster`: a cluster inside the process of a test. By default it keeps its data in memory
  * and uses free ports. Each node can be killed, paused, disconnected and restarted.
  */
+
 import { resolve } from 'node:path';
 import { OperatorError } from '../base/operator-error';
 import {
-  type ClientAccess,
-  withClientAccess,
-  withNodesAsSuperUsers,
-} from '../broker/client-access';
-import {
-  clusterNodeProperties,
-  defaultControllerCount,
   formatClusterNode,
-  planCluster,
+  type LocalClusterNode,
+  newLocalCluster,
+  plansOf,
 } from '../broker/local-cluster';
+import { type ClientAccess, withClientAccess, withNodesAsSuperUsers } from '../plan/client-access';
+import { defaultControllerCount } from '../plan/complete';
+import { planOf, toSettings } from '../plan/node-plan';
 import { keepProcessAlive } from '../platform/keep-alive';
 import { memoryDisk } from '../platform/memory-disk';
 import type { Platform } from '../platform/platform';
@@ -90,7 +89,7 @@ export async function startNodes(
   } = options;
   const ports = await portsOf(base, brokers, options.port ?? 0);
   const folder = dataFolder === undefined ? '/ottla' : resolve(dataFolder);
-  const plan = planCluster(base.random, {
+  const local = newLocalCluster(base.random, {
     brokers,
     controllers: Math.min(controllers, brokers),
     host: 'localhost',
@@ -100,17 +99,15 @@ export async function startNodes(
   const httpPorts = new Set<number>();
   const cluster = new EmbeddedCluster(
     base,
-    plan.nodes.map((node) => {
-      const basic = withClientAccess(clusterNodeProperties(plan, node), access);
-      const own = withOwnHttpPort(settings, httpPorts);
+    plansOf(local).map((plan, index) => {
+      const own = [JOURNAL_SIZE, ...withOwnHttpPort(settings, httpPorts)];
+      const all = new Map([...toSettings(withClientAccess(plan, access)), ...own]);
       return {
-        nodeId: node.nodeId,
-        isController: node.isController,
-        properties: withNodesAsSuperUsers(new Map([JOURNAL_SIZE, ...basic, ...own]), access),
-        localHost: () => node.host,
+        plan: withNodesAsSuperUsers(planOf(all), access),
+        localHost: () => 'localhost',
         disk: dataFolder === undefined ? memoryDisk() : base.disk,
-        format: (platform) => formatClusterNode(platform, plan, node),
-        ports: node.isController ? [node.port, node.controllerPort] : [node.port],
+        format: (platform) =>
+          formatClusterNode(platform, local, local.nodes[index] as LocalClusterNode),
       };
     }),
   );

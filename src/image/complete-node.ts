@@ -2,11 +2,13 @@
 import { hostname } from 'node:os';
 import { isLoopback } from '../base/addresses';
 import { itemsOf } from '../base/items-of';
-import { withInternalListeners } from '../broker/sole-node';
 import { isOwnAddress } from '../cli/start/outside-container';
+import { completeAlone, FIRST_GENERATED_ID, OF_INTERNAL_TOPICS } from '../plan/complete';
 import { endpointsOf, hasOtherNodes, setEndpoints } from '../plan/lists';
+import { planOf, toSettings } from '../plan/node-plan';
 import { nodeDisk } from '../platform/node-disk';
 import type { Logger } from '../platform/platform';
+import { parseController } from '../settings/listeners';
 import type { Properties } from '../settings/settings';
 import { readMetaProperties } from '../storage/folder/meta-properties';
 import { dataFolder, prepareDataFolders } from './data-folder';
@@ -16,16 +18,6 @@ export interface Surroundings {
   /** Whether the settings were those of a broker with ZooKeeper. */
   readonly hadZooKeeper?: boolean;
 }
-
-/** The first id that ZooKeeper gave to a broker without one. */
-export const FIRST_GENERATED_ID = 1001;
-export const OF_INTERNAL_TOPICS = [
-  'offsets.topic.replication.factor',
-  'transaction.state.log.replication.factor',
-  'transaction.state.log.min.isr',
-  'share.coordinator.state.topic.replication.factor',
-  'share.coordinator.state.topic.min.isr',
-];
 
 /** Also creates the data folders. Rejects with an OperatorError if they cannot be used. */
 export async function completeNode(
@@ -80,7 +72,14 @@ async function singleNode(
 
   const [server] = itemsOf(properties.get('controller.quorum.bootstrap.servers'));
   if (server !== undefined) {
-    if (voter === undefined && !(await isOwnAddress(server, properties))) return properties;
+    if (
+      voter === undefined &&
+      !(await isOwnAddress(
+        parseController('controller.quorum.bootstrap.servers', server),
+        planOf(properties),
+      ))
+    )
+      return properties;
     properties.delete('controller.quorum.bootstrap.servers');
   }
 
@@ -93,6 +92,5 @@ async function singleNode(
     log.warn('settings are lowered to 1, because there is only one broker', { settings: tooHigh });
   }
   for (const name of tooHigh) properties.delete(name);
-  for (const name of OF_INTERNAL_TOPICS) setDefault(name, '1');
-  return controllers.length === 1 ? withInternalListeners(properties) : properties;
+  return toSettings(completeAlone(planOf(properties)));
 }

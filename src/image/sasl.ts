@@ -1,9 +1,9 @@
 /** Finds the users of a container: in a JAAS file, or in the variables of bitnami/kafka. */
 
 import { itemsOf } from '../base/items-of';
-import { plainLoginModule } from '../broker/client-access';
 import { jaasPathOf, jaasSections } from '../command/jaas-file';
 import { ExitError, USAGE } from '../command/output';
+import { plainLoginModule } from '../plan/client-access';
 import type { Logger } from '../platform/platform';
 import type { ConfigProviders } from '../settings/config-providers';
 import { listenerPrefix } from '../settings/listener-settings';

@@ -3,7 +3,7 @@ import { errorMessage } from '../base/system-error';
 import type { KafkaNode } from '../broker/node';
 import { printLine } from '../command/output';
 import { hasOtherNodes } from '../plan/lists';
-import { localHost } from '../platform/host-names';
+import { localHost } from '../platform/local-host';
 import type { Properties } from '../settings/settings';
 import { prepareClusterNode } from './cluster-node';
 import { completeNode } from './complete-node';

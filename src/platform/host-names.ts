@@ -36,13 +36,3 @@ export async function isThisMachine(host: string): Promise<boolean> {
     found.startsWith('127.') || own.some(({ address }) => address === found);
   return (await addressesOf(host)).some(isOwn);
 }
-
-/** An address at which other machines can reach this one, or else `localhost`. */
-export function localHost(): string {
-  const addresses = Object.values(networkInterfaces()).flatMap((list) => list ?? []);
-  const reachable = addresses.filter(
-    ({ internal, address }) => !internal && !address.startsWith('fe80:'),
-  );
-  const first = reachable.find(({ family }) => family === 'IPv4') ?? reachable[0];
-  return first?.address ?? 'localhost';
-}

@@ -30,7 +30,13 @@ export interface ListenerConfig extends Endpoint {
   readonly advertised: Endpoint;
 }
 
-const ENDPOINT = /^([A-Za-z0-9_-]+):\/\/(?:\[([0-9A-Fa-f:.%]+)\]|([^\s:/[\]]*)):(\d{1,5})$/;
+/** A controller in `controller.quorum.voters`, or without an id among the bootstrap servers. */
+export interface ControllerAddress extends Address {
+  readonly id?: number;
+}
+
+const ENDPOINT = /^([\w-]+):\/\/(?:\[([\da-f:.%]+)\]|([^\s:/[\]]*|[\da-f:]+)):(\d{1,5})$/i;
+const CONTROLLER = /^(?:(\d+)@)?(?:[\w-]+:\/\/)?(?:\[([^\]]+)\]|([^:]*)):(\d+)$/;
 
 /**
  * The listeners of a node. `localHost` returns the host that is advertised for a listener on all
@@ -68,7 +74,7 @@ export function readListeners(settings: Settings, localHost: () => string): List
   return plans;
 }
 
-/** Parses `NAME://host:port`. IPv6 addresses are in brackets. */
+/** Parses `NAME://host:port`. As in Kafka, an IPv6 address needs no brackets. */
 export function parseEndpoint(setting: string, text: string): Endpoint {
   const match = ENDPOINT.exec(text.trim());
   const port = Number(match?.[4]);
@@ -79,6 +85,18 @@ export function parseEndpoint(setting: string, text: string): Endpoint {
   }
   return { name: (match[1] ?? '').toUpperCase(), host: match[2] ?? match[3] ?? '', port };
 }
+
+/** Parses `[id@]host:port`. Like Kafka, it ignores a `NAME://` before the host. */
+export function parseController(setting: string, text: string): ControllerAddress {
+  const [, id, ipv6, host = ipv6, port] = CONTROLLER.exec(text.trim()) ?? [];
+  if (host === undefined) throw wrongController(setting, text);
+  return { ...(id !== undefined && { id: Number(id) }), host, port: Number(port) };
+}
+
+export const wrongController = (setting: string, text: string): OperatorError =>
+  new OperatorError(
+    `${setting} has '${text}': write ${setting.endsWith('voters') ? 'id@' : ''}host:port.`,
+  );
 
 /**
  * Reads `ottla.published.ports`: for a port in the container, its number on the host. An item is

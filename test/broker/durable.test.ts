@@ -1,7 +1,8 @@
 /** With the setting behind `--durable`, no response is sent before the fsync. */
-import { propertiesOf } from '../../src/cli/start/properties';
+
 import { Produce } from '../../src/protocol/apis/produce';
 import { Errors } from '../../src/protocol/errors';
+import { propertiesOf } from '../cli/properties';
 import { decodeRawResponse } from '../server/support/raw-client';
 import { WholeNode } from '../server/support/whole-node';
 import { FaultyDisk } from '../storage/faulty-disk';

@@ -1,11 +1,8 @@
-import {
-  clusterNodeProperties,
-  formatClusterNode,
-  planCluster,
-} from '../../src/broker/local-cluster';
+import { formatClusterNode, newLocalCluster, plansOf } from '../../src/broker/local-cluster';
 import type { KafkaNode } from '../../src/broker/node';
 import { startNode } from '../../src/broker/start-node';
 import { createTopics } from '../../src/embed/topics';
+import { toSettings } from '../../src/plan/node-plan';
 import { withFastDefaults } from '../../src/settings/differences';
 import { TestWorld } from '../support/world';
 
@@ -19,17 +16,18 @@ class Nodes {
 
   async start(count: number): Promise<void> {
     const { random } = this.world.machine('chance');
-    const plan = planCluster(random, {
+    const plan = newLocalCluster(random, {
       brokers: count,
       controllers: count,
       host: 'host',
       ports: Array.from({ length: 2 * count }, (_, at) => 9000 + at),
       dataFolder: () => '/data',
     });
-    const starts = plan.nodes.map(async (node) => {
+    const all = plansOf(plan).map(toSettings);
+    const starts = plan.nodes.map(async (node, at) => {
       const platform = this.world.machine('host');
       await formatClusterNode(platform, plan, node);
-      const properties = withFastDefaults(clusterNodeProperties(plan, node), 'development');
+      const properties = withFastDefaults(all[at] ?? new Map(), 'development');
       return startNode({ platform, properties, localHost: () => 'host' });
     });
     this.brokers = await this.world.outcome(Promise.all(starts));

@@ -1,8 +1,8 @@
 import { X509Certificate } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { Kafka, logLevel } from 'kafkajs';
-import { passwordIn } from '../../src/broker/client-access';
 import { readProperties } from '../../src/command/properties-file';
+import { passwordIn } from '../../src/plan/client-access';
 import { readyOf, Workplace } from './command';
 
 let place: Workplace;

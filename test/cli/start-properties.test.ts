@@ -4,13 +4,13 @@ import { runAdmin } from '../../src/cli/admin/run';
 import { TOPICS } from '../../src/cli/admin/topics';
 import type { StartOptions } from '../../src/cli/commands/start-options';
 import { firstScreen } from '../../src/cli/start/first-screen';
-import { propertiesOf } from '../../src/cli/start/properties';
 import { createLogger } from '../../src/platform/logger';
 import { memoryDisk } from '../../src/platform/memory-disk';
 import { nodePlatform } from '../../src/platform/node';
 import { readListeners } from '../../src/settings/listeners';
 import { Settings } from '../../src/settings/settings';
 import { Workplace } from './command';
+import { propertiesOf } from './properties';
 
 // No name of a container resolves, whatever the DNS of this machine says.
 jest.mock('node:dns/promises', () => ({ lookup: () => Promise.reject(new Error('ENOTFOUND')) }));

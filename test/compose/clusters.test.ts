@@ -1,15 +1,21 @@
 import type { StartOptions } from '../../src/cli/commands/start-options';
-import { planClusters } from '../../src/compose/clusters';
-import { nodePlatform } from '../../src/platform/node';
+import { idOf, named, toSettings } from '../../src/plan/node-plan';
+import { hostAndPort } from '../../src/settings/listeners';
 import { ComposeFiles } from './files';
 
 const place = new ComposeFiles();
 afterAll(() => place.end());
-const platform = nodePlatform({ keepsProcessAlive: false });
 
 async function plan(services: object, given: StartOptions = {}) {
-  const options = { 'log-level': 'silent', data: place.path('data'), ...given };
-  return planClusters(await place.read({ services }, options), options, platform);
+  const clusters = await place.setups({ services }, { data: place.path('data'), ...given });
+  return clusters.map((setups) => ({
+    nodes: setups.map(({ plan }) => ({ nodeId: Number(idOf(plan)), properties: toSettings(plan) })),
+    topics: setups.flatMap(({ plan }) => plan.topics),
+    bootstrapServers: setups
+      .flatMap(({ plan, mainListener }) => named(plan.listeners, mainListener) ?? [])
+      .map(hostAndPort)
+      .join(),
+  }));
 }
 
 const broker = (name: string, port: number, environment: object = {}) => ({

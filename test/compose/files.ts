@@ -2,11 +2,13 @@
 import { mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { StartOptions } from '../../src/cli/commands/start-options';
-import { readCompose, singleNodeSetup } from '../../src/compose';
-import { createLogger } from '../../src/platform/logger';
+import { composeOf, composeSetups } from '../../src/cli/start/compose';
+import type { NodeSetup } from '../../src/cli/start/setup';
+import { toSettings } from '../../src/plan/node-plan';
+import { nodePlatform } from '../../src/platform/node';
 import { Workplace } from '../cli/command';
 
-const log = createLogger(() => undefined);
+const platform = nodePlatform({ level: 'silent', keepsProcessAlive: false });
 
 export class ComposeFiles extends Workplace {
   /** Returns the path. An object becomes JSON, which is valid YAML. */
@@ -17,12 +19,19 @@ export class ComposeFiles extends Workplace {
   }
 
   read(content: string | object, options: StartOptions = {}, shell = {}) {
-    return readCompose({ file: this.file(content), ...options }, shell, log);
+    return composeOf({ file: this.file(content), ...options }, shell, platform.log);
+  }
+
+  /** The nodes of each cluster. */
+  async setups(content: string | object, options: StartOptions = {}, shell = {}) {
+    const compose = await this.read(content, options, shell);
+    return composeSetups(compose, { 'log-level': 'silent', ...options }, platform);
   }
 
   async singleNode(content: string | object, options: StartOptions = {}, shell = {}) {
-    const compose = await this.read(content, options, shell);
-    return singleNodeSetup(compose, { 'log-level': 'silent', ...options }, log);
+    const [setup] = (await this.setups(content, options, shell)).flat();
+    const { plan, mainListener } = setup as NodeSetup;
+    return { properties: toSettings(plan), topics: plan.topics, mainListener };
   }
 }
 

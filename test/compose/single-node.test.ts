@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
-import { nodeSetup } from '../../src/cli/start/properties';
 import { readServices } from '../../src/compose/file';
 import { createLogger } from '../../src/platform/logger';
+import { propertiesOf } from '../cli/properties';
 import { ComposeFiles, withKafka } from './files';
 
 jest.mock('node:dns/promises', () => ({ lookup: () => Promise.reject(new Error('ENOTFOUND')) }));
@@ -117,7 +117,7 @@ ${rest}`;
 
 test('--host with a loopback address applies to all listeners of a single node', async () => {
   const variables = { KAFKA_LISTENERS: 'PLAINTEXT://:1,SSL://0.0.0.0:2,CONTROLLER://[::]:3' };
-  const { properties } = await nodeSetup({ env: true, host: '127.0.0.1' }, variables, log);
+  const properties = await propertiesOf({ env: true, host: '127.0.0.1' }, variables, log);
   expect(properties.get('listeners')).toBe(
     'PLAINTEXT://127.0.0.1:1,SSL://127.0.0.1:2,CONTROLLER://127.0.0.1:3',
   );
@@ -410,5 +410,5 @@ test.each<[string | object, RegExp]>([
 
 test('a file of variables is rejected instead of ignored', async () => {
   const file = place.file('KAFKA_NUM_PARTITIONS=3', 'kafka.env');
-  await expect(nodeSetup({ file }, {}, log)).rejects.toThrow('Export them');
+  await expect(propertiesOf({ file }, {}, log)).rejects.toThrow('Export them');
 });

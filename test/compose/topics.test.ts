@@ -8,7 +8,7 @@ const CREATE = 'kafka-topics --bootstrap-server kafka:9092 --create';
 
 async function readWith(init: object) {
   const { clusters, notes } = await place.read(withKafka({}, { init }));
-  const { topics } = clusters[0];
+  const { topics } = clusters[0].nodes[0].plan;
   return {
     topics,
     notes,
@@ -171,7 +171,7 @@ test('a note names the script of another image only if that service uses the bro
 test('a health check can create a topic, and its other programs get no note', async () => {
   const test = `curl -f localhost:9644 && ${CREATE} --topic a`;
   const { clusters, notes } = await place.read(withKafka({ healthcheck: { test } }));
-  expect(clusters[0].topics).toMatchObject([{ topic: 'a' }]);
+  expect(clusters[0].nodes[0].plan.topics).toMatchObject([{ topic: 'a' }]);
   expect(notes).toEqual([]);
 });
 

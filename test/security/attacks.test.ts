@@ -1,7 +1,6 @@
 /** Attempts to get around authentication and ACLs, or to harm other clients without logging in. */
 
 import { devNull } from 'node:os';
-import { singleNodeProperties, withInternalListeners } from '../../src/broker/sole-node';
 import { createTopics } from '../../src/embed/topics';
 import { createLogger, silentLogger } from '../../src/platform/logger';
 import { nodePlatform } from '../../src/platform/node';
@@ -27,6 +26,7 @@ import { request, VALID, VALID_FOR } from '../server/support/plain-requests';
 import { requestBytes } from '../server/support/raw-client';
 import { type SaslClient, startSaslNode } from '../server/support/sasl-node';
 import { testSettings } from '../support/settings';
+import { singleNodeProperties } from '../support/single-node-properties';
 import { unsignedToken } from '../support/tokens';
 import { TestWorld } from '../support/world';
 
@@ -108,11 +108,11 @@ describe('a client that has not authenticated', () => {
   });
 
   test('cannot use the listener for controllers that a secured single node adds', async () => {
-    const sole = { nodeId: 1, host: 'one', port: 9094, controllerPort: 9093, dataFolder: '/data' };
-    const properties = new Map(singleNodeProperties({ ...sole, advertisedHost: undefined }))
-      .set('listeners', 'SASL://one:9094,CONTROLLER://one:9093')
-      .set('listener.security.protocol.map', 'SASL:SASL_PLAINTEXT');
-    const { world, connect } = await setUp(Object.fromEntries(withInternalListeners(properties)));
+    const properties = singleNodeProperties('one', {
+      listeners: 'SASL://one:9094,CONTROLLER://one:9093',
+      'listener.security.protocol.map': 'SASL:SASL_PLAINTEXT',
+    });
+    const { world, connect } = await setUp(Object.fromEntries(properties));
     const client = await connect(9093);
     client.send(AlterUserScramCredentials, 0, { deletions: [], upsertions: [] });
     await world.advance(100);

@@ -1,13 +1,14 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are Kafka's placeholders
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { clientAccess } from '../../src/cli/client-files';
-import { nodeSetup } from '../../src/cli/start/properties';
+import { composeOf, composeSetups } from '../../src/cli/start/compose';
 import { clientOf } from '../../src/command/connect';
-import { readCompose, singleNodeSetup } from '../../src/compose';
 import { startBroker, startCluster } from '../../src/index';
+import { planOf } from '../../src/plan/node-plan';
 import { nodeFiles, nodePlatform } from '../../src/platform/node';
 import { resolvePlaceholders } from '../../src/settings/config-providers';
 import { Workplace } from '../cli/command';
+import { propertiesOf } from '../cli/properties';
 
 const place = new Workplace();
 const platform = nodePlatform({ keepsProcessAlive: false });
@@ -116,8 +117,8 @@ describe('every source of settings', () => {
     place.write(name, text);
     return place.path(name);
   };
-  const setup = async (options: object, shell: NodeJS.ProcessEnv = {}) =>
-    (await nodeSetup(options, { ...variables, ...shell }, platform.log)).properties;
+  const setup = (options: object, shell: NodeJS.ProcessEnv = {}) =>
+    propertiesOf(options, { ...variables, ...shell }, platform.log);
   const IMAGE = {
     KAFKA_CONFIG_PROVIDERS: 'env',
     KAFKA_CONFIG_PROVIDERS_ENV_CLASS: ENV['config.providers.env.class'],
@@ -158,14 +159,15 @@ describe('every source of settings', () => {
       KAFKA_DELEGATION_TOKEN_SECRET_KEY: '$${env:PASSWORD}',
     };
     const text = JSON.stringify({ services: { kafka: { image: 'apache/kafka', environment } } });
-    const compose = await readCompose({ file: file('compose.yml', text) }, variables, platform.log);
-    expect((await singleNodeSetup(compose, {}, platform.log)).properties.get(SECRET)).toBe('own');
+    const compose = await composeOf({ file: file('compose.yml', text) }, variables, platform.log);
+    const [node] = (await composeSetups(compose, {}, platform)).flat();
+    expect(node?.plan.settings.get(SECRET)).toBe('own');
   });
 
   test('--users-file uses the providers of the node', async () => {
     const options = { 'users-file': file('users', 'alice=${env:OTTLA_TEST_PASSWORD}') };
     const access = async (set: string[]) =>
-      clientAccess(options, await setup({ set }), platform, () => 'localhost');
+      clientAccess(options, planOf(await setup({ set })), platform, () => 'localhost');
     expect((await access(lines(ENV)))?.passwords.get('alice')).toBe('hunter2');
     await expect(access([])).rejects.toThrow('The password of alice has a placeholder');
   });

@@ -1,9 +1,9 @@
 import { checkSettings } from '../../src/broker/settings-check';
-import { nodeSetup } from '../../src/cli/start/properties';
 import { createLogger } from '../../src/platform/logger';
 import { BROKER_SETTINGS } from '../../src/settings/broker-settings';
 import { ignoredSecurityProblem } from '../../src/settings/ignored-security';
 import { Settings } from '../../src/settings/settings';
+import { propertiesOf } from '../cli/properties';
 import { WholeNode } from '../server/support/whole-node';
 
 /** Classes that only report or store something. A new class must be added here or be refused. */
@@ -67,14 +67,14 @@ test.each(['KAFKA_TLS_CLIENT_AUTH', 'KAFKA_SSL_CLIENTAUTH'])(
   '--env does not drop %s',
   async (name) => {
     const log = createLogger(() => undefined);
-    await expect(nodeSetup({ env: true }, { [name]: 'required' }, log)).rejects.toThrow(name);
+    await expect(propertiesOf({ env: true }, { [name]: 'required' }, log)).rejects.toThrow(name);
   },
 );
 
 describe('a protection with a wrong name', () => {
   const log = createLogger(() => undefined);
   const setup = async (variables: NodeJS.ProcessEnv) =>
-    checkSettings(new Settings((await nodeSetup({ env: true }, variables, log)).properties));
+    checkSettings(new Settings(await propertiesOf({ env: true }, variables, log)));
   const MECHANISMS = 'KAFKA_LISTENER_NAME_SASL_PLAINTEXT_SASL_ENABLED_MECHANISMS';
 
   test.each([

@@ -1,7 +1,7 @@
 import { OperatorError } from '../../src/base/operator-error';
-import { singleNodeProperties } from '../../src/broker/sole-node';
 import { readListeners } from '../../src/settings/listeners';
 import { Settings } from '../../src/settings/settings';
+import { singleNodeProperties } from '../support/single-node-properties';
 
 const BASE = {
   'process.roles': 'broker,controller',
@@ -155,31 +155,22 @@ test.each([
 });
 
 describe('the settings of a single node', () => {
-  const sole = (changes: Partial<Parameters<typeof singleNodeProperties>[0]> = {}) =>
-    singleNodeProperties({
-      nodeId: 1,
-      host: 'localhost',
-      port: 9092,
-      controllerPort: 9093,
-      advertisedHost: undefined,
-      dataFolder: '/data',
-      ...changes,
-    });
-
   test('cause no warnings', () => {
-    const settings = new Settings(sole());
+    const settings = new Settings(singleNodeProperties());
     expect(settings.unknownNames).toEqual([]);
     expect(settings.ignoredNames).toEqual([]);
   });
 
   test('set one replica for internal topics', () => {
-    const settings = new Settings(sole());
+    const settings = new Settings(singleNodeProperties());
     expect(settings.get('offsets.topic.replication.factor')).toBe(1);
     expect(settings.get('min.insync.replicas')).toBe(1);
   });
 
   test('can contain IPv6 addresses', () => {
-    const settings = new Settings(sole({ host: '::1', advertisedHost: '2001:db8::1' }));
+    const settings = new Settings(
+      singleNodeProperties('::1', { 'advertised.listeners': 'PLAINTEXT://[2001:db8::1]:9092' }),
+    );
     const [first] = readListeners(settings, () => 'unused');
     expect(first).toMatchObject({ host: '::1', advertised: { host: '2001:db8::1', port: 9092 } });
   });

@@ -3,12 +3,12 @@
 import { METADATA_TOPIC } from '../../src/base/ids';
 import { type FormatOptions, formatFolders } from '../../src/broker/format/format';
 import { MetadataQuorum } from '../../src/broker/metadata-quorum';
-import { singleNodeProperties } from '../../src/broker/sole-node';
 import { startNode } from '../../src/broker/start-node';
 import { ELIGIBLE_LEADER_REPLICAS_VERSION } from '../../src/metadata/features';
 import type { Disk, Platform } from '../../src/platform/platform';
 import { uuidOf } from '../../src/protocol/uuid';
 import { withFastDefaults } from '../../src/settings/differences';
+import { singleNodeProperties } from '../support/single-node-properties';
 import { patch } from './planted/plant';
 import type { MetadataLog } from './world/metadata-replay';
 import { CLIENT_PORT, nodeName, type StartNode } from './world/node';
@@ -98,13 +98,9 @@ function compactionProperties({ compaction }: Scenario): Iterable<readonly [stri
 
 const soleProperties = (nodeId: number): Iterable<readonly [string, string]> =>
   withFastDefaults(
-    singleNodeProperties({
-      nodeId,
-      host: nodeName(nodeId),
-      port: CLIENT_PORT,
-      controllerPort: CONTROLLER_PORT,
-      advertisedHost: undefined,
-      dataFolder: DATA_FOLDER,
+    singleNodeProperties(nodeName(nodeId), {
+      'node.id': String(nodeId),
+      listeners: `PLAINTEXT://${nodeName(nodeId)}:${CLIENT_PORT},CONTROLLER://localhost:${CONTROLLER_PORT}`,
     }),
     'development',
   );

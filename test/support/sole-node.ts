@@ -1,9 +1,9 @@
 /** Starts a single node on a simulated machine. */
 
 import type { KafkaNode } from '../../src/broker/node';
-import { singleNodeProperties } from '../../src/broker/sole-node';
 import { startNode } from '../../src/broker/start-node';
 import { withFastDefaults } from '../../src/settings/differences';
+import { singleNodeProperties } from './single-node-properties';
 import type { TestMachine, TestWorld } from './world';
 import { zeroCopy } from './zero-copy';
 
@@ -14,14 +14,7 @@ export function startSoleNode(
   settings: Readonly<Record<string, string>> = {},
   onCreated?: (node: KafkaNode) => void,
 ): Promise<KafkaNode> {
-  const sole = singleNodeProperties({
-    nodeId: 1,
-    host: 'one',
-    port: 9092,
-    controllerPort: 9093,
-    advertisedHost: undefined,
-    dataFolder: '/data',
-  });
+  const sole = singleNodeProperties('one');
   const minBytes = ['ottla.zero.copy.min.bytes', `${zeroCopy.minBytes}`] as const;
   const properties = withFastDefaults(
     new Map([...sole, minBytes, ...Object.entries(settings)]),

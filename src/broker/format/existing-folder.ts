@@ -7,17 +7,13 @@ import type { Disk } from '../../platform/platform';
 import type { Destination } from '../../raft/core/voter-set';
 import { readQuorumState } from '../../raft/log/quorum-state-file';
 import type { Endpoint } from '../../settings/listeners';
-import type { Properties, Settings } from '../../settings/settings';
+import type { Settings } from '../../settings/settings';
 import { readMetaProperties } from '../../storage/folder/meta-properties';
 import { staticVoters } from '../node-settings';
 
 /** The id of the node that a folder belongs to; 1 for a new folder. */
 export const nodeIdOf = (disk: Disk, folder: string): NodeId =>
   readMetaProperties(disk, disk.resolve(folder))?.nodeId ?? 1;
-
-/** The defaults of a node that is given a data folder instead of a properties file. */
-export const folderProperties = (disk: Disk, folder: string): Properties =>
-  new Map([['node.id', String(nodeIdOf(disk, folder))]]);
 
 const namesControllers = (settings: Settings): boolean =>
   settings.get('controller.quorum.voters').length > 0 ||

@@ -1,10 +1,13 @@
 /** The log folders of a node. New folders are formatted automatically if this is safe. */
+
 import { METADATA_PARTITION } from '../../base/ids';
 import { OperatorError } from '../../base/operator-error';
 import { isOutOfDescriptors, systemErrorCode } from '../../base/system-error';
+import { planOf } from '../../plan/node-plan';
 import type { Disk, Platform } from '../../platform/platform';
 import { listSnapshots } from '../../raft/log/snapshots';
 import type { Endpoint } from '../../settings/listeners';
+import { hostAndPort } from '../../settings/listeners';
 import type { Settings } from '../../settings/settings';
 import {
   META_PROPERTIES_FILE,
@@ -295,12 +298,12 @@ function hasMetadata(disk: Disk, path: string): boolean {
 
 /** Whether the settings contain no controllers other than this node. */
 export function isSingleNodeCluster(settings: Settings): boolean {
-  const voters = settings.get('controller.quorum.voters');
-  const others = voters.filter((voter) => !voter.trim().startsWith(`${settings.nodeId}@`));
-  const listeners = [...settings.get('listeners'), ...(settings.get('advertised.listeners') ?? [])];
-  const own = listeners.map((text) => text.slice(text.indexOf('://') + 3).trim());
-  const servers = settings.get('controller.quorum.bootstrap.servers');
-  return others.length === 0 && servers.every((server) => own.includes(server.trim()));
+  const { voters, bootstrapServers, listeners, advertised } = planOf(settings.properties);
+  const own = [...listeners, ...advertised].map(hostAndPort);
+  return (
+    voters.every(({ id }) => id === settings.nodeId) &&
+    bootstrapServers.every((server) => own.includes(hostAndPort(server)))
+  );
 }
 
 /**

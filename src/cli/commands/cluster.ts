@@ -1,13 +1,12 @@
 /** `ottla cluster`: runs several nodes on this machine, each in its own process. */
+
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import {
-  type ClusterNodePlan,
-  type ClusterPlan,
-  clusterNodeProperties,
-  defaultControllerCount,
   formatClusterNode,
-  planCluster,
+  type LocalCluster,
+  newLocalCluster,
+  plansOf,
 } from '../../broker/local-cluster';
 import { consoleLine, isForPerson, metricsNote, warnIfClosed } from '../../command/http-port';
 import { ExitError, printLine, USAGE } from '../../command/output';
@@ -15,6 +14,8 @@ import { readProperties, writeProperties } from '../../command/properties-file';
 import { stopAtEof } from '../../command/signals';
 import { settingsOf, wholeNumber } from '../../command/values';
 import { freePorts } from '../../embed/free-ports';
+import { defaultControllerCount } from '../../plan/complete';
+import { idOf, toSettings } from '../../plan/node-plan';
 import { nodePlatform } from '../../platform/node';
 import type { Platform } from '../../platform/platform';
 import { withFastDefaults } from '../../settings/differences';
@@ -68,7 +69,7 @@ export const CLUSTER_OPTIONS = {
 const HOST = 'localhost';
 const MOST_NODES = 100;
 /** Describes the cluster in the folder, including the ports of its nodes. */
-const PLAN_FILE = 'cluster.json';
+const CLUSTER_FILE = 'cluster.json';
 
 /** Starts the nodes and runs until a signal stops them. */
 export async function clusterCommand(options: ClusterOptions): Promise<void> {
@@ -79,18 +80,24 @@ export async function clusterCommand(options: ClusterOptions): Promise<void> {
     ...(options.strict === true ? [['ottla.strict', 'true'] as const] : []),
     ...httpFlags(options),
   ]);
-  const plan = await planIn(folder, options);
+  const cluster = await clusterIn(folder, options);
   const platform = nodePlatform({ level: 'warn' });
-  const httpPorts = await httpPortsOf(plan, settings, options, platform);
+  const httpPorts = await httpPortsOf(cluster, settings, options, platform);
   const withHttpPort = (index: number): Properties =>
     httpPorts.length === 0 ? settings : new Map([...settings, [HTTP_PORT, `${httpPorts[index]}`]]);
-  const files = plan.nodes.map((node, at) => propertiesFile(folder, plan, node, withHttpPort(at)));
-  for (const node of plan.nodes) await formatClusterNode(nodePlatform(), plan, node);
+  const files = plansOf(cluster).map((node, at) => {
+    const file = join(folder, `node-${idOf(node)}.properties`);
+    // The settings can have placeholders, which only the node replaces.
+    const properties = new Map([...toSettings(node), ...withHttpPort(at)]);
+    writeProperties(file, withFastDefaults(properties, 'development'));
+    return file;
+  });
+  for (const node of cluster.nodes) await formatClusterNode(nodePlatform(), cluster, node);
   // All nodes have the same token, also after a restart, and it is in no file.
   const token = process.env.OTTLA_CONSOLE_TOKEN || platform.random.bytes(24).toString('hex');
   const variables = { ...process.env, OTTLA_CONSOLE_TOKEN: token };
   const supervisor = new Supervisor(options['log-level'] ?? 'warn', variables);
-  const started = plan.nodes.map((node, index) =>
+  const started = cluster.nodes.map((node, index) =>
     supervisor.start(node.nodeId, files[index] as string),
   );
   const nodes = await Promise.all(started);
@@ -98,19 +105,19 @@ export async function clusterCommand(options: ClusterOptions): Promise<void> {
   if (consoleUrl !== undefined) {
     const { openRelay }: typeof import('../../http-port/relay') = require('../../http-port/relay');
     const links = nodes.flatMap((node) => node.consoleUrl ?? []);
-    const relay = openRelay(platform, withHttpPort(nodes.length), links, addressesOf(plan));
+    const relay = openRelay(platform, withHttpPort(nodes.length), links, addressesOf(cluster));
     consoleUrl = (await warnIfClosed(relay, platform.log))?.consoleUrl ?? consoleUrl;
   }
-  for (const line of readyLines(plan, nodes, consoleUrl, options.json === true)) printLine(line);
+  for (const line of readyLines(cluster, nodes, consoleUrl, options.json === true)) printLine(line);
   if (options['stop-at-eof'] === true) stopAtEof(supervisor);
 }
 
-const addressesOf = ({ nodes }: ClusterPlan): string =>
+const addressesOf = ({ nodes }: LocalCluster): string =>
   nodes.map(({ host, port }) => `${host}:${port}`).join(',');
 
 /** One for each node, which keeps it when it restarts, and one for the console. Or none. */
 async function httpPortsOf(
-  { nodes }: ClusterPlan,
+  { nodes }: LocalCluster,
   settings: Properties,
   options: ClusterOptions,
   { network, random }: Platform,
@@ -125,11 +132,11 @@ async function httpPortsOf(
 }
 
 /** The existing cluster in the folder, or a new one. */
-async function planIn(folder: string, options: ClusterOptions): Promise<ClusterPlan> {
-  const file = join(folder, PLAN_FILE);
+async function clusterIn(folder: string, options: ClusterOptions): Promise<LocalCluster> {
+  const file = join(folder, CLUSTER_FILE);
   const dataFolder = (nodeId: number) => join(folder, `node-${nodeId}`);
   if (existsSync(file)) {
-    const held = JSON.parse(readFileSync(file, 'utf8')) as ClusterPlan;
+    const held = JSON.parse(readFileSync(file, 'utf8')) as LocalCluster;
     refuseOther(folder, held, options);
     return {
       ...held,
@@ -145,18 +152,24 @@ async function planIn(folder: string, options: ClusterOptions): Promise<ClusterP
     first === 0
       ? await freePorts(network, random, 2 * nodes)
       : Array.from({ length: 2 * nodes }, (_, index) => first + index);
-  const plan = planCluster(random, { brokers: nodes, controllers, host: HOST, ports, dataFolder });
+  const cluster = newLocalCluster(random, {
+    brokers: nodes,
+    controllers,
+    host: HOST,
+    ports,
+    dataFolder,
+  });
   mkdirSync(folder, { recursive: true });
-  writeFileSync(file, `${JSON.stringify(plan, withoutFolders, 2)}\n`);
-  return plan;
+  writeFileSync(file, `${JSON.stringify(cluster, withoutFolders, 2)}\n`);
+  return cluster;
 }
 
-/** The plan contains no paths, so that the folder can be moved. */
+/** The file contains no paths, so that the folder can be moved. */
 const withoutFolders = (key: string, value: unknown): unknown =>
   key === 'dataFolder' ? undefined : value;
 
 /** An existing cluster keeps its nodes and ports. */
-function refuseOther(folder: string, held: ClusterPlan, options: ClusterOptions): void {
+function refuseOther(folder: string, held: LocalCluster, options: ClusterOptions): void {
   const holds = {
     nodes: held.nodes.length,
     controllers: held.nodes.filter(({ isController }) => isController).length,
@@ -173,27 +186,14 @@ function refuseOther(folder: string, held: ClusterPlan, options: ClusterOptions)
   }
 }
 
-/** Writes the properties file of a node, with all of its settings. */
-function propertiesFile(
-  folder: string,
-  plan: ClusterPlan,
-  node: ClusterNodePlan,
-  settings: Properties,
-): string {
-  const file = join(folder, `node-${node.nodeId}.properties`);
-  const properties = new Map([...clusterNodeProperties(plan, node), ...settings]);
-  writeProperties(file, withFastDefaults(properties, 'development'));
-  return file;
-}
-
 function readyLines(
-  plan: ClusterPlan,
+  cluster: LocalCluster,
   ready: readonly ReadyNode[],
   consoleUrl: string | undefined,
   isJson: boolean,
 ): string[] {
-  const bootstrapServers = addressesOf(plan);
-  const nodes = plan.nodes.map((node, index) => {
+  const bootstrapServers = addressesOf(cluster);
+  const nodes = cluster.nodes.map((node, index) => {
     const { pid, httpUrl } = ready[index] as ReadyNode;
     return { ...node, pid, httpUrl };
   });
@@ -207,7 +207,7 @@ function readyLines(
       dataFolder,
       pid,
     }));
-    const { clusterId } = plan;
+    const { clusterId } = cluster;
     return [
       JSON.stringify({
         ready: true,

@@ -5,11 +5,11 @@ import { constants } from 'node:os';
 import { isatty } from 'node:tty';
 import { parseArgs } from 'node:util';
 import { errorMessage, systemErrorCode } from '../../base/system-error';
-import { clientProperties } from '../../broker/client-access';
 import { workerFile } from '../../broker/worker-file';
 import { ExitError, printError, reportCrash, USAGE } from '../../command/output';
 import { onStop, onStopSignal } from '../../command/signals';
 import { wholeNumber } from '../../command/values';
+import { clientProperties } from '../../plan/client-access';
 import { keepProcessAlive } from '../../platform/keep-alive';
 import { nodePlatform } from '../../platform/node';
 import { writeClientFiles } from '../client-files';
@@ -72,7 +72,7 @@ export async function execCommand(args: readonly string[]): Promise<void> {
     workerFile,
     keepsProcessAlive: false,
   });
-  const { broker, access } = await keepProcessAlive(() =>
+  const { broker, failed, access } = await keepProcessAlive(() =>
     startForCommand(options, nodes, platform),
   );
   if (broker.consoleUrl !== undefined) printError(`ottla: the console is at ${broker.consoleUrl}`);
@@ -83,7 +83,7 @@ export async function execCommand(args: readonly string[]): Promise<void> {
   const ready = { level: 'info', event: 'broker is ready', address: broker.bootstrapServers };
   log.push(JSON.stringify({ time: new Date(), ...ready }));
   let crashCode = 0;
-  broker.failed.catch((error: unknown) => {
+  failed.catch((error: unknown) => {
     crashCode = reportCrash(error);
   });
   const exitCode = await run(command, variables);

@@ -4,8 +4,8 @@ import { parseArgs } from 'node:util';
 import { itemsOf } from '../../base/items-of';
 import { ExitError, USAGE } from '../../command/output';
 import { MOST_PARTITIONS, wholeNumber } from '../../command/values';
+import type { PlannedTopic } from '../../plan/node-plan';
 import { CONSOLE_ENABLE, HTTP_PORT, NO_HTTP_PORT } from '../../settings/http-port';
-import type { TopicOptions } from '../../testing/types';
 
 /** The options as strings, as the user typed them. */
 export interface StartOptions {
@@ -104,7 +104,7 @@ export function httpFlags(options: StartOptions): Map<string, string> {
  * Parses the values of `--topics`: lists of `name` or `name:partitions`. Throws ExitError. Topics
  * that exist stay as they are, so that the same command works again with the same data.
  */
-export function topicsOf(lists: readonly string[] = []): TopicOptions[] {
+export function topicsOf(lists: readonly string[] = []): PlannedTopic[] {
   return lists.flatMap(itemsOf).map((item) => {
     const [topic = '', ...rest] = item.split(':');
     if (rest.length === 0) return { topic, ifNotExists: true };

@@ -1,30 +1,38 @@
 /** Starts the broker or cluster of `ottla exec`, from the same sources as `ottla start`. */
 import { invariant } from '../../base/invariant';
-import type { KafkaNode } from '../../broker/node';
 import { ExitError, USAGE } from '../../command/output';
 import { settingsOf, wholeNumber } from '../../command/values';
 import { startNodes } from '../../embed/start-cluster';
 import { checkSettingNames } from '../../embed/topics';
+import { clientListeners, planOf, protocolOf } from '../../plan/node-plan';
 import type { Platform } from '../../platform/platform';
-import { hostAndPort, interBrokerListenerName } from '../../settings/listeners';
-import { JOURNAL_SIZE, type WithHelpers } from '../../testing/with-helpers';
-import { clientAccess, type StoredAccess } from '../client-files';
+import { withFastDefaults } from '../../settings/differences';
+import { merge } from '../../settings/merge';
+import { clientAccess } from '../client-files';
 import { isComposeFile, type StartOptions } from '../commands/start-options';
-import { mainListener } from '../start/address-flags';
-import { startWithControl } from '../start/control';
-import { prepareNode } from '../start/prepare-node';
-import { clusterSetup, type Defaults, type NodeSetup, nodeSetup } from '../start/properties';
+import { run } from '../start/run';
+import type { Running } from '../start/running';
+import {
+  type Defaults,
+  flagProperties,
+  isForKafka,
+  nodeSetup,
+  readSources,
+  type Sources,
+} from '../start/setup';
 
-export interface CommandBroker extends WithHelpers {
-  readonly bootstrapServers: string;
-  readonly failed: Promise<never>;
-}
+export type CommandBroker = NonNullable<Running['helpers']>;
 
-interface Started {
+interface Started extends Pick<Running, 'failed' | 'access'> {
   readonly broker: CommandBroker;
-  readonly access: StoredAccess | undefined;
 }
 
+/** The identity, addresses and folders of one node. */
+const OF_ONE_NODE = [
+  /^(node\.id|broker\.id|broker\.rack|process\.roles|(metadata\.)?log\.dirs?|ottla\.format\..*)$/,
+  /listener|^security\.inter\.broker\.protocol$/,
+  /^controller\.quorum\.(voters|bootstrap\.servers)$/,
+];
 const DEFAULTS: Defaults = { use: 'tests with one broker in memory', port: '0' };
 
 /**
@@ -40,67 +48,64 @@ export async function startForCommand(
   checkSettingNames([...settingsOf(given.set ?? []).keys()]);
   const { log } = platform;
   const options = { ...given, memory: true };
-  if (!isComposeFile(options.file)) {
-    return nodes === undefined || nodes === 1
-      ? startOne(options, await nodeSetup(options, process.env, log, DEFAULTS), platform)
-      : startSeveral(options, nodes, await clusterSetup(given, process.env, log), platform);
+  const ofCompose = (): typeof import('../start/compose') => require('../start/compose');
+  const compose = isComposeFile(options.file)
+    ? await ofCompose().composeOf(options, process.env, log)
+    : undefined;
+  if (nodes !== undefined && (nodes > 1 || compose?.isSingleNode === false)) {
+    const first = compose
+      ? ofCompose().firstBroker(compose, given, nodes)
+      : {
+          sources: await readSources(given, process.env, log),
+          options: given,
+          variables: process.env,
+        };
+    return startSeveral(first.options, nodes, first.sources, {
+      ...platform,
+      variables: first.variables,
+    });
   }
-  const {
-    readCompose,
-    singleNodeSetup,
-    sharedSetup,
-    startClusters,
-  }: typeof import('../../compose') = require('../../compose');
-  const file = await readCompose(options, process.env, log);
-  if (file.isSingleNode && (nodes ?? 1) === 1) {
-    return startOne(options, await singleNodeSetup(file, options, log), platform);
-  }
-  if (nodes !== undefined)
-    return startSeveral(options, nodes, sharedSetup(file, given, nodes), platform);
-  const { helpers, failed } = await startClusters(file, options, platform, true);
-  invariant(helpers !== undefined, 'the cluster has helpers');
-  return { broker: Object.assign(helpers, { failed }), access: undefined };
+  const setups = compose
+    ? await ofCompose().composeSetups(compose, options, platform)
+    : [[await nodeSetup(options, process.env, log, DEFAULTS)]];
+  const { helpers, failed, access } = await run(setups, options, platform, true);
+  invariant(helpers !== undefined, 'the broker of a command has helpers');
+  return { broker: helpers, failed, access };
 }
 
-async function startOne(
-  options: StartOptions,
-  setup: NodeSetup,
-  platform: Platform,
-): Promise<Started> {
-  const { node, access } = prepareNode(options, setup, platform);
-  const properties = new Map([JOURNAL_SIZE, ...node.properties]);
-  const { broker } = await startWithControl(
-    setup.topics,
-    { ...node, properties },
-    access,
-    (started) => addressOf(started, setup),
-  ).catch((error: unknown) => Promise.reject(setup.explain?.(error) ?? error));
-  return { broker, access };
-}
-
-/** A client can use only one listener, because listeners may differ in their security. */
-function addressOf({ listeners, services }: KafkaNode, setup: NodeSetup) {
-  const advertised = listeners
-    .filter(({ isForControllers }) => !isForControllers)
-    .map(({ name, advertised }) => ({ ...advertised, name }));
-  const main =
-    advertised.find(({ name }) => name === setup.mainListener) ??
-    mainListener(advertised, advertised, interBrokerListenerName(services.settings));
-  return { brokers: [hostAndPort(main)], bootstrapServers: hostAndPort(main) };
-}
-
+/** For `--nodes`: ottla lays out the cluster, and drops what the sources say about one node. */
 async function startSeveral(
   options: StartOptions,
   brokers: number,
-  { properties, topics, variables }: NodeSetup,
-  base: Platform,
+  { file, existing, set }: Sources,
+  platform: Platform,
 ): Promise<Started> {
+  const secured = clientListeners(existing).find(({ name }) =>
+    /SASL|SSL/.test(protocolOf(existing, name) ?? ''),
+  );
+  if (secured !== undefined) {
+    throw new ExitError(
+      USAGE,
+      `ottla: with --nodes, the listener ${secured.name} would lose its security. Remove --nodes, ` +
+        'or use --user and --tls instead of that listener.',
+    );
+  }
   if ((options.host ?? options['advertised-host']) !== undefined) {
     throw new ExitError(USAGE, 'ottla: with --nodes the host is localhost: remove the host.');
   }
+  const shared = [...existing.settings].filter(
+    ([name]) => !OF_ONE_NODE.some((of) => of.test(name)),
+  );
+  const merged = merge(new Map(shared), set, flagProperties(options));
+  const settings = isForKafka(options, file) ? merged : withFastDefaults(merged, 'tests');
   const port = wholeNumber('--port', options.port ?? '0', 65_536 - brokers);
-  const platform = { ...base, variables };
-  const access = clientAccess(options, properties, platform, () => 'localhost');
-  const layout = { brokers, port, topics, control: true };
-  return { broker: await startNodes(platform, layout, properties, access), access };
+  const access = clientAccess(
+    { ...options, memory: true },
+    planOf(settings),
+    platform,
+    () => 'localhost',
+  );
+  const layout = { brokers, port, topics: existing.topics, control: true };
+  const broker = await startNodes(platform, layout, settings, access);
+  return { broker, failed: broker.failed, access };
 }

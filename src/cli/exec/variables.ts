@@ -1,6 +1,7 @@
 /** The environment variables that `ottla exec` gives its command. docs/commands.md lists them. */
-import { type ClientAccess, protocolOf } from '../../broker/client-access';
+
 import { ExitError, USAGE } from '../../command/output';
+import { type ClientAccess, protocolFor } from '../../plan/client-access';
 import type { ClientFiles } from '../client-files';
 import type { StartOptions } from '../commands/start-options';
 import type { CommandBroker } from './broker';
@@ -74,7 +75,7 @@ export function commandVariables(
     brokers: bootstrapServers,
     host,
     port,
-    protocol: access && protocolOf(access),
+    protocol: access && protocolFor(access),
     user,
     password: user && access?.passwords.get(user),
     properties: user && files?.clientProperties[user],

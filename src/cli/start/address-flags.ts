@@ -3,13 +3,15 @@
 import { isLoopback } from '../../base/addresses';
 import { isSingleNodeCluster } from '../../broker/format/log-folders';
 import { ExitError, USAGE } from '../../command/output';
-import { endpointsOf, setEndpoints } from '../../plan/lists';
 import {
-  type Endpoint,
-  interBrokerListenerName,
-  isWildcardAddress,
-} from '../../settings/listeners';
-import { type Properties, Settings } from '../../settings/settings';
+  clientListeners,
+  interBrokerName,
+  type NodePlan,
+  named,
+  toSettings,
+} from '../../plan/node-plan';
+import { type Endpoint, isWildcardAddress } from '../../settings/listeners';
+import { Settings } from '../../settings/settings';
 
 export interface AddressFlags {
   readonly port: number | undefined;
@@ -26,17 +28,13 @@ export interface AddressFlags {
  * if the port is 0 or is theirs, and to the host if it is a loopback address. Throws ExitError or
  * OperatorError.
  */
-export function withAddressFlags(properties: Properties, flags: AddressFlags): Properties {
+export function withAddressFlags(plan: NodePlan, flags: AddressFlags): NodePlan {
   const { port, host, advertisedHost, advertisesPort } = flags;
-  const settings = new Settings(properties);
-  const controllerNames = settings.get('controller.listener.names');
-  const before = endpointsOf(properties, 'listeners');
-  const clients = before.filter(({ name }) => !controllerNames.includes(name));
-  const given = endpointsOf(properties, 'advertised.listeners');
+  const { listeners: before, advertised: given } = plan;
+  const clients = clientListeners(plan);
   const main =
-    clients.find(({ name }) => name === flags.mainListener) ??
-    mainListener(clients, given, interBrokerListenerName(settings));
-  const isSingleNode = isSingleNodeCluster(settings);
+    named(clients, flags.mainListener) ?? mainListener(clients, given, interBrokerName(plan));
+  const isSingleNode = isSingleNodeCluster(new Settings(toSettings(plan)));
   const moved = before
     .filter((other) => isSingleNode && other !== main && (port === 0 || port === other.port))
     .map(({ name }) => name);
@@ -62,12 +60,9 @@ export function withAddressFlags(properties: Properties, flags: AddressFlags): P
             port: advertisesPort || one.port === main.port ? (port ?? one.port) : one.port,
           },
   );
-  const result = new Map(properties);
-  setEndpoints(result, 'listeners', listeners);
-  setEndpoints(result, 'advertised.listeners', advertised);
-  // It contains the former address of this node, which would now look like another node.
-  if (moved.length > 0) result.delete('controller.quorum.bootstrap.servers');
-  return result;
+  // They contain the former address of this node, which would now look like another node.
+  const bootstrapServers = moved.length > 0 ? [] : plan.bootstrapServers;
+  return { ...plan, listeners, advertised, bootstrapServers };
 }
 
 /** Set-ups with containers have one listener for the host, and one for brokers and containers. */

@@ -1,8 +1,11 @@
-/** What `ottla start` shows below the ready line if standard output is a terminal. */
+/** What `ottla start` shows for several nodes, and below the ready line of one on a terminal. */
 
 import { isLoopback } from '../../base/addresses';
+import { consoleLine, metricsNote } from '../../command/http-port';
+import { isController } from '../../plan/node-plan';
 import { hostAndPort, type ListenerConfig } from '../../settings/listeners';
 import { type ClientFiles, shortPath } from '../client-files';
+import type { Running, RunningNode } from './running';
 
 export interface FirstScreen {
   /** The listeners for clients. */
@@ -42,3 +45,42 @@ const needs = ({ protocol }: ListenerConfig, files: ClientFiles | undefined): st
   protocol === 'SSL' && files?.caCertificate !== undefined
     ? `the lines security.protocol=SSL and ssl.ca.location=${files.caCertificate}`
     : `the settings of a client for ${protocol}: see docs/commands.md`;
+
+/** The fields at the top level of the JSON are of the first cluster. */
+export function clusterLines({ clusters, helpers }: Running, isJson: boolean): string {
+  const { controlUrl, controlToken } = helpers ?? {};
+  const serversOf = (nodes: readonly RunningNode[]) =>
+    nodes.flatMap(({ address }) => address ?? []).join(',');
+  const consoleOf = (nodes: readonly RunningNode[]) =>
+    nodes.map(({ httpPort }) => httpPort()?.consoleUrl).find(Boolean);
+  if (isJson) {
+    const [first = []] = clusters;
+    return JSON.stringify({
+      ready: true,
+      clusterId: first[0]?.clusterId,
+      bootstrapServers: serversOf(first),
+      nodes: clusters.flat().map(({ setup, nodeId, address, httpPort }) => ({
+        service: setup.service,
+        nodeId,
+        address,
+        isController: isController(setup.plan),
+        httpUrl: httpPort()?.url,
+      })),
+      consoleUrl: consoleOf(first),
+      controlUrl,
+      controlToken,
+      pid: process.pid,
+    });
+  }
+  return [
+    ...clusters.flatMap((nodes) => [
+      `ottla ready on ${serversOf(nodes)}`,
+      ...nodes.map(
+        ({ setup, nodeId, address = 'controller', httpPort }) =>
+          `  ${setup.service}: node ${nodeId}, ${address}${metricsNote(httpPort()?.url)}`,
+      ),
+      ...(nodes.some(({ httpPort }) => httpPort()) ? [consoleLine(consoleOf(nodes))] : []),
+    ]),
+    ...(controlUrl ? [`OTTLA_URL=${controlUrl}`, `OTTLA_TOKEN=${controlToken}`] : []),
+  ].join('\n');
+}

@@ -2,45 +2,45 @@
  * Adapts settings that were written for a container. Without one, its host name does not exist, no
  * port is published under another number, and its volume is missing.
  */
+
 import { accessSync, constants, existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { isLoopback } from '../../base/addresses';
 import { itemsOf } from '../../base/items-of';
 import { warnOfClosedPorts } from '../../image/closed-ports';
-import { endpointsOf, hasOtherNodes, setEndpoints } from '../../plan/lists';
+import { hasOtherNodes, type NodePlan, toSettings, withoutSettings } from '../../plan/node-plan';
 import { addressesOf, isThisMachine } from '../../platform/host-names';
 import type { Logger } from '../../platform/platform';
+import type { Address, Endpoint } from '../../settings/listeners';
 import { isWildcardAddress } from '../../settings/listeners';
-import type { Properties } from '../../settings/settings';
 
 /** Changes only single nodes, because other nodes rely on the addresses of a cluster. */
-export async function outsideContainer(given: Properties, log: Logger): Promise<Properties> {
-  await warnOfClosedPorts(given, log);
+export async function outsideContainer(given: NodePlan, log: Logger): Promise<NodePlan> {
+  await warnOfClosedPorts(toSettings(given), log);
   if (hasOtherNodes(given)) {
     await warnOfUnknownControllers(given, log);
     return given;
   }
-  const properties = new Map(given);
-  await adaptListeners(properties, log);
-  const [controller] = itemsOf(given.get('controller.quorum.bootstrap.servers'));
-  if (controller !== undefined && (await isOwnAddress(controller, given))) {
-    properties.delete('controller.quorum.bootstrap.servers');
-  }
+  const [server] = given.bootstrapServers;
+  const isOwn = server !== undefined && (await isOwnAddress(server, given));
+  let plan: NodePlan = {
+    ...given,
+    listeners: await adaptedListeners(given, log),
+    bootstrapServers: isOwn ? [] : given.bootstrapServers,
+  };
   for (const setting of ['log.dirs', 'log.dir', 'metadata.log.dir']) {
-    const folders = itemsOf(given.get(setting));
+    const folders = itemsOf(toSettings(given).get(setting));
     if (folders.every((folder) => existsSync(folder) || canCreate(resolve(folder)))) continue;
     log.warn('setting is ignored, because this user cannot create the folder', {
       setting,
       folders,
     });
-    properties.delete(setting);
+    plan = withoutSettings(plan, [setting]);
   }
-  return properties;
+  return plan;
 }
 
-async function adaptListeners(properties: Map<string, string>, log: Logger): Promise<void> {
-  const listeners = endpointsOf(properties, 'listeners');
-  const advertised = endpointsOf(properties, 'advertised.listeners');
+function adaptedListeners({ listeners, advertised }: NodePlan, log: Logger): Promise<Endpoint[]> {
   const adapted = listeners.map(async ({ name, host, port }) => {
     const canListen = isWildcardAddress(host) || isLoopback(host) || (await isThisMachine(host));
     const published = advertised.find((one) => one.name === name && isLoopback(one.host))?.port;
@@ -51,28 +51,21 @@ async function adaptListeners(properties: Map<string, string>, log: Logger): Pro
     }
     return { name, ...to };
   });
-  setEndpoints(properties, 'listeners', await Promise.all(adapted));
+  return Promise.all(adapted);
 }
 
-/** The host in `host:port` or `id@host:port`. */
-const hostOf = (address: string): string => address.replace(/^\d+@|[[\]]|:\d+$/g, '');
-
-/** Whether `host:port` is a listener of this node. */
-export async function isOwnAddress(address: string, properties: Properties): Promise<boolean> {
-  const listeners = endpointsOf(properties, 'listeners');
-  if (!listeners.some(({ port }) => address.endsWith(`:${port}`))) return false;
-  const host = hostOf(address);
-  const named = [...listeners, ...endpointsOf(properties, 'advertised.listeners')];
+/** Whether the address is that of a listener of this node. */
+export async function isOwnAddress({ host, port }: Address, plan: NodePlan): Promise<boolean> {
+  if (!plan.listeners.some((listener) => listener.port === port)) return false;
+  const named = [...plan.listeners, ...plan.advertised];
   if (named.some((one) => one.host === host) || (await isThisMachine(host))) return true;
   // A node that joins a cluster has a name of its own, at which the others reach it.
   const hasName = named.some((one) => !isWildcardAddress(one.host) && !isLoopback(one.host));
   return !hasName && (await addressesOf(host)).length === 0;
 }
 
-async function warnOfUnknownControllers(properties: Properties, log: Logger): Promise<void> {
-  const hosts = ['controller.quorum.voters', 'controller.quorum.bootstrap.servers']
-    .flatMap((setting) => itemsOf(properties.get(setting)))
-    .map(hostOf);
+async function warnOfUnknownControllers(plan: NodePlan, log: Logger): Promise<void> {
+  const hosts = [...plan.voters, ...plan.bootstrapServers].map(({ host }) => host);
   const addresses = await Promise.all(hosts.map(addressesOf));
   const unknown = hosts.filter((_host, index) => addresses[index]?.length === 0);
   if (unknown.length === 0) return;

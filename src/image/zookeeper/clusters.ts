@@ -13,10 +13,10 @@ import { errorMessage } from '../../base/system-error';
 import { randomUuid } from '../../broker/format/random-uuid';
 import type { KafkaNode } from '../../broker/node';
 import { startNode } from '../../broker/start-node';
+import { FIRST_GENERATED_ID } from '../../plan/complete';
 import { generateCertificate } from '../../platform/generate-certificate';
 import type { Platform } from '../../platform/platform';
 import { isWildcardAddress } from '../../settings/listeners';
-import { FIRST_GENERATED_ID } from '../complete-node';
 import { storePasswords } from './early-passwords';
 import {
   ask,

@@ -1,12 +1,12 @@
 /** The settings that make a controller of a stand-in, and a KRaft broker of a ZooKeeper broker. */
 
 import { itemsOf } from '../../base/items-of';
-import { plainLoginModule } from '../../broker/client-access';
+import { plainLoginModule } from '../../plan/client-access';
+import { OF_INTERNAL_TOPICS } from '../../plan/complete';
 import { endpointsOf, setEndpoints } from '../../plan/lists';
 import { listenerPrefix } from '../../settings/listener-settings';
 import { bracketIpv6, SECURITY_PROTOCOLS } from '../../settings/listeners';
 import type { Properties } from '../../settings/settings';
-import { OF_INTERNAL_TOPICS } from '../complete-node';
 import type { Address, Admission, Cluster } from './messages';
 
 /** Not CONTROLLER, because brokers with ZooKeeper can have a listener of that name. */

@@ -1,5 +1,5 @@
 /** Folders that were written with other settings. `npm run compat` uses those of a real Kafka. */
-import { checkFeatures, folderProperties } from '../../../src/broker/format/existing-folder';
+import { checkFeatures, nodeIdOf } from '../../../src/broker/format/existing-folder';
 import { type MetadataRecord, metadataRecord } from '../../../src/metadata/records/metadata-record';
 import { memoryDisk } from '../../../src/platform/memory-disk';
 import { AddRaftVoter } from '../../../src/protocol/apis/add-raft-voter';
@@ -21,7 +21,7 @@ async function folderWith(settings: Record<string, string>, records: MetadataRec
   if (records.length > 0) raftClient.append(raftClient.leader.epoch, records);
   await whole.world.outcome(whole.node.stop());
   const start = (more = {}) =>
-    WholeNode.start({ ...Object.fromEntries(folderProperties(disk, '/data')), ...more }, disk);
+    WholeNode.start({ 'node.id': String(nodeIdOf(disk, '/data')), ...more }, disk);
   return { disk, start };
 }
 

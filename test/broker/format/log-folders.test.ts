@@ -5,7 +5,6 @@ import {
   type LogFolders,
   logFolders,
 } from '../../../src/broker/format/log-folders';
-import { singleNodeProperties } from '../../../src/broker/sole-node';
 import { silentLogger } from '../../../src/platform/logger';
 import { memoryDisk } from '../../../src/platform/memory-disk';
 import type { Disk, Platform } from '../../../src/platform/platform';
@@ -13,19 +12,13 @@ import { type Properties, Settings } from '../../../src/settings/settings';
 import { readMetaProperties } from '../../../src/storage/folder/meta-properties';
 import { Machine } from '../../simulation/engine/machine';
 import type { CrashKind } from '../../simulation/engine/simulated-disk';
+import { singleNodeProperties } from '../../support/single-node-properties';
 import { TestWorld } from '../../support/world';
 
 const CONTROLLER = { name: 'CONTROLLER', host: 'localhost', port: 9093 };
 
 function settingsWith(changes: Record<string, string> = {}): Settings {
-  const sole: Properties = singleNodeProperties({
-    nodeId: 1,
-    host: 'localhost',
-    port: 9092,
-    controllerPort: 9093,
-    advertisedHost: undefined,
-    dataFolder: '/data',
-  });
+  const sole: Properties = singleNodeProperties();
   return new Settings(new Map([...sole, ...Object.entries(changes)]));
 }
 

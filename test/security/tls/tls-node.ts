@@ -2,13 +2,13 @@
 import { resolve } from 'node:path';
 import { type ConnectionOptions, connect as connectTls, type TLSSocket } from 'node:tls';
 import type { KafkaNode } from '../../../src/broker/node';
-import { singleNodeProperties, withInternalListeners } from '../../../src/broker/sole-node';
 import { startNode } from '../../../src/broker/start-node';
 import { createLogger } from '../../../src/platform/logger';
 import { memoryDisk } from '../../../src/platform/memory-disk';
 import { nodePlatform } from '../../../src/platform/node';
 import type { LogFields } from '../../../src/platform/platform';
 import { AUTHORITY, SERVER } from '../../support/certificates';
+import { singleNodeProperties } from '../../support/single-node-properties';
 
 export class TlsNode {
   readonly files = new Map<string, string>([
@@ -24,26 +24,14 @@ export class TlsNode {
       this.lines.push({ ...fields, event });
     }, real.clock);
     const readFile = (path: string): Buffer => Buffer.from(this.files.get(path) ?? '');
-    const properties = withInternalListeners(
-      new Map([
-        ...singleNodeProperties({
-          nodeId: 1,
-          host: 'localhost',
-          port: 0,
-          controllerPort: 0,
-          advertisedHost: undefined,
-          dataFolder: '/data',
-        }),
-        ...Object.entries({
-          listeners: 'SSL://localhost:0,PLAINTEXT://localhost:0',
-          'listener.name.ssl.ssl.keystore.type': 'PEM',
-          'listener.name.ssl.ssl.keystore.location': '/server.pem',
-          'listener.name.ssl.ssl.truststore.type': 'PEM',
-          'listener.name.ssl.ssl.truststore.location': '/ca.pem',
-          ...settings,
-        }),
-      ]),
-    );
+    const properties = singleNodeProperties('localhost', {
+      listeners: 'SSL://localhost:0,PLAINTEXT://localhost:0,CONTROLLER://localhost:0',
+      'listener.name.ssl.ssl.keystore.type': 'PEM',
+      'listener.name.ssl.ssl.keystore.location': '/server.pem',
+      'listener.name.ssl.ssl.truststore.type': 'PEM',
+      'listener.name.ssl.ssl.truststore.location': '/ca.pem',
+      ...settings,
+    });
     const platform = { ...real, disk: memoryDisk(), files: { readFile, realPath: resolve }, log };
     this.#node = await startNode({ platform, properties, localHost: () => 'localhost' });
   }

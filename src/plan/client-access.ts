@@ -2,14 +2,23 @@
  * Passwords and TLS for the clients of nodes that ottla configures itself: `ottla start --user` and
  * `--tls`, `startBroker` and `startCluster`.
  */
+
 import { OperatorError } from '../base/operator-error';
 import type { GeneratedCertificate } from '../platform/generate-certificate';
 import type { Random } from '../platform/platform';
 import { jaasSetting, parseJaasConfig } from '../security/sasl/jaas';
 import { ConfigProviders, type SecretSources } from '../settings/config-providers';
 import { listenerPrefix } from '../settings/listener-settings';
+import type { Endpoint } from '../settings/listeners';
 import type { Properties } from '../settings/settings';
-import { listenersIn } from './sole-node';
+import {
+  clientListeners,
+  interBrokerName,
+  type NodePlan,
+  named,
+  protocolOf,
+  withSettings,
+} from './node-plan';
 
 export interface ClientAccess {
   /** Passwords by user name. If it is empty, clients do not authenticate. */
@@ -42,43 +51,38 @@ export function resolvePasswords(
 }
 
 /**
- * The properties of a node whose clients need what is in `access`. This applies to all listeners
- * for clients. Without `access`, nothing changes. Throws OperatorError.
+ * A complete plan whose clients need what is in `access`. This applies to all listeners for
+ * clients. Without `access`, nothing changes. Throws OperatorError.
  */
-export function withClientAccess(
-  properties: Properties,
-  access: ClientAccess | undefined,
-): Properties {
-  if (access === undefined) return properties;
+export function withClientAccess(given: NodePlan, access: ClientAccess | undefined): NodePlan {
+  if (access === undefined) return given;
   const { passwords, certificate, nodePassword } = access;
   const hasUsers = passwords.size > 0;
-  const protocol = protocolOf(access);
-  const secured = withListenerRenamed(properties, protocol);
-  const { controller, clients, protocolOfListener } = listenersIn(secured);
-  for (const listener of clients) checkIsKept(listener, protocolOfListener(listener), protocol);
+  const protocol = protocolFor(access);
+  const plan = withListenerRenamed(given, protocol);
+  const [controller = ''] = plan.controllerNames;
+  const clients = clientListeners(plan).map(({ name }) => name);
+  for (const listener of clients) checkIsKept(listener, protocolOf(plan, listener), protocol);
   // Controllers listen on this machine alone, so they need no TLS.
-  const given = protocolOfListener(controller) ?? 'PLAINTEXT';
-  const ofController = hasUsers ? given.replace(/^(SASL_)?/, 'SASL_') : given;
-  const protocols = [...new Set([protocol, ...clients])].map((name) => `${name}:${protocol}`);
-  secured.set('listener.security.protocol.map', `${protocols},${controller}:${ofController}`);
+  const before = protocolOf(plan, controller) ?? 'PLAINTEXT';
+  const protocols = [
+    ...[...new Set([protocol, ...clients])].map((name) => ({ name, protocol })),
+    { name: controller, protocol: hasUsers ? before.replace(/^(SASL_)?/, 'SASL_') : before },
+  ];
   if (passwords.has(NODE_USER)) {
     throw new OperatorError(`The user ${NODE_USER} is reserved for nodes: choose another name.`);
   }
+  const secured = new Map(plan.settings);
   if (hasUsers) {
-    const jaasConfig = (users: ReadonlyMap<string, string>): string =>
-      plainLoginModule([
-        ['username', NODE_USER],
-        ['password', nodePassword],
-        [`user_${NODE_USER}`, nodePassword],
-        ...[...users].map(([user, password]) => [`user_${user}`, password] as const),
-      ]);
-    const mechanisms = properties.get('sasl.enabled.mechanisms')?.match(/[\w-]+/g) ?? [];
+    const mechanisms = secured.get('sasl.enabled.mechanisms')?.match(/[\w-]+/g) ?? [];
     secured.set('sasl.enabled.mechanisms', [...new Set(['PLAIN', ...mechanisms])].join(','));
     secured.set(`${listenerPrefix(controller)}sasl.enabled.mechanisms`, 'PLAIN');
     secured.set('sasl.mechanism.inter.broker.protocol', 'PLAIN');
     secured.set('sasl.mechanism.controller.protocol', 'PLAIN');
-    for (const name of clients) secured.set(jaasSetting(name, 'PLAIN'), jaasConfig(passwords));
-    secured.set(jaasSetting(controller, 'PLAIN'), jaasConfig(new Map()));
+    for (const name of clients) {
+      secured.set(jaasSetting(name, 'PLAIN'), loginOfNodes(NODE_USER, nodePassword, passwords));
+    }
+    secured.set(jaasSetting(controller, 'PLAIN'), loginOfNodes(NODE_USER, nodePassword));
   }
   if (certificate !== undefined) {
     secured.set('ssl.keystore.type', 'PEM');
@@ -87,23 +91,18 @@ export function withClientAccess(
     secured.set('ssl.truststore.type', 'PEM');
     secured.set('ssl.truststore.certificates', certificate.authority);
   }
-  return secured;
+  return { ...plan, protocols, settings: secured };
 }
 
 /** The name PLAINTEXT would mislead, so that listener gets the name of its protocol. */
-function withListenerRenamed(properties: Properties, protocol: string): Map<string, string> {
-  const renamed = new Map(properties);
-  if (listenersIn(properties).clients.includes(protocol)) return renamed;
-  // Both settings name the listener for brokers, and only one of them may be set.
-  const byProtocol = properties.get('security.inter.broker.protocol') ?? 'PLAINTEXT';
-  renamed.delete('security.inter.broker.protocol');
-  if (!renamed.has('inter.broker.listener.name'))
-    renamed.set('inter.broker.listener.name', byProtocol);
-  for (const name of ['listeners', 'advertised.listeners', 'inter.broker.listener.name']) {
-    const text = renamed.get(name);
-    if (text !== undefined) renamed.set(name, text.replace(/\bPLAINTEXT\b/i, protocol));
-  }
-  return renamed;
+function withListenerRenamed(plan: NodePlan, protocol: string): NodePlan {
+  if (named(clientListeners(plan), protocol) !== undefined) return plan;
+  const renamed = (name: string) => (name === 'PLAINTEXT' ? protocol : name);
+  const all = (list: readonly Endpoint[]) => list.map((at) => ({ ...at, name: renamed(at.name) }));
+  return withSettings(
+    { ...plan, listeners: all(plan.listeners), advertised: all(plan.advertised) },
+    [['inter.broker.listener.name', renamed(interBrokerName(plan))]],
+  );
 }
 
 /** The options must not make a listener less secure than its settings. */
@@ -116,13 +115,10 @@ function checkIsKept(listener: string, before: string | undefined, after: string
 }
 
 /** With an authorizer, nodes must be super users. Clients do not know this user. */
-export function withNodesAsSuperUsers(
-  properties: Properties,
-  access: ClientAccess | undefined,
-): Properties {
-  if (access === undefined || access.passwords.size === 0) return properties;
-  const given = properties.get('super.users') ?? '';
-  return new Map([...properties, ['super.users', `${given};User:${NODE_USER}`]]);
+export function withNodesAsSuperUsers(plan: NodePlan, access: ClientAccess | undefined): NodePlan {
+  if (access === undefined || access.passwords.size === 0) return plan;
+  const given = plan.settings.get('super.users') ?? '';
+  return withSettings(plan, [['super.users', `${given};User:${NODE_USER}`]]);
 }
 
 /** What a client needs to connect, with the names of Kafka's Java client. */
@@ -138,7 +134,7 @@ export function clientProperties(
   ]);
   return new Map([
     ['bootstrap.servers', bootstrapServers],
-    ['security.protocol', protocolOf(access)],
+    ['security.protocol', protocolFor(access)],
     ['sasl.mechanism', 'PLAIN'],
     ['sasl.jaas.config', jaasConfig],
     ...(access.certificate === undefined
@@ -156,8 +152,20 @@ export function passwordIn(properties: Properties): string | undefined {
   return text && parseJaasConfig('sasl.jaas.config', text).options.get('password');
 }
 
-export const protocolOf = ({ passwords, certificate }: ClientAccess): string =>
+export const protocolFor = ({ passwords, certificate }: ClientAccess): string =>
   `${passwords.size > 0 ? 'SASL_' : ''}${certificate === undefined ? 'PLAINTEXT' : 'SSL'}`;
+
+/** A value for `sasl.jaas.config` with which nodes log in, and accept each other and `others`. */
+export const loginOfNodes = (
+  user: string,
+  password: string,
+  others: ClientAccess['passwords'] = new Map(),
+): string =>
+  plainLoginModule([
+    ['username', user],
+    ['password', password],
+    ...[[user, password], ...others].map(([name, text = '']) => [`user_${name}`, text] as const),
+  ]);
 
 /** A value for `sasl.jaas.config`. */
 export function plainLoginModule(options: readonly (readonly [string, string])[]): string {
@@ -165,7 +173,7 @@ export function plainLoginModule(options: readonly (readonly [string, string])[]
     const isWord = /^[A-Za-z]\w*$/.test(key);
     return `${isWord ? key : quote(key)}=${quote(value)}`;
   });
-  return `${PLAIN_MODULE} required ${texts.join(' ')};`;
+  return `${[PLAIN_MODULE, 'required', ...texts].join(' ')};`;
 }
 
 const quote = (text: string): string =>

@@ -1,14 +1,21 @@
 /**
- * The properties with which `ottla start` and `ottla exec` run their nodes. Each source overrides
- * those before it: defaults, file, environment, `--set`, flags.
+ * Turns the options of `ottla start` and `ottla exec` into the plan of a node. Each source
+ * overrides those before it: defaults, file, environment, `--set`, flags.
  */
 import { resolve } from 'node:path';
-import { folderProperties } from '../../broker/format/existing-folder';
-import { listenersIn, singleNodeProperties, withInternalListeners } from '../../broker/sole-node';
+import { nodeIdOf } from '../../broker/format/existing-folder';
 import { ExitError, USAGE } from '../../command/output';
 import { readProperties } from '../../command/properties-file';
 import { settingsOf, wholeNumber } from '../../command/values';
-import { hasOtherNodes } from '../../plan/lists';
+import { completeAlone, withDefaultListener } from '../../plan/complete';
+import {
+  clientListeners,
+  hasOtherNodes,
+  type NodePlan,
+  planOf,
+  withDefaults,
+  withSettings,
+} from '../../plan/node-plan';
 import { nodeFiles } from '../../platform/node';
 import { nodeDisk } from '../../platform/node-disk';
 import type { Logger } from '../../platform/platform';
@@ -16,20 +23,20 @@ import { ConfigProviders } from '../../settings/config-providers';
 import { type Use, withFastDefaults } from '../../settings/differences';
 import { merge } from '../../settings/merge';
 import { isKnownSetting, type Properties } from '../../settings/settings';
-import type { TopicOptions } from '../../testing/types';
 import { httpFlags, type StartOptions, topicsOf } from '../commands/start-options';
 
 /** The path of the data on the disk in memory. */
-const MEMORY_FOLDER = '/ottla';
+export const MEMORY_FOLDER = '/ottla';
 export const DEFAULT_FOLDER = 'ottla-data';
 const MOST_NODE_ID = 2 ** 31 - 1;
 
 export interface NodeSetup {
   /** Without placeholders. */
-  readonly properties: Properties;
-  readonly topics: readonly TopicOptions[];
+  readonly plan: NodePlan;
   /** The environment of the node. With a docker-compose file, it is that of the service. */
   readonly variables: NodeJS.ProcessEnv;
+  /** The name of that service. */
+  readonly service?: string;
   /** The listener for applications, if the source says which one that is. */
   readonly mainListener?: string | undefined;
   /** Adds to an error of the start where the settings are from. */
@@ -39,8 +46,8 @@ export interface NodeSetup {
 /** Without placeholders. */
 export interface Sources {
   readonly file: Properties;
-  /** The settings of the file, and with `--env` also those of the environment. */
-  readonly existing: Properties;
+  /** What the file says, and with `--env` also the environment. It has all topics. */
+  readonly existing: NodePlan;
   readonly set: Properties;
   readonly mainListener?: string | undefined;
 }
@@ -51,108 +58,63 @@ export interface Defaults {
   readonly port: string;
 }
 
-const START_DEFAULTS: Defaults = { use: 'development', port: '9092' };
-
+/** Rejects with an ExitError or OperatorError that says which option or setting is wrong. */
 export async function nodeSetup(
   options: StartOptions,
   variables: NodeJS.ProcessEnv,
   log: Logger,
-  defaults = START_DEFAULTS,
+  defaults?: Defaults,
 ): Promise<NodeSetup> {
-  const topics = topicsToCreate(options, variables);
-  return { properties: await propertiesOf(options, variables, log, defaults), topics, variables };
-}
-
-/** The identity, addresses and folders of one node. */
-const OF_ONE_NODE = [
-  /^(node\.id|broker\.id|broker\.rack|process\.roles|(metadata\.)?log\.dirs?|ottla\.format\..*)$/,
-  /listener|^security\.inter\.broker\.protocol$/,
-  /^controller\.quorum\.(voters|bootstrap\.servers)$/,
-];
-
-/**
- * The settings for all nodes of a cluster that ottla lays out itself. They come from the same
- * sources as in `nodeSetup`, but without what describes one node.
- */
-export async function clusterSetup(
-  options: StartOptions,
-  variables: NodeJS.ProcessEnv,
-  log: Logger,
-): Promise<NodeSetup> {
-  const properties = sharedProperties(options, await readSources(options, variables, log));
-  return { properties, topics: topicsToCreate(options, variables), variables };
-}
-
-/** The properties of `clusterSetup`. Throws ExitError. */
-export function sharedProperties(
-  options: StartOptions,
-  { file, existing, set }: Sources,
-): Properties {
-  const { clients, protocolOfListener } = listenersIn(existing);
-  const secured = clients.find((name) => /SASL|SSL/.test(protocolOfListener(name) ?? ''));
-  if (secured !== undefined) {
-    throw new ExitError(
-      USAGE,
-      `ottla: with --nodes, the listener ${secured} would lose its security. Remove --nodes, or ` +
-        'use --user and --tls instead of that listener.',
-    );
-  }
-  const shared = [...existing].filter(([name]) => !OF_ONE_NODE.some((one) => one.test(name)));
-  const merged = merge(new Map(shared), set, flagProperties(options));
-  return isForKafka(options, file) ? merged : withFastDefaults(merged, 'tests');
+  const sources = await readSources(options, variables, log);
+  return { plan: nodePlan(options, sources, defaults), variables };
 }
 
 /** Whoever wrote a complete file or the variables of an image expects Kafka's defaults. */
-const isForKafka = ({ env }: StartOptions, file: Properties): boolean =>
+export const isForKafka = ({ env }: StartOptions, file: Properties): boolean =>
   env === true || file.has('process.roles');
 
-function topicsToCreate(options: StartOptions, variables: NodeJS.ProcessEnv): TopicOptions[] {
-  const topics = topicsOf(options.topics);
-  if (options.env !== true) return topics;
-  const ofImage: typeof import('../../image/topics') = require('../../image/topics');
-  const all = [...ofImage.withoutReplicas(ofImage.topicsToCreate(variables)), ...topics];
-  return [...new Map(all.map((one) => [one.topic, one])).values()];
-}
-
-/** Rejects with an ExitError or OperatorError that says which option or setting is wrong. */
-export async function propertiesOf(
-  options: StartOptions,
-  variables: NodeJS.ProcessEnv,
-  log: Logger,
-  defaults = START_DEFAULTS,
-): Promise<Properties> {
-  return nodeProperties(options, await readSources(options, variables, log), defaults);
-}
-
 /** Adds the flags and the defaults. Throws ExitError or OperatorError. */
-export function nodeProperties(
+export function nodePlan(
   options: StartOptions,
   { file, existing, set, mainListener }: Sources,
-  defaults = START_DEFAULTS,
-): Properties {
-  const given = merge(existing, set, flagProperties(options));
+  defaults: Defaults = { use: 'development', port: '9092' },
+): NodePlan {
+  const { port, host, 'advertised-host': advertisedHost, data } = options;
+  const portIn = (text: string) => wholeNumber('--port', text, 65_535);
+  const given = withSettings(existing, merge(set, flagProperties(options)));
   // A complete file means the same as it does for Kafka.
   const isComplete = file.has('process.roles') || hasOtherNodes(existing);
-  const folder = options.file === undefined ? [['log.dirs', resolve(DEFAULT_FOLDER)] as const] : [];
-  const merged = merge(
-    isComplete
-      ? new Map(folder)
-      : soleNode(given.has('listeners') ? {} : { port: defaults.port, ...options }),
-    isComplete || options.data === undefined
-      ? new Map()
-      : folderProperties(nodeDisk(), options.data),
-    given,
-  );
-  const completed = isComplete ? merged : withInternalListeners(merged);
-  const keepsDefaults = isComplete || isForKafka(options, file);
-  const properties = keepsDefaults ? completed : withFastDefaults(completed, defaults.use);
-  const { port, host, 'advertised-host': advertisedHost } = options;
-  // The default listeners already have the address of the flags.
-  const hasDefaults = !given.has('listeners') && !given.has('advertised.listeners') && !isComplete;
-  if (hasDefaults || (port ?? host ?? advertisedHost) === undefined) return properties;
+  let plan =
+    isComplete && options.file !== undefined
+      ? given
+      : withDefaults(given, [['log.dirs', resolve(DEFAULT_FOLDER)]]);
+  const isDefault = !isComplete && given.listeners.length === 0;
+  if (isDefault) {
+    plan = withDefaultListener(plan, {
+      host: host ?? 'localhost',
+      port: portIn(port ?? defaults.port),
+    });
+  }
+  if (!isComplete) {
+    // 9093 is Kafka's usual port for controllers.
+    const controllerPort = () => (isDefault && plan.listeners[0]?.port === 9092 ? 9093 : 0);
+    const firstId = data === undefined ? 1 : nodeIdOf(nodeDisk(), data);
+    plan = completeAlone(plan, { firstId, controllerPort });
+    if (!isForKafka(options, file)) {
+      plan = { ...plan, settings: withFastDefaults(plan.settings, defaults.use) };
+    }
+  }
+  if (isDefault && given.advertised.length === 0) {
+    if (advertisedHost === undefined) return plan;
+    return {
+      ...plan,
+      advertised: clientListeners(plan).map((at) => ({ ...at, host: advertisedHost })),
+    };
+  }
+  if ((port ?? host ?? advertisedHost) === undefined) return plan;
   const { withAddressFlags }: typeof import('./address-flags') = require('./address-flags');
-  return withAddressFlags(properties, {
-    port: port === undefined ? undefined : clientPort(options),
+  return withAddressFlags(plan, {
+    port: port === undefined ? undefined : portIn(port),
     host,
     advertisedHost,
     mainListener,
@@ -176,11 +138,12 @@ function fileProperties(file: string): Properties {
 }
 
 /** Reads the settings of the file, the environment and `--set`, and replaces their placeholders. */
-async function readSources(
+export async function readSources(
   options: StartOptions,
   variables: NodeJS.ProcessEnv,
   log: Logger,
 ): Promise<Sources> {
+  const topics = topicsOf(options.topics);
   const inFile = options.file === undefined ? new Map() : fileProperties(options.file);
   const inSet = settingsOf(options.set ?? []);
   // One source can define a provider that another one uses.
@@ -191,14 +154,21 @@ async function readSources(
   );
   const providers = new ConfigProviders(all, { files: nodeFiles, variables });
   const [file, set] = [providers.resolveAll(inFile), providers.resolveAll(inSet)];
-  if (options.env !== true) return { file, existing: file, set };
+  if (options.env !== true) return { file, existing: planOf(file, topics), set };
   const { translate }: typeof import('../../image/translate') = require('../../image/translate');
   const { outsideContainer }: typeof import('./outside-container') = require('./outside-container');
   // No port is published here, so the old settings for one listener mean the advertised port.
   const own = { ...variables, KAFKA_PORT: variables.KAFKA_ADVERTISED_PORT };
   const container = { variables: own, locate: (path: string) => path, file: inFile };
-  const inContainer = translate(container, log, providers).properties;
-  return { file, existing: await outsideContainer(inContainer, log), set };
+  const inContainer = translate(container, log, providers);
+  const created = [
+    ...inContainer.topics.map(({ replicationFactor: _, ...topic }) => topic),
+    ...topics,
+  ];
+  const plan = planOf(inContainer.properties, [
+    ...new Map(created.map((at) => [at.topic, at])).values(),
+  ]);
+  return { file, existing: await outsideContainer(plan, log), set };
 }
 
 function environmentSettings(variables: NodeJS.ProcessEnv): Properties {
@@ -223,19 +193,4 @@ export function flagProperties(options: StartOptions): Properties {
   if (memory === true) properties.set('log.dirs', MEMORY_FOLDER);
   if (data !== undefined) properties.set('log.dirs', resolve(data));
   return properties;
-}
-
-const clientPort = ({ port = '9092' }: StartOptions): number => wholeNumber('--port', port, 65_535);
-
-function soleNode(options: StartOptions): Properties {
-  const port = clientPort(options);
-  return singleNodeProperties({
-    nodeId: 1,
-    host: options.host ?? 'localhost',
-    port,
-    // 9093 is Kafka's usual port for controllers.
-    controllerPort: port === 9092 ? 9093 : 0,
-    advertisedHost: options['advertised-host'],
-    dataFolder: resolve(DEFAULT_FOLDER),
-  });
 }

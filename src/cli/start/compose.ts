@@ -1,0 +1,188 @@
+/** Combines the plans of a compose file with the options of the command. */
+import { existsSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { ExitError, printError, USAGE } from '../../command/output';
+import { settingsOf, wholeNumber } from '../../command/values';
+import { closedToOthers, type PlacedNode } from '../../compose/addresses';
+import { checkNode, explainStart } from '../../compose/mistakes';
+import { formCluster } from '../../compose/quorum';
+import { about, type Compose, inFile, readCompose } from '../../compose/read';
+import { freePorts } from '../../embed/free-ports';
+import { randomPassword } from '../../plan/client-access';
+import { hasOtherNodes, type NodePlan, toSettings, withSettings } from '../../plan/node-plan';
+import { nodeFiles } from '../../platform/node';
+import type { Logger, Platform } from '../../platform/platform';
+import { ConfigProviders } from '../../settings/config-providers';
+import { withOwnHttpPort } from '../../settings/http-port';
+import type { Endpoint } from '../../settings/listeners';
+import { merge } from '../../settings/merge';
+import { META_PROPERTIES_FILE } from '../../storage/folder/meta-properties';
+import { type StartOptions, topicsOf } from '../commands/start-options';
+import { outsideContainer } from './outside-container';
+import {
+  DEFAULT_FOLDER,
+  flagProperties,
+  MEMORY_FOLDER,
+  type NodeSetup,
+  nodePlan,
+  type Sources,
+} from './setup';
+
+/** These describe one node, or would make secrets that the file's own security does not know. */
+const SINGLE_NODE_FLAGS = [
+  'host',
+  'advertised-host',
+  'node-id',
+  'user',
+  'users-file',
+  'tls',
+] as const;
+
+/** Rejects with an ExitError that says what is wrong. */
+export const composeOf = (options: StartOptions, shell: NodeJS.ProcessEnv, log: Logger) =>
+  readCompose(
+    options.file ?? '',
+    { shell, overriding: options.env === true ? shell : {}, topics: topicsOf(options.topics) },
+    log,
+  );
+
+/** The nodes of each cluster. Rejects with an ExitError or OperatorError. */
+export async function composeSetups(
+  compose: Compose,
+  options: StartOptions,
+  platform: Platform,
+): Promise<NodeSetup[][]> {
+  const notes: string[] = [];
+  const setupOf = ({ service, plan, variables, mainListener }: PlacedNode, brokers: number) => {
+    notes.push(...about(service, checkNode(service, plan, brokers)));
+    const explain = (error: unknown) => explainStart(service, error);
+    return {
+      plan: fitting(plan, brokers),
+      variables,
+      service: service.name,
+      mainListener,
+      explain,
+    };
+  };
+  const clusters = compose.isSingleNode
+    ? [await singleNode(compose.clusters[0].nodes[0], options, platform.log)]
+    : await severalNodes(compose, options, platform);
+  const setups = await inFile(compose.file, () =>
+    clusters.map(({ nodes, brokers }) => nodes.map((node) => setupOf(node, brokers))),
+  );
+  tell(options, [...notes, ...compose.notes]);
+  return setups;
+}
+
+async function singleNode(node: PlacedNode, options: StartOptions, log: Logger) {
+  const sources = sourcesOf(node, options);
+  const isAlone = !hasOtherNodes(node.plan);
+  // The bootstrap server is the container, which would now look like another node.
+  const existing = isAlone
+    ? { ...node.plan, bootstrapServers: [] }
+    : await outsideContainer(node.plan, log);
+  const given = nodePlan(withoutFile(options), { ...sources, existing });
+  const keepsHosts =
+    (options.host ?? options['advertised-host']) !== undefined ||
+    sources.set.has('listeners') ||
+    sources.set.has('advertised.listeners') ||
+    !isAlone;
+  const plan = keepsHosts ? given : closedToOthers(given);
+  // The other nodes run elsewhere, so their number is unknown.
+  return { nodes: [{ ...node, plan }], brokers: isAlone ? 1 : Number.POSITIVE_INFINITY };
+}
+
+async function severalNodes(
+  compose: Compose,
+  options: StartOptions,
+  { network, random }: Platform,
+) {
+  const flag = SINGLE_NODE_FLAGS.find((name) => options[name] !== undefined);
+  if (flag !== undefined) {
+    throw new ExitError(
+      USAGE,
+      `ottla: --${flag} is only for single nodes, but ${compose.file} has several. ` +
+        'Change the file instead.',
+    );
+  }
+  const folder = options.memory ? MEMORY_FOLDER : resolve(options.data ?? DEFAULT_FOLDER);
+  if (!options.memory && existsSync(join(folder, META_PROPERTIES_FILE))) {
+    throw new ExitError(
+      USAGE,
+      `ottla: ${folder} has the data of a single node, but ${compose.file} has several. ` +
+        'Choose another folder with --data.',
+    );
+  }
+  let moved = 0;
+  const httpPorts = new Set<number>();
+  const withFlags = (node: PlacedNode): PlacedNode => {
+    const given = options.port === undefined ? node.plan : withPort(node, options.port, moved++);
+    const own = new Map([['log.dirs', join(folder, node.service.name)]]);
+    const plan = withSettings(
+      given,
+      merge(sourcesOf(node, options).set, flagProperties(options), own),
+    );
+    return { ...node, plan: { ...plan, settings: withOwnHttpPort(plan.settings, httpPorts) } };
+  };
+  const clusters = compose.clusters.map(({ nodes, brokers }) => ({
+    nodes: nodes.map(withFlags),
+    brokers,
+  }));
+  const used = clusters.flatMap(({ nodes }) => nodes).flatMap(({ plan }) => plan.listeners);
+  // Each node needs at most one more listener, and each free port can be one that the file names.
+  const free = (await freePorts(network, random, 3 * used.length)).filter(
+    (port) => !used.some((listener) => listener.port === port),
+  );
+  const resources = {
+    freePort: () => free.pop() ?? 0,
+    secret: randomPassword(random) + randomPassword(random),
+  };
+  return inFile(compose.file, () =>
+    clusters.map(({ nodes, brokers }) => ({ nodes: formCluster(nodes, resources), brokers })),
+  );
+}
+
+/** The brokers get `--port` and the ports after it. All other listeners get free ports. */
+function withPort({ plan, mainListener }: PlacedNode, text: string, index: number): NodePlan {
+  const first = wholeNumber('--port', text, 65_535 - index);
+  const moved = (at: Endpoint) => ({
+    ...at,
+    port: at.name === mainListener && first > 0 ? first + index : 0,
+  });
+  return { ...plan, listeners: plan.listeners.map(moved), advertised: plan.advertised.map(moved) };
+}
+
+/** For `--nodes`: all brokers get the settings of the first one in the file. */
+export function firstBroker(compose: Compose, options: StartOptions, brokers: number) {
+  const [node] = compose.clusters[0].nodes;
+  tell(options, compose.notes);
+  const sources = sourcesOf({ ...node, plan: fitting(node.plan, brokers) }, options);
+  return { sources, options: withoutFile(options), variables: node.variables };
+}
+
+/** A compose file means the same as `--env` with the variables of its service. */
+const withoutFile = ({ file: _file, ...flags }: StartOptions): StartOptions => ({
+  ...flags,
+  env: true,
+});
+
+function sourcesOf({ plan, variables, mainListener }: PlacedNode, options: StartOptions): Sources {
+  const set = settingsOf(options.set ?? []);
+  const all = merge(toSettings(plan), set);
+  const providers = new ConfigProviders(all, { files: nodeFiles, variables });
+  return { file: new Map(), existing: plan, set: providers.resolveAll(set), mainListener };
+}
+
+/** A topic cannot have more replicas than there are brokers. */
+const fitting = (plan: NodePlan, brokers: number): NodePlan => ({
+  ...plan,
+  topics: plan.topics.map((topic) =>
+    (topic.replicationFactor ?? 0) > brokers ? { ...topic, replicationFactor: brokers } : topic,
+  ),
+});
+
+/** These lines are not in the log, because `ottla exec` shows its log only after a failure. */
+function tell(options: StartOptions, notes: readonly string[]): void {
+  if (options['log-level'] === 'error' || options['log-level'] === 'silent') return;
+  for (const note of notes) printError(`ottla: ${note}`);
+}

@@ -1,0 +1,84 @@
+/** Runs nodes like embedded brokers: several in one process, or with the test helpers. */
+import { invariant } from '../../base/invariant';
+import { clientSecurity } from '../../embed/client-security';
+import { EmbeddedCluster } from '../../embed/embedded-cluster';
+import type { EmbeddedNode } from '../../embed/embedded-node';
+import { runningBroker } from '../../embed/start-broker';
+import { interBrokerName, named, withDefaults } from '../../plan/node-plan';
+import { localHost } from '../../platform/local-host';
+import { memoryDisk } from '../../platform/memory-disk';
+import type { Platform } from '../../platform/platform';
+import { asksForHttpPort } from '../../settings/http-port';
+import { hostAndPort } from '../../settings/listeners';
+import { JOURNAL_SIZE, withHelpers } from '../../testing/with-helpers';
+import type { StoredAccess } from '../client-files';
+import type { StartOptions } from '../commands/start-options';
+import { mainListener } from './address-flags';
+import type { Running, RunningNode } from './running';
+import type { NodeSetup } from './setup';
+
+/** The result stays valid if a test kills and restarts a node. If it rejects, nothing stays open. */
+export async function runEmbedded(
+  setups: readonly (readonly NodeSetup[])[],
+  { memory, control }: StartOptions,
+  platform: Platform,
+  { isForCommand, access }: { isForCommand: boolean; access?: StoredAccess | undefined },
+): Promise<Running> {
+  const isSingle = setups.flat().length === 1;
+  const hasHelpers = isForCommand || control === true;
+  const hasJournal = isSingle ? isForCommand : hasHelpers;
+  const embedded = ({ plan }: NodeSetup) => ({
+    plan: withDefaults(plan, hasJournal ? [JOURNAL_SIZE] : []),
+    disk: memory === true ? memoryDisk() : platform.disk,
+    localHost: isSingle ? localHost : () => 'localhost',
+  });
+  const all = setups.map((nodes) => new EmbeddedCluster(platform, nodes.map(embedded)));
+  const stop = async () => void (await Promise.all(all.map((cluster) => cluster.stop())));
+  try {
+    const clusters = await Promise.all(all.map((cluster, at) => start(cluster, setups[at] ?? [])));
+    const [first] = all as [EmbeddedCluster];
+    const brokers = clusters[0]?.flatMap(({ address }) => address ?? []) ?? [];
+    const main = { brokers, bootstrapServers: brokers.join(',') };
+    const broker = isSingle
+      ? { ...runningBroker(first, clientSecurity(access)), ...(isForCommand && main) }
+      : { ...main, clusterId: first.clusterId };
+    return {
+      clusters,
+      access,
+      helpers: hasHelpers ? await withHelpers(first, { control: true }, broker) : undefined,
+      failed: Promise.race(all.map(({ failed }) => failed)),
+      async openHttpPorts(isWanted) {
+        for (const cluster of all) await cluster.openHttpPorts(isWanted);
+      },
+      stop,
+    };
+  } catch (error) {
+    await stop();
+    throw error;
+  }
+}
+
+async function start(
+  cluster: EmbeddedCluster,
+  setups: readonly NodeSetup[],
+): Promise<RunningNode[]> {
+  await cluster.openHttpPorts(asksForHttpPort);
+  // `start` joins these starts. They reject first, and know where their settings are from.
+  const starts = cluster.nodes.map((node, at) =>
+    node.restart().catch((error: unknown) => Promise.reject(setups[at]?.explain?.(error) ?? error)),
+  );
+  await Promise.all([...starts, cluster.start(setups.flatMap(({ plan }) => plan.topics))]);
+  return cluster.nodes.map((node, at) => runningNode(node, setups[at] as NodeSetup));
+}
+
+function runningNode(node: EmbeddedNode, setup: NodeSetup): RunningNode {
+  invariant(node.broker !== undefined, 'the node has started');
+  const { nodeId, clusterId, listeners } = node.broker;
+  // A client can use only one listener, because listeners may differ in their security.
+  const all = node.listeners.map(({ name, advertised }) => ({ ...advertised, name }));
+  const main =
+    all[0] &&
+    (named(all, setup.mainListener) ?? mainListener(all, all, interBrokerName(setup.plan)));
+  const address = main && hostAndPort(main);
+  return { setup, nodeId, clusterId, listeners, address, httpPort: () => node.httpPort };
+}

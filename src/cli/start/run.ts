@@ -1,0 +1,102 @@
+/** The one way in which `ottla start` and `ottla exec` run plans. */
+
+import { isSingleNodeCluster } from '../../broker/format/log-folders';
+import type { KafkaNode } from '../../broker/node';
+import { startNode } from '../../broker/start-node';
+import { openHttpPort } from '../../command/http-port';
+import { ExitError, USAGE } from '../../command/output';
+import type { HttpPort } from '../../http-port/port';
+import { withClientAccess } from '../../plan/client-access';
+import { toSettings } from '../../plan/node-plan';
+import { localHost } from '../../platform/local-host';
+import { memoryDisk } from '../../platform/memory-disk';
+import type { Platform } from '../../platform/platform';
+import { asksForHttpPort } from '../../settings/http-port';
+import { Settings } from '../../settings/settings';
+import { clientAccess } from '../client-files';
+import type { StartOptions } from '../commands/start-options';
+import type { Running } from './running';
+import type { NodeSetup } from './setup';
+
+/**
+ * Starts the nodes of each cluster in this process. `isForCommand` is true for `ottla exec`.
+ * Rejects with an ExitError or OperatorError that says which option or setting is wrong.
+ */
+export async function run(
+  clusters: readonly (readonly NodeSetup[])[],
+  options: StartOptions,
+  base: Platform,
+  isForCommand = false,
+): Promise<Running> {
+  const [first, ...others] = clusters.flat() as [NodeSetup, ...NodeSetup[]];
+  const platform = { ...base, variables: first.variables };
+  const embedded = (): typeof import('./run-embedded') => require('./run-embedded');
+  if (others.length > 0)
+    return embedded().runEmbedded(clusters, options, platform, { isForCommand });
+  const refusal = whyOnlySingleNodes(options);
+  if (refusal !== undefined && !isSingleNodeCluster(new Settings(toSettings(first.plan)))) {
+    throw new ExitError(USAGE, `ottla: ${refusal}`);
+  }
+  const access = clientAccess(options, first.plan, platform, localHost);
+  const setup = { ...first, plan: withClientAccess(first.plan, access) };
+  if (isForCommand || options.control === true) {
+    return embedded().runEmbedded([[setup]], options, platform, { isForCommand, access });
+  }
+  const disk = options.memory === true ? memoryDisk() : platform.disk;
+  return runAlone(setup, { ...platform, disk }, access).catch((error: unknown) =>
+    Promise.reject(setup.explain?.(error) ?? error),
+  );
+}
+
+/** Without the test helpers, and without the virtual process that they need. */
+async function runAlone(
+  setup: NodeSetup,
+  platform: Platform,
+  access: Running['access'],
+): Promise<Running> {
+  const properties = toSettings(setup.plan);
+  const { topics } = setup.plan;
+  let created: KafkaNode | undefined;
+  let port: HttpPort | undefined;
+  const openHttpPorts: Running['openHttpPorts'] = async (isWanted) => {
+    if (isWanted(properties))
+      port ??= await openHttpPort({ platform, properties, node: () => created });
+  };
+  // A port that was asked for opens first, so that a long recovery of the logs looks alive.
+  await openHttpPorts(asksForHttpPort);
+  // The topics exist before the port opens, so that whoever waits for the port can use them.
+  const beforeClients = (node: KafkaNode) => {
+    const { createTopics }: typeof import('../../embed/topics') = require('../../embed/topics');
+    return createTopics(node, topics);
+  };
+  const node = await startNode({
+    platform,
+    properties,
+    localHost,
+    onCreated(next) {
+      created = next;
+      port?.onNodeCreated();
+    },
+    beforeClients: topics.length === 0 ? undefined : beforeClients,
+  });
+  const { nodeId, clusterId, listeners, failed } = node;
+  const clusters = [[{ setup, nodeId, clusterId, listeners, httpPort: () => port }]];
+  return { clusters, access, failed, stop: (progress) => node.stop(progress), openHttpPorts };
+}
+
+/** Undefined if the options also work for a node of a cluster. */
+function whyOnlySingleNodes(options: StartOptions): string | undefined {
+  const flag = (['memory', 'control'] as const).find((name) => options[name] === true);
+  if (flag !== undefined) {
+    const source = options.file ?? (options.env === true ? '--env' : '--set');
+    return (
+      `--${flag} is only for single nodes, but ${source} has other nodes. ` +
+      'For a cluster in memory, run `ottla exec --nodes 3`.'
+    );
+  }
+  if ((options.user ?? options['users-file'] ?? options.tls) === undefined) return undefined;
+  return (
+    '--user, --users-file and --tls are only for single nodes, because other nodes would not ' +
+    'know the generated secrets. Set the security in the properties: see docs/security.md.'
+  );
+}
