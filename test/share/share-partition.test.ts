@@ -413,3 +413,10 @@ test('stored batches that make no sense break no rule of the window', () => {
     }).not.toThrow();
   }
 });
+
+test('an invariant stops a caller that would archive records which nobody has given up', () => {
+  const leader = new Leader([10]);
+  leader.fetch();
+  const dead = { firstOffset: 2, lastOffset: 3, deliveryCount: 1, cause: 'rejected' } as const;
+  expect(() => leader.records.archive([dead])).toThrow('only given-up records');
+});

@@ -5,7 +5,7 @@ import type { Disk } from '../../../src/platform/platform';
 import { Errors } from '../../../src/protocol/errors';
 import { buildBatch } from '../../../src/protocol/records/builder';
 import type { AlterPartitionItem } from '../../../src/replication/alter-partition-manager';
-import type { BrokerLiveness } from '../../../src/replication/partition/leader-state';
+import { type BrokerLiveness, LeaderState } from '../../../src/replication/partition/leader-state';
 import { Partition } from '../../../src/replication/partition/partition';
 import type { ReadRequest, WaitingRead } from '../../../src/replication/partition/reads';
 import { partitionSettings } from '../../../src/replication/partition/settings';
@@ -547,5 +547,37 @@ describe('a read that waits', () => {
     expect(measured({ fetchOffset: 1n })).toBe(Number.POSITIVE_INFINITY);
     partition.goOffline();
     expect(measured({ fetchOffset: 3n })).toBe(Number.POSITIVE_INFINITY);
+  });
+});
+
+describe('an invariant stops a leader before a bug in its rules', () => {
+  afterEach(() => jest.restoreAllMocks());
+
+  function leading(isr: readonly number[], texts = {}) {
+    const { partition, applyRegistration, isrChanges } = setUp(texts);
+    applyRegistration({ replicas: [SELF, 2], isr });
+    const append = () => partition.appendAsLeader(batch(3), false);
+    return { partition, append, isrChanges };
+  }
+
+  test.each([
+    ['records that a follower lacks', [SELF, 2], '1', 3, 'each replica'],
+    ['records that it lacks itself', [SELF], '1', 4, 'the leader has written'],
+    ['with too few replicas', [SELF], '2', 3, 'too small'],
+  ])('commits %s', (_, isr, minIsr, highWatermark, sentence) => {
+    const { partition, append } = leading(isr, { 'min.insync.replicas': minIsr });
+    jest.spyOn(LeaderState.prototype, 'highWatermark').mockReturnValue(highWatermark);
+    expect(append).toThrow(sentence);
+    expect(partition.highWatermark).toBe(0);
+  });
+
+  test('adds a follower to the ISR that lacks committed records', () => {
+    const { partition, append, isrChanges } = leading([SELF]);
+    append();
+    jest.spyOn(LeaderState.prototype, 'canJoinIsr').mockReturnValue(true);
+    const read = reading({ upTo: 'end', leaderEpoch: 0 });
+    const fetch = { ...read, startOffset: 0, brokerEpoch: 5, isFirstRead: true };
+    expect(() => partition.readForFollower(2, fetch)).toThrow('a new ISR member');
+    expect(isrChanges).toEqual([]);
   });
 });

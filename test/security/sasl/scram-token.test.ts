@@ -1,3 +1,4 @@
+import { InvariantError } from '../../../src/base/invariant';
 import { wallMs } from '../../../src/base/times';
 import { tokenHmac } from '../../../src/metadata/delegation-tokens';
 import type { DelegationToken } from '../../../src/metadata/image/access';
@@ -67,12 +68,14 @@ describe.each(SCRAM_MECHANISMS.map((mechanism) => [mechanism.name, mechanism] as
       expect(server.isComplete).toBe(true);
       expect(server.principal).toEqual({ type: 'User', name: 'alice', isTokenAuthenticated: true });
       expect(server.expiresAtMs).toBe(5000);
+      expect(() => server.respond(Buffer.alloc(0))).toThrow(InvariantError);
     });
 
     test('needs its secret', async () => {
       const server = createServer(mechanism, TOKEN);
       await expect(authenticate(server, mechanism, 'wrong')).rejects.toThrow('wrong password');
       expect(server.isComplete).toBe(false);
+      expect(() => server.principal).toThrow(InvariantError);
     });
 
     test('is rejected once it has expired', async () => {
