@@ -15,15 +15,14 @@ import {
 import type { MachineContext, Sender } from '../../src/machine/runner';
 import { createLogger } from '../../src/platform/logger';
 
-export interface ManualTimer {
+interface ManualTimer {
   readonly atMs: number;
   readonly callback: () => void;
-  isCancelled: boolean;
 }
 
 /** Monotonic and wall time advance together. */
 export class ManualClock {
-  readonly #timers: ManualTimer[] = [];
+  readonly #timers = new Set<ManualTimer>();
   #nowMs = 0;
 
   constructor(private wallStartMs = 1_700_000_000_000) {}
@@ -50,24 +49,20 @@ export class ManualClock {
   }
 
   setTimer(delayMs: number, callback: () => void): { cancel(): void } {
-    const timer: ManualTimer = { atMs: this.#nowMs + delayMs, callback, isCancelled: false };
-    this.#timers.push(timer);
-    return {
-      cancel: () => {
-        timer.isCancelled = true;
-      },
-    };
+    const timer: ManualTimer = { atMs: this.#nowMs + delayMs, callback };
+    this.#timers.add(timer);
+    return { cancel: () => void this.#timers.delete(timer) };
   }
 
   /** Lets time pass. Timers fire in the order of their times. */
   async advance(byMs: number): Promise<void> {
     const untilMs = this.#nowMs + byMs;
     for (;;) {
-      const due = this.#timers
-        .filter((timer) => !timer.isCancelled && timer.atMs <= untilMs)
+      const due = [...this.#timers]
+        .filter((timer) => timer.atMs <= untilMs)
         .sort((a, b) => a.atMs - b.atMs)[0];
       if (due === undefined) break;
-      this.#timers.splice(this.#timers.indexOf(due), 1);
+      this.#timers.delete(due);
       this.#nowMs = Math.max(this.#nowMs, due.atMs);
       due.callback();
       await settled();
@@ -77,7 +72,7 @@ export class ManualClock {
   }
 
   get pendingTimers(): number {
-    return this.#timers.filter((timer) => !timer.isCancelled).length;
+    return this.#timers.size;
   }
 }
 
