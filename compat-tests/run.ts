@@ -59,7 +59,6 @@ const PARTS: Readonly<Record<string, readonly AnySuite[]>> = {
     crash,
     disks,
     torture,
-    prometheus,
     ...reset,
     ...randomResets,
     falsePasses,
@@ -94,7 +93,7 @@ const PARTS: Readonly<Record<string, readonly AnySuite[]>> = {
     streams,
   ],
   // These have time limits that a busy machine can break.
-  alone: [kafkajs, librdkafka, ...librdkafkaGroups, ...librdkafkaShare],
+  alone: [prometheus, kafkajs, librdkafka, ...librdkafkaGroups, ...librdkafkaShare],
 };
 const SUITES = Object.values(PARTS).flat();
 const USAGE = `npm run compat -- [SUITE …] [--checkout DIR] [--only PATTERN] [--oauth] [--rounds N]
