@@ -18,11 +18,11 @@ const withZooKeeper = (folder: string, owner: string) =>
   `mkdir -p ${folder}/orders-0; echo old >${folder}/orders-0/0.log; touch ${folder}/.lock
    printf 'broker.id=1\\nversion=0\\n' >${folder}/meta.properties; chown -R ${owner} ${folder}`;
 
-/** No image can be pulled here, so the busybox in ottla's image runs the command. */
+/** No image can be pulled here, but ottla's image is a Debian too. */
 async function runPrintedCommand(docker: Docker, container: Container): Promise<void> {
   const [, options = '', command = ''] =
-    /docker (run .*) busybox ([^"\n]*)/.exec(await container.logs()) ?? [];
-  await docker.run(...options.split(' '), docker.image, 'busybox', ...command.split(' '));
+    /docker (run .*) debian ([^"\n]*)/.exec(await container.logs()) ?? [];
+  await docker.run(...options.split(' '), docker.image, ...command.split(' '));
 }
 
 async function startAfterCommand(docker: Docker, options: readonly string[]): Promise<Container> {

@@ -89,7 +89,7 @@ export function commandToOwn(folders: readonly string[], mounts = readMountSourc
   const asRoot =
     container === undefined
       ? 'sudo'
-      : `docker run --rm -u 0 ${[...new Set(options)].join(' ')} busybox`;
+      : `docker run --rm -u 0 ${[...new Set(options)].join(' ')} debian`;
   return Object.entries({
     'chown -R': folders.filter((folder) => existsSync(folder)),
     'install -d -o': folders.filter((folder) => !existsSync(folder)),

@@ -52,7 +52,7 @@ function usable(...folders: string[]): string[] {
     ['kafka/kafka-logs-3f2a9c', 'kafka/kafka-logs-1', 'kafka/kafka-logs-1'],
   ])('with topics in %s, it starts only after the command, and warns', (old, given, own) => {
     oldData(old, 'orders-0');
-    const run = `docker run --rm -u 0 -v shop_data:${place.folder} busybox`;
+    const run = `docker run --rm -u 0 -v shop_data:${place.folder} debian`;
     expect(() => usable(given)).toThrow(`\n  ${run} install -d -o ${user} ${place.path(own)}`);
     expect(existsSync(place.path(own))).toBe(false);
     mkdirSync(place.path(own));
@@ -76,7 +76,7 @@ function usable(...folders: string[]): string[] {
 
   test('that is a folder of the host, the command finds it through the container', () => {
     expect(commandToOwn([place.folder], mountsWith('/home/a/data'))).toBe(
-      `docker run --rm -u 0 --volumes-from ${ID} busybox chown -R ${user} ${place.folder}`,
+      `docker run --rm -u 0 --volumes-from ${ID} debian chown -R ${user} ${place.folder}`,
     );
     expect(commandToOwn(["/it's new"], new Map())).toBe(
       `sudo install -d -o ${user} '/it'\\''s new'`,
