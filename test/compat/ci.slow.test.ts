@@ -1,0 +1,50 @@
+/** What `npm test` and `.ci/run` consist of. */
+import { writeFileSync } from 'node:fs';
+import { join, relative } from 'node:path';
+import fc from 'fast-check';
+import { temporaryFolder } from '../../compat-tests/support/ottla';
+import { run, runWell } from '../../compat-tests/support/process';
+
+test('npm test has the stories, and each file is in exactly one project', async () => {
+  const filesOf = async (...args: string[]): Promise<string[]> => {
+    const jest = ['node_modules/jest/bin/jest.js', '--listTests', ...args];
+    const { stdout } = await runWell(process.execPath, jest);
+    return (stdout.match(/^\S+\.ts$/gm) ?? []).map((path) => relative('.', path));
+  };
+  const fast = await filesOf('--selectProjects', 'fast');
+  const others = await filesOf('--selectProjects', 'slow', 'browser');
+  expect(fast).toContain('test/group/stories.test.ts');
+  expect(fast).toContain('test/transaction/stories.test.ts');
+  expect(fast.filter((path) => others.includes(path))).toEqual([]);
+  expect(others).toContain(relative('.', __filename));
+});
+
+test('property tests have a fixed seed', () => {
+  expect(fc.readConfigureGlobal().seed).toBe(Number(process.env.FC_SEED ?? 4400));
+});
+
+/** Runs CI with programs that do nothing. They fail if an argument is `failing`. */
+async function runCi(failing: string, ...args: string[]) {
+  const folder = temporaryFolder();
+  const text = `#!/bin/sh\necho '1 passed, 0 failed'\nfor word; do [ "$word" != ${failing} ] || exit 1; done`;
+  for (const name of ['npm', 'bash', 'git', 'sh']) {
+    writeFileSync(join(folder.path, name), text, { mode: 0o755 });
+  }
+  const options = { env: { PATH: folder.path } };
+  return run(process.execPath, ['scripts/ci.js', ...args], options).finally(folder.end);
+}
+
+test('CI begins with lint, and runs the benchmark only with --all', async () => {
+  const { stdout, exitCode } = await runCi('bench');
+  expect(exitCode).toBe(0);
+  expect(stdout).toMatch(/^\n== lint and types.*\n\d+ passed, 0 failed, 0 skipped\n$/s);
+  expect((await runCi('bench', '--all')).stdout).toContain('== speed: FAILED');
+});
+
+test.each([
+  ...['lint', 'layers', 'build', 'test', 'test:slow', 'test:browser', 'simulate', 'fuzz'],
+  ...['--prepare', 'waiting', 'computing', 'alone', 'diff'],
+])('CI fails if the step with %s does', async (failing) => {
+  const { stdout, exitCode } = await runCi(failing);
+  expect([exitCode, stdout]).toEqual([1, expect.stringMatching(/, 1 failed, 0 skipped\n$/)]);
+});
