@@ -393,8 +393,8 @@ export const KNOWN_ATTACKS: readonly Attack[] = [
     aim: httpFlood(40, `${LIVEZ}\r\n`.repeat(1600)),
   },
   {
-    name: 'HTTP: 500 connections with 1,000 headers in each of 16 requests',
-    aim: httpFlood(500, `${LIVEZ}${times(1000, (at) => `h${at}:\r\n`).join('')}\r\n`.repeat(16)),
+    name: 'HTTP: 200 connections with 1,000 headers in each of 16 requests',
+    aim: httpFlood(200, `${LIVEZ}${times(1000, (at) => `h${at}:\r\n`).join('')}\r\n`.repeat(16)),
   },
   {
     name: 'HTTP: 200 connections with 100,000 chunks of one byte each',

@@ -8,15 +8,17 @@ import { PacedSocket } from './paced-socket';
 
 /** How many requests a client may send before it has the responses to the earlier ones. */
 const MAX_PIPELINED = 16;
+/**
+ * Connections that are idle, still send their request, or do not take their response. Anyone can
+ * hold them, and one turn can read 64 KiB from each. A further one replaces the oldest.
+ */
+const MAX_UNSERVED = 250;
 const CHECK_MEMORY_AFTER_BYTES = 1024 * 1024;
 
 type Handler = (request: http.IncomingMessage, response: http.ServerResponse) => void;
 
 export interface ConnectionLimits {
-  /**
-   * A further connection replaces the oldest one that is idle, still sends its request, or does
-   * not take its response.
-   */
+  /** A further connection replaces the oldest one that is not being served. */
   readonly maxConnections: number;
   /**
    * For the requests and unsent responses of all connections. The one that has the most does not
@@ -40,6 +42,13 @@ export function serveConnections(server: http.Server, limits: ConnectionLimits, 
     close(connection);
   };
 
+  const limitConnections = (): void => {
+    if (open.size <= Math.min(maxConnections, MAX_UNSERVED)) return;
+    const unserved = [...open].filter(({ isServed }) => !isServed);
+    const isOver = open.size > maxConnections || unserved.length > MAX_UNSERVED;
+    if (isOver && unserved[0] !== undefined) close(unserved[0]);
+  };
+
   let uncheckedBytes = 0;
   const limitMemory = (addedBytes: number): void => {
     uncheckedBytes += addedBytes;
@@ -59,17 +68,20 @@ export function serveConnections(server: http.Server, limits: ConnectionLimits, 
     const connection = new PacedSocket(socket.unref(), takeTurn, limitMemory);
     open.add(connection.once('close', () => open.delete(connection)));
     parse.call(server, connection);
-    if (open.size > maxConnections)
-      close([...open].find(({ isServed }) => !isServed) ?? connection);
+    limitConnections();
   });
 
   server.on('request', (request, response) => {
     const connection = request.socket as Duplex as PacedSocket;
     if (connection.destroyed) return;
-    if (connection.requests.add(request).size > MAX_PIPELINED) {
+    connection.onRequest(request);
+    if (connection.requests.size > MAX_PIPELINED) {
       return refuse(connection, `send at most ${MAX_PIPELINED} requests before their responses`);
     }
-    response.once('close', () => connection.onAnswered(request));
+    response.once('close', () => {
+      connection.onAnswered(request);
+      limitConnections();
+    });
     // A pipelined request waits until its response has the socket. Before that, the response
     // would not notice that the client has left.
     if (response.socket === null) response.once('socket', () => handle(request, response));

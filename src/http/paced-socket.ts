@@ -7,9 +7,10 @@ import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import type { TakeTurn } from '../base/shared-turns';
 
-/** The costliest input, about 100 tiny requests, takes 2 ms. */
-const MAX_READ_BYTES = 2048;
-const MAX_WRITE_BYTES = 64 * 1024;
+/** For input that may be costly to parse: this can be 50 requests, or 170 chunks. */
+const MAX_PARSED_BYTES = 1024;
+/** For a response, or a body of known length. */
+const MAX_COPIED_BYTES = 64 * 1024;
 /** A piece of a body takes about this much memory, however short it is. */
 const BYTES_PER_READ = 256;
 /** While a request waits for an earlier one, reading stops after this many bytes. */
@@ -22,6 +23,8 @@ export class PacedSocket extends Duplex {
   readonly requests = new Set<IncomingMessage>();
   /** About how much memory these requests take. */
   #requestBytes = 0;
+  /** At least this much of the input is still the body of the latest request. */
+  #bodyBytesLeft = 0;
   #wantsInput = false;
 
   /** `onBytes` learns of all that adds to `heldBytes`. */
@@ -32,7 +35,8 @@ export class PacedSocket extends Duplex {
   ) {
     // Without a buffer, nothing piles up for the parser while it pauses.
     super({ readableHighWaterMark: 0 });
-    const close = () => this.destroy();
+    // Node then aborts each open request, and a client can close all its connections at once.
+    const close = () => void takeTurn().then(() => this.destroy());
     socket.on('error', close).on('close', close).on('timeout', close);
     socket.on('readable', () => this.#offerInput()).on('end', () => this.#offerInput());
   }
@@ -46,6 +50,11 @@ export class PacedSocket extends Duplex {
   get isServed(): boolean {
     const [request] = this.requests;
     return request?.complete === true && this.socket.writableLength === 0;
+  }
+
+  onRequest(request: IncomingMessage): void {
+    this.requests.add(request);
+    this.#bodyBytesLeft = Number(request.headers['content-length'] ?? 0) - MAX_PARSED_BYTES;
   }
 
   onAnswered(request: IncomingMessage): void {
@@ -92,12 +101,14 @@ export class PacedSocket extends Duplex {
   }
 
   #passInput(): void {
-    if (this.destroyed) return;
+    if (this.socket.destroyed) return;
     if (!this.#hasInput) {
       this.#wantsInput = true;
       return;
     }
-    const length = Math.min(MAX_READ_BYTES, this.socket.readableLength);
+    const allowed = Math.max(MAX_PARSED_BYTES, Math.min(this.#bodyBytesLeft, MAX_COPIED_BYTES));
+    const length = Math.min(allowed, this.socket.readableLength);
+    this.#bodyBytesLeft -= length;
     this.push(length === 0 ? null : this.socket.read(length));
     if (this.requests.size === 0) return;
     this.#requestBytes += length + BYTES_PER_READ;
@@ -108,9 +119,9 @@ export class PacedSocket extends Duplex {
   async #send(chunks: readonly Buffer[]): Promise<void> {
     const bytes = chunks.reduce((sum, { length }) => sum + length, 0);
     this.onBytes(bytes);
-    for (const chunk of bytes <= MAX_WRITE_BYTES ? [Buffer.concat(chunks)] : chunks) {
-      for (let at = 0; at < chunk.length && !this.destroyed; at += MAX_WRITE_BYTES) {
-        const piece = chunk.subarray(at, at + MAX_WRITE_BYTES);
+    for (const chunk of bytes <= MAX_COPIED_BYTES ? [Buffer.concat(chunks)] : chunks) {
+      for (let at = 0; at < chunk.length && !this.socket.destroyed; at += MAX_COPIED_BYTES) {
+        const piece = chunk.subarray(at, at + MAX_COPIED_BYTES);
         await new Promise((resolve) => this.socket.setTimeout(STALLED_MS).write(piece, resolve));
         this.socket.setTimeout(0);
         await this.takeTurn();

@@ -43,7 +43,9 @@ export async function startHttpServer(options: HttpServerOptions): Promise<Liste
   const { host, port, log, maxHeldBytes = MAX_HELD_BYTES } = options;
   const mounts = options.mounts.map((mount): RoutedMount => ({ ...mount }));
   if (options.isEager) for (const mount of mounts) mount.router = routerOf(mount);
-  const server = http.createServer(TIMEOUTS);
+  // Node would itself answer a request without Host or with an unknown Expect, beyond all limits.
+  const server = http.createServer({ ...TIMEOUTS, requireHostHeader: false });
+  server.on('checkExpectation', (request, response) => server.emit('request', request, response));
   server.maxHeadersCount = MAX_HEADERS + 1;
   const maxConnections =
     options.maxConnections ??
@@ -92,6 +94,15 @@ export async function startHttpServer(options: HttpServerOptions): Promise<Liste
 
 const isChunked = ({ headers }: http.IncomingMessage) => headers['transfer-encoding'] !== undefined;
 
+function checkHeaders({ rawHeaders, headers, httpVersion }: http.IncomingMessage): void {
+  if (rawHeaders.length > 2 * MAX_HEADERS) {
+    throw new HttpError(431, `Send at most ${MAX_HEADERS} headers.`);
+  }
+  if (headers.host === undefined && httpVersion === '1.1') {
+    throw new HttpError(400, 'HTTP/1.1 needs a Host header.');
+  }
+}
+
 function routerOf({ prefix, routes }: Mount): Router {
   const create: typeof createRouter = require('find-my-way');
   // The name of a topic can be longer than the router allows by default.
@@ -107,9 +118,7 @@ async function respond(
   request: http.IncomingMessage,
   signal: AbortSignal,
 ): Promise<HttpResponse> {
-  if (request.rawHeaders.length > 2 * MAX_HEADERS) {
-    throw new HttpError(431, `Send at most ${MAX_HEADERS} headers.`);
-  }
+  checkHeaders(request);
   if (mount === undefined) throw new HttpError(404, `There is no ${path}.`);
   for (const guard of mount.guards) guard(request.headers);
   mount.router ??= routerOf(mount);

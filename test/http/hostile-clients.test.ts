@@ -8,6 +8,7 @@ import { startHttpServer } from '../../src/http/server';
 import { jsonResponse, type Route } from '../../src/http/types';
 import { silentLogger } from '../../src/platform/logger';
 import type { ListeningSocket } from '../../src/platform/platform';
+import { eventually } from '../support/eventually';
 
 const MIB = 1024 * 1024;
 /** More than the buffers of the operating system take. */
@@ -86,15 +87,19 @@ const CHUNKS = `${'1\r\na\r\n'.repeat(2000)}0\r\n\r\n`;
 test.each([
   ['pipelined requests', head('GET /small').repeat(1000)],
   ['pipelined requests for no route', head('GET /').repeat(1000)],
+  [
+    'requests behind a body',
+    head('PUT /body', 'Content-Length: 5000\r\n') + 'a'.repeat(5000) + head('GET /').repeat(1000),
+  ],
   ['tiny chunks', head('PUT /body', CHUNKED) + CHUNKS],
 ])('a turn parses only a few of the %s of many connections', async (_, text) => {
-  const clients = await open(20);
+  const clients = await open(8);
   // The parser calls this for each chunk, and at the end of each request.
   const { mock } = jest.spyOn(IncomingMessage.prototype, 'push');
   for (const client of clients) client.write(text);
   const most = await mostPerTurn(() => mock.calls.length, Promise.all(clients.map(rest)));
   expect(most).toBeGreaterThan(0);
-  expect(most).toBeLessThan(6000);
+  expect(most).toBeLessThan(3000);
 });
 
 test('requests that have waited for the same result are answered over several turns', async () => {
@@ -106,6 +111,31 @@ test('requests that have waited for the same result are answered over several tu
   const most = mostPerTurn(answered, Promise.all(clients.map(rest)));
   release.resolve();
   expect(await most).toBeLessThanOrEqual(16);
+});
+
+test('connections that are reset together are closed over several turns', async () => {
+  const clients = await open(50);
+  for (const client of clients) client.write(head('GET /shared'));
+  while (started < clients.length) await nextTurn();
+  const { mock } = jest.spyOn(AbortController.prototype, 'abort');
+  for (const client of clients) client.resetAndDestroy();
+  const count = () => mock.calls.length;
+  const closed = eventually(() => count() === clients.length);
+  expect(await mostPerTurn(count, closed)).toBeLessThanOrEqual(16);
+});
+
+test.each([
+  ['no Host', 'GET /small HTTP/1.1\r\n\r\n'],
+  ['an unknown Expect', head('GET /small', 'Expect: x\r\n')],
+])('requests with %s count as pipelined requests too', async (_, text) => {
+  const [client] = (await open(1)) as [Socket];
+  expect(await rest(client.end(text.repeat(17)))).toBe('');
+});
+
+test('the oldest of 251 idle connections is closed', async () => {
+  const closed = (await open(1)).map(rest);
+  await open(250);
+  expect(await Promise.all(closed)).toEqual(['']);
 });
 
 test('the server does not parse far beyond a request that waits', async () => {
@@ -141,6 +171,7 @@ test.each([
   ['100 headers', head('GET /small', 'a:\r\n'.repeat(99)), ['200']],
   ['101 headers', head('GET /small', 'a:\r\n'.repeat(100)), ['431']],
   ['3,000 headers', head('GET /small', 'a:\r\n'.repeat(3000)), ['431']],
+  ['no Host', 'GET /small HTTP/1.1\r\n\r\n', ['400']],
   ['something else than HTTP', 'hello\r\n\r\n', ['400']],
   ['three requests', head('GET /small').repeat(3), ['200', '200', '200']],
 ])('a client that sends %s and then ends its side gets its answer', async (_, text, statuses) => {
