@@ -8,7 +8,7 @@ import { readProperties } from '../command/properties-file';
 import { settingsOf } from '../command/values';
 import { redpandaNode, rpkWords, startFlags } from '../image/redpanda/settings';
 import { translate } from '../image/translate';
-import { type NodePlan, planOf, withoutSettings } from '../plan/node-plan';
+import { type NodePlan, toSettings, withoutSettings } from '../plan/node-plan';
 import type { Logger } from '../platform/platform';
 import type { Service } from './file';
 import { blaming, checkIdentity, checkUnset } from './mistakes';
@@ -92,11 +92,11 @@ export function readNode(service: Service, overriding: Variables, log: Logger): 
     const flags = redpandaFlags(service);
     if (flags === undefined) return kafkaNode(service, overriding, log);
     const { variables } = service;
-    const { properties, seeds, notes } = redpandaNode(flags, { variables, locate });
+    const { plan, seeds, notes } = redpandaNode(flags, { variables, locate });
     return {
       service,
       variables,
-      plan: planOf(properties),
+      plan,
       peers: seeds.map(({ host }) => host),
       notes,
     };
@@ -134,11 +134,7 @@ function kafkaNode(service: Service, overriding: Variables, log: Logger): Compos
       '--override',
     ),
   ];
-  const {
-    properties: all,
-    topics,
-    zookeeper = '',
-  } = translate(
+  const { plan: all, zookeeper = '' } = translate(
     {
       variables,
       locate,
@@ -147,8 +143,8 @@ function kafkaNode(service: Service, overriding: Variables, log: Logger): Compos
     },
     log,
   );
-  checkIdentity(all);
-  const plan = withoutSettings(planOf(all, topics), FOLDER_SETTINGS);
+  checkIdentity(toSettings(all));
+  const plan = withoutSettings(all, FOLDER_SETTINGS);
   const [servers, root = ''] = zookeeper.split(/(?=\/.)/);
   const addresses =
     plan.roles.length > 0

@@ -1,18 +1,18 @@
 /** Warns if clients would connect to a port on which the node does not listen. */
+
 import { isLoopback } from '../base/addresses';
-import { endpointsOf } from '../plan/lists';
+import { type NodePlan, named } from '../plan/node-plan';
 import { isThisMachine } from '../platform/host-names';
 import type { Logger } from '../platform/platform';
 import { hostAndPort } from '../settings/listeners';
-import type { Properties } from '../settings/settings';
 import { isForBitnami } from './variables';
 
 /** Docker may publish a port under another number, so only the node's own addresses count. */
-export async function warnOfClosedPorts(properties: Properties, log: Logger): Promise<void> {
-  const listeners = endpointsOf(properties, 'listeners');
-  for (const advertised of endpointsOf(properties, 'advertised.listeners')) {
+export async function warnOfClosedPorts(plan: NodePlan, log: Logger): Promise<void> {
+  const { listeners } = plan;
+  for (const advertised of plan.advertised) {
     const { name, host, port } = advertised;
-    const listensOn = listeners.find((listener) => listener.name === name)?.port;
+    const listensOn = named(listeners, name)?.port;
     if (!listensOn || port === 0 || listeners.some((other) => other.port === port)) continue;
     if (isLoopback(host) || (host !== '' && !(await isThisMachine(host)))) continue;
     log.warn('the node advertises a port on which it does not listen', {
@@ -24,11 +24,11 @@ export async function warnOfClosedPorts(properties: Properties, log: Logger): Pr
 }
 
 /** Without `CFG_`, a file for bitnami/kafka looks like one for cp-kafka, but it publishes 9092. */
-export function warnOfBitnamiPort(variables: NodeJS.ProcessEnv, log: Logger): void {
-  const { ALLOW_PLAINTEXT_LISTENER, KAFKA_LISTENERS, KAFKA_ADVERTISED_LISTENERS = '' } = variables;
+export function warnOfBitnamiPort(plan: NodePlan, variables: NodeJS.ProcessEnv, log: Logger): void {
+  const { ALLOW_PLAINTEXT_LISTENER, KAFKA_LISTENERS, KAFKA_ADVERTISED_LISTENERS } = variables;
   if (!ALLOW_PLAINTEXT_LISTENER || KAFKA_LISTENERS || isForBitnami(variables)) return;
-  const port = /^PLAINTEXT:[^,]*:(\d+)$/.exec(KAFKA_ADVERTISED_LISTENERS.trim())?.[1];
-  if (port === undefined || port === '9092') return;
+  const { port = 9092 } = named(plan.advertised, 'PLAINTEXT') ?? {};
+  if (!KAFKA_ADVERTISED_LISTENERS || plan.advertised.length > 1 || port === 9092) return;
   log.warn('the node listens on the advertised port, as cp-kafka does', {
     port,
     fix: 'for port 9092, as in bitnami/kafka, set KAFKA_LISTENERS=PLAINTEXT://:9092',

@@ -13,7 +13,13 @@ import { readProperties, writeProperties } from '../command/properties-file';
 import { writeReadyFile } from '../command/ready-file';
 import { exitOnFailure, stopOnSignals } from '../command/signals';
 import { settingsOf } from '../command/values';
-import { hasOtherNodes } from '../plan/lists';
+import {
+  hasOtherNodes,
+  hasTlsListener,
+  type PlannedTopic,
+  planOf,
+  toSettings,
+} from '../plan/node-plan';
 import { holdingProcess } from '../platform/keep-alive';
 import { localHost } from '../platform/local-host';
 import { nodePlatform } from '../platform/node';
@@ -22,10 +28,9 @@ import { merge } from '../settings/merge';
 import { warnOfBitnamiPort, warnOfClosedPorts } from './closed-ports';
 import { completeNode } from './complete-node';
 import { httpLogLines, openContainerPort } from './http-port';
-import { hasTlsListener } from './listeners';
 import { logLevelIn, logLine, readyLines, warnOfMissingParts } from './log-lines';
 import { runInitScripts, withResultsOfCommands } from './scripts';
-import { type ContainerTopic, createTopics, createTopicsLater, withoutReplicas } from './topics';
+import { createTopics, createTopicsLater, withoutReplicas } from './topics';
 import { startInTopology } from './topology';
 import { type Container, translate } from './translate';
 import { variablesAsSettings } from './variables';
@@ -67,8 +72,9 @@ export async function containerCommand(
   if (readyFile) rmSync(readyFile, { force: true });
   await runInitScripts(variables);
   warnOfMissingParts(variables, log);
-  warnOfBitnamiPort(variables, log);
-  const { properties: given, topics, zookeeper } = translate(containerNow(), log);
+  const { plan: given, zookeeper } = translate(containerNow(), log);
+  const { topics } = given;
+  warnOfBitnamiPort(given, variables, log);
   // The start does not wait for a name server.
   void warnOfClosedPorts(given, log);
 
@@ -88,7 +94,9 @@ export async function containerCommand(
     }),
   ).catch((error) => Promise.reject(explainVolume(error)));
   exitOnFailure(running);
-  printLine([...httpLogLines(port), ...readyLines(running.node, running.properties)].join('\n'));
+  printLine(
+    [...httpLogLines(port), ...readyLines(running.node, planOf(running.properties))].join('\n'),
+  );
   if (readyFile) writeReadyFile(readyFile);
   signals.nodeRuns(running);
 }
@@ -96,15 +104,16 @@ export async function containerCommand(
 /** The topics exist before the ports open, unless they need brokers that have not started yet. */
 async function start(
   options: Pick<StartNodeOptions, 'platform' | 'properties' | 'onCreated'>,
-  topics: readonly ContainerTopic[],
+  topics: readonly PlannedTopic[],
 ): Promise<KafkaNode> {
   const { platform, properties } = options;
   const { log } = platform;
-  let waiting = hasOtherNodes(properties) ? topics : withoutReplicas(topics);
+  const plan = planOf(properties);
+  let waiting = hasOtherNodes(plan) ? topics : withoutReplicas(topics);
   const node = await startNode({
     ...options,
     // Certificates contain names, not the addresses that Docker chooses.
-    localHost: hasTlsListener(properties) ? hostname : localHost,
+    localHost: hasTlsListener(plan) ? hostname : localHost,
     beforeClients: async (started) => {
       waiting = await createTopics(started, waiting, log);
     },
@@ -125,9 +134,9 @@ async function writeSettings(target: string, container: Container, log: Logger):
   // cp-kafka requires this variable, so a container without a broker sets it to any word.
   const { KAFKA_ADVERTISED_LISTENERS: advertised, ...others } = container.variables;
   const variables = advertised?.includes('://') ? container.variables : others;
-  const { properties, zookeeper } = translate({ ...container, variables }, log);
-  const isKraft = zookeeper === undefined && properties.has('process.roles');
-  const own = isKraft ? await completeNode(properties, log) : properties;
+  const { plan, zookeeper } = translate({ ...container, variables }, log);
+  const isKraft = zookeeper === undefined && plan.roles.length > 0;
+  const own = toSettings(isKraft ? await completeNode(plan, log) : plan);
   writeProperties(target, merge(variablesAsSettings(variables), own));
 }
 

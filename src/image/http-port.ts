@@ -1,9 +1,10 @@
 /** The HTTP port of a container: health and metrics for everybody, and the console if asked for. */
+
 import type { KafkaNode } from '../broker/node';
 import { openHttpPort, warnIfClosed } from '../command/http-port';
 import { ExitError, USAGE } from '../command/output';
 import type { HttpPort } from '../http-port/port';
-import { endpointsOf } from '../plan/lists';
+import { type NodePlan, toSettings } from '../plan/node-plan';
 import type { Platform } from '../platform/platform';
 import { CONSOLE_ENABLE, HTTP_PORT, refusesHttpPort } from '../settings/http-port';
 import { merge } from '../settings/merge';
@@ -36,14 +37,15 @@ export function httpVariables(variables: NodeJS.ProcessEnv): Properties {
 
 /** Undefined if the port is off, or if it is the default one and cannot be opened. */
 export async function openContainerPort(
-  given: Properties,
+  plan: NodePlan,
   platform: Platform,
   node: () => KafkaNode | undefined,
 ): Promise<HttpPort | undefined> {
+  const given = toSettings(plan);
   if (refusesHttpPort(given)) return undefined;
   const options = { platform, properties: merge(DEFAULTS, given), node };
   if (given.has(HTTP_PORT)) return openHttpPort(options);
-  if (endpointsOf(given, 'listeners').some(({ port }) => port === DEFAULT_PORT)) return undefined;
+  if (plan.listeners.some(({ port }) => port === DEFAULT_PORT)) return undefined;
   // Containers can share their ports with the host or with each other.
   return warnIfClosed(openHttpPort(options), platform.log);
 }

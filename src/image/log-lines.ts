@@ -1,10 +1,10 @@
 /** What `docker logs` shows: lines in the layout of Kafka, for people and for scripts that wait. */
+
 import { types } from 'node:util';
 import type { KafkaNode } from '../broker/node';
-import { endpointsOf } from '../plan/lists';
+import { isBroker, type NodePlan, named } from '../plan/node-plan';
 import type { LogFields, Logger, LogLevel } from '../platform/platform';
 import { hostAndPort } from '../settings/listeners';
-import type { Properties } from '../settings/settings';
 
 /** For example `[2026-01-31 12:00:00,000] WARN unknown setting setting=a.b`. */
 export function logLine(level: LogLevel, event: string, fields: LogFields = {}): string {
@@ -59,16 +59,15 @@ export function warnOfMissingParts(variables: NodeJS.ProcessEnv, log: Logger): v
 /** Testcontainers and many scripts wait for one of the last lines, so every log level has them. */
 export function readyLines(
   { nodeId, clusterId, listeners }: Pick<KafkaNode, 'nodeId' | 'clusterId' | 'listeners'>,
-  properties: Properties,
+  plan: NodePlan,
 ): string[] {
-  const named = endpointsOf(properties, 'advertised.listeners').map(({ name }) => name);
-  const isAutomatic = properties.get('ottla.advertised.listeners.auto') === 'true';
-  const addresses = endpointsOf(properties, 'listeners').flatMap(({ name, host, port }) => {
-    const bound = listeners.find((one) => one.name === name);
+  const isAutomatic = plan.settings.get('ottla.advertised.listeners.auto') === 'true';
+  const addresses = plan.listeners.flatMap(({ name, host, port }) => {
+    const bound = named(listeners, name);
     // A listener that ottla has added for its own controller is of no use to anybody else.
     if (bound === undefined || (bound.isForControllers && port === 0)) return [];
     const advertised =
-      isAutomatic && !named.includes(name)
+      isAutomatic && !named(plan.advertised, name)
         ? 'the address at which each client reaches it'
         : bound.isAdvertised && hostAndPort(bound.advertised);
     const note = advertised && !bound.isForControllers ? `, advertised as ${advertised}` : '';
@@ -83,11 +82,10 @@ export function readyLines(
     `[KafkaServer id=${nodeId}] started (kafka.server.KafkaServer)`,
     'Kafka broker started.',
   ];
-  const folders = properties.get('log.dirs');
   return [
-    `ottla is ready: node ${nodeId} of the cluster ${clusterId}, data in ${folders}`,
+    `ottla is ready: node ${nodeId} of the cluster ${clusterId}, data in ${plan.folders}`,
     ...addresses,
-    ...(properties.get('process.roles')?.includes('broker') ? ofBroker : []),
+    ...(isBroker(plan) ? ofBroker : []),
     `[KafkaRaftServer nodeId=${nodeId}] Kafka Server started (kafka.server.KafkaRaftServer)`,
   ].map((line) => logLine('info', line));
 }

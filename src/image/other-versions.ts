@@ -1,9 +1,16 @@
 /** Settings that an older Kafka or Confluent's server accepts, and Kafka 4.4 does not. */
 
-import { REMOVED } from '../cli/start/zookeeper';
 import type { Logger } from '../platform/platform';
 import { take } from './container';
 
+/** Settings that Kafka 4 no longer has. */
+export const REMOVED = [
+  /^zookeeper\./,
+  /^password\.encoder\./,
+  /^(broker\.id\.generation\.enable|reserved\.broker\.max\.id|control\.plane\.listener\.name)$/,
+  /^(inter\.broker\.protocol|log\.message\.format)\.version$/,
+  /^controlled\.shutdown\.(max\.retries|retry\.backoff\.ms)$/,
+];
 const MIN_SEGMENT_BYTES = 1024 * 1024;
 const NO_LIMIT = '9223372036854775807';
 const CONFLUENT_AUTHORIZER = 'io.confluent.kafka.security.authorizer.ConfluentServerAuthorizer';

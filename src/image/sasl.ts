@@ -4,12 +4,12 @@ import { itemsOf } from '../base/items-of';
 import { jaasPathOf, jaasSections } from '../command/jaas-file';
 import { ExitError, USAGE } from '../command/output';
 import { plainLoginModule } from '../plan/client-access';
+import { listenerNames, type NodePlan, protocolOf } from '../plan/node-plan';
 import type { Logger } from '../platform/platform';
 import type { ConfigProviders } from '../settings/config-providers';
 import { listenerPrefix } from '../settings/listener-settings';
 import type { Properties } from '../settings/settings';
 import { type Container, findFile, readText, take } from './container';
-import { listenerNames, protocolOf } from './listeners';
 import { isForBitnami } from './variables';
 
 type User = readonly [name: string, password: string];
@@ -21,19 +21,18 @@ const SCRAM = ['SCRAM-SHA-256', 'SCRAM-SHA-512'];
 /** Throws ExitError or OperatorError. */
 export function translateSasl(
   properties: Map<string, string>,
+  plan: NodePlan,
   container: Container,
   providers: ConfigProviders,
   log: Logger,
 ): void {
-  const secured = listenerNames(properties).filter((one) =>
-    /^SASL/.test(protocolOf(properties, one)),
-  );
+  const secured = listenerNames(plan).filter((name) => protocolOf(plan, name)?.startsWith('SASL'));
   const ofFile = providers.resolveAll(jaasFile(container, secured.length > 0));
   const hasDefaults = secured.length > 0 && isForBitnami(container.variables);
   const hasLogin = [...properties.keys(), ...ofFile.keys()].some((name) =>
     name.endsWith('sasl.jaas.config'),
   );
-  const ofUsers = bitnamiUsers(properties, hasDefaults && !hasLogin ? secured : [], log);
+  const ofUsers = bitnamiUsers(properties, plan, hasDefaults && !hasLogin ? secured : [], log);
   // A JAAS file replaces the users of the variables for PLAIN, but not for SCRAM.
   if (ofFile.has('sasl.jaas.config')) {
     for (const name of ofUsers.keys()) if (name.endsWith('jaas.config')) ofUsers.delete(name);
@@ -62,6 +61,7 @@ function withoutKerberos(properties: Map<string, string>, log: Logger): void {
  */
 function bitnamiUsers(
   properties: Map<string, string>,
+  { controllerNames: [controller = 'CONTROLLER'] }: NodePlan,
   withoutUsers: readonly string[],
   log: Logger,
 ): Map<string, string> {
@@ -86,7 +86,6 @@ function bitnamiUsers(
     }
     return names.map((name, at) => [name, passwords[at] ?? '']);
   };
-  const [controller = 'CONTROLLER'] = itemsOf(properties.get('controller.listener.names'));
   const interBroker = properties.get('inter.broker.listener.name')?.trim();
   const hasClients = withoutUsers.some((name) => name !== controller);
   const clients = usersIn('client', 's', 'user', hasClients);

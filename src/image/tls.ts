@@ -1,9 +1,9 @@
 /** Finds the key stores and their passwords where the images expect them. */
+
 import { resolve } from 'node:path';
-import { itemsOf } from '../base/items-of';
+import { hasTlsListener, listenerNames, type NodePlan } from '../plan/node-plan';
 import type { Properties } from '../settings/settings';
 import { type Container, findFile, readText, take } from './container';
-import { hasTlsListener, listenerNames } from './listeners';
 import { isForBitnami } from './variables';
 
 const SECRETS = '/etc/kafka/secrets';
@@ -11,13 +11,17 @@ const CERTIFICATES = '/opt/bitnami/kafka/config/certs';
 const STORE = /(^|\.)ssl\.(key|trust)store\.location$/;
 
 /** Throws ExitError. */
-export function translateTls(properties: Map<string, string>, container: Container): void {
-  const hasTls = hasTlsListener(properties);
+export function translateTls(
+  properties: Map<string, string>,
+  plan: NodePlan,
+  container: Container,
+): void {
+  const hasTls = hasTlsListener(plan);
   for (const [name, path] of properties) {
     if (STORE.test(name)) properties.set(name, findFile(container, path.trim()) ?? path);
   }
   const defaults =
-    hasTls || isForBitnami(container.variables) ? bitnamiTls(properties, container, hasTls) : [];
+    hasTls || isForBitnami(container.variables) ? bitnamiTls(properties, plan, container) : [];
   for (const [name, value] of defaults) if (!properties.has(name)) properties.set(name, value);
   secretFiles(properties, container, hasTls);
 }
@@ -49,14 +53,14 @@ function secretFiles(properties: Map<string, string>, container: Container, hasT
 /** bitnami/kafka has files with fixed names, and asks clients for a certificate by default. */
 function bitnamiTls(
   properties: Map<string, string>,
+  plan: NodePlan,
   container: Container,
-  hasTls: boolean,
 ): Properties {
   const isPem = take(properties, 'tls.type')?.trim().toUpperCase() === 'PEM';
   const password = take(properties, 'certificate.password');
   const trusted = take(properties, 'tls.truststore.file');
-  const settings = clientAuth(properties);
-  if (!hasTls) return new Map();
+  const settings = clientAuth(properties, plan);
+  if (!hasTlsListener(plan)) return new Map();
 
   const ending = isPem ? 'pem' : 'jks';
   const keyStore = findFile(container, `${CERTIFICATES}/kafka.keystore.${ending}`);
@@ -82,7 +86,7 @@ function bitnamiTls(
 }
 
 /** `KAFKA_TLS_CLIENT_AUTH`, and its relatives for single listeners. */
-function clientAuth(properties: Map<string, string>): Map<string, string> {
+function clientAuth(properties: Map<string, string>, plan: NodePlan): Map<string, string> {
   const settings = new Map<string, string>();
   const move = (from: string, listener?: string): void => {
     const value = take(properties, from);
@@ -91,11 +95,8 @@ function clientAuth(properties: Map<string, string>): Map<string, string> {
   };
   move('tls.client.auth');
   move('tls.inter.broker.auth', properties.get('inter.broker.listener.name') ?? 'INTERNAL');
-  move(
-    'tls.controller.auth',
-    itemsOf(properties.get('controller.listener.names'))[0] ?? 'CONTROLLER',
-  );
-  for (const listener of listenerNames(properties)) {
+  move('tls.controller.auth', plan.controllerNames[0] ?? 'CONTROLLER');
+  for (const listener of listenerNames(plan)) {
     move(`tls.${listener.toLowerCase().replaceAll('_', '.')}.client.auth`, listener);
   }
   return settings;

@@ -1,13 +1,10 @@
 /** `KAFKA_CREATE_TOPICS` of wurstmeister/kafka. */
+
 import type { KafkaNode } from '../broker/node';
 import { MOST_PARTITIONS, wholeNumber } from '../command/values';
+import type { PlannedTopic } from '../plan/node-plan';
 import type { Logger, Platform } from '../platform/platform';
 import { ApiError, Errors } from '../protocol/errors';
-import type { TopicOptions } from '../testing/types';
-
-export interface ContainerTopic extends TopicOptions {
-  readonly settings: Readonly<Record<string, string>>;
-}
 
 const MOST_REPLICAS = 2 ** 15 - 1;
 const CREATE_TIMEOUT_MS = 60_000;
@@ -17,7 +14,7 @@ const RETRY_MS = 250;
  * Parses a list of `name:partitions:replicas:cleanup.policy`. That image passes the policy to a
  * shell, so people add `--config name=value` after it. Throws ExitError.
  */
-export function topicsToCreate(variables: NodeJS.ProcessEnv): ContainerTopic[] {
+export function topicsToCreate(variables: NodeJS.ProcessEnv): PlannedTopic[] {
   const { KAFKA_CREATE_TOPICS: text = '', KAFKA_CREATE_TOPICS_SEPARATOR: given } = variables;
   // As in a shell, each of its characters separates.
   const separators = [...(given || ',')];
@@ -43,7 +40,7 @@ export function topicsToCreate(variables: NodeJS.ProcessEnv): ContainerTopic[] {
 }
 
 /** For a single node, whose topics can have only one replica. */
-export const withoutReplicas = (topics: readonly ContainerTopic[]): ContainerTopic[] =>
+export const withoutReplicas = (topics: readonly PlannedTopic[]): PlannedTopic[] =>
   topics.map(({ replicationFactor: _replicas, ...topic }) => topic);
 
 /**
@@ -52,15 +49,15 @@ export const withoutReplicas = (topics: readonly ContainerTopic[]): ContainerTop
  */
 export async function createTopics(
   node: KafkaNode,
-  topics: readonly ContainerTopic[],
+  topics: readonly PlannedTopic[],
   log: Logger,
-): Promise<ContainerTopic[]> {
+): Promise<PlannedTopic[]> {
   if (topics.length === 0) return [];
   const admin: typeof import('../admin/topics') = require('../admin/topics');
   const client = { toController: node.askController.bind(node), timeoutMs: CREATE_TIMEOUT_MS };
-  const waiting: ContainerTopic[] = [];
+  const waiting: PlannedTopic[] = [];
   for (const topic of topics) {
-    const settings = new Map(Object.entries(topic.settings));
+    const settings = new Map(Object.entries(topic.settings ?? {}));
     try {
       await admin.createTopics(client, [{ ...topic, settings }]);
     } catch (error) {
@@ -77,7 +74,7 @@ export async function createTopics(
 /** Tries again until the other brokers have started. They may wait for this one first. */
 export async function createTopicsLater(
   node: KafkaNode,
-  topics: readonly ContainerTopic[],
+  topics: readonly PlannedTopic[],
   { clock, log }: Platform,
 ): Promise<void> {
   let waiting = topics;

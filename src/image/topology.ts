@@ -1,8 +1,9 @@
 /** Starts the node of a container alone, in a KRaft cluster, or in the place that ZooKeeper had. */
+
 import { errorMessage } from '../base/system-error';
 import type { KafkaNode } from '../broker/node';
 import { printLine } from '../command/output';
-import { hasOtherNodes } from '../plan/lists';
+import { hasOtherNodes, toSettings } from '../plan/node-plan';
 import { localHost } from '../platform/local-host';
 import type { Properties } from '../settings/settings';
 import { prepareClusterNode } from './cluster-node';
@@ -27,16 +28,18 @@ export interface RunningContainer extends Pick<KafkaNode, 'stop' | 'failed'> {
 /** Resolves when the node is ready for clients. Rejects like `startNode`. */
 export async function startInTopology(options: TopologyOptions): Promise<RunningContainer> {
   const { zookeeper, given, start, platform } = options;
-  if (zookeeper !== undefined && !given.has('process.roles')) {
+  if (zookeeper !== undefined && given.roles.length === 0) {
     return ZooKeeperBroker.start({ ...options, connect: zookeeper });
   }
-  let properties = await completeNode(given, platform.log);
-  if (hasOtherNodes(properties) || properties.has('controller.quorum.bootstrap.servers')) {
+  const plan = await completeNode(given, platform.log);
+  let properties = toSettings(plan);
+  if (hasOtherNodes(plan) || plan.bootstrapServers.length > 0) {
     const initialControllers = platform.variables.KAFKA_INITIAL_CONTROLLERS;
     properties = await prepareClusterNode(properties, initialControllers, platform, localHost);
   }
   // Some images of ZooKeeper need no variable. Any setting shows that this is not one of them.
-  const standIn = given.size > 0 || options.isBroker ? undefined : await standInIfPossible(options);
+  const standIn =
+    toSettings(given).size > 0 || options.isBroker ? undefined : await standInIfPossible(options);
   const node = await start(properties).catch(async (error: unknown) => {
     await standIn?.stop();
     throw error;

@@ -1,11 +1,11 @@
 /**
- * Turns the variables and mounted files of a container into settings, as the images of Apache,
+ * Turns the variables and mounted files of a container into a plan, as the images of Apache,
  * Confluent, Bitnami and wurstmeister do. It only reads, so it also works outside a container.
  */
 
 import { ExitError, USAGE } from '../command/output';
 import { readProperties } from '../command/properties-file';
-import { hasOtherNodes } from '../plan/lists';
+import { hasOtherNodes, listenerNames, type NodePlan, planOf, toSettings } from '../plan/node-plan';
 import { nodeFiles } from '../platform/node';
 import type { Logger } from '../platform/platform';
 import { ConfigProviders } from '../settings/config-providers';
@@ -14,11 +14,11 @@ import { merge } from '../settings/merge';
 import { isKnownSetting, type Properties } from '../settings/settings';
 import { type Container, findFile, take } from './container';
 import { httpVariables } from './http-port';
-import { listenerNames, meantSetting, translateListeners } from './listeners';
+import { meantSetting, translateListeners } from './listeners';
 import { translateOtherVersions } from './other-versions';
 import { translateSasl } from './sasl';
 import { translateTls } from './tls';
-import { type ContainerTopic, topicsToCreate } from './topics';
+import { topicsToCreate } from './topics';
 import {
   isForBitnami,
   settingNames,
@@ -31,9 +31,8 @@ export type { Container } from './container';
 
 export interface Translation {
   /** What the user has asked for, without placeholders and without the defaults of a node. */
-  readonly properties: Properties;
-  readonly topics: readonly ContainerTopic[];
-  /** The value of `zookeeper.connect`, which is not in `properties`. */
+  readonly plan: NodePlan;
+  /** The value of `zookeeper.connect`, which is not in the plan. */
   readonly zookeeper: string | undefined;
 }
 
@@ -61,28 +60,26 @@ export function translate(
     container.overrides ?? new Map(),
   );
   const providers = givenProviders ?? new ConfigProviders(all, { files: nodeFiles, variables });
-  const properties = new Map(providers.resolveAll(all));
+  const given = new Map(providers.resolveAll(all));
 
-  const zookeeper = translateOtherVersions(properties, variables, log);
+  const zookeeper = translateOtherVersions(given, variables, log);
+  const usesAdvertisedPorts = ofVariables.has('advertised.listeners') && !isForBitnami(variables);
+  const plan = translateListeners(given, usesAdvertisedPorts);
+  const properties = new Map(toSettings(plan));
   const clusterId =
     [take(properties, 'kraft.cluster.id'), take(properties, 'cluster.id'), variables.CLUSTER_ID]
       .map((id) => id?.trim())
-      .find(Boolean) ?? (hasOtherNodes(properties) ? DEFAULT_CLUSTER_ID : undefined);
+      .find(Boolean) ?? (hasOtherNodes(plan) ? DEFAULT_CLUSTER_ID : undefined);
   if (clusterId !== undefined && !properties.has('ottla.format.cluster.id')) {
     properties.set('ottla.format.cluster.id', clusterId);
   }
-  translateListeners(
-    properties,
-    ofVariables.has('advertised.listeners') && !isForBitnami(variables),
-  );
-  const listeners = listenerNames(properties);
   for (const name of ofVariables.keys()) {
-    const meant = meantSetting(name, listeners);
+    const meant = meantSetting(name, listenerNames(plan));
     const value = meant === name ? undefined : take(properties, name);
     if (value !== undefined && !properties.has(meant)) properties.set(meant, value);
   }
-  translateTls(properties, container);
-  translateSasl(properties, container, providers, log);
+  translateTls(properties, plan, container);
+  translateSasl(properties, plan, container, providers, log);
   dropUnknownVariables(properties, variables, log);
   const stray = strayVariables(variables);
   if (stray.length > 0) {
@@ -90,7 +87,7 @@ export function translate(
       variables: stray,
     });
   }
-  return { properties, topics: topicsToCreate(variables), zookeeper };
+  return { plan: planOf(properties, topicsToCreate(variables)), zookeeper };
 }
 
 /** The variables override a mounted `server.properties`, except in the volume of bitnami/kafka. */

@@ -1,10 +1,12 @@
 /** `kafka-storage`. It does the same as `ottla storage`. */
+
 import { type BootstrapFeatures, bootstrapLevels } from '../broker/format/bootstrap-features';
 import { FAILED } from '../command/output';
 import { readProperties } from '../command/properties-file';
 import { completeNode } from '../image/complete-node';
 import { translate } from '../image/translate';
 import { explainVolume } from '../image/volumes';
+import { toSettings } from '../plan/node-plan';
 import { nodePlatform } from '../platform/node';
 import { type Arguments, flag, text, UsageError } from './arguments';
 import { newUuid, storageFormat, storageInfoOf } from './folders';
@@ -58,9 +60,9 @@ async function settingsOf(args: Arguments, variables: Terminal['env']) {
     file: new Map(),
     overrides: given,
   };
-  const properties = await completeNode(translate(container, log).properties, log);
-  const quorum = ['voters', 'bootstrap.servers'].map((name) => `controller.quorum.${name}`);
-  return { properties, isAlone: !quorum.some((name) => properties.has(name)) };
+  const plan = await completeNode(translate(container, log).plan, log);
+  const isAlone = plan.voters.length + plan.bootstrapServers.length === 0;
+  return { properties: toSettings(plan), isAlone };
 }
 
 async function format(args: Arguments, env: Terminal['env']): Promise<readonly string[]> {

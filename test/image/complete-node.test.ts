@@ -4,6 +4,7 @@ import { OperatorError } from '../../src/base/operator-error';
 import { completeNode } from '../../src/image/complete-node';
 import { dataFolder, inVolumeOfUser } from '../../src/image/data-folder';
 import { explainVolume, readMounts } from '../../src/image/volumes';
+import { planOf, toSettings } from '../../src/plan/node-plan';
 import { silentLogger } from '../../src/platform/logger';
 import { readListeners } from '../../src/settings/listeners';
 import { Settings } from '../../src/settings/settings';
@@ -19,7 +20,9 @@ afterEach(() => place.end());
 
 async function complete(given: Texts, hadZooKeeper = false): Promise<Settings> {
   const properties = new Map(Object.entries({ 'log.dirs': place.path('data'), ...given }));
-  return new Settings(await completeNode(properties, silentLogger, { hadZooKeeper }));
+  return new Settings(
+    toSettings(await completeNode(planOf(properties), silentLogger, hadZooKeeper)),
+  );
 }
 
 function writeMeta(text: string): void {

@@ -5,6 +5,7 @@ import { warnOfBitnamiPort, warnOfClosedPorts } from '../../src/image/closed-por
 import { logLevelIn, warnOfMissingParts } from '../../src/image/log-lines';
 import { topicsToCreate } from '../../src/image/topics';
 import { translate } from '../../src/image/translate';
+import { planOf, toSettings } from '../../src/plan/node-plan';
 import { createLogger } from '../../src/platform/logger';
 import { parseJaasConfig } from '../../src/security/sasl/jaas';
 import { Workplace } from '../cli/command';
@@ -27,7 +28,7 @@ function read(variables: Variables, files: Record<string, string> = {}): Record<
     mkdirSync(dirname(locate(path)), { recursive: true });
     writeFileSync(locate(path), text);
   }
-  return Object.fromEntries(translate({ variables, locate }, log).properties);
+  return Object.fromEntries(toSettings(translate({ variables, locate }, log).plan));
 }
 
 const ADVERTISED = 'PLAINTEXT://localhost:29092';
@@ -113,9 +114,10 @@ test('a warning names the stray variables, and the port that bitnami/kafka would
   const variables = { KAFKA_ADVERTISED_LISTENERS: ADVERTISED };
   read({ ...variables, KAFKA_CFG_LISTENERS: 'PLAINTEXT://:7' });
   expect(warnings).toMatchObject([{ variables: ['KAFKA_CFG_LISTENERS'] }]);
+  const { plan } = translate({ variables, locate }, log);
   warnings = [];
-  warnOfBitnamiPort(variables, log);
-  warnOfBitnamiPort({ ...variables, ALLOW_PLAINTEXT_LISTENER: 'yes' }, log);
+  warnOfBitnamiPort(plan, variables, log);
+  warnOfBitnamiPort(plan, { ...variables, ALLOW_PLAINTEXT_LISTENER: 'yes' }, log);
   expect(warnings).toMatchObject([{ port: '29092', fix: expect.stringContaining('://:9092') }]);
 });
 
@@ -127,7 +129,7 @@ test.each([
   ['192.0.2.99:9093', 0],
 ])('a node on port 9092 that advertises %s gets %d warnings', async (address, count) => {
   const settings = read({ KAFKA_CFG_ADVERTISED_LISTENERS: `PLAINTEXT://${address}` });
-  await warnOfClosedPorts(new Map(Object.entries(settings)), log);
+  await warnOfClosedPorts(planOf(new Map(Object.entries(settings))), log);
   expect(warnings).toMatchObject(Array(count).fill({ advertised: address, listensOn: 9092 }));
 });
 

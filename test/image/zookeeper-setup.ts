@@ -10,6 +10,7 @@ import { ZooKeeperBroker } from '../../src/image/zookeeper/broker';
 import { exchange, type PATIENCE } from '../../src/image/zookeeper/messages';
 import type { Role } from '../../src/image/zookeeper/role';
 import { StandIn } from '../../src/image/zookeeper/stand-in';
+import { planOf } from '../../src/plan/node-plan';
 import { nodePlatform } from '../../src/platform/node';
 import { eventually } from '../support/eventually';
 
@@ -90,7 +91,7 @@ export async function broker(
   });
   const started = await ZooKeeperBroker.start({
     connect: address,
-    given: new Map(given),
+    given: planOf(new Map(given)),
     platform: own,
     patience,
     start: (properties) => startNode({ platform: own, properties, localHost: () => '127.0.0.1' }),

@@ -1,4 +1,5 @@
 /** Brokers with `zookeeper.connect`, and the stand-in for ZooKeeper, on real ports and disks. */
+
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
@@ -6,6 +7,7 @@ import { listUsers } from '../../src/admin/users';
 import { startInTopology } from '../../src/image/topology';
 import { leavePasswords } from '../../src/image/zookeeper/early-passwords';
 import { bootstrapServersBehind } from '../../src/image/zookeeper/find-brokers';
+import { planOf } from '../../src/plan/node-plan';
 import { eventually } from '../support/eventually';
 import {
   ACLS,
@@ -207,7 +209,7 @@ test('a tool guesses the brokers only in the image, and not if it deletes someth
 
 test('a container with any setting does not replace ZooKeeper, even without listeners', async () => {
   next.variables = { ZOO_PORT: `${ports[0]}` };
-  const given = new Map([['log.dirs', folder]]);
+  const given = planOf(new Map([['log.dirs', folder]]));
   const start = async () => Promise.reject(new Error(await word('ruok')));
   await expect(
     startInTopology({ zookeeper: undefined, isBroker: false, given, platform: platform(), start }),

@@ -8,6 +8,7 @@ import { checkNode, explainStart } from '../../compose/mistakes';
 import { formCluster } from '../../compose/quorum';
 import { about, type Compose, inFile, readCompose } from '../../compose/read';
 import { freePorts } from '../../embed/free-ports';
+import { outsideContainer } from '../../image/outside-container';
 import { randomPassword } from '../../plan/client-access';
 import { hasOtherNodes, type NodePlan, toSettings, withSettings } from '../../plan/node-plan';
 import { nodeFiles } from '../../platform/node';
@@ -18,7 +19,6 @@ import type { Endpoint } from '../../settings/listeners';
 import { merge } from '../../settings/merge';
 import { META_PROPERTIES_FILE } from '../../storage/folder/meta-properties';
 import { type StartOptions, topicsOf } from '../commands/start-options';
-import { outsideContainer } from './outside-container';
 import {
   DEFAULT_FOLDER,
   flagProperties,

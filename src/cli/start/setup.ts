@@ -156,19 +156,16 @@ export async function readSources(
   const [file, set] = [providers.resolveAll(inFile), providers.resolveAll(inSet)];
   if (options.env !== true) return { file, existing: planOf(file, topics), set };
   const { translate }: typeof import('../../image/translate') = require('../../image/translate');
-  const { outsideContainer }: typeof import('./outside-container') = require('./outside-container');
+  const {
+    outsideContainer,
+  }: typeof import('../../image/outside-container') = require('../../image/outside-container');
   // No port is published here, so the old settings for one listener mean the advertised port.
   const own = { ...variables, KAFKA_PORT: variables.KAFKA_ADVERTISED_PORT };
   const container = { variables: own, locate: (path: string) => path, file: inFile };
-  const inContainer = translate(container, log, providers);
-  const created = [
-    ...inContainer.topics.map(({ replicationFactor: _, ...topic }) => topic),
-    ...topics,
-  ];
-  const plan = planOf(inContainer.properties, [
-    ...new Map(created.map((at) => [at.topic, at])).values(),
-  ]);
-  return { file, existing: await outsideContainer(plan, log), set };
+  const { plan } = translate(container, log, providers);
+  const named = [...plan.topics.map(({ replicationFactor: _, ...topic }) => topic), ...topics];
+  const created = [...new Map(named.map((topic) => [topic.topic, topic])).values()];
+  return { file, existing: await outsideContainer({ ...plan, topics: created }, log), set };
 }
 
 function environmentSettings(variables: NodeJS.ProcessEnv): Properties {

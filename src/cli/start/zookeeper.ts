@@ -1,14 +1,8 @@
 /** Says how to convert a `server.properties` file of a broker that used ZooKeeper. */
-import { readFileSync } from 'node:fs';
 
-/** Settings that Kafka 4 no longer has. */
-export const REMOVED = [
-  /^zookeeper\./,
-  /^password\.encoder\./,
-  /^(broker\.id\.generation\.enable|reserved\.broker\.max\.id|control\.plane\.listener\.name)$/,
-  /^(inter\.broker\.protocol|log\.message\.format)\.version$/,
-  /^controlled\.shutdown\.(max\.retries|retry\.backoff\.ms)$/,
-];
+import { readFileSync } from 'node:fs';
+import { REMOVED } from '../../image/other-versions';
+
 /** Settings that `listeners` and `advertised.listeners` have replaced. */
 const OLD_ADDRESS = /^(advertised\.)?(port|host\.name)$/;
 

@@ -1,19 +1,19 @@
 /**
- * Turns the flags and files of a Redpanda container into Kafka's settings. It also works outside a
+ * Turns the flags and files of a Redpanda container into a plan. It also works outside a
  * container. Source: Redpanda's reference of `rpk redpanda start` and of its properties.
  */
+
 import { existsSync, readFileSync } from 'node:fs';
 import { itemsOf } from '../../base/items-of';
 import { OperatorError } from '../../base/operator-error';
 import { errorMessage } from '../../base/system-error';
-import { setEndpoints } from '../../plan/lists';
+import { type NodePlan, planOf } from '../../plan/node-plan';
 import { type Endpoint, isWildcardAddress } from '../../settings/listeners';
-import type { Properties } from '../../settings/settings';
 import type { Container } from '../translate';
 
 export interface RedpandaNode {
-  /** They say nothing about other nodes. `node.id` is missing if Redpanda would choose it. */
-  readonly properties: Properties;
+  /** It says nothing about other nodes. `node.id` is missing if Redpanda would choose it. */
+  readonly plan: NodePlan;
   /** The nodes that this one joins. */
   readonly seeds: readonly Endpoint[];
   readonly rpcPort: number;
@@ -99,13 +99,17 @@ export function redpandaNode(
   const advertised = addresses('advertise-kafka-addr', KAFKA_PORT)
     .filter(({ host }) => !isWildcardAddress(host))
     .map((one) => (listeners.length === 1 ? { ...one, name: listeners[0]?.name ?? '' } : one));
-  setEndpoints(properties, 'listeners', listeners);
-  setEndpoints(properties, 'advertised.listeners', advertised);
+  const security = securityOf(config, listeners, variables);
   const ignored = Object.keys(config).filter(
     (name) => !Object.hasOwn(SETTINGS, name) && !OTHER_KNOWN.includes(name),
   );
   return {
-    properties: new Map([...properties, ...securityOf(config, listeners, variables)]),
+    plan: {
+      ...planOf(new Map([...properties, ...security.properties])),
+      listeners,
+      advertised,
+      protocols: security.protocols,
+    },
     seeds: addresses('seeds', RPC_PORT),
     rpcPort: addresses('rpc-addr', RPC_PORT)[0]?.port ?? RPC_PORT,
     advertisedRpc: addresses('advertise-rpc-addr', RPC_PORT)[0],
@@ -194,14 +198,14 @@ function securityOf(config: Config, listeners: readonly Listener[], variables: N
   }
   const protocols = listeners.map(({ name, authentication }) => {
     const method = authentication || (isOn(config.enable_sasl) ? 'sasl' : 'none');
-    if (method === 'none') return `${name}:PLAINTEXT`;
-    if (method === 'sasl') return `${name}:SASL_PLAINTEXT`;
+    if (method === 'none') return { name, protocol: 'PLAINTEXT' };
+    if (method === 'sasl') return { name, protocol: 'SASL_PLAINTEXT' };
     throw new OperatorError(
       `The listener ${name} has ${method}, but only sasl and none are supported.`,
     );
   });
-  const properties = new Map([['listener.security.protocol.map', protocols.join(',')]]);
-  if (protocols.some((one) => one.endsWith(':SASL_PLAINTEXT'))) {
+  const properties = new Map<string, string>();
+  if (protocols.some(({ protocol }) => protocol !== 'PLAINTEXT')) {
     const { user, password, mechanism } = bootstrapUser(variables);
     if (user === undefined) {
       throw new OperatorError(
@@ -220,7 +224,7 @@ function securityOf(config: Config, listeners: readonly Listener[], variables: N
     );
     properties.set('super.users', users.join(';'));
   }
-  return properties;
+  return { protocols, properties };
 }
 
 /** `RP_BOOTSTRAP_USER=name:password[:mechanism]` */

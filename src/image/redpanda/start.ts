@@ -1,4 +1,5 @@
 /** `redpanda start` and `rpk redpanda start` in the image: runs the node of the container. */
+
 import { writeFileSync } from 'node:fs';
 import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -6,12 +7,18 @@ import { invariant } from '../../base/invariant';
 import { OperatorError } from '../../base/operator-error';
 import { errorMessage } from '../../base/system-error';
 import { printError, printLine } from '../../command/output';
-import { endpointsOf } from '../../plan/lists';
+import { completeAlone } from '../../plan/complete';
+import {
+  type NodePlan,
+  protocolOf,
+  toSettings,
+  withDefaults,
+  withProtocol,
+  withSettings,
+} from '../../plan/node-plan';
 import { nodePlatform } from '../../platform/node';
 import { hostAndPort, isWildcardAddress } from '../../settings/listeners';
-import type { Properties } from '../../settings/settings';
 import { containerCommand } from '../command';
-import { protocolOf } from '../listeners';
 import { logLine } from '../log-lines';
 import { DEFAULT_CLUSTER_ID } from '../translate';
 import { type RedpandaNode, redpandaNode, startFlags } from './settings';
@@ -35,19 +42,16 @@ export async function startAsRedpanda(command: readonly string[]): Promise<boole
 }
 
 function containerArguments(node: RedpandaNode): string[] {
-  const properties = inCluster(node, hostname());
-  const [own] = endpointsOf(properties, 'listeners');
+  const plan = inCluster(node, hostname());
+  const [own] = plan.listeners;
   invariant(own !== undefined, 'the node has a listener');
   const address = hostAndPort(isWildcardAddress(own.host) ? { ...own, host: '127.0.0.1' } : own);
   try {
-    writeFileSync(
-      addressFile(),
-      `address=${address}\nprotocol=${protocolOf(properties, own.name)}\n`,
-    );
+    writeFileSync(addressFile(), `address=${address}\nprotocol=${protocolOf(plan, own.name)}\n`);
   } catch (error) {
     printError(`ottla: rpk in this container needs --brokers: ${errorMessage(error)}`);
   }
-  return [...properties].flatMap(([name, value]) => ['--override', `${name}=${value}`]);
+  return [...toSettings(plan)].flatMap(([name, value]) => ['--override', `${name}=${value}`]);
 }
 
 /**
@@ -55,51 +59,48 @@ function containerArguments(node: RedpandaNode): string[] {
  * Redpanda's port for RPC. Throws OperatorError.
  */
 export function inCluster(
-  { properties, seeds, rpcPort, advertisedRpc }: RedpandaNode,
+  { plan, seeds, rpcPort, advertisedRpc }: RedpandaNode,
   ownHost: string,
-): Properties {
+): NodePlan {
   const [seed] = seeds;
   const host = advertisedRpc?.host ?? ownHost;
   const isController =
     seed === undefined || [host, ownHost, 'localhost', '127.0.0.1'].includes(seed.host);
-  const protocols = properties.get('listener.security.protocol.map') ?? '';
-  const isSecured = protocols.includes('SASL') || properties.has('authorizer.class.name');
+  const isSecured =
+    plan.protocols.some(({ protocol }) => protocol !== 'PLAINTEXT') ||
+    plan.settings.has('authorizer.class.name');
   if (isSecured && !isController) {
     throw new OperatorError(
       "SASL with --seeds is not supported: use Kafka's settings for such a cluster.",
     );
   }
-  const given = new Map([['node.id', String(isController ? 0 : idOf(host))], ...properties]);
-  const advertised = properties.get('advertised.listeners');
-  if (isSecured || advertised === undefined || (isController && advertisedRpc === undefined)) {
+  const given = withDefaults(plan, [['node.id', String(isController ? 0 : idOf(host))]]);
+  if (isSecured || plan.advertised.length === 0 || (isController && advertisedRpc === undefined)) {
     if (isController) return given;
     throw new OperatorError('A node with --seeds needs --advertise-kafka-addr.');
   }
   // Redpanda replicates over RPC, so its listeners for Kafka may be useless to the other nodes.
-  const listeners = `${properties.get('listeners')},REPLICATION://:0`;
-  const told = `${advertised},REPLICATION://${host}:0`;
-  return new Map([
-    ...given,
-    ['process.roles', isController ? 'broker,controller' : 'broker'],
-    ['listeners', isController ? `${listeners},CONTROLLER://:${rpcPort}` : listeners],
+  const name = 'REPLICATION';
+  const ofController =
+    isController && advertisedRpc ? [{ ...advertisedRpc, name: 'CONTROLLER' }] : [];
+  const member = withSettings(
+    {
+      ...withProtocol(withProtocol(given, name, 'PLAINTEXT'), 'CONTROLLER', 'PLAINTEXT'),
+      listeners: [...plan.listeners, { name, host: '', port: 0 }],
+      advertised: [...plan.advertised, { name, host, port: 0 }, ...ofController],
+      bootstrapServers: isController ? [] : seeds,
+    },
     [
-      'advertised.listeners',
-      isController ? `${told},CONTROLLER://${host}:${advertisedRpc?.port}` : told,
+      ['inter.broker.listener.name', name],
+      ['ottla.format.cluster.id', DEFAULT_CLUSTER_ID],
     ],
-    ['listener.security.protocol.map', `${protocols},REPLICATION:PLAINTEXT,CONTROLLER:PLAINTEXT`],
-    ['inter.broker.listener.name', 'REPLICATION'],
-    ['controller.listener.names', 'CONTROLLER'],
-    ...(isController
-      ? []
-      : [['controller.quorum.bootstrap.servers', seeds.map(hostAndPort).join(',')] as const]),
-    ['ottla.format.cluster.id', DEFAULT_CLUSTER_ID],
-    // No node knows how many others there are.
-    ['offsets.topic.replication.factor', '1'],
-    ['transaction.state.log.replication.factor', '1'],
-    ['transaction.state.log.min.isr', '1'],
-    ['share.coordinator.state.topic.replication.factor', '1'],
-    ['share.coordinator.state.topic.min.isr', '1'],
-  ]);
+  );
+  // No node knows how many others there are, so each one counts only itself.
+  return completeAlone(member, {
+    controllers: Number(isController),
+    host: '',
+    controllerPort: () => rpcPort,
+  });
 }
 
 /** Redpanda's cluster hands out ids. Here an id comes from the name, so it survives a restart. */

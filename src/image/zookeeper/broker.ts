@@ -2,6 +2,7 @@
  * Runs a broker that has `zookeeper.connect`. If a stand-in is at that address, the broker joins
  * its cluster. Otherwise it is its own controller. docs/decisions/zookeeper.md has the rules.
  */
+
 import { hostname } from 'node:os';
 import { isLoopback } from '../../base/addresses';
 import { OperatorError } from '../../base/operator-error';
@@ -10,6 +11,7 @@ import { type LogFolders, logFolders } from '../../broker/format/log-folders';
 import { takeOverMetadata } from '../../broker/format/metadata-copy';
 import type { KafkaNode, StopProgress } from '../../broker/node';
 import { isProtected } from '../../http-port/options';
+import { idOf, type NodePlan, toSettings } from '../../plan/node-plan';
 import { addressesOf } from '../../platform/host-names';
 import { nodePlatform } from '../../platform/node';
 import type { Platform } from '../../platform/platform';
@@ -41,7 +43,7 @@ export interface ZooKeeperBrokerOptions {
   /** The value of `zookeeper.connect`. */
   readonly connect: string;
   /** What the user has set. */
-  readonly given: Properties;
+  readonly given: NodePlan;
   /** Called again if the broker changes between running alone and in a cluster. */
   readonly start: (properties: Properties) => Promise<KafkaNode>;
   readonly platform: Platform;
@@ -54,6 +56,7 @@ export class ZooKeeperBroker {
   readonly #options: Required<ZooKeeperBrokerOptions>;
   readonly #servers: readonly Address[];
   readonly #chroot: string;
+  readonly #single: NodePlan;
   readonly #settings: Settings;
   readonly #folders: LogFolders;
   readonly #address: string;
@@ -68,23 +71,24 @@ export class ZooKeeperBroker {
   #restarted: Promise<void> = Promise.resolve();
   #isStopped = false;
 
-  private constructor(options: ZooKeeperBrokerOptions, single: Properties) {
+  private constructor(options: ZooKeeperBrokerOptions, single: NodePlan) {
     const { connect, platform } = options;
     this.#options = { patience: PATIENCE, ...options };
     this.failed = new Promise((_resolve, reject) => {
       this.#fail = reject;
     });
     ({ servers: this.#servers, chroot: this.#chroot } = parseConnect(connect));
-    this.#settings = new Settings(single);
+    this.#single = single;
+    this.#settings = new Settings(toSettings(single));
     this.#folders = logFolders(platform.disk, this.#settings);
-    const advertised = single.get('advertised.listeners');
-    this.#address = advertised ?? `${hostname()} ${single.get('listeners')}`;
+    const advertised = this.#settings.get('advertised.listeners')?.join();
+    this.#address = advertised ?? `${hostname()} ${this.#settings.get('listeners')}`;
   }
 
   /** Resolves when the broker is ready for clients. Rejects like `startNode`. */
   static async start(options: ZooKeeperBrokerOptions): Promise<ZooKeeperBroker> {
     // The warnings apply only if the broker really runs alone, and are logged then.
-    const single = await completeNode(options.given, nodePlatform().log, { hadZooKeeper: true });
+    const single = await completeNode(options.given, nodePlatform().log, true);
     const broker = new ZooKeeperBroker(options, single);
     await broker.#start();
     broker.#watch().catch(broker.#fail);
@@ -109,8 +113,7 @@ export class ZooKeeperBroker {
     const { given, start, platform, connect } = this.#options;
     const { disk, log } = platform;
     const stored = readStoredData(disk, this.#folders);
-    const hasId = given.has('node.id') || given.has('broker.id');
-    const id = hasId ? this.#settings.nodeId : stored?.nodeId;
+    const id = idOf(given) === undefined ? stored?.nodeId : this.#settings.nodeId;
     const admission = stored?.was === 'alone' ? undefined : await this.#join(id, stored);
     if (admission !== undefined) {
       // The only broker is like a single node, which also starts again if it has no data.
@@ -118,7 +121,7 @@ export class ZooKeeperBroker {
       this.#properties = new Map([
         ...CLUSTER_DEFAULTS,
         ...(mayBeEmpty ? [['ottla.lost.log.dirs', '*'] as const] : []),
-        ...brokerProperties(this.#settings.properties, given, admission),
+        ...brokerProperties(this.#single, given, admission),
       ]);
     } else {
       if (stored?.was === 'only')
@@ -126,7 +129,7 @@ export class ZooKeeperBroker {
       const event = 'this broker runs without ZooKeeper, as a cluster of its own';
       const fix = this.#lacksSecret() ? `${FIX}. ${SET_SECRET}` : FIX;
       log.log(this.#needsOthers ? 'error' : 'warn', event, { zookeeper: connect, fix });
-      this.#properties = await completeNode(given, log, { hadZooKeeper: true });
+      this.#properties = toSettings(await completeNode(given, log, true));
     }
     this.#node = await start(this.#properties);
     this.#node.failed.catch(this.#fail);
@@ -138,7 +141,7 @@ export class ZooKeeperBroker {
 
   get #needsOthers(): boolean {
     const names = ['offsets.topic.replication.factor', 'default.replication.factor'];
-    return names.some((name) => Number(this.#options.given.get(name)) > 1);
+    return names.some((name) => Number(this.#options.given.settings.get(name)) > 1);
   }
 
   /** A stand-in in this container makes its secret only when it starts. */

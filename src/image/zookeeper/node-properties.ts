@@ -1,11 +1,17 @@
 /** The settings that make a controller of a stand-in, and a KRaft broker of a ZooKeeper broker. */
 
-import { itemsOf } from '../../base/items-of';
-import { plainLoginModule } from '../../plan/client-access';
-import { OF_INTERNAL_TOPICS } from '../../plan/complete';
-import { endpointsOf, setEndpoints } from '../../plan/lists';
+import { loginOfNodes } from '../../plan/client-access';
+import { completeAlone, OF_INTERNAL_TOPICS } from '../../plan/complete';
+import {
+  clientListeners,
+  type NodePlan,
+  planOf,
+  toSettings,
+  withoutSettings,
+  withProtocol,
+  withSettings,
+} from '../../plan/node-plan';
 import { listenerPrefix } from '../../settings/listener-settings';
-import { bracketIpv6, SECURITY_PROTOCOLS } from '../../settings/listeners';
 import type { Properties } from '../../settings/settings';
 import type { Address, Admission, Cluster } from './messages';
 
@@ -42,32 +48,26 @@ export const settingsForController = (
 
 type Voter = Address & { readonly id: number };
 
-/** Without TLS, whoever took the address of a controller would get the password and the brokers. */
-const protocolFor = (authority: string | undefined): string =>
-  `${LISTENER}:${authority === undefined ? 'SASL_PLAINTEXT' : 'SASL_SSL'}`;
-
-const quorumProperties = (
+function inQuorum(
+  plan: NodePlan,
   { clusterId, password, authority }: Pick<Admission, 'clusterId' | 'password' | 'authority'>,
   voters: readonly Voter[],
-) =>
-  Object.entries({
+): NodePlan {
+  const settings = Object.entries({
     'ottla.format.cluster.id': clusterId,
-    'controller.listener.names': LISTENER,
-    'controller.quorum.voters': voters
-      .map(({ id, host, port }) => `${id}@${bracketIpv6(host)}:${port}`)
-      .join(','),
     'sasl.mechanism.controller.protocol': 'PLAIN',
-    [`${listenerPrefix(LISTENER)}plain.sasl.jaas.config`]: plainLoginModule([
-      ['username', USER],
-      ['password', password],
-      [`user_${USER}`, password],
-    ]),
+    [`${listenerPrefix(LISTENER)}plain.sasl.jaas.config`]: loginOfNodes(USER, password),
     ...(authority !== undefined && {
       [`${listenerPrefix(LISTENER)}ssl.truststore.type`]: 'PEM',
       [`${listenerPrefix(LISTENER)}ssl.truststore.certificates`]: authority,
       [`${listenerPrefix(LISTENER)}ssl.endpoint.identification.algorithm`]: '',
     }),
   });
+  // Without TLS, whoever took the address of a controller would get the password and the brokers.
+  const protocol = authority === undefined ? 'SASL_PLAINTEXT' : 'SASL_SSL';
+  const member = { ...plan, controllerNames: [LISTENER], voters };
+  return withSettings(withProtocol(member, LISTENER, protocol), settings);
+}
 
 export function controllerProperties(
   cluster: Cluster,
@@ -82,56 +82,48 @@ export function controllerProperties(
     Object.entries(cluster.settings),
     certificate !== undefined,
   );
-  return new Map([
-    ...Object.entries({
-      ...settings,
-      'process.roles': 'controller',
-      'node.id': String(self.id),
-      'log.dirs': folder,
-      listeners: `${LISTENER}://:${self.port}`,
-      'advertised.listeners': `${LISTENER}://${self.host}:${self.port}`,
-      'listener.security.protocol.map': protocolFor(certificate?.authority),
-      'sasl.enabled.mechanisms': 'PLAIN',
-      'super.users': `${settings['super.users'] ?? ''};User:${USER}`,
-      ...(certificate && {
-        'ssl.keystore.type': 'PEM',
-        'ssl.keystore.key': certificate.key,
-        'ssl.keystore.certificate.chain': certificate.certificate,
-      }),
+  const own = Object.entries({
+    ...settings,
+    'process.roles': 'controller',
+    'node.id': String(self.id),
+    'log.dirs': folder,
+    'sasl.enabled.mechanisms': 'PLAIN',
+    'super.users': `${settings['super.users'] ?? ''};User:${USER}`,
+    ...(certificate && {
+      'ssl.keystore.type': 'PEM',
+      'ssl.keystore.key': certificate.key,
+      'ssl.keystore.certificate.chain': certificate.certificate,
     }),
-    ...quorumProperties({ clusterId, password, authority: certificate?.authority }, voters),
-  ]);
+  });
+  const plan = { ...planOf(new Map(own)), advertised: [{ ...self, name: LISTENER }] };
+  const member = inQuorum(plan, { clusterId, password, authority: certificate?.authority }, voters);
+  return toSettings(
+    completeAlone(member, { host: '', controllerPort: () => self.port, hasOthers: true }),
+  );
 }
 
-/** Turns the complete settings of a single node into those of a broker in the cluster. */
-export function brokerProperties(single: Properties, given: Properties, admission: Admission) {
-  const properties = new Map(single);
-  for (const name of [...OF_INTERNAL_TOPICS, 'broker.id']) properties.delete(name);
-  for (const entry of given) if (OF_INTERNAL_TOPICS.includes(entry[0])) properties.set(...entry);
-  const controllers = itemsOf(single.get('controller.listener.names'));
-  for (const setting of ['listeners', 'advertised.listeners'] as const) {
-    const kept = endpointsOf(single, setting).filter(({ name }) => !controllers.includes(name));
-    setEndpoints(properties, setting, kept);
-  }
-  if (admission.authority !== undefined) moveTlsToListeners(properties);
-  const protocols =
-    single.get('listener.security.protocol.map') ??
-    SECURITY_PROTOCOLS.map((name) => `${name}:${name}`);
-  return new Map([
-    ...properties,
-    ['process.roles', 'broker'],
-    ['node.id', String(admission.brokerId)],
-    ['listener.security.protocol.map', `${protocols},${protocolFor(admission.authority)}`],
-    ...quorumProperties(admission, admission.controllers),
-  ]);
+/** Turns the complete plan of a single node into the settings of a broker in the cluster. */
+export function brokerProperties(single: NodePlan, given: NodePlan, admission: Admission) {
+  const settings = new Map(withoutSettings(single, [...OF_INTERNAL_TOPICS, 'broker.id']).settings);
+  for (const entry of given.settings)
+    if (OF_INTERNAL_TOPICS.includes(entry[0])) settings.set(...entry);
+  settings.set('node.id', String(admission.brokerId));
+  const listeners = clientListeners(single);
+  if (admission.authority !== undefined) moveTlsToListeners(settings, listeners);
+  const advertised = single.advertised.filter(({ name }) => !single.controllerNames.includes(name));
+  const plan = { ...single, roles: ['broker'], listeners, advertised, settings };
+  return toSettings(inQuorum(plan, admission, admission.controllers));
 }
 
 /** The connections to the controllers would inherit the broker's stores, and cannot unset them. */
-function moveTlsToListeners(properties: Map<string, string>): void {
+function moveTlsToListeners(
+  properties: Map<string, string>,
+  listeners: NodePlan['listeners'],
+): void {
   for (const [setting, value] of properties) {
     if (!/^ssl\.(key|trust|cipher|enabled)/.test(setting)) continue;
     properties.delete(setting);
-    for (const { name } of endpointsOf(properties, 'listeners')) {
+    for (const { name } of listeners) {
       const own = listenerPrefix(name) + setting;
       if (!properties.has(own)) properties.set(own, value);
     }

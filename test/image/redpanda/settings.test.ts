@@ -1,5 +1,6 @@
 import { redpandaNode, startFlags } from '../../../src/image/redpanda/settings';
 import { inCluster } from '../../../src/image/redpanda/start';
+import { toSettings } from '../../../src/plan/node-plan';
 import { Workplace } from '../../cli/command';
 
 const place = new Workplace();
@@ -9,7 +10,8 @@ function nodeOf(flags: string, variables = {}, yaml = '') {
   place.write('redpanda.yaml', yaml);
   const locate = (path: string) =>
     path === '/etc/redpanda/redpanda.yaml' ? place.path('redpanda.yaml') : undefined;
-  return redpandaNode(startFlags(['redpanda start', flags]) ?? [], { variables, locate });
+  const node = redpandaNode(startFlags(['redpanda start', flags]) ?? [], { variables, locate });
+  return { ...node, properties: toSettings(node.plan) };
 }
 
 test.each([[['redpanda', 'start']], [['rpk', 'redpanda start']], [['start']]])(
@@ -71,19 +73,15 @@ test('only the first seed is a controller, and each node gets an id of its own',
       'container',
     ),
   );
-  expect(nodes.map((node) => node.get('process.roles'))).toEqual([
-    'broker,controller',
-    'broker',
-    'broker',
-  ]);
-  expect(new Set(nodes.map((node) => node.get('node.id'))).size).toBe(3);
+  expect(nodes.map((node) => node.roles.join())).toEqual(['broker,controller', 'broker', 'broker']);
+  expect(new Set(nodes.map((node) => node.settings.get('node.id'))).size).toBe(3);
 });
 
 test('a node with SASL opens no listener for other nodes', () => {
   const node = nodeOf('--kafka-addr :1|sasl --advertise-kafka-addr a:1 --advertise-rpc-addr a', {
     RP_BOOTSTRAP_USER: 'u:p',
   });
-  expect(Object.fromEntries(inCluster(node, 'a'))).toMatchObject({
+  expect(Object.fromEntries(toSettings(inCluster(node, 'a')))).toMatchObject({
     listeners: 'PLAINTEXT://:1',
     'listener.security.protocol.map': 'PLAINTEXT:SASL_PLAINTEXT',
     'ottla.format.add.scram': 'SCRAM-SHA-256=[name=u,password="p"]',

@@ -5,18 +5,18 @@
 
 import { accessSync, constants, existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { isLoopback } from '../../base/addresses';
-import { itemsOf } from '../../base/items-of';
-import { warnOfClosedPorts } from '../../image/closed-ports';
-import { hasOtherNodes, type NodePlan, toSettings, withoutSettings } from '../../plan/node-plan';
-import { addressesOf, isThisMachine } from '../../platform/host-names';
-import type { Logger } from '../../platform/platform';
-import type { Address, Endpoint } from '../../settings/listeners';
-import { isWildcardAddress } from '../../settings/listeners';
+import { isLoopback } from '../base/addresses';
+import { itemsOf } from '../base/items-of';
+import { hasOtherNodes, type NodePlan, toSettings, withoutSettings } from '../plan/node-plan';
+import { addressesOf, isThisMachine } from '../platform/host-names';
+import type { Logger } from '../platform/platform';
+import type { Address, Endpoint } from '../settings/listeners';
+import { isWildcardAddress } from '../settings/listeners';
+import { warnOfClosedPorts } from './closed-ports';
 
 /** Changes only single nodes, because other nodes rely on the addresses of a cluster. */
 export async function outsideContainer(given: NodePlan, log: Logger): Promise<NodePlan> {
-  await warnOfClosedPorts(toSettings(given), log);
+  await warnOfClosedPorts(given, log);
   if (hasOtherNodes(given)) {
     await warnOfUnknownControllers(given, log);
     return given;
