@@ -18,28 +18,38 @@ const allowed = {
 };
 const lower = Object.keys(allowed);
 allowed.server = lower;
-allowed.broker = [...lower, 'server', 'admin'];
+allowed.plan = ['base', 'settings'];
+allowed.broker = [...lower, 'server', 'admin', 'plan'];
 allowed.admin = ['base', 'settings', 'platform', 'protocol', 'security', 'client'];
 allowed.http = ['base', 'platform'];
 allowed.testing = [...allowed.broker, 'broker', 'http'].filter(
-  (module) => module !== 'raft' && module !== 'security',
+  (module) => !['raft', 'security', 'plan'].includes(module),
 );
 allowed.console = [...allowed.admin, 'admin', 'http'];
 allowed.metrics = [...allowed.broker, 'broker', 'admin', 'http'];
 allowed['http-port'] = [...allowed.console, 'broker', 'console', 'metrics'];
-allowed.embed = ['base', 'settings', 'platform', 'admin', 'broker', 'testing', 'http-port'];
+allowed.embed = ['base', 'settings', 'platform', 'plan', 'admin', 'broker', 'testing', 'http-port'];
 allowed.runners = [];
+allowed.command = ['base', 'settings', 'platform', 'protocol', 'client', 'admin'];
+const ofCommands = ['base', 'settings', 'platform', 'plan', 'command'];
+allowed.image = [...ofCommands, 'protocol', 'admin', 'broker', 'http', 'http-port'];
+allowed.compose = [...ofCommands, 'image'];
+allowed['kafka-tools'] = [...ofCommands, 'protocol', 'client', 'admin', 'image'];
 allowed.cli = [
-  ...['base', 'admin', 'broker', 'client', 'protocol', 'platform', 'settings'],
-  'http',
-  'http-port',
-  'embed',
-  'testing',
-  'console',
-  'storage',
-  'metadata',
-  'machine',
+  ...[...allowed.image, 'image', 'compose', 'kafka-tools'].filter((module) => module !== 'http'),
+  ...['embed', 'testing', 'storage', 'metadata', 'machine'],
 ];
+
+/** What a module may import of other modules, as patterns for paths below src/. */
+const alsoAllowed = {
+  plan: ['security/sasl/jaas', 'platform/(platform|generate-certificate)'],
+  runners: ['index', 'embed/child-messages'],
+  command: ['broker/node', 'http-port/port'],
+  image: ['storage/folder/meta-properties'],
+  compose: ['broker/settings-check'],
+  'kafka-tools': ['broker/format/[a-z-]+', 'metadata/(features|image/access)'],
+  cli: ['[a-z-]+/(coordinator/)?records'],
+};
 
 const rules = Object.entries(allowed).map(([module, others]) => ({
   name: `${module}-imports-only-what-it-may`,
@@ -49,8 +59,7 @@ const rules = Object.entries(allowed).map(([module, others]) => ({
     path: '^src/',
     pathNot: [
       `^src/(${[module, ...others].join('|')})/`,
-      ...(module === 'runners' ? ['^src/(index|embed/child-messages)\\.ts$'] : []),
-      ...(module === 'cli' ? ['^src/[a-z-]+/(coordinator/)?records\\.ts$'] : []),
+      ...(alsoAllowed[module] ?? []).map((file) => `^src/${file}\\.ts$`),
     ],
   },
 }));
@@ -105,7 +114,10 @@ module.exports = {
     {
       name: 'only-the-platform-touches-the-system',
       severity: 'error',
-      from: { path: '^src/', pathNot: '^src/(platform|http|cli)/' },
+      from: {
+        path: '^src/',
+        pathNot: '^src/(platform|http|command|image|compose|kafka-tools|cli)/',
+      },
       to: {
         dependencyTypes: ['core'],
         path: '^(node:)?(fs|net|tls|dns|worker_threads|timers|perf_hooks|child_process|http|https|os)(/|$)',

@@ -27,7 +27,7 @@ module.exports = {
   'src/machine/': 'test/group test/transaction test/broker simulation',
   'src/metadata/': 'test/broker test/simulation simulation cluster mixed',
   'src/metrics/': 'test/metrics test/http-port prometheus',
-  'src/plan/': 'test/cli test/compose test/image test/embed image',
+  'src/plan/': 'test/plan test/cli test/compose test/image test/embed image',
   'src/platform/': 'slow crash disks node',
   'src/protocol/': 'test/protocol test/server fuzzer kcat old-clients java',
   'src/raft/': 'test/raft test/broker simulation torture cluster mixed',

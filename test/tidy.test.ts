@@ -86,9 +86,10 @@ describe('sources', () => {
     expect(silent.map(({ path }) => path)).toEqual([]);
   });
 
-  test('use the operating system, clocks and random numbers only in platform, http, cli and runners', () => {
+  test('use the operating system, clocks and random numbers only in platform, http, commands and runners', () => {
     const inside = sources.filter(
-      ({ path }) => !/^src\/(platform|http|cli|image|compose|kafka-tools|runners)\//.test(path),
+      ({ path }) =>
+        !/^src\/(platform|http|command|cli|image|compose|kafka-tools|runners)\//.test(path),
     );
     expect(inside.flatMap(forbiddenUses)).toEqual([]);
   });

@@ -125,7 +125,7 @@ export function publishedPorts(settings: Settings): ReadonlyMap<number, number> 
 }
 
 /** Puts an IPv6 address in brackets, so that a port can follow. */
-export const bracketIpv6 = (host: string): string => (host.includes(':') ? `[${host}]` : host);
+const bracketIpv6 = (host: string): string => (host.includes(':') ? `[${host}]` : host);
 
 /** For example `localhost:9092` or `[::1]:9092`. */
 export const hostAndPort = ({ host, port }: Address): string => `${bracketIpv6(host)}:${port}`;
