@@ -1,9 +1,11 @@
 /** A broker that has started alone empties its folders to join others, but only if it is unused. */
+
 import { join } from 'node:path';
 import { startNode } from '../../src/broker/start-node';
 import { createTopics } from '../../src/embed/topics';
 import { ZooKeeperBroker } from '../../src/image/zookeeper/broker';
 import { ask, parseConnect } from '../../src/image/zookeeper/messages';
+import { planOf } from '../../src/plan/node-plan';
 import { buildBatch } from '../../src/protocol/records/builder';
 import { eventually } from '../support/eventually';
 import { connect, events, folder, IMPATIENT, platform, running, standIn } from './zookeeper-setup';
@@ -13,11 +15,13 @@ test('a broker keeps its records, even if its metadata has not changed since its
   const { servers, chroot } = parseConnect(connect);
   const broker = await ZooKeeperBroker.start({
     connect,
-    given: new Map([
-      ['listeners', 'PLAINTEXT://127.0.0.1:0'],
-      ['controlled.shutdown.enable', 'false'],
-      ['log.dirs', join(folder, 'data')],
-    ]),
+    given: planOf(
+      new Map([
+        ['listeners', 'PLAINTEXT://127.0.0.1:0'],
+        ['controlled.shutdown.enable', 'false'],
+        ['log.dirs', join(folder, 'data')],
+      ]),
+    ),
     platform: own,
     patience: IMPATIENT,
     // The port opens before the start ends, so a fast client can do all this.
