@@ -11,6 +11,7 @@ import { suites as commands } from './commands/suite';
 import { suite as compaction } from './compaction/suite';
 import { suite as consoleOfKafka } from './console/suite';
 import { suite as crash } from './crash/suite';
+import { suite as differences } from './differences/suite';
 import { suite as disks } from './disks/suite';
 import { suites as examples } from './embed/examples';
 import { suite as httpMocks } from './embed/mocks';
@@ -93,7 +94,7 @@ const PARTS: Readonly<Record<string, readonly AnySuite[]>> = {
     streams,
   ],
   // These have time limits that a busy machine can break.
-  alone: [prometheus, kafkajs, librdkafka, ...librdkafkaGroups, ...librdkafkaShare],
+  alone: [prometheus, kafkajs, librdkafka, ...librdkafkaGroups, ...librdkafkaShare, differences],
 };
 const SUITES = Object.values(PARTS).flat();
 const USAGE = `npm run compat -- [SUITE …] [--checkout DIR] [--only PATTERN] [--oauth] [--rounds N]

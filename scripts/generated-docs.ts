@@ -97,6 +97,7 @@ function differencesText(): string {
     'let a test pass with ottla that would fail with Apache Kafka. To turn them off, use `strict: true` in `startBroker()`,',
     '`startCluster()` and the presets, or `--strict` with `ottla start`, `ottla exec` and `ottla cluster`.',
     'Both set `ottla.strict`. [compatibility.md](compatibility.md) also lists where ottla is stricter, or just different.',
+    '`npm run compat -- differences` checks the table against a running Kafka, and names the claims that it cannot observe.',
     '',
     '- A setting that you give wins, also with `strict`.',
     '- The defaults for *development* apply to all commands and functions. Those for *tests* apply to `ottla exec`,',
@@ -112,7 +113,9 @@ function differencesText(): string {
         `| ${kafka} | For ${use}: \`${setting}=${value}\`. | as Kafka |`,
     ),
     ...Object.values(FORGIVEN).map(({ kafka, ottla }) => `| ${kafka} | ${ottla} | as Kafka |`),
-    ...KEPT.map(({ kafka, ottla, reason }) => `| ${kafka} | ${ottla} | stays. ${reason} |`),
+    ...Object.values(KEPT).map(
+      ({ kafka, ottla, reason }) => `| ${kafka} | ${ottla} | stays. ${reason} |`,
+    ),
   ];
   return `${lines.join('\n')}\n`;
 }

@@ -1,6 +1,7 @@
 /**
  * Where ottla is more forgiving than Apache Kafka 4.4. `npm run docs` writes these rows to
- * docs/differences.md. Whoever adds such a behaviour adds a row here, and a test of both modes.
+ * docs/differences.md. Whoever adds such a behaviour adds a row here, a test of both modes, and a
+ * probe in compat-tests/differences that asks Kafka.
  */
 import type { BrokerSettingName } from './broker-settings';
 
@@ -129,7 +130,7 @@ export const FORGIVEN = {
   },
   'hidden-unknown-group': {
     kafka: 'A member of a KIP-848 group that no longer exists gets the fatal GROUP_ID_NOT_FOUND.',
-    ottla: 'Brokers for tests tell the member to join again.',
+    ottla: 'Brokers for tests tell the member to join again, unless it has left.',
   },
   'static-member-rejoins': {
     kafka: 'A static member (KIP-848 or streams) that joins again gets UNRELEASED_INSTANCE_ID.',
@@ -208,8 +209,8 @@ export const FORGIVEN = {
 export type Forgiven = keyof typeof FORGIVEN;
 
 /** These stay in a strict node. `reason` says why. */
-export const KEPT: readonly (Difference & { readonly reason: string })[] = [
-  {
+export const KEPT = {
+  reset: {
     kafka: 'There is no reset.',
     ottla:
       'After `reset()` and `restore()`, former members are told to join again. Their old commits ' +
@@ -218,104 +219,108 @@ export const KEPT: readonly (Difference & { readonly reason: string })[] = [
       'Until a member reads again, its fetches wait at most 100 ms.',
     reason: 'Running clients must survive a reset.',
   },
-  {
+  'replicas-fit-cluster': {
     kafka: 'A topic has one replica by default, and internal topics need three brokers.',
     ottla:
       'Internal topics fit the number of nodes. In a cluster, all topics have up to three ' +
       'replicas, and two of three must be in sync.',
     reason: 'Kafka needs the same settings on one node, and most clusters have them.',
   },
-  {
+  'faster-elections': {
     kafka: 'Controllers need seconds to elect a leader.',
     ottla: 'They [notice a crash](decisions/crash-detection.md) and vote sooner.',
     reason: 'Clients see only that an admin request takes less time.',
   },
-  {
+  'transactions-wait': {
     kafka:
       'A transactional request can get CONCURRENT_TRANSACTIONS while a record is committed, and ' +
       'InitProducerId COORDINATOR_LOAD_IN_PROGRESS while the broker has no producer ids.',
     ottla: 'The response waits.',
     reason: 'In Kafka this depends on timing too. Use `inject()` to test these errors.',
   },
-  {
+  'earlier-background-work': {
     kafka: 'Followers, retention and the compaction of internal topics start later.',
-    ottla: 'They start [sooner](decisions/replication-differences.md).',
+    ottla:
+      '[Followers](decisions/replication-differences.md) and [compaction](compaction.md) start ' +
+      'sooner. So does retention, if `log.retention.check.interval.ms` is below 30 s.',
     reason: 'Kafka promises no time for them.',
   },
-  {
+  'rare-sequences': {
     kafka: 'Some rare sequences block a transactional id, a group or a reassignment.',
     ottla:
       'They complete: see [transactions](compatibility.md#differences-from-kafka) and ' +
       '[groups](consumer-groups.md#differences-from-apache-kafka-44).',
     reason: 'They depend on races or failures inside Kafka, which no test can rely on.',
   },
-  {
+  'share-start-offsets': {
     kafka:
       'The start offset of a share group is stored late, so `latest` can skip records. An offset ' +
       'reset is ignored while a connection of the group stays open.',
     ottla: 'The start offset is stored at once, and a reset takes effect at once.',
     reason: 'These are faults that lose records or changes.',
   },
-  {
+  'share-deliveries': {
     kafka:
       'A share consumer can get records that were deleted or already accepted. A quota can cost ' +
       'a record an attempt, locks can outlive their session, and `by_duration` can fail.',
     ottla: '[None of this happens](share-groups.md#differences-from-apache-kafka-44).',
     reason: 'These are faults, and no application can rely on them.',
   },
-  {
+  'fair-share-sessions': {
     kafka:
       'One connection can open all of `group.share.max.share.sessions`. Every other member then ' +
       'gets SHARE_SESSION_LIMIT_REACHED.',
     ottla: 'The user or connection that has the most [loses a session](share-groups.md#limits).',
     reason: 'One client must not lock out all others.',
   },
-  {
+  'share-offsets-in-range': {
     kafka: 'AlterShareGroupOffsets accepts offsets below -1 and beyond the end of the partition.',
     ottla: 'They get OFFSET_OUT_OF_RANGE.',
     reason: 'The group would skip records that are not written yet, and show a negative lag.',
   },
-  {
+  'share-offsets-error': {
     kafka: 'DescribeShareGroupOffsets shows no offset if the share coordinator does not answer.',
     ottla: 'The partition gets the error.',
     reason: 'A monitor would take the group for one that has not started.',
   },
-  {
+  'share-initialization': {
     kafka:
       'If the initialization of a share group is interrupted, it is repeated after 30 s, and ' +
       'then starts at offset 0 whatever `share.auto.offset.reset` says.',
     ottla: 'The next heartbeat repeats it, and the setting applies.',
     reason: 'This depends on a failure inside Kafka, which no test can rely on.',
   },
-  {
+  'streams-faults': {
     kafka:
       'A member of a streams group can miss its tasks after a lost response, keep the endpoint ' +
       'of a member that has left, or get UNKNOWN_SERVER_ERROR for a missing source topic.',
     ottla: 'It gets the [right answer](streams-groups.md#differences-from-apache-kafka-44).',
     reason: 'These are faults, and no application can rely on them.',
   },
-  {
+  'share-write-failures': {
     kafka:
       'A dead letter is lost after five attempts, or at once if too few replicas are in sync. A ' +
       'share partition whose snapshot exceeds `max.message.bytes` can store nothing any more.',
     ottla: 'It tries for a minute after any temporary error. A snapshot may fill a segment.',
     reason: 'This depends on a failure inside Kafka, which no test can rely on.',
   },
-  {
+  'stale-share-state': {
     kafka:
       'After an offset reset, a share partition can show leader epoch 0 until its leader ' +
       'changes. The state of a deleted topic stays if its share coordinator was not running.',
     ottla: 'The leader stores its epoch again, and the next coordinator removes that state.',
     reason: 'These are faults, and no application can rely on them.',
   },
-  {
+  'cooperative-upgrade': {
     kafka: "A group with librdkafka's `cooperative-sticky` cannot be upgraded to KIP-848.",
     ottla: 'It can.',
     reason: 'Try a migration between group protocols with Kafka itself.',
   },
-  {
+  'formatting-and-keys': {
     kafka: 'The broker needs formatted folders, and rejects the first token with a new OAuth key.',
-    ottla: 'It formats empty folders, and fetches the key at once.',
+    ottla: 'It formats empty folders. It fetches the key at once, but at most every 10 s.',
     reason: 'This concerns operators, not applications.',
   },
-];
+} as const satisfies Record<string, Difference & { readonly reason: string }>;
+
+export type Kept = keyof typeof KEPT;

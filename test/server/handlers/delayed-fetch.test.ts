@@ -198,7 +198,7 @@ describe.each(READERS)('a waiting Fetch of $name', (reader) => {
   });
 });
 
-/** The results are those of Apache Kafka 4.4: `npm run compat -- differences` asks it the same. */
+/** The results are those of Apache Kafka 4.4: the suite `differences` asks it as a consumer. */
 describe.each(READERS)('despite a backlog, a Fetch of $name', (reader) => {
   const batchOf = (bytes: number) => buildBatch([{ timestamp: 1, value: 'x'.repeat(bytes - 70) }]);
   const FULL = [400, 400, 400, 400, 400, 400];

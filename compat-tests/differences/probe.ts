@@ -1,0 +1,25 @@
+/** What the suite knows about one claim of docs/differences.md. */
+import type { Forgiven, Kept } from '../../src/settings/differences';
+import type { Subject } from './subject';
+
+/** The setting of a fast default, the name of another row, or `same` if ottla must not differ. */
+export type Row = `${string}.${string}` | Forgiven | Kept | 'same';
+
+/** With `strict`, the row says which of the two results is expected. */
+export interface Probe {
+  readonly row: Row;
+  readonly claim: string;
+  /** Runs at the same time as other probes. `name` is for its own topic and group. */
+  observe(subject: Subject, name: string): Promise<unknown>;
+  readonly kafka: unknown;
+  readonly ottla: unknown;
+}
+
+export interface Unobserved {
+  readonly row: Row;
+  readonly claim: string;
+  /** Why no probe checks the claim. */
+  readonly reason: string;
+}
+
+export type Claim = Probe | Unobserved;

@@ -1,0 +1,66 @@
+/**
+ * Checks docs/differences.md: each probe runs against Apache Kafka, ottla and a strict ottla. A
+ * claim without a probe counts as skipped, and its line says why.
+ */
+import { inspect, isDeepStrictEqual } from 'node:util';
+import { KEPT } from '../../src/settings/differences';
+import { missingKafka } from '../support/apache-kafka';
+import type { ClientTestsSuite } from '../support/suite';
+import { CLAIMS } from './claims';
+import { closeConnections, stopwatch } from './client';
+import type { Claim, Probe } from './probe';
+import { Subject } from './subject';
+
+const titleOf = ({ row, claim }: Claim): string => `${row}: ${claim}`;
+const say = (line: string) => process.stdout.write(`differences: ${line}\n`);
+
+export const suite: ClientTestsSuite = {
+  name: 'differences',
+  missing: missingKafka,
+  async runTests({ only = '' }) {
+    const claims = CLAIMS.filter((claim) => new RegExp(only).test(titleOf(claim)));
+    const probes = claims.filter((claim) => 'observe' in claim);
+    // Java would take the CPU time that ottla needs to answer at once.
+    const ofOttla = await problemsWith(['ottla', 'strict'], probes);
+    const ofKafka = await problemsWith(['kafka'], probes);
+    const counts = { passed: 0, failed: 0, skipped: 0 };
+    for (const [index, probe] of probes.entries()) {
+      const problems = [...(ofKafka[index] ?? []), ...(ofOttla[index] ?? [])];
+      counts[problems.length === 0 ? 'passed' : 'failed']++;
+      say([(problems.length === 0 ? '' : 'FAILED ') + titleOf(probe), ...problems].join('\n  '));
+    }
+    for (const claim of claims.filter((claim) => 'reason' in claim)) {
+      counts.skipped++;
+      say(`NOT OBSERVED ${titleOf(claim)}. ${claim.reason}`);
+    }
+    return counts;
+  },
+};
+
+/** Runs all probes at the same time. Returns the problems of each. */
+async function problemsWith(kinds: Subject['kind'][], probes: Probe[]): Promise<string[][]> {
+  const elapsedMs = stopwatch();
+  const subjects = kinds.map((kind) => new Subject(kind));
+  const results = probes.map(async (probe, index) => {
+    const all = subjects.map((subject) => problemsOf(probe, subject, `p${index}-`));
+    return (await Promise.all(all)).flat();
+  });
+  const problems = await Promise.all(results);
+  closeConnections();
+  await Promise.all(subjects.map((subject) => subject.stop()));
+  say(`asked ${kinds.join(' and ')} in ${Math.round(elapsedMs() / 1000)} s`);
+  return problems;
+}
+
+async function problemsOf(probe: Probe, subject: Subject, name: string): Promise<string[]> {
+  const { kind } = subject;
+  const isAsKafka = kind === 'kafka' || (kind === 'strict' && !(probe.row in KEPT));
+  const expected = isAsKafka ? probe.kafka : probe.ottla;
+  try {
+    const seen = await probe.observe(subject, name);
+    if (isDeepStrictEqual(seen, expected)) return [];
+    return [`${kind}: expected ${inspect(expected)}, but saw ${inspect(seen)}`];
+  } catch (error) {
+    return [`${kind}: ${error instanceof Error ? error.stack : error}`];
+  }
+}
