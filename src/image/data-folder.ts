@@ -52,8 +52,15 @@ export function inVolumeOfUser(given: string, mounts: Mounts, log: Logger): stri
   const folder = isAround ? KAFKA_VOLUME : path;
   if (mountOf(folder, [...mounts.ofUser, KAFKA_VOLUME]) !== KAFKA_VOLUME) return given;
   const volume = mountOf(folder, mounts.ofUser);
+  if (volume === undefined) return folder;
   // Compose passes on the anonymous volume of the image that the service had before.
-  if (volume === undefined || existsSync(`${folder}/meta.properties`)) return folder;
+  if (existsSync(`${folder}/meta.properties`)) {
+    log.warn('the volume does not keep the data, because an anonymous one inside it has it', {
+      volume,
+      fix: 'to start without that data, run `docker compose up --renew-anon-volumes`',
+    });
+    return folder;
+  }
   const beside = `${KAFKA_VOLUME}-ottla${folder.slice(KAFKA_VOLUME.length)}`;
   if (whyNotWritable(beside) === undefined) return beside;
   // cp-kafka never writes to such a volume, so files for it work with any owner.
