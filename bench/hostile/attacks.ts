@@ -246,6 +246,14 @@ async function createStreamsGroups(victim: Victim): Promise<void> {
     const { isServed, text } = (await shot.fire())();
     if (!isServed) throw new Error(`a member cannot join: ${text}`);
   }
+  // Another thread assigns the tasks, and storing them must not count.
+  const last = { groupIds: STREAMS_GROUPS.slice(-1), includeAuthorizedOperations: false };
+  for (let tasks = 0; tasks === 0; await sleep(500)) {
+    const { groups } = await client.askAny(apis.StreamsGroupDescribe, last);
+    const [member] = groups[0]?.members ?? [];
+    if (member === undefined) throw new Error('the member has timed out');
+    tasks = member.targetAssignment.activeTasks.length;
+  }
 }
 
 /** Each connection sends the text to the HTTP port, and reads nothing. */
