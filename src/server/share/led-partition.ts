@@ -26,7 +26,7 @@ import { WaitingFetches } from './waiting-fetches';
 
 /** A fetch usually acquires less. The connection loads the rest when it sends it. */
 const LOADED_BYTES = 1024 * 1024;
-/** With more state batches, changing, storing and finishing them each get a turn of their own. */
+/** With more ranges, each step from the acknowledgement to the end of its write gets a turn. */
 const MAX_BATCHES_IN_SAME_TURN = 1000;
 
 export interface LeaderContext extends StoreContext {
@@ -224,7 +224,9 @@ export class LedPartition {
     const { records } = this;
     if (records === undefined) return Errors.UNKNOWN_TOPIC_OR_PARTITION;
     const nowMs = this.context.clock.monotonicMs();
-    if (records.acknowledge(memberId, acknowledgements, rules, nowMs)) return this.#requestWrite();
+    if (records.acknowledge(memberId, acknowledgements, rules, nowMs)) {
+      return this.#requestWrite(acknowledgements.length > MAX_BATCHES_IN_SAME_TURN);
+    }
     // Offsets below the start offset succeed, and so they must stay below it after a crash.
     if (this.#store.startOffset < records.startOffset) return this.#requestWrite();
     this.#afterChange();
@@ -363,12 +365,20 @@ export class LedPartition {
     }
   }
 
-  /** Resolves with the result of a write that starts now, or after the one that is under way. */
-  #requestWrite(): Promise<ErrorCode> {
+  /** Resolves with the result of the next write that starts. */
+  #requestWrite(isTurnUsedUp = false): Promise<ErrorCode> {
     this.#nextWrite ??= deferred<ErrorCode>();
     const { promise } = this.#nextWrite;
-    this.#afterChange();
+    if (isTurnUsedUp) this.#run(this.#afterOtherClients());
+    else this.#afterChange();
     return promise;
+  }
+
+  async #afterOtherClients(): Promise<void> {
+    // The first turn after a request begins before the sockets are read again.
+    await nextTurn(this.context.clock);
+    await nextTurn(this.context.clock);
+    this.#afterChange();
   }
 
   async #writeDeadLetters(dead: readonly DeadRange[]): Promise<void> {

@@ -90,7 +90,7 @@ test('calls that have waited for the topic of the share coordinators go on one b
   expect(turns).toEqual(times(50, () => [1]));
 });
 
-test('alternating acknowledgements are applied, stored and finished in three turns', async () => {
+test('alternating acknowledgements are applied, collected, stored and finished in a turn each', async () => {
   await group.join();
   await group.write(COUNT);
   const topicId = group.node.node.services.image().topicByName('t')?.id ?? '';
@@ -98,6 +98,7 @@ test('alternating acknowledgements are applied, stored and finished in three tur
   await group.node.ask(ShareFetch, 2, { ...member, topics: topicsOf(topicId, [0], []) });
   const turns = callsPerTurn(
     jest.spyOn(SharePartition.prototype, 'acknowledge'),
+    jest.spyOn(SharePartition.prototype, 'takeWrite'),
     jest.spyOn(ShareCoordinatorService.prototype, 'call'),
     jest.spyOn(SharePartition.prototype, 'finishWrite'),
   );
@@ -105,5 +106,5 @@ test('alternating acknowledgements are applied, stored and finished in three tur
   const request = { ...member, shareSessionEpoch: 1, topics: topicsOf(topicId, [0], said) };
   const { responses } = await group.node.ask(ShareAcknowledge, 2, request);
   expect(responses[0]?.partitions[0]?.errorCode).toBe(Errors.NONE);
-  expect(turns.map((counts) => counts.join(''))).toEqual(['100', '010', '001']);
+  expect(turns.map((counts) => counts.join(''))).toEqual(['1000', '0100', '0010', '0101']);
 });
