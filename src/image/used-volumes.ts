@@ -43,8 +43,8 @@ export function usableFolders(given: readonly string[], log: Logger, mounts = re
   if (old) {
     throw new OperatorError(
       `${old} has topics of a broker with ZooKeeper. ottla cannot serve them, because their ` +
-        'settings and ACLs are in ZooKeeper. To leave them as they are and start without them, run ' +
-        `this and start again:\n  ${commandToOwn(folders, mounts)}`,
+        'settings and ACLs are in ZooKeeper. To leave them as they are and start without them, ' +
+        `run this and start again:\n  ${commandToOwn(folders, mounts)}`,
     );
   }
   const isOnVolume = mountOf(first.folder, [...mounts.keys()]) !== undefined;
@@ -54,8 +54,8 @@ export function usableFolders(given: readonly string[], log: Logger, mounts = re
     );
   }
   throw new OperatorError(
-    `${cannotWrite} It belongs to another user. To give it to the user of this container, run this ` +
-      `and start again:\n  ${commandToOwn(folders, mounts)}`,
+    `${cannotWrite} It belongs to another user. To give it to the user of this container, run ` +
+      `this and start again:\n  ${commandToOwn(folders, mounts)}`,
   );
 }
 

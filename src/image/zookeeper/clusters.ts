@@ -37,8 +37,8 @@ const MAX_CLUSTER_BYTES = 60 * 1024;
 /** Servers on one host often have adjacent ports. */
 const PORT_STEP = 10;
 const WAS_OPEN =
-  'it has a cluster from before it had a secret, which anybody could have changed: start a broker ' +
-  'that has data of that cluster, or delete the volume of the ZooKeeper service';
+  'it has a cluster from before it had a secret, which anybody could have changed: start a ' +
+  'broker that has data of that cluster, or delete the volume of the ZooKeeper service';
 
 export class Clusters {
   readonly #clusters = new Map<string, Cluster>();

@@ -20,8 +20,11 @@ const SECURITY_VARIABLES = [
   /^KAFKA_(CFG_)?ZOOKEEPER_(SET_ACL|SSL_CLIENT_ENABLE)$/,
 ];
 /** The same as `name=value`: in `zoo.cfg`, in `ZOO_CFG_EXTRA`, or in the options of Java. */
-const SECURITY_SETTING =
-  /(auth\.login\.config|authProvider\.\w+|ClientAuthScheme|SASLAuth|enableSasl|enforce\.auth\.enabled|secureClientPort|sslQuorum|portUnification)=(?!false\b)|^KAFKA_ZOOKEEPER_PROTOCOL=S/i;
+const SECURITY_SETTINGS = [
+  /(auth\.login\.config|authProvider\.\w+|ClientAuthScheme|SASLAuth|enableSasl)=(?!false\b)/i,
+  /(enforce\.auth\.enabled|secureClientPort|sslQuorum|portUnification)=(?!false\b)/i,
+  /^KAFKA_ZOOKEEPER_PROTOCOL=S/i,
+];
 const MOUNTED_FILES = ['/conf/zoo.cfg', '/opt/bitnami/zookeeper/conf/zoo.cfg'];
 /** Where the images of ZooKeeper have their data. */
 const DATA_MOUNT =
@@ -70,7 +73,7 @@ export const zooKeeperSecurity = (entries: Iterable<readonly [string, string | u
     .filter(
       ([name, value]) =>
         SECURITY_VARIABLES.some((pattern) => pattern.test(name)) ||
-        SECURITY_SETTING.test(`${name}=${value}`),
+        SECURITY_SETTINGS.some((pattern) => pattern.test(`${name}=${value}`)),
     )
     .map(([name]) => name);
 

@@ -1,6 +1,7 @@
 /**
- * The secret that a stand-in for ZooKeeper shares with its brokers. It is the key of TLS connections
- * (RFC 5489), so each side proves that it knows the secret, and nobody can read or replay a message.
+ * The secret that a stand-in for ZooKeeper shares with its brokers. It is the key of TLS
+ * connections (RFC 5489). So each side proves that it knows the secret, and nobody else can read
+ * or replay a message.
  */
 import { createHmac, randomBytes } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';

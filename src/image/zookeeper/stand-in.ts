@@ -59,7 +59,7 @@ export class StandIn {
     this.#clusters = new Clusters(role, folder, secret, platform, this.#fail);
   }
 
-  /** Rejects with an OperatorError if the secret is missing, or a port or controller cannot start. */
+  /** Rejects with an OperatorError without a needed secret, or if a part cannot start. */
   static async start(role: Role, platform: Platform): Promise<StandIn> {
     const secret = secretOf(platform.variables);
     if (secret === undefined && role.securedBy.length > 0) {
