@@ -115,7 +115,7 @@ export class PacedSocket extends Duplex {
     this.onBytes(length + BYTES_PER_READ);
   }
 
-  /** Writes before it waits, because Node closes right after its response to a malformed request. */
+  /** Writes before it waits, because Node closes right after it answers a malformed request. */
   async #send(chunks: readonly Buffer[]): Promise<void> {
     const bytes = chunks.reduce((sum, { length }) => sum + length, 0);
     this.onBytes(bytes);

@@ -330,7 +330,7 @@ export class FetchSessionCache {
     const { maxSessions, maxPartitions, evictionMs } = this.limits;
     if (maxSessions === 0 || size > maxPartitions) return false;
     const fits = () => size <= maxPartitions - this.#partitionCount;
-    // A few consumers can take all partitions, and a follower without a session slows down acks=all.
+    // A few consumers can take all partitions, and a follower without a session delays acks=all.
     for (const session of isFromFollower ? this.#sessions.values() : []) {
       if (fits()) break;
       if (!session.isFromFollower) this.#remove(session);

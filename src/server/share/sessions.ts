@@ -178,7 +178,7 @@ export class ShareSessions {
 /**
  * The session that must make room for `asker`: one of the user who has the most, or else one of the
  * asker's own user. Of that user's connections, the one that has the most loses its largest
- * session. A lead of one does not count, or else two clients would take turns at closing each other.
+ * session. A lead of one does not count, or else two clients would close each other in turn.
  */
 function beyondFairPart(sessions: readonly ShareSession[], { usedBy }: Room, asker: Owner) {
   const total = (some: readonly ShareSession[] = []) =>
