@@ -8,7 +8,7 @@ import { formatFolders } from './format/format';
 import type { InitialController } from './format/initial-controllers';
 import { randomUuid } from './format/random-uuid';
 
-export interface LocalClusterNode {
+interface LocalClusterNode {
   readonly nodeId: NodeId;
   readonly isController: boolean;
   readonly host: string;
@@ -25,19 +25,18 @@ export interface LocalCluster {
 }
 
 export interface ClusterSize {
-  readonly brokers: number;
   /** How many of the brokers are also controllers. */
   readonly controllers: number;
-  readonly host: string;
-  /** Two ports for each node. */
+  readonly host?: string;
+  /** For each broker, its port for clients and then the one for controllers. */
   readonly ports: readonly number[];
   readonly dataFolder: (nodeId: NodeId) => string;
 }
 
 /** Describes a new cluster. The ids of the nodes start with 1. */
 export function newLocalCluster(random: Platform['random'], size: ClusterSize): LocalCluster {
-  const { brokers, controllers, host, ports, dataFolder } = size;
-  const nodes = Array.from({ length: brokers }, (_, index) => ({
+  const { controllers, host = 'localhost', ports, dataFolder } = size;
+  const nodes = Array.from({ length: ports.length / 2 }, (_, index) => ({
     nodeId: index + 1,
     isController: index < controllers,
     host,
@@ -49,8 +48,9 @@ export function newLocalCluster(random: Platform['random'], size: ClusterSize): 
   return { clusterId: randomUuid(random), nodes };
 }
 
-/** The complete plans of the nodes, in their order. Topics get as many replicas as is usual. */
-export function plansOf({ nodes }: LocalCluster): NodePlan[] {
+/** For each node, its complete plan, and a function that formats its folder if necessary. */
+export function membersOf(cluster: LocalCluster) {
+  const { nodes } = cluster;
   const { factor, minIsr } = replicationFor(nodes.length);
   const plans = nodes.map(({ nodeId, host, port, dataFolder }) => {
     const settings = new Map([
@@ -66,28 +66,19 @@ export function plansOf({ nodes }: LocalCluster): NodePlan[] {
     host: nodes[0]?.host ?? 'localhost',
     controllerPort: (index) => nodes[index]?.controllerPort ?? 0,
     quorum: 'dynamic',
-  });
+  }).map((plan, index) => ({ plan, format: (platform: Platform) => format(platform, cluster, index) }));
 }
 
-/** Formats the log folder of a node, if necessary. */
-export async function formatClusterNode(
-  platform: Platform,
-  cluster: LocalCluster,
-  node: LocalClusterNode,
-): Promise<void> {
-  const controllers: InitialController[] = cluster.nodes
+async function format(platform: Platform, { nodes, clusterId }: LocalCluster, index: number) {
+  const node = nodes[index] as LocalClusterNode;
+  const controllers = nodes
     .filter(({ isController }) => isController)
-    .map(({ nodeId, host, controllerPort, directoryId }) => ({
-      id: nodeId,
-      host,
-      port: controllerPort,
-      directoryId,
-    }));
+    .map(({ nodeId: id, host, controllerPort: port, directoryId }) => ({ id, host, port, directoryId }));
   await formatFolders(platform, {
     folders: [node.dataFolder],
     metadataFolder: node.dataFolder,
     nodeId: node.nodeId,
-    clusterId: cluster.clusterId,
+    clusterId,
     isController: node.isController,
     hasStaticVoters: false,
     controllerListenerName: 'CONTROLLER',

@@ -5,12 +5,7 @@
 
 import { resolve } from 'node:path';
 import { OperatorError } from '../base/operator-error';
-import {
-  formatClusterNode,
-  type LocalClusterNode,
-  newLocalCluster,
-  plansOf,
-} from '../broker/local-cluster';
+import { membersOf, newLocalCluster } from '../broker/local-cluster';
 import { type ClientAccess, withClientAccess, withNodesAsSuperUsers } from '../plan/client-access';
 import { defaultControllerCount } from '../plan/complete';
 import { planOf, toSettings } from '../plan/node-plan';
@@ -90,24 +85,21 @@ export async function startNodes(
   const ports = await portsOf(base, brokers, options.port ?? 0);
   const folder = dataFolder === undefined ? '/ottla' : resolve(dataFolder);
   const local = newLocalCluster(base.random, {
-    brokers,
-    controllers: Math.min(controllers, brokers),
-    host: 'localhost',
+    controllers,
     ports,
     dataFolder: (nodeId) => (dataFolder === undefined ? folder : `${folder}/node-${nodeId}`),
   });
   const httpPorts = new Set<number>();
   const cluster = new EmbeddedCluster(
     base,
-    plansOf(local).map((plan, index) => {
+    membersOf(local).map(({ plan, format }) => {
       const own = [JOURNAL_SIZE, ...withOwnHttpPort(settings, httpPorts)];
       const all = new Map([...toSettings(withClientAccess(plan, access)), ...own]);
       return {
         plan: withNodesAsSuperUsers(planOf(all), access),
         localHost: () => 'localhost',
         disk: dataFolder === undefined ? memoryDisk() : base.disk,
-        format: (platform) =>
-          formatClusterNode(platform, local, local.nodes[index] as LocalClusterNode),
+        format,
       };
     }),
   );

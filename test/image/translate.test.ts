@@ -118,7 +118,7 @@ test('a warning names the stray variables, and the port that bitnami/kafka would
   warnings = [];
   warnOfBitnamiPort(plan, variables, log);
   warnOfBitnamiPort(plan, { ...variables, ALLOW_PLAINTEXT_LISTENER: 'yes' }, log);
-  expect(warnings).toMatchObject([{ port: '29092', fix: expect.stringContaining('://:9092') }]);
+  expect(warnings).toMatchObject([{ port: 29092, fix: expect.stringContaining('://:9092') }]);
 });
 
 test.each([

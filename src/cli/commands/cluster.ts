@@ -3,10 +3,9 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import {
-  formatClusterNode,
   type LocalCluster,
   newLocalCluster,
-  plansOf,
+  membersOf,
 } from '../../broker/local-cluster';
 import { consoleLine, isForPerson, metricsNote, warnIfClosed } from '../../command/http-port';
 import { ExitError, printLine, USAGE } from '../../command/output';
@@ -22,24 +21,9 @@ import { withFastDefaults } from '../../settings/differences';
 import { asksForHttpPort, HTTP_PORT, refusesHttpPort } from '../../settings/http-port';
 import type { Properties } from '../../settings/settings';
 import { type ReadyNode, Supervisor } from '../supervisor';
-import { httpFlags, START_OPTIONS } from './start-options';
+import { httpFlags, type OptionsOf, START_OPTIONS } from './start-options';
 
-/** The options as strings, as the user typed them. */
-export interface ClusterOptions {
-  readonly nodes?: string;
-  readonly controllers?: string;
-  readonly port?: string;
-  readonly data?: string;
-  readonly profile?: string;
-  readonly set?: readonly string[];
-  readonly strict?: boolean;
-  readonly 'http-port'?: string;
-  readonly 'no-http'?: boolean;
-  readonly console?: boolean;
-  readonly 'log-level'?: string;
-  readonly json?: boolean;
-  readonly 'stop-at-eof'?: boolean;
-}
+export type ClusterOptions = OptionsOf<typeof CLUSTER_OPTIONS>;
 
 export const CLUSTER_OPTIONS = {
   nodes: { type: 'string', describe: 'number of nodes (3)' },
@@ -61,12 +45,11 @@ export const CLUSTER_OPTIONS = {
   },
   'no-http': START_OPTIONS['no-http'],
   console: START_OPTIONS.console,
-  'log-level': { type: 'string', describe: 'debug, info, warn, error or silent (warn)' },
-  json: { type: 'boolean', describe: 'print the ready message as JSON' },
-  'stop-at-eof': { type: 'boolean', describe: 'stop cleanly when standard input ends' },
+  'log-level': START_OPTIONS['log-level'],
+  json: START_OPTIONS.json,
+  'stop-at-eof': START_OPTIONS['stop-at-eof'],
 } as const;
 
-const HOST = 'localhost';
 const MOST_NODES = 100;
 /** Describes the cluster in the folder, including the ports of its nodes. */
 const CLUSTER_FILE = 'cluster.json';
@@ -85,14 +68,15 @@ export async function clusterCommand(options: ClusterOptions): Promise<void> {
   const httpPorts = await httpPortsOf(cluster, settings, options, platform);
   const withHttpPort = (index: number): Properties =>
     httpPorts.length === 0 ? settings : new Map([...settings, [HTTP_PORT, `${httpPorts[index]}`]]);
-  const files = plansOf(cluster).map((node, at) => {
-    const file = join(folder, `node-${idOf(node)}.properties`);
+  const files: string[] = [];
+  for (const [at, { plan, format }] of membersOf(cluster).entries()) {
+    const file = join(folder, `node-${idOf(plan)}.properties`);
     // The settings can have placeholders, which only the node replaces.
-    const properties = new Map([...toSettings(node), ...withHttpPort(at)]);
+    const properties = new Map([...toSettings(plan), ...withHttpPort(at)]);
     writeProperties(file, withFastDefaults(properties, 'development'));
-    return file;
-  });
-  for (const node of cluster.nodes) await formatClusterNode(nodePlatform(), cluster, node);
+    await format(nodePlatform());
+    files.push(file);
+  }
   // All nodes have the same token, also after a restart, and it is in no file.
   const token = process.env.OTTLA_CONSOLE_TOKEN || platform.random.bytes(24).toString('hex');
   const variables = { ...process.env, OTTLA_CONSOLE_TOKEN: token };
@@ -108,7 +92,7 @@ export async function clusterCommand(options: ClusterOptions): Promise<void> {
     const relay = openRelay(platform, withHttpPort(nodes.length), links, addressesOf(cluster));
     consoleUrl = (await warnIfClosed(relay, platform.log))?.consoleUrl ?? consoleUrl;
   }
-  for (const line of readyLines(cluster, nodes, consoleUrl, options.json === true)) printLine(line);
+  printLine(readyLines(cluster, nodes, consoleUrl, options.json === true));
   if (options['stop-at-eof'] === true) stopAtEof(supervisor);
 }
 
@@ -152,13 +136,7 @@ async function clusterIn(folder: string, options: ClusterOptions): Promise<Local
     first === 0
       ? await freePorts(network, random, 2 * nodes)
       : Array.from({ length: 2 * nodes }, (_, index) => first + index);
-  const cluster = newLocalCluster(random, {
-    brokers: nodes,
-    controllers,
-    host: HOST,
-    ports,
-    dataFolder,
-  });
+  const cluster = newLocalCluster(random, { controllers, ports, dataFolder });
   mkdirSync(folder, { recursive: true });
   writeFileSync(file, `${JSON.stringify(cluster, withoutFolders, 2)}\n`);
   return cluster;
@@ -191,41 +169,25 @@ function readyLines(
   ready: readonly ReadyNode[],
   consoleUrl: string | undefined,
   isJson: boolean,
-): string[] {
+): string {
   const bootstrapServers = addressesOf(cluster);
-  const nodes = cluster.nodes.map((node, index) => {
+  const nodes = cluster.nodes.map(({ nodeId, host, port, dataFolder, ...node }, index) => {
     const { pid, httpUrl } = ready[index] as ReadyNode;
-    return { ...node, pid, httpUrl };
+    const controllerPort = node.isController ? node.controllerPort : undefined;
+    return { nodeId, host, port, controllerPort, httpUrl, dataFolder, pid };
   });
   if (isJson) {
-    const told = nodes.map(({ nodeId, host, port, controllerPort, dataFolder, pid, ...node }) => ({
-      nodeId,
-      host,
-      port,
-      ...(node.isController ? { controllerPort } : {}),
-      httpUrl: node.httpUrl,
-      dataFolder,
-      pid,
-    }));
     const { clusterId } = cluster;
-    return [
-      JSON.stringify({
-        ready: true,
-        clusterId,
-        bootstrapServers,
-        nodes: told,
-        consoleUrl,
-        pid: process.pid,
-      }),
-    ];
+    const { pid } = process;
+    return JSON.stringify({ ready: true, clusterId, bootstrapServers, nodes, consoleUrl, pid });
   }
   return [
     `ottla cluster ready on ${bootstrapServers}`,
-    ...nodes.map(({ nodeId, host, port, isController, controllerPort, pid, httpUrl }) => {
-      const controller = isController ? `, controller on ${controllerPort}` : '';
+    ...nodes.map(({ nodeId, host, port, controllerPort, pid, httpUrl }) => {
+      const controller = controllerPort ? `, controller on ${controllerPort}` : '';
       const metrics = metricsNote(httpUrl);
       return `  node ${nodeId}: ${host}:${port}${controller}, process ${pid}${metrics}`;
     }),
     ...(ready[0]?.httpUrl === undefined ? [] : [consoleLine(consoleUrl)]),
-  ];
+  ].join('\n');
 }

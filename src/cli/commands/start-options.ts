@@ -7,32 +7,12 @@ import { MOST_PARTITIONS, wholeNumber } from '../../command/values';
 import type { PlannedTopic } from '../../plan/node-plan';
 import { CONSOLE_ENABLE, HTTP_PORT, NO_HTTP_PORT } from '../../settings/http-port';
 
-/** The options as strings, as the user typed them. */
-export interface StartOptions {
-  readonly file?: string;
-  readonly port?: string;
-  readonly host?: string;
-  readonly 'advertised-host'?: string;
-  readonly data?: string;
-  readonly memory?: boolean;
-  readonly durable?: boolean;
-  readonly topics?: readonly string[];
-  readonly env?: boolean;
-  readonly control?: boolean;
-  readonly 'http-port'?: string;
-  readonly 'no-http'?: boolean;
-  readonly console?: boolean;
-  readonly user?: readonly string[];
-  readonly 'users-file'?: string;
-  readonly tls?: boolean;
-  readonly 'client-files'?: string;
-  readonly set?: readonly string[];
-  readonly strict?: boolean;
-  readonly 'node-id'?: string;
-  readonly 'log-level'?: string;
-  readonly json?: boolean;
-  readonly 'stop-at-eof'?: boolean;
-}
+type Value<Option> = Option extends { type: 'boolean' } ? boolean
+  : Option extends { multiple: true } | { array: true } ? readonly string[] : string;
+/** The values for a table of options, as the user typed them. */
+export type OptionsOf<Table> = { readonly [Name in keyof Table]?: Value<Table[Name]> };
+
+export type StartOptions = OptionsOf<typeof START_OPTIONS> & { readonly file?: string };
 
 /** Used by `parseArgs` and by yargs. */
 export const START_OPTIONS = {
