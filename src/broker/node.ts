@@ -2,6 +2,7 @@
  * One node of a cluster. `start` creates its parts in the order in which they need each other:
  * listeners, logs, metadata quorum, roles. `close` closes them in the opposite order.
  */
+import { deferred } from '../base/deferred';
 import type { BrokerEpoch, NodeId } from '../base/ids';
 import { invariant } from '../base/invariant';
 import { OperatorError } from '../base/operator-error';
@@ -74,8 +75,9 @@ export class KafkaNode implements TestableNode {
   readonly nodeId: NodeId;
   /** The open listeners. */
   readonly listeners: readonly BoundListener[];
+  readonly #failure = deferred<never>();
   /** Rejects if a bug or a disk that it cannot do without has stopped this node. Never resolves. */
-  readonly failed: Promise<never>;
+  readonly failed: Promise<never> = this.#failure.promise;
   readonly activity: Activity;
   readonly #options: NodeOptions;
   readonly #metadata: MetadataCache;
@@ -101,10 +103,8 @@ export class KafkaNode implements TestableNode {
   #hasStarted = false;
   #isClosing = false;
   #hasFailed = false;
-  #rejectFailed: (error: unknown) => void = () => undefined;
   /** Rejects if the node cannot start because of its metadata, or of what the other nodes say. */
-  readonly #refused: Promise<never>;
-  #refuse: (error: unknown) => void = () => undefined;
+  readonly #refusal = deferred<never>();
 
   private constructor(options: NodeOptions) {
     const { settings, overwritesLentBytes } = options;
@@ -112,15 +112,6 @@ export class KafkaNode implements TestableNode {
     const platform = { ...options.platform, clock };
     this.#options = { ...options, platform };
     this.nodeId = settings.nodeId;
-    this.failed = new Promise<never>((_resolve, reject) => {
-      this.#rejectFailed = reject;
-    });
-    this.#refused = new Promise<never>((_resolve, reject) => {
-      this.#refuse = reject;
-    });
-    // These promises may reject although nobody waits for them.
-    this.failed.catch(() => undefined);
-    this.#refused.catch(() => undefined);
     this.#metadata = new MetadataCache((run) => clock.afterTurn(run));
     this.#tls = new NodeTls(platform, settings, options.listeners);
     this.#folders = logFolders(platform.disk, settings);
@@ -176,7 +167,7 @@ export class KafkaNode implements TestableNode {
     options.onCreated?.(node);
     try {
       // After such a failure, `#start` may wait for a response that never arrives.
-      await Promise.race([node.#start(), node.failed, node.#refused]);
+      await Promise.race([node.#start(), node.failed, node.#refusal.promise]);
       return node;
     } catch (error) {
       // If the disk or the metadata log has failed, all other errors are consequences of that.
@@ -456,7 +447,7 @@ export class KafkaNode implements TestableNode {
   /** As in Kafka, a node does not start if the others do not accept it. */
   #onDenied(): void {
     if (this.#hasStarted) return;
-    this.#refuse(
+    this.#refusal.reject(
       new OperatorError(
         'The other nodes do not accept this node: add the user with which it connects to ' +
           'super.users on all nodes. Without authentication this is User:ANONYMOUS.',
@@ -469,7 +460,7 @@ export class KafkaNode implements TestableNode {
       this.#metadataFolder?.fail('using the metadata log', error);
       this.#stopIfDiskFailed();
     } else if (error instanceof OperatorError && !this.#hasStarted) {
-      this.#refuse(error);
+      this.#refusal.reject(error);
     } else {
       this.#failStop(error);
     }
@@ -494,6 +485,6 @@ export class KafkaNode implements TestableNode {
     const stopped = [this.#server.close(), this.#brokerRole?.stopReplication()];
     // The error that matters has been logged.
     Promise.all(stopped).catch(() => undefined);
-    this.#rejectFailed(error);
+    this.#failure.reject(error);
   }
 }

@@ -1,4 +1,5 @@
 /** Flushes and closes the logs when the broker stops. */
+import { deferred } from '../../base/deferred';
 import { nextTurn } from '../../base/next-turn';
 import type { StorageContext } from '../context';
 import { ignoreStorageError } from '../errors';
@@ -40,10 +41,7 @@ async function closeLogs(
   logs: readonly Log[],
   onClosed: () => void,
 ): Promise<boolean> {
-  let allWritten = (): void => undefined;
-  const written = new Promise<void>((resolve) => {
-    allWritten = resolve;
-  });
+  const { promise: written, resolve: allWritten } = deferred();
   let next: Promise<boolean> | undefined;
   let previous: Promise<unknown> = written;
   // Callers share a sync only until it starts, because it may miss what they write later.

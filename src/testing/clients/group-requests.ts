@@ -2,6 +2,7 @@
  * The requests of members to their coordinator. They keep the table of members up to date. During
  * a reset, they also make each member join again, and hold its join until the state is replaced.
  */
+import { deferred } from '../../base/deferred';
 import { nextTurn } from '../../base/next-turn';
 import type { Clock } from '../../platform/platform';
 import type { RequestOf, ResponseDraft } from '../../protocol/api';
@@ -44,10 +45,8 @@ export class GroupRequests {
       member.formerId = member.memberId;
       member.toldAtMs = undefined;
     }
-    let release = (): void => undefined;
-    this.#hold = new Promise((resolve) => {
-      release = resolve;
-    });
+    const { promise, resolve: release } = deferred();
+    this.#hold = promise;
     return () => {
       this.#hold = undefined;
       release();
