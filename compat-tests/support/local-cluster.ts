@@ -2,10 +2,10 @@
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { formatClusterNode, newLocalCluster, plansOf } from '../../src/broker/local-cluster';
+import { membersOf, newLocalCluster } from '../../src/broker/local-cluster';
 import { Channel, channelBuffers } from '../../src/client/channel';
 import { defaultControllerCount } from '../../src/plan/complete';
-import { toSettings } from '../../src/plan/node-plan';
+import { idOf, toSettings } from '../../src/plan/node-plan';
 import { nodePlatform } from '../../src/platform/node';
 import type { AnyApi, RequestDraft, ResponseOf } from '../../src/protocol/api';
 import { DescribeQuorum } from '../../src/protocol/apis/describe-quorum';
@@ -56,23 +56,21 @@ export class LocalCluster {
       const port = await freePort();
       if (!ports.includes(port)) ports.push(port);
     }
-    const plan = newLocalCluster(platform.random, {
-      brokers,
+    const local = newLocalCluster(platform.random, {
       controllers: defaultControllerCount(brokers),
       host: HOST,
       ports,
       dataFolder: (nodeId) => join(folder, `node-${nodeId}`),
     });
     const nodes: LocalNode[] = [];
-    const all = plansOf(plan).map(toSettings);
-    for (const [at, node] of plan.nodes.entries()) {
-      const given = new Map([...(all[at] ?? []), ...Object.entries(settings)]);
+    for (const { plan, format } of membersOf(local)) {
+      const nodeId = Number(idOf(plan));
+      const given = new Map([...toSettings(plan), ...Object.entries(settings)]);
       const properties = [...withFastDefaults(given, 'development')];
-      const propertiesFile = join(folder, `node-${node.nodeId}.properties`);
+      const propertiesFile = join(folder, `node-${nodeId}.properties`);
       writeFileSync(propertiesFile, properties.map((pair) => `${pair.join('=')}\n`).join(''));
-      await formatClusterNode(platform, plan, node);
-      const { nodeId, port } = node;
-      nodes.push({ nodeId, port, propertiesFile, server: undefined });
+      await format(platform);
+      nodes.push({ nodeId, port: plan.listeners[0]?.port ?? 0, propertiesFile, server: undefined });
     }
     const cluster = new LocalCluster(nodes, options);
     await Promise.all(nodes.map(({ nodeId }) => cluster.startNode(nodeId)));

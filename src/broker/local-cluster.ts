@@ -2,10 +2,9 @@
 
 import type { NodeId, Uuid } from '../base/ids';
 import { complete, replicationFor, withDefaultListener } from '../plan/complete';
-import { type NodePlan, planOf } from '../plan/node-plan';
+import { planOf } from '../plan/node-plan';
 import type { Platform } from '../platform/platform';
 import { formatFolders } from './format/format';
-import type { InitialController } from './format/initial-controllers';
 import { randomUuid } from './format/random-uuid';
 
 interface LocalClusterNode {
@@ -66,14 +65,22 @@ export function membersOf(cluster: LocalCluster) {
     host: nodes[0]?.host ?? 'localhost',
     controllerPort: (index) => nodes[index]?.controllerPort ?? 0,
     quorum: 'dynamic',
-  }).map((plan, index) => ({ plan, format: (platform: Platform) => format(platform, cluster, index) }));
+  }).map((plan, index) => ({
+    plan,
+    format: (platform: Platform) => format(platform, cluster, index),
+  }));
 }
 
 async function format(platform: Platform, { nodes, clusterId }: LocalCluster, index: number) {
   const node = nodes[index] as LocalClusterNode;
   const controllers = nodes
     .filter(({ isController }) => isController)
-    .map(({ nodeId: id, host, controllerPort: port, directoryId }) => ({ id, host, port, directoryId }));
+    .map(({ nodeId: id, host, controllerPort: port, directoryId }) => ({
+      id,
+      host,
+      port,
+      directoryId,
+    }));
   await formatFolders(platform, {
     folders: [node.dataFolder],
     metadataFolder: node.dataFolder,

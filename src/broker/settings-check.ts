@@ -6,7 +6,7 @@ import { cordonProblem } from '../settings/cordoned-folders';
 import { assignorNames } from '../settings/group-settings';
 import { GROUP_BOUNDS } from '../settings/group-values';
 import { ignoredSecurityProblem } from '../settings/ignored-security';
-import { securityProtocolOf, usesTls } from '../settings/listeners';
+import { mappedProtocols, parseEndpoint, securityProtocolOf, usesTls } from '../settings/listeners';
 import type { Settings } from '../settings/settings';
 import { staticVoters } from './node-settings';
 
@@ -115,10 +115,8 @@ function checkGroupLimits(settings: Settings): void {
  * certificate. Nodes can share their settings, so it is enough if another node has the listener.
  */
 function checkClientAuth(settings: Settings): void {
-  const namesIn = (list: readonly string[]) =>
-    list.map((item) => item.split(':', 1).join().trim().toUpperCase());
-  const known = namesIn(settings.get('listener.security.protocol.map').split(','));
-  const own = namesIn(settings.get('listeners'));
+  const known = mappedProtocols(settings).map(({ name }) => name);
+  const own = settings.get('listeners').map((text) => parseEndpoint('listeners', text).name);
   for (const [name, text] of settings.properties) {
     const listener = /^listener\.name\.([^.]+)\.ssl\.client\.auth$/.exec(name)?.[1]?.toUpperCase();
     if (listener === undefined || known.includes(listener) || /^(none)?$/i.test(text.trim()))

@@ -61,7 +61,7 @@ export function formCluster(
       login: hasControllers
         ? undefined
         : { user: `ottla-${secret.slice(0, 8)}`, password: secret.slice(8) },
-      // Unlike a dynamic quorum, a static one does not store the ports, which change with each start.
+      // A dynamic quorum would store the ports, which change with each start.
       quorum: 'static',
     },
   );

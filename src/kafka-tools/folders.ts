@@ -1,4 +1,5 @@
 /** What `ottla storage` and `kafka-storage` do. They print the results. */
+
 import { readFileSync } from 'node:fs';
 import {
   type FormatReport,
@@ -17,6 +18,22 @@ import { findBrokerSetting } from '../settings/broker-synonyms';
 import { ConfigProviders } from '../settings/config-providers';
 import { readListeners } from '../settings/listeners';
 import { type Properties, Settings } from '../settings/settings';
+import { flag, text } from './arguments';
+
+export const FORMAT_OPTIONS = {
+  config: text('the server.properties file of the node', 'c'),
+  'cluster-id': text('the id of the cluster', 't'),
+  'add-scram': text(
+    'a user: SCRAM-SHA-256=[name=alice,password=… or password-file=FILE]; can be repeated',
+    'S',
+  ),
+  'ignore-formatted': flag('skip folders that are already formatted', 'g'),
+  'release-version': text('use the features of this Kafka release', 'r'),
+  feature: text('the level of a feature, name=level; can be repeated', 'f'),
+  standalone: flag('start a new quorum with this controller only', 's'),
+  'initial-controllers': text('the controllers of a new quorum: id@host:port:directory-id,…', 'I'),
+  'no-initial-controllers': flag('this controller joins an existing quorum later', 'N'),
+};
 
 export interface FormatFlags {
   readonly config: string;

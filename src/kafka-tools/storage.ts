@@ -8,27 +8,14 @@ import { translate } from '../image/translate';
 import { explainVolume } from '../image/volumes';
 import { toSettings } from '../plan/node-plan';
 import { nodePlatform } from '../platform/node';
-import { type Arguments, flag, text, UsageError } from './arguments';
-import { newUuid, storageFormat, storageInfoOf } from './folders';
+import { type Arguments, UsageError } from './arguments';
+import { FORMAT_OPTIONS, newUuid, storageFormat, storageInfoOf } from './folders';
 import type { Terminal, Tool } from './tool';
 
 export const STORAGE: Tool = {
   summary: 'the commands are format, info and random-uuid',
   isArgparse: true,
-  options: {
-    config: text('the server.properties file of the node', 'c'),
-    'cluster-id': text('the id of the cluster', 't'),
-    'add-scram': text('a user: SCRAM-SHA-256=[name=alice,password=secret]; can be repeated', 'S'),
-    'ignore-formatted': flag('skip folders that are already formatted', 'g'),
-    'release-version': text('use the features of this Kafka release', 'r'),
-    feature: text('the level of a feature, name=level; can be repeated', 'f'),
-    standalone: flag('start a new quorum with this controller only', 's'),
-    'initial-controllers': text(
-      'the controllers of a new quorum: id@host:port:directory-id,…',
-      'I',
-    ),
-    'no-initial-controllers': flag('this controller joins an existing quorum later', 'N'),
-  },
+  options: FORMAT_OPTIONS,
   async run(args, { env, print }) {
     const [command = '', surplus] = args.words;
     // The word is not shown, because it can be a part of a password that lacks quotes.

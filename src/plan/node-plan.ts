@@ -6,6 +6,7 @@ import {
   hostAndPort,
   parseController,
   parseEndpoint,
+  parseProtocol,
   SECURITY_PROTOCOLS,
 } from '../settings/listeners';
 import { merge } from '../settings/merge';
@@ -55,10 +56,7 @@ export function planOf(properties: Properties, topics: NodePlan['topics'] = []):
     roles: take('process.roles', (_, text) => text),
     listeners: take('listeners', parseEndpoint),
     advertised: take('advertised.listeners', parseEndpoint),
-    protocols: take('listener.security.protocol.map', (_, text) => {
-      const [name = '', protocol = ''] = text.toUpperCase().split(/\s*:\s*/);
-      return { name, protocol };
-    }),
+    protocols: take('listener.security.protocol.map', (_, text) => parseProtocol(text)),
     controllerNames: take('controller.listener.names', (_, text) => text.toUpperCase()),
     voters: take('controller.quorum.voters', parseController),
     bootstrapServers: take('controller.quorum.bootstrap.servers', parseController),

@@ -225,13 +225,21 @@ function checkBrokerListener(
   }
 }
 
+/** Parses `NAME:PROTOCOL`. */
+export function parseProtocol(text: string) {
+  const [name = '', protocol = ''] = text
+    .trim()
+    .toUpperCase()
+    .split(/\s*:\s*/);
+  return { name, protocol };
+}
+
+export const mappedProtocols = (settings: Settings) =>
+  settings.get('listener.security.protocol.map').split(',').map(parseProtocol);
+
 /** The security protocol of a listener. It need not be a listener of this node. */
 export function securityProtocolOf(settings: Settings, listener: string): SecurityProtocol {
-  const pairs = settings
-    .get('listener.security.protocol.map')
-    .split(',')
-    .map((pair) => pair.split(':').map((part) => part.trim().toUpperCase()));
-  const mapped = pairs.find(([name]) => name === listener)?.[1];
+  const mapped = mappedProtocols(settings).find(({ name }) => name === listener)?.protocol;
   const isDefault = !settings.isSet('listener.security.protocol.map');
   const isForControllers = settings.get('controller.listener.names').includes(listener);
   const protocol = mapped ?? (isDefault && isForControllers ? 'PLAINTEXT' : undefined);

@@ -1,4 +1,4 @@
-import { formatClusterNode, newLocalCluster, plansOf } from '../../src/broker/local-cluster';
+import { membersOf, newLocalCluster } from '../../src/broker/local-cluster';
 import type { KafkaNode } from '../../src/broker/node';
 import { startNode } from '../../src/broker/start-node';
 import { createTopics } from '../../src/embed/topics';
@@ -16,18 +16,16 @@ class Nodes {
 
   async start(count: number): Promise<void> {
     const { random } = this.world.machine('chance');
-    const plan = newLocalCluster(random, {
-      brokers: count,
+    const cluster = newLocalCluster(random, {
       controllers: count,
       host: 'host',
       ports: Array.from({ length: 2 * count }, (_, at) => 9000 + at),
       dataFolder: () => '/data',
     });
-    const all = plansOf(plan).map(toSettings);
-    const starts = plan.nodes.map(async (node, at) => {
+    const starts = membersOf(cluster).map(async ({ plan, format }) => {
       const platform = this.world.machine('host');
-      await formatClusterNode(platform, plan, node);
-      const properties = withFastDefaults(all[at] ?? new Map(), 'development');
+      await format(platform);
+      const properties = withFastDefaults(toSettings(plan), 'development');
       return startNode({ platform, properties, localHost: () => 'host' });
     });
     this.brokers = await this.world.outcome(Promise.all(starts));

@@ -1,6 +1,6 @@
 /** The properties with which `ottla start` runs a node. */
-import { nodeSetup } from '../../src/cli/start/setup';
+import { nodePlan, readSources } from '../../src/cli/start/setup';
 import { toSettings } from '../../src/plan/node-plan';
 
-export const propertiesOf = async (...args: Parameters<typeof nodeSetup>) =>
-  toSettings((await nodeSetup(...args)).plan);
+export const propertiesOf = async (...args: Parameters<typeof readSources>) =>
+  toSettings(nodePlan(args[0], await readSources(...args)));

@@ -2,11 +2,7 @@
 
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import {
-  type LocalCluster,
-  newLocalCluster,
-  membersOf,
-} from '../../broker/local-cluster';
+import { type LocalCluster, membersOf, newLocalCluster } from '../../broker/local-cluster';
 import { consoleLine, isForPerson, metricsNote, warnIfClosed } from '../../command/http-port';
 import { ExitError, printLine, USAGE } from '../../command/output';
 import { readProperties, writeProperties } from '../../command/properties-file';

@@ -4,7 +4,13 @@
 import type { Argv } from 'yargs';
 import { ExitError, FAILED, printLine, USAGE } from '../../command/output';
 import { readProperties } from '../../command/properties-file';
-import { type FormatFlags, newUuid, storageFormat, storageInfoOf } from '../../kafka-tools/folders';
+import {
+  FORMAT_OPTIONS,
+  type FormatFlags,
+  newUuid,
+  storageFormat,
+  storageInfoOf,
+} from '../../kafka-tools/folders';
 import { ADMIN_USAGES, addAdminCommands } from '../admin';
 import { CLUSTER_OPTIONS, type ClusterOptions, clusterCommand } from './cluster';
 import { EXEC_OPTIONS } from './exec';
@@ -123,43 +129,20 @@ function storage(yargs: Argv): Argv {
     .demandCommand(1, 'ottla: the storage command is missing, for example `ottla storage info`.');
 }
 
-/** The options of `kafka-storage format`. */
-function formatFlags(yargs: Argv): Argv {
-  const text = { type: 'string' } as const;
-  const flag = { type: 'boolean' } as const;
-  return configFlag(yargs).options({
-    'cluster-id': { ...text, alias: 't', demandOption: true, describe: 'id of the cluster' },
-    standalone: { ...flag, alias: 's', describe: 'start a new quorum with this controller only' },
-    'initial-controllers': {
-      ...text,
-      alias: 'I',
-      describe: 'the controllers of the new quorum: id@host:port:directory-id,…',
-    },
-    'no-initial-controllers': {
-      ...flag,
-      alias: 'N',
-      describe: 'this controller joins an existing quorum later',
-    },
-    'ignore-formatted': {
-      ...flag,
-      alias: 'g',
-      describe: 'skip folders that are already formatted',
-    },
-    'release-version': { ...text, alias: 'r', describe: 'use the features of this Kafka release' },
-    feature: { ...text, alias: 'f', array: true, describe: 'level of a feature, name=level' },
-    'add-scram': {
-      ...text,
-      alias: 'S',
-      array: true,
-      describe: 'a user: SCRAM-SHA-256=[name=alice,password-file=FILE]; FILE - is standard input',
-    },
-  });
+/** The options of `kafka-storage`, or `only` one of them. */
+function storageFlags(yargs: Argv, only?: string): Argv {
+  for (const [name, { describe, takes, aliases }] of Object.entries(FORMAT_OPTIONS)) {
+    if (only !== undefined && name !== only) continue;
+    yargs.option(name, {
+      describe,
+      alias: aliases,
+      type: takes === 'nothing' ? 'boolean' : 'string',
+      array: name === 'feature' || name === 'add-scram',
+      demandOption: name === 'config' || name === 'cluster-id',
+    });
+  }
+  return yargs;
 }
 
-const configFlag = (yargs: Argv): Argv =>
-  yargs.option('config', {
-    alias: 'c',
-    type: 'string',
-    demandOption: true,
-    describe: 'server.properties file of the node',
-  });
+const formatFlags = (yargs: Argv): Argv => storageFlags(yargs);
+const configFlag = (yargs: Argv): Argv => storageFlags(yargs, 'config');

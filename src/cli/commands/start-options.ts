@@ -7,8 +7,11 @@ import { MOST_PARTITIONS, wholeNumber } from '../../command/values';
 import type { PlannedTopic } from '../../plan/node-plan';
 import { CONSOLE_ENABLE, HTTP_PORT, NO_HTTP_PORT } from '../../settings/http-port';
 
-type Value<Option> = Option extends { type: 'boolean' } ? boolean
-  : Option extends { multiple: true } | { array: true } ? readonly string[] : string;
+type Value<Option> = Option extends { type: 'boolean' }
+  ? boolean
+  : Option extends { multiple: true } | { array: true }
+    ? readonly string[]
+    : string;
 /** The values for a table of options, as the user typed them. */
 export type OptionsOf<Table> = { readonly [Name in keyof Table]?: Value<Table[Name]> };
 

@@ -1,4 +1,4 @@
-/** `ottla start`: runs one node until a signal stops it. */
+/** `ottla start`: runs one node, or those of a compose file, until a signal stops them. */
 
 import { existsSync } from 'node:fs';
 import { warnOfUnknownHosts } from '../../broker/advertised-hosts';
@@ -14,11 +14,11 @@ import { nodePlatform } from '../../platform/node';
 import type { Platform } from '../../platform/platform';
 import { refusesHttpPort } from '../../settings/http-port';
 import { advertisedAddresses, hostAndPort, type ListenerConfig } from '../../settings/listeners';
-import { Settings } from '../../settings/settings';
+import { type Properties, Settings } from '../../settings/settings';
 import { type ClientFiles, shortPath, writeClientFiles } from '../client-files';
 import { run } from '../start/run';
-import type { Running, RunningNode } from '../start/running';
-import { type NodeSetup, nodeSetup } from '../start/setup';
+import type { Running, RunningNode } from '../start/run-embedded';
+import { type NodeSetup, nodePlan, readSources } from '../start/setup';
 import { isComposeFile, logLevelOf, type StartOptions } from './start-options';
 
 export async function startCommand(options: StartOptions): Promise<void> {
@@ -31,10 +31,8 @@ export async function startCommand(options: StartOptions): Promise<void> {
   exitOnFailure(running);
   const openForPerson = async () => {
     if (!isForPerson(options)) return;
-    await warnIfClosed(
-      running.openHttpPorts((properties) => !refusesHttpPort(properties)),
-      log,
-    );
+    const mayOpen = (properties: Properties) => !refusesHttpPort(properties);
+    await warnIfClosed(running.openHttpPorts(mayOpen), log);
   };
   const [node, ...others] = running.clusters.flat() as [RunningNode, ...RunningNode[]];
   if (others.length > 0) {
@@ -65,14 +63,17 @@ export async function startCommand(options: StartOptions): Promise<void> {
 }
 
 async function setupsOf(options: StartOptions, platform: Platform): Promise<NodeSetup[][]> {
-  const { log } = platform;
-  if (!isComposeFile(options.file)) return [[await nodeSetup(options, process.env, log)]];
-  const compose: typeof import('../start/compose') = require('../start/compose');
-  return compose.composeSetups(
-    await compose.composeOf(options, process.env, log),
-    options,
-    platform,
-  );
+  const variables = process.env;
+  if (!isComposeFile(options.file)) {
+    return [
+      [{ plan: nodePlan(options, await readSources(options, variables, platform.log)), variables }],
+    ];
+  }
+  const {
+    composeOf,
+    composeSetups,
+  }: typeof import('../start/compose') = require('../start/compose');
+  return composeSetups(await composeOf(options, variables, platform.log), options, platform);
 }
 
 const screens = (): typeof import('../start/first-screen') => require('../start/first-screen');

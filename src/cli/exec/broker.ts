@@ -11,15 +11,8 @@ import { merge } from '../../settings/merge';
 import { clientAccess } from '../client-files';
 import { isComposeFile, type StartOptions } from '../commands/start-options';
 import { run } from '../start/run';
-import type { Running } from '../start/running';
-import {
-  type Defaults,
-  flagProperties,
-  isForKafka,
-  nodeSetup,
-  readSources,
-  type Sources,
-} from '../start/setup';
+import type { Running } from '../start/run-embedded';
+import { type Defaults, flagProperties, nodePlan, readSources, type Sources } from '../start/setup';
 
 export type CommandBroker = NonNullable<Running['helpers']>;
 
@@ -27,11 +20,10 @@ interface Started extends Pick<Running, 'failed' | 'access'> {
   readonly broker: CommandBroker;
 }
 
-/** The identity, addresses and folders of one node. */
+/** Like the lists of a plan, these settings describe one node. */
 const OF_ONE_NODE = [
-  /^(node\.id|broker\.id|broker\.rack|process\.roles|(metadata\.)?log\.dirs?|ottla\.format\..*)$/,
+  /^(node\.id|broker\.id|broker\.rack|(metadata\.)?log\.dirs?|ottla\.format\..*)$/,
   /listener|^security\.inter\.broker\.protocol$/,
-  /^controller\.quorum\.(voters|bootstrap\.servers)$/,
 ];
 const DEFAULTS: Defaults = { use: 'tests with one broker in memory', port: '0' };
 
@@ -46,28 +38,19 @@ export async function startForCommand(
 ): Promise<Started> {
   // A warning would go unnoticed, because the log is printed only if the command fails.
   checkSettingNames([...settingsOf(given.set ?? []).keys()]);
-  const { log } = platform;
   const options = { ...given, memory: true };
+  const { log, variables } = platform;
   const ofCompose = (): typeof import('../start/compose') => require('../start/compose');
-  const compose = isComposeFile(options.file)
-    ? await ofCompose().composeOf(options, process.env, log)
-    : undefined;
-  if (nodes !== undefined && (nodes > 1 || compose?.isSingleNode === false)) {
-    const first = compose
-      ? ofCompose().firstBroker(compose, given, nodes)
-      : {
-          sources: await readSources(given, process.env, log),
-          options: given,
-          variables: process.env,
-        };
-    return startSeveral(first.options, nodes, first.sources, {
-      ...platform,
-      variables: first.variables,
-    });
+  const compose =
+    isComposeFile(options.file) && (await ofCompose().composeOf(options, variables, log));
+  const sources = () => readSources(options, variables, log);
+  if (nodes !== undefined && (nodes > 1 || (compose && !compose.isSingleNode))) {
+    const first = compose ? ofCompose().firstBroker(compose, options, nodes) : await sources();
+    return startSeveral(options, nodes, first, { ...platform, variables: first.variables });
   }
   const setups = compose
     ? await ofCompose().composeSetups(compose, options, platform)
-    : [[await nodeSetup(options, process.env, log, DEFAULTS)]];
+    : [[{ plan: nodePlan(options, await sources(), DEFAULTS), variables }]];
   const { helpers, failed, access } = await run(setups, options, platform, true);
   invariant(helpers !== undefined, 'the broker of a command has helpers');
   return { broker: helpers, failed, access };
@@ -77,7 +60,7 @@ export async function startForCommand(
 async function startSeveral(
   options: StartOptions,
   brokers: number,
-  { file, existing, set }: Sources,
+  { existing, set, isForKafka }: Sources,
   platform: Platform,
 ): Promise<Started> {
   const secured = clientListeners(existing).find(({ name }) =>
@@ -86,8 +69,8 @@ async function startSeveral(
   if (secured !== undefined) {
     throw new ExitError(
       USAGE,
-      `ottla: with --nodes, the listener ${secured.name} would lose its security. Remove --nodes, ` +
-        'or use --user and --tls instead of that listener.',
+      `ottla: with --nodes, the listener ${secured.name} would lose its security. Remove ` +
+        '--nodes, or use --user and --tls instead of that listener.',
     );
   }
   if ((options.host ?? options['advertised-host']) !== undefined) {
@@ -96,15 +79,10 @@ async function startSeveral(
   const shared = [...existing.settings].filter(
     ([name]) => !OF_ONE_NODE.some((of) => of.test(name)),
   );
-  const merged = merge(new Map(shared), set, flagProperties(options));
-  const settings = isForKafka(options, file) ? merged : withFastDefaults(merged, 'tests');
+  const merged = merge(new Map(shared), set, flagProperties({ ...options, memory: false }));
+  const settings = isForKafka ? merged : withFastDefaults(merged, 'tests');
   const port = wholeNumber('--port', options.port ?? '0', 65_536 - brokers);
-  const access = clientAccess(
-    { ...options, memory: true },
-    planOf(settings),
-    platform,
-    () => 'localhost',
-  );
+  const access = clientAccess(options, planOf(settings), platform, () => 'localhost');
   const layout = { brokers, port, topics: existing.topics, control: true };
   const broker = await startNodes(platform, layout, settings, access);
   return { broker, failed: broker.failed, access };

@@ -81,7 +81,7 @@ async function singleNode(node: PlacedNode, options: StartOptions, log: Logger) 
   const existing = isAlone
     ? { ...node.plan, bootstrapServers: [] }
     : await outsideContainer(node.plan, log);
-  const given = nodePlan(withoutFile(options), { ...sources, existing });
+  const given = nodePlan(options, { ...sources, existing });
   const keepsHosts =
     (options.host ?? options['advertised-host']) !== undefined ||
     sources.set.has('listeners') ||
@@ -156,21 +156,21 @@ function withPort({ plan, mainListener }: PlacedNode, text: string, index: numbe
 export function firstBroker(compose: Compose, options: StartOptions, brokers: number) {
   const [node] = compose.clusters[0].nodes;
   tell(options, compose.notes);
-  const sources = sourcesOf({ ...node, plan: fitting(node.plan, brokers) }, options);
-  return { sources, options: withoutFile(options), variables: node.variables };
+  return sourcesOf({ ...node, plan: fitting(node.plan, brokers) }, options);
 }
 
 /** A compose file means the same as `--env` with the variables of its service. */
-const withoutFile = ({ file: _file, ...flags }: StartOptions): StartOptions => ({
-  ...flags,
-  env: true,
-});
-
 function sourcesOf({ plan, variables, mainListener }: PlacedNode, options: StartOptions): Sources {
   const set = settingsOf(options.set ?? []);
   const all = merge(toSettings(plan), set);
   const providers = new ConfigProviders(all, { files: nodeFiles, variables });
-  return { file: new Map(), existing: plan, set: providers.resolveAll(set), mainListener };
+  return {
+    existing: plan,
+    set: providers.resolveAll(set),
+    variables,
+    mainListener,
+    isForKafka: true,
+  };
 }
 
 /** A topic cannot have more replicas than there are brokers. */

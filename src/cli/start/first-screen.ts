@@ -5,7 +5,7 @@ import { consoleLine, metricsNote } from '../../command/http-port';
 import { isController } from '../../plan/node-plan';
 import { hostAndPort, type ListenerConfig } from '../../settings/listeners';
 import { type ClientFiles, shortPath } from '../client-files';
-import type { Running, RunningNode } from './running';
+import type { Running, RunningNode } from './run-embedded';
 
 export interface FirstScreen {
   /** The listeners for clients. */

@@ -1,5 +1,6 @@
 /** Runs nodes like embedded brokers: several in one process, or with the test helpers. */
 import { invariant } from '../../base/invariant';
+import type { KafkaNode } from '../../broker/node';
 import { clientSecurity } from '../../embed/client-security';
 import { EmbeddedCluster } from '../../embed/embedded-cluster';
 import type { EmbeddedNode } from '../../embed/embedded-node';
@@ -10,14 +11,30 @@ import { memoryDisk } from '../../platform/memory-disk';
 import type { Platform } from '../../platform/platform';
 import { asksForHttpPort } from '../../settings/http-port';
 import { hostAndPort } from '../../settings/listeners';
-import { JOURNAL_SIZE, withHelpers } from '../../testing/with-helpers';
+import { JOURNAL_SIZE, type WithHelpers, withHelpers } from '../../testing/with-helpers';
 import type { StoredAccess } from '../client-files';
 import type { StartOptions } from '../commands/start-options';
 import { mainListener } from './address-flags';
-import type { Running, RunningNode } from './running';
 import type { NodeSetup } from './setup';
 
-/** The result stays valid if a test kills and restarts a node. If it rejects, nothing stays open. */
+export interface RunningNode extends Pick<KafkaNode, 'nodeId' | 'clusterId' | 'listeners'> {
+  readonly setup: NodeSetup;
+  /** For applications. Only the brokers of embedded clusters have it. */
+  readonly address?: string | undefined;
+  httpPort(): EmbeddedNode['httpPort'];
+}
+
+export interface Running extends Pick<KafkaNode, 'failed' | 'stop'> {
+  readonly clusters: readonly (readonly RunningNode[])[];
+  /** Those of the first cluster. */
+  readonly helpers?: (WithHelpers & { readonly bootstrapServers: string }) | undefined;
+  /** Undefined if clients need neither a password nor TLS. */
+  readonly access: StoredAccess | undefined;
+  /** Opens the port of each node that has none, if `isWanted`. Rejects with an OperatorError. */
+  readonly openHttpPorts: EmbeddedCluster['openHttpPorts'];
+}
+
+/** The result stays valid if a test restarts a node. If it rejects, nothing stays open. */
 export async function runEmbedded(
   setups: readonly (readonly NodeSetup[])[],
   { memory, control }: StartOptions,

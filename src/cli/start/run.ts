@@ -15,7 +15,7 @@ import { asksForHttpPort } from '../../settings/http-port';
 import { Settings } from '../../settings/settings';
 import { clientAccess } from '../client-files';
 import type { StartOptions } from '../commands/start-options';
-import type { Running } from './running';
+import type { Running } from './run-embedded';
 import type { NodeSetup } from './setup';
 
 /**

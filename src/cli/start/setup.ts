@@ -44,12 +44,14 @@ export interface NodeSetup {
 }
 
 /** Without placeholders. */
-export interface Sources {
-  readonly file: Properties;
+export interface Sources extends Pick<NodeSetup, 'variables' | 'mainListener'> {
+  /** The settings of the properties file, if there is one. */
+  readonly file?: Properties | undefined;
   /** What the file says, and with `--env` also the environment. It has all topics. */
   readonly existing: NodePlan;
   readonly set: Properties;
-  readonly mainListener?: string | undefined;
+  /** Whoever wrote a complete file or the variables of an image expects Kafka's defaults. */
+  readonly isForKafka: boolean;
 }
 
 /** What a command chooses if no source says otherwise. */
@@ -58,58 +60,32 @@ export interface Defaults {
   readonly port: string;
 }
 
-/** Rejects with an ExitError or OperatorError that says which option or setting is wrong. */
-export async function nodeSetup(
-  options: StartOptions,
-  variables: NodeJS.ProcessEnv,
-  log: Logger,
-  defaults?: Defaults,
-): Promise<NodeSetup> {
-  const sources = await readSources(options, variables, log);
-  return { plan: nodePlan(options, sources, defaults), variables };
-}
-
-/** Whoever wrote a complete file or the variables of an image expects Kafka's defaults. */
-export const isForKafka = ({ env }: StartOptions, file: Properties): boolean =>
-  env === true || file.has('process.roles');
-
 /** Adds the flags and the defaults. Throws ExitError or OperatorError. */
 export function nodePlan(
   options: StartOptions,
-  { file, existing, set, mainListener }: Sources,
+  { file, existing, set, mainListener, isForKafka }: Sources,
   defaults: Defaults = { use: 'development', port: '9092' },
 ): NodePlan {
   const { port, host, 'advertised-host': advertisedHost, data } = options;
   const portIn = (text: string) => wholeNumber('--port', text, 65_535);
   const given = withSettings(existing, merge(set, flagProperties(options)));
   // A complete file means the same as it does for Kafka.
-  const isComplete = file.has('process.roles') || hasOtherNodes(existing);
-  let plan =
-    isComplete && options.file !== undefined
-      ? given
-      : withDefaults(given, [['log.dirs', resolve(DEFAULT_FOLDER)]]);
+  const isComplete = file?.has('process.roles') || hasOtherNodes(existing);
+  const folder = isComplete && file ? [] : [['log.dirs', resolve(DEFAULT_FOLDER)] as const];
+  let plan = withDefaults(given, folder);
   const isDefault = !isComplete && given.listeners.length === 0;
-  if (isDefault) {
-    plan = withDefaultListener(plan, {
-      host: host ?? 'localhost',
-      port: portIn(port ?? defaults.port),
-    });
-  }
   if (!isComplete) {
+    const address = { host: host ?? 'localhost', port: portIn(port ?? defaults.port) };
     // 9093 is Kafka's usual port for controllers.
-    const controllerPort = () => (isDefault && plan.listeners[0]?.port === 9092 ? 9093 : 0);
+    const controllerPort = () => (isDefault && address.port === 9092 ? 9093 : 0);
     const firstId = data === undefined ? 1 : nodeIdOf(nodeDisk(), data);
-    plan = completeAlone(plan, { firstId, controllerPort });
-    if (!isForKafka(options, file)) {
-      plan = { ...plan, settings: withFastDefaults(plan.settings, defaults.use) };
-    }
+    plan = completeAlone(withDefaultListener(plan, address), { firstId, controllerPort });
+    if (!isForKafka) plan = { ...plan, settings: withFastDefaults(plan.settings, defaults.use) };
   }
   if (isDefault && given.advertised.length === 0) {
     if (advertisedHost === undefined) return plan;
-    return {
-      ...plan,
-      advertised: clientListeners(plan).map((at) => ({ ...at, host: advertisedHost })),
-    };
+    const advertised = clientListeners(plan).map((at) => ({ ...at, host: advertisedHost }));
+    return { ...plan, advertised };
   }
   if ((port ?? host ?? advertisedHost) === undefined) return plan;
   const { withAddressFlags }: typeof import('./address-flags') = require('./address-flags');
@@ -147,14 +123,12 @@ export async function readSources(
   const inFile = options.file === undefined ? new Map() : fileProperties(options.file);
   const inSet = settingsOf(options.set ?? []);
   // One source can define a provider that another one uses.
-  const all = merge(
-    inFile,
-    options.env === true ? environmentSettings(variables) : new Map(),
-    inSet,
-  );
+  const all = merge(inFile, options.env ? environmentSettings(variables) : new Map(), inSet);
   const providers = new ConfigProviders(all, { files: nodeFiles, variables });
-  const [file, set] = [providers.resolveAll(inFile), providers.resolveAll(inSet)];
-  if (options.env !== true) return { file, existing: planOf(file, topics), set };
+  const [settings, set] = [providers.resolveAll(inFile), providers.resolveAll(inSet)];
+  const file = options.file === undefined ? undefined : settings;
+  const sources = { file, set, variables, isForKafka: options.env || inFile.has('process.roles') };
+  if (!options.env) return { ...sources, existing: planOf(settings, topics) };
   const { translate }: typeof import('../../image/translate') = require('../../image/translate');
   const {
     outsideContainer,
@@ -165,7 +139,7 @@ export async function readSources(
   const { plan } = translate(container, log, providers);
   const named = [...plan.topics.map(({ replicationFactor: _, ...topic }) => topic), ...topics];
   const created = [...new Map(named.map((topic) => [topic.topic, topic])).values()];
-  return { file, existing: await outsideContainer({ ...plan, topics: created }, log), set };
+  return { ...sources, existing: await outsideContainer({ ...plan, topics: created }, log) };
 }
 
 function environmentSettings(variables: NodeJS.ProcessEnv): Properties {

@@ -2,6 +2,7 @@
  * The checks for changed settings of brokers, on every listener: whether they can change while
  * brokers run, whether they are safe, and whether this node can work with the new values.
  */
+
 import { changedList } from '../../../controller/requests/alter-configs';
 import { Errors } from '../../../protocol/errors';
 import { BROKER_SETTINGS } from '../../../settings/broker-settings';
@@ -10,6 +11,7 @@ import { cordonProblem, folderList } from '../../../settings/cordoned-folders';
 import { isSettingProblem, parseSetting } from '../../../settings/definition';
 import { unsafeDynamicProblem } from '../../../settings/dynamic-limits';
 import { listenerPrefix, settingOfListener } from '../../../settings/listener-settings';
+import { parseEndpoint } from '../../../settings/listeners';
 import type { Services } from '../../services';
 import type { Session } from '../../session';
 import { bucketsFor, inKafkaOrder } from './kafka-order';
@@ -208,7 +210,7 @@ function workingProblem(
     (findBrokerSetting(name)?.type !== 'password' && before(name) === after(name));
   const next = settings.withDynamic(ofBroker, ofCluster);
   for (const [name, problem] of next.refusedDynamic) if (requested.has(name)) return problem;
-  const open = settings.get('listeners').map((listener) => listener.split(':')[0] ?? '');
+  const open = settings.get('listeners').map((text) => parseEndpoint('listeners', text).name);
   const listenerProblem =
     listeners.problemOf(next) ?? fixedListenerProblem(changes, isUnchanged, open);
   if (listenerProblem !== undefined) return listenerProblem;
