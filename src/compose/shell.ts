@@ -53,6 +53,8 @@ const DECLARATIONS = new Set(['export', 'local', 'declare', 'readonly']);
 const ASSIGNMENT = /^([A-Za-z_]\w*)(\+?)=(.*)$/s;
 /** A redirection into a file with the settings of a broker. */
 const SETTINGS_FILE = />\s*["']?([\w./-]*\b(?:server|kafka|broker)\.properties)/g;
+/** An assignment such as `output=$(kafka-topics --create …)`. Its command is not read. */
+const CREATES_IN_VALUE = /^\w+="?(\$\(|`).*(--create|topic create)/s;
 /** These limits end a script that calls itself, or that has huge loops or values. */
 const MAX_DEPTH = 30;
 const MAX_JUMPS = 100;
@@ -164,9 +166,9 @@ class ScriptReader {
       if (this.#steps > MAX_STEPS) return;
       if (token === 'then' || token === 'do') {
         const test = this.calls.slice(startOfTest);
-        if (!test.every(({ program }) => program === 'true' || program === ':')) {
-          scope = under(scope, test);
-        }
+        const isEndless =
+          token === 'do' && test.length === 1 && /^(true|:)$/.test(test[0]?.path ?? '');
+        if (!isEndless) scope = under(scope, test);
       } else if (token === 'elif') startOfTest = this.calls.length;
       if (token === ';;') at = afterPattern(tokens, at);
       else if (startsCommand(token)) at = this.#list(tokens, at, scope);
@@ -266,6 +268,7 @@ class ScriptReader {
   }
 
   #simpleCommand(words: readonly string[], scope: Scope): void {
+    for (const word of words) if (CREATES_IN_VALUE.test(word)) this.#add(UNKNOWN, [word], scope);
     const [first = '', ...rest] = words;
     if (DECLARATIONS.has(first)) {
       for (const word of rest) assign(word, scope, first === 'export');

@@ -115,6 +115,10 @@ test.each([
   '[ %STAGE = prod ] || exit 0; CREATE --topic a',
   'make() { if [ -f big ]; then return; fi; CREATE --topic a; }; make',
   'for t in a b; do [ %t = a ] && continue; CREATE --topic %t; done',
+  'BIG=true; if %BIG; then echo; else CREATE --topic a; fi',
+  'if found=%(curl -f flags/big); then CREATE --topic a; else CREATE --topic b; fi',
+  'output=%(CREATE --topic a 2>&1)',
+  'make() { local output="`rpk topic create a`"; }; make',
 ])('%j creates nothing, and a note says so', async (script) => {
   const { topics, notes } = await readScript(script);
   expect(topics).toEqual([]);
