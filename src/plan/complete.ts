@@ -1,5 +1,6 @@
 /** The one place that adds ids, roles, listeners for controllers, and the defaults of a cluster. */
 
+import { jaasSetting } from '../security/sasl/jaas';
 import { listenerPrefix } from '../settings/listener-settings';
 import type { Address } from '../settings/listeners';
 import type { Properties } from '../settings/settings';
@@ -66,6 +67,7 @@ export function complete(given: readonly NodePlan[], layout: Layout = {}): NodeP
       ]),
       () => ({ host, port: layout.controllerPort?.(index) ?? 0 }),
       layout.login,
+      given.length === 1 && !layout.hasOthers,
     );
     const names = clientListeners(plan).map(({ name }) => name);
     const [first = 'PLAINTEXT'] = names;
@@ -117,14 +119,20 @@ function internalTopics(settings: Properties, brokers: number): (readonly [strin
 }
 
 /** A controller can create users and delete topics, so it must not be a way around security. */
-function withControllerListener(given: NodePlan, address: () => Address, login: Layout['login']) {
+function withControllerListener(
+  given: NodePlan,
+  address: () => Address,
+  login: Layout['login'],
+  isAlone: boolean,
+) {
   const { listeners, controllerNames, protocols } = given;
   const [name = ''] = controllerNames;
   const isAdded = isController(given) && listeners.length === clientListeners(given).length;
   const plan = isAdded ? { ...given, listeners: [...listeners, { name, ...address() }] } : given;
   if (login !== undefined) return withLogin(plan, name, login);
-  // Without any protocols, Kafka uses PLAINTEXT for a listener that the user has named.
-  const isLeftOut = isAdded || (isController(plan) && protocols.length > 0);
+  // Without any protocols, Kafka uses PLAINTEXT for a listener that the user has named. If other
+  // nodes connect to that listener, only the user can choose its protocol.
+  const isLeftOut = isAdded || (isAlone && isController(plan) && protocols.length > 0);
   if (!isLeftOut || protocolOf(plan, name) !== undefined) return plan;
   if (!clientListeners(plan).some((other) => protocolOf(plan, other.name) === 'PLAINTEXT')) {
     return withLogin(plan, name, undefined);
@@ -136,7 +144,7 @@ function withControllerListener(given: NodePlan, address: () => Address, login: 
 function withLogin(plan: NodePlan, name: string, login: Layout['login']): NodePlan {
   const settings = new Map([[`${listenerPrefix(name)}sasl.enabled.mechanisms`, 'PLAIN']]);
   const jaasConfig = login ? loginOfNodes(login.user, login.password) : plainLoginModule([]);
-  settings.set(`${listenerPrefix(name)}plain.sasl.jaas.config`, jaasConfig);
+  settings.set(jaasSetting(name, 'PLAIN'), jaasConfig);
   if (login !== undefined) settings.set('sasl.mechanism.controller.protocol', 'PLAIN');
   if (login !== undefined && plan.settings.get('authorizer.class.name')) {
     const users = [plan.settings.get('super.users') || [], `User:${login.user}`];

@@ -117,6 +117,22 @@ test.each<[object, object, StartOptions, RegExp]>([
   await expect(plan({ a: broker('a', 1, ofFirst), b }, options)).rejects.toThrow(message);
 });
 
+test.each(['PLAINTEXT', 'SASL_PLAINTEXT'])(
+  'controllers without a protocol are refused if clients use %s',
+  async (protocol) => {
+    const node = (id: number) =>
+      broker(`n${id}`, id, {
+        KAFKA_NODE_ID: id,
+        KAFKA_PROCESS_ROLES: 'broker,controller',
+        KAFKA_CONTROLLER_QUORUM_VOTERS: '1@n1:9093,2@n2:9093',
+        KAFKA_CONTROLLER_LISTENER_NAMES: 'CONTROLLER',
+        KAFKA_LISTENERS: 'PLAINTEXT://:9092,OUT://:9094,CONTROLLER://:9093',
+        KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: `PLAINTEXT:${protocol},OUT:${protocol}`,
+      });
+    await expect(plan({ n1: node(1), n2: node(2) })).rejects.toThrow('no protocol for CONTROLLER');
+  },
+);
+
 test('the folder of a single node is left alone', async () => {
   place.file('', 'single/meta.properties');
   await expect(
