@@ -31,6 +31,8 @@ interface Scope {
   readonly conditions: readonly Condition[];
   readonly values: Map<string, readonly string[]>;
   readonly exported: Set<string>;
+  /** What the `local` variables of the current function were before it. */
+  readonly hidden: Map<string, readonly string[] | undefined>;
   readonly functions: Map<string, readonly string[]>;
   /** `$0`, `$1` and so on. */
   readonly args: string[];
@@ -51,6 +53,7 @@ const SHELLS = new Set(['sh', 'bash', 'ash', 'dash', 'zsh']);
 const WRAPPERS = new Set(['exec', 'env', 'nohup', 'time', 'timeout', 'command', 'sudo']);
 const DECLARATIONS = new Set(['export', 'local', 'declare', 'readonly']);
 const ASSIGNMENT = /^([A-Za-z_]\w*)(\+?)=(.*)$/s;
+const CREATES_INSIDE = /^[^'`(]*(?:\$\(|`).*(?:\s--create|topic create)\b/s;
 /** A redirection into a file with the settings of a broker. */
 const SETTINGS_FILE = />\s*["']?([\w./-]*\b(?:server|kafka|broker)\.properties)/g;
 /** An assignment such as `output=$(kafka-topics --create …)`. Its command is not read. */
@@ -71,6 +74,7 @@ export function callsOf(service: Service, command: readonly string[]): Call[] {
     conditions: [],
     values: new Map(values),
     exported: new Set(),
+    hidden: new Map(),
     functions: new Map(),
     args: [],
     depth: 0,
@@ -94,7 +98,12 @@ class ScriptReader {
     const body = scope.functions.get(path);
     if (scope.depth > MAX_DEPTH) this.#add(path, args, scope);
     else if (body !== undefined) {
-      this.#ending(['return'], () => this.#read(body, inner([path, ...args])));
+      const hidden: Scope['hidden'] = new Map();
+      this.#ending(['return'], () => this.#read(body, { ...inner([path, ...args]), hidden }));
+      for (const [name, value] of hidden) {
+        if (value === undefined) scope.values.delete(name);
+        else scope.values.set(name, value);
+      }
     } else if (WRAPPERS.has(program)) {
       const start = args.findIndex((word) => !/^(-|\d+[smh]?$)/.test(word));
       if (start >= 0) this.#simpleCommand(args.slice(start).map(quoted), scope);
@@ -121,7 +130,7 @@ class ScriptReader {
     const conditions = [...scope.conditions, ...this.#jumps.flatMap((jump) => jump.conditions)];
     this.calls.push({ program, path, args, exported: exportedIn(scope), conditions });
     if (program === 'cd' || program === 'pushd') this.#knowsFolder = false;
-    const isFailure = /^(exit|return)$/.test(program) && /^[1-9]/.test(args[0] ?? '');
+    const isFailure = /^(exit|return)$/.test(program) && /^-?[1-9]/.test(args[0] ?? '');
     if (JUMPS.has(program) && !isFailure) {
       // `break 2` leaves more than its own loop.
       const word = args.length > 0 && /^(break|continue)$/.test(program) ? 'exit' : program;
@@ -151,7 +160,8 @@ class ScriptReader {
   #script(text: string, scope: Scope, isSourced = false): void {
     const tokens = tokensOf(text);
     if (tokens === undefined) this.#add(UNKNOWN, [text], scope);
-    else this.#ending(isSourced ? ['return'] : [...JUMPS], () => this.#read(tokens, scope));
+    else if (isSourced) this.#ending(['return'], () => this.#read(tokens, scope));
+    else this.#ending([...JUMPS], () => this.#read(tokens, copyOf(scope)));
     for (const [, file = ''] of text.matchAll(SETTINGS_FILE)) this.#add('>', [file], scope);
   }
 
@@ -187,7 +197,12 @@ class ScriptReader {
       };
       const count = this.calls.length;
       if (condition === undefined) read(scope);
-      else this.#branch(under(scope, condition), read);
+      else {
+        const inner = under(scope, condition);
+        // Without a test, only a failure leads here, as in `cd /data || exit`.
+        const isFailure = !condition.some(({ program }) => TESTS.test(program));
+        this.#ending(isFailure ? ['exit'] : [], () => this.#branch(inner, read));
+      }
       const operator = tokens[at];
       if (operator !== '&&' && operator !== '||' && operator !== '|') return at;
       isTested ||= this.calls.length > count && TESTS.test(this.calls.at(-1)?.program ?? '');
@@ -219,8 +234,10 @@ class ScriptReader {
     const read = (branch: Scope) => this.#read(inside, branch);
     if (inner.depth > MAX_DEPTH) this.#add(UNKNOWN, inside, scope);
     // `(( … ))` is a test of numbers.
-    else if (token === '(' && inside[0] === '(') this.#add('test', inside, scope);
-    else if (token === '{' || token === '(') read(inner);
+    else if (token === '(' && inside[0] === '(') {
+      if (/\+\+|--|(?<![=!])=(?!=)/.test(inside.join(' '))) forget(inside, scope);
+      this.#add('test', inside, scope);
+    } else if (token === '{' || token === '(') read(token === '(' ? copyOf(inner) : inner);
     else if (token === 'if') this.#branch(inner, read);
     else if (token === 'case') {
       this.#branch(under(inner, []), (branch) => this.#read([';;', ...inside], branch));
@@ -270,8 +287,18 @@ class ScriptReader {
   #simpleCommand(words: readonly string[], scope: Scope): void {
     for (const word of words) if (CREATES_IN_VALUE.test(word)) this.#add(UNKNOWN, [word], scope);
     const [first = '', ...rest] = words;
+    // Commands in `$(…)` are not read, so the user must hear of a topic in them.
+    for (const word of words.filter((word) => CREATES_INSIDE.test(word))) {
+      this.#add(UNKNOWN, [word.replace(/[\s\\()`"]+/g, ' ')], scope);
+    }
     if (DECLARATIONS.has(first)) {
-      for (const word of rest) assign(word, scope, first === 'export');
+      for (const word of rest) {
+        const name = word.replace(/\+?=.*/s, '');
+        if (first === 'local' && !scope.hidden.has(name)) {
+          scope.hidden.set(name, scope.values.get(name));
+        }
+        assign(word, scope, first === 'export');
+      }
       return;
     }
     const start = words.findIndex((word) => !ASSIGNMENT.test(word));
@@ -280,15 +307,12 @@ class ScriptReader {
       return;
     }
     const command = words.slice(start).flatMap((word) => expand(word, scope));
-    if (command[0] === 'read' || command[0] === 'unset') {
-      for (const name of command.slice(1)) scope.values.set(name, [UNKNOWN]);
+    if (command[0] === 'read' || command[0] === 'unset' || command[0] === 'let') {
+      forget(command.slice(1), scope);
       return;
     }
     if (command[0] === 'shift') scope.args.splice(1, Number(command[1] ?? 1));
-    const own =
-      start === 0
-        ? scope
-        : { ...scope, values: new Map(scope.values), exported: new Set(scope.exported) };
+    const own = start === 0 ? scope : copyOf(scope);
     for (const word of words.slice(0, start)) assign(word, own, true);
     this.call(command, own);
   }
@@ -298,6 +322,20 @@ const under = (scope: Scope, condition: Condition): Scope => ({
   ...scope,
   conditions: [...scope.conditions, condition],
 });
+
+/** For another process, whose changes of variables do not come back. */
+const copyOf = (scope: Scope): Scope => ({
+  ...scope,
+  values: new Map(scope.values),
+  exported: new Set(scope.exported),
+});
+
+/** Makes the variables unknown that these words name. */
+function forget(words: readonly string[], { values }: Scope): void {
+  for (const name of words.join(' ').match(/(?<![\w-])[A-Za-z_]\w*/g) ?? []) {
+    values.set(name, [UNKNOWN]);
+  }
+}
 
 const startsCommand = (token: string): boolean =>
   BLOCK_STARTS.has(token) ||

@@ -49,10 +49,12 @@ const KAFKA_OPTIONS = {
 const HARMLESS = new Set(
   `: [ [[ test true false echo printf set shopt trap shift exit return break continue cd pushd popd
   wait sleep tail head cat grep egrep fgrep awk cut tr sort uniq wc seq date ls pwd which type mkdir
-  touch chmod chown rm ps kill nc ncat netstat ss ping cub dub ub rpk kafka-topics kafka-storage
+  touch chmod chown rm ps kill nc ncat netstat ss ping cub dub ub kafka-topics kafka-storage
   kafka-cluster kafka-broker-api-versions kafka-metadata-quorum kafka-console-consumer
   kafka-get-offsets kafka-server-stop zookeeper-server-start`.split(/\s+/),
 );
+const RPK_CHANGE = /^(create|delete|set|import|alter-config|add-partitions|produce)$/;
+const RPK_COMMAND = /^(topic|group|cluster|redpanda|config|security|acl|user|registry|schema)$/;
 /** The start scripts of the images, whose work ottla does. */
 const SCRIPT_OF_IMAGE = /^\/(etc\/(confluent|kafka)\/docker|opt\/bitnami\/scripts)\//;
 
@@ -114,11 +116,26 @@ const isUnderstood = ({ program, path, args }: Call): boolean =>
   // A script of the user can have the same name as one of an image.
   (isStart(program, args) && (path === program || !/^(run|launch|entrypoint)$/.test(program))) ||
   path === '/entrypoint.sh' ||
-  HARMLESS.has(program);
+  onlyLooks(program, args);
+
+function onlyLooks(program: string, args: readonly string[]): boolean {
+  if (program === 'rpk') return !args.some((word) => RPK_CHANGE.test(word));
+  if (program === 'sed' || program === 'tee') {
+    return !args.some((word) => /^-[a-z]*i|^--in-place|\.properties$/.test(word));
+  }
+  const hasLook = args.includes('--list') || args.includes('--describe');
+  return HARMLESS.has(program) || (program.startsWith('kafka-') && hasLook);
+}
 
 function notRun({ program, path, args }: Call): string {
   if (program === '>') return `ottla does not see what its command writes into ${args[0]}.`;
   if (path.includes(UNKNOWN)) return 'ottla does not understand a part of its command.';
+  if (program === 'rpk') {
+    // The other words can contain a password.
+    const end = args.findIndex((word) => RPK_CHANGE.test(word)) + 1;
+    const words = args.slice(0, end).filter((word) => RPK_COMMAND.test(word));
+    return `ottla does not run its rpk ${[...words, args[end - 1]].join(' ')}.`;
+  }
   if (program.startsWith('kafka-') || !/\.sh$|^\./.test(path)) {
     return `ottla does not run its ${program}.`;
   }
@@ -132,10 +149,15 @@ function notRun({ program, path, args }: Call): string {
 const looksFor = (condition: Condition, topic: string): boolean =>
   !condition.some(({ program }) => /^(\[\[?|test)$/.test(program)) &&
   condition.some(
-    ({ program, args }) =>
+    ({ program, args }, at) =>
       /^([ef]?grep|kafka-topics|rpk)$/.test(program) &&
+      !(program.endsWith('grep') && printsKnownText(condition[at - 1])) &&
       args.some((word) => word.split(/[^\w.-]+/).includes(topic)),
   );
+
+/** Such text is no list of the topics that exist, but for example of those that the user wants. */
+const printsKnownText = (call: Call | undefined): boolean =>
+  /^(echo|printf)$/.test(call?.program ?? '') && !call?.args.join().includes(UNKNOWN);
 
 /** Undefined if the call creates no topic. Throws if it does, but is not clear. */
 function requestOf({ program, args }: Call): Request | undefined {
