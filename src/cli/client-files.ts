@@ -21,12 +21,14 @@ import {
   resolvePasswords,
 } from '../plan/client-access';
 import { type NodePlan, toSettings } from '../plan/node-plan';
-import { type GeneratedCertificate, generateCertificate } from '../platform/generate-certificate';
+import type { GeneratedCertificate } from '../platform/generate-certificate';
 import { nodeDisk } from '../platform/node-disk';
 import type { Platform } from '../platform/platform';
 import { isWildcardAddress } from '../settings/listeners';
 import { type Properties, Settings } from '../settings/settings';
 import type { StartOptions } from './commands/start-options';
+
+type Certificates = typeof import('../platform/generate-certificate');
 
 /** The files that clients need. */
 export interface ClientFiles {
@@ -81,8 +83,9 @@ export function clientAccess(
     isWildcardAddress(host) ? localHost() : host,
   );
   const hosts = [...new Set([...advertised, 'localhost', '127.0.0.1', '::1'])];
+  const certificates: Certificates = require('../platform/generate-certificate');
   const certificate =
-    certificateIn(folder, hosts) ?? generateCertificate(hosts, wallMs(Date.now()));
+    certificateIn(folder, hosts) ?? certificates.generateCertificate(hosts, wallMs(Date.now()));
   return { passwords, nodePassword, certificate, folder };
 }
 

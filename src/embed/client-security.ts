@@ -1,9 +1,10 @@
 /** The options `users` and `tls` of `startBroker` and `startCluster`, and what clients need. */
 import { type ClientAccess, randomPassword, resolvePasswords } from '../plan/client-access';
-import { generateCertificate } from '../platform/generate-certificate';
 import type { Platform } from '../platform/platform';
 import type { Properties } from '../settings/settings';
 import type { ClientSecurity } from '../testing/types';
+
+type Certificates = typeof import('../platform/generate-certificate');
 
 export interface SecurityOptions {
   /**
@@ -27,12 +28,11 @@ export function clientAccess(
     ? new Map(users.map((user: string) => [user, randomPassword(random)]))
     : resolvePasswords(Object.entries(users), settings, platform);
   if (passwords.size === 0 && !tls) return undefined;
+  const access = { passwords, nodePassword: randomPassword(random) };
+  if (!tls) return access;
+  const certificates: Certificates = require('../platform/generate-certificate');
   const hosts = [...new Set([host, 'localhost', '127.0.0.1', '::1'])];
-  return {
-    passwords,
-    nodePassword: randomPassword(random),
-    certificate: tls ? generateCertificate(hosts, clock.wallMs()) : undefined,
-  };
+  return { ...access, certificate: certificates.generateCertificate(hosts, clock.wallMs()) };
 }
 
 export function clientSecurity(access: ClientAccess | undefined): ClientSecurity {
