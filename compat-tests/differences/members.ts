@@ -13,7 +13,7 @@ interface Heartbeat {
 }
 
 /** The group has the name of the topic that it reads. */
-export abstract class Member<Response extends Heartbeat = Heartbeat, Fields = never> {
+abstract class Member<Response extends Heartbeat = Heartbeat, Fields = never> {
   epoch = 0;
 
   constructor(
