@@ -55,7 +55,7 @@ export const OF_INTERNAL_TOPICS = internalTopics(new Map(), 1).map(([setting]) =
 /** Fills in what the plans of one cluster leave open. Returns them in the same order. */
 export function complete(given: readonly NodePlan[], layout: Layout = {}): NodePlan[] {
   const { host = 'localhost', quorum } = layout;
-  const brokers = given.filter(isBroker).length;
+  const brokers = Math.max(1, given.filter(isBroker).length);
   const { controllers = given.some(isController) ? 0 : defaultControllerCount(brokers) } = layout;
   const plans = withIds(given, layout.firstId ?? 1).map((open, index) => {
     const roles = index < controllers ? ['broker', 'controller'] : ['broker'];

@@ -45,6 +45,11 @@ test.each([
   });
 });
 
+test('a controller without brokers gets a valid number of replicas', () => {
+  const [node] = completed([{ 'process.roles': 'controller' }]);
+  expect(node?.['offsets.topic.replication.factor']).toBe('1');
+});
+
 test('what a plan says stays, and no id is given twice', () => {
   const own = { ...OPEN, 'node.id': '1', 'offsets.topic.replication.factor': '5' };
   expect(completed([OPEN, own])).toMatchObject([{ 'node.id': '2' }, own]);
