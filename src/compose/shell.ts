@@ -53,11 +53,10 @@ const SHELLS = new Set(['sh', 'bash', 'ash', 'dash', 'zsh']);
 const WRAPPERS = new Set(['exec', 'env', 'nohup', 'time', 'timeout', 'command', 'sudo']);
 const DECLARATIONS = new Set(['export', 'local', 'declare', 'readonly']);
 const ASSIGNMENT = /^([A-Za-z_]\w*)(\+?)=(.*)$/s;
+/** A word such as `output=$(kafka-topics --create …)`. */
 const CREATES_INSIDE = /^[^'`(]*(?:\$\(|`).*(?:\s--create|topic create)\b/s;
 /** A redirection into a file with the settings of a broker. */
 const SETTINGS_FILE = />\s*["']?([\w./-]*\b(?:server|kafka|broker)\.properties)/g;
-/** An assignment such as `output=$(kafka-topics --create …)`. Its command is not read. */
-const CREATES_IN_VALUE = /^\w+="?(\$\(|`).*(--create|topic create)/s;
 /** These limits end a script that calls itself, or that has huge loops or values. */
 const MAX_DEPTH = 30;
 const MAX_JUMPS = 100;
@@ -285,7 +284,6 @@ class ScriptReader {
   }
 
   #simpleCommand(words: readonly string[], scope: Scope): void {
-    for (const word of words) if (CREATES_IN_VALUE.test(word)) this.#add(UNKNOWN, [word], scope);
     const [first = '', ...rest] = words;
     // Commands in `$(…)` are not read, so the user must hear of a topic in them.
     for (const word of words.filter((word) => CREATES_INSIDE.test(word))) {
