@@ -31,7 +31,7 @@ import { NamedTimers, type Timers } from './timers';
 
 /** How long a request waits for a log that is being replayed. */
 const LOADING_TIMEOUT_MS = 500;
-/** One request of a client can name 50,000 groups. Those beyond this number do not wait. */
+/** How many requests wait for the log at most. One request of a client can name 50,000 groups. */
 const MAX_DELAYED = 1000;
 /**
  * When the log rejects the records of a timer or a response, the runner tries again after this

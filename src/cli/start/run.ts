@@ -1,4 +1,4 @@
-/** The one way in which `ottla start` and `ottla exec` run plans. */
+/** Runs the plans of `ottla start` and `ottla exec`. Only `exec --nodes` has a way of its own. */
 
 import { isSingleNodeCluster } from '../../broker/format/log-folders';
 import type { KafkaNode } from '../../broker/node';

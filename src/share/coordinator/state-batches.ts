@@ -18,7 +18,7 @@ export function mergeBatches(
   return overlay(stored, withoutOverlaps(changes), startOffset);
 }
 
-/** What a leader sends usually is. The check is much cheaper than a merge. */
+/** The batches of a leader usually need no merge, and this check is much cheaper than one. */
 const isMerged = (batches: readonly StateBatch[], startOffset: Offset): boolean =>
   batches.every((batch, at) => {
     if (batch.firstOffset > batch.lastOffset) return false;
