@@ -118,7 +118,7 @@ test('flags override --set, which overrides variables, which override the file',
   }
 });
 
-test('two underscores mean one, three mean a dash, and KAFKA_CFG_ wins', async () => {
+test('two underscores mean one, three mean a dash, and KAFKA_CFG_ wins only for Bitnami', async () => {
   const variables = {
     KAFKA_LISTENER_NAME_A__B_SCRAM___SHA___256_SASL_JAAS_CONFIG: 'x',
     KAFKA_CFG_NUM_PARTITIONS: '3',
@@ -126,8 +126,10 @@ test('two underscores mean one, three mean a dash, and KAFKA_CFG_ wins', async (
   };
   expect(await read({ env: true }, variables)).toMatchObject({
     'listener.name.a_b.scram-sha-256.sasl.jaas.config': 'x',
-    'num.partitions': '3',
+    'num.partitions': '2',
   });
+  const ofBitnami = { ...variables, KAFKA_CFG_ZOOKEEPER_CONNECT: 'zookeeper:2181' };
+  expect(await read({ env: true }, ofBitnami)).toMatchObject({ 'num.partitions': '3' });
 });
 
 test('one warning names the variables that are no settings', async () => {
