@@ -196,5 +196,5 @@ export async function ask<Kind extends keyof Exchanges>(
         : undefined,
     );
   if (answer?.error === undefined) return answer;
-  throw new OperatorError(`The controller at ${address.host} refuses: ${answer.error}`);
+  throw new OperatorError(`The ZooKeeper service at ${address.host} refuses: ${answer.error}`);
 }
