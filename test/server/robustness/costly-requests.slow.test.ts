@@ -364,7 +364,7 @@ describe('large numbers', () => {
   test('one Metadata request creates at most 1,000 topics', async () => {
     await start();
     const request = { topics: times(1001, (index) => ({ name: `t${index}` })) };
-    const { topics } = await node.ask(Metadata, 9, request as never);
+    const { topics } = await node.ask(Metadata, 6, request as never);
     expect(errorsOf(topics).slice(999)).toEqual([0, Errors.UNKNOWN_TOPIC_OR_PARTITION]);
   });
 
