@@ -47,7 +47,7 @@ const BLOCK_ENDS = new Set(['fi', 'done', 'esac', '}']);
 /** What follows these words does not run, until the end of their script, function or loop. */
 const JUMPS = new Set(['exit', 'return', 'break', 'continue']);
 /** Scripts call these programs to choose a branch. Other programs before `&&` should succeed. */
-const TESTS = /^(\[\[?|test|[ef]?grep|false)$/;
+const TESTS = /^(\[\[?|test|[ef]?grep|false|return)$/;
 const SHELLS = new Set(['sh', 'bash', 'ash', 'dash', 'zsh']);
 /** These run the rest of their arguments. */
 const WRAPPERS = new Set(['exec', 'env', 'nohup', 'time', 'timeout', 'command', 'sudo']);

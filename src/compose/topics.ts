@@ -2,7 +2,7 @@
  * Finds the topics that services create with `kafka-topics` or `rpk topic create`, and says what
  * else their commands could do to a cluster.
  */
-import { parseArgs } from 'node:util';
+import { isDeepStrictEqual, parseArgs } from 'node:util';
 import { errorMessage } from '../base/system-error';
 import { settingsOf } from '../command/values';
 import { RPK_OPTIONS } from '../image/redpanda/rpk-options';
@@ -73,23 +73,14 @@ export function topicsOf(service: Service, usesBroker: boolean): ServiceTopics {
       'ottla cannot tell which branch of its command starts the broker. Check its settings.',
     );
   }
-  const seen = new Set<string>();
+  const created = new CreatedTopics();
   // Some health checks create a topic. What else they run only looks at the broker.
   const checks = callsOf(service, service.healthCheck);
-  const topics = [...calls, ...checks].flatMap((call) => {
+  for (const call of [...calls, ...checks]) {
     try {
       const request = requestOf(call);
-      if (request === undefined) {
-        if (mayChangeCluster(call) && !checks.includes(call)) notes.add(notRun(call));
-        return [];
-      }
-      // The first command for a topic decides about it, also if that is unclear.
-      const fresh = topicsIn(request).filter(({ topic, host }) => !seen.has(`${host} ${topic}`));
-      for (const { topic, host } of fresh) seen.add(`${host} ${topic}`);
-      if (fresh.every(({ topic }) => call.conditions.every((test) => looksFor(test, topic)))) {
-        return fresh;
-      }
-      throw new Error('it depends on a condition, whose result only a running shell knows');
+      if (request !== undefined) created.add(topicsIn(request), call.conditions);
+      else if (mayChangeCluster(call) && !checks.includes(call)) notes.add(notRun(call));
     } catch (error) {
       const text = [call.program, ...call.args]
         .join(' ')
@@ -101,10 +92,38 @@ export function topicsOf(service: Service, usesBroker: boolean): ServiceTopics {
         `ottla does not understand the command with ${topic}: ` +
           `${errorMessage(error)}. Use --topics.`,
       );
-      return [];
     }
-  });
-  return { topics, notes: [...notes] };
+  }
+  return { topics: created.all, notes: [...notes] };
+}
+
+/** The first command for a topic decides about it, also if ottla cannot tell whether it runs. */
+class CreatedTopics {
+  readonly #first = new Map<string, { topic: CreatedTopic; isInBranch: boolean }>();
+  readonly #unclear = new Set<string>();
+
+  get all(): CreatedTopic[] {
+    return [...this.#first].flatMap(([key, { topic }]) => (this.#unclear.has(key) ? [] : topic));
+  }
+
+  /** Throws if the conditions make one of the topics unclear. */
+  add(topics: readonly CreatedTopic[], conditions: readonly Condition[]): void {
+    const isInBranch = conditions.length > 0;
+    const count = this.#unclear.size;
+    for (const topic of topics) {
+      const key = `${topic.host} ${topic.topic}`;
+      const first = this.#first.get(key);
+      if (first === undefined) this.#first.set(key, { topic, isInBranch });
+      const isClear =
+        first === undefined
+          ? conditions.every((condition) => looksFor(condition, topic.topic))
+          : !first.isInBranch || isDeepStrictEqual(first.topic, topic);
+      if (!isClear) this.#unclear.add(key);
+    }
+    if (this.#unclear.size > count) {
+      throw new Error('it depends on a condition, whose result only a running shell knows');
+    }
+  }
 }
 
 const isStart = (program: string, args: readonly string[]): boolean =>
@@ -151,11 +170,13 @@ const looksFor = (condition: Condition, topic: string): boolean =>
   condition.some(
     ({ program, args }, at) =>
       /^([ef]?grep|kafka-topics|rpk)$/.test(program) &&
-      !(program.endsWith('grep') && printsKnownText(condition[at - 1])) &&
+      !(program.endsWith('grep') && (namesFile(args) || printsKnownText(condition[at - 1]))) &&
       args.some((word) => word.split(/[^\w.-]+/).includes(topic)),
   );
 
-/** Such text is no list of the topics that exist, but for example of those that the user wants. */
+// A file or a known text is no list of existing topics, but perhaps of the wanted ones.
+const namesFile = (args: readonly string[]): boolean =>
+  args.filter((word) => !word.startsWith('-')).length > 1;
 const printsKnownText = (call: Call | undefined): boolean =>
   /^(echo|printf)$/.test(call?.program ?? '') && !call?.args.join().includes(UNKNOWN);
 

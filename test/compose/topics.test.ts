@@ -55,7 +55,10 @@ test.each([
   ['sleep 5 && CREATE --topic a; CREATE --topic "b" || true', 'a b'],
   ['CREATE \\\n  --topic a > /dev/null 2>&1 # CREATE --topic b', 'a'],
   ['echo "CREATE --topic a"\ncat <<EOF\nCREATE --topic b\nEOF\nCREATE --topic c', 'c'],
-  ['until kafka-topics --list; do sleep 1; done\nif ! grep a f; then CREATE --topic a; fi', 'a'],
+  [
+    'until kafka-topics --list; do sleep 1; done\nif ! kafka-topics --list | grep a; then CREATE --topic a; fi',
+    'a',
+  ],
   ['for t in %TOPICS c; do CREATE --topic %t-1; done', 'a-1 b-1 c-1'],
   ['for t in a b\ndo for u in x y; do CREATE --topic "%{t}.%u"; done; done', 'a.x a.y b.x b.y'],
   [
@@ -116,7 +119,10 @@ test.each([
   'if [ "%STAGE" = prod ]; then CREATE --topic a --partitions 12; else CREATE --topic a; fi',
   'if [ "%STAGE" = prod ]; then echo; elif grep -q b f; then CREATE --topic a; fi',
   'if [ %STAGE = prod ]; then CREATE --topic a --partitions 12; fi; CREATE --topic a',
-  'if ! grep a f; then if [ %STAGE = a ]; then CREATE --topic a; fi; fi',
+  'if grep -q a wanted.txt; then CREATE --topic a; fi',
+  'if echo %BIG | grep -q a; then CREATE --topic a --partitions 12; else CREATE --topic a; fi',
+  'prod() { if [ %STAGE = prod ]; then return 0; fi; return 1; }; prod && CREATE --topic a',
+  'if ! kafka-topics --list | grep a; then if [ %STAGE = a ]; then CREATE --topic a; fi; fi',
   'case %STAGE in prod|qa) CREATE --topic a ;; *) CREATE --topic b ;; esac',
   '[ %STAGE = prod ] && echo yes &&\n CREATE --topic a || CREATE --topic b',
   '[[ %A = 1 && %B = 2 ]] && { echo; CREATE --topic a; }',
