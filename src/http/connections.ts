@@ -12,7 +12,12 @@ const MAX_PIPELINED = 16;
  * Connections that are idle, still send their request, or do not take their response. Anyone can
  * hold them, and one turn can read 64 KiB from each. A further one replaces the oldest.
  */
-const MAX_UNSERVED = 250;
+const MAX_UNSERVED = 600;
+/**
+ * With more connections, each response ends its own. Otherwise the pool of a busy client would grow
+ * until idle connections are closed, and the client would lose the requests that it sends on them.
+ */
+const MAX_KEPT_ALIVE = 200;
 const CHECK_MEMORY_AFTER_BYTES = 1024 * 1024;
 
 type Handler = (request: http.IncomingMessage, response: http.ServerResponse) => void;
@@ -78,6 +83,7 @@ export function serveConnections(server: http.Server, limits: ConnectionLimits, 
     if (connection.requests.size > MAX_PIPELINED) {
       return refuse(connection, `send at most ${MAX_PIPELINED} requests before their responses`);
     }
+    if (open.size > MAX_KEPT_ALIVE) response.setHeader('connection', 'close');
     response.once('close', () => {
       connection.onAnswered(request);
       limitConnections();

@@ -132,10 +132,31 @@ test.each([
   expect(await rest(client.end(text.repeat(17)))).toBe('');
 });
 
-test('the oldest of 251 idle connections is closed', async () => {
+/** Resolves when the server has accepted all of them. They have sent nothing. */
+async function openSilent(count: number) {
+  const opened: { socket: Socket; answer: Promise<string> }[] = [];
+  while (opened.length < count) {
+    const socket = connect(server.port, '127.0.0.1').on('error', () => undefined);
+    sockets.push(socket);
+    opened.push({ socket, answer: rest(socket) });
+    await once(socket, 'connect');
+  }
+  await open(1);
+  return opened;
+}
+
+test('the oldest of 601 idle connections is closed', async () => {
   const closed = (await open(1)).map(rest);
-  await open(250);
+  await openSilent(599);
   expect(await Promise.all(closed)).toEqual(['']);
+});
+
+test('500 clients that connect at once get their answers, and learn not to stay idle', async () => {
+  const clients = await openSilent(500);
+  for (const { socket } of clients) socket.end(head('GET /small'));
+  const answers = await Promise.all(clients.map(({ answer }) => answer));
+  expect(answers.filter((text) => text.includes('200 OK')).length).toBe(500);
+  expect(answers[0]).toMatch(/connection: close/i);
 });
 
 test('the server does not parse far beyond a request that waits', async () => {
