@@ -60,7 +60,7 @@ const SETTINGS_FILE = />\s*["']?([\w./-]*\b(?:server|kafka|broker)\.properties)/
 /** These limits end a script that calls itself, or that has huge loops or values. */
 const MAX_DEPTH = 30;
 const MAX_JUMPS = 100;
-const MAX_STEPS = 100_000;
+const MAX_STEPS = 25_000;
 const MAX_BYTES = 256 * 1024;
 
 /** The calls of one command of the service, in their order. */
