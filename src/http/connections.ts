@@ -36,6 +36,11 @@ export interface ConnectionLimits {
 
 /** Calls `handle` for the requests of each connection, one after another. */
 export function serveConnections(server: http.Server, limits: ConnectionLimits, handle: Handler) {
+  // Bun's HTTP server reads its sockets in native code, so nothing can stand between the two.
+  if (process.versions.bun !== undefined) {
+    server.on('connection', (socket) => socket.unref()).on('request', handle);
+    return;
+  }
   const { maxConnections, maxHeldBytes, takeTurn, log } = limits;
   const open = new Set<PacedSocket>();
   const close = (connection: PacedSocket): void => {
