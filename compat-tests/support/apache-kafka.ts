@@ -70,6 +70,9 @@ export interface ToolOptions extends RunOptions {
   readonly toleratesWarnings?: boolean;
 }
 
+/** As with Kafka, the request with which a producer creates a topic gets this error. */
+const CREATES_TOPIC = /\[Producer .* correlation id [12] : \{[\w.-]+=UNKNOWN_TOPIC_OR_PARTITION\}$/;
+
 /** Runs a class of Kafka and returns its output. Rejects if it fails. */
 export async function kafkaTool(
   className: string,
@@ -79,7 +82,9 @@ export async function kafkaTool(
   const finished = await tools.run(className, args, options);
   const { stdout, stderr } = wellFinished(finished, className, args);
   if (toleratesWarnings) return stdout;
-  const complaints = stderr.split('\n').filter((line) => / (WARN|ERROR|FATAL) /.test(line));
+  const complaints = stderr
+    .split('\n')
+    .filter((line) => / (WARN|ERROR|FATAL) /.test(line) && !CREATES_TOPIC.test(line));
   if (complaints.length > 0) throw new Error(`${className} warned:\n${complaints.join('\n')}`);
   return stdout;
 }
