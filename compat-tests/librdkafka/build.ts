@@ -202,6 +202,7 @@ async function buildTests(): Promise<void> {
     '-no-pie',
     '-Wl,--unresolved-symbols=ignore-in-object-files',
     '-Wl,--wrap=test_sub_start,--wrap=SSL_connect,--wrap=sleep,--wrap=test_consumer_subscribe',
+    '-Wl,--wrap=rd_kafka_topic_metadata_update2',
   ];
   const libraries = ['-L../src-cpp', '-L../src', '-lrdkafka++', '-lrdkafka'];
   const system = ['-lssl', '-lcrypto', '-lz', '-lzstd', '-lm', '-ldl', '-lpthread', '-lrt'];

@@ -1,4 +1,4 @@
-// Leaves out the part of librdkafka's tests that needs Java, and removes three races.
+// Leaves out the part of librdkafka's tests that needs Java, and removes four races.
 #include <cstdarg>
 #include <cstdio>
 #include <cstring>
@@ -40,6 +40,18 @@ extern "C" int __wrap_test_sub_start(const char *function, int line, int is_quic
   vsnprintf(text, sizeof(text), format, arguments);
   va_end(arguments);
   return __real_test_sub_start(function, line, is_quick, "%s", text);
+}
+
+// 0115 expects that produce() accepts two records for a forbidden topic, because the producer does
+// not know the topic yet. On a busy machine, the Metadata response can arrive during the first call.
+// So that response takes a moment, as on a real network.
+extern "C" int __real_rd_kafka_topic_metadata_update2(void *, const rd_kafka_metadata_topic *, void *);
+extern "C" int __wrap_rd_kafka_topic_metadata_update2(void *broker,
+                                                      const rd_kafka_metadata_topic *topic,
+                                                      void *details) {
+  bool is_forbidden = topic->err == RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED;
+  if (is_forbidden && topic->topic != nullptr && strstr(topic->topic, "_0115-")) usleep(200000);
+  return __real_rd_kafka_topic_metadata_update2(broker, topic, details);
 }
 
 // 0118 assumes that its second consumer loses partitions only when it closes. With the consumer
