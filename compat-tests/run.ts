@@ -28,7 +28,7 @@ import { suites as kafkaFolders } from './kafka-folders/suite';
 import { suite as kafkaTools } from './kafka-tools/suite';
 import { suite as kafkajs } from './kafkajs/suite';
 import { suite as kcat } from './kcat/suite';
-import { suites as librdkafkaGroups } from './librdkafka/consumer-protocol';
+import { suite as librdkafkaGroups } from './librdkafka/consumer-protocol';
 import { suites as librdkafkaShare } from './librdkafka/share-consumer';
 import { suite as librdkafka } from './librdkafka/suite';
 import { checkLongTests, isLongTest, testsOf } from './long-tests';
@@ -94,7 +94,7 @@ const PARTS: Readonly<Record<string, readonly AnySuite[]>> = {
     streams,
   ],
   // These have time limits that a busy machine can break.
-  alone: [prometheus, kafkajs, librdkafka, ...librdkafkaGroups, ...librdkafkaShare, differences],
+  alone: [prometheus, kafkajs, librdkafka, librdkafkaGroups, ...librdkafkaShare, differences],
 };
 const SUITES = Object.values(PARTS).flat();
 const USAGE = `npm run compat -- [SUITE …] [--checkout DIR] [--only PATTERN] [--oauth] [--rounds N]

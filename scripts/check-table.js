@@ -75,7 +75,7 @@ module.exports = {
   'compat-tests/kafkajs/': 'test/compat kafkajs',
   'compat-tests/kcat/': 'kcat',
   'compat-tests/librdkafka/':
-    'librdkafka groups groups-librdkafka share-librdkafka share-librdkafka-kafka',
+    'librdkafka groups-librdkafka share-librdkafka share-librdkafka-kafka',
   'compat-tests/long-tests.ts': 'test/compat',
   'compat-tests/mixed/': 'mixed',
   'compat-tests/moving/': 'moving moving-clusters',

@@ -11,6 +11,7 @@ const INSTALL = {
   command: ['bash', '.ci/install', ...process.argv.slice(2)],
 };
 const PREPARE = script('downloads and builds for clients', 'never', 'compat', '--prepare');
+const LONG_SIMULATION = script('simulation', 'printed', 'simulate', '--ci', '--all');
 /** Prints the ratios next to those in bench/floor.json. Worse ratios do not make it fail. */
 const SPEED = script('speed', 'once', 'bench', '--against', 'floor', '--repetitions', '2');
 /** The other steps must not change or leave files. */
@@ -29,7 +30,8 @@ async function main() {
   // It runs alone, so that its duration is the one that a contributor sees.
   await run.together([STEPS.tests]);
   // These never wait and have no timeouts, so it does not matter when they get CPU time.
-  const background = [STEPS.simulation, STEPS.fuzzer].map((step) => run.inBackground(step));
+  const simulation = all ? LONG_SIMULATION : STEPS.simulation;
+  const background = [simulation, STEPS.fuzzer].map((step) => run.inBackground(step));
   // The parts below share the cache folder, so it must be complete before they start.
   await run.together([STEPS.slow], [PREPARE]);
   await run.together([STEPS.browser]);

@@ -176,12 +176,13 @@ export const suite: ClientTestsSuite = {
   name: NAME,
   missing: async () =>
     (await missingConfluentKafka()) ?? (await missingNode(NEW_NODE)) ?? missingDownloads(),
-  async runTests({ only = '' }) {
+  async runTests({ only = '', includesLong }) {
     // The clients mostly wait for their own timers, so all combinations run at the same time.
     const runs = Object.entries(CLIENTS).flatMap(([client, startHost]) =>
       Object.entries(TARGETS).flatMap(([nodes, startTarget]) => {
         const name = `${client} on ${nodes}`;
-        if (!new RegExp(only).test(name)) return [];
+        const isLong = startTarget === startCluster && client !== 'kafkajs';
+        if (!new RegExp(only).test(name) || (isLong && !includesLong)) return [];
         return [run(name, new Verdicts(client), startTarget, startHost)];
       }),
     );

@@ -5,46 +5,30 @@ import { startOttla, temporaryFolder } from '../support/ottla';
 import type { ClientTestsSuite } from '../support/suite';
 import { countsOf, missingTests, printResults, runTests, type TestResult } from './build';
 
-const QUICK = ['0175'];
-/** These wait for many heartbeats, or for locks to expire. */
-const SLOW = [
-  '0170',
-  '0171',
-  '0172',
-  '0173',
-  '0174',
-  '0176',
-  '0177',
-  '0178',
-  '0179',
-  '0180',
-  '0181',
-  '0184',
-  '0185',
+const TESTS = [
+  ...['0170', '0171', '0172', '0173', '0174', '0175', '0176', '0177', '0178', '0179', '0180'],
+  ...['0181', '0184', '0185'],
 ];
 /** The settings with which librdkafka's project runs its brokers. */
 const SETTINGS = ['num.partitions=4', 'group.share.min.record.lock.duration.ms=1000'];
 
 export const suites: readonly ClientTestsSuite[] = [
-  suiteOf('share', QUICK, withOttla),
-  { ...suiteOf('share-librdkafka', SLOW, withOttla), isLong: true },
+  suiteOf('share-librdkafka', withOttla),
   {
-    ...suiteOf('share-librdkafka-kafka', [...QUICK, ...SLOW], (use) =>
-      withNewKafka(SETTINGS.join('\n'), use),
-    ),
-    isLong: true,
+    ...suiteOf('share-librdkafka-kafka', (use) => withNewKafka(SETTINGS.join('\n'), use)),
     missing: async () => (await missingTests()) ?? missingKafka(),
   },
 ];
 
 type WithBroker = (use: (server: string) => Promise<void>) => Promise<void>;
 
-function suiteOf(name: string, tests: readonly string[], withBroker: WithBroker): ClientTestsSuite {
+function suiteOf(name: string, withBroker: WithBroker): ClientTestsSuite {
   return {
     name,
+    isLong: true,
     missing: missingTests,
     runTests: async ({ only = '' }) => {
-      const wanted = tests.filter((test) => new RegExp(only).test(test));
+      const wanted = TESTS.filter((test) => new RegExp(only).test(test));
       if (wanted.length === 0) return countsOf([]);
       const folder = temporaryFolder();
       let results: TestResult[] = [];

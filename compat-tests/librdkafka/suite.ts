@@ -45,9 +45,12 @@ const VERSION = '2.15.1';
 
 export const suite: ClientTestsSuite = {
   name: 'librdkafka',
+  // The library and its tests must be compiled first, which takes minutes.
+  isLong: true,
   missing: missingTests,
   runTests: async ({ only = '', includesLong, writesDocs }) => {
-    if (!includesLong) process.stdout.write(`librdkafka: ${LONG.join(', ')} run only with --all\n`);
+    if (!includesLong)
+      process.stdout.write(`librdkafka: ${LONG.join(', ')} do not run with --short\n`);
     const isWanted = (test: string): boolean =>
       new RegExp(only).test(test) && (includesLong || !LONG.includes(test));
     // The tests mostly wait, so several clusters run at the same time.

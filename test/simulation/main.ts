@@ -25,8 +25,9 @@ const USAGE = `Usage: npm run simulate -- [options]
   --seed N        runs the world of seed N, with every log line
   --seeds A..B    runs the worlds of seeds A to B
   --hours H       runs worlds of seeds drawn by the time for H hours (0.1 is 6 minutes)
-  --ci            runs the seeds that guard every change, each twice, comparing traces; then looks for
-                  bugs that are planted on purpose, each of which it has to find
+  --ci            runs the seeds that guard every change, the first ones twice, comparing traces
+  --all           with --ci: runs more seeds, each twice, and then looks for bugs that are planted on
+                  purpose, each of which it has to find
   --replay FILE   runs a recorded story: seed, scenario and faults of a JSON file
   --nodes N       how many nodes a world has; 1 by default, or 1, 3 and 5 in turn with --hours
   --focus KIND    each world has a group of this kind, share or streams, and few other clients
@@ -40,9 +41,11 @@ const USAGE = `Usage: npm run simulate -- [options]
 
 /** The simulations that CI runs, by number of nodes. */
 const CI_WORLDS = [
-  { nodes: 1, seeds: 40 },
-  { nodes: 3, seeds: 12 },
+  { nodes: 1, seeds: 20, allSeeds: 40 },
+  { nodes: 3, seeds: 8, allSeeds: 12 },
 ];
+/** Up to this seed, CI runs each simulation twice. */
+const LAST_REPEATED_SEED = 3;
 
 /** Today, the seeds from here on need the least time until everything has happened. */
 const FIRST_COVER_SEED = 3;
@@ -76,6 +79,7 @@ async function main(): Promise<void> {
       focus: { type: 'string' },
       plant: { type: 'string' },
       ci: { type: 'boolean', default: false },
+      all: { type: 'boolean', default: false },
       plain: { type: 'boolean', default: false },
       compaction: { type: 'boolean', default: false },
       twice: { type: 'boolean', default: false },
@@ -94,7 +98,9 @@ async function main(): Promise<void> {
   const focus = values.focus === undefined ? plant?.focus : focusOf(values.focus);
   const search = { ...values, focus, nodes: values.nodes ?? plant?.nodes.toString() };
   const isVerbose = values.seed !== undefined || values.replay !== undefined;
-  const run = new Run(!values['no-shrink'], values.twice || values.ci, isVerbose);
+  const runsTwice = (seed: number): boolean =>
+    values.twice || (values.ci && (values.all || seed <= LAST_REPEATED_SEED));
+  const run = new Run(!values['no-shrink'], runsTwice, isVerbose);
   const runAll = async (): Promise<void> => {
     for (const options of worlds(search)) {
       await (values.compaction ? crashCompaction(run, options.seed) : run.world(options));
@@ -102,6 +108,7 @@ async function main(): Promise<void> {
   };
   await (plant === undefined ? runAll() : withPlanted(plant, runAll));
   if (values.ci) await runSearches(run);
+  if (values.ci && values.all) await findPlantedBugs(run);
   run.close();
 }
 
@@ -111,21 +118,29 @@ function focusOf(name: string): Focus {
   return focus;
 }
 
-/**
- * The simulation must find each planted bug, and the transaction model must find no bug in the real
- * coordinator.
- */
+/** Searches the newer kinds of groups, compaction and the transaction coordinator for bugs. */
 async function runSearches(run: Run): Promise<void> {
   for (const focus of FOCUSES) {
     await run.check(`${focus} groups`, () => cover(run, focus));
   }
+  await crashCompaction(run, CI_COMPACTION_SEED);
+  for (const search of TRANSACTION_SEARCHES) {
+    await run.check(`transactions: ${search.name}`, async () => {
+      const { found, committed } = await searchTransactions(search.options, search.seeds);
+      if (found !== undefined) throw new Error(`seed ${found.seed}: ${found.problems.join('; ')}`);
+      return `${committed} committed`;
+    });
+  }
+}
+
+/** Tests the simulation itself: it must find each bug that is planted on purpose. */
+async function findPlantedBugs(run: Run): Promise<void> {
   for (const plant of PLANTS) {
     await run.check(`planted bug ${plant.name}`, async () => {
       const { seed, failure } = await findPlanted(plant);
       return `found with seed ${seed}: ${failure?.message}`;
     });
   }
-  await crashCompaction(run, CI_COMPACTION_SEED);
   for (const plant of COMPACTION_PLANTS) {
     await run.check(
       `planted bug ${plant.name}`,
@@ -136,13 +151,6 @@ async function runSearches(run: Run): Promise<void> {
     await run.check(`toy node that ${search.flaw}`, async () => {
       const { seed, failure } = await findFlaw(search);
       return `found with seed ${seed}: ${failure?.message}`;
-    });
-  }
-  for (const search of TRANSACTION_SEARCHES) {
-    await run.check(`transactions: ${search.name}`, async () => {
-      const { found, committed } = await searchTransactions(search.options, search.seeds);
-      if (found !== undefined) throw new Error(`seed ${found.seed}: ${found.problems.join('; ')}`);
-      return `${committed} committed`;
     });
   }
 }
@@ -186,6 +194,7 @@ function* worlds(values: {
   readonly nodes: string | undefined;
   readonly focus: Focus | undefined;
   readonly ci: boolean;
+  readonly all: boolean;
   readonly plain: boolean;
 }): Generator<WorldOptions> {
   // CI has its own simulations for share groups and streams groups.
@@ -201,8 +210,9 @@ function* worlds(values: {
     const [first = 1, last = first] = values.seeds.split('..').map(Number);
     for (let seed = first; seed <= last; seed += 1) yield world(seed);
   } else if (values.ci) {
-    for (const { nodes, seeds } of CI_WORLDS) {
-      for (let seed = 1; seed <= seeds; seed += 1) yield world(seed, nodes);
+    for (const { nodes, seeds, allSeeds } of CI_WORLDS) {
+      const last = values.all ? allSeeds : seeds;
+      for (let seed = 1; seed <= last; seed += 1) yield world(seed, nodes);
     }
   } else {
     const untilMs = performance.now() + Number(values.hours ?? 'Infinity') * 3_600_000;
@@ -215,7 +225,7 @@ function* worlds(values: {
 
 class Run {
   readonly #shrinks: boolean;
-  readonly #runsTwice: boolean;
+  readonly #runsTwice: (seed: number) => boolean;
   readonly #isVerbose: boolean;
   readonly #startMs = performance.now();
   readonly #totals: Totals = {
@@ -233,7 +243,7 @@ class Run {
 
   readonly #groupTotals = { share: new Map<string, number>(), streams: new Map<string, number>() };
 
-  constructor(shrinks: boolean, runsTwice: boolean, isVerbose: boolean) {
+  constructor(shrinks: boolean, runsTwice: (seed: number) => boolean, isVerbose: boolean) {
     this.#shrinks = shrinks;
     this.#runsTwice = runsTwice;
     this.#isVerbose = isVerbose;
@@ -247,7 +257,7 @@ class Run {
     if (report.failure !== undefined) {
       this.#totals.failed += 1;
       await this.#tell(options, report);
-    } else if (this.#runsTwice) {
+    } else if (this.#runsTwice(options.seed)) {
       const again = await runSeed(options);
       this.#count(again);
       if (again.traceHash === report.traceHash) return;

@@ -1,6 +1,6 @@
 /**
- * Searches over many seeds for `npm run simulate -- --ci`. Bugs are planted on purpose, and the
- * simulation must find each of them. `npm test` runs a small sample.
+ * Searches over many seeds for `npm run simulate -- --ci --all`. Bugs are planted on purpose, and
+ * the simulation must find each of them. `npm test` runs a small sample.
  */
 import { startBrokerNode } from './broker-node';
 import { Stream } from './engine/seeds';

@@ -51,7 +51,7 @@ test('a node that is not deterministic is detected by its trace', async () => {
   expect(traces.size).toBeGreaterThan(1);
 });
 
-/** `npm run simulate -- --ci` searches for all of them. */
+/** `npm run simulate -- --ci --all` searches for all of them. */
 const SAMPLE: readonly Flaw[] = ['forgets-commits', 'hangs', 'miscounts'];
 
 test.each(FLAWS.filter(({ flaw }) => SAMPLE.includes(flaw)))(

@@ -1,6 +1,6 @@
 /**
  * Bugs that are added to the real broker by replacing a method, so `src/` needs no flags for them.
- * `npm run simulate -- --ci` must find each of them.
+ * `npm run simulate -- --ci --all` must find each of them.
  */
 import type { Focus, Scenario } from '../world/scenario';
 
