@@ -18,7 +18,8 @@ interface Layout {
   readonly message: AnyMessage;
   /** Strings, bytes and arrays of scalars. */
   readonly sized: readonly string[];
-  readonly arrays: readonly { readonly name: string; readonly element: Layout }[];
+  /** Arrays of structs, and single structs. */
+  readonly nested: readonly { readonly name: string; readonly element: Layout }[];
 }
 
 export class LargeMessageEncoder {
@@ -45,11 +46,12 @@ export class LargeMessageEncoder {
     return this.#withEncodedArrays(this.#layout, value as Struct);
   }
 
-  *#withEncodedArrays({ arrays }: Layout, value: Struct): Generator<number, Struct> {
+  *#withEncodedArrays({ nested }: Layout, value: Struct): Generator<number, Struct> {
     const copy = { ...value };
-    for (const { name, element } of arrays) {
-      const elements = value[name];
-      if (Array.isArray(elements)) copy[name] = yield* this.#encode(element, elements);
+    for (const { name, element } of nested) {
+      const inner = value[name];
+      if (Array.isArray(inner)) copy[name] = yield* this.#encode(element, inner);
+      else if (inner) copy[name] = yield* this.#withEncodedArrays(element, inner as Struct);
     }
     return copy;
   }
@@ -65,9 +67,7 @@ export class LargeMessageEncoder {
       let value = element;
       if (ownWork > STEP_WORK) {
         value = yield* this.#withEncodedArrays(layout, element);
-        for (const inner of Object.values(value)) {
-          if (inner instanceof EncodedElements) reported += inner.bytes;
-        }
+        reported += encodedBytesOf(layout, value);
       }
       writeMessage(layout.message, this.version, writer, value);
       work += ownWork;
@@ -86,28 +86,41 @@ export class LargeMessageEncoder {
 function layoutOf(whole: AnyMessage, shape: Shape, version: number): Layout {
   const { name, versions, flexibleSince: flexible } = whole;
   const sized: string[] = [];
-  const arrays: Layout['arrays'][number][] = [];
+  const nested: Layout['nested'][number][] = [];
   for (const [name, { spec }] of Object.entries(shape)) {
     const { type } = spec;
     // The writer needs a tagged field in one piece, to put its length in front.
     if (!isPresent(spec, version) || isTagged(spec, version)) continue;
-    if (type.kind === 'array' && type.element.kind === 'struct') {
-      arrays.push({ name, element: layoutOf(whole, type.element.shape, version) });
+    const inner = type.kind === 'array' ? type.element : type;
+    if (inner.kind === 'struct') {
+      nested.push({ name, element: layoutOf(whole, inner.shape, version) });
     } else if (['array', 'string', 'bytes'].includes(type.kind)) sized.push(name);
   }
   const own = message({ name, versions, flexible, fields: shape, dropsUnknownTags: true });
-  return { message: own, sized, arrays };
+  return { message: own, sized, nested };
+}
+
+/** The size of the arrays in a result of `#withEncodedArrays`. */
+function encodedBytesOf({ nested }: Layout, value: Struct): number {
+  let bytes = 0;
+  for (const { name, element } of nested) {
+    const inner = value[name];
+    if (inner instanceof EncodedElements) bytes += inner.bytes;
+    else if (inner) bytes += encodedBytesOf(element, inner as Struct);
+  }
+  return bytes;
 }
 
 /** Stops counting above `STEP_WORK`. */
-function workOf({ sized, arrays }: Layout, value: Struct): number {
+function workOf({ sized, nested }: Layout, value: Struct): number {
   let work = 1;
   for (const name of sized) {
     work +=
       ((value[name] as ArrayLike<unknown> | null | undefined)?.length ?? 0) / BYTES_PER_STRUCT;
   }
-  for (const { name, element } of arrays) {
-    for (const inner of (value[name] ?? []) as readonly Struct[]) {
+  for (const { name, element } of nested) {
+    const field = value[name] ?? [];
+    for (const inner of (Array.isArray(field) ? field : [field]) as readonly Struct[]) {
       if (work > STEP_WORK) return work;
       work += workOf(element, inner);
     }

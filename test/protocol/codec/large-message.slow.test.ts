@@ -1,7 +1,9 @@
 /** Encoding a response in steps gives the same bytes as encoding it at once. */
 import fc from 'fast-check';
+import { message } from '../../../src/protocol/api';
 import { encodeMessage } from '../../../src/protocol/codec/codec';
 import { LargeMessageEncoder } from '../../../src/protocol/codec/large-message';
+import { array, int32, struct } from '../../../src/protocol/schema';
 import { handlers } from '../../../src/server/handlers';
 import { servedVersions } from '../../../src/server/registry';
 import { valuesOf } from '../../support/message-values';
@@ -20,6 +22,28 @@ function enlarged(value: unknown, depth: number): unknown {
     ? one
     : new Array(depth === 0 ? 2100 : depth > 0 ? 2 : 1).fill(one[0]);
 }
+
+test('arrays in a struct that is no element of an array are encoded in steps too', () => {
+  const inner = struct({ items: array({ id: int32 }) }).nullable();
+  const fields = { inner, groups: array({ inner }) };
+  const whole = message({ name: 'Nested', versions: [0, 0], flexible: 0, fields });
+  const encoder = new LargeMessageEncoder(whole, 0);
+  const large = { items: new Array(10_000).fill({ id: 1 }) };
+  for (const value of [
+    { inner: large, groups: [] },
+    { inner: null, groups: [{ inner: null }, { inner: large }] },
+  ]) {
+    expect(encoder.isLarge(value)).toBe(true);
+    const steps = encoder.steps(value);
+    const sizes: number[] = [];
+    let step = steps.next();
+    for (; step.done !== true; step = steps.next()) sizes.push(step.value);
+    const expected = encodeMessage(whole, 0, value);
+    expect(Math.max(...sizes)).toBeLessThan(expected.length / 4);
+    expect(sizes.reduce((sum, size) => sum + size)).toBeLessThanOrEqual(expected.length);
+    expect(encodeMessage(whole, 0, step.value as typeof value)).toEqual(expected);
+  }
+});
 
 test('steps write the same bytes, and report all that they write', () => {
   let large = 0;
