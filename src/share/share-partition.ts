@@ -2,6 +2,9 @@
  * The states of the records of one partition for one share group, as its leader keeps them
  * (KIP-932). Neighbours with the same state form one range, so the work depends on the number of
  * ranges and not on the number of records. Times are those of the monotonic clock.
+ *
+ * One request can create 50,000 ranges while this code is not yet compiled. So passes over all
+ * ranges avoid `for … of`, which then allocates in each step and takes four times as long.
  */
 import type { Offset } from '../base/ids';
 import { invariant } from '../base/invariant';
@@ -114,9 +117,9 @@ export class SharePartition {
   /** When `expireLocks` has work. Infinity if there are no locks. */
   get nextExpiryMs(): number {
     let earliest = Infinity;
-    for (const range of this.#ranges) {
+    this.#ranges.forEach((range) => {
       if (isLocked(range)) earliest = Math.min(earliest, range.lockedUntilMs);
-    }
+    });
     return earliest;
   }
 
@@ -161,7 +164,7 @@ export class SharePartition {
     rules: ShareRules,
     nowMs: number,
   ): readonly AcquiredRecords[] {
-    for (const { range } of this.#cut(log.filter(({ isSkipped }) => isSkipped))) {
+    for (const range of this.#cut(log.filter(({ isSkipped }) => isSkipped)).ranges) {
       if (isAvailable(range)) change(range, RecordState.archived);
     }
     // The records that are available again come first. The window may grow for the rest.
@@ -173,7 +176,7 @@ export class SharePartition {
     );
     if (!isIsolating) this.#extend(log, maxRecords - again, request);
     const chosen = this.#choose(log, maxRecords, request.isExact, rules);
-    const acquired = this.#cut(chosen).map(({ range }) => {
+    const acquired = this.#cut(chosen).ranges.map((range) => {
       invariant(isAvailable(range), 'a member acquires only records that are available');
       range.state = RecordState.acquired;
       range.deliveryCount += 1;
@@ -248,24 +251,24 @@ export class SharePartition {
       throw new ApiError(Errors.INVALID_REQUEST, PAST_WINDOW);
     }
     const maxRanges = Math.max(MAX_RANGES, this.#ranges.length);
-    const parts = this.#cut(acknowledgements);
+    const { ranges, spans } = this.#cut(acknowledgements);
     try {
       if (this.#ranges.length > maxRanges) throw new ApiError(Errors.INVALID_REQUEST, TOO_MANY);
-      for (const { range, span } of parts) {
+      ranges.forEach((range, at) => {
         if (!isLocked(range) || range.lockedUntilMs <= nowMs) throw invalidState(NOT_ACQUIRED);
         if (range.memberId !== memberId) throw invalidState(NOT_OWNER);
-        if (span.type === 'renew' && !rules.mayRenew) throw invalidState(NO_RENEWING);
-      }
-      for (const { range, span } of parts) {
-        const { type } = span;
+        if (spans[at]?.type === 'renew' && !rules.mayRenew) throw invalidState(NO_RENEWING);
+      });
+      ranges.forEach((range, at) => {
+        const { type } = spans[at] as Acknowledgement;
         if (type === 'renew') range.lockedUntilMs = nowMs + rules.lockDurationMs;
         else {
           range.pending = stateAfter(type, range.deliveryCount, rules);
           range.cause = causeOf(range.pending, type);
           range.write = 'due';
         }
-      }
-      return parts.some(({ span }) => span.type !== 'renew');
+      });
+      return spans.some(({ type }) => type !== 'renew');
     } finally {
       this.#tidy();
     }
@@ -273,22 +276,22 @@ export class SharePartition {
 
   /** Releases the records of a member. Acknowledged ones follow if their write fails. */
   release(memberId: string, rules: ShareRules): void {
-    for (const range of this.#ranges) {
+    this.#ranges.forEach((range) => {
       if (range.memberId === memberId) range.lockedUntilMs = -Infinity;
-    }
+    });
     this.expireLocks(rules, -Infinity);
   }
 
   /** Returns how many records have lost their lock. That holds even if its write fails. */
   expireLocks(rules: ShareRules, nowMs: number): number {
     let count = 0;
-    for (const range of this.#ranges) {
-      if (!isLocked(range) || range.lockedUntilMs > nowMs) continue;
+    this.#ranges.forEach((range) => {
+      if (!isLocked(range) || range.lockedUntilMs > nowMs) return;
       change(range, stateAfter('release', range.deliveryCount, rules));
       range.cause = causeOf(range.state, 'release');
       if (range.cause !== undefined) this.onGivenUp?.(range);
       count += sizeOf(range);
-    }
+    });
     this.#tidy();
     return count;
   }
@@ -310,17 +313,17 @@ export class SharePartition {
   /** The records whose dead letters are due, each of them once. Call `archive` afterwards. */
   takeDeadRanges(): readonly DeadRange[] {
     const dead: DeadRange[] = [];
-    for (const range of this.#ranges) {
+    this.#ranges.forEach((range) => {
       const { firstOffset, lastOffset, deliveryCount, cause, state, write } = range;
-      if (cause === undefined || state !== RecordState.archiving || write !== undefined) continue;
+      if (cause === undefined || state !== RecordState.archiving || write !== undefined) return;
       dead.push({ firstOffset, lastOffset, deliveryCount, cause });
       range.cause = undefined;
-    }
+    });
     return dead;
   }
 
   archive(dead: readonly DeadRange[]): void {
-    for (const { range } of this.#cut(dead)) {
+    for (const range of this.#cut(dead).ranges) {
       invariant(range.state === RecordState.archiving, 'only given-up records have dead letters');
       change(range, RecordState.archived);
     }
@@ -336,21 +339,21 @@ export class SharePartition {
     let startOffset = this.#startOffset;
     let deliveryCompleteCount = 0;
     let isDue = isNeeded || startOffset > this.#writtenStartOffset;
-    for (const range of this.#ranges) {
+    this.#ranges.forEach((range) => {
       const { firstOffset, lastOffset } = range;
       const state = range.pending ?? range.state;
       if (isFinished(state) && firstOffset === startOffset) startOffset = lastOffset + 1;
       else if (isFinished(state)) deliveryCompleteCount += sizeOf(range);
-      if (range.write !== 'due') continue;
+      if (range.write !== 'due') return;
       range.write = 'sent';
       isDue = true;
-      if (lastOffset < startOffset) continue;
+      if (lastOffset < startOffset) return;
       // The records were acquired again before their release could be stored.
       const isAcquired = state === RecordState.acquired;
       const deliveryState = isAcquired ? RecordState.available : state;
       const deliveryCount = range.deliveryCount - (isAcquired ? 1 : 0);
       stateBatches.push({ firstOffset, lastOffset, deliveryState, deliveryCount });
-    }
+    });
     if (!isDue) return undefined;
     this.#writtenStartOffset = startOffset;
     deliveryCompleteCount = Math.min(deliveryCompleteCount, MAX_COMPLETE_COUNT);
@@ -359,15 +362,15 @@ export class SharePartition {
 
   /** If the write has failed, its acknowledgements are undone, and their locks go on. */
   finishWrite(isStored: boolean): void {
-    for (const range of this.#ranges) {
-      if (range.write !== 'sent') continue;
+    this.#ranges.forEach((range) => {
+      if (range.write !== 'sent') return;
       range.write = undefined;
-      if (range.pending === undefined) continue;
+      if (range.pending === undefined) return;
       if (isStored) range.state = range.pending;
       else range.cause = undefined;
       if (range.cause !== undefined) this.onGivenUp?.(range);
       range.pending = undefined;
-    }
+    });
     this.#tidy();
     this.#writtenStartOffset = Math.min(this.#writtenStartOffset, this.#startOffset);
   }
@@ -396,11 +399,11 @@ export class SharePartition {
     return range;
   }
 
-  /** Splits ranges at the borders of ascending `spans`. Returns those inside, with their span. */
-  #cut<Span extends OffsetRange>(spans: readonly Span[]): readonly { range: Range; span: Span }[] {
-    if (spans.length === 0) return [];
+  /** Splits ranges at the borders of ascending `spans`. Returns those inside, and the span of each. */
+  #cut<Span extends OffsetRange>(spans: readonly Span[]): { ranges: Range[]; spans: Span[] } {
+    const inside = { ranges: [] as Range[], spans: [] as Span[] };
+    if (spans.length === 0) return inside;
     const all: Range[] = [];
-    const inside: { range: Range; span: Span }[] = [];
     let at = 0;
     for (const whole of this.#ranges) {
       for (let range: Range | undefined = whole; range !== undefined; ) {
@@ -409,7 +412,10 @@ export class SharePartition {
         const span = spans[at];
         if (span === undefined) break;
         const isInside: boolean = span.firstOffset <= range.firstOffset;
-        if (isInside) inside.push({ range, span });
+        if (isInside) {
+          inside.ranges.push(range);
+          inside.spans.push(span);
+        }
         range = splitOff(range, isInside ? span.lastOffset + 1 : span.firstOffset);
       }
     }
@@ -422,7 +428,8 @@ export class SharePartition {
     const ranges = this.#ranges;
     let count = 0;
     let nextOffset = this.#startOffset;
-    for (const range of ranges) {
+    for (let at = 0; at < ranges.length; at++) {
+      const range = ranges[at] as Range;
       checkRange(range, nextOffset);
       nextOffset = range.lastOffset + 1;
       const previous = count === 0 ? undefined : ranges[count - 1];

@@ -27,7 +27,7 @@ import { WaitingFetches } from './waiting-fetches';
 /** A fetch usually acquires less. The connection loads the rest when it sends it. */
 const LOADED_BYTES = 1024 * 1024;
 /** With more ranges, each step from the acknowledgement to the end of its write gets a turn. */
-const MAX_BATCHES_IN_SAME_TURN = 1000;
+export const MAX_BATCHES_IN_SAME_TURN = 1000;
 
 export interface LeaderContext extends StoreContext {
   readonly activity: Pick<Activity, 'counters'>;
@@ -369,16 +369,9 @@ export class LedPartition {
   #requestWrite(isTurnUsedUp = false): Promise<ErrorCode> {
     this.#nextWrite ??= deferred<ErrorCode>();
     const { promise } = this.#nextWrite;
-    if (isTurnUsedUp) this.#run(this.#afterOtherClients());
+    if (isTurnUsedUp) this.#run(nextTurn(this.context.clock).then(() => this.#afterChange()));
     else this.#afterChange();
     return promise;
-  }
-
-  async #afterOtherClients(): Promise<void> {
-    // The first turn after a request begins before the sockets are read again.
-    await nextTurn(this.context.clock);
-    await nextTurn(this.context.clock);
-    this.#afterChange();
   }
 
   async #writeDeadLetters(dead: readonly DeadRange[]): Promise<void> {

@@ -7,6 +7,7 @@ import {
   ShareFetch,
 } from '../../../src/protocol/apis';
 import { Errors } from '../../../src/protocol/errors';
+import { ShareSessions } from '../../../src/server/share/sessions';
 import { SharePartition } from '../../../src/share/share-partition';
 import { ShareGroupNode } from '../support/share-group-node';
 import { FETCH_DEFAULTS, topicsOf } from '../support/share-member';
@@ -90,13 +91,14 @@ test('calls that have waited for the topic of the share coordinators go on one b
   expect(turns).toEqual(times(50, () => [1]));
 });
 
-test('alternating acknowledgements are applied, collected, stored and finished in a turn each', async () => {
+test('alternating acknowledgements are read, applied, collected, stored and finished in a turn each', async () => {
   await group.join();
   await group.write(COUNT);
   const topicId = group.node.node.services.image().topicByName('t')?.id ?? '';
   const member = { ...FETCH_DEFAULTS, memberId: 'A', maxWaitMs: 500 };
   await group.node.ask(ShareFetch, 2, { ...member, topics: topicsOf(topicId, [0], []) });
   const turns = callsPerTurn(
+    jest.spyOn(ShareSessions.prototype, 'continue'),
     jest.spyOn(SharePartition.prototype, 'acknowledge'),
     jest.spyOn(SharePartition.prototype, 'takeWrite'),
     jest.spyOn(ShareCoordinatorService.prototype, 'call'),
@@ -106,5 +108,11 @@ test('alternating acknowledgements are applied, collected, stored and finished i
   const request = { ...member, shareSessionEpoch: 1, topics: topicsOf(topicId, [0], said) };
   const { responses } = await group.node.ask(ShareAcknowledge, 2, request);
   expect(responses[0]?.partitions[0]?.errorCode).toBe(Errors.NONE);
-  expect(turns.map((counts) => counts.join(''))).toEqual(['1000', '0100', '0010', '0101']);
+  expect(turns.map((counts) => counts.join(''))).toEqual([
+    '10000',
+    '01000',
+    '00100',
+    '00010',
+    '00101',
+  ]);
 });

@@ -3,6 +3,7 @@ import type { Uuid } from '../../../base/ids';
 import { whenReady } from '../../../base/when-ready';
 import { ApiError, type ErrorCode, Errors } from '../../../protocol/errors';
 import {
+  type Acknowledgement,
   type AcknowledgementBatch,
   readAcknowledgements,
   sizeOf,
@@ -11,8 +12,9 @@ import type { ShareRules } from '../../../share/rules';
 import { ACL_ERRORS } from '../../acl-errors';
 import type { RequestContext } from '../../context';
 import type { Services } from '../../services';
+import { MAX_BATCHES_IN_SAME_TURN } from '../../share/led-partition';
 import type { TopicIdPartition } from '../../share/sessions';
-import { mapInTurns } from '../../turns';
+import { afterOtherClients, mapInTurns } from '../../turns';
 import { currentLeader, NodeEndpoints } from '../records/current-leader';
 import { checkMemberId } from './member-id';
 
@@ -33,7 +35,8 @@ interface Request {
 }
 
 interface ListedPartition extends TopicIdPartition {
-  readonly batches: readonly AcknowledgementBatch[];
+  /** Undefined if they are invalid. */
+  readonly acknowledgements: readonly Acknowledgement[] | undefined;
 }
 
 export interface AcknowledgeResult extends TopicIdPartition {
@@ -51,7 +54,7 @@ export class DeliveryRequest {
 
   /** Throws an ApiError if an id is invalid, or if the client may not read the group. */
   constructor(
-    private readonly request: Request,
+    request: Request,
     readonly context: RequestContext,
     readonly services: Services,
   ) {
@@ -68,13 +71,14 @@ export class DeliveryRequest {
     this.endpoints = new NodeEndpoints(services, context);
     for (const { topicId, partitions } of request.topics) {
       for (const { partitionIndex: partition, acknowledgementBatches: batches } of partitions) {
-        this.listed.push({ topicId, partition, batches });
+        const acknowledgements = readAcknowledgements(batches, request.isRenewAck);
+        this.listed.push({ topicId, partition, acknowledgements });
       }
     }
   }
 
   get hasAcknowledgements(): boolean {
-    return this.listed.some(({ batches }) => batches.length > 0);
+    return this.listed.some(({ acknowledgements }) => acknowledgements?.length !== 0);
   }
 
   get rules(): ShareRules {
@@ -96,6 +100,14 @@ export class DeliveryRequest {
 
   /** The result for each listed partition, when its acknowledgements are stored. */
   acknowledge(): readonly AcknowledgeResult[] | Promise<readonly AcknowledgeResult[]> {
+    const isLarge = this.listed.some(
+      ({ acknowledgements = [] }) => acknowledgements.length > MAX_BATCHES_IN_SAME_TURN,
+    );
+    if (!isLarge) return this.#acknowledgeAll();
+    return afterOtherClients(this.services.clock).then(() => this.#acknowledgeAll());
+  }
+
+  #acknowledgeAll(): readonly AcknowledgeResult[] | Promise<readonly AcknowledgeResult[]> {
     const { rules } = this;
     return mapInTurns(this.listed, this.services.clock, (listed) => {
       const { topicId, partition } = listed;
@@ -113,7 +125,7 @@ export class DeliveryRequest {
   #acknowledge(listed: ListedPartition, rules: ShareRules): ErrorCode | Promise<ErrorCode> {
     const topic = this.topicOf(listed);
     if (topic === Errors.UNKNOWN_TOPIC_ID) return topic;
-    const acknowledgements = readAcknowledgements(listed.batches, this.request.isRenewAck);
+    const { acknowledgements } = listed;
     if (acknowledgements === undefined) return Errors.INVALID_REQUEST;
     if (typeof topic !== 'string') return topic;
     if (acknowledgements.length === 0) return Errors.NONE;
@@ -124,11 +136,11 @@ export class DeliveryRequest {
     return whenReady(led.acknowledge(this.memberId, acknowledgements, rules), (errorCode) => {
       if (errorCode !== Errors.NONE) return errorCode;
       const { acknowledged } = this.services.activity.counters.deliveries;
-      for (const { firstOffset, lastOffset, type } of acknowledgements) {
+      acknowledgements.forEach(({ firstOffset, lastOffset, type }) => {
         // Offsets below the start offset succeed, but nothing has happened to them.
         const count = sizeOf({ firstOffset: Math.max(firstOffset, startOffset), lastOffset });
         acknowledged[type] += Math.max(0, count);
-      }
+      });
       return errorCode;
     });
   }
