@@ -7,13 +7,12 @@ import type { AnySuite } from './support/suite';
 /** Patterns for the names of tests, by the name of their suite. */
 const LONG_TESTS: Readonly<Record<string, readonly RegExp[]>> = {
   commands: [/with Apache Kafka$/],
-  compaction: [/^each broker continues/],
   embed: [
     /^Jest in (jsdom|happy-dom)/,
     /^Vitest in happy-dom/,
     /moduleResolution (bundler|node10)$/,
   ],
-  examples: [/^the recipe '(nestjs|go|junit|bun|deno|mocha-shared|playwright.*)'/],
+  examples: [/^the recipe '(nestjs|go|junit|bun|deno|mocha-shared|playwright.*)'/, /work in deno$/],
   fire: [/^java /],
   'http-mocks': [
     /jest works with (?!nock14)/,
@@ -26,6 +25,7 @@ const LONG_TESTS: Readonly<Record<string, readonly RegExp[]>> = {
     /prints the figures/,
     /^the start scripts of all images/,
     /^a container stays healthy if the timeout/,
+    /^in a cluster of three containers/,
     /^two nodes with Redpanda's flags/,
     /^brokers of the ZooKeeper era/,
     /^a single broker keeps its records if ZooKeeper/,
@@ -35,7 +35,12 @@ const LONG_TESTS: Readonly<Record<string, readonly RegExp[]>> = {
     /^without a volume in the file/,
   ],
   install: [/^a git URL/, /without optional packages$/],
-  'kafka-tools': [/^kafka-(consumer-groups|configs|acls|storage|console-)/, /loses a broker/],
+  java: [/^we go on where Apache/, /^neither broker starts/, /from us to Apache Kafka/],
+  'kafka-tools': [
+    /^kafka-(consumer-groups|configs|acls|storage|console-)/,
+    /loses a broker/,
+    /^the tools for share groups/,
+  ],
   node: [/Node (22|26)$/],
   reset: [/^the Java client/],
   'reset-random': [/\((cooperative|eager, committed|KIP-848)\)/],

@@ -1,4 +1,4 @@
-/** The order of the steps of `.ci/run`. `--all` adds the long suites and the benchmark. */
+/** The order of the steps of `.ci/run`. `--all` adds the long suites, searches and the benchmark. */
 const { spawnSync } = require('node:child_process');
 const { parseArgs } = require('node:util');
 const { print, Run, script, STEPS } = require('./steps');
@@ -30,8 +30,8 @@ async function main() {
   // It runs alone, so that its duration is the one that a contributor sees.
   await run.together([STEPS.tests]);
   // These never wait and have no timeouts, so it does not matter when they get CPU time.
-  const simulation = all ? LONG_SIMULATION : STEPS.simulation;
-  const background = [simulation, STEPS.fuzzer].map((step) => run.inBackground(step));
+  const searches = all ? [LONG_SIMULATION, STEPS.fuzzer] : [STEPS.simulation];
+  const background = searches.map((step) => run.inBackground(step));
   // The parts below share the cache folder, so it must be complete before they start.
   await run.together([STEPS.slow], [PREPARE]);
   await run.together([STEPS.browser]);

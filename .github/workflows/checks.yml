@@ -1,4 +1,4 @@
-# The steps of `.ci/run` as separate jobs, with lint and types first.
+# The steps of `.ci/run` and the fuzzer as separate jobs, with lint and types first.
 name: checks
 
 on:

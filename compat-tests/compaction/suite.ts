@@ -22,6 +22,7 @@ const DELETED_RECORDS = 45;
 
 export const suite: OwnBrokersSuite = {
   name: 'compaction',
+  isLong: true,
   broker: 'own',
   missing: missingKafka,
   cases: [

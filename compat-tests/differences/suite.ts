@@ -16,6 +16,7 @@ const say = (line: string) => process.stdout.write(`differences: ${line}\n`);
 
 export const suite: ClientTestsSuite = {
   name: 'differences',
+  isLong: true,
   missing: missingKafka,
   async runTests({ only = '' }) {
     const claims = CLAIMS.filter((claim) => new RegExp(only).test(titleOf(claim)));

@@ -399,7 +399,7 @@ export class SharePartition {
     return range;
   }
 
-  /** Splits ranges at the borders of ascending `spans`. Returns those inside, and the span of each. */
+  /** Splits ranges at the borders of ascending `spans`. Returns those inside, and their spans. */
   #cut<Span extends OffsetRange>(spans: readonly Span[]): { ranges: Range[]; spans: Span[] } {
     const inside = { ranges: [] as Range[], spans: [] as Span[] };
     if (spans.length === 0) return inside;

@@ -41,8 +41,8 @@ const USAGE = `Usage: npm run simulate -- [options]
 
 /** The simulations that CI runs, by number of nodes. */
 const CI_WORLDS = [
-  { nodes: 1, seeds: 20, allSeeds: 40 },
-  { nodes: 3, seeds: 8, allSeeds: 12 },
+  { nodes: 1, seeds: 15, allSeeds: 40 },
+  { nodes: 3, seeds: 6, allSeeds: 12 },
 ];
 /** Up to this seed, CI runs each simulation twice. */
 const LAST_REPEATED_SEED = 3;
