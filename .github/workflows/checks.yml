@@ -1,4 +1,4 @@
-# The steps of `.ci/run` and the fuzzer as separate jobs, with lint and types first.
+# The steps of `.ci/run`, the fuzzer and the image as separate jobs, with lint and types first.
 name: checks
 
 on:
@@ -49,7 +49,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [waiting, computing, alone]
+        suites: [--part waiting, --part computing, --part alone, image --short]
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:
@@ -62,4 +62,4 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
       - run: sudo bash .ci/install
       - run: npm ci
-      - run: npm run compat -- --part ${{ matrix.part }}
+      - run: npm run compat -- ${{ matrix.suites }}

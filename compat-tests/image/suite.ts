@@ -35,6 +35,8 @@ let built: Promise<string> | undefined;
 /** There is a suite for each case, because each may need other tools. */
 export const suites: readonly OwnBrokersSuite[] = CASES.map((one) => ({
   name: 'image',
+  // A new machine needs minutes for the engine, the base image and the build.
+  isLong: true,
   broker: 'own',
   missing: async () => {
     prepared ??= prepare();

@@ -41,8 +41,13 @@ test('CI begins with lint, and runs the benchmark only with --all', async () => 
   expect((await runCi('bench', '--all')).stdout).toContain('== speed: FAILED');
 });
 
+test('CI with --all fails if the fuzzer does', async () => {
+  const { stdout, exitCode } = await runCi('fuzz', '--all');
+  expect([exitCode, stdout]).toEqual([1, expect.stringContaining('== fuzzer: FAILED')]);
+});
+
 test.each([
-  ...['lint', 'layers', 'build', 'test', 'test:slow', 'test:browser', 'simulate', 'fuzz'],
+  ...['lint', 'layers', 'build', 'test', 'test:slow', 'test:browser', 'simulate'],
   ...['--prepare', 'waiting', 'computing', 'alone', 'diff'],
 ])('CI fails if the step with %s does', async (failing) => {
   const { stdout, exitCode } = await runCi(failing);
