@@ -22,6 +22,7 @@ allowed.plan = ['base', 'settings'];
 allowed.broker = [...lower, 'server', 'admin', 'plan'];
 allowed.admin = ['base', 'settings', 'platform', 'protocol', 'security', 'client'];
 allowed.http = ['base', 'platform'];
+allowed.registry = ['base', 'platform', 'protocol', 'client', 'admin', 'http'];
 allowed.testing = [...allowed.broker, 'broker', 'http'].filter(
   (module) => !['raft', 'security', 'plan'].includes(module),
 );
@@ -52,6 +53,10 @@ const alsoAllowed = {
   cli: ['[a-z-]+/(coordinator/)?records'],
 };
 
+/** The registry's server uses `admin`, and `admin` decodes records. So the two are kept apart. */
+const hostsOfRegistry = ['http-port', 'embed', 'command', 'image', 'cli'];
+const usersOfSchemas = [...hostsOfRegistry, 'admin', 'broker', 'console', 'testing'];
+
 const rules = Object.entries(allowed).map(([module, others]) => ({
   name: `${module}-imports-only-what-it-may`,
   severity: 'error',
@@ -60,6 +65,8 @@ const rules = Object.entries(allowed).map(([module, others]) => ({
     path: '^src/',
     pathNot: [
       `^src/(${[module, ...others].join('|')})/`,
+      ...(usersOfSchemas.includes(module) ? ['^src/registry/(?!server/)'] : []),
+      ...(hostsOfRegistry.includes(module) ? ['^src/registry/server/port\\.ts$'] : []),
       ...(alsoAllowed[module] ?? []).map((file) => `^src/${file}\\.ts$`),
     ],
   },

@@ -11,6 +11,7 @@ import { collectIfDue } from '../protocol/records/compression/garbage';
 import { prepareBoundedZstd } from '../protocol/records/compression/zstd';
 import { downConvertTask } from '../protocol/records/message-set';
 import { validateAppendTask } from '../protocol/records/validate';
+import type * as Schemas from '../registry/schema-work';
 import type * as Letters from '../share/dead-letters';
 import { collectKeysTask, filterRecordsTask } from '../storage/cleaner/record-filter';
 import { findRecordTask } from '../storage/log/read';
@@ -28,15 +29,16 @@ const tasks: readonly OffloadTask<never, unknown>[] = [
   parseLinesTask,
 ];
 
-/** The code of share groups and streams groups loads with the first task that needs it. */
-function groupTasks(): OffloadTask<never, unknown>[] {
+/** The code of share groups, streams groups and schemas loads with the first task of theirs. */
+function rareTasks(): OffloadTask<never, unknown>[] {
   const { assignSharesTask }: typeof Shares = require('../group/share/assignor');
   const { assignTasksTask }: typeof Tasks = require('../group/streams/sticky');
   const { buildLettersTask }: typeof Letters = require('../share/dead-letters');
-  return [assignSharesTask, assignTasksTask, buildLettersTask];
+  const { schemaTask }: typeof Schemas = require('../registry/schema-work');
+  return [assignSharesTask, assignTasksTask, buildLettersTask, schemaTask];
 }
 
 // Tasks wait in the thread's queue until it has loaded zstd.
 void prepareBoundedZstd().then(() =>
-  serveOffload(tasks, { rareTasks: groupTasks, cleanUp: () => collectIfDue('major') }),
+  serveOffload(tasks, { rareTasks, cleanUp: () => collectIfDue('major') }),
 );

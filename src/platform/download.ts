@@ -6,11 +6,12 @@ import https from 'node:https';
 import type { Socket } from 'node:net';
 import timers from 'node:timers';
 import type { DownloadOptions } from './platform';
+import { StatusError } from './status-error';
 
 /** `connecting` is called with the new socket. */
 export function download(
   url: string,
-  { maxBytes, timeoutMs, post }: DownloadOptions,
+  { maxBytes, timeoutMs, request: custom }: DownloadOptions,
   connecting: (socket: Socket) => void,
 ): Promise<Buffer> {
   return new Promise((resolve, reject) => {
@@ -19,17 +20,10 @@ export function download(
       request.destroy();
     };
     const client = /^https:/i.test(url) ? https : http;
-    const options = post && { method: 'POST', headers: post.headers };
+    const options = custom && { method: custom.method, headers: custom.headers };
     // Without an agent, the connection closes after the response.
     const request = client.request(url, { ...options, agent: false }, (response) => {
       response.on('error', reject);
-      const { statusCode, headers } = response;
-      if (statusCode !== 200) {
-        const target =
-          headers.location === undefined ? '' : ` and redirects to ${headers.location}`;
-        fail(`the server responded with status ${statusCode}${target}`);
-        return;
-      }
       const chunks: Buffer[] = [];
       let length = 0;
       response.on('data', (chunk: Buffer) => {
@@ -37,13 +31,18 @@ export function download(
         length += chunk.length;
         if (length > maxBytes) fail(`the file is larger than ${maxBytes} bytes`);
       });
-      response.on('end', () => resolve(Buffer.concat(chunks)));
+      response.on('end', () => {
+        const { statusCode = 0, headers } = response;
+        const body = Buffer.concat(chunks);
+        if (statusCode === 200) resolve(body);
+        else reject(new StatusError(statusCode, body, headers.location));
+      });
     });
     const timer = timers.setTimeout(() => fail(`no response within ${timeoutMs} ms`), timeoutMs);
     timer.unref();
     request.on('socket', connecting);
     request.on('error', reject);
     request.on('close', () => timers.clearTimeout(timer));
-    request.end(post?.body);
+    request.end(custom?.body);
   });
 }

@@ -26,7 +26,11 @@ const LONG_TASK_MS = 20;
 const YOUNG_GENERATION_MB = 6;
 
 export function nodeOffload(clock: Pick<Clock, 'setTimer'>, options: NodeOffloadOptions): Offload {
-  return new NodeOffload(clock, options);
+  const [usual, slow] = [new NodeOffload(clock, options), new NodeOffload(clock, options)];
+  return {
+    run: (task, input) => (task.isSlow ? slow : usual).run(task, input),
+    close: async () => void (await Promise.all([usual.close(), slow.close()])),
+  };
 }
 
 interface Job {

@@ -251,14 +251,18 @@ export interface Network {
   connect(options: ConnectOptions, owner: LinkOwner): Link;
   /**
    * Returns the body of a small file from an `http:` or `https:` URL. Does not follow redirects.
-   * Rejects if the status is not 200.
+   * Rejects with a StatusError if the status is not 200.
    */
   download(url: string, options: DownloadOptions): Promise<Buffer>;
 }
 
 export interface DownloadOptions {
-  /** Sends a POST request instead of GET. */
-  readonly post?: { readonly headers: Readonly<Record<string, string>>; readonly body: string };
+  /** Instead of a plain GET. */
+  readonly request?: {
+    readonly method: string;
+    readonly headers: Readonly<Record<string, string>>;
+    readonly body: string;
+  };
   readonly maxBytes: number;
   /** Includes the time to connect. */
   readonly timeoutMs: number;
@@ -377,6 +381,8 @@ export interface Offload {
 /** A function without side effects. Input and output must be structured-cloneable. */
 export interface OffloadTask<Input, Output> {
   readonly name: string;
+  /** Nobody should wait behind such a task, so these tasks have threads of their own. */
+  readonly isSlow?: boolean;
   readonly work: (input: Input) => Output;
 }
 

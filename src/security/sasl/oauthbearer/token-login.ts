@@ -78,8 +78,8 @@ export async function requestToken(
     'content-type': 'application/x-www-form-urlencoded',
   };
   try {
-    const post = { headers, body: `${form}` };
-    const body = await network.download(url, { maxBytes: MAX_BYTES, timeoutMs, post });
+    const request = { method: 'POST', headers, body: `${form}` };
+    const body = await network.download(url, { maxBytes: MAX_BYTES, timeoutMs, request });
     const token: unknown = (parseSecretJson(body) as { access_token?: unknown })?.access_token;
     if (typeof token === 'string') return token;
     throw new Error('the response has no access_token');

@@ -1,0 +1,13 @@
+/** An HTTP server has responded, but not with status 200. */
+export class StatusError extends Error {
+  override readonly name = 'StatusError';
+
+  constructor(
+    readonly status: number,
+    readonly body: Buffer,
+    location?: string,
+  ) {
+    const target = location === undefined ? '' : ` and redirects to ${location}`;
+    super(`the server responded with status ${status}${target}`);
+  }
+}

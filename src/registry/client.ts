@@ -1,0 +1,136 @@
+/** A client of Confluent's REST API. It works with ottla's registry and with any other. */
+import { OperatorError } from '../base/operator-error';
+import { errorMessage } from '../base/system-error';
+import type { Network } from '../platform/platform';
+import { StatusError } from '../platform/status-error';
+import { SCHEMA_TYPES, type SchemaSource, type SchemaType } from './formats/format';
+
+const LIMITS = { maxBytes: 16 * 1024 * 1024, timeoutMs: 30_000 };
+const MEDIA_TYPE = 'application/vnd.schemaregistry.v1+json';
+/** Of one schema, with the references of references. */
+export const MAX_REFERENCES = 1000;
+
+/**
+ * Sends one request. `path` starts with a slash, and `body` is JSON. Rejects with an OperatorError
+ * if there is no response.
+ */
+export type Send = (
+  method: 'GET' | 'POST' | 'PUT' | 'DELETE',
+  path: string,
+  body?: string,
+) => Promise<{ readonly status: number; readonly body: string }>;
+
+/** A user and a password in `url` are sent with HTTP Basic. Throws an OperatorError. */
+export function httpSend(network: Pick<Network, 'download'>, url: string): Send {
+  const parsed = URL.canParse(url) ? new URL(url) : undefined;
+  if (parsed === undefined || !/^https?:$/.test(parsed.protocol)) {
+    throw new OperatorError('The URL of a schema registry must be like http://localhost:8081.');
+  }
+  const base = parsed.href.replace(/\/*([?#].*)?$/, '');
+  const headers = { accept: `${MEDIA_TYPE}, application/json`, 'content-type': MEDIA_TYPE };
+  return async (method, path, body = '') => {
+    try {
+      const request = { method, headers, body };
+      const response = await network.download(base + path, { ...LIMITS, request });
+      return { status: 200, body: response.toString() };
+    } catch (cause) {
+      if (cause instanceof StatusError) return { status: cause.status, body: `${cause.body}` };
+      const problem = `Cannot reach the schema registry at ${parsed.origin}`;
+      throw new OperatorError(`${problem}: ${errorMessage(cause)}.`, { cause });
+    }
+  };
+}
+
+/** The registry has refused a request. `code` is its `error_code`, or else the HTTP status. */
+export class RegistryError extends OperatorError {
+  override readonly name = 'RegistryError';
+
+  constructor(
+    readonly code: number,
+    message: string,
+  ) {
+    super(message);
+  }
+}
+
+export interface Reference {
+  readonly name: string;
+  readonly subject: string;
+  readonly version: number;
+}
+
+/** As in requests and responses. Without `schemaType`, it is Avro. */
+export interface SchemaBody {
+  readonly schema: string;
+  readonly schemaType?: SchemaType | undefined;
+  readonly references?: readonly Reference[] | undefined;
+}
+
+export interface Version extends SchemaBody {
+  readonly subject: string;
+  readonly version: number;
+  readonly id: number;
+}
+
+export const subjectPath = (subject: string): string => `/subjects/${encodeURIComponent(subject)}`;
+
+/** All methods reject with a RegistryError, or another OperatorError if there is no answer. */
+export class RegistryClient {
+  constructor(private readonly send: Send) {}
+
+  async request<Result>(method: Parameters<Send>[0], path: string, body?: object): Promise<Result> {
+    const response = await this.send(method, path, body && JSON.stringify(body));
+    const { status } = response;
+    let answer: { error_code?: number; message?: string } | null;
+    try {
+      answer = JSON.parse(response.body);
+    } catch {
+      const problem = `The schema registry responded with status ${status}, but not with JSON`;
+      throw new RegistryError(status, `${problem}. Check its URL, the user and the password.`);
+    }
+    if (status === 200) return answer as Result;
+    const message = answer?.message ?? `The schema registry responded with status ${status}.`;
+    throw new RegistryError(answer?.error_code ?? status, message);
+  }
+
+  /** `id` is a number or a GUID. Older registries do not say the subject and the version. */
+  async schemaOf(id: number | string) {
+    const path = `/schemas/${typeof id === 'number' ? 'ids' : 'guids'}/${id}`;
+    const found = await this.request<SchemaBody & Partial<Version>>('GET', path);
+    return { subject: found.subject, version: found.version, source: await this.sourceOf(found) };
+  }
+
+  version(subject: string, version: number | 'latest'): Promise<Version> {
+    return this.request('GET', `${subjectPath(subject)}/versions/${version}`);
+  }
+
+  /** Fetches the references. */
+  async sourceOf(body: SchemaBody): Promise<SchemaSource> {
+    const references: { name: string; text: string }[] = [];
+    const names = new Set<string>();
+    const visit = async (parent: SchemaBody) => {
+      for (const { name, subject, version } of checked(parent).references ?? []) {
+        if (names.has(name)) continue;
+        if (names.add(name).size > MAX_REFERENCES) {
+          throw new RegistryError(42201, `The schema has more than ${MAX_REFERENCES} references.`);
+        }
+        // Records outlive the subjects of their schemas.
+        const path = `${subjectPath(subject)}/versions/${version}?deleted=true`;
+        const child = await this.request<SchemaBody>('GET', path);
+        await visit(child);
+        references.push({ name, text: child.schema });
+      }
+    };
+    await visit(body);
+    return { type: body.schemaType ?? 'AVRO', text: body.schema, references };
+  }
+}
+
+function checked(body: SchemaBody): SchemaBody {
+  const isSchema =
+    typeof body?.schema === 'string' &&
+    SCHEMA_TYPES.includes(body.schemaType ?? 'AVRO') &&
+    Array.isArray(body.references ?? []);
+  if (isSchema) return body;
+  throw new RegistryError(502, 'The schema registry sent no Avro, Protobuf or JSON schema.');
+}

@@ -1,0 +1,137 @@
+/**
+ * Everything that the worker thread does with schemas. Schemas and records come from anybody, so
+ * the event loop never looks into one: it uses `SchemaWork`.
+ */
+import { createContext, Script } from 'node:vm';
+import { NotJsonError } from '../../base/json-tokens';
+import { systemErrorCode } from '../../base/system-error';
+import {
+  DataError,
+  type Form,
+  type Roles,
+  type Schema,
+  SchemaError,
+  type SchemaSource,
+  type SchemaType,
+} from './format';
+import { parseJson } from './json';
+
+/** Ordinary schemas need milliseconds. The limit leaves room for a very busy machine. */
+const TIME_LIMIT_MS = 10_000;
+/** Of the texts of all parsed schemas that are kept. */
+const MAX_CACHED_LENGTH = 4 * 1024 * 1024;
+/** The event loop must be able to take the result of one job at once. */
+const MAX_RESULT_LENGTH = 1024 * 1024;
+
+/** Each format loads with its first schema. */
+const PARSERS: Partial<Record<SchemaType, () => (source: SchemaSource) => Schema>> = {
+  // AVRO: () => (require('./avro') as typeof import('./avro')).parseAvro,
+  // JSON
+  // PROTOBUF
+};
+
+/** The fields of a record as JSON, or a sentence that says why it has none. */
+export type Decoded = { readonly json: string } | { readonly problem: string };
+
+const call = new Script('work()');
+const context = createContext();
+
+/** V8 interrupts the code wherever it is, also inside a regular expression. */
+function withinTime<Result>(work: () => Result): Result {
+  try {
+    return call.runInContext(Object.assign(context, { work }), { timeout: TIME_LIMIT_MS });
+  } catch (error) {
+    if (systemErrorCode(error) !== 'ERR_SCRIPT_EXECUTION_TIMEOUT') throw error;
+    // An interrupted schema may be left in any state.
+    cache.clear();
+    cachedLength = 0;
+    throw new SchemaError(`The schema is too complex: it took ${TIME_LIMIT_MS / 1000} seconds.`);
+  }
+}
+
+/** By their sources as JSON. The oldest is first. */
+const cache = new Map<string, Schema>();
+let cachedLength = 0;
+
+function schemaOf(source: SchemaSource): Schema {
+  const key = JSON.stringify(source);
+  const known = cache.get(key);
+  if (known !== undefined) return known;
+  const parse = PARSERS[source.type]?.();
+  if (parse === undefined) throw new SchemaError(`There is no format ${source.type}.`);
+  const schema = withinTime(() => parse(source));
+  for (const oldest of cache.keys()) {
+    if (cachedLength + key.length <= MAX_CACHED_LENGTH) break;
+    cache.delete(oldest);
+    cachedLength -= oldest.length;
+  }
+  cache.set(key, schema);
+  cachedLength += key.length;
+  return schema;
+}
+
+/** Decoding needs no time limit, because its time depends on the length of its result. */
+export function decoderOf(source: SchemaSource): (payload: Uint8Array) => Decoded {
+  const problemOf = (error: unknown) => {
+    if (error instanceof SchemaError || error instanceof DataError) return error.message;
+    throw error;
+  };
+  try {
+    const schema = schemaOf(source);
+    return ({ buffer, byteOffset, byteLength }) => {
+      try {
+        return { json: schema.decode(Buffer.from(buffer, byteOffset, byteLength)) };
+      } catch (error) {
+        return { problem: problemOf(error) };
+      }
+    };
+  } catch (error) {
+    const problem = `Its schema is not valid. ${problemOf(error)}`;
+    return () => ({ problem });
+  }
+}
+
+export const JOBS = {
+  print(source: SchemaSource, form: Form) {
+    const schema = schemaOf(source);
+    return withinTime(() => schema.print(form));
+  },
+
+  problemsReading(readerSource: SchemaSource, writerSource: SchemaSource, roles: Roles) {
+    const [reader, writer] = [schemaOf(readerSource), schemaOf(writerSource)];
+    return withinTime(() => reader.problemsReading(writer, roles));
+  },
+
+  /** Decodes at least the first payload. */
+  decode(source: SchemaSource, payloads: readonly Uint8Array[]) {
+    const decode = decoderOf(source);
+    const results: Decoded[] = [];
+    let length = 0;
+    for (const payload of payloads) {
+      const result = decode(payload);
+      results.push(result);
+      length += 'json' in result ? result.json.length : 0;
+      if (length > MAX_RESULT_LENGTH) break;
+    }
+    return results;
+  },
+
+  /** Stops at the first value that does not fit. */
+  encode(source: SchemaSource, texts: readonly string[], message: string | undefined) {
+    const schema = schemaOf(source);
+    const payloads: Uint8Array[] = [];
+    try {
+      withinTime(() => {
+        // A small Buffer is part of a pool, which would be copied with it.
+        for (const text of texts) {
+          payloads.push(new Uint8Array(schema.encode(parseJson(text), message)));
+        }
+      });
+      return { payloads };
+    } catch (error) {
+      if (error instanceof DataError) return { payloads, problem: error.message };
+      if (!(error instanceof NotJsonError)) throw error;
+      return { payloads, problem: `The value is not JSON: ${error.message}.` };
+    }
+  },
+};

@@ -1,0 +1,111 @@
+/** Decodes and encodes keys and values with the schemas of a registry. */
+import { addTo } from '../base/group-by';
+import { OperatorError } from '../base/operator-error';
+import type { Offload } from '../platform/platform';
+import { type RegistryClient, RegistryError } from './client';
+import type { SchemaSource } from './formats/format';
+import type { Decoded } from './formats/work';
+import { type Frame, withSchemaId } from './frame';
+import { SchemaWork } from './schema-work';
+
+/** Binary keys that only look as if they had an id can name any number of unknown schemas. */
+const MAX_UNKNOWN_IDS = 100;
+const MAX_CACHED_LENGTH = 16 * 1024 * 1024;
+const UNKNOWN_SCHEMA = 40403;
+
+export interface KnownSchema {
+  readonly subject: string | undefined;
+  readonly version: number | undefined;
+  readonly source: SchemaSource;
+}
+
+/** `isUnknown` means that the registry has no such id, so the bytes may have no schema at all. */
+export interface NoSchema {
+  readonly problem: string;
+  readonly isUnknown?: boolean;
+}
+
+export interface SchemaChoice {
+  readonly subject: string;
+  /** By default the latest. */
+  readonly version?: number | 'latest' | undefined;
+  /** A message of Protobuf. By default the first in the file. */
+  readonly message?: string | undefined;
+}
+
+/** It remembers schemas, because an id never changes its meaning. */
+export class RecordCodec {
+  readonly #work: SchemaWork;
+  readonly #schemas = new Map<Frame['id'], KnownSchema>();
+  #cachedLength = 0;
+
+  constructor(
+    private readonly client: RegistryClient,
+    offload: Offload,
+  ) {
+    this.#work = new SchemaWork(offload);
+  }
+
+  /** Has an entry for each id. It does not reject if the registry fails. */
+  async schemasOf(ids: Iterable<Frame['id']>): Promise<Map<Frame['id'], KnownSchema | NoSchema>> {
+    const found = new Map<Frame['id'], KnownSchema | NoSchema>();
+    let unknownCount = 0;
+    let stop: NoSchema | undefined;
+    for (const id of new Set(ids)) {
+      try {
+        found.set(id, this.#schemas.get(id) ?? stop ?? (await this.#fetch(id)));
+      } catch (error) {
+        if (!(error instanceof OperatorError)) throw error;
+        const isUnknown = error instanceof RegistryError && error.code === UNKNOWN_SCHEMA;
+        const problem = isUnknown ? `The registry has no schema with the id ${id}.` : error.message;
+        found.set(id, { problem, isUnknown });
+        if (!(error instanceof RegistryError)) stop = { problem };
+        else if (++unknownCount === MAX_UNKNOWN_IDS) {
+          stop = { problem: `ottla gave up after ${MAX_UNKNOWN_IDS} ids without a schema.` };
+        }
+      }
+    }
+    return found;
+  }
+
+  async #fetch(id: Frame['id']): Promise<KnownSchema> {
+    const schema = await this.client.schemaOf(id);
+    const { text, references } = schema.source;
+    const length = references.reduce((sum, child) => sum + child.text.length, text.length);
+    this.#cachedLength += length;
+    if (this.#cachedLength > MAX_CACHED_LENGTH) {
+      this.#schemas.clear();
+      this.#cachedLength = length;
+    }
+    this.#schemas.set(id, schema);
+    return schema;
+  }
+
+  /** Has a result for each frame, in their order. It does not reject if the registry fails. */
+  async decode(frames: readonly Frame[]): Promise<(Decoded | NoSchema)[]> {
+    const byId = new Map<Frame['id'], { index: number; payload: Buffer }[]>();
+    for (const [index, { id, payload }] of frames.entries()) addTo(byId, id, { index, payload });
+    const results = new Array<Decoded | NoSchema>(frames.length);
+    for (const [id, schema] of await this.schemasOf(byId.keys())) {
+      const members = byId.get(id) ?? [];
+      const payloads = members.map(({ payload }) => payload);
+      const decoded =
+        'source' in schema
+          ? await this.#work.decode(schema.source, payloads)
+          : payloads.map(() => schema);
+      for (const [at, { index }] of members.entries()) results[index] = decoded[at] as Decoded;
+    }
+    return results;
+  }
+
+  /**
+   * `texts` are JSON. The results start with the id of the schema. Rejects with a MisfitValueError,
+   * a SchemaError, or an OperatorError if the registry does not send the schema.
+   */
+  async encode(choice: SchemaChoice, texts: readonly string[]): Promise<Buffer[]> {
+    const found = await this.client.version(choice.subject, choice.version ?? 'latest');
+    const source = await this.client.sourceOf(found);
+    const payloads = await this.#work.encode(source, texts, choice.message);
+    return payloads.map((payload) => withSchemaId(found.id, payload));
+  }
+}

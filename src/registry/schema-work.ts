@@ -1,0 +1,96 @@
+/** Lets the worker thread parse, compare and use schemas. */
+import type { Offload, OffloadTask } from '../platform/platform';
+import {
+  DataError,
+  type Form,
+  type Incompatibility,
+  type Roles,
+  SchemaError,
+  type SchemaSource,
+} from './formats/format';
+import type * as Work from './formats/work';
+
+type Jobs = typeof Work.JOBS;
+
+/** Of the input of one job, which the event loop has to copy. */
+const MAX_JOB_LENGTH = 1024 * 1024;
+const MAX_JOB_ITEMS = 1000;
+
+export const schemaTask: OffloadTask<
+  { readonly job: keyof Jobs; readonly input: unknown[] },
+  { readonly output: unknown } | { readonly invalid: string }
+> = {
+  name: 'schema',
+  isSlow: true,
+  work({ job, input }) {
+    const { JOBS }: typeof Work = require('./formats/work');
+    try {
+      return { output: Reflect.apply(JOBS[job], undefined, input) };
+    } catch (error) {
+      // An error loses its class on the way to another thread.
+      if (error instanceof SchemaError) return { invalid: error.message };
+      throw error;
+    }
+  },
+};
+
+/** The value at `index` does not fit the schema. */
+export class MisfitValueError extends DataError {
+  constructor(
+    readonly index: number,
+    message: string,
+  ) {
+    super(message);
+  }
+}
+
+/** All methods except `decode` reject with a SchemaError if a schema is invalid or too complex. */
+export class SchemaWork {
+  constructor(private readonly offload: Offload) {}
+
+  print(source: SchemaSource, form: Form): Promise<string> {
+    return this.#run('print', source, form);
+  }
+
+  /** Both schemas must have the same format. */
+  problemsReading(reader: SchemaSource, writer: SchemaSource, roles: Roles) {
+    return this.#run('problemsReading', reader, writer, roles) satisfies Promise<Incompatibility[]>;
+  }
+
+  async decode(source: SchemaSource, payloads: readonly Buffer[]): Promise<Work.Decoded[]> {
+    const results: Work.Decoded[] = [];
+    while (results.length < payloads.length) {
+      // Without a copy, each job would take along the whole batch that a payload is part of.
+      const copies = nextJob(payloads, results.length).map((payload) => new Uint8Array(payload));
+      results.push(...(await this.#run('decode', source, copies)));
+    }
+    return results;
+  }
+
+  /** `texts` are JSON. Also rejects with a MisfitValueError. */
+  async encode(source: SchemaSource, texts: readonly string[], message?: string) {
+    const results: Uint8Array[] = [];
+    while (results.length < texts.length) {
+      const job = nextJob(texts, results.length);
+      const { payloads, problem } = await this.#run('encode', source, job, message);
+      results.push(...payloads);
+      if (problem !== undefined) throw new MisfitValueError(results.length, problem);
+    }
+    return results;
+  }
+
+  async #run<Job extends keyof Jobs>(job: Job, ...input: Parameters<Jobs[Job]>) {
+    const result = await this.offload.run(schemaTask, { job, input });
+    if ('invalid' in result) throw new SchemaError(result.invalid);
+    return result.output as ReturnType<Jobs[Job]>;
+  }
+}
+
+function nextJob<Item extends { length: number }>(items: readonly Item[], start: number): Item[] {
+  let length = 0;
+  return items.slice(start, start + MAX_JOB_ITEMS).filter((item) => {
+    const fits = length <= MAX_JOB_LENGTH;
+    length += item.length;
+    return fits;
+  });
+}
