@@ -20,7 +20,7 @@ export function framed(
   part: 'key' | 'value',
 ): Frame | undefined {
   if (bytes === null) return undefined;
-  const header = headers.findLast(({ key }) => key === `__${part}_schema_id`)?.value;
+  const header = headers.filter(({ key }) => key === `__${part}_schema_id`).at(-1)?.value;
   if (!header) return prefixed(bytes);
   const frame = prefixed(header);
   // The header also has the path to the message of Protobuf.
