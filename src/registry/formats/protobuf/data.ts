@@ -1,0 +1,454 @@
+/**
+ * Records in Protobuf, to JSON and back. The library's `fromBinary` does not look at wire types and
+ * reads beyond the end of nested messages, so it would show wrong values for a damaged record.
+ */
+import { isUtf8 } from 'node:buffer';
+import {
+  type DescEnum,
+  type DescExtension,
+  type DescField,
+  type DescFile,
+  type DescMessage,
+  type FileRegistry,
+  ScalarType,
+} from '@bufbuild/protobuf';
+import { nestedTypes } from '@bufbuild/protobuf/reflect';
+import { BinaryReader, BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
+import { FeatureSet_FieldPresence as Presence } from '@bufbuild/protobuf/wkt';
+import { atScale, parseDecimal } from '../decimal';
+import { DataError, MAX_DECODED_LENGTH, MAX_DEPTH } from '../format';
+import { type Json, JsonNumber, type JsonObject, printJson } from '../json';
+import { bytesOfJson, misfit } from '../values';
+import { asBytes, asNumber, SHORT_FORMS } from './well-known';
+
+type Field = DescField | DescExtension;
+type Type = ScalarType | DescEnum | DescMessage;
+type ScalarName = Lowercase<keyof typeof ScalarType>;
+/** One occurrence of a field. `body` has no tag and no length, `whole` has both. */
+type Piece = { number: number; wireType: WireType; body: Uint8Array; whole: Uint8Array };
+
+/** Holds the bytes of the fields that the schema does not have. No field can have this name. */
+const UNKNOWN = '$unknown';
+const ANY = 'google.protobuf.Any';
+const NULL_VALUE = 'google.protobuf.NullValue';
+/** A message can take two levels of JSON, and `parseJson` must be able to read the result. */
+const MAX_MESSAGE_DEPTH = MAX_DEPTH / 2 - 2;
+const ZEROS = new Uint8Array(8);
+
+const typeOf = (field: Field): Type => field.message ?? field.enum ?? field.scalar;
+const isMessage = (type: Type): type is DescMessage =>
+  typeof type === 'object' && type.kind === 'message';
+const isGroup = (field: Field) => 'delimitedEncoding' in field && field.delimitedEncoding;
+const keyOf = (field: Field) => (field.kind === 'field' ? field.name : `[${field.typeName}]`);
+const below = (path: string, name: string) => (path === '' ? name : `${path}.${name}`);
+const named = (path: string) => (path === '' ? 'The record' : `The field ${path}`);
+const nameOf = (type: ScalarType) => ScalarType[type].toLowerCase() as ScalarName;
+const typeInUrl = (registry: FileRegistry, url: string) =>
+  registry.getMessage(url.slice(url.lastIndexOf('/') + 1));
+
+function wireTypeOf(type: Type): WireType {
+  if (typeof type === 'object') return isMessage(type) ? WireType.LengthDelimited : WireType.Varint;
+  const name = nameOf(type);
+  if (name === 'string' || name === 'bytes') return WireType.LengthDelimited;
+  if (name === 'double' || name.endsWith('fixed64')) return WireType.Bit64;
+  return name === 'float' || name.endsWith('fixed32') ? WireType.Bit32 : WireType.Varint;
+}
+
+/** The messages that an index counts. Those for the entries of maps count too. */
+const childNames = (parent: DescFile | DescMessage): string[] =>
+  (parent.kind === 'file' ? parent.proto.messageType : parent.proto.nestedType).map(
+    ({ name }) => name,
+  );
+
+/** `payload` starts with the indexes of its message in `file`. Throws a DataError. */
+export function decodeMessage(registry: FileRegistry, file: DescFile, payload: Buffer): string {
+  const reader = new BinaryReader(payload);
+  const nextIndex = () => reading('', () => reader.sint32());
+  const childOf = (parent: DescFile | DescMessage, index: number) => {
+    const name = childNames(parent)[index];
+    const children = parent.kind === 'file' ? parent.messages : parent.nestedMessages;
+    const child = children.find((message) => message.name === name);
+    if (child !== undefined) return child;
+    const owner = parent.kind === 'file' ? 'the schema' : parent.typeName;
+    throw new DataError(
+      `The record names the message at index ${index} of ${owner}, which does not exist.`,
+    );
+  };
+  const count = nextIndex();
+  if (count < 0) throw new DataError('The record does not start with the indexes of its message.');
+  let message = childOf(file, count === 0 ? 0 : nextIndex());
+  for (let level = 1; level < count; level++) message = childOf(message, nextIndex());
+  return printJson(new Decoder(registry).message(message, payload.subarray(reader.pos), ''));
+}
+
+/** `message` is a full name, or one without the package. Throws a DataError. */
+export function encodeMessage(
+  registry: FileRegistry,
+  file: DescFile,
+  value: Json,
+  message?: string,
+): Buffer {
+  const messages = [...nestedTypes(file)].filter((type) => type.kind === 'message');
+  const names = [message, `${file.proto.package}.${message}`];
+  const type = messages.find(({ typeName }) => message === undefined || names.includes(typeName));
+  if (type === undefined) {
+    const known = messages.map(({ typeName }) => typeName).join(', ') || 'none';
+    throw new DataError(`The schema has no message ${message ?? 'at all'}. It has: ${known}.`);
+  }
+  const indexes: number[] = [];
+  for (let child: DescMessage | undefined = type; child !== undefined; child = child.parent) {
+    indexes.unshift(childNames(child.parent ?? file).indexOf(child.name));
+  }
+  const writer = new BinaryWriter();
+  for (const number of indexes.join() === '0' ? [0] : [indexes.length, ...indexes])
+    writer.sint32(number);
+  return Buffer.concat([writer.finish(), new Encoder(registry).message(type, value, '')]);
+}
+
+/** The library's reader throws plain errors for bytes that are missing or make no sense. */
+function reading<T>(path: string, read: () => T): T {
+  try {
+    return read();
+  } catch (cause) {
+    throw new DataError(`${named(path)} is cut off, or is not Protobuf.`, { cause });
+  }
+}
+
+function piecesOf(bytes: Uint8Array, path: string): Piece[] {
+  const reader = new BinaryReader(bytes);
+  const pieces: Piece[] = [];
+  reading(path, () => {
+    while (reader.pos < reader.len) {
+      const start = reader.pos;
+      const [number, wireType] = reader.tag();
+      const tagSize = reader.pos - start;
+      let body =
+        wireType === WireType.LengthDelimited ? reader.bytes() : reader.skip(wireType, number);
+      if (wireType === WireType.StartGroup) body = body.subarray(0, -tagSize);
+      pieces.push({ number, wireType, body, whole: bytes.subarray(start, reader.pos) });
+    }
+  });
+  return pieces;
+}
+
+/** A float with the fewest digits that give the same float again: 0.1, not 0.10000000149011612. */
+function shortestFloat(value: number): number {
+  for (let digits = 1; digits < 9 && value !== 0; digits++) {
+    const shorter = Number(value.toPrecision(digits));
+    if (Math.fround(shorter) === value) return shorter;
+  }
+  return value === 0 ? value : Number(value.toPrecision(9));
+}
+
+const fieldTables = new WeakMap<DescMessage, Map<number | string, Field>>();
+
+/** The fields and extensions of a message, by their numbers and by all their names. */
+function fieldTable(registry: FileRegistry, type: DescMessage): Map<number | string, Field> {
+  let table = fieldTables.get(type);
+  if (table !== undefined) return table;
+  table = new Map(type.fields.map((field) => [field.jsonName, field]));
+  for (const field of type.fields) table.set(field.name, field).set(field.number, field);
+  for (const other of type.proto.extensionRange.length > 0 ? registry : []) {
+    if (other.kind !== 'extension' || other.extendee !== type) continue;
+    table.set(keyOf(other), other).set(other.number, other);
+  }
+  fieldTables.set(type, table);
+  return table;
+}
+
+class Decoder {
+  private depth = 0;
+  private length = 0;
+
+  constructor(private readonly registry: FileRegistry) {}
+
+  message(type: DescMessage, bytes: Uint8Array, path: string): Json {
+    if (++this.depth > MAX_MESSAGE_DEPTH) {
+      throw new DataError(`The record has more than ${MAX_MESSAGE_DEPTH} levels of messages.`);
+    }
+    const fields = this.fields(type, bytes, path);
+    let short: Json | undefined;
+    if (!fields.has(UNKNOWN)) {
+      short =
+        type.typeName === ANY
+          ? this.any(fields, path)
+          : SHORT_FORMS.get(type.typeName)?.shorten(fields);
+    }
+    this.depth--;
+    return short === undefined ? fields : short;
+  }
+
+  private fields(type: DescMessage, bytes: Uint8Array, path: string): JsonObject {
+    const table = fieldTable(this.registry, type);
+    const found = new Map<Field, Piece[]>();
+    const unknown: Uint8Array[] = [];
+    for (const piece of piecesOf(bytes, path)) {
+      const field = table.get(piece.number);
+      if (field === undefined) unknown.push(piece.whole);
+      else if (found.has(field)) found.get(field)?.push(piece);
+      else {
+        for (const rival of field.oneof?.fields ?? []) found.delete(rival);
+        found.set(field, [piece]);
+      }
+    }
+    const fields: JsonObject = new Map();
+    for (const field of new Set([...type.fields, ...found.keys()])) {
+      const [key, pieces] = [keyOf(field), found.get(field)];
+      if (pieces === undefined && field.presence === Presence.LEGACY_REQUIRED) {
+        throw new DataError(`The required field ${below(path, key)} is missing.`);
+      }
+      const isSingle = field.fieldKind !== 'list' && field.fieldKind !== 'map';
+      if (pieces === undefined && isSingle && field.presence !== Presence.IMPLICIT) continue;
+      this.count(key);
+      fields.set(key, this.field(field, pieces ?? [], below(path, key)));
+    }
+    return unknown.length === 0 ? fields : fields.set(UNKNOWN, asBytes(Buffer.concat(unknown)));
+  }
+
+  private field(field: Field, pieces: Piece[], path: string): Json {
+    const type = typeOf(field);
+    if (field.fieldKind === 'map') {
+      const entries = pieces.map((entry): [string, Json] => {
+        const parts = piecesOf(this.bodyOf(entry, WireType.LengthDelimited, path), path);
+        const [keys, values] = [
+          parts.filter(({ number }) => number === 1),
+          parts.filter(({ number }) => number === 2),
+        ];
+        if (keys.length + values.length < parts.length) {
+          throw new DataError(`${named(path)} has an entry with more than a key and a value.`);
+        }
+        const key = this.value(field.mapKey, keys, path);
+        const name = typeof key === 'string' ? key : printJson(key);
+        return [name, this.value(type, values, below(path, name))];
+      });
+      return new Map(entries);
+    }
+    const wireType = isGroup(field) ? WireType.StartGroup : wireTypeOf(type);
+    if (field.fieldKind !== 'list') return this.value(type, pieces, path, wireType);
+    const items: Json[] = [];
+    for (const piece of pieces) {
+      if (
+        isMessage(type) ||
+        piece.wireType === wireType ||
+        piece.wireType !== WireType.LengthDelimited
+      ) {
+        items.push(this.value(type, [piece], `${path}[${items.length}]`, wireType));
+        continue;
+      }
+      const packed = new BinaryReader(piece.body);
+      while (packed.pos < packed.len) items.push(this.scalar(type, packed, path));
+    }
+    return items;
+  }
+
+  /** Of several occurrences, messages are merged, and otherwise the last one counts. */
+  private value(type: Type, pieces: Piece[], path: string, wireType = wireTypeOf(type)): Json {
+    const bodies = pieces.map((piece) => this.bodyOf(piece, wireType, path));
+    const last = bodies.at(-1);
+    if (isMessage(type)) {
+      this.count('');
+      return this.message(type, last && bodies.length === 1 ? last : Buffer.concat(bodies), path);
+    }
+    if (wireType !== WireType.LengthDelimited)
+      return this.scalar(type, new BinaryReader(last ?? ZEROS), path);
+    const bytes = Buffer.from(last ?? []);
+    if (type === ScalarType.BYTES) return asBytes(bytes);
+    if (!isUtf8(bytes)) throw new DataError(`${named(path)} is a string, but is not UTF-8.`);
+    return bytes.toString();
+  }
+
+  private bodyOf(piece: Piece, wireType: WireType, path: string): Uint8Array {
+    if (piece.wireType === wireType) return piece.body;
+    throw new DataError(`${named(path)} has another type in the record than in the schema.`);
+  }
+
+  private scalar(type: ScalarType | DescEnum, reader: BinaryReader, path: string): Json {
+    const name = typeof type === 'object' ? 'int32' : nameOf(type);
+    const read = reading(path, () => reader[name]());
+    if (typeof type === 'object') {
+      const symbol = type.value[Number(read)]?.name;
+      this.count(symbol ?? '');
+      if (symbol !== undefined) return type.typeName === NULL_VALUE ? null : symbol;
+    }
+    this.count('');
+    if (typeof read === 'boolean') return read;
+    if (typeof read !== 'number') return new JsonNumber(String(read));
+    if (!Number.isFinite(read)) return String(read);
+    if (Object.is(read, -0)) return new JsonNumber('-0');
+    const number = name === 'float' ? shortestFloat(read) : read;
+    // Bare digits would look like an exact integer.
+    return new JsonNumber(Math.abs(number) < 2 ** 53 ? String(number) : number.toExponential());
+  }
+
+  /** Stays as it is if the schema and its imports do not have the type. */
+  private any(fields: JsonObject, path: string): Json | undefined {
+    const [url, bytes] = [fields.get('type_url'), bytesOfJson(fields.get('value') ?? null)];
+    const type = typeof url === 'string' ? typeInUrl(this.registry, url) : undefined;
+    if (url === undefined || type === undefined || bytes === undefined) return undefined;
+    const value = this.message(type, bytes, path);
+    const isInline = value instanceof Map && !isBoxedInAny(type);
+    return new Map([['@type', url], ...(isInline ? value : new Map([['value', value]]))]);
+  }
+
+  /** Names and defaults are not in the record, so two bytes can stand for a long text. */
+  private count(name: string): void {
+    this.length += name.length + 4;
+    if (this.length <= MAX_DECODED_LENGTH) return;
+    throw new DataError(`The record has more than ${MAX_DECODED_LENGTH} characters as JSON.`);
+  }
+}
+
+const isBoxedInAny = ({ typeName }: DescMessage) => typeName === ANY || SHORT_FORMS.has(typeName);
+
+class Encoder {
+  constructor(private readonly registry: FileRegistry) {}
+
+  message(type: DescMessage, value: Json, path: string): Uint8Array {
+    const form = SHORT_FORMS.get(type.typeName);
+    const expanded = type.typeName === ANY ? this.any(value, path) : form?.expand(value);
+    const members = expanded === undefined ? value : new Map(Object.entries(expanded));
+    if (!(members instanceof Map)) throw misfit(path, form?.expected ?? 'an object', value);
+    const pathOf = (field: Field) => (expanded === undefined ? below(path, keyOf(field)) : path);
+    const table = fieldTable(this.registry, type);
+    const given = new Map<Field, Json>();
+    for (const [key, member] of members) {
+      if (key === UNKNOWN) continue;
+      const field = table.get(key);
+      if (field === undefined)
+        throw new DataError(
+          `The field ${below(path, key)} is not in the message ${type.typeName}.`,
+        );
+      if (member === null && !holdsNull(field)) continue;
+      const rival = (field.oneof?.fields ?? [field]).find((other) => given.has(other));
+      if (rival === field)
+        throw new DataError(`${named(pathOf(field))} is given under both of its names.`);
+      if (rival !== undefined) {
+        throw new DataError(
+          `Only one of the fields ${pathOf(rival)} and ${pathOf(field)} may be set.`,
+        );
+      }
+      given.set(field, member);
+    }
+    const missing = type.fields.find(
+      (field) => field.presence === Presence.LEGACY_REQUIRED && !given.has(field),
+    );
+    if (missing !== undefined)
+      throw new DataError(`The required field ${pathOf(missing)} is missing.`);
+    // The same bytes as from other serializers, because the bytes of a key choose its partition.
+    const writer = new BinaryWriter();
+    for (const [field, member] of [...given].sort(([a], [b]) => a.number - b.number)) {
+      this.field(writer, field, member, pathOf(field));
+    }
+    const unknown = members.get(UNKNOWN);
+    if (unknown === undefined) return writer.finish();
+    const bytes = this.value(ScalarType.BYTES, unknown, below(path, UNKNOWN));
+    if (piecesOf(bytes, below(path, UNKNOWN)).some(({ number }) => table.has(number))) {
+      throw misfit(below(path, UNKNOWN), 'fields that the schema does not have', unknown);
+    }
+    return writer.raw(bytes).finish();
+  }
+
+  private field(writer: BinaryWriter, field: Field, value: Json, path: string): void {
+    const type = typeOf(field);
+    const wireType = isGroup(field) ? WireType.StartGroup : wireTypeOf(type);
+    if (field.fieldKind === 'map') {
+      if (!(value instanceof Map)) throw misfit(path, 'an object', value);
+      for (const [name, item] of value) {
+        const isBoolean = field.mapKey === ScalarType.BOOL && /^(true|false)$/.test(name);
+        const key = this.value(field.mapKey, isBoolean ? name === 'true' : name, `${path} (a key)`);
+        writer.tag(field.number, WireType.LengthDelimited).fork();
+        write(writer, 1, wireTypeOf(field.mapKey), key);
+        write(writer, 2, wireType, this.value(type, item, below(path, name)));
+        writer.join();
+      }
+    } else if (field.fieldKind === 'list') {
+      if (!Array.isArray(value)) throw misfit(path, 'an array', value);
+      const items = value.map((item, index) => this.value(type, item, `${path}[${index}]`));
+      if (!field.packed) for (const item of items) write(writer, field.number, wireType, item);
+      else if (items.length > 0)
+        write(writer, field.number, WireType.LengthDelimited, Buffer.concat(items));
+    } else {
+      const body = this.value(type, value, path);
+      const isDefault =
+        wireType === WireType.LengthDelimited ? body.length === 0 : !body.some(Boolean);
+      if (!isDefault || field.presence !== Presence.IMPLICIT)
+        write(writer, field.number, wireType, body);
+    }
+  }
+
+  private value(type: Type, value: Json, path: string): Uint8Array {
+    if (isMessage(type)) return this.message(type, value, path);
+    return typeof type === 'object'
+      ? encodeEnum(type, value, path)
+      : encodeScalar(nameOf(type), value, path);
+  }
+
+  private any(value: Json, path: string): Record<string, Json> | undefined {
+    const url = value instanceof Map ? value.get('@type') : undefined;
+    if (!(value instanceof Map) || url === undefined) return undefined;
+    const type = typeof url === 'string' ? typeInUrl(this.registry, url) : undefined;
+    if (type === undefined)
+      throw misfit(below(path, '@type'), 'the URL of a message of the schema or its imports', url);
+    const rest = new Map([...value].filter(([key]) => key !== '@type'));
+    const inner = isBoxedInAny(type) ? (rest.size === 1 ? rest.get('value') : undefined) : rest;
+    if (inner === undefined) throw misfit(path, 'an object with only "@type" and "value"', value);
+    return { type_url: url, value: asBytes(this.message(type, inner, path)) };
+  }
+}
+
+/** For all other fields, null means that the field is not set. */
+const holdsNull = (field: Field): boolean =>
+  (field.fieldKind === 'enum' && field.enum.typeName === NULL_VALUE) ||
+  (field.fieldKind === 'message' && field.message.typeName === 'google.protobuf.Value');
+
+function write(writer: BinaryWriter, number: number, wireType: WireType, body: Uint8Array): void {
+  writer.tag(number, wireType);
+  if (wireType === WireType.LengthDelimited) writer.uint32(body.length);
+  writer.raw(body);
+  if (wireType === WireType.StartGroup) writer.tag(number, WireType.EndGroup);
+}
+
+function encodeEnum(type: DescEnum, value: Json, path: string): Uint8Array {
+  const name = value === null && type.typeName === NULL_VALUE ? 'NULL_VALUE' : value;
+  const known = type.values.find((symbol) =>
+    name instanceof JsonNumber ? symbol.number === Number(name.text) : symbol.name === name,
+  );
+  if (known !== undefined) return new BinaryWriter().int32(known.number).finish();
+  if (type.open && value instanceof JsonNumber) return encodeScalar('int32', value, path);
+  throw misfit(path, `one of ${type.values.map((symbol) => symbol.name).join(', ')}`, value);
+}
+
+function encodeScalar(name: ScalarName, value: Json, path: string): Uint8Array {
+  const writer = new BinaryWriter();
+  if (name === 'string') {
+    // Half of a surrogate pair has no UTF-8.
+    if (typeof value === 'string' && !/\p{Surrogate}/u.test(value)) return Buffer.from(value);
+    throw misfit(path, 'a string', value);
+  }
+  if (name === 'bytes') {
+    const bytes = bytesOfJson(value);
+    if (bytes !== undefined) return bytes;
+    throw misfit(path, 'bytes such as {"$base64":"AQI="}', value);
+  }
+  if (name === 'bool') {
+    if (typeof value === 'boolean') return writer.bool(value).finish();
+    throw misfit(path, 'true or false', value);
+  }
+  const text = value instanceof JsonNumber ? value.text : typeof value === 'string' ? value : '';
+  if (name === 'float' || name === 'double') {
+    const number = name === 'float' ? Math.fround(Number(text)) : Number(text);
+    const fits =
+      value instanceof JsonNumber ? Number.isFinite(number) : /^(NaN|-?Infinity)$/.test(text);
+    if (fits) return writer[name](number).finish();
+    throw misfit(path, `a number that fits a ${name}`, value);
+  }
+  const bits = name.endsWith('32') ? 32n : 64n;
+  const min = /^(uint|fixed)/.test(name) ? 0n : -(2n ** (bits - 1n));
+  const max = min + 2n ** bits - 1n;
+  const decimal = parseDecimal(text);
+  const integer = decimal && atScale(decimal, 0);
+  if (integer === undefined || integer < min || integer > max) {
+    throw misfit(path, `an integer from ${min} to ${max}`, value);
+  }
+  return writer[name]((bits === 32n ? Number(integer) : integer) as number).finish();
+}

@@ -1,0 +1,148 @@
+/**
+ * The messages that have a short form in JSON: those of Protobuf's JSON mapping, and Confluent's
+ * decimal. `Any` is in `data.ts`, because it holds another message.
+ */
+import { protoCamelCase, protoSnakeCase } from '@bufbuild/protobuf/reflect';
+import { parseDecimal } from '../decimal';
+import { type Json, JsonNumber, type JsonObject } from '../json';
+import { bytesOfJson } from '../values';
+
+export interface ShortForm {
+  readonly expected: string;
+  /** Undefined if the fields have no short form. They are then shown as they are. */
+  shorten(fields: JsonObject): Json | undefined;
+  /** Undefined if the value is not a short form. */
+  expand(value: Json): Record<string, Json> | undefined;
+}
+
+const MIN_SECONDS = -62_135_596_800;
+const MAX_SECONDS = 253_402_300_799;
+const MAX_PLAIN_SCALE = 1000;
+const TIMESTAMP = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(?:\.(\d{1,9}))?(Z|[+-]\d\d:\d\d)$/;
+const DURATION = /^(-?)(\d{1,12})(?:\.(\d{1,9}))?s$/;
+
+export const asNumber = (value: number | bigint): JsonNumber => new JsonNumber(String(value));
+export const asBytes = (bytes: Uint8Array): JsonObject =>
+  new Map([['$base64', Buffer.from(bytes).toString('base64')]]);
+const numberIn = (fields: JsonObject, name: string): number => {
+  const value = fields.get(name);
+  return value instanceof JsonNumber ? Number(value.text) : Number.NaN;
+};
+/** The mapping asks for 0, 3, 6 or 9 digits. */
+const fractionOf = (nanos: number): string =>
+  `.${String(nanos).padStart(9, '0')}`.replace(/\.?(000)+$/, '');
+const nanosOf = (fraction = ''): number => Number(fraction.padEnd(9, '0'));
+const clockAt = (ms: number): string => new Date(ms).toISOString().slice(0, 19);
+
+const timestamp: ShortForm = {
+  expected: 'a time such as "2026-12-27T10:00:00Z"',
+  shorten(fields) {
+    const [seconds, nanos] = [numberIn(fields, 'seconds'), numberIn(fields, 'nanos')];
+    const isValid = seconds >= MIN_SECONDS && seconds <= MAX_SECONDS && nanos >= 0 && nanos < 1e9;
+    return isValid ? `${clockAt(seconds * 1000)}${fractionOf(nanos)}Z` : undefined;
+  },
+  expand(value) {
+    const [, clock, fraction, zone] = (typeof value === 'string' && TIMESTAMP.exec(value)) || [];
+    const ms = Date.parse(`${clock}${zone}`);
+    // Date.parse would turn February 30 into a day in March.
+    if (Number.isNaN(ms) || clockAt(Date.parse(`${clock}Z`)) !== clock) return undefined;
+    return { seconds: asNumber(ms / 1000), nanos: asNumber(nanosOf(fraction)) };
+  },
+};
+
+const duration: ShortForm = {
+  expected: 'a duration such as "1.5s"',
+  shorten(fields) {
+    const [seconds, nanos] = [numberIn(fields, 'seconds'), numberIn(fields, 'nanos')];
+    const isValid = Math.abs(seconds) < 1e12 && Math.abs(nanos) < 1e9 && seconds * nanos >= 0;
+    const sign = seconds < 0 || nanos < 0 ? '-' : '';
+    return isValid ? `${sign}${Math.abs(seconds)}${fractionOf(Math.abs(nanos))}s` : undefined;
+  },
+  expand(value) {
+    const [, sign, seconds, fraction] = (typeof value === 'string' && DURATION.exec(value)) || [];
+    if (seconds === undefined) return undefined;
+    return { seconds: `${sign}${seconds}`, nanos: `${sign}${nanosOf(fraction)}` };
+  },
+};
+
+const fieldMask: ShortForm = {
+  expected: 'paths such as "user.displayName,photo"',
+  shorten(fields) {
+    const paths = [fields.get('paths')].flat().map(String);
+    const isExact = (path: string) =>
+      /^[\w.]+$/.test(path) && protoSnakeCase(protoCamelCase(path)) === path;
+    return paths.every(isExact) ? paths.map(protoCamelCase).join() : undefined;
+  },
+  expand: (value) =>
+    typeof value === 'string'
+      ? { paths: value.match(/[^,]+/g)?.map(protoSnakeCase) ?? [] }
+      : undefined,
+};
+
+/** `value` is the unscaled number in two's complement. */
+const decimal: ShortForm = {
+  expected: 'a decimal number such as "12.50"',
+  shorten(fields) {
+    const bytes = bytesOfJson(fields.get('value') ?? null);
+    const scale = numberIn(fields, 'scale');
+    if (bytes === undefined || !(Math.abs(scale) <= MAX_PLAIN_SCALE)) return undefined;
+    const unscaled = BigInt.asIntN(bytes.length * 8, BigInt(`0x0${bytes.toString('hex')}`));
+    if (scale <= 0) return scale === 0 ? `${unscaled}` : `${unscaled}E+${-scale}`;
+    const digits = String(unscaled < 0n ? -unscaled : unscaled).padStart(scale + 1, '0');
+    return `${unscaled < 0n ? '-' : ''}${digits.slice(0, -scale)}.${digits.slice(-scale)}`;
+  },
+  expand(value) {
+    const text = value instanceof JsonNumber ? value.text : value;
+    const number = typeof text === 'string' ? parseDecimal(text) : undefined;
+    if (number === undefined) return undefined;
+    const { unscaled, scale } = number;
+    const size = Math.floor((unscaled < 0n ? ~unscaled : unscaled).toString(2).length / 8) + 1;
+    const hex = BigInt.asUintN(size * 8, unscaled).toString(16);
+    return {
+      value: asBytes(Buffer.from(hex.padStart(size * 2, '0'), 'hex')),
+      precision: asNumber(String(unscaled).replace('-', '').length),
+      scale: asNumber(scale),
+    };
+  },
+};
+
+const anyValue: ShortForm = {
+  expected: 'any value',
+  shorten: (fields) => [...fields.values()][0] ?? null,
+  expand(value) {
+    if (value === null) return { null_value: null };
+    if (value instanceof JsonNumber) return { number_value: value };
+    if (typeof value === 'string') return { string_value: value };
+    if (typeof value === 'boolean') return { bool_value: value };
+    return Array.isArray(value) ? { list_value: value } : { struct_value: value };
+  },
+};
+
+const onlyField = (name: string): ShortForm => ({
+  expected: `a value for its field ${name}`,
+  shorten: (fields) => fields.get(name),
+  expand: (value) => ({ [name]: value }),
+});
+
+const WRAPPERS = [
+  'Double',
+  'Float',
+  'Int64',
+  'UInt64',
+  'Int32',
+  'UInt32',
+  'Bool',
+  'String',
+  'Bytes',
+];
+
+export const SHORT_FORMS: ReadonlyMap<string, ShortForm> = new Map([
+  ['google.protobuf.Timestamp', timestamp],
+  ['google.protobuf.Duration', duration],
+  ['google.protobuf.FieldMask', fieldMask],
+  ['google.protobuf.Value', anyValue],
+  ['google.protobuf.Struct', onlyField('fields')],
+  ['google.protobuf.ListValue', onlyField('values')],
+  ...WRAPPERS.map((name) => [`google.protobuf.${name}Value`, onlyField('value')] as const),
+  ['confluent.type.Decimal', decimal],
+]);
