@@ -19,7 +19,7 @@ import { atScale, parseDecimal } from '../decimal';
 import { DataError, MAX_DECODED_LENGTH, MAX_DEPTH } from '../format';
 import { type Json, JsonNumber, type JsonObject, printJson } from '../json';
 import { bytesOfJson, misfit } from '../values';
-import { asBytes, asNumber, SHORT_FORMS } from './well-known';
+import { asBytes, SHORT_FORMS } from './well-known';
 
 type Field = DescField | DescExtension;
 type Type = ScalarType | DescEnum | DescMessage;

@@ -21,7 +21,7 @@ const MAX_PLAIN_SCALE = 1000;
 const TIMESTAMP = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(?:\.(\d{1,9}))?(Z|[+-]\d\d:\d\d)$/;
 const DURATION = /^(-?)(\d{1,12})(?:\.(\d{1,9}))?s$/;
 
-export const asNumber = (value: number | bigint): JsonNumber => new JsonNumber(String(value));
+const asNumber = (value: number | bigint): JsonNumber => new JsonNumber(String(value));
 export const asBytes = (bytes: Uint8Array): JsonObject =>
   new Map([['$base64', Buffer.from(bytes).toString('base64')]]);
 const numberIn = (fields: JsonObject, name: string): number => {
