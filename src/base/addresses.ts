@@ -2,3 +2,6 @@
 
 export const isLoopback = (host: string): boolean =>
   /^(localhost|(::ffff:)?127\.[\d.]+|[0:]*:0*1)$/i.test(host);
+
+/** A dual-stack socket reports an IPv4 address as `::ffff:a.b.c.d`; Kafka prints `a.b.c.d`. */
+export const plainAddress = (address: string): string => address.replace(/^::ffff:(?=\d+\.)/, '');

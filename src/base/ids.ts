@@ -33,6 +33,8 @@ export const METADATA_TOPIC_ID: Uuid = 'AAAAAAAAAAAAAAAAAAAAAQ';
 export const OFFSETS_TOPIC = '__consumer_offsets';
 export const TRANSACTIONS_TOPIC = '__transaction_state';
 export const SHARE_STATE_TOPIC = '__share_group_state';
+/** The log of a schema registry. For Kafka, it is a topic like any other. */
+export const SCHEMAS_TOPIC = '_schemas';
 
 const INTERNAL_TOPICS = new Set([OFFSETS_TOPIC, TRANSACTIONS_TOPIC, SHARE_STATE_TOPIC]);
 

@@ -1,6 +1,7 @@
 /** What the endpoints of the console work with. */
 import type { ClusterClient } from '../admin/cluster-client';
 import type { Platform } from '../platform/platform';
+import type { Send } from '../registry/client';
 import type { LagHistory } from './groups/history';
 
 export interface ConsoleContext {
@@ -18,6 +19,8 @@ export interface ConsoleContext {
   readonly lagHistory: LagHistory;
   /** The addresses for clients, with commas between them. */
   bootstrapServers(): string;
+  /** The schema registry of this node, or an external one. Undefined if there is none. */
+  registry(): Send | undefined;
   /**
    * Calls a method of docs/control-api.md, except `info`, which has passwords. Rejects with an
    * HttpError. Undefined unless the test controls are on.

@@ -65,6 +65,7 @@ export async function startBrokerInChild({ onLog, ...given }: Options): Promise<
     // JSON leaves out what is undefined.
     httpUrl: undefined,
     consoleUrl: undefined,
+    registryUrl: undefined,
     ...fields,
     ...remote,
     ...(options.control !== true && { controlUrl: undefined, controlToken: undefined, env }),

@@ -5,10 +5,12 @@ import { deferred } from '../base/deferred';
 import { invariant } from '../base/invariant';
 import { OperatorError } from '../base/operator-error';
 import type { KafkaNode } from '../broker/node';
+import type { HttpPortOptions } from '../http-port/options';
 import { idOf } from '../plan/node-plan';
 import { keepProcessAlive } from '../platform/keep-alive';
 import type { Platform } from '../platform/platform';
-import { asksForHttpPort } from '../settings/http-port';
+import type { Send } from '../registry/client';
+import { asksForHttpPort, REGISTRY_URL } from '../settings/http-port';
 import { advertisedAddresses } from '../settings/listeners';
 import type { Properties } from '../settings/settings';
 import { ClusterView } from '../testing/clients/cluster-view';
@@ -32,6 +34,8 @@ export class EmbeddedCluster implements TestCluster {
   controls: TestCluster['controls'];
   #initial: SavedMetadata | undefined;
   #clusterId = '';
+  #consoleToken: string | undefined;
+  #externalRegistry: Send | undefined;
   #stopping: Promise<void> | undefined;
 
   /** `platform` is the real one, which no kill or pause affects. */
@@ -71,30 +75,52 @@ export class EmbeddedCluster implements TestCluster {
     }
   }
 
-  /** Opens the port of each node that has none, if `isWanted`. Rejects with an OperatorError. */
+  /**
+   * Opens the port of each node that has none, if `isWanted`, and the schema registries that the
+   * settings ask for. Rejects with an OperatorError.
+   */
   async openHttpPorts(isWanted: (properties: Properties) => boolean): Promise<void> {
-    let token: string | undefined;
     for (const node of this.nodes) {
       if (node.httpPort !== undefined || !isWanted(node.properties)) continue;
       const { openHttpPort }: typeof import('../http-port/port') = require('../http-port/port');
-      token ??= this.platform.random.bytes(24).toString('hex');
-      node.httpPort = await openHttpPort({
-        platform: this.platform,
-        properties: node.properties,
-        node: () => node.lastCreated,
-        embedded: {
-          token,
-          running: () => this.running,
-          outage: () => node.outage,
-          bootstrapServers: () =>
-            this.nodes
-              .flatMap(({ listeners }) => advertisedAddresses(listeners)[0] ?? [])
-              .join(','),
-          now: () => this.time.clock.wallMs(),
-          controls: () => this.controls,
-        },
-      });
+      node.httpPort = await openHttpPort(this.#portOptions(node));
     }
+  }
+
+  #portOptions(node: EmbeddedNode): HttpPortOptions {
+    this.#consoleToken ??= this.platform.random.bytes(24).toString('hex');
+    return {
+      platform: this.platform,
+      properties: node.properties,
+      node: () => node.lastCreated,
+      registry: () => this.registry(),
+      embedded: {
+        token: this.#consoleToken,
+        running: () => this.running,
+        outage: () => node.outage,
+        bootstrapServers: () =>
+          this.nodes.flatMap(({ listeners }) => advertisedAddresses(listeners)[0] ?? []).join(','),
+        now: () => this.time.clock.wallMs(),
+        controls: () => this.controls,
+      },
+    };
+  }
+
+  get ownRegistry(): EmbeddedNode['registryPort'] {
+    return this.nodes.map(({ registryPort }) => registryPort).find(Boolean);
+  }
+
+  get registryUrl(): string | undefined {
+    const external = () => this.nodes.map(({ properties }) => properties.get(REGISTRY_URL));
+    return this.ownRegistry?.url ?? external().find(Boolean);
+  }
+
+  registry(): Send | undefined {
+    const { ownRegistry, registryUrl } = this;
+    if (ownRegistry !== undefined || registryUrl === undefined) return ownRegistry?.send;
+    const { httpSend }: typeof import('../registry/client') = require('../registry/client');
+    this.#externalRegistry ??= httpSend(this.platform.network, registryUrl);
+    return this.#externalRegistry;
   }
 
   get consoleUrl(): string | undefined {
@@ -181,7 +207,9 @@ export class EmbeddedCluster implements TestCluster {
     this.heal();
     for (const node of this.nodes) node.resume();
     await Promise.all(this.nodes.map((node) => node.stop())).finally(() =>
-      Promise.all(this.nodes.map(({ httpPort }) => httpPort?.close())),
+      Promise.all(
+        this.nodes.flatMap((node) => [node.httpPort?.close(), node.registryPort?.close()]),
+      ),
     );
     await this.platform.offload.close();
   }

@@ -6,6 +6,7 @@ import { OperatorError } from '../base/operator-error';
 import type { BoundListener } from '../broker/bind-listener';
 import type { KafkaNode } from '../broker/node';
 import { startNode } from '../broker/start-node';
+import type { RegistryPort } from '../http-port/options';
 import type { HttpPort } from '../http-port/port';
 import { idOf, isController, type NodePlan, named, toSettings } from '../plan/node-plan';
 import { keepProcessAlive } from '../platform/keep-alive';
@@ -49,6 +50,8 @@ export class EmbeddedNode implements ClusterNode {
   readonly nodeId: number;
   /** It stays open while the node is stopped, so that the link to the console keeps working. */
   httpPort: HttpPort | undefined;
+  /** The same holds for the schema registry. */
+  registryPort: RegistryPort | undefined;
   /** Unlike `broker`, it is there during a start and after a stop. */
   lastCreated: KafkaNode | undefined;
   readonly isController: boolean;
@@ -95,6 +98,10 @@ export class EmbeddedNode implements ClusterNode {
 
   get httpUrl(): string | undefined {
     return this.httpPort?.url;
+  }
+
+  get registryUrl(): string | undefined {
+    return this.registryPort?.url;
   }
 
   /** A node cannot tell by itself that a test has killed or paused it. */

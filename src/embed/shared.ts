@@ -5,6 +5,7 @@ import { BOOLEAN, integer, isObject, NAME, oneOf, rule } from '../testing/helper
 import type { ClientSecurity, TopicOptions } from '../testing/types';
 import type { HelperOptions, WithHelpers } from '../testing/with-helpers';
 import type { SecurityOptions } from './client-security';
+import type { RegistryOption } from './topics';
 
 export interface SharedOptions extends SecurityOptions, HelperOptions {
   /** Topics to create before the start resolves. `orders:6` has six partitions. */
@@ -15,6 +16,11 @@ export interface SharedOptions extends SecurityOptions, HelperOptions {
   readonly settings?: Readonly<Record<string, string | number | boolean>>;
   /** Opens the web console on a free port of 127.0.0.1. The link is `consoleUrl`. */
   readonly console?: boolean;
+  /**
+   * Opens a schema registry, by default on a free port. Its URL is `registryUrl`. With `url`, the
+   * helpers and the console use that registry instead.
+   */
+  readonly registry?: RegistryOption;
   /** The lowest level that is logged to standard error; `silent` by default. */
   readonly logLevel?: 'debug' | 'info' | 'warn' | 'error' | 'silent';
   /** Receives each log line as JSON, instead of standard error. It needs a `logLevel`. */
@@ -34,6 +40,12 @@ export const SHARED_OPTIONS = {
   tls: BOOLEAN,
   control: BOOLEAN,
   console: BOOLEAN,
+  registry: rule(
+    "true, false, { port: 8081 } or { url: 'http://localhost:8081' }",
+    (value) =>
+      typeof value === 'boolean' ||
+      (isObject(value) && /^(port|url)$/.test(Object.keys(value).join())),
+  ),
   strict: BOOLEAN,
   seed: integer(0),
   waitTimeout: integer(0, ' of milliseconds'),

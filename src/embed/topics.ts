@@ -4,6 +4,7 @@ import { OperatorError } from '../base/operator-error';
 import type { KafkaNode } from '../broker/node';
 import { closestSetting } from '../settings/closest-setting';
 import { resolvePlaceholders, type SecretSources } from '../settings/config-providers';
+import { REGISTRY_PORT, REGISTRY_URL } from '../settings/http-port';
 import { isKnownSetting, type Properties } from '../settings/settings';
 import {
   BOOLEAN,
@@ -19,6 +20,7 @@ import { isClusterFailure } from '../testing/helpers/failures';
 import type { TopicOptions } from '../testing/types';
 
 type Topics = readonly (string | TopicOptions)[];
+export type RegistryOption = boolean | { readonly port: number } | { readonly url: string };
 
 const CREATE_TIMEOUT_MS = 60_000;
 const IF_IT_EXISTS = 'Set ifNotExists, or call reset({ deleteTopics: true }) between tests.';
@@ -92,6 +94,7 @@ export function brokerSettings(
   options: Pick<TopicOptions, 'settings'> & {
     readonly strict?: boolean;
     readonly console?: boolean;
+    readonly registry?: RegistryOption;
   },
 ): Properties {
   const { strict } = options;
@@ -99,10 +102,16 @@ export function brokerSettings(
     ...options.settings,
     ...(strict !== undefined && { 'ottla.strict': strict }),
     ...(options.console !== undefined && { 'ottla.console.enable': options.console }),
+    ...registrySettings(options.registry),
   };
   checkSettings('settings', settings);
   checkSettingNames(Object.keys(settings));
   return resolvePlaceholders(new Map(textEntries(settings)), sources);
+}
+
+function registrySettings(registry: RegistryOption = false): TopicOptions['settings'] {
+  if (typeof registry === 'boolean') return registry ? { [REGISTRY_PORT]: 0 } : {};
+  return 'url' in registry ? { [REGISTRY_URL]: registry.url } : { [REGISTRY_PORT]: registry.port };
 }
 
 /** Throws an OperatorError if no broker setting has one of these names. */

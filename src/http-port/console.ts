@@ -1,14 +1,10 @@
 /** Gives the console a client that reaches the cluster from inside a node. */
-import { ClusterClient } from '../admin/cluster-client';
-import { inProcessTransport, nodeTransport } from '../broker/connections/node-transport';
 import type { KafkaNode } from '../broker/node';
 import { LagHistory } from '../console/groups/history';
 import { consoleMounts } from '../console/mount';
 import { advertisedAddresses } from '../settings/listeners';
-import { type HttpPortOptions, type PortSettings, startedNode } from './options';
-
-/** How long a request tries again, for example during an election. */
-const TIMEOUT_MS = 5_000;
+import { insideClients } from './clients';
+import { externalRegistry, type HttpPortOptions, type PortSettings, startedNode } from './options';
 
 /** `isOn` says whether the console may be used now. */
 export function insideConsole(
@@ -18,29 +14,14 @@ export function insideConsole(
   isOn: () => boolean,
 ) {
   const { platform, embedded } = options;
-  const newClient = () => {
-    const transport =
-      embedded === undefined
-        ? nodeTransport(startedNode(options))
-        : inProcessTransport(platform.clock, () => embedded.running().map((one) => one.services));
-    return new ClusterClient(platform, transport, TIMEOUT_MS);
-  };
-  let shared: { readonly node: KafkaNode | undefined; readonly client: ClusterClient } | undefined;
+  const { newClient, sharedClient } = insideClients(options, closed);
   const now = () => embedded?.now() ?? platform.clock.wallMs();
   const lagHistory = new LagHistory(platform, now);
-  closed.addEventListener('abort', () => {
-    lagHistory.stop();
-    shared?.client.close();
-  });
+  closed.addEventListener('abort', () => lagHistory.stop());
+  const external = externalRegistry(platform, options.properties);
   const context = {
     get client() {
-      // The client of an embedded cluster needs no node in particular.
-      const node = embedded === undefined ? startedNode(options) : undefined;
-      if (shared === undefined || shared.node !== node) {
-        shared?.client.close();
-        shared = { node, client: newClient() };
-      }
-      return shared.client;
+      return sharedClient();
     },
     newClient,
     platform,
@@ -49,6 +30,7 @@ export function insideConsole(
     isInside: true,
     isReadOnly,
     bootstrapServers: () => embedded?.bootstrapServers() ?? addressesOf(startedNode(options)),
+    registry: () => options.registry?.() ?? external(),
     get controls() {
       return embedded?.controls();
     },

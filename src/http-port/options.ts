@@ -6,6 +6,8 @@ import type { ConsoleContext } from '../console/context';
 import type { HostRules } from '../http/guards';
 import { HttpError } from '../http/types';
 import type { Platform } from '../platform/platform';
+import type { Send } from '../registry/client';
+import { REGISTRY_URL } from '../settings/http-port';
 import { parseEndpoint, securityProtocolOf, usesSasl, usesTls } from '../settings/listeners';
 import { type Properties, staticSetting } from '../settings/settings';
 
@@ -16,6 +18,8 @@ export interface HttpPortOptions {
   readonly properties: Properties;
   /** The node that was created last, whether it starts, runs or has stopped. */
   node(): KafkaNode | undefined;
+  /** The schema registry for the console. By default, an external one, if one is named. */
+  readonly registry?: () => Send | undefined;
   /** For a node that shares its process with a test or with other nodes. */
   readonly embedded?: Embedded;
 }
@@ -30,6 +34,15 @@ export interface Embedded {
   bootstrapServers(): string;
   now(): number;
   controls(): ConsoleContext['controls'];
+}
+
+/** The schema registry of a node. */
+export interface RegistryPort {
+  /** For example `http://127.0.0.1:8081`. */
+  readonly url: string;
+  /** In process, so it needs no login and no ACL. */
+  readonly send: Send;
+  close(): Promise<void>;
 }
 
 export type PortSettings = ReturnType<typeof portSettings>;
@@ -82,6 +95,18 @@ export function portSettings({ platform, properties, embedded }: HttpPortOptions
     consoleToken: consoleToken ?? embedded?.token ?? platform.random.bytes(24).toString('hex'),
     isTokenGiven: consoleToken !== undefined,
     metricsToken,
+  };
+}
+
+/** For a console without a registry of its own. The code loads when it is first needed. */
+export function externalRegistry(platform: Platform, properties: Properties) {
+  const url = staticSetting(properties, REGISTRY_URL) || platform.variables.SCHEMA_REGISTRY_URL;
+  let send: Send | undefined;
+  return (): Send | undefined => {
+    if (!url) return undefined;
+    const { httpSend }: typeof import('../registry/client') = require('../registry/client');
+    send ??= httpSend(platform.network, url);
+    return send;
   };
 }
 

@@ -5,7 +5,7 @@ import { consoleLink } from '../console/link';
 import { consoleMounts } from '../console/mount';
 import type { Platform } from '../platform/platform';
 import type { Properties } from '../settings/settings';
-import { portSettings } from './options';
+import { externalRegistry, portSettings } from './options';
 import { listen } from './port';
 
 export interface OutsideCluster {
@@ -31,6 +31,7 @@ export async function openOutsideConsole(
     lagHistory,
     isInside: false,
     isReadOnly,
+    registry: externalRegistry(platform, properties),
     controls: undefined,
   };
   const mounts = consoleMounts(context, { token, hosts });

@@ -4,6 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { URLSearchParams } from 'node:url';
 import { types } from 'node:util';
 import type createRouter from 'find-my-way';
+import { plainAddress } from '../base/addresses';
 import { closest } from '../base/closest';
 import { sharedTurns, type TakeTurn } from '../base/shared-turns';
 import { errorMessage } from '../base/system-error';
@@ -127,10 +128,11 @@ async function respond(
   if (found === null) throw missingRoute(mount, mount.router, path);
   const route: Route = found.store;
   if (method === 'GET' && isChunked(request)) throw new HttpError(400, 'A GET can have no body.');
+  const clientHost = plainAddress(request.socket.remoteAddress ?? '');
   const body = await readBody(request, route.maxBodyBytes ?? 0);
   const query = new URLSearchParams(String(request.url).slice(path.length));
   const { headers } = request;
-  return await route.handle({ params: found.params, query, headers, body, signal });
+  return await route.handle({ params: found.params, query, headers, body, clientHost, signal });
 }
 
 async function send(response: http.ServerResponse, result: HttpResponse, takeTurn: TakeTurn) {

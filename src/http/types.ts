@@ -34,6 +34,8 @@ export interface HttpRequest {
   readonly query: URLSearchParams;
   readonly headers: RequestHeaders;
   readonly body: Buffer;
+  /** The IP address of the client, in the form that ACLs have. */
+  readonly clientHost: string;
   /** Aborted when the client leaves, the server closes, or the response is complete. */
   readonly signal: AbortSignal;
 }

@@ -7,6 +7,7 @@
 import fs from 'node:fs';
 import type { Socket } from 'node:net';
 import timers from 'node:timers';
+import { plainAddress } from '../base/addresses';
 import { asError, systemErrorCode } from '../base/system-error';
 import type { AcceptBursts } from './accept-bursts';
 import type { FileSender, Link, LinkOwner, Logger } from './platform';
@@ -329,6 +330,3 @@ export class NodeLink implements Link {
 function stopReading(socket: Socket | undefined): void {
   (socket as { readonly _handle?: { readStop?(): void } | null })._handle?.readStop?.();
 }
-
-/** A dual-stack socket reports an IPv4 address as `::ffff:a.b.c.d`; Kafka prints `a.b.c.d`. */
-const plainAddress = (address: string): string => address.replace(/^::ffff:(?=\d+\.)/, '');

@@ -21,6 +21,7 @@ import {
   type ValidValues,
   type ValueOf,
   validGzipLevel,
+  validHttpUrl,
 } from './definition';
 
 const bool = settingOfType('boolean');
@@ -1158,6 +1159,14 @@ const ROWS = [
   int('ottla.fetch.max.wait.ms', '2147483647', 'low',
     'The longest wait of a consumer for records if there are none, whatever it asks for. It is ' +
     '50 in brokers for tests, so that idle consumers disconnect quickly.', { valid: atLeast(0) }),
+  string('ottla.registry.host', '127.0.0.1', 'medium',
+    'The address on which the schema registry listens. Empty means all interfaces.'),
+  int('ottla.registry.port', null, 'medium',
+    'The port of the [schema registry](schema-registry.md); 0 chooses a free port. By default, ' +
+    'the registry is off.', { valid: between(0, 65_535) }),
+  password('ottla.registry.url', null, 'low',
+    'Another schema registry, with which the console and the test helpers decode records if this ' +
+    'node has none: `http://user:password@host:8081`.', { valid: validHttpUrl }),
   int('ottla.request.journal.size', '0', 'low',
     'How many requests the test helper `requests()` keeps. It is 10000 in brokers for tests. ' +
     'In `ottla start` it needs `--control`.', { valid: atLeast(0) }),

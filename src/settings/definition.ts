@@ -131,6 +131,14 @@ export const validGzipLevel: ValidValues = {
       ? undefined
       : 'Value must be between 1 and 9 or equal to -1',
 };
+export const validHttpUrl: ValidValues = {
+  kind: 'custom',
+  text: 'an http or https URL',
+  problem: (_name, value) =>
+    !value || (/^https?:\/\//i.test(String(value)) && URL.canParse(String(value)))
+      ? undefined
+      : 'Value must be a URL like http://localhost:8081',
+};
 
 /** What `get` returns for a setting of this definition. */
 export type ValueOf<S extends SettingDefinition> =

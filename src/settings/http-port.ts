@@ -1,8 +1,11 @@
-/** What must be known of the HTTP port before its module is loaded. */
+/** What must be known of the HTTP ports of a node before their modules are loaded. */
 import type { Properties } from './settings';
 
 export const HTTP_PORT = 'ottla.http.port';
 export const CONSOLE_ENABLE = 'ottla.console.enable';
+export const REGISTRY_PORT = 'ottla.registry.port';
+export const REGISTRY_HOST = 'ottla.registry.host';
+export const REGISTRY_URL = 'ottla.registry.url';
 /** The value of `ottla.http.port` that keeps the port closed. */
 export const NO_HTTP_PORT = '-1';
 
@@ -14,11 +17,15 @@ export const asksForHttpPort = (properties: Properties): boolean =>
     ? !refusesHttpPort(properties)
     : properties.get(CONSOLE_ENABLE)?.trim().toLowerCase() === 'true';
 
-/** For nodes on one machine: if `taken` has the node's port, it gets the next one. Adds that. */
+/** For nodes on one machine: if `taken` has a port of the node, it gets the next one. Adds that. */
 export function withOwnHttpPort(properties: Properties, taken: Set<number>): Properties {
-  let port = Number(properties.get(HTTP_PORT));
-  if (!(port > 0)) return properties;
-  while (taken.has(port)) port++;
-  taken.add(port);
-  return new Map([...properties, [HTTP_PORT, String(port)]]);
+  const own = new Map(properties);
+  for (const name of [HTTP_PORT, REGISTRY_PORT]) {
+    let port = Number(properties.get(name));
+    if (!(port > 0)) continue;
+    while (taken.has(port)) port++;
+    taken.add(port);
+    own.set(name, String(port));
+  }
+  return own;
 }

@@ -3,6 +3,7 @@ import type { TestableNode } from '../broker/testable-node';
 import type { MetadataImage } from '../metadata/image/image';
 import type { Topic } from '../metadata/image/topics';
 import type { Platform } from '../platform/platform';
+import type { Send } from '../registry/client';
 import type { LiveClients } from './clients/live-clients';
 import type { BrokerTime } from './state/broker-time';
 import type { Traffic } from './traffic/traffic';
@@ -25,8 +26,12 @@ export interface TestCluster {
   readonly isStopped: boolean;
   /** The link with the token. Undefined if the console is off. */
   readonly consoleUrl: string | undefined;
+  /** Undefined without a schema registry. */
+  readonly registryUrl: string | undefined;
   /** The methods of the control port, for the console. Undefined without that port. */
   controls: ((method: string, args: object) => Promise<unknown>) | undefined;
+  /** The cluster's own schema registry, in process, or else that of `ottla.registry.url`. */
+  registry(): Send | undefined;
   /** Throws if the cluster has no such node. */
   node(nodeId: number): TestNode;
   /** Restarts, resumes and reconnects all nodes that need it. */

@@ -37,6 +37,8 @@ export interface ClusterNode {
   readonly port: number;
   /** Has `/metrics`, `/livez` and `/readyz`. Undefined without `console` or `ottla.http.port`. */
   readonly httpUrl: string | undefined;
+  /** The node's own schema registry. It also answers while the node is stopped. */
+  readonly registryUrl: string | undefined;
   /** `frozen` after `pause()`. `stopped` after `stop()`, `kill()` or a failure. */
   readonly state: 'running' | 'frozen' | 'stopped';
   /** Ends the node immediately, like SIGKILL. */

@@ -43,14 +43,19 @@ export interface WithHelpers extends TestHelpers, StateHelpers, AsyncDisposable 
    * valid when nodes are killed or restarted.
    */
   readonly consoleUrl: string | undefined;
+  /**
+   * The URL of the schema registry; undefined without the option `registry`. It stays valid when
+   * nodes are killed or restarted.
+   */
+  readonly registryUrl: string | undefined;
   /** For `connectBroker()`; undefined without the option `control`. */
   readonly controlUrl: string | undefined;
   readonly controlToken: string | undefined;
   /** The default `timeout` of the helpers, in milliseconds. */
   readonly waitTimeout: number;
   /**
-   * Environment variables for the application: `KAFKA_BOOTSTRAP_SERVERS` and `KAFKA_BROKERS`, and
-   * with the option `control` also `OTTLA_URL` and `OTTLA_TOKEN`.
+   * Environment variables for the application: `KAFKA_BOOTSTRAP_SERVERS` and `KAFKA_BROKERS`. The
+   * option `control` adds `OTTLA_URL` and `OTTLA_TOKEN`, and `registry` adds `SCHEMA_REGISTRY_URL`.
    */
   readonly env: Readonly<Record<string, string>>;
   /**
@@ -112,6 +117,7 @@ export async function withHelpers<Broker extends { readonly bootstrapServers: st
     await stop();
     throw error;
   }
+  const { registryUrl } = cluster;
   const added: WithHelpers = {
     produce: helper('produce'),
     messages: helper('messages'),
@@ -134,12 +140,14 @@ export async function withHelpers<Broker extends { readonly bootstrapServers: st
     restore: (snapshot) => loadState().restore(snapshot),
     advanceTime: (duration, options) => loadState().advanceTime(duration, options),
     consoleUrl: cluster.consoleUrl,
+    registryUrl,
     controlUrl: port?.url,
     controlToken: port?.token,
     waitTimeout,
     env: {
       KAFKA_BOOTSTRAP_SERVERS: broker.bootstrapServers,
       KAFKA_BROKERS: broker.bootstrapServers,
+      ...(registryUrl !== undefined && { SCHEMA_REGISTRY_URL: registryUrl }),
       ...(port !== undefined && { OTTLA_URL: port.url, OTTLA_TOKEN: port.token }),
     },
     stop,

@@ -37,6 +37,7 @@ async function consoleOf(node: KafkaNode) {
   const context = {
     ...{ client: newClient(), newClient, platform, now: Date.now, bootstrapServers: () => '' },
     ...{ isInside: true, isReadOnly: false, controls: undefined },
+    registry: () => undefined,
     lagHistory: new LagHistory(platform, Date.now),
   };
   const mounts = consoleMounts(context, { token: 'a-token' });

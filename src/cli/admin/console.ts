@@ -10,7 +10,7 @@ import { onStop } from '../../command/signals';
 import { wholeNumber } from '../../command/values';
 import { nodePlatform } from '../../platform/node';
 import { prepareZstd } from '../../protocol/records/compression/zstd';
-import { HTTP_PORT } from '../../settings/http-port';
+import { HTTP_PORT, REGISTRY_URL } from '../../settings/http-port';
 import { type AdminCommand, flag, text, texts } from './command';
 
 interface Args extends CommonArgs {
@@ -18,6 +18,7 @@ interface Args extends CommonArgs {
   httpHost?: string;
   allowHost?: string[];
   readOnly?: boolean;
+  registryUrl?: string;
 }
 
 export const CONSOLE: AdminCommand<Args> = {
@@ -28,6 +29,7 @@ export const CONSOLE: AdminCommand<Args> = {
     'http-host': text('address to listen on (127.0.0.1)'),
     'allow-host': texts('another host name of the console, or the origin of a proxy'),
     'read-only': flag('refuse everything that changes the cluster'),
+    'registry-url': text('schema registry that decodes records (SCHEMA_REGISTRY_URL)'),
   },
   async run(args, { client, print }) {
     const properties = portProperties(args);
@@ -50,11 +52,13 @@ export const CONSOLE: AdminCommand<Args> = {
   },
 };
 
-function portProperties({ httpPort = '0', httpHost, allowHost = [], readOnly }: Args) {
+function portProperties(args: Args) {
+  const { httpPort = '0', httpHost, allowHost = [], readOnly, registryUrl = '' } = args;
   const properties = new Map([
     [HTTP_PORT, String(wholeNumber('--http-port', httpPort, 65_535))],
     ['ottla.http.allowed.hosts', allowHost.join(',')],
     ['ottla.console.read.only', String(readOnly === true)],
+    [REGISTRY_URL, registryUrl],
   ]);
   return httpHost === undefined ? properties : properties.set('ottla.http.host', httpHost);
 }

@@ -43,6 +43,8 @@ export interface RemoteBroker extends TestHelpers, StateHelpers {
   readonly env: Readonly<Record<string, string>>;
   /** The link to the web console, if the broker has one. */
   readonly consoleUrl?: string | undefined;
+  /** The URL of the schema registry, if there is one. `env` has it as `SCHEMA_REGISTRY_URL`. */
+  readonly registryUrl?: string | undefined;
   /** The default `timeout` of the helpers, in milliseconds. */
   readonly waitTimeout: number;
   /** What clients need to connect. */

@@ -12,7 +12,8 @@ import { type Fields, fieldsOf, jsonOf } from './bodies';
 import { METHODS, type MethodName, OPTIONS, STATUS } from './methods';
 
 const MAX_BODY_BYTES = 64 * 1024 * 1024;
-const INFO = 'brokers bootstrapServers clusterId security env consoleUrl waitTimeout'.split(' ');
+const INFO =
+  'brokers bootstrapServers clusterId security env consoleUrl registryUrl waitTimeout'.split(' ');
 
 export interface ControlPort {
   readonly url: string;

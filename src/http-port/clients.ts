@@ -1,0 +1,32 @@
+/** The clients with which the console and the schema registry reach the cluster from inside. */
+import { ClusterClient } from '../admin/cluster-client';
+import { inProcessTransport, nodeTransport } from '../broker/connections/node-transport';
+import type { KafkaNode } from '../broker/node';
+import { type HttpPortOptions, startedNode } from './options';
+
+/** How long a request tries again, for example during an election. */
+const TIMEOUT_MS = 5_000;
+
+/** Both functions throw an HttpError until the node has started. `closed` ends the shared client. */
+export function insideClients(options: HttpPortOptions, closed: AbortSignal) {
+  const { platform, embedded } = options;
+  const newClient = () => {
+    const transport =
+      embedded === undefined
+        ? nodeTransport(startedNode(options))
+        : inProcessTransport(platform.clock, () => embedded.running().map((one) => one.services));
+    return new ClusterClient(platform, transport, TIMEOUT_MS);
+  };
+  let shared: { readonly node: KafkaNode | undefined; readonly client: ClusterClient } | undefined;
+  closed.addEventListener('abort', () => shared?.client.close());
+  const sharedClient = () => {
+    // The client of an embedded cluster needs no node in particular.
+    const node = embedded === undefined ? startedNode(options) : undefined;
+    if (shared === undefined || shared.node !== node) {
+      shared?.client.close();
+      shared = { node, client: newClient() };
+    }
+    return shared.client;
+  };
+  return { newClient, sharedClient };
+}
