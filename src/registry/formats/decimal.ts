@@ -1,4 +1,5 @@
 /** Exact decimal numbers, for what a double would round. */
+import { compareNumbers } from '../../base/json-tokens';
 
 /** The number is `unscaled` × 10^-`scale`, as in Java's BigDecimal. */
 export interface Decimal {
@@ -21,4 +22,20 @@ export function atScale({ unscaled, scale }: Decimal, wanted: number): bigint | 
   const factor = 10n ** BigInt(Math.abs(wanted - scale));
   if (wanted >= scale) return unscaled * factor;
   return unscaled % factor === 0n ? unscaled / factor : undefined;
+}
+
+/** The number with the fewest digits that is the same float: 0.1, not 0.10000000149011612. */
+export function shortestFloat(float: number): number {
+  for (let digits = 1; digits < 10 && float !== 0; digits++) {
+    const short = Number(float.toPrecision(digits));
+    if (Math.fround(short) === float) return short;
+  }
+  return float;
+}
+
+/** Whether `stored` has all digits of `text`. A float has those of 0.1, but not of 16777217. */
+export function hasDigitsOf(stored: number, text: string): boolean {
+  const digits = /[1-9](?:[\d.]*[1-9])?|$/.exec(text.replace(/e.*/i, ''))?.[0].replace('.', '');
+  const rounded = stored.toPrecision(Math.min(digits?.length || 1, 100));
+  return compareNumbers(rounded, text) === 0 || compareNumbers(String(stored), text) === 0;
 }

@@ -12,6 +12,9 @@ export class JsonNumber {
 export type JsonObject = Map<string, Json>;
 export type Json = null | boolean | string | JsonNumber | Json[] | JsonObject;
 
+export const isObject = (value: Json | undefined): value is JsonObject =>
+  typeof value === 'object' && value !== null && 'size' in value;
+
 const WORDS = new Map([
   ['true', true],
   ['false', false],

@@ -25,7 +25,7 @@ const MAX_RESULT_LENGTH = 1024 * 1024;
 
 /** Each format loads with its first schema. */
 const PARSERS: Partial<Record<SchemaType, () => (source: SchemaSource) => Schema>> = {
-  // AVRO: () => (require('./avro') as typeof import('./avro')).parseAvro,
+  AVRO: () => (require('./avro') as typeof import('./avro')).parseAvro,
   // JSON
   // PROTOBUF
 };

@@ -15,7 +15,7 @@ import {
 import { nestedTypes } from '@bufbuild/protobuf/reflect';
 import { BinaryReader, BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
 import { FeatureSet_FieldPresence as Presence } from '@bufbuild/protobuf/wkt';
-import { atScale, parseDecimal } from '../decimal';
+import { atScale, parseDecimal, shortestFloat } from '../decimal';
 import { DataError, MAX_DECODED_LENGTH, MAX_DEPTH } from '../format';
 import { type Json, JsonNumber, type JsonObject, printJson } from '../json';
 import { bytesOfJson, misfit } from '../values';
@@ -129,15 +129,6 @@ function piecesOf(bytes: Uint8Array, path: string): Piece[] {
     }
   });
   return pieces;
-}
-
-/** A float with the fewest digits that give the same float again: 0.1, not 0.10000000149011612. */
-function shortestFloat(value: number): number {
-  for (let digits = 1; digits < 9 && value !== 0; digits++) {
-    const shorter = Number(value.toPrecision(digits));
-    if (Math.fround(shorter) === value) return shorter;
-  }
-  return value === 0 ? value : Number(value.toPrecision(9));
 }
 
 const fieldTables = new WeakMap<DescMessage, Map<number | string, Field>>();

@@ -1,0 +1,232 @@
+/** Turns JSON into Avro's binary encoding. */
+
+import { hasDigitsOf } from '../decimal';
+import { DataError, MAX_DECODED_LENGTH, MAX_DEPTH } from '../format';
+import { isObject, type Json, JsonNumber, type JsonObject } from '../json';
+import { bytesOfJson, misfit } from '../values';
+import { isUuidText, logicalOfBytes, logicalOfInteger, UUID } from './logical';
+import { unscaledOf, varint } from './numbers';
+import {
+  described,
+  type Field,
+  listed,
+  PairMap,
+  type RecordType,
+  shortName,
+  type Type,
+  type Union,
+} from './types';
+
+/** `isExact` says that decoding gives the value in the same form, without added defaults. */
+type Fit = { readonly bytes: Buffer; readonly isExact: boolean };
+/** Unions try their branches, so a misfit must be cheap. `progress` finds the closest branch. */
+type Misfit = { readonly error: () => DataError; readonly progress: number };
+type Result = Fit | Misfit;
+
+interface Place {
+  readonly path: string;
+  readonly depth: number;
+  /** A default has the forms of Avro's specification: no logical types, and bytes in a string. */
+  readonly isDefault: boolean;
+}
+
+const NOTHING = Buffer.alloc(0);
+const END_OF_BLOCKS = exact(varint(0));
+
+export function encode(root: Type, given: Json): Buffer {
+  const chosen = new PairMap<Union, Json, Result | undefined>();
+  const defaults = new Map<Field, Result>();
+
+  function value(type: Type, json: Json | undefined, place: Place): Result {
+    if (place.depth > MAX_DEPTH) throw new DataError(`The value has over ${MAX_DEPTH} levels.`);
+    if (json === undefined) return wrong(type, json, place);
+    if (type.kind === 'union') {
+      const choose = () => union(type, json, place);
+      const hasChildren = isObject(json) || Array.isArray(json);
+      return (hasChildren ? chosen.remember(type, json, undefined, choose) : undefined) ?? choose();
+    }
+    if (type.kind === 'record' && isObject(json)) return record(type, json, place);
+    if (type.kind === 'array' && Array.isArray(json)) return block(type.of, json.entries(), place);
+    if (type.kind === 'map' && isObject(json)) return block(type.of, json, place);
+    // If the whole schema is `bytes`, Confluent's serializers write no length.
+    return scalar(type, json, place.isDefault, type !== root) ?? wrong(type, json, place);
+  }
+
+  function record(type: RecordType, json: JsonObject, place: Place): Result {
+    for (const key of json.keys()) {
+      if (place.isDefault || type.fields.has(key)) continue;
+      const known = () => `${type.name} has: ${listed([...type.fields.keys()])}`;
+      const error = () =>
+        new DataError(`There is no field ${inside(place, key).path}. ${known()}.`);
+      return { error, progress: 1 };
+    }
+    const parts: Fit[] = [];
+    for (const field of type.fields.values()) {
+      const [child, at] = [json.get(field.name), inside(place, field.name)];
+      const part = child === undefined ? defaultOf(field, at) : value(field.type, child, at);
+      if ('error' in part) return { ...part, progress: 2 + parts.length };
+      parts.push(part);
+    }
+    return joined(parts);
+  }
+
+  function defaultOf(field: Field, place: Place): Result {
+    if (field.default === undefined) return wrong(field.type, undefined, place);
+    const result =
+      defaults.get(field) ?? value(field.type, field.default, { ...place, isDefault: true });
+    defaults.set(field, result);
+    return { ...result, isExact: false };
+  }
+
+  function block(type: Type, items: Iterable<[string | number, Json]>, place: Place): Result {
+    const parts: Fit[] = [];
+    let count = 0;
+    for (const [key, item] of items) {
+      const at = inside(place, key);
+      const name = typeof key === 'number' ? NOTHING : textBytes(key);
+      if (name === undefined) throw new DataError(`The key of ${at.path} is not valid Unicode.`);
+      const part = value(type, item, at);
+      if ('error' in part) return { ...part, progress: 2 };
+      parts.push(exact(name), part);
+      count += 1;
+    }
+    return count === 0 ? END_OF_BLOCKS : joined([exact(varint(count)), ...parts, END_OF_BLOCKS]);
+  }
+
+  /** Prefers the form that decoding gives, then Avro's `{"type": value}`, then the other forms. */
+  function union(type: Union, json: Json, place: Place): Result {
+    const attempt = (branch: Type, index: number, inner: Json) => {
+      const result = value(branch, inner, place);
+      return { branch, ...('error' in result ? result : joined([exact(varint(index)), result])) };
+    };
+    const attempts = type.branches.map((branch, index) => attempt(branch, index, json));
+    const fits = attempts.filter((result) => 'bytes' in result);
+    const exacts = fits.filter(({ isExact }) => isExact);
+    if (place.isDefault) return fits[0] ?? wrong(type, json, place);
+    const [key, inner = null] = (isObject(json) && json.size === 1 && [...json][0]) || [];
+    const withName = (name: (branch: Type) => string) =>
+      type.branches.filter((branch) => name(branch) === key);
+    const [named, namesake] =
+      [withName(({ name }) => name), withName((t) => shortName(t.name))].find(
+        (found) => found.length > 0,
+      ) ?? [];
+    const wrapped =
+      named && !namesake && exacts.length === 0
+        ? attempt(named, type.branches.indexOf(named), inner)
+        : undefined;
+    if (wrapped && ('bytes' in wrapped || fits.length === 0)) return wrapped;
+    const best = exacts.length > 0 ? exacts : fits;
+    // An int and a long mean the same, but two records may be different events.
+    const rivals = best.filter(({ isExact, branch }) => !isExact || branch.kind === 'record');
+    if (rivals.length > 1) {
+      const forms = rivals.map(({ branch }) => `{"${branch.name}": …}`);
+      const expected = `${listed(forms, ' or ')}, because it fits several types`;
+      return { error: () => misfit(place.path, expected, json), progress: 2 };
+    }
+    const closer = (a: Result, b: Result) =>
+      'error' in a && 'error' in b && b.progress > a.progress ? b : a;
+    return best[0] ?? attempts.reduce(closer, wrong(type, json, place));
+  }
+
+  const result = value(root, given, { path: '', depth: 0, isDefault: false });
+  if ('error' in result) throw result.error();
+  return result.bytes;
+}
+
+function scalar(type: Type, json: Json, isDefault: boolean, hasLength: boolean): Fit | undefined {
+  const isNumber = json instanceof JsonNumber;
+  switch (type.kind) {
+    case 'null':
+      return json === null ? exact(NOTHING) : undefined;
+    case 'boolean':
+      return typeof json === 'boolean' ? exact(Buffer.of(Number(json))) : undefined;
+    case 'int':
+    case 'long': {
+      const logical = logicalOfInteger(type);
+      const read = isDefault ? undefined : logical?.read(json);
+      const hasDigits = isNumber || (type.kind === 'long' && !isDefault);
+      const raw = read ?? (hasDigits ? unscaledOf(json, 0) : undefined);
+      if (raw === undefined || BigInt.asIntN(type.kind === 'int' ? 32 : 64, raw) !== raw) break;
+      const isExact = read !== undefined || (isNumber && logical?.show(raw) === undefined);
+      return { bytes: varint(raw), isExact };
+    }
+    case 'float':
+    case 'double': {
+      const isWord = json === 'NaN' || json === 'Infinity' || json === '-Infinity';
+      if (!isNumber && (isDefault || !isWord)) break;
+      const number = Number(isNumber ? json.text : json);
+      const stored = type.kind === 'float' ? Math.fround(number) : number;
+      if (isNumber && !isDefault && !hasDigitsOf(stored, json.text)) break;
+      const bytes = Buffer.alloc(type.kind === 'float' ? 4 : 8);
+      bytes[type.kind === 'float' ? 'writeFloatLE' : 'writeDoubleLE'](stored);
+      return exact(bytes);
+    }
+    case 'string': {
+      if (typeof json !== 'string' || (isUuidText(type) && !isDefault && !UUID.test(json))) break;
+      const bytes = textBytes(json);
+      return bytes && exact(bytes);
+    }
+    case 'enum': {
+      const index = typeof json === 'string' ? type.symbols.indexOf(json) : -1;
+      return index === -1 ? undefined : exact(varint(index));
+    }
+    case 'bytes':
+    case 'fixed': {
+      const logical = logicalOfBytes(type);
+      const read = isDefault ? undefined : logical?.read(json);
+      const latin1 =
+        isDefault && typeof json === 'string' ? Buffer.from(json, 'latin1') : undefined;
+      const raw = isDefault ? latin1 : (read ?? bytesOfJson(json));
+      if (raw === undefined || (type.kind === 'fixed' && raw.length !== type.size)) break;
+      const bytes = type.kind === 'bytes' && hasLength ? withLength(raw) : raw;
+      return { bytes, isExact: read ? !isNumber : logical?.show(raw) === undefined };
+    }
+  }
+  return undefined;
+}
+
+function expectedOf(type: Type): string {
+  if (type.kind === 'union') return listed(type.branches.map(expectedOf), ' or ') || 'nothing';
+  if (type.kind === 'enum') return `one of ${listed(type.symbols)}`;
+  const logical = logicalOfInteger(type) ?? logicalOfBytes(type);
+  if (logical !== undefined || isUuidText(type)) return logical?.expected ?? 'a UUID';
+  if (type.kind === 'fixed') return `${type.size} bytes as {"$base64":"…"}`;
+  const words: Partial<Record<Type['kind'], string>> = {
+    null: 'null',
+    int: 'an integer of 32 bits',
+    long: 'an integer of 64 bits',
+    float: 'a number that a float holds without rounding',
+    double: 'a number that a double holds without rounding',
+    bytes: 'bytes as {"$base64":"…"}',
+    record: `a record ${type.name}`,
+  };
+  return words[type.kind] ?? `${type.kind === 'array' ? 'an' : 'a'} ${described(type)}`;
+}
+
+const wrong = (type: Type, json: Json | undefined, { path }: Place): Misfit => ({
+  error: () => misfit(path, expectedOf(type), json),
+  progress: 0,
+});
+
+function inside({ path, depth, isDefault }: Place, step: string | number): Place {
+  const next = typeof step === 'number' ? `[${step}]` : path === '' ? step : `.${step}`;
+  return { path: path + next, depth: depth + 1, isDefault };
+}
+
+/** Defaults of defaults can make a small value exponentially large. */
+function joined(parts: readonly Fit[]): Fit {
+  if (parts.reduce((sum, { bytes }) => sum + bytes.length, 0) > MAX_DECODED_LENGTH) {
+    throw new DataError(`The value needs more than ${MAX_DECODED_LENGTH} bytes.`);
+  }
+  const bytes = Buffer.concat(parts.map((part) => part.bytes));
+  return { bytes, isExact: parts.every((part) => part.isExact) };
+}
+
+function exact(bytes: Buffer): Fit {
+  return { bytes, isExact: true };
+}
+
+const withLength = (bytes: Buffer): Buffer => Buffer.concat([varint(bytes.length), bytes]);
+/** UTF-8 has no bytes for half of a surrogate pair. */
+const textBytes = (text: string) =>
+  /\p{Cs}/u.test(text) ? undefined : withLength(Buffer.from(text));

@@ -1,0 +1,171 @@
+/**
+ * Avro's logical types in JSON. A value that has no such form, for example a timestamp after the
+ * year 275760, stays a number or bytes, and the encoder takes those too.
+ */
+import { isObject, type Json } from '../json';
+import { decimalOf, integerOf, MAX_DIGITS, unscaledOf, varint, varintAt } from './numbers';
+import type { Type } from './types';
+
+interface Logical<Raw> {
+  /** Completes the sentence "The field must be". */
+  readonly expected: string;
+  /** Returns a string, or an object for JSON. */
+  show(raw: Raw): string | object | undefined;
+  read(value: Json): Raw | undefined;
+}
+
+export const UUID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i;
+const MOMENT = /^(\d{4}|[+-]\d{6})(-\d\d-\d\dT\d\d:\d\d)(:\d\d)?(?:(?<=:\d\d:\d\d)\.(\d+))?(.*)$/;
+const ZONE = /^(Z|[+-]\d\d:\d\d)$/;
+const DURATION_PARTS = ['months', 'days', 'milliseconds'];
+
+/** `digits` is the number of digits after the seconds. `zone` is empty for local times. */
+function timestamp(digits: number, zone: 'Z' | ''): Logical<bigint> {
+  const perSecond = 10n ** BigInt(digits);
+  return {
+    expected: `a time like "2026-12-27T10:00:00.${'0'.repeat(digits)}${zone}"`,
+    show(raw) {
+      const fraction = ((raw % perSecond) + perSecond) % perSecond;
+      const seconds = isoOf(Number((raw - fraction) / perSecond) * 1000)?.slice(0, -5);
+      return seconds && `${seconds}.${String(fraction).padStart(digits, '0')}${zone}`;
+    },
+    read(value) {
+      const [, year, rest, seconds = ':00', fraction = '0', offset = ''] =
+        MOMENT.exec(typeof value === 'string' ? value : '') ?? [];
+      const local = `${year}${rest}${seconds}`;
+      // Date.parse takes February 30 for a day in March.
+      if (isoOf(Date.parse(`${local}Z`)) !== `${local}.000Z`) return undefined;
+      if (zone === '' ? offset !== '' : !ZONE.test(offset)) return undefined;
+      const ms = Date.parse(local + (offset || 'Z'));
+      const part = unscaledOf(`0.${fraction}`, digits);
+      if (part === undefined || Number.isNaN(ms)) return undefined;
+      return BigInt(ms / 1000) * perSecond + part;
+    },
+  };
+}
+
+const isoOf = (ms: number) => (Math.abs(ms) <= 8.64e15 ? new Date(ms).toISOString() : undefined);
+
+function timeOfDay(digits: number): Logical<bigint> {
+  const [day, { show, read }] = ['1970-01-01T', timestamp(digits, '')];
+  return {
+    expected: `a time of day like "10:00:00.${'0'.repeat(digits)}"`,
+    show: (raw) => String(show(raw)).split(day)[1],
+    read: (value) => (typeof value === 'string' ? read(day + value) : undefined),
+  };
+}
+
+const SECONDS = timestamp(0, '');
+const date: Logical<bigint> = {
+  expected: 'a date like "2026-12-27"',
+  show: (raw) => isoOf(Number(raw) * 86_400_000)?.split('T')[0],
+  read(value) {
+    const seconds = typeof value === 'string' ? SECONDS.read(`${value}T00:00`) : undefined;
+    return seconds && seconds / 86_400n;
+  },
+};
+
+const OF_INTEGERS = new Map([
+  ['int date', date],
+  ['int time-millis', timeOfDay(3)],
+  ['long time-micros', timeOfDay(6)],
+  ...Object.entries({ millis: 3, micros: 6, nanos: 9 }).flatMap(([unit, digits]) => [
+    [`long timestamp-${unit}`, timestamp(digits, 'Z')] as const,
+    [`long local-timestamp-${unit}`, timestamp(digits, '')] as const,
+  ]),
+]);
+
+/** Two's complement, with the highest byte first. */
+function shownDecimal(bytes: Buffer, scale: number): string | undefined {
+  if (bytes.length === 0 || 2 * bytes.length + Math.abs(scale) > MAX_DIGITS) return undefined;
+  const unscaled = BigInt.asIntN(8 * bytes.length, BigInt(`0x${bytes.toString('hex')}`));
+  if (scale <= 0) return scale === 0 ? String(unscaled) : `${unscaled}E+${-scale}`;
+  const digits = String(unscaled < 0n ? -unscaled : unscaled).padStart(scale + 1, '0');
+  return `${unscaled < 0n ? '-' : ''}${digits.slice(0, -scale)}.${digits.slice(-scale)}`;
+}
+
+function bytesOfDecimal(unscaled: bigint, size?: number): Buffer {
+  const bits = (unscaled < 0n ? ~unscaled : unscaled).toString(2).length + 1;
+  const length = size ?? Math.ceil(bits / 8);
+  const hex = BigInt.asUintN(8 * length, unscaled).toString(16);
+  return Buffer.from(hex.padStart(2 * length, '0'), 'hex');
+}
+
+function decimal({ custom }: Type, size: number | undefined): Logical<Buffer> | undefined {
+  const precision = Number(integerOf(custom.get('precision'), 32));
+  const scale = custom.has('scale') ? Number(integerOf(custom.get('scale'), 32)) : 0;
+  const room = Math.log10(2) * (8 * (size ?? Infinity) - 1);
+  if (!(precision > 0 && precision <= room && scale >= 0 && scale <= precision)) return undefined;
+  return {
+    expected: `a decimal with at most ${precision} digits, ${scale} of them after the point`,
+    show: (raw) => shownDecimal(raw, scale),
+    read(value) {
+      const unscaled = unscaledOf(value, scale);
+      if (unscaled === undefined || (size ?? 0) > MAX_DIGITS) return undefined;
+      const fits = String(unscaled).replace('-', '').length <= precision;
+      return fits ? bytesOfDecimal(unscaled, size) : undefined;
+    },
+  };
+}
+
+/** Its bytes hold Avro again: the bytes of a decimal, and the scale as an int. */
+const bigDecimal: Logical<Buffer> = {
+  expected: 'a decimal like "12.50"',
+  show(raw) {
+    const length = varintAt(raw, 0, 32);
+    if (length === undefined || length.value < 0n) return undefined;
+    const end = length.end + Number(length.value);
+    const scale = varintAt(raw, end, 32);
+    if (scale?.end !== raw.length) return undefined;
+    return shownDecimal(raw.subarray(length.end, end), Number(scale.value));
+  },
+  read(value) {
+    const given = decimalOf(value);
+    if (given === undefined) return undefined;
+    const bytes = bytesOfDecimal(given.unscaled);
+    return Buffer.concat([varint(bytes.length), bytes, varint(given.scale)]);
+  },
+};
+
+const uuid: Logical<Buffer> = {
+  expected: 'a UUID',
+  show: (raw) => raw.toString('hex').replace(/(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-'),
+  read: (value) =>
+    typeof value === 'string' && UUID.test(value)
+      ? Buffer.from(value.replaceAll('-', ''), 'hex')
+      : undefined,
+};
+
+const duration: Logical<Buffer> = {
+  expected: 'a duration like {"months":0,"days":1,"milliseconds":0}',
+  show: (raw) => Object.fromEntries(DURATION_PARTS.map((key, i) => [key, raw.readUInt32LE(4 * i)])),
+  read(value) {
+    if (!isObject(value) || value.size !== DURATION_PARTS.length) return undefined;
+    const bytes = Buffer.alloc(12);
+    for (const [index, key] of DURATION_PARTS.entries()) {
+      const part = integerOf(value.get(key), 33) ?? -1n;
+      if (part < 0n) return undefined;
+      bytes.writeUInt32LE(Number(part), 4 * index);
+    }
+    return bytes;
+  },
+};
+
+/** As the specification says, a logical type that does not fit its type is ignored. */
+export function logicalOfInteger({ kind, custom }: Type): Logical<bigint> | undefined {
+  const name = custom.get('logicalType');
+  return typeof name === 'string' ? OF_INTEGERS.get(`${kind} ${name}`) : undefined;
+}
+
+export function logicalOfBytes(type: Type): Logical<Buffer> | undefined {
+  const name = type.custom.get('logicalType');
+  const size = type.kind === 'fixed' ? type.size : undefined;
+  if (size === undefined && type.kind !== 'bytes') return undefined;
+  if (name === 'decimal') return decimal(type, size);
+  if (name === 'big-decimal' && size === undefined) return bigDecimal;
+  if (name === 'uuid' && size === 16) return uuid;
+  return name === 'duration' && size === 12 ? duration : undefined;
+}
+
+export const isUuidText = ({ kind, custom }: Type): boolean =>
+  kind === 'string' && custom.get('logicalType') === 'uuid';

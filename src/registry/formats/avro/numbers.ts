@@ -1,0 +1,46 @@
+/** Exact numbers, in JSON and in Avro's bytes. */
+import { atScale, type Decimal, parseDecimal } from '../decimal';
+import { type Json, JsonNumber } from '../json';
+
+/** Turning more digits into bytes, or back, would take more than linear time. */
+export const MAX_DIGITS = 2000;
+
+/** Undefined unless the value is written as an integer, and fits into that many bits. */
+export function integerOf(value: Json | undefined, bits: number): bigint | undefined {
+  if (!(value instanceof JsonNumber) || !/^-?\d{1,19}$/.test(value.text)) return undefined;
+  const integer = BigInt(value.text);
+  return BigInt.asIntN(bits, integer) === integer ? integer : undefined;
+}
+
+/** Of a number, or of a string with one. */
+export function decimalOf(value: Json): Decimal | undefined {
+  const text = value instanceof JsonNumber ? value.text : value;
+  return typeof text === 'string' && text.length <= 2 * MAX_DIGITS ? parseDecimal(text) : undefined;
+}
+
+/** Undefined if the scale would cut digits off. */
+export function unscaledOf(value: Json, scale: number): bigint | undefined {
+  const decimal = scale > MAX_DIGITS ? undefined : decimalOf(value);
+  return decimal && atScale(decimal, scale);
+}
+
+/** An int or a long: zigzag, and then seven bits in each byte. */
+export function varint(integer: bigint | number): Buffer {
+  const bytes: number[] = [];
+  let rest = (BigInt(integer) << 1n) ^ (BigInt(integer) >> 63n);
+  for (; rest > 127n; rest >>= 7n) bytes.push(Number(rest & 127n) | 128);
+  return Buffer.from([...bytes, Number(rest)]);
+}
+
+/** The opposite of `varint`. Undefined if the bytes end early, or the number has too many bits. */
+export function varintAt(bytes: Buffer, start: number, bits: number) {
+  let zigzag = 0n;
+  for (let at = start, shift = 0n; at < bytes.length && shift < bits; at++, shift += 7n) {
+    const byte = bytes.readUInt8(at);
+    zigzag |= BigInt(byte & 127) << shift;
+    if (byte > 127) continue;
+    if (zigzag >> BigInt(bits) > 0n) break;
+    return { value: (zigzag >> 1n) ^ -(zigzag & 1n), end: at + 1 };
+  }
+  return undefined;
+}
