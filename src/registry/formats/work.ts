@@ -27,7 +27,7 @@ const MAX_RESULT_LENGTH = 1024 * 1024;
 const PARSERS: Partial<Record<SchemaType, () => (source: SchemaSource) => Schema>> = {
   AVRO: () => (require('./avro') as typeof import('./avro')).parseAvro,
   // JSON
-  // PROTOBUF
+  PROTOBUF: () => (require('./protobuf') as typeof import('./protobuf')).parseProtobuf,
 };
 
 /** The fields of a record as JSON, or a sentence that says why it has none. */

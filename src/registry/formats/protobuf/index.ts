@@ -1,0 +1,101 @@
+/** Protobuf schemas, given as the text of a .proto file or as a descriptor in base64. */
+import { type DescFile, type FileRegistry, fromBinary, toBinary } from '@bufbuild/protobuf';
+import { FileDescriptorProtoSchema } from '@bufbuild/protobuf/wkt';
+import {
+  DataError,
+  type Form,
+  type Roles,
+  type Schema,
+  SchemaError,
+  type SchemaSource,
+} from '../format';
+import type { Json } from '../json';
+import { builtInNames } from './built-in';
+import { problemsReading } from './compare';
+import { decodeMessage, encodeMessage } from './data';
+import { textOfDescriptor } from './from-descriptor';
+import { Names } from './names';
+import { normalize } from './normalize';
+import { parseText } from './parse';
+import { printText } from './print';
+import { descriptorOf, OWN_PATH, registryOf } from './to-descriptor';
+import type { File } from './tree';
+
+/** No .proto file is like this, because each statement has a semicolon or braces. */
+const BASE64 = /^[A-Za-z\d+/]+={0,2}$/;
+
+export function parseProtobuf({ text, references }: SchemaSource): Schema {
+  const files = new Map<string, File>();
+  const namesWith = (file: File) => new Names(new Map(files).set(OWN_PATH, file), builtInNames());
+  for (const reference of references) {
+    try {
+      files.set(reference.name, fileOf(reference.text, namesWith));
+    } catch (error) {
+      if (!(error instanceof SchemaError)) throw error;
+      throw new SchemaError(`The reference ${reference.name} is not valid. ${error.message}`);
+    }
+  }
+  const file = fileOf(text, namesWith);
+  return new ProtobufSchema(file, namesWith(file));
+}
+
+function fileOf(text: string, namesWith: (file: File) => Names): File {
+  if (!BASE64.test(text.trim())) return parseText(text);
+  try {
+    const proto = fromBinary(FileDescriptorProtoSchema, Buffer.from(text, 'base64'));
+    if (proto.name + proto.package + proto.syntax === '' && proto.messageType.length === 0) {
+      throw new SchemaError('It has neither a name nor a message.');
+    }
+    // The file may define the custom options that it uses, so it is first read without them.
+    let registry: FileRegistry | undefined;
+    const lazyRegistry = () => {
+      registry ??= registryOf(namesWith(parseText(textOfDescriptor(proto))));
+      return registry;
+    };
+    return parseText(textOfDescriptor(proto, lazyRegistry));
+  } catch (error) {
+    const reason = (error as Error).message.replace(/^At line.*?, the|\.$/g, '').trim();
+    throw new SchemaError(`The schema is neither a .proto file nor a valid descriptor: ${reason}.`);
+  }
+}
+
+class ProtobufSchema implements Schema {
+  readonly #normalized: File;
+  #registry: FileRegistry | undefined;
+
+  constructor(
+    readonly file: File,
+    readonly names: Names,
+  ) {
+    this.#normalized = normalize(file, names);
+  }
+
+  print(form: Form): string {
+    if (form === 'normalized') return printText(this.#normalized);
+    if (form !== 'serialized') return printText(this.file, form !== 'ignore_extensions');
+    this.#registry ??= registryOf(this.names);
+    const proto = descriptorOf(OWN_PATH, this.names, this.#registry);
+    return Buffer.from(toBinary(FileDescriptorProtoSchema, proto)).toString('base64');
+  }
+
+  problemsReading(writer: this, roles: Roles) {
+    return problemsReading(this, writer, roles);
+  }
+
+  decode(payload: Buffer): string {
+    return decodeMessage(...this.#descriptors(), payload);
+  }
+
+  encode(value: Json, message?: string): Buffer {
+    return encodeMessage(...this.#descriptors(), value, message);
+  }
+
+  #descriptors(): [FileRegistry, DescFile] {
+    try {
+      this.#registry ??= registryOf(this.names);
+    } catch (error) {
+      throw error instanceof SchemaError ? new DataError(error.message) : error;
+    }
+    return [this.#registry, this.#registry.getFile(OWN_PATH) as DescFile];
+  }
+}
