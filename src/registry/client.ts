@@ -72,7 +72,9 @@ export interface Version extends SchemaBody {
   readonly id: number;
 }
 
-export const subjectPath = (subject: string): string => `/subjects/${encodeURIComponent(subject)}`;
+/** The way through a Buffer replaces half characters, for which `encodeURIComponent` throws. */
+export const subjectPath = (subject: string): string =>
+  `/subjects/${encodeURIComponent(Buffer.from(subject).toString())}`;
 
 /** All methods reject with a RegistryError, or another OperatorError if there is no answer. */
 export class RegistryClient {
@@ -97,7 +99,8 @@ export class RegistryClient {
   async schemaOf(id: number | string) {
     const path = `/schemas/${typeof id === 'number' ? 'ids' : 'guids'}/${id}`;
     const found = await this.request<SchemaBody & Partial<Version>>('GET', path);
-    return { subject: found.subject, version: found.version, source: await this.sourceOf(found) };
+    const source = await this.sourceOf(found);
+    return { subject: found.subject, version: found.version, source };
   }
 
   version(subject: string, version: number | 'latest'): Promise<Version> {
@@ -130,7 +133,8 @@ function checked(body: SchemaBody): SchemaBody {
   const isSchema =
     typeof body?.schema === 'string' &&
     SCHEMA_TYPES.includes(body.schemaType ?? 'AVRO') &&
-    Array.isArray(body.references ?? []);
+    Array.isArray(body.references ?? []) &&
+    (body.references ?? []).every((reference) => typeof reference?.subject === 'string');
   if (isSchema) return body;
   throw new RegistryError(502, 'The schema registry sent no Avro, Protobuf or JSON schema.');
 }

@@ -91,6 +91,16 @@ test('a long task does not delay the tasks after it', async () => {
   await long;
 });
 
+test('no number of slow tasks takes the threads of the others', async () => {
+  const flag = new Int32Array(new SharedArrayBuffer(4));
+  const wait = { name: 'wait', isSlow: true, work: (_: Int32Array) => undefined };
+  const slow = [1, 2, 3].map(() => worker.run(wait, flag));
+  expect(await worker.run(SUM, [1, 2])).toBe(3);
+  Atomics.store(flag, 0, 1);
+  Atomics.notify(flag, 0);
+  await Promise.all(slow);
+});
+
 test('an unknown task is rejected', async () => {
   await expect(worker.run(task('unheard of'), null)).rejects.toThrow(
     'the worker serves the task unheard of',
