@@ -59,7 +59,7 @@ export async function startHttpServer(options: HttpServerOptions): Promise<Liste
     const [path = ''] = String(request.url).split('?', 1);
     const mount = mounts.find(({ prefix }) => `${path}/`.startsWith(`${prefix}/`));
     const result = await respond(mount, path, request, left.signal).catch((error: unknown) =>
-      failure(error, log),
+      (mount?.errorResponse ?? errorResponse)(failure(error, log), request.headers),
     );
     const headers = { ...mount?.headers, ...result.headers };
     // Node would go on to read the body of a refused request, which may never end.
@@ -122,17 +122,22 @@ async function respond(
   checkHeaders(request);
   if (mount === undefined) throw new HttpError(404, `There is no ${path}.`);
   for (const guard of mount.guards) guard(request.headers);
-  mount.router ??= routerOf(mount);
   const method = request.method === 'HEAD' ? 'GET' : (request.method as Route['method']);
-  const found = mount.router.find(method, path);
-  if (found === null) throw missingRoute(mount, mount.router, path);
-  const route: Route = found.store;
+  const { route, params } = findRoute(mount, method, path);
   if (method === 'GET' && isChunked(request)) throw new HttpError(400, 'A GET can have no body.');
   const clientHost = plainAddress(request.socket.remoteAddress ?? '');
   const body = await readBody(request, route.maxBodyBytes ?? 0);
   const query = new URLSearchParams(String(request.url).slice(path.length));
   const { headers } = request;
-  return await route.handle({ params: found.params, query, headers, body, clientHost, signal });
+  return await route.handle({ params, query, headers, body, clientHost, signal }, method, path);
+}
+
+function findRoute(mount: RoutedMount, method: Route['method'], path: string) {
+  if (mount.catchAll !== undefined) return { route: mount.catchAll, params: {} };
+  mount.router ??= routerOf(mount);
+  const found = mount.router.find(method, path);
+  if (found === null) throw missingRoute(mount, mount.router, path);
+  return { route: found.store as Route, params: found.params };
 }
 
 async function send(response: http.ServerResponse, result: HttpResponse, takeTurn: TakeTurn) {
@@ -192,11 +197,11 @@ async function readBody(request: http.IncomingMessage, maxBytes: number): Promis
   throw new HttpError(413, `The body has ${length} bytes. Send at most ${maxBytes}.`);
 }
 
-function failure(error: unknown, log: Logger): HttpResponse {
-  if (error instanceof HttpError) {
-    const json = JSON.stringify({ error: error.message, ...error.fields });
-    return jsonResponse(json, error.status, error.headers);
-  }
+function failure(error: unknown, log: Logger): HttpError {
+  if (error instanceof HttpError) return error;
   log.recurring('error', 'cannot handle HTTP request', { error }, errorMessage(error));
-  return failure(new HttpError(500, `ottla has a bug: ${errorMessage(error)}`), log);
+  return new HttpError(500, `ottla has a bug: ${errorMessage(error)}`);
 }
+
+const errorResponse = ({ message, fields, status, headers }: HttpError): HttpResponse =>
+  jsonResponse(JSON.stringify({ error: message, ...fields }), status, headers);

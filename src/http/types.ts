@@ -9,6 +9,13 @@ export interface Mount {
   readonly routes: readonly Route[];
   /** Every response has them, also an error. */
   readonly headers?: HttpResponse['headers'];
+  /** Takes all requests instead of `routes`, for a module that finds its routes by itself. */
+  readonly catchAll?: {
+    readonly maxBodyBytes: number;
+    handle(request: HttpRequest, method: string, path: string): Promise<HttpResponse>;
+  };
+  /** For an API that prescribes the shape of its errors. */
+  errorResponse?(error: HttpError, headers: RequestHeaders): HttpResponse;
 }
 
 /** Throws an HttpError if the request is not allowed. */
