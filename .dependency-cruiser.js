@@ -22,7 +22,7 @@ allowed.plan = ['base', 'settings'];
 allowed.broker = [...lower, 'server', 'admin', 'plan'];
 allowed.admin = ['base', 'settings', 'platform', 'protocol', 'security', 'client'];
 allowed.http = ['base', 'platform'];
-allowed.registry = ['base', 'platform', 'protocol', 'client', 'admin', 'http'];
+allowed.registry = ['base', 'settings', 'platform', 'protocol', 'client', 'admin', 'http'];
 allowed.testing = [...allowed.broker, 'broker', 'http'].filter(
   (module) => !['raft', 'security', 'plan'].includes(module),
 );

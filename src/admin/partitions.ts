@@ -110,7 +110,7 @@ export async function electLeader(
 /** By `partitionName`. With `isCommitted`, a range ends before the first open transaction. */
 export async function offsetRanges(
   client: ClusterClient,
-  partitions: readonly PartitionState[],
+  partitions: readonly LedPartition[],
   isCommitted = false,
 ): Promise<Map<string, OffsetRange>> {
   const reader = isCommitted ? 'committed' : 'uncommitted';

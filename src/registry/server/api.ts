@@ -1,0 +1,125 @@
+/** Finds the route of a request, limits the requests under way, and turns results into JSON. */
+import type { ClusterClient } from '../../admin/cluster-client';
+import { deferred } from '../../base/deferred';
+import { SCHEMAS_TOPIC } from '../../base/ids';
+import { nextTurn } from '../../base/next-turn';
+import { inTurns } from '../../base/steps';
+import { HttpError } from '../../http/types';
+import type { Platform } from '../../platform/platform';
+import { SchemaError } from '../formats/format';
+import { SchemaWork } from '../schema-work';
+import { refusal } from './errors';
+import { ROUTES } from './routes';
+import { Schemas } from './schemas';
+import { Store } from './store';
+import { deleteAll } from './subjects';
+
+const MAX_REQUESTS = 2000;
+const MAX_BODIES_LENGTH = 64 * 1024 * 1024;
+/** A list is sent in pieces of about this many characters. */
+const PIECE_LENGTH = 64 * 1024;
+
+export interface ApiOptions {
+  readonly platform: Pick<Platform, 'clock' | 'random' | 'offload' | 'log'>;
+  /** Called with each request until it returns. It may throw an HttpError. The caller closes it. */
+  readonly client: () => ClusterClient;
+  /** `_schemas` by default. */
+  readonly topic?: string | undefined;
+  /** One of `LEVELS`, for subjects without a config. BACKWARD by default. */
+  readonly compatibility?: string | undefined;
+}
+
+const TABLE = Object.entries(ROUTES).map(([route, handle]) => {
+  const [method = '', path = ''] = route.split(' ');
+  const pattern = path
+    .replace(/\/$/, '')
+    .replace(/:(\w+)/g, '(?<$1>[^/]+)')
+    .replace('/*', '(?:/.*)?');
+  return { method, pattern: new RegExp(`^${pattern}/?$`), handle };
+});
+
+export class Api {
+  readonly #schemas: Schemas;
+  #store: Store | undefined;
+  /** Each of these fails a request that is under way. */
+  readonly #requests = new Set<(error: unknown) => void>();
+  #bodiesLength = 0;
+
+  constructor(private readonly options: ApiOptions) {
+    const { platform, compatibility = 'BACKWARD' } = options;
+    this.#schemas = new Schemas(platform.clock, new SchemaWork(platform.offload), compatibility);
+  }
+
+  /** Resolves with the body of a response with status 200. Rejects with an HttpError. */
+  async handle(method: string, path: string, query: URLSearchParams, body: string) {
+    const { handle, params } = routeOf(method, path);
+    const { clock } = this.options.platform;
+    const call = { clock, schemas: this.#schemas, params, query, body };
+    const result = await this.#run(body.length, async (store) => handle({ ...call, store }));
+    if (Array.isArray(result) && result.length > 0) return this.#pieces(result);
+    return typeof result === 'string' ? result : JSON.stringify(result);
+  }
+
+  deleteSubjects(): Promise<void> {
+    const { clock } = this.options.platform;
+    return this.#run(0, (store) => store.write((state) => inTurns(clock, deleteAll(state))));
+  }
+
+  /** The clock of a node that has stopped may never wake the requests that wait. */
+  close(): void {
+    if (this.#store !== undefined) this.#store.isClosed = true;
+    for (const fail of this.#requests) fail(new HttpError(503, 'The schema registry has stopped.'));
+  }
+
+  async #run<Result>(bodyLength: number, work: (store: Store) => Promise<Result>) {
+    const { platform, client, topic = SCHEMAS_TOPIC } = this.options;
+    this.#store ??= new Store(platform, client(), topic);
+    if (this.#requests.size >= MAX_REQUESTS || this.#bodiesLength > MAX_BODIES_LENGTH) {
+      throw new HttpError(429, 'Too many requests are under way. Send fewer at once.');
+    }
+    const { promise, resolve, reject } = deferred<Result>();
+    this.#requests.add(reject);
+    this.#bodiesLength += bodyLength;
+    try {
+      work(this.#store).then(resolve, reject);
+      return await promise;
+    } catch (error) {
+      if (!(error instanceof SchemaError)) throw error;
+      throw refusal('invalidSchema', `Invalid schema: ${error.message}`);
+    } finally {
+      this.#requests.delete(reject);
+      this.#bodiesLength -= bodyLength;
+    }
+  }
+
+  async *#pieces(items: readonly unknown[]): AsyncGenerator<string> {
+    let piece = '';
+    for (const [at, item] of items.entries()) {
+      piece += `${at === 0 ? '[' : ','}${JSON.stringify(item)}`;
+      if (piece.length < PIECE_LENGTH) continue;
+      yield piece;
+      piece = '';
+      await nextTurn(this.options.platform.clock);
+    }
+    yield `${piece}]`;
+  }
+}
+
+function routeOf(method: string, path: string) {
+  const routes = TABLE.filter(({ pattern }) => pattern.test(path));
+  const route = routes.find((route) => route.method === method || route.method === '*');
+  if (routes.length === 0) throw new HttpError(404, `The schema registry has no ${path}.`);
+  if (route === undefined) {
+    const allow = routes.map((route) => route.method).join(', ');
+    throw new HttpError(405, `This path takes only ${allow}.`, { allow });
+  }
+  try {
+    const parts = Object.entries(route.pattern.exec(path)?.groups ?? {});
+    const params = Object.fromEntries(
+      parts.map(([name, text]) => [name, decodeURIComponent(text)]),
+    );
+    return { handle: route.handle, params };
+  } catch {
+    throw new HttpError(400, 'The path is not valid. Write a percent sign as %25.');
+  }
+}

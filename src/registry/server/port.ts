@@ -1,0 +1,151 @@
+/** Opens the port of a schema registry. All else loads with the first request. */
+import { isLoopback } from '../../base/addresses';
+import { startHttpServer } from '../../http/server';
+import {
+  type Guard,
+  HttpError,
+  type HttpRequest,
+  type HttpResponse,
+  type RequestHeaders,
+} from '../../http/types';
+import { hostAndPort, isWildcardAddress } from '../../settings/listeners';
+import type { Send } from '../client';
+import type * as Lazy from './api';
+
+const MAX_BODY_BYTES = 2 * 1024 * 1024;
+const MEDIA_TYPES = [
+  'application/vnd.schemaregistry.v1+json',
+  'application/vnd.schemaregistry+json',
+  'application/json',
+];
+/** The POST requests that change nothing. */
+const QUESTIONS = /^\/(compatibility\/.*|subjects\/[^/]+\/?)?$/;
+/** Addresses, and names that nobody can register in the public DNS. */
+const PRIVATE_HOST = /^(\[.*\]|[\d.]+|[^.]+|.*\.(localhost|internal|local|test))(:\d+)?$/i;
+
+export interface RegistryOptions extends Lazy.ApiOptions {
+  /** The empty string stands for all interfaces. */
+  readonly host: string;
+  /** 0 chooses a free port. */
+  readonly port: number;
+  /** Runs before each request over HTTP. Rejects with an HttpError to refuse it. */
+  readonly authorize?: (request: HttpRequest, access: 'read' | 'write') => Promise<void>;
+}
+
+export interface OpenRegistry {
+  readonly url: string;
+  /** Within this process, and without `authorize`. */
+  readonly send: Send;
+  /** Soft-deletes all subjects, and removes all configs and modes. Rejects with an HttpError. */
+  deleteSubjects(): Promise<void>;
+  close(): Promise<void>;
+}
+
+/** Rejects with Node's error if it cannot listen. */
+export async function openRegistry(options: RegistryOptions): Promise<OpenRegistry> {
+  const { platform, host, authorize } = options;
+  let api: Lazy.Api | undefined;
+  let isClosed = false;
+
+  function load(): Lazy.Api {
+    if (isClosed) throw new HttpError(503, 'The schema registry has stopped.');
+    api ??= new (require('./api') as typeof Lazy).Api(options);
+    return api;
+  }
+
+  async function handle(request: HttpRequest, method: string, path: string): Promise<HttpResponse> {
+    const { query, headers, body } = request;
+    const reads = method === 'GET' || (method === 'POST' && QUESTIONS.test(path));
+    await authorize?.(request, reads ? 'read' : 'write');
+    const type = acceptedType(headers);
+    if (type === undefined) throw new HttpError(406, `Accept ${MEDIA_TYPES.join(' or ')}.`);
+    if (method === 'POST' || method === 'PUT') checkContentType(headers);
+    const answered = await load().handle(method, path, query, body.toString());
+    return { status: 200, headers: { 'content-type': type }, body: answered };
+  }
+
+  const send: Send = async (method, url, body = '') => {
+    const [path = ''] = url.split('?', 1);
+    try {
+      if (body.length > MAX_BODY_BYTES) {
+        throw new HttpError(413, `The body is too large. Send at most ${MAX_BODY_BYTES} bytes.`);
+      }
+      const pieces = await load().handle(
+        method,
+        path,
+        new URLSearchParams(url.slice(path.length)),
+        body,
+      );
+      let text = '';
+      for await (const piece of typeof pieces === 'string' ? [pieces] : pieces) text += piece;
+      return { status: 200, body: text };
+    } catch (error) {
+      if (error instanceof HttpError) return errorResponse(error, {});
+      throw error;
+    }
+  };
+
+  const mount = {
+    prefix: '',
+    guards: [refuseWebPages(isLoopback(host))],
+    routes: [],
+    catchAll: { maxBodyBytes: MAX_BODY_BYTES, handle },
+    headers: { 'x-content-type-options': 'nosniff' },
+    errorResponse,
+  };
+  const { log } = platform;
+  const server = await startHttpServer({ host, port: options.port, mounts: [mount], log });
+  const name = isWildcardAddress(host) ? 'localhost' : host;
+  return {
+    url: `http://${hostAndPort({ host: name, port: server.port })}`,
+    send,
+    deleteSubjects: async () => load().deleteSubjects(),
+    close() {
+      isClosed = true;
+      api?.close();
+      return server.close();
+    },
+  };
+}
+
+/**
+ * A page that has pointed its own name at loopback (DNS rebinding) sends neither header with a GET.
+ * On other interfaces, clients use any name.
+ */
+const refuseWebPages =
+  (checksHost: boolean): Guard =>
+  ({ origin, host = 'localhost', 'sec-fetch-site': site = 'none' }) => {
+    if (origin !== undefined || site !== 'none') {
+      throw new HttpError(403, 'Web pages may not use the schema registry. Send no Origin header.');
+    }
+    if (checksHost && !PRIVATE_HOST.test(String(host))) {
+      throw new HttpError(403, `Use localhost or 127.0.0.1 instead of the name '${host}'.`);
+    }
+  };
+
+const typesIn = (header: RequestHeaders[string]): string[] =>
+  String(header || '*/*')
+    .split(',')
+    .map((type) => type.split(';', 1).join().trim().toLowerCase());
+
+function acceptedType({ accept }: RequestHeaders): string | undefined {
+  const accepted = typesIn(accept);
+  const takesAny = accepted.includes('*/*') || accepted.includes('application/*');
+  return (
+    MEDIA_TYPES.find((type) => accepted.includes(type)) ?? (takesAny ? MEDIA_TYPES[0] : undefined)
+  );
+}
+
+function checkContentType(headers: RequestHeaders): void {
+  const [type = ''] = typesIn(headers['content-type']);
+  if ([...MEDIA_TYPES, 'application/octet-stream', '*/*'].includes(type)) return;
+  throw new HttpError(415, `Send the header 'Content-Type: ${MEDIA_TYPES[0]}'.`);
+}
+
+function errorResponse({ status, message, headers, fields }: HttpError, request: RequestHeaders) {
+  return {
+    status,
+    headers: { 'content-type': acceptedType(request) ?? 'application/json', ...headers },
+    body: JSON.stringify({ error_code: status, ...fields, message }),
+  };
+}

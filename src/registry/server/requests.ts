@@ -1,0 +1,133 @@
+/** Checks the parts of a request. What ottla does not support is refused here. */
+import { jsonTokens, NotJsonError } from '../../base/json-tokens';
+import { HttpError } from '../../http/types';
+import { MAX_REFERENCES } from '../client';
+import { SCHEMA_TYPES, type SchemaType } from '../formats/format';
+import { refusal, unsupported } from './errors';
+import { type Content, isNumber, isReference, type Scope } from './state';
+
+const MAX_SUBJECT_LENGTH = 4096;
+/** JSON.parse would hold the event loop with a larger body that has only tiny values. */
+const MAX_UNCHECKED_LENGTH = 64 * 1024;
+const MAX_TOKENS = 10 * MAX_REFERENCES;
+const RESERVED_SUBJECTS = ['__GLOBAL', '__EMPTY'];
+
+/** Fields of schemas and configs, and what they are for. */
+const UNSUPPORTED_FIELDS = {
+  metadata: 'metadata',
+  defaultMetadata: 'metadata',
+  overrideMetadata: 'metadata',
+  ruleSet: 'rules and encryption',
+  defaultRuleSet: 'rules and encryption',
+  overrideRuleSet: 'rules and encryption',
+  aliasForDeks: 'rules and encryption',
+  schemaTagsToAdd: 'tags',
+  schemaTagsToRemove: 'tags',
+  propagateSchemaTags: 'tags',
+  alias: 'aliases',
+  compatibilityGroup: 'compatibility groups',
+  validateFields: 'reserved fields',
+};
+
+export type Body = Readonly<Record<string, unknown>>;
+
+export interface SchemaRequest extends Content {
+  /** -1 if there is none. */
+  readonly id: number;
+  /** 0 if there is none. With -1, only the latest version counts as the same schema. */
+  readonly version: number;
+  readonly normalize: boolean;
+}
+
+export function bodyOf(text: string): Body {
+  let body: unknown = null;
+  try {
+    let count = 0;
+    for (const _ of text.length > MAX_UNCHECKED_LENGTH ? jsonTokens(text) : []) {
+      if (++count > MAX_TOKENS) throw new HttpError(413, 'The body has too many values.');
+    }
+    if (text.trim() !== '') body = JSON.parse(text);
+  } catch (error) {
+    if (!(error instanceof SyntaxError || error instanceof NotJsonError)) throw error;
+    throw new HttpError(400, `The body is not JSON: ${error.message}.`);
+  }
+  if (body === null) throw new HttpError(422, 'The request needs a body.');
+  if (typeof body !== 'object' || Array.isArray(body)) {
+    throw new HttpError(400, 'The body must be a JSON object.');
+  }
+  refuseUnsupported(body, 'the request');
+  return body as Body;
+}
+
+/** Serializers send null, `{}` or `{"domainRules":[]}` when there is nothing. */
+const isEmpty = (value: unknown, depth = 0): boolean =>
+  !value ||
+  (typeof value === 'object' &&
+    depth < 2 &&
+    Object.values(value).every((child) => child !== '' && isEmpty(child, depth + 1)));
+
+export const unsupportedIn = (fields: object) =>
+  Object.entries(UNSUPPORTED_FIELDS).find(([name]) => !isEmpty((fields as Body)[name]));
+
+export function refuseUnsupported(fields: object, where: string): void {
+  const found = unsupportedIn(fields);
+  if (found !== undefined) throw unsupported(`${found[1]}, but ${where} has '${found[0]}'`);
+}
+
+/** A field as text. As in Confluent's registry, a number or a boolean will do. */
+export function textIn(body: Body, name: string): string | undefined {
+  const value = body[name] ?? undefined;
+  if (typeof value !== 'object') return value?.toString();
+  throw new HttpError(400, `'${name}' must be a string. Put JSON into a string, with escapes.`);
+}
+
+function numberIn(body: Body, name: string, absent: number): number {
+  const value = Number(textIn(body, name) ?? absent);
+  if (isNumber(value, -1)) return value;
+  throw new HttpError(400, `'${name}' must be a whole number from -1 to 2147483647.`);
+}
+
+export function schemaRequestOf(body: Body, normalize: boolean): SchemaRequest {
+  const schemaType = (textIn(body, 'schemaType') ?? 'AVRO') as SchemaType;
+  if (!SCHEMA_TYPES.includes(schemaType)) {
+    throw refusal('invalidSchema', `Invalid schema type. Use ${SCHEMA_TYPES.join(', ')}.`);
+  }
+  const listed = body.references ?? [];
+  if (!Array.isArray(listed)) throw new HttpError(400, "'references' must be an array.");
+  const references = listed.map((fields) => {
+    const { name, subject, version } = fields ?? {};
+    const reference = { name, subject, version: typeof version === 'string' ? +version : version };
+    if (isReference(reference)) return { ...reference, subject: withoutContext(subject) };
+    throw refusal('invalidSchema', 'Each reference needs a name, a subject and a version.');
+  });
+  const schema = textIn(body, 'schema') ?? '';
+  const [id, version] = [numberIn(body, 'id', -1), numberIn(body, 'version', 0)];
+  return { schemaType, references, schema, id, version, normalize };
+}
+
+/** `:.:` is the default context and `:*:` stands for all, which is the same here. */
+export function withoutContext(name: string): string {
+  const plain = name.replace(/^:(\.:|\*:|\.$)/, '');
+  if (!plain.startsWith(':.')) return plain;
+  const problem = `ottla's schema registry does not support contexts, as in '${name}'`;
+  throw refusal('invalidSubject', `${problem}. Use a subject that does not start with ':.'.`);
+}
+
+/** For a scope that a request stores something in. */
+export function valid<Name extends Scope>(scope: Name): Name {
+  if (scope === null) return scope;
+  const fits = scope.length > 0 && scope.length <= MAX_SUBJECT_LENGTH;
+  if (fits && !/\p{Cc}/u.test(scope) && !RESERVED_SUBJECTS.includes(scope)) return scope;
+  const rule = `It needs 1 to ${MAX_SUBJECT_LENGTH} characters without control characters`;
+  const reserved = `${RESERVED_SUBJECTS.join(' and ')} are reserved`;
+  throw refusal('invalidSubject', `The subject is not valid. ${rule}, and ${reserved}.`);
+}
+
+/** -1 for the latest. */
+export function versionOf(text: string): number {
+  const number = /^\s*[+-]?\d+\s*$/.test(text) ? Number(text) : 0;
+  if (number === -1 || text.trim().toLowerCase() === 'latest') return -1;
+  if (isNumber(number)) return number;
+  const rule = 'Use a number from 1 to 2147483647, or "latest"';
+  throw refusal('invalidVersion', `'${text}' is not a valid version. ${rule}.`);
+}

@@ -1,0 +1,342 @@
+/** The routes of Confluent's REST API. Each returns the data of its response. */
+import { eachInTurns, inTurns, sortInTurns } from '../../base/steps';
+import { HttpError } from '../../http/types';
+import type { Clock } from '../../platform/platform';
+import { type Form, SCHEMA_TYPES, SchemaError } from '../formats/format';
+import { refusal, unsupported } from './errors';
+import { bodyOf, schemaRequestOf, valid, versionOf, withoutContext } from './requests';
+import type { Schemas } from './schemas';
+import {
+  guidOf,
+  type NewVersion,
+  type Scope,
+  type State,
+  scopeChange,
+  targetOf,
+  type Version,
+} from './state';
+import type { Store } from './store';
+import {
+  checkWritable,
+  configOf,
+  deleteSubject,
+  deleteVersion,
+  modeOf,
+  unknownSubject,
+  unknownVersion,
+  updateConfig,
+  updateMode,
+  versionIn,
+  versionsOf,
+} from './subjects';
+
+/** The version of Confluent's registry whose API this is. */
+const API_VERSION = '8.3.1';
+const FORMS: readonly string[] = ['serialized', 'resolved', 'ignore_extensions'];
+/** How long the lookup of a known id waits for the leader of `_schemas`. */
+const PATIENCE_MS = 100;
+
+export interface Call {
+  readonly clock: Clock;
+  readonly store: Store;
+  readonly schemas: Schemas;
+  readonly params: Readonly<Record<string, string | undefined>>;
+  readonly query: URLSearchParams;
+  readonly body: string;
+}
+
+/** A string is sent as it is, and anything else as JSON. */
+type Handler = (call: Call) => unknown;
+
+const refuse = (what: string) => () => Promise.reject(unsupported(what));
+
+/** The first that fits counts. `*` stands for any method, or for the rest of a path. */
+export const ROUTES: Readonly<Record<string, Handler>> = {
+  'GET /': () => ({}),
+  'POST /': () => ({}),
+  'GET /schemas/types': () => SCHEMA_TYPES,
+  'GET /schemas': listSchemas,
+  'GET /schemas/ids/:id': getById,
+  'GET /schemas/ids/:id/schema': async (call) => (await getById(call)).schema,
+  'GET /schemas/ids/:id/versions': async (call) => page(call, await usesOfId(call)),
+  'GET /schemas/ids/:id/subjects': async (call) =>
+    page(call, [...new Set((await usesOfId(call)).map(({ subject }) => subject))]),
+  'GET /schemas/guids/:guid': getByGuid,
+  'GET /schemas/guids/:guid/ids': async (call) => {
+    const found = (await call.store.current()).byGuid.first(guidIn(call));
+    return found === undefined ? [] : [{ context: '.', id: found.id }];
+  },
+  'GET /subjects': listSubjects,
+  'POST /subjects/:subject': lookUp,
+  'DELETE /subjects/:subject': (call) =>
+    call.store.write((state) =>
+      inTurns(call.clock, deleteSubject(state, subjectIn(call), flag(call, 'permanent'))),
+    ),
+  'GET /subjects/:subject/versions': listVersions,
+  'POST /subjects/:subject/versions': register,
+  'GET /subjects/:subject/versions/:version': getVersion,
+  'GET /subjects/:subject/versions/:version/schema': async (call) =>
+    (await getVersion(call)).schema,
+  'GET /subjects/:subject/versions/:version/referencedby': listReferrers,
+  'DELETE /subjects/:subject/versions/:version': (call) => {
+    const [subject, number, isHard] = [subjectIn(call), numberIn(call), flag(call, 'permanent')];
+    return call.store.write((state) =>
+      inTurns(call.clock, deleteVersion(state, subject, number, isHard)),
+    );
+  },
+  'POST /compatibility/subjects/:subject/versions': check,
+  'POST /compatibility/subjects/:subject/versions/:version': check,
+  'GET /config': getConfig,
+  'PUT /config': putConfig,
+  'DELETE /config': deleteConfig,
+  'GET /config/:subject': getConfig,
+  'PUT /config/:subject': putConfig,
+  'DELETE /config/:subject': deleteConfig,
+  'GET /mode': getMode,
+  'PUT /mode': putMode,
+  'DELETE /mode': deleteMode,
+  'GET /mode/:subject': getMode,
+  'PUT /mode/:subject': putMode,
+  'DELETE /mode/:subject': deleteMode,
+  'GET /contexts': (call) => page(call, ['.']),
+  'GET /v1/metadata/id': async ({ store }) => {
+    const kafka = await store.clusterId();
+    const clusters = { 'kafka-cluster': kafka, 'schema-registry-cluster': 'schema-registry' };
+    return { scope: { path: [], clusters }, id: '' };
+  },
+  'GET /v1/metadata/version': () => ({ version: API_VERSION, commitId: 'ottla' }),
+  'GET /associations/resources/*': () => [],
+  'GET /associations/subjects/*': () => [],
+  '* /associations/*': refuse('associations'),
+  '* /contexts/:context/*': refuse('contexts'),
+  '* /dek-registry/*': refuse('encryption'),
+  '* /exporters/*': refuse('exporters'),
+  'GET /subjects/:subject/metadata': refuse('metadata'),
+  'POST /subjects/:subject/versions/:version/tags': refuse('tags'),
+};
+
+/** Python writes `True`. */
+const flag = ({ query }: Call, name: string) => query.get(name)?.toLowerCase() === 'true';
+const subjectIn = ({ params }: Call): string => withoutContext(params.subject ?? '');
+const scopeIn = (call: Call): Scope => subjectIn(call) || null;
+const numberIn = ({ params }: Call): number => versionOf(params.version ?? '');
+const guidIn = ({ params }: Call): string => String(params.guid).toLowerCase();
+const requestIn = (call: Call) => schemaRequestOf(bodyOf(call.body), flag(call, 'normalize'));
+
+function page<Item>({ query }: Call, items: readonly Item[]): Item[] {
+  const [offset, limit] = [Number(query.get('offset')), Number(query.get('limit'))];
+  if (!Number.isInteger(offset) || !Number.isInteger(limit) || offset < 0) {
+    throw new HttpError(400, "'offset' and 'limit' must be whole numbers, and 'offset' from 0.");
+  }
+  return items.slice(offset, limit > 0 ? offset + limit : undefined);
+}
+
+function shown<Stored extends NewVersion>(stored: Stored) {
+  return { ...stored, references: stored.references.length > 0 ? stored.references : undefined };
+}
+
+async function formatted<Stored extends NewVersion>(call: Call, state: State, stored: Stored) {
+  const form = call.query.get('format')?.toLowerCase() ?? '';
+  if (!FORMS.includes(form)) return shown(stored);
+  return shown({ ...stored, schema: await call.schemas.print(state, stored, form as Form) });
+}
+
+/** Consumers must be able to look up ids while `_schemas` has no leader. */
+async function findSchema(call: Call, find: (state: State) => Version | undefined) {
+  const { clock, store, params } = call;
+  const current = store.current();
+  if (find(store.known) === undefined) await current;
+  else {
+    await new Promise<void>((resolve) => {
+      const timer = clock.setTimer(PATIENCE_MS, resolve);
+      void Promise.allSettled([current]).then(() => resolve(timer.cancel()));
+    });
+  }
+  const found = find(store.known);
+  if (found !== undefined) return found;
+  throw refusal('unknownSchema', `Schema ${params.id ?? params.guid} not found.`);
+}
+
+function idIn({ params: { id = '' } }: Call): number {
+  if (/^[+-]?\d{1,10}$/.test(id) && Math.abs(Number(id)) < 2 ** 31) return Number(id);
+  throw new HttpError(404, 'The id of a schema must be a 32-bit number.');
+}
+
+async function getById(call: Call) {
+  const [id, hint] = [idIn(call), withoutContext(call.query.get('subject') ?? '')];
+  const found = await findSchema(
+    call,
+    (state) => state.subjects.get(hint)?.find((stored) => stored.id === id) ?? state.byId.first(id),
+  );
+  const { known } = call.store;
+  const maxId = flag(call, 'fetchMaxId') ? known.maxId : undefined;
+  return { ...(await formatted(call, known, found)), id: undefined, maxId };
+}
+
+async function getByGuid(call: Call) {
+  const found = await findSchema(call, (state) => state.byGuid.first(guidIn(call)));
+  const { subject, version, id, ...schema } = await formatted(call, call.store.known, found);
+  return schema;
+}
+
+async function usesOfId(call: Call) {
+  const id = idIn(call);
+  const uses = (await call.store.current()).byId.get(id);
+  if (uses === undefined) throw refusal('unknownSchema', `Schema ${id} not found.`);
+  const withDeleted = flag(call, 'deleted');
+  return [...uses]
+    .filter(({ deleted }) => withDeleted || !deleted)
+    .map(({ subject, version }) => ({ subject, version }));
+}
+
+async function sortedSubjects({ clock, query }: Call, state: State): Promise<string[]> {
+  const prefix = withoutContext(query.get('subjectPrefix') ?? '');
+  const names = [...state.subjects.keys()].filter((name) => name.startsWith(prefix));
+  return sortInTurns(clock, names, (a, b) => (a < b ? -1 : 1));
+}
+
+/** Says whether a list has an item. */
+function filterIn(call: Call): (isDeleted: boolean) => boolean {
+  const [onlyDeleted, withDeleted] = [flag(call, 'deletedOnly'), flag(call, 'deleted')];
+  return (isDeleted) => (onlyDeleted ? isDeleted : withDeleted || !isDeleted);
+}
+
+async function listSubjects(call: Call) {
+  const state = await call.store.current();
+  const isListed = filterIn(call);
+  const names = await sortedSubjects(call, state);
+  const listed = await eachInTurns(call.clock, names, (name) => isListed(!state.find(name, -1)));
+  return page(
+    call,
+    names.filter((_, at) => listed[at]),
+  );
+}
+
+async function listSchemas(call: Call) {
+  const state = await call.store.current();
+  const [withDeleted, first] = [flag(call, 'deleted'), flag(call, 'latestOnly') ? -1 : 0];
+  const versions = await eachInTurns(call.clock, await sortedSubjects(call, state), (name) =>
+    state.versions(name, withDeleted).slice(first),
+  );
+  return eachInTurns(call.clock, page(call, versions.flat()), shown);
+}
+
+async function listVersions(call: Call) {
+  const withDeleted = flag(call, 'deleted') || flag(call, 'deletedOnly');
+  const state = await call.store.current();
+  const versions = versionsOf(state, subjectIn(call), withDeleted);
+  if (flag(call, 'deletedAsNegative')) {
+    const all = page(call, state.versions(subjectIn(call), true));
+    return all.map(({ version, deleted }) => (deleted ? -version : version));
+  }
+  const isListed = filterIn(call);
+  const listed = versions.filter(({ deleted }) => isListed(deleted));
+  return page(call, listed).map(({ version }) => version);
+}
+
+async function getVersion(call: Call) {
+  const [subject, number] = [subjectIn(call), numberIn(call)];
+  const state = await call.store.current();
+  return formatted(call, state, versionIn(state, subject, number, flag(call, 'deleted')));
+}
+
+async function listReferrers(call: Call) {
+  const [subject, number, withDeleted] = [subjectIn(call), numberIn(call), flag(call, 'deleted')];
+  const state = await call.store.current();
+  const referrers = state.referrers.get(targetOf(versionIn(state, subject, number, true))) ?? [];
+  const ids = [...referrers].filter(({ deleted }) => withDeleted || !deleted).map(({ id }) => id);
+  return page(call, [...new Set(Int32Array.from(ids).sort())]);
+}
+
+async function register(call: Call) {
+  const [request, subject] = [requestIn(call), valid(subjectIn(call))];
+  const { store, schemas } = call;
+  const stored = await store.write<NewVersion>((state) =>
+    schemas.register(state, subject, request),
+  );
+  const { subject: _, ...answer } = await formatted(call, store.known, stored);
+  return { guid: guidOf(stored), ...answer };
+}
+
+async function lookUp(call: Call) {
+  const [request, subject, withDeleted] = [requestIn(call), subjectIn(call), flag(call, 'deleted')];
+  const { store, schemas } = call;
+  const state = await store.current();
+  const content = request.schema.trim() && (await schemas.contentOf(state, subject, request));
+  const versions = versionsOf(state, subject, withDeleted);
+  const found = content && (await schemas.match(state, versions, content));
+  if (found) return formatted(call, state, found);
+  throw refusal('unknownSchema', `Schema not found in the subject '${subject}'.`);
+}
+
+async function check(call: Call) {
+  const [request, subject, isVerbose] = [requestIn(call), subjectIn(call), flag(call, 'verbose')];
+  const number = call.params.version === undefined ? undefined : numberIn(call);
+  const state = await call.store.current();
+  let versions = state.versions(subject);
+  if (number === -1) versions = versions.slice(-1);
+  else if (number !== undefined) {
+    versions = versions.filter(({ version }) => version === number);
+    if (versions.length === 0) throw unknownVersion(subject, number);
+  }
+  const messages = await call.schemas
+    .contentOf(state, subject, request)
+    .then((content) => call.schemas.problems(state, subject, content, versions))
+    .catch((error: unknown) => {
+      if (isVerbose && error instanceof SchemaError) return [`Invalid schema: ${error.message}`];
+      throw error;
+    });
+  return { is_compatible: messages.length === 0, messages: isVerbose ? messages : undefined };
+}
+
+function shownConfig({ schemas: { defaultLevel } }: Call, state: State, scope: Scope) {
+  const config = configOf(state, scope);
+  return { ...config, compatibilityLevel: config.compatibilityLevel ?? defaultLevel };
+}
+
+async function getConfig(call: Call) {
+  const [scope, state] = [scopeIn(call), await call.store.current()];
+  const hasOne = scope === null || state.configs.has(scope) || flag(call, 'defaultToGlobal');
+  if (hasOne) return shownConfig(call, state, scope);
+  throw refusal('noConfig', `The subject '${scope}' has no compatibility level of its own.`);
+}
+
+function putConfig(call: Call) {
+  const [body, scope] = [bodyOf(call.body), valid(scopeIn(call))];
+  return call.store.write((state) => updateConfig(state, scope, body));
+}
+
+function deleteConfig(call: Call) {
+  const scope = scopeIn(call);
+  return call.store.write((state) => {
+    if (scope !== null && !state.configs.has(scope)) throw unknownSubject(scope);
+    checkWritable(state, scope);
+    const changes = state.configs.has(scope) ? [scopeChange('CONFIG', scope, null)] : [];
+    return { changes, result: shownConfig(call, state, scope) };
+  });
+}
+
+async function getMode(call: Call) {
+  const [scope, state] = [scopeIn(call), await call.store.current()];
+  const inherits = scope === null || flag(call, 'defaultToGlobal');
+  const mode = inherits ? modeOf(state, scope) : state.modes.get(scope);
+  if (mode !== undefined) return { mode };
+  throw refusal('noMode', `The subject '${scope}' has no mode of its own.`);
+}
+
+function putMode(call: Call) {
+  const [body, scope] = [bodyOf(call.body), valid(scopeIn(call))];
+  return call.store.write((state) =>
+    inTurns(call.clock, updateMode(state, scope, body, flag(call, 'force'))),
+  );
+}
+
+function deleteMode(call: Call) {
+  const scope = scopeIn(call);
+  return call.store.write((state) => {
+    const mode = state.modes.get(scope);
+    if (scope !== null && mode === undefined) throw unknownSubject(scope);
+    const changes = mode === undefined ? [] : [scopeChange('MODE', scope, null)];
+    return { changes, result: { mode: mode ?? 'READWRITE' } };
+  });
+}

@@ -1,0 +1,246 @@
+/** The decisions that need parsed schemas: are two the same, and may one follow the other? */
+import { inTurns, type StepClock, type Steps } from '../../base/steps';
+import { MAX_REFERENCES, type Reference } from '../client';
+import { type Form, SchemaError, type SchemaSource } from '../formats/format';
+import type { SchemaWork } from '../schema-work';
+import { refusal } from './errors';
+import { refuseUnsupported, type SchemaRequest, unsupportedIn } from './requests';
+import {
+  type Content,
+  guidOf,
+  MAX_NUMBER,
+  type NewVersion,
+  type State,
+  targetOf,
+  tombstoneOf,
+  type Version,
+  versionChange,
+} from './state';
+import type { Decision } from './store';
+import { checkWritable, configOf, modeOf } from './subjects';
+
+const MAX_REFERENCE_DEPTH = 100;
+/** Of a schema with its references, which the event loop copies for the worker thread. */
+const MAX_SOURCE_LENGTH = 8 * 1024 * 1024;
+/** All schemas are in memory. */
+const MAX_STATE_LENGTH = 256 * 1024 * 1024;
+const MAX_PROBLEMS = 100;
+const MAX_QUOTED_LENGTH = 10_000;
+const [NEW, OLD] = ['the new schema', 'the old schema'];
+
+/** All methods reject with an HttpError or a SchemaError. */
+export class Schemas {
+  /** See `#printed`. */
+  readonly #texts = { stored: new WeakMap<Version, string>(), resolved: new WeakMap() };
+
+  constructor(
+    private readonly clock: StepClock,
+    private readonly work: SchemaWork,
+    readonly defaultLevel: string,
+  ) {}
+
+  async print(state: State, content: Content, form: Form): Promise<string> {
+    return this.work.print(await this.#sourceOf(state, content), form);
+  }
+
+  /** The schema of a request as the registry would keep it. */
+  async contentOf(state: State, subject: string, request: SchemaRequest): Promise<Content> {
+    if (request.schema.trim() === '') throw new SchemaError('The schema is empty.');
+    const normalizes = request.normalize || configOf(state, subject).normalize === true;
+    const form = normalizes ? 'normalized' : 'stored';
+    const schema = await this.print(state, request, form);
+    let references = request.references.map((reference) => ({
+      ...reference,
+      version: referenced(state, reference).version,
+    }));
+    if (normalizes) {
+      const distinct = new Map(references.map((item) => [JSON.stringify(item), item]));
+      references = [...distinct.values()].sort(bySubjectAndVersion);
+    }
+    return { schemaType: request.schemaType, references, schema };
+  }
+
+  /** The last of `versions` that has this schema. */
+  async match(state: State, versions: readonly Version[], content: Content) {
+    const guid = guidOf(content);
+    const same = versions
+      .filter((stored) => stored.guid === guid && isSame(stored, content))
+      .at(-1);
+    if (same !== undefined) return same;
+    const references = JSON.stringify(content.references);
+    for (const stored of await inTurns(this.clock, comparable(versions, content))) {
+      // Avro's serializers send a schema with the types of its references in it.
+      const isInlined = content.references.length === 0 && stored.references.length > 0;
+      if (!isInlined && JSON.stringify(stored.references) !== references) continue;
+      const text = await this.#printed(state, stored, isInlined ? 'resolved' : 'stored');
+      if (text === content.schema) return stored;
+    }
+    return undefined;
+  }
+
+  /** Why the schema may not follow `versions`, in the shape that Confluent's tools print. */
+  async problems(state: State, subject: string, content: Content, versions: readonly Version[]) {
+    const level = configOf(state, subject).compatibilityLevel ?? this.defaultLevel;
+    const source = await this.#sourceOf(state, content);
+    for (const reference of content.references) {
+      if (referenced(state, reference).deleted) throw badReference(reference, 'is deleted');
+    }
+    if (level === 'NONE') return [];
+    for (const old of versions.slice(level.endsWith('_TRANSITIVE') ? 0 : -1).reverse()) {
+      const messages = await this.#compare(level, source, await this.#sourceOf(state, old));
+      if (messages.length === 0) continue;
+      const rest = old.schema.length > MAX_QUOTED_LENGTH ? '…' : '';
+      return [
+        ...messages.slice(0, MAX_PROBLEMS),
+        `{oldSchemaVersion: ${old.version}}`,
+        `{oldSchema: '${old.schema.slice(0, MAX_QUOTED_LENGTH)}${rest}'}`,
+        `{compatibility: '${level}'}`,
+      ];
+    }
+    return [];
+  }
+
+  async register(state: State, subject: string, request: SchemaRequest) {
+    const live = state.versions(subject);
+    const latest = live.at(-1);
+    const isImport = modeOf(state, subject) === 'IMPORT';
+    // Without a text, a request means the latest schema.
+    const repeats = request.schema.trim() === '' && latest !== undefined && !isImport;
+    const content = repeats ? latest : await this.contentOf(state, subject, request);
+    const candidates = (request.version === -1 ? live.slice(-1) : live).filter(
+      ({ id, version }) =>
+        (request.id === -1 || request.id === id) &&
+        (request.version <= 0 || request.version === version),
+    );
+    const existing = await this.match(state, candidates, content);
+    if (existing !== undefined) return { changes: [], result: existing };
+
+    checkWritable(state, subject);
+    if (isImport !== request.id >= 0) {
+      const rule = isImport ? 'is in IMPORT mode, so send an id' : 'takes ids only in IMPORT mode';
+      throw refusal('notPermitted', `The subject '${subject}' ${rule}.`);
+    }
+    // In Confluent's registry, the new version would inherit these.
+    refuseUnsupported(configOf(state, subject), `the config of '${subject}'`);
+    refuseUnsupported(latest ?? {}, `the latest version of '${subject}'`);
+    const problems = await this.problems(state, subject, content, isImport ? [] : live);
+    if (problems.length === 0) return add(state, subject, content, request);
+    const problem = `The schema is incompatible with an earlier schema of the subject '${subject}'`;
+    throw refusal('incompatible', `${problem}, details: [${problems.join(', ')}]`);
+  }
+
+  async #compare(level: string, added: SchemaSource, old: SchemaSource): Promise<string[]> {
+    if (added.type !== old.type) {
+      return [`The schema type is different: ${NEW} is ${added.type}, and ${OLD} ${old.type}.`];
+    }
+    const { work } = this;
+    const forward = level.startsWith('BACKWARD')
+      ? []
+      : await work.problemsReading(old, added, { reader: OLD, writer: NEW });
+    const backward = level.startsWith('FORWARD')
+      ? []
+      : await work.problemsReading(added, old, { reader: NEW, writer: OLD });
+    return [...forward, ...backward].map(
+      ({ errorType, path, reason }) =>
+        `{errorType:'${errorType}', description:'${reason}', additionalInfo:'${path}'}`,
+    );
+  }
+
+  /** Other registries store other texts for the same schema, and some that are invalid here. */
+  async #printed(state: State, stored: Version, form: 'stored' | 'resolved'): Promise<string> {
+    let text = this.#texts[form].get(stored);
+    text ??= await this.print(state, stored, form).catch((error: unknown) => {
+      if (error instanceof SchemaError) return stored.schema;
+      throw error;
+    });
+    this.#texts[form].set(stored, text === stored.schema ? stored.schema : text);
+    return text;
+  }
+
+  #sourceOf(state: State, content: Content): Promise<SchemaSource> {
+    const references: { name: string; text: string }[] = [];
+    const names = new Set<string>();
+    let length = 0;
+    function* visit(parent: Content, depth: number): Steps {
+      length += parent.schema.length;
+      const isTooLarge = names.size > MAX_REFERENCES || length > MAX_SOURCE_LENGTH;
+      if (isTooLarge || depth > MAX_REFERENCE_DEPTH) {
+        const limits = `${MAX_REFERENCES} references in ${MAX_REFERENCE_DEPTH} levels`;
+        throw new SchemaError(`It may have ${limits}, with ${MAX_SOURCE_LENGTH} characters.`);
+      }
+      for (const reference of parent.references) {
+        const child = referenced(state, reference);
+        yield;
+        if (names.has(reference.name)) continue;
+        names.add(reference.name);
+        yield* visit(child, depth + 1);
+        references.push({ name: reference.name, text: child.schema });
+      }
+    }
+    const source = { type: content.schemaType, text: content.schema, references };
+    return inTurns(this.clock, visit(content, 0)).then(() => source);
+  }
+}
+
+function add(
+  state: State,
+  subject: string,
+  content: Content,
+  request: SchemaRequest,
+): Decision<NewVersion> {
+  const all = state.versions(subject, true);
+  const next = (all.at(-1)?.version ?? 0) + 1;
+  const version = request.version > 0 ? request.version : next;
+  const isImport = request.id >= 0;
+  if (version !== next && !isImport) {
+    throw new SchemaError(`The next version of '${subject}' is ${next}, not ${version}.`);
+  }
+  const twin = state.byGuid.first(guidOf(content));
+  const usualId = twin !== undefined && isSame(twin, content) ? twin.id : state.maxId + 1;
+  const id = isImport ? request.id : usualId;
+  const owner = state.byId.first(id);
+  if (owner !== undefined && !isSame(owner, content)) {
+    throw refusal('notPermitted', `The id ${id} belongs to another schema.`);
+  }
+  if ((state.find(subject, version)?.id ?? id) !== id) {
+    throw refusal('notPermitted', `Version ${version} of '${subject}' has another id.`);
+  }
+  if (Math.max(id, version) > MAX_NUMBER || state.length > MAX_STATE_LENGTH) {
+    throw refusal('notPermitted', 'The registry has no room for more ids, versions or schemas.');
+  }
+  const { schemaType, references, schema } = content;
+  const result = { subject, version, id, schemaType, references, schema };
+  // A schema that comes back takes the place of its soft-deleted version.
+  const replaced = all.filter(
+    (old) => old.deleted && old.id === id && old.version < version && !isReferenced(state, old),
+  );
+  return { changes: [versionChange(result, false), ...replaced.map(tombstoneOf)], result };
+}
+
+function* comparable(versions: readonly Version[], { schemaType }: Content): Steps<Version[]> {
+  const found: Version[] = [];
+  for (const stored of versions) {
+    if (stored.schemaType === schemaType && !unsupportedIn(stored)) found.push(stored);
+    yield;
+  }
+  return found.reverse();
+}
+
+const isReferenced = (state: State, stored: Version) => state.referrers.has(targetOf(stored));
+
+const isSame = (stored: Version, content: Content): boolean =>
+  stored.schemaType === content.schemaType &&
+  stored.schema === content.schema &&
+  stored.guid === guidOf(content);
+
+const bySubjectAndVersion = (a: Reference, b: Reference): number =>
+  a.subject === b.subject ? a.version - b.version : a.subject < b.subject ? -1 : 1;
+
+function referenced(state: State, reference: Reference): Version {
+  const found = state.find(reference.subject, reference.version);
+  if (found === undefined) throw badReference(reference, 'does not exist');
+  return found;
+}
+
+const badReference = ({ name, subject, version }: Reference, problem: string) =>
+  new SchemaError(`The reference '${name}' to version ${version} of '${subject}' ${problem}.`);

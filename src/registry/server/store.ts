@@ -1,0 +1,338 @@
+/**
+ * Reads and writes `_schemas` as a client of any Kafka. Any number of registries can write, because
+ * each append is a compare-and-swap: docs/decisions/schema-registry.md.
+ */
+import {
+  type ClusterClient,
+  checked,
+  isRequestError,
+  isTemporary,
+  orError,
+} from '../../admin/cluster-client';
+import { describeConfigs } from '../../admin/configs';
+import { offsetRanges } from '../../admin/partitions';
+import { createTopics } from '../../admin/topics';
+import type { NodeId, Offset } from '../../base/ids';
+import { inTurns, type Steps } from '../../base/steps';
+import { errorMessage } from '../../base/system-error';
+import { clientWallMs, type Platform } from '../../platform/platform';
+import { DescribeCluster } from '../../protocol/apis/describe-cluster';
+import { Fetch } from '../../protocol/apis/fetch';
+import { Produce } from '../../protocol/apis/produce';
+import { ApiError, Errors } from '../../protocol/errors';
+import * as batch from '../../protocol/records/batch';
+import { batchPositions } from '../../protocol/records/batches';
+import { buildBatch } from '../../protocol/records/builder';
+import { prepareZstd } from '../../protocol/records/compression/zstd';
+import { CorruptRecordError } from '../../protocol/records/corrupt-record-error';
+import { type BatchRecord, readRecords } from '../../protocol/records/record';
+import { refusal } from './errors';
+import { BadRecordError, type Change, isNumber, State } from './state';
+
+/** Brokers count their producer ids from 0, and never get this far. */
+const FIRST_PRODUCER_ID = 2 ** 52;
+/**
+ * Each batch ends with this key. Other registries ignore its value. The space keeps their own NOOP
+ * records from replacing it when the log is compacted.
+ */
+const RECEIPT_KEY = '{"keytype":"NOOP", "magic":0}';
+/** A decision with more keys is written in several batches. */
+const MAX_KEYS_LENGTH = 32 * 1024;
+const MAX_FETCH_BYTES = 256 * 1024;
+const MAX_REPLICAS = 3;
+/** How long a writer that has lost waits until the batch of the winner is replicated. */
+const WINNER_WAIT_MS = 500;
+const LOST_ERRORS: readonly number[] = [
+  Errors.OUT_OF_ORDER_SEQUENCE_NUMBER,
+  Errors.DUPLICATE_SEQUENCE_NUMBER,
+];
+const SIZE_ERRORS: readonly number[] = [Errors.MESSAGE_TOO_LARGE, Errors.RECORD_LIST_TOO_LARGE];
+
+export interface Decision<Result> {
+  readonly changes: readonly Change[];
+  readonly result: Result;
+}
+
+/** What has been read of the topic. */
+interface Replay {
+  readonly topicId: string | undefined;
+  readonly start: Offset;
+  readonly state: State;
+  offset: Offset;
+  /** The end of the last batch that a registry of ottla wrote. It names the next producer id. */
+  turn: Offset;
+  /** Whether compaction has removed records before they were read. */
+  hasGaps: boolean;
+}
+
+const newReplay = (topicId: string | undefined, maxId: number, start = 0): Replay => ({
+  topicId,
+  start,
+  state: new State(maxId),
+  offset: start,
+  turn: start,
+  hasGaps: false,
+});
+
+/** All methods reject with an HttpError. */
+export class Store {
+  #replay = newReplay(undefined, 0);
+  #leader: NodeId = -1;
+  #leaderEpoch = -1;
+  #lastRead: Promise<unknown> = Promise.resolve();
+  /** The read that has not started yet. All who ask now can share it. */
+  #nextRead: Promise<void> | undefined;
+  #lastWrite: Promise<unknown> = Promise.resolve();
+  /** The receipt of the batch under way, and whether the replay has accepted that batch. */
+  #pending = { receipt: '', isWritten: false };
+  isClosed = false;
+
+  constructor(
+    private readonly platform: Pick<Platform, 'clock' | 'random' | 'log'>,
+    private readonly client: ClusterClient,
+    private readonly topic: string,
+  ) {}
+
+  /** It may lack what other registries have written. */
+  get known(): State {
+    return this.#replay.state;
+  }
+
+  /** The state with all that any registry had acknowledged before this call. */
+  async current(): Promise<State> {
+    await this.#retry(() => this.#catchUp());
+    return this.known;
+  }
+
+  async clusterId(): Promise<string | null> {
+    return (await this.#retry(() => this.client.metadata([]))).clusterId;
+  }
+
+  /** Calls `decide` again if another registry writes first, or if not all changes fit a batch. */
+  write<Result>(decide: (state: State) => Promise<Decision<Result>> | Decision<Result>) {
+    const { clock } = this.platform;
+    let deadlineMs = clock.monotonicMs() + this.client.timeoutMs;
+    const written = this.#lastWrite.then(async () => {
+      let begun: Decision<Result> | undefined;
+      while (clock.monotonicMs() < deadlineMs) {
+        await this.current();
+        const { state, turn, topicId } = this.#replay;
+        const decision = await decide(state);
+        let length = 0;
+        const changes = decision.changes.filter(({ key }, at) => {
+          length += key.length;
+          return at === 0 || length <= MAX_KEYS_LENGTH;
+        });
+        if (changes.length > 0 && topicId === undefined) await this.#retry(() => this.#create());
+        else if (changes.length === 0 || (await this.#append(changes, state, turn))) {
+          begun ??= decision;
+          if (changes.length === decision.changes.length) return begun.result;
+          deadlineMs = clock.monotonicMs() + this.client.timeoutMs;
+        }
+      }
+      throw refusal('timedOut', `Other requests kept ${this.topic} busy. Try again.`);
+    });
+    this.#lastWrite = Promise.allSettled([written]);
+    return written;
+  }
+
+  /** False if the batch was not written, because the log has changed since `turn`. */
+  async #append(changes: readonly Change[], state: State, turn: Offset): Promise<boolean> {
+    const { clock, random } = this.platform;
+    const pending = { receipt: random.bytes(8).toString('hex'), isWritten: false };
+    this.#pending = pending;
+    const ids = changes.map(({ value }) => (value as { id?: number } | null)?.id ?? 0);
+    const value = { receipt: pending.receipt, maxId: Math.max(state.maxId, ...ids) };
+    const timestamp = clientWallMs(clock);
+    const records = buildBatch(
+      [...changes, { key: RECEIPT_KEY, value }].map(({ key, value }) => ({
+        key,
+        value: value && JSON.stringify(value),
+        timestamp,
+      })),
+      { producerId: FIRST_PRODUCER_ID + turn, producerEpoch: 0, baseSequence: 0 },
+    );
+    const isOpen = () => this.known === state && this.#replay.turn === turn;
+    if (!isOpen()) return false;
+    // After a failure, the same batch is sent again. Only the log tells whose batch it took.
+    await this.#retry(async () => {
+      const sent = isOpen() && (await orError(() => this.#produce(records)));
+      if (sent instanceof ApiError && LOST_ERRORS.includes(sent.code)) {
+        await this.#fetch(this.#replay.offset, WINNER_WAIT_MS);
+      } else if (isRequestError(sent) && !isTemporary(sent)) throw sent;
+      await this.#catchUp();
+      if (!isOpen()) return;
+      throw isTemporary(sent) ? sent : new ApiError(Errors.REQUEST_TIMED_OUT, 'it is not readable');
+    });
+    if (pending.isWritten || this.known === state) return pending.isWritten;
+    const problem = `${this.topic} was compacted or replaced during the change`;
+    throw refusal('storeFailed', `${problem}, so it may or may not be stored. Try again.`);
+  }
+
+  async #produce(records: Buffer): Promise<void> {
+    const { client, topic } = this;
+    const topicData = [{ name: topic, partitionData: [{ index: 0, records }] }];
+    const request = { acks: -1, timeoutMs: client.timeoutMs, topicData };
+    const { responses } = await client.toBroker(this.#leader, Produce, request);
+    const result = responses[0]?.partitionResponses[0];
+    if (SIZE_ERRORS.includes(result?.errorCode ?? 0)) {
+      const fix = `Split it with references, or raise max.message.bytes of the topic ${topic}`;
+      throw refusal('tooLarge', `The schema takes ${records.length} bytes, too many. ${fix}.`);
+    }
+    checked(result, `topic ${topic}`);
+  }
+
+  async #create(): Promise<void> {
+    const { client, topic } = this;
+    // A broker that is down counts too. Otherwise the topic would have too few replicas for good.
+    const request = (version: number) => ({
+      includeClusterAuthorizedOperations: false,
+      includeFencedBrokers: version >= 2,
+    });
+    const { brokers } = checked(await client.toAny(DescribeCluster, request), 'the cluster');
+    const replicationFactor = Math.min(MAX_REPLICAS, brokers.length);
+    const settings = new Map([['cleanup.policy', 'compact']]);
+    await createTopics(client, [
+      { topic, partitions: 1, replicationFactor, settings, ifNotExists: true },
+    ]);
+    await this.#catchUp();
+    if (this.#replay.topicId !== undefined) return;
+    throw new ApiError(Errors.UNKNOWN_TOPIC_OR_PARTITION, 'the new topic is not visible');
+  }
+
+  #catchUp(): Promise<void> {
+    this.#nextRead ??= this.#lastRead.then(() => {
+      this.#nextRead = undefined;
+      return this.#read();
+    });
+    this.#lastRead = Promise.allSettled([this.#nextRead]);
+    return this.#nextRead;
+  }
+
+  async #read(): Promise<void> {
+    const { client, topic } = this;
+    const old = this.#replay;
+    const [found] = (await client.metadata([topic])).topics;
+    if (found?.errorCode === Errors.UNKNOWN_TOPIC_OR_PARTITION) {
+      if (old.topicId !== undefined) this.#replay = newReplay(undefined, old.state.maxId);
+      return;
+    }
+    const { topicId, partitions } = checked(found, `topic ${topic}`);
+    const isSame = topicId === old.topicId;
+    if (!isSame || partitions.length !== 1) await this.#checkTopic(partitions.length);
+    const { leaderId = -1, leaderEpoch = -1 } = partitions[0] ?? {};
+    if (isSame && leaderEpoch < this.#leaderEpoch) {
+      throw new ApiError(Errors.FENCED_LEADER_EPOCH, 'a broker has outdated metadata');
+    }
+    [this.#leader, this.#leaderEpoch] = [leaderId, leaderEpoch];
+    // Unlike Fetch, this waits until a new leader knows all that its predecessor acknowledged.
+    const partition = { topic, partition: 0, leader: leaderId, currentLeaderEpoch: leaderEpoch };
+    const [{ start = 0, end = 0 } = {}] = (await offsetRanges(client, [partition])).values();
+    if (isSame && old.start === start && old.offset <= end && !old.hasGaps) {
+      await this.#readTo(end, old);
+      if (!old.hasGaps) return;
+    }
+    // A gap can have been a tombstone, so only a replay from the start is right.
+    const replay = newReplay(topicId, old.state.maxId, start);
+    await this.#readTo(end, replay);
+    this.#replay = { ...replay, hasGaps: false };
+  }
+
+  async #checkTopic(partitions: number): Promise<void> {
+    const configs = await describeConfigs(this.client, { type: 'topic', name: this.topic });
+    const policy = configs.find(({ name }) => name === 'cleanup.policy')?.value;
+    if (partitions === 1 && policy === 'compact') return;
+    const problem = `The topic ${this.topic} has partitions=${partitions}, cleanup.policy=${policy}`;
+    const fix = 'It needs one partition and cleanup.policy=compact. Change or delete it';
+    throw refusal('storeFailed', `${problem}. ${fix}.`);
+  }
+
+  async #readTo(end: Offset, replay: Replay): Promise<void> {
+    while (replay.offset < end) {
+      const { records, highWatermark } = await this.#fetch(replay.offset, 0);
+      const positions = records === null ? [] : batchPositions(records);
+      if (records !== null && positions.length > 0) {
+        const isZstd = (at: number) => batch.compression(records, at) === 'zstd';
+        if (positions.some(isZstd)) await prepareZstd();
+        await inTurns(this.platform.clock, this.#replayBatches(replay, records, positions));
+      } else if (highWatermark >= end) {
+        replay.hasGaps = true;
+        replay.offset = end;
+      } else throw new ApiError(Errors.OFFSET_NOT_AVAILABLE, 'the leader is behind');
+    }
+  }
+
+  async #fetch(offset: Offset, maxWaitMs: number) {
+    const { client, topic } = this;
+    const from = { partition: 0, fetchOffset: BigInt(offset), partitionMaxBytes: MAX_FETCH_BYTES };
+    const topics = [{ topic, partitions: [from] }];
+    const request = { maxWaitMs, minBytes: 1, maxBytes: MAX_FETCH_BYTES, topics };
+    const response = await client.toBroker(this.#leader, Fetch, request);
+    const result = checked(response, `topic ${topic}`).responses[0]?.partitions[0];
+    if (result?.errorCode !== Errors.OFFSET_OUT_OF_RANGE) return checked(result, `topic ${topic}`);
+    throw new ApiError(Errors.OFFSET_NOT_AVAILABLE, 'the log has changed while it was read');
+  }
+
+  *#replayBatches(replay: Replay, bytes: Uint8Array, positions: readonly number[]): Steps {
+    for (const at of positions) {
+      const end = batch.lastOffset(bytes, at) + 1;
+      if (batch.recordCount(bytes, at) < end - replay.offset) replay.hasGaps = true;
+      let isIntact = true;
+      const skip = (offset: Offset, error: unknown): void => {
+        const kinds = [BadRecordError, SyntaxError, CorruptRecordError];
+        if (!kinds.some((kind) => error instanceof kind)) throw error;
+        isIntact = false;
+        const fields = { topic: this.topic, offset, reason: errorMessage(error) };
+        this.platform.log.warnOncePerMinute('the schema registry skips a record', fields);
+      };
+      try {
+        for (const record of batch.isControl(bytes, at) ? [] : readRecords(bytes, at)) {
+          try {
+            yield* this.#replayRecord(replay.state, record, isIntact);
+          } catch (error) {
+            skip(record.offset, error);
+          }
+          yield;
+        }
+      } catch (error) {
+        skip(replay.offset, error);
+      }
+      replay.offset = end;
+      if (batch.producerId(bytes, at) >= FIRST_PRODUCER_ID) replay.turn = end;
+    }
+  }
+
+  /** `isIntact` says that the records before it in its batch were accepted. */
+  *#replayRecord(state: State, record: BatchRecord, isIntact: boolean): Steps {
+    const key = fieldsOf(record.key);
+    // Karapace writes an empty value instead of null.
+    const value = record.value?.length ? fieldsOf(record.value) : null;
+    if (key.keytype === 'NOOP') {
+      if (isNumber(value?.maxId)) state.maxId = Math.max(state.maxId, value.maxId);
+      if (value?.receipt === this.#pending.receipt) this.#pending.isWritten = isIntact;
+      return;
+    }
+    // Redpanda's writers put the offset that they expect into the key. This one has lost.
+    if (value !== null && (key.seq ?? record.offset) !== record.offset) return;
+    yield* state.replay(key, value, record.timestamp);
+  }
+
+  async #retry<Result>(attempt: () => Promise<Result>): Promise<Result> {
+    try {
+      return await this.client.retry(() => {
+        if (this.isClosed) throw refusal('storeFailed', 'The schema registry has stopped.');
+        return attempt();
+      });
+    } catch (error) {
+      if (!isRequestError(error)) throw error;
+      const message = `The schema registry cannot use the topic ${this.topic}: ${error.message}.`;
+      throw refusal(isTemporary(error) ? 'timedOut' : 'storeFailed', message);
+    }
+  }
+}
+
+function fieldsOf(bytes: Buffer | null): Record<string, unknown> {
+  const fields = JSON.parse(String(bytes));
+  if (typeof fields === 'object' && fields !== null) return fields;
+  throw new BadRecordError('expected a JSON object');
+}

@@ -1,0 +1,172 @@
+/** Finds and deletes subjects and versions, and changes configs and modes. */
+import type { Steps } from '../../base/steps';
+import { refusal, unsupported } from './errors';
+import { LEVELS, MODES } from './levels';
+import { type Body, textIn } from './requests';
+import {
+  type Change,
+  type Config,
+  type Scope,
+  type State,
+  scopeChange,
+  targetOf,
+  tombstoneOf,
+  type Version,
+  versionChange,
+} from './state';
+import type { Decision } from './store';
+
+/** As in Confluent's registry, the config of a subject hides the whole global one. */
+export const configOf = ({ configs }: State, scope: Scope): Config =>
+  configs.get(scope) ?? configs.get(null) ?? {};
+
+export function modeOf({ modes }: State, scope: Scope): string {
+  const global = modes.get(null) ?? 'READWRITE';
+  return global === 'READONLY_OVERRIDE' ? global : (modes.get(scope) ?? global);
+}
+
+export function checkWritable(state: State, scope: Scope): void {
+  if (!modeOf(state, scope).startsWith('READONLY')) return;
+  const what = scope === null ? 'The registry' : `The subject '${scope}'`;
+  throw refusal('notPermitted', `${what} is in read-only mode. Change that with PUT /mode.`);
+}
+
+export const unknownSubject = (subject: Scope) =>
+  refusal('unknownSubject', `Subject '${subject}' not found.`);
+
+export const unknownVersion = (subject: string, number: number) =>
+  refusal('unknownVersion', `Version ${number} not found in the subject '${subject}'.`);
+
+export function versionsOf(state: State, subject: string, withDeleted: boolean): Version[] {
+  const versions = state.versions(subject, withDeleted);
+  if (versions.length === 0) throw unknownSubject(subject);
+  return versions;
+}
+
+export function versionIn(state: State, subject: string, number: number, withDeleted: boolean) {
+  const found = state.find(subject, number);
+  if (found !== undefined && (withDeleted || !found.deleted)) return found;
+  versionsOf(state, subject, withDeleted);
+  throw unknownVersion(subject, number);
+}
+
+/** Soft-deleted schemas stay readable, so they keep their references from a hard delete. */
+function* checkUnreferenced(state: State, target: Version, isHard: boolean, except?: string) {
+  for (const { subject, version, deleted } of state.referrers.get(targetOf(target)) ?? []) {
+    yield;
+    if (subject === except || (deleted && !isHard)) continue;
+    const problem = `Version ${version} of '${subject}' has a reference to version ${target.version}`;
+    const fix = `Delete it ${isHard ? 'permanently ' : ''}first`;
+    throw refusal('referenced', `${problem} of '${target.subject}'. ${fix}.`);
+  }
+}
+
+/** They go with the last version. */
+const settingsRemoved = (state: State, subject: Scope): Change[] => [
+  ...(state.modes.has(subject) ? [scopeChange('MODE', subject, null)] : []),
+  ...(state.configs.has(subject) ? [scopeChange('CONFIG', subject, null)] : []),
+];
+
+export function* deleteVersion(
+  state: State,
+  subject: string,
+  number: number,
+  isHard: boolean,
+): Steps<Decision<number>> {
+  const found = versionIn(state, subject, number, true);
+  const what = `Version ${found.version} of the subject '${subject}'`;
+  if (found.deleted && !isHard) throw refusal('versionIsDeleted', `${what} ${IS_DELETED}`);
+  checkWritable(state, subject);
+  yield* checkUnreferenced(state, found, isHard);
+  if (!isHard) return { changes: [versionChange(found, true)], result: found.version };
+  if (!found.deleted) throw refusal('versionIsLive', `${what} ${IS_LIVE}`);
+  const rest = state.subjects.get(subject)?.length === 1 ? settingsRemoved(state, subject) : [];
+  return { changes: [...rest, tombstoneOf(found)], result: found.version };
+}
+
+const IS_DELETED = 'is soft-deleted. Add permanent=true to delete it for good.';
+const IS_LIVE = 'is not soft-deleted. Delete it without permanent=true first.';
+
+export function* deleteSubject(
+  state: State,
+  subject: string,
+  isHard: boolean,
+): Steps<Decision<number[]>> {
+  const versions = versionsOf(state, subject, true).filter(({ deleted }) => isHard || !deleted);
+  const what = `The subject '${subject}'`;
+  if (versions.length === 0) throw refusal('subjectIsDeleted', `${what} ${IS_DELETED}`);
+  checkWritable(state, subject);
+  const tombstones: Change[] = [];
+  for (const stored of versions) {
+    yield* checkUnreferenced(state, stored, isHard, subject);
+    if (isHard && !stored.deleted) throw refusal('subjectIsLive', `${what} ${IS_LIVE}`);
+    if (isHard) tombstones.push(tombstoneOf(stored));
+    yield;
+  }
+  const changes = isHard
+    ? settingsRemoved(state, subject).concat(tombstones.reverse())
+    : [softDeletion(state, subject)];
+  return { changes, result: versions.map(({ version }) => version) };
+}
+
+/** Soft-deletes all subjects, whatever their modes and references. Removes configs and modes. */
+export function* deleteAll(state: State): Steps<Decision<void>> {
+  const changes: Change[] = [];
+  for (const scope of new Set([...state.modes.keys(), ...state.configs.keys()])) {
+    changes.push(...settingsRemoved(state, scope));
+    yield;
+  }
+  for (const subject of state.subjects.keys()) {
+    if (state.find(subject, -1) !== undefined) changes.push(softDeletion(state, subject));
+    yield;
+  }
+  return { changes, result: undefined };
+}
+
+/** Compaction keeps only the last such record, so it must cover what earlier ones deleted. */
+const softDeletion = ({ subjects }: State, subject: string): Change =>
+  scopeChange('DELETE_SUBJECT', subject, { version: subjects.get(subject)?.at(-1)?.version });
+
+/** A field that is missing stays as it is, and null removes it. */
+export function updateConfig(state: State, scope: Scope, body: Body) {
+  const level = textIn(body, 'compatibility')?.toUpperCase();
+  if (level !== undefined && !LEVELS.includes(level)) {
+    throw refusal('invalidLevel', `Invalid compatibility level. Use ${LEVELS.join(', ')}.`);
+  }
+  if ((textIn(body, 'compatibilityPolicy')?.toUpperCase() ?? 'STRICT') !== 'STRICT') {
+    throw unsupported('other compatibility policies than STRICT');
+  }
+  checkWritable(state, scope);
+  const normalize = textIn(body, 'normalize');
+  const config: Config = {
+    ...state.configs.get(scope),
+    ...('compatibility' in body && { compatibilityLevel: level }),
+    ...('normalize' in body && { normalize: normalize ? /^true$/i.test(normalize) : undefined }),
+  };
+  const { compatibilityLevel: compatibility, ...rest } = config;
+  return { changes: [scopeChange('CONFIG', scope, config)], result: { ...rest, compatibility } };
+}
+
+export function* updateMode(state: State, scope: Scope, body: Body, isForced: boolean) {
+  const mode = textIn(body, 'mode')?.toUpperCase();
+  if (mode !== undefined && !MODES.includes(mode)) {
+    throw refusal('invalidMode', `Invalid mode. Use ${MODES.join(', ')}.`);
+  }
+  const changes: Change[] = [];
+  if (mode === 'IMPORT' && modeOf(state, scope) !== 'IMPORT' && !isForced) {
+    for (const subject of scope === null ? state.subjects.keys() : [scope]) {
+      if (state.find(subject, -1) !== undefined) {
+        const fix = 'Delete it, or add force=true';
+        throw refusal('notPermitted', `Cannot import while '${subject}' has versions. ${fix}.`);
+      }
+      // Soft-deleted versions make room for the imported ones.
+      for (const stored of state.versions(subject, true)) {
+        if (scope !== null) yield* checkUnreferenced(state, stored, true, subject);
+        changes.push(tombstoneOf(stored));
+        yield;
+      }
+    }
+  }
+  changes.push(scopeChange('MODE', scope, mode === undefined ? null : { mode }));
+  return { changes, result: { mode } };
+}
