@@ -39,3 +39,26 @@ export function hasDigitsOf(stored: number, text: string): boolean {
   const rounded = stored.toPrecision(Math.min(digits?.length || 1, 100));
   return compareNumbers(rounded, text) === 0 || compareNumbers(String(stored), text) === 0;
 }
+
+/** Both as integers of the same unit, so that they can be compared and divided. */
+export function aligned(a: Decimal, b: Decimal): [bigint, bigint] {
+  const factor = 10n ** BigInt(Math.abs(a.scale - b.scale));
+  return a.scale < b.scale ? [a.unscaled * factor, b.unscaled] : [a.unscaled, b.unscaled * factor];
+}
+
+/** As Java's BigDecimal prints it: 12.50, 0.000001, 1E-7, 1.2E+3. */
+export function printDecimal({ unscaled, scale }: Decimal): string {
+  const sign = unscaled < 0n ? '-' : '';
+  const digits = String(unscaled).slice(sign.length);
+  const exponent = digits.length - 1 - scale;
+  const pointed = (text: string, at: number) =>
+    at < text.length ? `${sign}${text.slice(0, at)}.${text.slice(at)}` : sign + text;
+  if (scale < 0 || exponent < -6)
+    return `${pointed(digits, 1)}E${exponent > 0 ? '+' : ''}${exponent}`;
+  return pointed(digits.padStart(scale + 1, '0'), Math.max(1, exponent + 1));
+}
+
+export function isMultiple(value: Decimal, divisor: Decimal): boolean {
+  const [a, b] = aligned(value, divisor);
+  return b === 0n ? a === 0n : a % b === 0n;
+}

@@ -26,7 +26,7 @@ const MAX_RESULT_LENGTH = 1024 * 1024;
 /** Each format loads with its first schema. */
 const PARSERS: Partial<Record<SchemaType, () => (source: SchemaSource) => Schema>> = {
   AVRO: () => (require('./avro') as typeof import('./avro')).parseAvro,
-  // JSON
+  JSON: () => (require('./json-schema') as typeof import('./json-schema')).parseJsonSchema,
   PROTOBUF: () => (require('./protobuf') as typeof import('./protobuf')).parseProtobuf,
 };
 

@@ -17,7 +17,7 @@ import { BinaryReader, BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
 import { FeatureSet_FieldPresence as Presence } from '@bufbuild/protobuf/wkt';
 import { atScale, parseDecimal, shortestFloat } from '../decimal';
 import { DataError, MAX_DECODED_LENGTH, MAX_DEPTH } from '../format';
-import { type Json, JsonNumber, type JsonObject, printJson } from '../json';
+import { isObject, type Json, JsonNumber, type JsonObject, printJson } from '../json';
 import { bytesOfJson, misfit } from '../values';
 import { asBytes, SHORT_FORMS } from './well-known';
 
@@ -277,7 +277,7 @@ class Decoder {
     const type = typeof url === 'string' ? typeInUrl(this.registry, url) : undefined;
     if (url === undefined || type === undefined || bytes === undefined) return undefined;
     const value = this.message(type, bytes, path);
-    const isInline = value instanceof Map && !isBoxedInAny(type);
+    const isInline = isObject(value) && !isBoxedInAny(type);
     return new Map([['@type', url], ...(isInline ? value : new Map([['value', value]]))]);
   }
 
@@ -298,7 +298,7 @@ class Encoder {
     const form = SHORT_FORMS.get(type.typeName);
     const expanded = type.typeName === ANY ? this.any(value, path) : form?.expand(value);
     const members = expanded === undefined ? value : new Map(Object.entries(expanded));
-    if (!(members instanceof Map)) throw misfit(path, form?.expected ?? 'an object', value);
+    if (!isObject(members)) throw misfit(path, form?.expected ?? 'an object', value);
     const pathOf = (field: Field) => (expanded === undefined ? below(path, keyOf(field)) : path);
     const table = fieldTable(this.registry, type);
     const given = new Map<Field, Json>();
@@ -343,7 +343,7 @@ class Encoder {
     const type = typeOf(field);
     const wireType = isGroup(field) ? WireType.StartGroup : wireTypeOf(type);
     if (field.fieldKind === 'map') {
-      if (!(value instanceof Map)) throw misfit(path, 'an object', value);
+      if (!isObject(value)) throw misfit(path, 'an object', value);
       for (const [name, item] of value) {
         const isBoolean = field.mapKey === ScalarType.BOOL && /^(true|false)$/.test(name);
         const key = this.value(field.mapKey, isBoolean ? name === 'true' : name, `${path} (a key)`);
@@ -375,8 +375,8 @@ class Encoder {
   }
 
   private any(value: Json, path: string): Record<string, Json> | undefined {
-    const url = value instanceof Map ? value.get('@type') : undefined;
-    if (!(value instanceof Map) || url === undefined) return undefined;
+    const url = isObject(value) ? value.get('@type') : undefined;
+    if (!isObject(value) || url === undefined) return undefined;
     const type = typeof url === 'string' ? typeInUrl(this.registry, url) : undefined;
     if (type === undefined)
       throw misfit(below(path, '@type'), 'the URL of a message of the schema or its imports', url);

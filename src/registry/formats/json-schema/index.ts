@@ -1,0 +1,55 @@
+/** JSON Schema, drafts 4 to 2020-12. A record is plain JSON. */
+import { isUtf8 } from 'node:buffer';
+import { compactJson, NotJsonError } from '../../../base/json-tokens';
+import { parseDecimal, printDecimal } from '../decimal';
+import { DataError, type Form, type Roles, type Schema, type SchemaSource } from '../format';
+import { type Json, printJson } from '../json';
+import { incompatibilities } from './compatibility';
+import { Documents } from './documents';
+import { load, type Node, rewritten } from './nodes';
+import { validate } from './validate';
+
+/** Confluent's registry reads numbers as Java's BigDecimal, so it keeps 1e-2 as 0.01. */
+function asStored(text: string): string {
+  const number = parseDecimal(text);
+  return number === undefined ? text : printDecimal(number);
+}
+
+class JsonSchema implements Schema {
+  private loaded: Node | undefined;
+
+  constructor(private readonly documents: Documents) {}
+
+  /** Not needed to decode, because other registries have schemas that refer to any URL. */
+  private root(): Node {
+    this.loaded ??= load(this.documents);
+    return this.loaded;
+  }
+
+  print(form: Form): string {
+    return printJson(rewritten(this.root().json, asStored, form === 'normalized'));
+  }
+
+  problemsReading(writer: this, roles: Roles) {
+    return incompatibilities(this.root(), writer.root(), roles);
+  }
+
+  decode(payload: Buffer): string {
+    if (!isUtf8(payload)) throw new DataError('The record is not JSON: it is not UTF-8.');
+    try {
+      return compactJson(payload.toString());
+    } catch (error) {
+      if (!(error instanceof NotJsonError)) throw error;
+      throw new DataError(`The record is not JSON: ${error.message}.`);
+    }
+  }
+
+  encode(value: Json): Buffer {
+    validate(this.root(), value);
+    return Buffer.from(printJson(value));
+  }
+}
+
+/** Only checks that the texts are JSON. All methods but `decode` check the rest. */
+export const parseJsonSchema = (source: SchemaSource): Schema =>
+  new JsonSchema(new Documents(source));

@@ -1,0 +1,384 @@
+/**
+ * Which changes are compatible. The verdicts and the names of the errors are those of Confluent's
+ * registry, so that a change that passes here passes there. Like it, the rules do not look into
+ * `if`, `contains`, `propertyNames` and `patternProperties`, and do not compare `format`.
+ */
+import { aligned, isMultiple, printDecimal } from '../decimal';
+import type { Roles } from '../format';
+import { isObject } from '../json';
+import { isUpper, LIMITS, type Node } from './nodes';
+import { type Shape, shapeOf } from './shapes';
+
+export interface Pair {
+  readonly reader: Shape;
+  readonly writer: Shape;
+  readonly findings: readonly Finding[];
+}
+
+/** `step` leads there in the schema, and `member` in the data: `properties/a` and `.a`. */
+interface Place {
+  readonly step?: string;
+  readonly member?: string;
+}
+
+/** A problem, or a pair below that has problems, or a problem with a pair that explains it. */
+export interface Finding extends Place {
+  readonly errorType?: string;
+  /** Continues a sentence that starts with the property. */
+  readonly says?: string;
+  readonly cause?: Pair | undefined;
+}
+
+type Findings = Generator<Finding>;
+type Rest =
+  | 'additionalProperties'
+  | 'unevaluatedProperties'
+  | 'additionalItems'
+  | 'unevaluatedItems';
+
+const constantOf = (keyword: string) => keyword.replace(/[A-Z]/g, '_$&').toUpperCase();
+const familyOf = ({ kind }: Shape) => (kind === 'integer' ? 'number' : kind);
+const annotation = ({ json }: Node, key: string) => (isObject(json) ? json.get(key) : undefined);
+const hasDefault = (node: Node) => annotation(node, 'default') !== undefined;
+const isAny = (node: Node) => shapeOf(node).kind === 'any';
+const lacking = (all: Iterable<string>, some: { has(key: string): boolean } | undefined) =>
+  [...all].filter((key) => !some?.has(key));
+
+function described(shape: Shape): string {
+  if (shape.branches === undefined)
+    return { any: 'anything', nothing: 'forbidden' }[shape.kind as string] ?? shape.kind;
+  const kinds = [...new Set([...shape.branches.values()].map(({ kind }) => kind))];
+  return `${shape.kind}(${kinds.join(', ')})`;
+}
+
+/** The schema for what a node does not declare: false if it is closed, true if it is open. */
+function restOf(additional: Node | undefined, unevaluated: Node | undefined): Node | boolean {
+  if (additional !== undefined && additional.json !== true)
+    return additional.json !== false && additional;
+  return (
+    unevaluated === undefined || isAny(unevaluated) || (unevaluated.json !== false && unevaluated)
+  );
+}
+
+function undeclaredProperty(node: Node, name: string): Node | boolean {
+  const [, matching] = node.patternProperties?.find(([pattern]) => pattern.isFoundIn(name)) ?? [];
+  const rest = restOf(node.additionalProperties, node.unevaluatedProperties);
+  // With any pattern, Confluent's registry no longer counts an object as open.
+  return matching ?? (rest === true ? !node.patternProperties?.length : rest);
+}
+
+export class Rules {
+  constructor(
+    private readonly roles: Roles,
+    /** Returns the pair if it is known to be incompatible. */
+    readonly failure: (reader: Shape, writer: Shape) => Pair | undefined,
+  ) {}
+
+  *findings(reader: Shape, writer: Shape): Findings {
+    if (reader.kind === 'ref' || writer.kind === 'ref') {
+      const followed = (shape: Shape) =>
+        shape.kind === 'ref' && shape.node.ref ? shapeOf(shape.node.ref) : shape;
+      const cause = this.failure(followed(reader), followed(writer));
+      if (cause) yield { cause };
+    } else if (reader.branches && writer.branches) yield* this.combinations(reader, writer);
+    else if (familyOf(reader) !== familyOf(writer)) yield* this.otherKinds(reader, writer);
+    else {
+      const [now, old] = [reader.node, writer.node];
+      if (reader.kind === 'object') yield* this.objects(now, old);
+      if (reader.kind === 'array') yield* this.arrays(now, old);
+      yield* this.limits(familyOf(reader), now, old);
+      yield* this.scalars(reader, writer);
+    }
+  }
+
+  private differs(errorType: string, inReader: string, inWriter: string, place?: Place): Finding {
+    const { reader, writer } = this.roles;
+    return { errorType, says: `${inReader} in ${reader}, but ${inWriter} in ${writer}`, ...place };
+  }
+
+  private *below(now: Node, old: Node, place: Place): Findings {
+    const cause = this.failure(shapeOf(now), shapeOf(old));
+    if (cause) yield { cause, ...place };
+  }
+
+  private *otherKinds(reader: Shape, writer: Shape): Findings {
+    if (writer.kind === 'nothing' || reader.kind === 'any') return;
+    // Kafka Connect has changed how it writes decimals.
+    if ([reader, writer].every(({ node }) => annotation(node, 'connect.type') === 'bytes')) return;
+    const { branches } = reader.branches ? reader : writer;
+    const isOneEnough =
+      branches?.size === 1 || (reader.branches ? reader.kind !== 'allOf' : writer.kind === 'allOf');
+    const failures = [...(isOneEnough ? (branches?.values() ?? []) : [])].map((branch) =>
+      reader.branches ? this.failure(branch, writer) : this.failure(reader, branch),
+    );
+    if (failures.includes(undefined)) return;
+    const cause = failures.find((pair) => pair && familyOf(pair.reader) === familyOf(pair.writer));
+    yield { ...this.differs('TYPE_CHANGED', `is ${described(reader)}`, described(writer)), cause };
+  }
+
+  private *combinations(reader: Shape, writer: Shape): Findings {
+    const [now = new Map<string, Shape>(), old = new Map<string, Shape>()] = [
+      reader.branches,
+      writer.branches,
+    ];
+    const isWider =
+      reader.kind === 'anyOf' ||
+      (old.size === 1 && (now.size === 1 || reader.kind === 'oneOf')) ||
+      (now.size === 1 && writer.kind === 'allOf');
+    if (reader.kind !== writer.kind && !isWider) {
+      return yield this.differs(
+        'COMBINED_TYPE_CHANGED',
+        `is ${described(reader)}`,
+        described(writer),
+      );
+    }
+    const [more, fewer] = [now.size > old.size, now.size < old.size];
+    if ((more && reader.kind === 'allOf') || (fewer && writer.kind !== 'allOf')) {
+      const errorType = more ? 'PRODUCT_TYPE_EXTENDED' : 'SUM_TYPE_NARROWED';
+      const counted = (shape: Shape) => `${shape.branches?.size} of ${described(shape)}`;
+      yield this.differs(
+        errorType,
+        `has ${more ? 'more conditions' : 'fewer choices'}: ${counted(reader)}`,
+        counted(writer),
+      );
+    }
+    // Each branch needs a partner of its own: a matching in a bipartite graph (Kuhn's algorithm).
+    const partners = new Map<Shape, Shape>();
+    const place = (branch: Shape, tried: Set<Shape>): boolean => {
+      for (const candidate of now.values()) {
+        if (tried.has(candidate) || this.failure(candidate, branch)) continue;
+        const rival = partners.get(candidate);
+        if (rival !== undefined && !place(rival, tried.add(candidate))) continue;
+        partners.set(candidate, branch);
+        return true;
+      }
+      return false;
+    };
+    // Most branches have not changed, so that a large combination needs few comparisons.
+    const changed = [...old].filter(([text, branch]) => {
+      const same = now.get(text);
+      return same === undefined || this.failure(same, branch) || !partners.set(same, branch);
+    });
+    const alone = changed.map(([, branch]) => branch).filter((branch) => !place(branch, new Set()));
+    const [first] = alone;
+    if (first === undefined || partners.size === now.size) return;
+    const similar = [...now.values()].find(
+      (branch) => !partners.has(branch) && familyOf(branch) === familyOf(first),
+    );
+    yield {
+      errorType: 'COMBINED_TYPE_SUBSCHEMAS_CHANGED',
+      says: `has a part (${first.kind}) in ${this.roles.writer} that no part in ${this.roles.reader} accepts`,
+      cause: similar && this.failure(similar, first),
+    };
+  }
+
+  private *limits(family: string, now: Node, old: Node): Findings {
+    for (const [step, limit] of now.limits) {
+      if (LIMITS[step] !== family) continue;
+      const [before, has] = [old.limits.get(step), `has ${step} ${printDecimal(limit)}`];
+      if (before === undefined) {
+        yield this.differs(`${constantOf(step)}_ADDED`, has, 'none', { step });
+        continue;
+      }
+      const [a, b] = aligned(limit, before);
+      if (isUpper(step) ? a >= b : a <= b) continue;
+      const errorType = `${constantOf(step)}_${a < b ? 'DECREASED' : 'INCREASED'}`;
+      yield this.differs(errorType, has, printDecimal(before), { step });
+    }
+  }
+
+  private *scalars(reader: Shape, writer: Shape): Findings {
+    const [now, old, kind] = [reader.node, writer.node, familyOf(reader)];
+    if (kind === 'string' && now.pattern && now.pattern.text !== old.pattern?.text) {
+      const errorType = old.pattern ? 'PATTERN_CHANGED' : 'PATTERN_ADDED';
+      yield this.differs(
+        errorType,
+        `has the pattern ${now.pattern.text}`,
+        old.pattern?.text ?? 'none',
+        { step: 'pattern' },
+      );
+    }
+    const [divisor, before] = [now.multipleOf, old.multipleOf];
+    if (kind === 'number' && divisor && !(before && isMultiple(before, divisor))) {
+      const change = before ? (isMultiple(divisor, before) ? 'EXPANDED' : 'CHANGED') : 'ADDED';
+      yield this.differs(
+        `MULTIPLE_OF_${change}`,
+        `has multipleOf ${printDecimal(divisor)}`,
+        before ? printDecimal(before) : 'none',
+        { step: 'multipleOf' },
+      );
+    }
+    if (reader.kind === 'integer' && writer.kind === 'number')
+      yield this.differs('TYPE_NARROWED', 'is integer', 'number');
+    if (kind === 'const' && now.const !== old.const) {
+      yield this.differs('ENUM_ARRAY_CHANGED', `must be ${now.const}`, `${old.const}`, {
+        step: 'const',
+      });
+    }
+    const [lost] = kind === 'enum' ? lacking(old.enum ?? [], now.enum) : [];
+    if (lost !== undefined) {
+      const change = lacking(now.enum ?? [], old.enum).length > 0 ? 'CHANGED' : 'NARROWED';
+      yield this.differs(`ENUM_ARRAY_${change}`, `cannot be ${lost}`, 'can be', { step: 'enum' });
+    }
+    if (kind === 'not' && now.not && old.not && this.failure(shapeOf(old.not), shapeOf(now.not))) {
+      yield this.differs('NOT_TYPE_EXTENDED', 'excludes values with "not"', 'allows some of them', {
+        step: 'not',
+      });
+    }
+  }
+
+  private *objects(now: Node, old: Node): Findings {
+    const none = new Map<string, Node>();
+    const [inReader, inWriter] = [now.properties ?? none, old.properties ?? none];
+    for (const name of new Set([...inWriter.keys(), ...inReader.keys()])) {
+      const [child, before] = [inReader.get(name), inWriter.get(name)];
+      const place = { step: `properties/${name}`, member: `.${name}` };
+      const isRequired = now.required?.has(name);
+      const needsValue = isRequired && child && !hasDefault(child);
+      if (child && before) {
+        if (needsValue && !old.required?.has(name)) {
+          yield this.differs(
+            'REQUIRED_ATTRIBUTE_ADDED',
+            'is required without a default',
+            'optional',
+            { ...place, step: `required/${name}` },
+          );
+        }
+        yield* this.below(child, before, place);
+      } else if (before)
+        yield* this.removed('PROPERTY', undeclaredProperty(now, name), before, place);
+      else if (child) {
+        const rest = undeclaredProperty(old, name);
+        const required = needsValue ? 'REQUIRED_PROPERTY' : 'REQUIRED_PROPERTY_WITH_DEFAULT';
+        const what = rest !== true ? 'PROPERTY' : isRequired ? required : 'OPTIONAL_PROPERTY';
+        yield* this.added(what, child, rest, place);
+        if (rest !== true && needsValue) {
+          yield this.differs(
+            'REQUIRED_PROPERTY_ADDED_TO_UNOPEN_CONTENT_MODEL',
+            'is required without a default',
+            'not declared',
+            place,
+          );
+        }
+      }
+    }
+    yield* this.dependencies(now, old);
+    yield* this.rest('additionalProperties', now, old);
+    yield* this.rest('unevaluatedProperties', now, old);
+  }
+
+  private *dependencies(now: Node, old: Node): Findings {
+    for (const [name, names] of now.dependentRequired ?? []) {
+      const before = old.dependentRequired?.get(name);
+      const added = lacking(names, before);
+      if (added.length === 0) continue;
+      const change = before?.size
+        ? lacking(before, names).length > 0
+          ? 'CHANGED'
+          : 'EXTENDED'
+        : 'ADDED';
+      const place = { step: `dependencies/${name}`, member: `.${name}` };
+      yield this.differs(
+        `DEPENDENCY_ARRAY_${change}`,
+        `requires ${added.join(', ')}`,
+        'not',
+        place,
+      );
+    }
+    for (const [name, child] of now.dependentSchemas ?? []) {
+      const [before, step] = [old.dependentSchemas?.get(name), `dependencies/${name}`];
+      if (before) yield* this.below(child, before, { step });
+      else
+        yield this.differs('DEPENDENCY_SCHEMA_ADDED', 'brings more conditions with it', 'none', {
+          step,
+          member: `.${name}`,
+        });
+    }
+  }
+
+  private *arrays(now: Node, old: Node): Findings {
+    if (now.items && old.items)
+      yield* this.below(now.items, old.items, { step: 'items', member: '[]' });
+    else if (now.items)
+      yield this.differs('SCHEMA_ADDED', 'has a schema for its items', 'none', { step: 'items' });
+    const [inReader = [], inWriter = []] = [now.tuple, old.tuple];
+    for (let index = 0; index < Math.max(inReader.length, inWriter.length); index++) {
+      const [child, before] = [inReader[index], inWriter[index]];
+      const place = { step: `items/${index}`, member: `[${index}]` };
+      if (child && before) yield* this.below(child, before, place);
+      else if (before)
+        yield* this.removed(
+          'ITEM',
+          restOf(now.additionalItems, now.unevaluatedItems),
+          before,
+          place,
+        );
+      else if (child)
+        yield* this.added('ITEM', child, restOf(old.additionalItems, old.unevaluatedItems), place);
+    }
+    yield* this.rest('additionalItems', now, old);
+    yield* this.rest('unevaluatedItems', now, old);
+    if (now.uniqueItems && !old.uniqueItems) {
+      yield this.differs('UNIQUE_ITEMS_ADDED', 'must have unique items', 'not', {
+        step: 'uniqueItems',
+      });
+    }
+    if (now.contains) yield* this.limits('contains', now, old);
+  }
+
+  private *added(what: string, child: Node, rest: Node | boolean, place: Place): Findings {
+    if (rest === true && !isAny(child)) {
+      const closing = what === 'ITEM' ? 'additionalItems' : 'additionalProperties';
+      const open = this.differs(
+        `${what}_ADDED_TO_OPEN_CONTENT_MODEL`,
+        'has a schema',
+        'can have any value',
+        place,
+      );
+      yield { ...open, says: `${open.says}, which does not have "${closing}": false` };
+    }
+    if (typeof rest === 'boolean') return;
+    for (const finding of this.below(child, rest, place)) {
+      yield finding;
+      yield this.differs(
+        `${what}_ADDED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL`,
+        'is declared',
+        'falls under a schema with other values',
+        place,
+      );
+    }
+  }
+
+  private *removed(what: string, rest: Node | boolean, before: Node, place: Place): Findings {
+    if (rest === false && before.json !== false) {
+      yield this.differs(
+        `${what}_REMOVED_FROM_CLOSED_CONTENT_MODEL`,
+        'is not declared in the closed content',
+        'declared',
+        place,
+      );
+    }
+    if (typeof rest === 'boolean') return;
+    for (const finding of this.below(rest, before, place)) {
+      yield finding;
+      yield this.differs(
+        `${what}_REMOVED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL`,
+        'falls under a schema that refuses some of its values',
+        'is declared',
+        place,
+      );
+    }
+  }
+
+  private *rest(step: Rest, now: Node, old: Node): Findings {
+    const [child, before] = [now[step], old[step]];
+    if (child === undefined || child.json === true || before?.json === false) return;
+    if (child.json === false) {
+      yield this.differs(`${constantOf(step)}_REMOVED`, `has "${step}": false`, 'not', { step });
+    } else if (before === undefined || before.json === true) {
+      yield this.differs(`${constantOf(step)}_NARROWED`, `has a schema for ${step}`, 'none', {
+        step,
+      });
+    } else yield* this.below(child, before, { step, member: step.endsWith('Items') ? '[]' : '.*' });
+  }
+}
