@@ -2,10 +2,12 @@
 import { OperatorError } from '../base/operator-error';
 import type { HttpPort, HttpPortOptions } from '../http-port/port';
 import type { Logger } from '../platform/platform';
+import { REGISTRY_PORT } from '../settings/http-port';
 
 export interface HttpUrls {
   readonly httpUrl?: string | undefined;
   readonly consoleUrl?: string | undefined;
+  readonly registryUrl?: string | undefined;
 }
 
 /** A person reads the output, so the port opens without being asked for. */
@@ -15,6 +17,13 @@ export const isForPerson = ({ json }: { readonly json?: boolean }): boolean =>
 export function openHttpPort(options: HttpPortOptions): Promise<HttpPort> {
   const loaded: typeof import('../http-port/port') = require('../http-port/port');
   return loaded.openHttpPort(options);
+}
+
+/** Undefined if the settings ask for no schema registry. Rejects with an OperatorError. */
+export async function openRegistryPort(options: HttpPortOptions) {
+  if (!options.properties.has(REGISTRY_PORT)) return undefined;
+  const loaded: typeof import('../http-port/registry') = require('../http-port/registry');
+  return loaded.openRegistryPort(options);
 }
 
 /** A port that nobody has asked for must not stop the broker if it is in use. */
@@ -32,6 +41,11 @@ export const consoleLine = (url: string | undefined): string =>
 export const metricsNote = (httpUrl: string | undefined): string =>
   httpUrl === undefined ? '' : `, ${httpUrl}/metrics`;
 
+export const registryLines = (url: string | undefined): string[] =>
+  url === undefined ? [] : [`  Registry ${url}`];
+
 /** For a single node. None without a port. */
-export const httpLines = ({ httpUrl, consoleUrl }: HttpUrls): string[] =>
-  httpUrl === undefined ? [] : [consoleLine(consoleUrl), `  Metrics  ${httpUrl}/metrics`];
+export const httpLines = ({ httpUrl, consoleUrl, registryUrl }: HttpUrls): string[] => [
+  ...registryLines(registryUrl),
+  ...(httpUrl === undefined ? [] : [consoleLine(consoleUrl), `  Metrics  ${httpUrl}/metrics`]),
+];

@@ -2,6 +2,7 @@
 
 import { ArgumentError } from '../base/argument-error';
 import { deferred } from '../base/deferred';
+import { isSystemTopic } from '../base/ids';
 import { invariant } from '../base/invariant';
 import { OperatorError } from '../base/operator-error';
 import type { KafkaNode } from '../broker/node';
@@ -10,7 +11,7 @@ import { idOf } from '../plan/node-plan';
 import { keepProcessAlive } from '../platform/keep-alive';
 import type { Platform } from '../platform/platform';
 import type { Send } from '../registry/client';
-import { asksForHttpPort, REGISTRY_URL } from '../settings/http-port';
+import { asksForHttpPort, REGISTRY_PORT, REGISTRY_URL } from '../settings/http-port';
 import { advertisedAddresses } from '../settings/listeners';
 import type { Properties } from '../settings/settings';
 import { ClusterView } from '../testing/clients/cluster-view';
@@ -81,6 +82,10 @@ export class EmbeddedCluster implements TestCluster {
    */
   async openHttpPorts(isWanted: (properties: Properties) => boolean): Promise<void> {
     for (const node of this.nodes) {
+      if (node.properties.has(REGISTRY_PORT)) {
+        const loaded: typeof import('../http-port/registry') = require('../http-port/registry');
+        node.registryPort ??= await loaded.openRegistryPort(this.#portOptions(node));
+      }
       if (node.httpPort !== undefined || !isWanted(node.properties)) continue;
       const { openHttpPort }: typeof import('../http-port/port') = require('../http-port/port');
       node.httpPort = await openHttpPort(this.#portOptions(node));
@@ -194,7 +199,7 @@ export class EmbeddedCluster implements TestCluster {
     const image = this.runningQuorums
       .map((quorum) => quorum.controller?.machine?.state.image ?? quorum.metadata.image)
       .reduce((newest, other) => (other.offset > newest.offset ? other : newest));
-    const names = topicOptions(topics).map(({ topic }) => topic);
+    const names = topicOptions(topics).flatMap(({ topic }) => (isSystemTopic(topic) ? [] : topic));
     return { image, topics: names.flatMap((name) => image.topicByName(name) ?? []) };
   }
 

@@ -4,7 +4,7 @@ import { OperatorError } from '../base/operator-error';
 import type { KafkaNode } from '../broker/node';
 import { closestSetting } from '../settings/closest-setting';
 import { resolvePlaceholders, type SecretSources } from '../settings/config-providers';
-import { REGISTRY_PORT, REGISTRY_URL } from '../settings/http-port';
+import { REGISTRY_HOST, REGISTRY_PORT, REGISTRY_URL } from '../settings/http-port';
 import { isKnownSetting, type Properties } from '../settings/settings';
 import {
   BOOLEAN,
@@ -95,10 +95,12 @@ export function brokerSettings(
     readonly strict?: boolean;
     readonly console?: boolean;
     readonly registry?: RegistryOption;
+    readonly host?: string;
   },
 ): Properties {
   const { strict } = options;
   const settings = {
+    ...(options.registry && options.host !== undefined && { [REGISTRY_HOST]: options.host }),
     ...options.settings,
     ...(strict !== undefined && { 'ottla.strict': strict }),
     ...(options.console !== undefined && { 'ottla.console.enable': options.console }),

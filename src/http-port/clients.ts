@@ -4,18 +4,18 @@ import { inProcessTransport, nodeTransport } from '../broker/connections/node-tr
 import type { KafkaNode } from '../broker/node';
 import { type HttpPortOptions, startedNode } from './options';
 
-/** How long a request tries again, for example during an election. */
-const TIMEOUT_MS = 5_000;
-
-/** Both functions throw an HttpError until the node has started. `closed` ends the shared client. */
-export function insideClients(options: HttpPortOptions, closed: AbortSignal) {
+/**
+ * Both functions throw an HttpError until the node has started. `closed` ends the shared client.
+ * `timeoutMs` is how long a request tries again, for example during an election.
+ */
+export function insideClients(options: HttpPortOptions, closed: AbortSignal, timeoutMs: number) {
   const { platform, embedded } = options;
   const newClient = () => {
     const transport =
       embedded === undefined
         ? nodeTransport(startedNode(options))
         : inProcessTransport(platform.clock, () => embedded.running().map((one) => one.services));
-    return new ClusterClient(platform, transport, TIMEOUT_MS);
+    return new ClusterClient(platform, transport, timeoutMs);
   };
   let shared: { readonly node: KafkaNode | undefined; readonly client: ClusterClient } | undefined;
   closed.addEventListener('abort', () => shared?.client.close());

@@ -6,6 +6,9 @@ import { advertisedAddresses } from '../settings/listeners';
 import { insideClients } from './clients';
 import { externalRegistry, type HttpPortOptions, type PortSettings, startedNode } from './options';
 
+/** How long a request tries again, for example during an election. */
+const TIMEOUT_MS = 5_000;
+
 /** `isOn` says whether the console may be used now. */
 export function insideConsole(
   options: HttpPortOptions,
@@ -14,7 +17,7 @@ export function insideConsole(
   isOn: () => boolean,
 ) {
   const { platform, embedded } = options;
-  const { newClient, sharedClient } = insideClients(options, closed);
+  const { newClient, sharedClient } = insideClients(options, closed, TIMEOUT_MS);
   const now = () => embedded?.now() ?? platform.clock.wallMs();
   const lagHistory = new LagHistory(platform, now);
   closed.addEventListener('abort', () => lagHistory.stop());

@@ -1,6 +1,7 @@
 /** What the HTTP port is opened with, and its settings. */
 import { isLoopback } from '../base/addresses';
 import { OperatorError } from '../base/operator-error';
+import { errorMessage, systemErrorCode } from '../base/system-error';
 import type { KafkaNode } from '../broker/node';
 import type { ConsoleContext } from '../console/context';
 import type { HostRules } from '../http/guards';
@@ -8,7 +9,14 @@ import { HttpError } from '../http/types';
 import type { Platform } from '../platform/platform';
 import type { Send } from '../registry/client';
 import { REGISTRY_URL } from '../settings/http-port';
-import { parseEndpoint, securityProtocolOf, usesSasl, usesTls } from '../settings/listeners';
+import {
+  type Address,
+  hostAndPort,
+  parseEndpoint,
+  securityProtocolOf,
+  usesSasl,
+  usesTls,
+} from '../settings/listeners';
 import { type Properties, staticSetting } from '../settings/settings';
 
 export interface HttpPortOptions {
@@ -42,6 +50,7 @@ export interface RegistryPort {
   readonly url: string;
   /** In process, so it needs no login and no ACL. */
   readonly send: Send;
+  deleteSubjects(): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -111,22 +120,36 @@ export function externalRegistry(platform: Platform, properties: Properties) {
 }
 
 /** Whether the node has logins or ACLs. Dynamic settings can change that while it runs. */
-export function isProtected({
+export const isProtected = (node: Pick<KafkaNode, 'settings' | 'listeners'>): boolean =>
+  node.settings.get('authorizer.class.name').trim() !== '' || listenersWithLogin(node).length > 0;
+
+/** Those on which clients use SASL or certificates. A listener can appear twice. */
+export function listenersWithLogin({
   settings,
   listeners,
-}: Pick<KafkaNode, 'settings' | 'listeners'>): boolean {
-  if (settings.get('authorizer.class.name').trim() !== '') return true;
+}: Pick<KafkaNode, 'settings' | 'listeners'>) {
   const ofNodes = settings.hasRole('broker') ? settings.get('controller.listener.names') : [];
   // The setting has the listeners that will open, but not those that were added later.
   const planned = settings.get('listeners').map((text) => {
     const { name } = parseEndpoint('listeners', text);
     return { name, protocol: securityProtocolOf(settings, name) };
   });
-  return [...planned, ...listeners].some(({ name, protocol }) => {
+  return [...planned, ...listeners].filter(({ name, protocol }) => {
     if (ofNodes.includes(name)) return false;
     const asksForCertificate = settings.ofListener(name).get('ssl.client.auth') !== 'none';
     return usesSasl(protocol) || (usesTls(protocol) && asksForCertificate);
   });
+}
+
+/** Says what to change if the HTTP port or the port of the schema registry cannot open. */
+export function listenError(kind: 'http' | 'registry', { host, port }: Address, cause: unknown) {
+  const problem =
+    systemErrorCode(cause) === 'EADDRINUSE'
+      ? `it is in use. Choose another one with --${kind}-port or ottla.${kind}.port`
+      : `${errorMessage(cause)}. Check ottla.${kind}.host and ottla.${kind}.port`;
+  const name = kind === 'http' ? 'HTTP port' : "schema registry's port";
+  const address = hostAndPort({ host: host || '0.0.0.0', port });
+  return new OperatorError(`Cannot open the ${name} ${address}: ${problem}.`, { cause });
 }
 
 /** Throws an HttpError until the node has started. */

@@ -1,14 +1,18 @@
 /** The HTTP port of a node: health, metrics and the console. */
 
-import { OperatorError } from '../base/operator-error';
-import { errorMessage, systemErrorCode } from '../base/system-error';
 import { consoleLink } from '../console/link';
 import { requireKnownHost, requireOwnOrigin } from '../http/guards';
 import { type HttpServerOptions, startHttpServer } from '../http/server';
 import { HttpError, jsonResponse, type Mount, type Route } from '../http/types';
 import { hostAndPort, isWildcardAddress } from '../settings/listeners';
 import { metricsRoute } from './metrics';
-import { type HttpPortOptions, isProtected, type PortSettings, portSettings } from './options';
+import {
+  type HttpPortOptions,
+  isProtected,
+  listenError,
+  type PortSettings,
+  portSettings,
+} from './options';
 
 export type { HttpPortOptions };
 
@@ -90,19 +94,10 @@ export async function openHttpPort(options: HttpPortOptions): Promise<HttpPort> 
 export async function listen(options: HttpServerOptions) {
   const { host } = options;
   const { port, close } = await startHttpServer(options).catch((error: unknown) => {
-    throw listenError(options, error);
+    throw listenError('http', options, error);
   });
   const address = hostAndPort({ host: isWildcardAddress(host) ? 'localhost' : host, port });
   return { url: `http://${address}`, close };
-}
-
-function listenError({ host, port }: HttpServerOptions, cause: unknown): OperatorError {
-  const problem =
-    systemErrorCode(cause) === 'EADDRINUSE'
-      ? 'it is in use. Choose another one with --http-port or ottla.http.port'
-      : `${errorMessage(cause)}. Check ottla.http.host and ottla.http.port`;
-  const address = hostAndPort({ host: host || '0.0.0.0', port });
-  return new OperatorError(`Cannot open the HTTP port ${address}: ${problem}.`, { cause });
 }
 
 function whyNotReady(options: HttpPortOptions): string | undefined {

@@ -1,16 +1,17 @@
 /**
- * The console of `ottla cluster`, whose nodes are processes. It passes each request on to a node
- * that is ready, so its link keeps working when nodes are killed or paused.
+ * The console and the schema registry of `ottla cluster`, whose nodes are processes. Requests go on
+ * to a node that is ready, so both URLs keep working when nodes are killed or paused.
  */
 import { json } from 'node:stream/consumers';
 import { info } from '../console/info';
 import { consoleLink, tokenIn } from '../console/link';
 import { guardedMounts } from '../console/mount';
 import { answersOk, type Forwarded, forward } from '../http/forward';
+import { openTunnel } from '../http/tunnel';
 import { HttpError, type HttpResponse, jsonResponse } from '../http/types';
 import type { Clock, Platform } from '../platform/platform';
 import type { Properties } from '../settings/settings';
-import { addressSettings } from './options';
+import { addressSettings, listenError } from './options';
 import { listen } from './port';
 
 /** A node that needs longer to say that it is ready may be paused. */
@@ -31,22 +32,11 @@ export async function openRelay(
   const { host, port, hosts } = addressSettings(properties);
   const nodeUrls = links.map((link) => new URL(link).origin);
   const token = tokenIn(links[0] ?? '');
-  // The same node answers as long as it can, because nodes learn of changes at different times.
-  let current = 0;
-  const readyNode = async (): Promise<string> => {
-    const first = current;
-    for (let tried = 0; tried < nodeUrls.length; tried++) {
-      const index = (first + tried) % nodeUrls.length;
-      const url = nodeUrls[index] as string;
-      if (!(await answersOk(`${url}/readyz`, PROBE_MS))) continue;
-      current = index;
-      return url;
-    }
-    throw new HttpError(503, 'No node of the cluster is ready.');
-  };
+  const readyNode = chooser(nodeUrls, (url) => answersOk(`${url}/readyz`, PROBE_MS));
   const mounts = guardedMounts({ token, hosts }, ({ kind, path }) => async (request) => {
     const url = await readyNode();
-    const signal = whileAlive(platform.clock, url, request.signal);
+    if (url === undefined) throw new HttpError(503, 'No node of the cluster is ready.');
+    const signal = whileAlive(platform.clock, `${url}/livez`, request.signal);
     const method = kind === 'action' ? 'POST' : 'GET';
     const response = await forward(method, `${url}/api${path}`, { ...request, signal });
     // A node knows only its own address, and clients need one that outlives it.
@@ -64,11 +54,41 @@ export async function openRelay(
   return { consoleUrl: consoleLink(url, token), close };
 }
 
+/**
+ * The caller adds the registries of the nodes to `urls` when they have started. Resolves with the
+ * URL of the relay, or rejects with an OperatorError.
+ */
+export async function openRegistryRelay(platform: Platform, port: number, urls: readonly string[]) {
+  // A registry has status 503 until its node has started.
+  const readyNode = chooser(urls, (url) => answersOk(url, PROBE_MS));
+  const host = '127.0.0.1';
+  const opened = await openTunnel(port, platform.log, async (closed) => {
+    const url = await readyNode();
+    return url === undefined ? url : { url, signal: whileAlive(platform.clock, url, closed) };
+  }).catch((error: unknown) => Promise.reject(listenError('registry', { host, port }, error)));
+  return `http://${host}:${opened}`;
+}
+
+/** The same node answers as long as it can, because nodes learn of changes at different times. */
+function chooser(urls: readonly string[], isReady: (url: string) => Promise<boolean>) {
+  let current = 0;
+  return async (): Promise<string | undefined> => {
+    const first = current;
+    for (let tried = 0; tried < urls.length; tried++) {
+      const index = (first + tried) % urls.length;
+      if (!(await isReady(urls[index] as string))) continue;
+      current = index;
+      return urls[index];
+    }
+    return undefined;
+  };
+}
+
 /** Aborted with `request`, or when the node goes silent: a paused process keeps its connections. */
 function whileAlive(clock: Clock, url: string, request: AbortSignal): AbortSignal {
   const ended = new AbortController();
   const check = async () => {
-    if (!request.aborted && (await answersOk(`${url}/livez`, SILENT_MS))) {
+    if (!request.aborted && (await answersOk(url, SILENT_MS))) {
       clock.setTimer(PROBE_MS, check);
     } else {
       ended.abort();

@@ -40,11 +40,11 @@ async function* piecesOf(response: http.IncomingMessage): AsyncGenerator<Uint8Ar
   }
 }
 
-/** Whether a GET gets status 200 in time. */
+/** Whether a GET gets a response in time, and the server reports no problem of its own. */
 export const answersOk = (url: string, timeoutMs: number): Promise<boolean> =>
   new Promise((resolve) => {
     http
       .get(url, { agent: false, signal: AbortSignal.timeout(timeoutMs) })
       .on('error', () => resolve(false))
-      .on('response', (response) => resolve(response.resume().statusCode === 200));
+      .on('response', (response) => resolve(Number(response.resume().statusCode) < 500));
   });

@@ -21,6 +21,8 @@ const STALLED_MS = 60_000;
 export class PacedSocket extends Duplex {
   /** The requests that have no complete response yet, the oldest first. */
   readonly requests = new Set<IncomingMessage>();
+  /** Undefined if the client had already left when it was accepted. */
+  readonly remoteAddress: string | undefined;
   /** About how much memory these requests take. */
   #requestBytes = 0;
   /** At least this much of the input is still the body of the latest request. */
@@ -35,6 +37,7 @@ export class PacedSocket extends Duplex {
   ) {
     // Without a buffer, nothing piles up for the parser while it pauses.
     super({ readableHighWaterMark: 0 });
+    this.remoteAddress = socket.remoteAddress;
     // Node then aborts each open request, and a client can close all its connections at once.
     const close = () => void takeTurn().then(() => this.destroy());
     socket.on('error', close).on('close', close).on('timeout', close);

@@ -125,7 +125,10 @@ async function respond(
   const method = request.method === 'HEAD' ? 'GET' : (request.method as Route['method']);
   const { route, params } = findRoute(mount, method, path);
   if (method === 'GET' && isChunked(request)) throw new HttpError(400, 'A GET can have no body.');
-  const clientHost = plainAddress(request.socket.remoteAddress ?? '');
+  const { remoteAddress } = request.socket;
+  // Otherwise a client could escape an ACL that denies its address.
+  if (remoteAddress === undefined) throw new HttpError(400, 'The client has left.');
+  const clientHost = plainAddress(remoteAddress);
   const body = await readBody(request, route.maxBodyBytes ?? 0);
   const query = new URLSearchParams(String(request.url).slice(path.length));
   const { headers } = request;

@@ -1,5 +1,5 @@
 /** What handlers know about a client's connection. There is one session per connection. */
-import type { NodeId, Offset } from '../base/ids';
+import { type NodeId, type Offset, SCHEMAS_TOPIC } from '../base/ids';
 import { type Broker, type Controller, endpointOf } from '../metadata/image/brokers';
 import type { LogId } from '../platform/platform';
 import type { ApiListener } from '../protocol/api';
@@ -7,6 +7,7 @@ import type { AclClient, Authorizer } from '../security/authorizer/authorizer';
 import {
   type AclOperation,
   type AclResourceType,
+  CLUSTER,
   operationBits,
   type Resource,
   SUPPORTED_OPERATIONS,
@@ -92,8 +93,9 @@ export class Session implements AclClient {
   /** The client has sent only requests with which it looks for brokers. */
   isBootstrapping = true;
   /**
-   * The client is the console or the metrics of a node (`console-requests.ts`). Its requests are
-   * not counted or recorded, meet no quotas or injected faults, and create no internal topics.
+   * The client is the console, the metrics or the schema registry of a node (`console-requests.ts`).
+   * Its requests are not counted or recorded, meet no quotas or injected faults, and create no
+   * internal topics.
    */
   isConsole = false;
   /** How many operations were denied since the latest request arrived. */
@@ -147,7 +149,15 @@ export class Session implements AclClient {
    * suffices.
    */
   isAllowedSilently(operation: AclOperation, resource: Resource): boolean {
-    return this.authorizer === undefined || this.authorizer.isAllowed(this, operation, resource);
+    const { authorizer } = this;
+    if (authorizer === undefined || authorizer.isAllowed(this, operation, resource)) return true;
+    // The schema registry of another node needs no ACLs besides that of every node. It has checked
+    // those of its own client.
+    const isOfNode =
+      this.isConsole ||
+      (operation === 'create' && this.listenerType === 'controller' && !this.isForwarded);
+    const isSchemas = resource.type === 'topic' && resource.name === SCHEMAS_TOPIC;
+    return isOfNode && isSchemas && authorizer.isAllowed(this, 'clusterAction', CLUSTER);
   }
 
   /** Whether there is any resource of this type with which the client may do this. */

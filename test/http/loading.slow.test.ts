@@ -23,7 +23,7 @@ test.each([{}, { control: true }, { console: true }, NAMED_PORT])(
 );
 
 test.each(['src/index.ts', 'src/cli/main.ts'])(
-  'a start from %s loads nothing of the port, the console or the metrics',
+  'a start from %s loads nothing of the port, the console, the metrics or the registry',
   async (entry) => {
     const { metafile } = await build({
       entryPoints: [entry],
@@ -41,7 +41,7 @@ test.each(['src/index.ts', 'src/cli/main.ts'])(
       }
     }
     expect(loaded).toContain('src/broker/node.ts');
-    const unwanted = /^src\/(http|http-port|console|metrics)\//;
+    const unwanted = /^src\/(http|http-port|console|metrics|registry)\//;
     expect([...loaded].filter((path) => unwanted.test(path))).toEqual([]);
   },
 );

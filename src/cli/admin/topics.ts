@@ -19,7 +19,7 @@ import { type AdminCommand, flag, table, text, texts } from './command';
 const list: AdminCommand<{ internal?: boolean }> = {
   usage: 'list',
   describe: 'list the topics',
-  options: { internal: flag('also list the topics of Kafka itself') },
+  options: { internal: flag('also list the topics of Kafka itself, and _schemas') },
   async run({ internal = false }, { client, print }) {
     const rows = await client.retry(() => listTopics(client, internal));
     await print(rows, table(rows, ['topic', 'partitions', 'replicationFactor', 'underReplicated']));

@@ -3,7 +3,14 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { type LocalCluster, membersOf, newLocalCluster } from '../../broker/local-cluster';
-import { consoleLine, isForPerson, metricsNote, warnIfClosed } from '../../command/http-port';
+import {
+  consoleLine,
+  type HttpUrls,
+  isForPerson,
+  metricsNote,
+  registryLines,
+  warnIfClosed,
+} from '../../command/http-port';
 import { ExitError, printLine, USAGE } from '../../command/output';
 import { readProperties, writeProperties } from '../../command/properties-file';
 import { stopAtEof } from '../../command/signals';
@@ -14,10 +21,15 @@ import { idOf, toSettings } from '../../plan/node-plan';
 import { nodePlatform } from '../../platform/node';
 import type { Platform } from '../../platform/platform';
 import { withFastDefaults } from '../../settings/differences';
-import { asksForHttpPort, HTTP_PORT, refusesHttpPort } from '../../settings/http-port';
+import {
+  asksForHttpPort,
+  HTTP_PORT,
+  REGISTRY_PORT,
+  refusesHttpPort,
+} from '../../settings/http-port';
 import type { Properties } from '../../settings/settings';
 import { type ReadyNode, Supervisor } from '../supervisor';
-import { httpFlags, type OptionsOf, START_OPTIONS } from './start-options';
+import { httpFlags, type OptionsOf, registryFlags, START_OPTIONS } from './start-options';
 
 export type ClusterOptions = OptionsOf<typeof CLUSTER_OPTIONS>;
 
@@ -41,6 +53,10 @@ export const CLUSTER_OPTIONS = {
   },
   'no-http': START_OPTIONS['no-http'],
   console: START_OPTIONS.console,
+  'registry-port': {
+    type: 'string',
+    describe: 'port for a schema registry; each node also serves it on one of the next (off)',
+  },
   'log-level': START_OPTIONS['log-level'],
   json: START_OPTIONS.json,
   'stop-at-eof': START_OPTIONS['stop-at-eof'],
@@ -58,10 +74,25 @@ export async function clusterCommand(options: ClusterOptions): Promise<void> {
     ...settingsOf(options.set ?? []),
     ...(options.strict === true ? [['ottla.strict', 'true'] as const] : []),
     ...httpFlags(options),
+    ...registryFlags(options),
   ]);
   const cluster = await clusterIn(folder, options);
   const platform = nodePlatform({ level: 'warn' });
-  const httpPorts = await httpPortsOf(cluster, settings, options, platform);
+  const taken = cluster.nodes.flatMap(({ port, controllerPort }) => [port, controllerPort]);
+  const portsOf = (flag: string, first = '0') =>
+    portsFrom(flag, first, cluster.nodes.length + 1, taken, platform);
+  const hasHttp = !refusesHttpPort(settings) && (asksForHttpPort(settings) || isForPerson(options));
+  // Each node keeps its ports when it restarts. One more port of each kind outlives the nodes.
+  const httpPorts = hasHttp ? await portsOf('--http-port', settings.get(HTTP_PORT)) : [];
+  const [registryPort, ...registryPorts] = settings.has(REGISTRY_PORT)
+    ? await portsOf('--registry-port', settings.get(REGISTRY_PORT))
+    : [];
+  const relays = (): typeof import('../../http-port/relay') => require('../../http-port/relay');
+  const registryUrls: string[] = [];
+  const registryUrl =
+    registryPort === undefined
+      ? undefined
+      : await relays().openRegistryRelay(platform, registryPort, registryUrls);
   const withHttpPort = (index: number): Properties =>
     httpPorts.length === 0 ? settings : new Map([...settings, [HTTP_PORT, `${httpPorts[index]}`]]);
   const files: string[] = [];
@@ -69,6 +100,7 @@ export async function clusterCommand(options: ClusterOptions): Promise<void> {
     const file = join(folder, `node-${idOf(plan)}.properties`);
     // The settings can have placeholders, which only the node replaces.
     const properties = new Map([...toSettings(plan), ...withHttpPort(at)]);
+    if (registryPort !== undefined) properties.set(REGISTRY_PORT, `${registryPorts[at]}`);
     writeProperties(file, withFastDefaults(properties, 'development'));
     await format(nodePlatform());
     files.push(file);
@@ -81,34 +113,37 @@ export async function clusterCommand(options: ClusterOptions): Promise<void> {
     supervisor.start(node.nodeId, files[index] as string),
   );
   const nodes = await Promise.all(started);
+  registryUrls.push(...nodes.flatMap((node) => node.registryUrl ?? []));
   let consoleUrl = nodes[0]?.consoleUrl;
   if (consoleUrl !== undefined) {
-    const { openRelay }: typeof import('../../http-port/relay') = require('../../http-port/relay');
+    const { openRelay } = relays();
     const links = nodes.flatMap((node) => node.consoleUrl ?? []);
     const relay = openRelay(platform, withHttpPort(nodes.length), links, addressesOf(cluster));
     consoleUrl = (await warnIfClosed(relay, platform.log))?.consoleUrl ?? consoleUrl;
   }
-  printLine(readyLines(cluster, nodes, consoleUrl, options.json === true));
+  printLine(readyLines(cluster, nodes, { consoleUrl, registryUrl }, options.json === true));
   if (options['stop-at-eof'] === true) stopAtEof(supervisor);
 }
 
 const addressesOf = ({ nodes }: LocalCluster): string =>
   nodes.map(({ host, port }) => `${host}:${port}`).join(',');
 
-/** One for each node, which keeps it when it restarts, and one for the console. Or none. */
-async function httpPortsOf(
-  { nodes }: LocalCluster,
-  settings: Properties,
-  options: ClusterOptions,
+/** The ports from `text` on, or free ones for 0. Adds them to `taken`. */
+async function portsFrom(
+  flag: string,
+  text: string,
+  count: number,
+  taken: (number | undefined)[],
   { network, random }: Platform,
 ): Promise<number[]> {
-  if (refusesHttpPort(settings) || !(asksForHttpPort(settings) || isForPerson(options))) return [];
-  const count = nodes.length + 1;
-  const first = wholeNumber('--http-port', settings.get(HTTP_PORT) ?? '0', 65_536 - count);
-  if (first > 0) return Array.from({ length: count }, (_, index) => first + index);
-  const used = nodes.flatMap(({ port, controllerPort }) => [port, controllerPort]);
-  const free = await freePorts(network, random, count + used.length);
-  return free.filter((port) => !used.includes(port));
+  const first = wholeNumber(flag, text, 65_536 - count);
+  const free = first > 0 ? [] : await freePorts(network, random, count + taken.length);
+  const ports =
+    first > 0
+      ? Array.from({ length: count }, (_, index) => first + index)
+      : free.filter((port) => !taken.includes(port)).slice(0, count);
+  taken.push(...ports);
+  return ports;
 }
 
 /** The existing cluster in the folder, or a new one. */
@@ -163,19 +198,19 @@ function refuseOther(folder: string, held: LocalCluster, options: ClusterOptions
 function readyLines(
   cluster: LocalCluster,
   ready: readonly ReadyNode[],
-  consoleUrl: string | undefined,
+  urls: HttpUrls,
   isJson: boolean,
 ): string {
   const bootstrapServers = addressesOf(cluster);
   const nodes = cluster.nodes.map(({ nodeId, host, port, dataFolder, ...node }, index) => {
-    const { pid, httpUrl } = ready[index] as ReadyNode;
+    const { pid, httpUrl, registryUrl } = ready[index] as ReadyNode;
     const controllerPort = node.isController ? node.controllerPort : undefined;
-    return { nodeId, host, port, controllerPort, httpUrl, dataFolder, pid };
+    return { nodeId, host, port, controllerPort, httpUrl, registryUrl, dataFolder, pid };
   });
   if (isJson) {
     const { clusterId } = cluster;
     const { pid } = process;
-    return JSON.stringify({ ready: true, clusterId, bootstrapServers, nodes, consoleUrl, pid });
+    return JSON.stringify({ ready: true, clusterId, bootstrapServers, nodes, ...urls, pid });
   }
   return [
     `ottla cluster ready on ${bootstrapServers}`,
@@ -184,6 +219,7 @@ function readyLines(
       const metrics = metricsNote(httpUrl);
       return `  node ${nodeId}: ${host}:${port}${controller}, process ${pid}${metrics}`;
     }),
-    ...(ready[0]?.httpUrl === undefined ? [] : [consoleLine(consoleUrl)]),
+    ...registryLines(urls.registryUrl),
+    ...(ready[0]?.httpUrl === undefined ? [] : [consoleLine(urls.consoleUrl)]),
   ].join('\n');
 }

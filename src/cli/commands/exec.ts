@@ -35,6 +35,8 @@ export const EXEC_OPTIONS = {
   'client-files': START_OPTIONS['client-files'],
   'http-port': { type: 'string', describe: 'port for the console, metrics and health' },
   console: { type: 'boolean', describe: 'offer the web console, and print its link' },
+  registry: { type: 'boolean', describe: 'also run a schema registry: SCHEMA_REGISTRY_URL' },
+  'registry-port': { type: 'string', describe: 'the same on this port' },
   export: {
     type: 'string',
     multiple: true,

@@ -5,7 +5,13 @@ import { itemsOf } from '../../base/items-of';
 import { ExitError, USAGE } from '../../command/output';
 import { MOST_PARTITIONS, wholeNumber } from '../../command/values';
 import type { PlannedTopic } from '../../plan/node-plan';
-import { CONSOLE_ENABLE, HTTP_PORT, NO_HTTP_PORT } from '../../settings/http-port';
+import {
+  CONSOLE_ENABLE,
+  HTTP_PORT,
+  NO_HTTP_PORT,
+  REGISTRY_HOST,
+  REGISTRY_PORT,
+} from '../../settings/http-port';
 
 type Value<Option> = Option extends { type: 'boolean' }
   ? boolean
@@ -15,7 +21,10 @@ type Value<Option> = Option extends { type: 'boolean' }
 /** The values for a table of options, as the user typed them. */
 export type OptionsOf<Table> = { readonly [Name in keyof Table]?: Value<Table[Name]> };
 
-export type StartOptions = OptionsOf<typeof START_OPTIONS> & { readonly file?: string };
+export type StartOptions = OptionsOf<typeof START_OPTIONS> & {
+  readonly file?: string;
+  readonly registry?: boolean;
+};
 
 /** Used by `parseArgs` and by yargs. */
 export const START_OPTIONS = {
@@ -33,6 +42,7 @@ export const START_OPTIONS = {
   },
   'no-http': { type: 'boolean', describe: 'open no port for the console, metrics and health' },
   console: { type: 'boolean', describe: 'offer the web console, also with logins or ACLs' },
+  'registry-port': { type: 'string', describe: 'port for a schema registry, usually 8081 (off)' },
   durable: { type: 'boolean', describe: 'call fsync before each acknowledgement' },
   user: {
     type: 'string',
@@ -81,6 +91,14 @@ export function httpFlags(options: StartOptions): Map<string, string> {
   if (isRefused !== true) return properties;
   if (properties.size === 0) return new Map([[HTTP_PORT, NO_HTTP_PORT]]);
   throw new ExitError(USAGE, 'ottla: --no-http cannot be used with --http-port or --console.');
+}
+
+/** The settings for `--registry-port`, and for `--registry` of `ottla exec`. Throws ExitError. */
+export function registryFlags(options: StartOptions): Map<string, string> {
+  const { registry, 'registry-port': port = registry === true ? '0' : undefined, host } = options;
+  if (port === undefined) return new Map();
+  const properties = new Map([[REGISTRY_PORT, `${wholeNumber('--registry-port', port, 65_535)}`]]);
+  return host === undefined ? properties : properties.set(REGISTRY_HOST, host);
 }
 
 /**

@@ -78,9 +78,10 @@ async function setupsOf(options: StartOptions, platform: Platform): Promise<Node
 
 const screens = (): typeof import('../start/first-screen') => require('../start/first-screen');
 
-const urlsOf = ({ httpPort }: RunningNode): HttpUrls => ({
+const urlsOf = ({ httpPort, registryUrl }: RunningNode): HttpUrls => ({
   httpUrl: httpPort()?.url,
   consoleUrl: httpPort()?.consoleUrl,
+  registryUrl,
 });
 
 const clientListeners = ({ listeners }: RunningNode): readonly ListenerConfig[] =>

@@ -3,7 +3,7 @@
 import { ExitError, USAGE } from '../../command/output';
 import { type ClientAccess, protocolFor } from '../../plan/client-access';
 import type { ClientFiles } from '../client-files';
-import type { StartOptions } from '../commands/start-options';
+import { registryFlags, type StartOptions } from '../commands/start-options';
 import type { CommandBroker } from './broker';
 
 type Options = StartOptions & { readonly export?: readonly string[] };
@@ -18,6 +18,7 @@ const PLACEHOLDERS = {
   password: hasUsers,
   properties: ({ user }: Options) => user !== undefined,
   ca: ({ tls }: Options) => tls === true,
+  registry: (options: Options) => registryFlags(options).size > 0,
 };
 const PLACEHOLDER = /\{(\w+)\}/g;
 
@@ -65,7 +66,7 @@ export const firstUser = (options: Options, { passwords }: ClientAccess): string
 /** `{host}` and `{port}` are those of the first broker, and `{user}` is the first user. */
 export function commandVariables(
   options: Options,
-  { env, bootstrapServers }: CommandBroker,
+  { env, bootstrapServers, registryUrl }: CommandBroker,
   access: ClientAccess | undefined,
   files: ClientFiles | undefined,
 ): Record<string, string> {
@@ -80,6 +81,7 @@ export function commandVariables(
     password: user && access?.passwords.get(user),
     properties: user && files?.clientProperties[user],
     ca: files?.caCertificate,
+    registry: registryUrl,
   };
   const variables = { ...env };
   for (const [name, placeholder] of Object.entries(SECURITY_VARIABLES)) {

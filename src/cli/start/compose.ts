@@ -10,11 +10,18 @@ import { about, type Compose, inFile, readCompose } from '../../compose/read';
 import { freePorts } from '../../embed/free-ports';
 import { outsideContainer } from '../../image/outside-container';
 import { randomPassword } from '../../plan/client-access';
-import { hasOtherNodes, type NodePlan, toSettings, withSettings } from '../../plan/node-plan';
+import {
+  hasOtherNodes,
+  isBroker,
+  type NodePlan,
+  toSettings,
+  withoutSettings,
+  withSettings,
+} from '../../plan/node-plan';
 import { nodeFiles } from '../../platform/node';
 import type { Logger, Platform } from '../../platform/platform';
 import { ConfigProviders } from '../../settings/config-providers';
-import { withOwnHttpPort } from '../../settings/http-port';
+import { REGISTRY_PORT, withOwnHttpPort } from '../../settings/http-port';
 import type { Endpoint } from '../../settings/listeners';
 import { merge } from '../../settings/merge';
 import { META_PROPERTIES_FILE } from '../../storage/folder/meta-properties';
@@ -122,7 +129,9 @@ async function severalNodes(
       given,
       merge(sourcesOf(node, options).set, flagProperties(options), own),
     );
-    return { ...node, plan: { ...plan, settings: withOwnHttpPort(plan.settings, httpPorts) } };
+    // A controller has no schema registry, so it must not take the port.
+    const { settings } = isBroker(plan) ? plan : withoutSettings(plan, [REGISTRY_PORT]);
+    return { ...node, plan: { ...plan, settings: withOwnHttpPort(settings, httpPorts) } };
   };
   const clusters = compose.clusters.map(({ nodes, brokers }) => ({
     nodes: nodes.map(withFlags),

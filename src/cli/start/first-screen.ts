@@ -1,7 +1,7 @@
 /** What `ottla start` shows for several nodes, and below the ready line of one on a terminal. */
 
 import { isLoopback } from '../../base/addresses';
-import { consoleLine, metricsNote } from '../../command/http-port';
+import { consoleLine, metricsNote, registryLines } from '../../command/http-port';
 import { isController } from '../../plan/node-plan';
 import { hostAndPort, type ListenerConfig } from '../../settings/listeners';
 import { type ClientFiles, shortPath } from '../client-files';
@@ -53,20 +53,24 @@ export function clusterLines({ clusters, helpers }: Running, isJson: boolean): s
     nodes.flatMap(({ address }) => address ?? []).join(',');
   const consoleOf = (nodes: readonly RunningNode[]) =>
     nodes.map(({ httpPort }) => httpPort()?.consoleUrl).find(Boolean);
+  const registryOf = (nodes: readonly RunningNode[]) =>
+    nodes.map(({ registryUrl }) => registryUrl).find(Boolean);
   if (isJson) {
     const [first = []] = clusters;
     return JSON.stringify({
       ready: true,
       clusterId: first[0]?.clusterId,
       bootstrapServers: serversOf(first),
-      nodes: clusters.flat().map(({ setup, nodeId, address, httpPort }) => ({
+      nodes: clusters.flat().map(({ setup, nodeId, address, httpPort, registryUrl }) => ({
         service: setup.service,
         nodeId,
         address,
         isController: isController(setup.plan),
         httpUrl: httpPort()?.url,
+        registryUrl,
       })),
       consoleUrl: consoleOf(first),
+      registryUrl: registryOf(first),
       controlUrl,
       controlToken,
       pid: process.pid,
@@ -79,6 +83,7 @@ export function clusterLines({ clusters, helpers }: Running, isJson: boolean): s
         ({ setup, nodeId, address = 'controller', httpPort }) =>
           `  ${setup.service}: node ${nodeId}, ${address}${metricsNote(httpPort()?.url)}`,
       ),
+      ...registryLines(registryOf(nodes)),
       ...(nodes.some(({ httpPort }) => httpPort()) ? [consoleLine(consoleOf(nodes))] : []),
     ]),
     ...(controlUrl ? [`OTTLA_URL=${controlUrl}`, `OTTLA_TOKEN=${controlToken}`] : []),

@@ -21,6 +21,7 @@ export interface RunningNode extends Pick<KafkaNode, 'nodeId' | 'clusterId' | 'l
   readonly setup: NodeSetup;
   /** For applications. Only the brokers of embedded clusters have it. */
   readonly address?: string | undefined;
+  readonly registryUrl: string | undefined;
   httpPort(): EmbeddedNode['httpPort'];
 }
 
@@ -96,6 +97,15 @@ function runningNode(node: EmbeddedNode, setup: NodeSetup): RunningNode {
   const main =
     all[0] &&
     (named(all, setup.mainListener) ?? mainListener(all, all, interBrokerName(setup.plan)));
+  const { registryUrl } = node;
   const address = main && hostAndPort(main);
-  return { setup, nodeId, clusterId, listeners, address, httpPort: () => node.httpPort };
+  return {
+    setup,
+    nodeId,
+    clusterId,
+    listeners,
+    address,
+    registryUrl,
+    httpPort: () => node.httpPort,
+  };
 }

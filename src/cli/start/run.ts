@@ -3,7 +3,7 @@
 import { isSingleNodeCluster } from '../../broker/format/log-folders';
 import type { KafkaNode } from '../../broker/node';
 import { startNode } from '../../broker/start-node';
-import { openHttpPort } from '../../command/http-port';
+import { openHttpPort, openRegistryPort } from '../../command/http-port';
 import { ExitError, USAGE } from '../../command/output';
 import type { HttpPort } from '../../http-port/port';
 import { withClientAccess } from '../../plan/client-access';
@@ -57,10 +57,11 @@ async function runAlone(
   const properties = toSettings(setup.plan);
   const { topics } = setup.plan;
   let created: KafkaNode | undefined;
+  const registry = await openRegistryPort({ platform, properties, node: () => created });
   let port: HttpPort | undefined;
   const openHttpPorts: Running['openHttpPorts'] = async (isWanted) => {
-    if (isWanted(properties))
-      port ??= await openHttpPort({ platform, properties, node: () => created });
+    const options = { platform, properties, node: () => created, registry: () => registry?.send };
+    if (isWanted(properties)) port ??= await openHttpPort(options);
   };
   // A port that was asked for opens first, so that a long recovery of the logs looks alive.
   await openHttpPorts(asksForHttpPort);
@@ -80,7 +81,8 @@ async function runAlone(
     beforeClients: topics.length === 0 ? undefined : beforeClients,
   });
   const { nodeId, clusterId, listeners, failed } = node;
-  const clusters = [[{ setup, nodeId, clusterId, listeners, httpPort: () => port }]];
+  const registryUrl = registry?.url;
+  const clusters = [[{ setup, nodeId, clusterId, listeners, registryUrl, httpPort: () => port }]];
   return { clusters, access, failed, stop: (progress) => node.stop(progress), openHttpPorts };
 }
 

@@ -23,7 +23,7 @@ import { ConfigProviders } from '../../settings/config-providers';
 import { type Use, withFastDefaults } from '../../settings/differences';
 import { merge } from '../../settings/merge';
 import { isKnownSetting, type Properties } from '../../settings/settings';
-import { httpFlags, type StartOptions, topicsOf } from '../commands/start-options';
+import { httpFlags, registryFlags, type StartOptions, topicsOf } from '../commands/start-options';
 
 /** The path of the data on the disk in memory. */
 export const MEMORY_FOLDER = '/ottla';
@@ -155,7 +155,7 @@ export function flagProperties(options: StartOptions): Properties {
     throw new ExitError(USAGE, 'ottla: --durable and --memory cannot be used together.');
   }
   const { 'node-id': nodeId, memory, data, durable, strict } = options;
-  const properties = httpFlags(options);
+  const properties = new Map([...httpFlags(options), ...registryFlags(options)]);
   if (nodeId !== undefined) {
     properties.set('node.id', String(wholeNumber('--node-id', nodeId, MOST_NODE_ID)));
   }

@@ -2,6 +2,7 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { invariant } from '../../base/invariant';
 import { OperatorError } from '../../base/operator-error';
+import type { ScopedSettings } from '../../settings/listener-settings';
 import type { Principal } from '../principal';
 import { jaasSetting, parseJaasConfig } from './jaas';
 import { type SaslContext, SaslError, type SaslMechanism, type SaslServer } from './sasl-server';
@@ -11,21 +12,31 @@ const USER_PREFIX = 'user_';
 /** The users are in `sasl.jaas.config`. Throws an OperatorError if they are not. */
 export function plain({ listener, settings }: SaslContext): SaslMechanism {
   const setting = jaasSetting(listener, 'PLAIN');
-  const readPasswords = (): ReadonlyMap<string, string> => {
-    const text = settings.get('sasl.jaas.config');
-    if (text === null) {
-      throw new OperatorError(
-        `The listener ${listener} has no users for PLAIN: set ${setting} to ` +
-          'org.apache.kafka.common.security.plain.PlainLoginModule required user_alice="secret";',
-      );
-    }
-    const { name, options } = parseJaasConfig(setting, text, 'PlainLoginModule');
-    if (name === 'PlainLoginModule') return options;
-    throw new OperatorError(`${setting} has another login module: use Kafka's PlainLoginModule.`);
-  };
-  readPasswords();
-  return { createServer: () => new PlainServer(readPasswords(), setting) };
+  readPasswords(listener, settings);
+  return { createServer: () => new PlainServer(readPasswords(listener, settings), setting) };
 }
+
+function readPasswords(listener: string, settings: ScopedSettings): ReadonlyMap<string, string> {
+  const setting = jaasSetting(listener, 'PLAIN');
+  const text = settings.get('sasl.jaas.config');
+  if (text === null) {
+    throw new OperatorError(
+      `The listener ${listener} has no users for PLAIN: set ${setting} to ` +
+        'org.apache.kafka.common.security.plain.PlainLoginModule required user_alice="secret";',
+    );
+  }
+  const { name, options } = parseJaasConfig(setting, text, 'PlainLoginModule');
+  if (name === 'PlainLoginModule') return options;
+  throw new OperatorError(`${setting} has another login module: use Kafka's PlainLoginModule.`);
+}
+
+/** `settings` are those of PLAIN on the listener. */
+export const isPlainPassword = (
+  listener: string,
+  settings: ScopedSettings,
+  user: string,
+  password: string,
+): boolean => isSame(password, readPasswords(listener, settings).get(USER_PREFIX + user));
 
 class PlainServer implements SaslServer {
   #user: string | undefined;
@@ -71,9 +82,7 @@ class PlainServer implements SaslServer {
     if (password === '') {
       throw refuse('no password', 'password not specified', 'set the password in the client');
     }
-    // Takes the same time for unknown users.
-    const isEqual = timingSafeEqual(hash(password), hash(expected ?? ''));
-    if (!isUserKnown || !isEqual) {
+    if (!isSame(password, expected)) {
       throw refuse(
         isUserKnown ? 'wrong password' : 'unknown user',
         'Invalid username or password',
@@ -93,6 +102,10 @@ class PlainServer implements SaslServer {
     return new Uint8Array();
   }
 }
+
+/** Takes the same time for unknown users. */
+const isSame = (password: string, expected: string | undefined): boolean =>
+  timingSafeEqual(hash(password), hash(expected ?? '')) && expected !== undefined;
 
 /** Digests of equal length, because `timingSafeEqual` needs that. */
 const hash = (text: string): Buffer => createHash('sha256').update(text).digest();

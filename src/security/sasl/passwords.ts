@@ -1,0 +1,81 @@
+/** Checks a password that does not arrive by SASL against the users of PLAIN and SCRAM. */
+import { createHmac, pbkdf2, timingSafeEqual } from 'node:crypto';
+import { promisify } from 'node:util';
+import { type ScramCredential, scramKey } from '../../metadata/image/access';
+import type { MetadataImage } from '../../metadata/image/image';
+import type { Settings } from '../../settings/settings';
+import { isPlainPassword } from './plain';
+import {
+  MIN_ITERATIONS,
+  SCRAM_MECHANISMS,
+  type ScramMechanism,
+  scramCredential,
+} from './scram-credentials';
+
+/** A listener, and a mechanism that it offers. */
+export interface PasswordLogin {
+  readonly listener: string;
+  readonly mechanism: string;
+}
+
+/** The ways to log in to these SASL listeners with nothing but a password. */
+export function passwordLogins(settings: Settings, listeners: readonly string[]): PasswordLogin[] {
+  return listeners.flatMap((listener) => {
+    const own = settings.ofListener(listener);
+    if (own.isOverridden('ssl.client.auth') && own.get('ssl.client.auth') === 'required') return [];
+    return own
+      .get('sasl.enabled.mechanisms')
+      .filter((mechanism) => mechanism === 'PLAIN' || mechanism.startsWith('SCRAM-'))
+      .map((mechanism) => ({ listener, mechanism }));
+  });
+}
+
+export class Passwords {
+  /** A digest of the password that has matched. A changed password is another credential. */
+  readonly #matched = new WeakMap<ScramCredential, Buffer>();
+  /** One hash at a time, because the threads that compute them also write the logs to disk. */
+  #hashing: Promise<unknown> = Promise.resolve();
+
+  async isRight(
+    { settings, image }: { readonly settings: Settings; image(): MetadataImage },
+    logins: readonly PasswordLogin[],
+    user: string,
+    password: string,
+  ): Promise<boolean> {
+    const isPlain = ({ listener, mechanism }: PasswordLogin) =>
+      mechanism === 'PLAIN' &&
+      isPlainPassword(listener, settings.ofListener(listener).ofMechanism('PLAIN'), user, password);
+    if (logins.some(isPlain)) return true;
+    const stored = SCRAM_MECHANISMS.flatMap((scram) => {
+      const credential = image().scramByKey.get(scramKey(scram.type, user));
+      const isOffered = logins.some(({ mechanism }) => mechanism === scram.name);
+      const isUsable = isOffered && credential && credential.iterations >= MIN_ITERATIONS;
+      return isUsable ? [{ scram, credential }] : [];
+    });
+    const hasMatched = () =>
+      stored.some(({ credential }) =>
+        this.#matched.get(credential)?.equals(digestOf(credential, password)),
+      );
+    for (const { scram, credential } of stored) {
+      if (hasMatched()) return true;
+      const hashed = this.#hashing.then(() => this.#match(scram, credential, password));
+      this.#hashing = Promise.allSettled([hashed]);
+      await hashed;
+    }
+    return hasMatched();
+  }
+
+  async #match(scram: ScramMechanism, credential: ScramCredential, password: string) {
+    // Once the right password is known, its digest also tells that another one is wrong.
+    if (this.#matched.has(credential)) return;
+    const { user, salt, iterations, storedKey } = credential;
+    const salted = await promisify(pbkdf2)(password, salt, iterations, scram.keyBytes, scram.hash);
+    const given = scramCredential(scram, user, salt, iterations, salted).storedKey;
+    if (given.length !== storedKey.length || !timingSafeEqual(given, storedKey)) return;
+    this.#matched.set(credential, digestOf(credential, password));
+  }
+}
+
+/** The key is secret, so the time of a comparison says nothing about the password. */
+const digestOf = ({ serverKey }: ScramCredential, password: string): Buffer =>
+  createHmac('sha256', serverKey).update(password).digest();

@@ -1,0 +1,101 @@
+/** Who may use the schema registry of a node. */
+import crypto from 'node:crypto';
+import { type StartBrokerOptions, startBroker } from '../../src';
+import { type Acl, createAcls } from '../../src/admin/acls';
+import { deletePassword, setPassword } from '../../src/admin/users';
+import { adminOf, basic, callRegistry, STANDARD_AUTHORIZER } from './registry';
+
+const opened: (() => unknown)[] = [];
+afterEach(async () => {
+  jest.restoreAllMocks();
+  for (const close of opened.splice(0).reverse()) await close();
+});
+
+async function start(options: StartBrokerOptions) {
+  const settings = { 'connection.failed.authentication.delay.ms': 0, ...options.settings };
+  const broker = await startBroker({ registry: true, ...options, settings });
+  const admin = adminOf(broker);
+  opened.push(broker.stop, () => admin.close());
+  const read = (headers = {}) => callRegistry(broker, 'GET /subjects', undefined, headers);
+  const write = (headers = {}) =>
+    callRegistry(broker, 'PUT /config', { compatibility: 'FULL' }, headers);
+  return { broker, admin, read, write };
+}
+
+test('only the users of PLAIN get in, and the others are told how to log in', async () => {
+  const { read, write } = await start({ users: { alice: 'pä:ss' } });
+  expect((await write(basic('alice:pä:ss'))).status).toBe(200);
+  const wrong = ['alice:pä', 'alice:', 'alice', 'bob:pä:ss', 'bob:', ':', 'username:ottla-node'];
+  for (const headers of [{}, { authorization: 'Bearer x' }, ...wrong.map(basic)]) {
+    for (const call of [read, write]) {
+      expect(await call(headers)).toMatchObject({
+        status: 401,
+        headers: { 'www-authenticate': expect.stringMatching(/^Basic realm=/) },
+        body: { error_code: 401 },
+      });
+    }
+  }
+});
+
+test('a password of SCRAM is hashed once, and stops working when it is changed or deleted', async () => {
+  const settings = { 'sasl.enabled.mechanisms': 'SCRAM-SHA-512' };
+  const { admin, read } = await start({ users: ['admin'], settings });
+  const statuses = (...logins: string[]) =>
+    Promise.all(logins.map(async (login) => (await read(basic(login))).status));
+  const mechanism = 'SCRAM-SHA-512';
+  await setPassword(admin, 'bob', { mechanism, password: 'first' });
+  await setPassword(admin, 'bob', { mechanism: 'SCRAM-SHA-256', password: 'not offered' });
+  expect(await statuses('bob:wrong', 'bob:not offered')).toEqual([401, 401]);
+  const hashes = jest.spyOn(crypto, 'pbkdf2');
+  expect(await statuses('bob:first', 'bob:first')).toEqual([200, 200]);
+  expect(await statuses('bob:first', 'bob:wrong')).toEqual([200, 401]);
+  expect(hashes).toHaveBeenCalledTimes(1);
+
+  await setPassword(admin, 'bob', { mechanism, password: 'second' });
+  expect(await statuses('bob:first', 'bob:second')).toEqual([401, 200]);
+  await deletePassword(admin, 'bob', mechanism);
+  expect(await statuses('bob:second')).toEqual([401]);
+});
+
+test.each([
+  { 'listener.security.protocol.map': 'PLAINTEXT:SSL', 'ssl.client.auth': 'required' },
+  {
+    'listener.security.protocol.map': 'PLAINTEXT:SASL_PLAINTEXT',
+    'sasl.enabled.mechanisms': 'OAUTHBEARER',
+  },
+  {
+    'listener.security.protocol.map': 'PLAINTEXT:SASL_SSL',
+    'sasl.enabled.mechanisms': 'PLAIN',
+    'listener.name.plaintext.ssl.client.auth': 'required',
+  },
+])('a broker for which a password is not enough gets no registry: %j', async (settings) => {
+  await expect(startBroker({ registry: true, settings })).rejects.toThrow(
+    /registry would bypass the logins.*PLAIN or SCRAM/,
+  );
+});
+
+test('reading and changing need the ACLs of _schemas, for that user and address', async () => {
+  const settings = { ...STANDARD_AUTHORIZER, 'super.users': 'User:admin' };
+  const { admin, read, write } = await start({ users: { admin: 'a', bob: 'b' }, settings });
+  const bob = basic('bob:b');
+  const add = (operation: Acl['operation'], host: string, permission: Acl['permission']) => {
+    const topic = { resourceType: 'topic', name: '_schemas', patternType: 'literal' } as const;
+    return createAcls(admin, [{ ...topic, principal: 'User:bob', operation, host, permission }]);
+  };
+  await add('read', '10.0.0.1', 'allow');
+  expect((await read(bob)).body).toEqual({
+    error_code: 403,
+    message: expect.stringContaining('ottla acls allow User:bob read --topic _schemas'),
+  });
+  await add('read', '127.0.0.1', 'allow');
+  expect([(await read(bob)).status, (await write(bob)).status]).toEqual([200, 403]);
+  await add('write', '*', 'allow');
+  expect((await write(bob)).status).toBe(200);
+  await add('write', '127.0.0.1', 'deny');
+  expect((await write(bob)).body.message).toContain('An ACL denies it');
+});
+
+test('without logins, the ACLs of ANONYMOUS apply, whoever the client claims to be', async () => {
+  const { read } = await start({ settings: { ...STANDARD_AUTHORIZER, 'super.users': 'User:a' } });
+  expect((await read(basic('a:a'))).body.message).toContain('User:ANONYMOUS at 127.0.0.1 may not');
+});
