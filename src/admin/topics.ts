@@ -1,5 +1,5 @@
 /** Lists, describes, creates, extends and deletes topics. */
-import type { NodeId } from '../base/ids';
+import { type NodeId, SCHEMAS_TOPIC } from '../base/ids';
 import { CreatePartitions } from '../protocol/apis/create-partitions';
 import { CreateTopics } from '../protocol/apis/create-topics';
 import { DeleteTopics } from '../protocol/apis/delete-topics';
@@ -21,11 +21,11 @@ export interface NewTopic {
   readonly ifNotExists?: boolean | undefined;
 }
 
-/** Sorted by name. The topics of Kafka itself are included only on request. */
+/** Sorted by name. The topics of Kafka itself and `_schemas` are included only on request. */
 export async function listTopics(client: ClusterClient, withInternal = false) {
   const { topics } = await client.metadata(null);
   return sortedBy(topics, ({ name }) => name ?? '')
-    .filter(({ isInternal }) => withInternal || !isInternal)
+    .filter(({ name, isInternal }) => withInternal || !(isInternal || name === SCHEMAS_TOPIC))
     .map(({ name, partitions }) => ({
       topic: name ?? '',
       partitions: partitions.length,

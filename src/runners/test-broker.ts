@@ -51,6 +51,13 @@ export function makeCurrent<Broker extends RemoteBroker>(broker: Broker): Broker
   return broker;
 }
 
+/** What a preset does before a file whose broker has served another file. */
+export const resetForFile = (broker: RemoteBroker, { registry = false }: RunnerOptions = {}) =>
+  broker.reset({
+    deleteTopics: true,
+    deleteSubjects: typeof registry === 'boolean' ? registry : 'port' in registry,
+  });
+
 /** What a preset does before each test. Other tests may be using a shared broker. */
 export async function prepareTest(broker: RemoteBroker, options: RunnerOptions = {}) {
   const { resetBeforeEach: reset } = options;

@@ -28,6 +28,8 @@ export interface TestCluster {
   readonly consoleUrl: string | undefined;
   /** Undefined without a schema registry. */
   readonly registryUrl: string | undefined;
+  /** Undefined if the registry is an external one, or if there is none. */
+  readonly ownRegistry: { deleteSubjects(): Promise<void> } | undefined;
   /** The methods of the control port, for the console. Undefined without that port. */
   controls: ((method: string, args: object) => Promise<unknown>) | undefined;
   /** The cluster's own schema registry, in process, or else that of `ottla.registry.url`. */

@@ -1,6 +1,12 @@
 /** The partitions of a reader, and their offsets. One that fails does not stop the others. */
 import { groupBy } from '../../base/group-by';
-import type { NodeId, Offset, TopicPartition, Uuid } from '../../base/ids';
+import {
+  type NodeId,
+  type Offset,
+  SCHEMAS_TOPIC,
+  type TopicPartition,
+  type Uuid,
+} from '../../base/ids';
 import { nextTurn } from '../../base/next-turn';
 import { inTurns, type Steps } from '../../base/steps';
 import { ChannelError } from '../../client/channel';
@@ -53,7 +59,9 @@ export async function sourcesOf(client: ClusterClient, selection: Selection) {
   const isAbsent = named === undefined || NO_SUCH_TOPIC.includes(named.errorCode);
   const topics = isAbsent ? (await client.metadata(null)).topics : [named];
   const chosen = topics.filter(
-    ({ name, isInternal }) => name?.startsWith(prefix) && (!isInternal || hasInternal || prefix),
+    ({ name, isInternal }) =>
+      name?.startsWith(prefix) &&
+      (hasInternal || prefix || !(isInternal || name === SCHEMAS_TOPIC)),
   );
   const isUnknown = named?.errorCode === Errors.UNKNOWN_TOPIC_OR_PARTITION;
   if (named && !isUnknown && (!isAbsent || chosen.length === 0)) checked(named, `topic ${topic}`);

@@ -4,6 +4,7 @@ import { inspectAll } from '../../admin/inspect';
 import { ContentsReader, PARTITIONS_PER_TURN } from '../../admin/partition-contents';
 import { partitionsInTopic } from '../../admin/partitions';
 import { groupBy } from '../../base/group-by';
+import { SCHEMAS_TOPIC } from '../../base/ids';
 import { nextTurn } from '../../base/next-turn';
 import { eachInTurns } from '../../base/steps';
 import { stream } from '../endpoint';
@@ -35,7 +36,7 @@ export const topicList = stream('/topics', async function* ({ client, platform }
       atMs: counted === undefined ? platform.clock.monotonicMs() : countedAtMs,
       topics: topics.map(({ name, isInternal }) => ({
         topic: name ?? '',
-        isInternal,
+        isInternal: isInternal || name === SCHEMAS_TOPIC,
         ...summaryOf(byTopic.get(name ?? '') ?? []),
         /** Null if it is unknown. Nobody counts what coordinators write to internal topics. */
         traffic: isInternal ? null : (counted?.of(name ?? '') ?? null),

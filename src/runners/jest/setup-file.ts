@@ -1,6 +1,6 @@
 /** Connects a test file to the broker of its worker, before Jest loads the application. */
 import type { RunnerOptions } from '../../index';
-import { connectTo, makeCurrent } from '../test-broker';
+import { connectTo, makeCurrent, resetForFile } from '../test-broker';
 
 // Jest waits for a set-up file only if the whole module is a function.
 module.exports = async (): Promise<void> => {
@@ -14,5 +14,5 @@ module.exports = async (): Promise<void> => {
     );
   }
   const broker = makeCurrent(await connectTo(env, options));
-  if (!options?.shared) await broker.reset({ deleteTopics: true });
+  if (!options?.shared) await resetForFile(broker, options);
 };

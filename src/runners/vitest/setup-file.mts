@@ -6,6 +6,7 @@ import {
   makeCurrent,
   prepareTest,
   RESET_TIMEOUT_MS,
+  resetForFile,
   startTestBroker,
 } from '../test-broker.js';
 import { testChecks } from '../test-checks.js';
@@ -40,6 +41,6 @@ async function brokerOfWorker(): Promise<RemoteBroker> {
     return started;
   }
   const used = await connectTo(env, options);
-  await used.reset({ deleteTopics: true });
+  await resetForFile(used, options);
   return used;
 }

@@ -2,6 +2,7 @@
 
 import { ClusterClient, isTemporary, NotFoundError } from '../../admin/cluster-client';
 import type { Transport } from '../../admin/transport';
+import { SCHEMAS_TOPIC } from '../../base/ids';
 import { OperatorError } from '../../base/operator-error';
 import { errorMessage } from '../../base/system-error';
 import { ChannelError } from '../../client/channel';
@@ -54,7 +55,9 @@ export class Nodes {
     const { image } = this;
     const topic = image.topicByName(name);
     if (topic !== undefined) return topic;
-    const names = [...image.topics()].map((one) => one.name).filter((one) => !/^__/.test(one));
+    const names = [...image.topics()]
+      .map((one) => one.name)
+      .filter((one) => !/^__/.test(one) && one !== SCHEMAS_TOPIC);
     const others = listed(names.sort()) || 'none';
     throw new MissingTopic(`topic ${name} does not exist (topics: ${others})`);
   }

@@ -4,6 +4,7 @@
  */
 
 import { ArgumentError } from '../../base/argument-error';
+import { SCHEMAS_TOPIC } from '../../base/ids';
 import { nextTurn } from '../../base/next-turn';
 import { OperatorError } from '../../base/operator-error';
 import { keepProcessAlive } from '../../platform/keep-alive';
@@ -43,8 +44,19 @@ export class ClusterState implements StateHelpers {
   }
 
   async reset(options: ResetOptions = {}): Promise<void> {
-    checkFields('reset', 'options', options, { deleteTopics: BOOLEAN });
-    await this.#inOrder(() => this.#restore(undefined, options.deleteTopics !== true));
+    checkFields('reset', 'options', options, { deleteTopics: BOOLEAN, deleteSubjects: BOOLEAN });
+    const { ownRegistry, registryUrl } = this.cluster;
+    if (options.deleteSubjects && ownRegistry === undefined && registryUrl !== undefined) {
+      throw new ArgumentError(
+        'reset: deleteSubjects does not change an external registry, because others may use it.',
+      );
+    }
+    await this.#inOrder(async () => {
+      await this.#restore(undefined, options.deleteTopics !== true);
+      // A registry that nobody has used has no topic, and has not loaded its code.
+      const isUsed = this.#nodes.image.topicByName(SCHEMAS_TOPIC) !== undefined;
+      if (options.deleteSubjects && isUsed) await ownRegistry?.deleteSubjects();
+    });
   }
 
   async snapshot(): Promise<Snapshot> {

@@ -1,6 +1,6 @@
 /** Lists the partitions and coordinators of all running nodes, and waits until they are ready. */
 
-import { isInternalTopic } from '../../base/ids';
+import { isSystemTopic } from '../../base/ids';
 import { nextTurn } from '../../base/next-turn';
 import { OperatorError } from '../../base/operator-error';
 import type { TestableNode } from '../../broker/testable-node';
@@ -45,11 +45,9 @@ export class RunningNodes {
     return this.replicas.flatMap(({ isLeader, log }) => (isLeader && log ? [log] : []));
   }
 
-  /** The leaders' logs that have records, without those of internal topics. */
+  /** The leaders' logs that have records, without those of internal topics and `_schemas`. */
   get usedTopicLogs(): Log[] {
-    return this.leaderLogs.filter(
-      ({ topic, endOffset }) => endOffset > 0 && !isInternalTopic(topic),
-    );
+    return this.leaderLogs.filter(({ topic, endOffset }) => endOffset > 0 && !isSystemTopic(topic));
   }
 
   get groupCoordinators() {

@@ -31,6 +31,11 @@ export interface StateHelpers {
 export interface ResetOptions {
   /** Deletes the topics that are not in the option `topics`, unless a running client reads them. */
   readonly deleteTopics?: boolean | undefined;
+  /**
+   * Soft-deletes all subjects of the broker's own schema registry, and removes all configs and
+   * modes. Ids stay readable. Without it, the registry stays as it is.
+   */
+  readonly deleteSubjects?: boolean | undefined;
 }
 
 /** Can be passed as JSON. Only the broker or cluster that made it can restore it. */

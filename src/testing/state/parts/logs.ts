@@ -1,5 +1,5 @@
 /** The records in the topics of users, and what their partitions know about producers. */
-import { isInternalTopic, type Offset } from '../../../base/ids';
+import { isInternalTopic, isSystemTopic, type Offset } from '../../../base/ids';
 import { nextTurn } from '../../../base/next-turn';
 import { type WallMs, wallMs } from '../../../base/times';
 import * as batch from '../../../protocol/records/batch';
@@ -84,7 +84,7 @@ export const logsPart = (nodes: RunningNodes, cluster: TestCluster): StatePart<S
     }
     replaceLogs(
       nodes,
-      (replica) => !isInternalTopic(replica.topic) && !ends.has(keyOf(replica)),
+      (replica) => !isSystemTopic(replica.topic) && !ends.has(keyOf(replica)),
       saved,
     );
     for (const replica of nodes.replicas) {

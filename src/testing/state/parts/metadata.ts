@@ -3,7 +3,7 @@
  * controller writes records that undo the changes. Brokers and leaders stay as they are.
  */
 
-import { isInternalTopic } from '../../../base/ids';
+import { isSystemTopic } from '../../../base/ids';
 import { removeExpiredTokens } from '../../../controller/requests/delegation-tokens';
 import { METADATA_VERSION } from '../../../metadata/features';
 import { RESOURCE_TYPES, resourceOfKey } from '../../../metadata/image/config-resources';
@@ -37,7 +37,7 @@ export const metadataPart = (
 
   save() {
     const { image } = nodes;
-    return { image, topics: [...image.topics()].filter(({ name }) => !isInternalTopic(name)) };
+    return { image, topics: [...image.topics()].filter(({ name }) => !isSystemTopic(name)) };
   },
 
   async prepare(wanted, keepsTopics) {
@@ -46,7 +46,7 @@ export const metadataPart = (
     // A topic in use is not created again, because clients take minutes to notice that.
     const staying = [...nodes.image.topics()].filter(({ name, id }) => {
       const savedId = savedByName.get(name)?.id;
-      if (savedId === undefined) return !isInternalTopic(name) && (keepsTopics || inUse.has(name));
+      if (savedId === undefined) return !isSystemTopic(name) && (keepsTopics || inUse.has(name));
       // The records of a snapshot belong to the id of their topic.
       return inUse.has(name) && (id === savedId || wanted === this.initial);
     });
@@ -57,7 +57,7 @@ export const metadataPart = (
     const topics = [...byName.values()];
     const kept = new Set(topics.map(({ id }) => id));
     for (const { topic, topicId, log } of nodes.replicas) {
-      if (kept.has(topicId) || isInternalTopic(topic)) continue;
+      if (kept.has(topicId) || isSystemTopic(topic)) continue;
       // By default, the files of a deleted topic stay for a minute. They would fill the memory.
       log?.updateSettings({ ...log.settings, fileDeleteDelayMs: 0 });
     }
@@ -115,7 +115,7 @@ function deletionRecords(current: MetadataImage, topics: readonly Topic[]): Meta
     Array.from(partitions.entries(), ([, { replicas }]) => [...replicas].sort().join()).join(' ');
   const wanted = new Map(topics.map((topic) => [topic.id, replicasOf(topic)]));
   return [...current.topics()]
-    .filter((topic) => !isInternalTopic(topic.name) && wanted.get(topic.id) !== replicasOf(topic))
+    .filter((topic) => !isSystemTopic(topic.name) && wanted.get(topic.id) !== replicasOf(topic))
     .map(({ id }) => metadataRecord('RemoveTopicRecord', 0, { topicId: id }));
 }
 
