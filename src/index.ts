@@ -26,6 +26,8 @@ export type {
   MessagePattern,
   MessagesOptions,
   NewMessage,
+  ProduceOptions,
+  SchemaOptions,
   TestHelpers,
 } from './testing/helpers/types';
 export type { AdvanceTimeOptions, ResetOptions, Snapshot } from './testing/state/types';

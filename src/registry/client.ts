@@ -1,7 +1,8 @@
 /** A client of Confluent's REST API. It works with ottla's registry and with any other. */
 import { OperatorError } from '../base/operator-error';
 import { errorMessage } from '../base/system-error';
-import type { Network } from '../platform/platform';
+import { ChannelError, inTime } from '../client/channel';
+import type { Clock, Network } from '../platform/platform';
 import { StatusError } from '../platform/status-error';
 import { SCHEMA_TYPES, type SchemaSource, type SchemaType } from './formats/format';
 
@@ -20,6 +21,9 @@ export type Send = (
   body?: string,
 ) => Promise<{ readonly status: number; readonly body: string }>;
 
+/** The registry does not do what it is asked, or cannot be reached. */
+export class RegistryFailure extends OperatorError {}
+
 /** A user and a password in `url` are sent with HTTP Basic. Throws an OperatorError. */
 export function httpSend(network: Pick<Network, 'download'>, url: string): Send {
   const parsed = URL.canParse(url) ? new URL(url) : undefined;
@@ -36,13 +40,21 @@ export function httpSend(network: Pick<Network, 'download'>, url: string): Send 
     } catch (cause) {
       if (cause instanceof StatusError) return { status: cause.status, body: `${cause.body}` };
       const problem = `Cannot reach the schema registry at ${parsed.origin}`;
-      throw new OperatorError(`${problem}: ${errorMessage(cause)}.`, { cause });
+      throw new RegistryFailure(`${problem}: ${errorMessage(cause)}.`, { cause });
     }
   };
 }
 
+/** The same as `send`, but it gives up after `timeoutMs`. */
+export const answeringWithin =
+  (send: Send, clock: Clock, timeoutMs: number): Send =>
+  (...request) =>
+    inTime(clock, 'The schema registry', send(...request), timeoutMs).catch((error: unknown) => {
+      throw error instanceof ChannelError ? new RegistryFailure(`${error.message}.`) : error;
+    });
+
 /** The registry has refused a request. `code` is its `error_code`, or else the HTTP status. */
-export class RegistryError extends OperatorError {
+export class RegistryError extends RegistryFailure {
   override readonly name = 'RegistryError';
 
   constructor(
@@ -105,6 +117,29 @@ export class RegistryClient {
 
   version(subject: string, version: number | 'latest'): Promise<Version> {
     return this.request('GET', `${subjectPath(subject)}/versions/${version}`);
+  }
+
+  async register(subject: string, body: SchemaBody, normalize = false) {
+    const [path, query] = [subjectPath(subject), normalize ? '?normalize=true' : ''];
+    const added = await this.request<Partial<Version>>('POST', `${path}/versions${query}`, body);
+    // Older registries respond only with the id.
+    const found = added.version ? added : await this.request<Version>('POST', path + query, body);
+    const { id, version } = found;
+    if (id !== undefined && version !== undefined) return { id, version };
+    throw new RegistryError(502, 'The schema registry sent no id. Check its URL.');
+  }
+
+  /** Gives each reference without a version the latest one. */
+  pinned(references: readonly (Omit<Reference, 'version'> & { version?: number | undefined })[]) {
+    return Promise.all(
+      references.map(async ({ name, subject, version }): Promise<Reference> => {
+        return {
+          name,
+          subject,
+          version: (await this.version(subject, version ?? 'latest')).version,
+        };
+      }),
+    );
   }
 
   /** Fetches the references. */

@@ -191,8 +191,12 @@ async function whyNotExactly(
   return [`Expected ${count} matching messages, but found ${found.length}:`, ...lines].join('\n');
 }
 
+/** A Buffer with a schema id prints its own fields. */
+const isText = (content: unknown): boolean =>
+  Buffer.isBuffer(content) && isUtf8(content) && !Object.hasOwn(content, inspect.custom);
+
 const shown = (content: unknown): string =>
-  inspect(Buffer.isBuffer(content) && isUtf8(content) ? content.toString() : content, {
+  inspect(isText(content) ? String(content) : content, {
     maxStringLength: 200,
     breakLength: Infinity,
   });

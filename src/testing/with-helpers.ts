@@ -120,6 +120,7 @@ export async function withHelpers<Broker extends { readonly bootstrapServers: st
   const { registryUrl } = cluster;
   const added: WithHelpers = {
     produce: helper('produce'),
+    registerSchema: helper('registerSchema'),
     messages: helper('messages'),
     waitForMessages: helper('waitForMessages'),
     groups: helper('groups'),

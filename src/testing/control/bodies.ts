@@ -1,14 +1,19 @@
 /** Turns the body of a request into the arguments of a helper, and its result into JSON. */
 import { isUtf8 } from 'node:buffer';
 import { ArgumentError } from '../../base/argument-error';
+import { jsonAt } from '../../base/json-tokens';
 import { errorMessage } from '../../base/system-error';
-import { check, isObject, OBJECT, oneOf, rule } from '../helpers/arguments';
+import { jsonIn } from '../../registry/messages';
+import { BOOLEAN, check, isObject, OBJECT, oneOf, rule } from '../helpers/arguments';
+import type { ReadMessage } from '../helpers/decoded';
 import { JsonText, parseExactly, parseWithBigInts, stringifyExactly } from '../helpers/exact-json';
 import { KEEP_BYTES, mapContents } from '../helpers/messages';
-import type { Message } from '../helpers/types';
 import type { MethodName } from './methods';
 
 export type Fields = Record<string | symbol, unknown>;
+
+/** The option `decoded`, which the helpers do not know. */
+const WITH_DECODED = Symbol('with decoded');
 
 /** Node.js would skip all other characters, and write different bytes than the caller meant. */
 const BASE64 = rule(
@@ -29,8 +34,13 @@ export function fieldsOf(name: MethodName, body: Buffer): Fields {
   if (name === 'produce') return produceFields(json);
   // A setting or a number in `where` can need all 64 bits.
   const fields = parse(name, () => parseWithBigInts(json));
+  if (name === 'registerSchema' && isObject(fields.schema)) {
+    // As a text, it keeps the default `1.0` and the order of its keys.
+    return { ...fields, schema: [...jsonAt(json, ['schema'])].at(-1)?.text };
+  }
   if (!returnsMessages(name)) return fields;
-  const { as = 'string', where } = fields;
+  const { as = 'string', where, decoded = false, ...others } = fields;
+  check(name, 'decoded', decoded, BOOLEAN);
   check(name, 'as', as, oneOf(['string', 'json', 'base64']));
   const withBytes = (part: unknown): unknown => {
     if (Array.isArray(part)) return part.map(withBytes);
@@ -38,20 +48,27 @@ export function fieldsOf(name: MethodName, body: Buffer): Fields {
     const parts = Object.entries(part).map(([field, value]) => [field, withBytes(value)]);
     return bytesOf(name, part) ?? Object.fromEntries(parts);
   };
-  return { ...fields, as, where: withBytes(where), [KEEP_BYTES]: true };
+  return { ...others, as, where: withBytes(where), [KEEP_BYTES]: true, [WITH_DECODED]: decoded };
 }
 
-export function jsonOf(name: MethodName, { as }: Fields, result: unknown): string {
+export function jsonOf(name: MethodName, fields: Fields, result: unknown): string {
+  const { as } = fields;
   if (!returnsMessages(name)) return JSON.stringify(result ?? null);
   const encode = (bytes: Buffer) => {
     if (as === 'base64') return bytes.toString('base64');
     return isUtf8(bytes) ? bytes.toString() : { $base64: bytes.toString('base64') };
   };
-  const messages = (result as Message[]).map((message) => ({
-    ...message,
-    ...mapContents(message, encode),
-    ...(as === 'json' && { value: message.value && new JsonText(message.value.toString()) }),
-  }));
+  const messages = (result as ReadMessage[]).map((read) => {
+    const { decoded, ...message } = read;
+    const [key, value = message.value?.toString()] = [jsonIn(read, 'key'), jsonIn(read, 'value')];
+    return {
+      ...message,
+      ...mapContents(message, encode),
+      ...(as === 'json' && key !== undefined && { key: new JsonText(key) }),
+      ...(as === 'json' && value !== undefined && { value: new JsonText(value) }),
+      ...(fields[WITH_DECODED] === true && decoded && { decoded }),
+    };
+  });
   return stringifyExactly(messages);
 }
 
@@ -77,6 +94,9 @@ const withoutNulls = (fields: object): Fields =>
 function produceFields(json: string): Fields {
   const { as = 'string', ...fields } = parse('produce', () => JSON.parse(json));
   check('produce', 'as', as, oneOf(['string', 'base64']));
+  for (const name of ['schema', 'keySchema']) {
+    if (isObject(fields[name])) fields[name] = withoutNulls(fields[name]);
+  }
   if (!Array.isArray(fields.messages)) return fields;
 
   const toBytes = (content: unknown): Buffer => {
@@ -99,7 +119,15 @@ function produceFields(json: string): Fields {
     const contents = [message.key, message.value, ...Object.values(headers).flat()];
     const hasOnlyStrings = contents.every((content) => typeof (content ?? '') === 'string');
     const source = hasOnlyStrings ? message : withExactNumbers(index);
-    return { ...withoutNulls(message), ...mapContents(source, toBytes) };
+    // What gets a schema is a value of JSON, whatever `as` is.
+    const { key, value } = source as Fields;
+    const kept = { ...(fields.keySchema ? { key } : {}), ...(fields.schema ? { value } : {}) };
+    const others = Object.entries(source).filter(([name]) => !(name in kept));
+    return {
+      ...withoutNulls(message),
+      ...mapContents(Object.fromEntries(others), toBytes),
+      ...kept,
+    };
   });
   return { ...fields, messages };
 }

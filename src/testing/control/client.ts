@@ -13,8 +13,9 @@ import {
   rule,
   timeoutVariable,
   toJson,
-  WAIT_OPTIONS,
 } from '../helpers/arguments';
+import type { ReadMessage } from '../helpers/decoded';
+import { JsonText, stringifyExactly } from '../helpers/exact-json';
 import { faultHandle } from '../helpers/fault-handle';
 import { checkFilter, lagOptions } from '../helpers/filters';
 import {
@@ -23,10 +24,12 @@ import {
   type MessageSource,
   mapContents,
   readOptions,
+  schemaChoices,
+  schemaText,
   selectMessages,
   waitForMessages,
 } from '../helpers/messages';
-import type { Message, MessagesOptions, TestHelpers } from '../helpers/types';
+import type { MessagesOptions, TestHelpers } from '../helpers/types';
 import { NotYet, TimeoutError } from '../helpers/wait';
 import type { StateHelpers } from '../state/types';
 import type { ClientSecurity, TopicOptions } from '../types';
@@ -99,9 +102,13 @@ export async function connect(
   const methods = names.map((name) => [name, (...values: unknown[]) => call(name, ...values)]);
   const plain: RemoteBroker = { ...info, waitTimeout, ...Object.fromEntries(methods) };
 
-  // Messages are decoded and filtered here, because a function in `where` cannot be sent.
-  const read = async (topic: string, { where, ...others }: MessagesOptions): Promise<Message[]> => {
-    const messages = await plain.messages(topic, { ...others, as: 'base64' });
+  // Messages are converted and filtered here, because a function in `where` cannot be sent.
+  const read = async (
+    topic: string,
+    { where, ...others }: MessagesOptions,
+  ): Promise<ReadMessage[]> => {
+    const options = { ...others, as: 'base64', decoded: true } as const;
+    const messages = await plain.messages(topic, options);
     const toBytes = (text: string) => Buffer.from(text, 'base64');
     return messages.map((message) => ({ ...message, ...mapContents(message, toBytes) }));
   };
@@ -127,12 +134,18 @@ export async function connect(
     ...plain,
     ...readers,
     async produce(topic, messages, options = {}) {
-      check('produce', 'topic', topic, NAME);
-      checkFields('produce', 'options', options, WAIT_OPTIONS);
+      const choices = schemaChoices(topic, options);
       const toText = (bytes: Buffer) => bytes.toString('base64');
-      const sent = encodeMessages(messages).map((one) => ({ ...one, ...mapContents(one, toText) }));
+      const sent = encodeMessages(messages, choices).map((message) => ({
+        ...message,
+        ...mapContents(message, toText),
+        ...(choices.key && { key: new JsonText(String(message.key)) }),
+        ...(choices.value && { value: new JsonText(String(message.value)) }),
+      }));
       return await call('produce', topic, sent, { ...options, as: 'base64' });
     },
+    registerSchema: async (subject, schema, options) =>
+      await plain.registerSchema(subject, schemaText(schema), options),
     waitForLag: async (group: string, ...rest: unknown[]) =>
       await call('waitForLag', group, 0, lagOptions(rest)),
     inject: (fault) => faultHandle(plain.inject(fault), plain),
@@ -157,7 +170,7 @@ function fieldsOf(name: MethodName, values: readonly unknown[]) {
 }
 
 async function send(url: string, token: string, name: MethodName, fields: object) {
-  const json = name === 'produce' ? JSON.stringify(fields) : toJson(name, fields);
+  const json = name === 'produce' ? stringifyExactly(fields) : toJson(name, fields);
   const { status, body } = await postLocally(`${url}/${name}`, token, json)
     .then(({ status, text }) => ({ status, body: JSON.parse(text) }))
     .catch((cause: unknown) => {

@@ -10,6 +10,7 @@ export const METHODS = {
   info: [],
   createTopics: ['topics'],
   produce: ['topic', 'messages', OPTIONS],
+  registerSchema: ['subject', 'schema', OPTIONS],
   messages: ['topic', OPTIONS],
   waitForMessages: ['topic', 'count', OPTIONS],
   groups: [OPTIONS],

@@ -3,17 +3,43 @@
  * nothing must not pass because of such a mistake, but it must pass if there are other messages.
  */
 import { isUtf8 } from 'node:buffer';
+import { types } from 'node:util';
 import { isTypo } from '../../base/closest';
+import { jsonIn, type Part } from '../../registry/messages';
 import { isObject } from './arguments';
+import { fieldsOf, isDecimal, isNumber, type ReadMessage } from './decoded';
 import type { Decoding, Message, MessagePattern, MessagesOptions } from './types';
-import { differences, isMatcher, positionOf, shown } from './where';
+import { asInJson, differences, isMatcher, notDecoded, positionOf, shown } from './where';
 
-type Decode = (message: Message, as: Decoding | undefined) => Message<Decoding>;
+type Decode = (message: ReadMessage, as: Decoding | undefined) => Message<Decoding>;
 type Suspect = (suspicion: string) => void;
 type Predicate = (message: Message<Decoding>) => unknown;
 
 /** The source of a function with `return`, or of an arrow function without braces. */
 const RETURNS_A_VALUE = /\breturn\b|^[^{]*=>\s*[^\s{]|^\([^)]*\)\s*=>\s*[^\s{]/;
+
+/** Says why, if a message might match `where` but cannot be decoded. */
+export function whyUndecided(
+  topic: string,
+  messages: readonly ReadMessage[],
+  { as, where = {} }: MessagesOptions,
+): string | undefined {
+  if (typeof where === 'function') return undefined;
+  const isUndecided = ({ decoded = {} }: ReadMessage) =>
+    Object.values(decoded).some((part) => 'problem' in part);
+  const candidates = messages.filter(isUndecided);
+  const ignoresKeys = candidates.length > 0 && hasTextKeys(messages);
+  for (const message of candidates) {
+    const all = differences(message, where, as);
+    if (all.some(({ path, problem }) => !problem || (path === 'key' && ignoresKeys))) continue;
+    if (all[0]?.problem) return `the ${notDecoded(topic, message, all[0].path, all[0].problem)}`;
+  }
+  return undefined;
+}
+
+/** Then the keys have no schema, and a binary one only happens to start with a zero. */
+const hasTextKeys = (messages: readonly ReadMessage[]): boolean =>
+  messages.some(({ key, decoded }) => key !== null && !decoded?.key && !isBinary(key));
 
 /**
  * For `messages` of which none matches. Returns a mistake in `where`, or undefined. Calls `suspect`
@@ -21,20 +47,20 @@ const RETURNS_A_VALUE = /\breturn\b|^[^{]*=>\s*[^\s{]|^\([^)]*\)\s*=>\s*[^\s{]/;
  */
 export function doubtAboutWhere(
   topic: string,
-  messages: readonly Message[],
+  messages: readonly ReadMessage[],
   { as, where = {} }: MessagesOptions,
   decode: Decode,
   suspect: Suspect,
 ): string | undefined {
   if (messages.length === 0) return undefined;
   return typeof where === 'function'
-    ? doubtAboutFunction(messages, where, as, decode, suspect)
+    ? doubtAboutFunction(topic, messages, where, as, decode, suspect)
     : doubtAboutFields(topic, messages, where, as, suspect);
 }
 
 function doubtAboutFields(
   topic: string,
-  messages: readonly Message[],
+  messages: readonly ReadMessage[],
   where: MessagePattern,
   as: Decoding | undefined,
   suspect: Suspect,
@@ -48,11 +74,17 @@ function doubtAboutFields(
   const doubt = firstOf(as === 'base64' ? [] : Object.entries(where), ([name, expected]) => {
     const field = (message: Message) => message[name as keyof Message];
     const values = messages.flatMap<unknown>(name === 'headers' ? headersOf : field);
-    return doubtAbout(name, expected, values, suspect);
+    const fields = messages.flatMap((message) => jsonIn(message, name as Part) ?? []).map(fieldsOf);
+    if (fields.length === 0) return doubtAbout(name, expected, values, suspect);
+    // A text for the whole is also compared with the JSON, and a Buffer with the bytes.
+    const isForWhole = typeof expected === 'string' || types.isUint8Array(expected);
+    return isForWhole && !fields.some(isDecimal)
+      ? undefined
+      : doubtAboutDecoded(name, expected, fields, suspect);
   });
   if (doubt !== undefined) return doubt;
   // One broken message among JSON is no reason for doubt. Tests write those on purpose.
-  const hasJson = messages.some(({ value }) => Boolean(parsed(value)));
+  const hasJson = messages.some(({ value, decoded }) => decoded?.value || Boolean(parsed(value)));
   for (const message of messages) {
     const all = differences(message, where, as);
     if (!all.every(({ isNotJson, path }) => isNotJson && !(hasJson && path === 'value'))) continue;
@@ -114,6 +146,63 @@ function doubtAbout(
   return `${path} is ${shown(found)} in a message, not the ${type} ${shown(expected)}`;
 }
 
+/** A schema fixes the type of a field, so a pattern of another type is a mistake. */
+function doubtAboutDecoded(
+  path: string,
+  given: unknown,
+  all: readonly unknown[],
+  suspect: Suspect,
+  isInMatcher = false,
+): string | undefined {
+  const expected = asInJson(partsOf(given));
+  const values = all.filter((value) => value !== undefined && value !== null);
+  const kind = kindOf(expected);
+  if (values.length === 0 || kind === undefined) return undefined;
+  const fitting = values.filter((value) => kindOf(value) === kind);
+  const inner = (step: string, part: unknown, parts: readonly unknown[]) =>
+    doubtAboutDecoded(path + step, part, parts, suspect, isInMatcher || isMatcher(given));
+  const insteadOf = (found: unknown) =>
+    `${path} is ${shown(found)} in a message, not ${shown(partsOf(given))}`;
+  if (fitting.length === 0) {
+    const isComparable =
+      (kind === 'number' && values.some(isDecimal) && !isInMatcher) ||
+      (kind === 'bytes' && values.some((value) => typeof value === 'string'));
+    return isComparable ? undefined : insteadOf(values[0]);
+  }
+  if (Array.isArray(expected)) {
+    return firstOf(expected, (item, at) => inner(`[${at}]`, item, fitting.flat()));
+  }
+  if (isObject(expected)) {
+    const objects = fitting.filter(isObject);
+    const names = [...new Set(objects.flatMap((object) => Object.keys(object)))];
+    const others = names.filter((name) => !Object.hasOwn(expected, name));
+    return firstOf(Object.entries(expected), ([name, field]) => {
+      const fields = objects.map((object) => object[name]);
+      if (names.includes(name)) return inner(`.${name}`, field, fields);
+      // The generated code of Protobuf has `orderId` for `order_id`.
+      const meant = others.find((other) => bare(other) === bare(name));
+      if (meant !== undefined) return `the schema calls ${path}.${name} '${meant}'`;
+      return void checkName(`${path}.${name}`, name, others, suspect);
+    });
+  }
+  // '12.5' may be meant for the decimal '12.50', or it may be another version than '12.50'.
+  const short = (text: unknown) => String(text).replace(/(?:\.0+|(\.\d*[1-9])0+)(Z?)$/, '$1$2');
+  const isOfTime = !isInMatcher && /^\d{4}-/.test(String(expected));
+  if (kind !== 'string' || isOfTime || fitting.includes(expected as string)) return undefined;
+  const similar = fitting.find((value) => short(value) === short(expected));
+  return similar === undefined ? undefined : insteadOf(similar);
+}
+
+const bare = (name: string): string => name.replaceAll('_', '').toLowerCase();
+
+/** Undefined for null, a RegExp and the like. */
+function kindOf(value: unknown): string | undefined {
+  if (isNumber(value)) return 'number';
+  if (types.isUint8Array(value)) return 'bytes';
+  if (Array.isArray(value)) return 'array';
+  return isObject(value) || ['string', 'boolean'].includes(typeof value) ? typeof value : undefined;
+}
+
 /** A field that no message has can be what the test expects. So only a similar name counts. */
 function checkName(path: string, name: string, names: readonly string[], suspect: Suspect): void {
   const letters = (word: string) => [...word.toLowerCase()].sort().join();
@@ -140,7 +229,8 @@ const firstOf = <T>(items: T[], doubt: (item: T, at: number) => string | undefin
 const parsed = (text: unknown): unknown => attempt(() => JSON.parse(String(text)));
 
 function doubtAboutFunction(
-  messages: readonly Message[],
+  topic: string,
+  messages: readonly ReadMessage[],
   where: Predicate,
   as: Decoding | undefined,
   decode: Decode,
@@ -158,6 +248,12 @@ function doubtAboutFunction(
       },
     });
   const results = messages.map((message) => where(watched(decode(message, as), '')));
+  for (const message of as === 'json' && present.has('key') && !hasTextKeys(messages)
+    ? messages
+    : []) {
+    const key = message.decoded?.key;
+    if (key && 'problem' in key) return `the ${notDecoded(topic, message, 'key', key.problem)}`;
+  }
   const isSilent = results.every((result) => result === undefined);
   const unknownField = [...missing.keys()].find((path) => !path.includes('.'));
   if (isSilent && unknownField !== undefined) return `a message has no field '${unknownField}'`;

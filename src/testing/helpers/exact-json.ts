@@ -41,13 +41,14 @@ function withQuotedNumbers(json: string): string {
   });
 }
 
-/** Like `JSON.stringify`, for the values of JSON and for `JsonText`. */
+/** Like `JSON.stringify`, for the values of JSON, for a bigint and for `JsonText`. */
 export function stringifyExactly(value: unknown): string {
   if (value instanceof JsonText) return value.text;
+  if (typeof value === 'bigint') return String(value);
   if (Array.isArray(value)) return `[${value.map(stringifyExactly).join()}]`;
   if (!isObject(value)) return JSON.stringify(value);
-  const fields = Object.entries(value).map(
-    ([name, one]) => `${JSON.stringify(name)}:${stringifyExactly(one)}`,
-  );
+  const fields = Object.entries(value)
+    .filter(([, field]) => field !== undefined)
+    .map(([name, field]) => `${JSON.stringify(name)}:${stringifyExactly(field)}`);
   return `{${fields.join()}}`;
 }

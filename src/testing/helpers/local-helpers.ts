@@ -24,19 +24,23 @@ import {
   noneIfUnavailable,
   type ReadOptions,
   readOptions,
+  schemaChoices,
   selectMessages,
   waitForMessages,
 } from './messages';
 import { GROUP_APIS, LEADER_APIS, moveLeader, TRANSACTION_APIS } from './move-leader';
 import { MissingTopic, Nodes, RESPONSE_TIMEOUT_MS } from './nodes';
 import { readMessages, writeMessages } from './records';
+import { Schemas } from './schemas';
 import type {
   Fault,
   Group,
   MessagesOptions,
   MoveOptions,
   NewMessage,
+  ProduceOptions,
   RequestFilter,
+  SchemaOptions,
   WaitOptions,
 } from './types';
 import { groupSummary, listed, NotYet, type Wait, waitFor } from './wait';
@@ -51,6 +55,7 @@ export class LocalHelpers implements MessageSource {
   readonly #nodes: Nodes;
   readonly #groups: GroupReader;
   readonly #faults: Faults;
+  readonly #schemas: Schemas;
   /** How many messages without a key each topic has got. */
   readonly #turns = new Map<string, number>();
   /** The topics to which `produce` has written during this test. */
@@ -66,6 +71,7 @@ export class LocalHelpers implements MessageSource {
     this.#nodes = new Nodes(cluster);
     this.#groups = new GroupReader(this.#nodes, cluster.traffic.reads);
     this.#faults = new Faults(cluster.traffic, seed);
+    this.#schemas = new Schemas(cluster, waitTimeout);
   }
 
   onReset(): void {
@@ -83,23 +89,29 @@ export class LocalHelpers implements MessageSource {
     this.cluster.traffic.writtenTopics.clear();
   }
 
-  async produce(topic: string, messages: readonly NewMessage[], options: WaitOptions = {}) {
-    check('produce', 'topic', topic, NAME);
-    checkFields('produce', 'options', options, WAIT_OPTIONS);
+  async produce(topic: string, messages: readonly NewMessage[], options: ProduceOptions = {}) {
+    const choices = schemaChoices(topic, options);
+    const given = encodeMessages(messages, choices);
     const nextInTurn = (): number => {
       const turn = this.#turns.get(topic) ?? 0;
       this.#turns.set(topic, turn + 1);
       return turn;
     };
     const wait = this.#wait(`produce('${topic}')`, options);
-    const write = writeMessages(this.#nodes, topic, encodeMessages(messages), nextInTurn, wait);
+    const write = this.#schemas
+      .encode(choices, given)
+      .then((encoded) => writeMessages(this.#nodes, topic, encoded, nextInTurn, wait));
     if (messages.length > 0) this.#produced.add(topic);
     this.#runningWrites.add(write);
     return await write.finally(() => this.#runningWrites.delete(write));
   }
 
+  registerSchema(subject: string, schema: string | object, options: SchemaOptions = {}) {
+    return this.#schemas.register(subject, schema, options);
+  }
+
   read(topic: string, options: ReadOptions) {
-    return readMessages(this.#nodes, topic, options);
+    return readMessages(this.#nodes, this.#schemas.codec, topic, options);
   }
 
   async messages(topic: string, options: MessagesOptions = {}) {

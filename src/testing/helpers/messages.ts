@@ -1,6 +1,6 @@
 /** Encodes, decodes, filters and awaits messages, for a broker in this process or in another. */
 
-import { isDeepStrictEqual, types } from 'node:util';
+import { inspect, isDeepStrictEqual, types } from 'node:util';
 import { isOnlyState } from '../../admin/explain/sentence';
 import type { Header } from '../../admin/messages';
 import { ArgumentError } from '../../base/argument-error';
@@ -8,6 +8,7 @@ import { addTo } from '../../base/group-by';
 import { OperatorError } from '../../base/operator-error';
 import { printWarning } from '../../platform/host-process';
 import type { Clock } from '../../platform/platform';
+import { jsonIn, PARTS, type Part, type SchemaChoices } from '../../registry/messages';
 import {
   check,
   checkFields,
@@ -20,12 +21,33 @@ import {
   rule,
   WAIT_OPTIONS,
 } from './arguments';
-import { doubtAboutWhere, isBinary } from './doubts';
-import type { Decoding, Message, MessagesOptions, NewMessage, Payload, TestHelpers } from './types';
+import { fieldsOf, type ReadMessage } from './decoded';
+import { doubtAboutWhere, isBinary, whyUndecided } from './doubts';
+import { JsonText, stringifyExactly } from './exact-json';
+import type {
+  Decoding,
+  Message,
+  MessagesOptions,
+  NewMessage,
+  Payload,
+  ProduceOptions,
+  TestHelpers,
+} from './types';
 import { counted, groupSummary, listed, NotYet, TimeoutError, waitFor } from './wait';
-import { checkPattern, type Difference, differences, positionOf, readable, shown } from './where';
+import {
+  asInJson,
+  checkPattern,
+  type Difference,
+  differences,
+  notDecoded,
+  positionOf,
+  readable,
+  shown,
+} from './where';
 
+const MAX_DEPTH = 500;
 const CLOSEST_COUNT = 3;
+const MAX_SHOWN_LENGTH = 500;
 const SHOWN_DIFFERENCES = 10;
 const SHOWN_EXPLANATIONS = 5;
 
@@ -80,15 +102,42 @@ const NEW_MESSAGE = {
   timestamp: MILLISECONDS,
 };
 
-/** Checks the messages for `produce`. */
-export function encodeMessages(messages: readonly NewMessage[]): EncodedMessage[] {
+const SCHEMA_CHOICE = rule(
+  'true, or an object like { subject, version, message }',
+  (value) => typeof value === 'boolean' || isObject(value),
+);
+
+/** Checks the other arguments of `produce`, and returns the schemas that its options ask for. */
+export function schemaChoices(topic: string, options: ProduceOptions): SchemaChoices {
+  check('produce', 'topic', topic, NAME);
+  const rules = { schema: SCHEMA_CHOICE, keySchema: SCHEMA_CHOICE, ...WAIT_OPTIONS };
+  checkFields('produce', 'options', options, rules);
+  const choice = (name: 'schema' | 'keySchema', part: Part) => {
+    const given = options[name] === true ? {} : options[name];
+    if (!given) return undefined;
+    checkFields('produce', name, given, { subject: NAME, version: integer(1), message: NAME });
+    return { ...given, subject: given.subject ?? `${topic}-${part}` };
+  };
+  return { key: choice('keySchema', 'key'), value: choice('schema', 'value') };
+}
+
+/** Checks the messages for `produce`. A part that will get a schema becomes JSON. */
+export function encodeMessages(
+  messages: readonly NewMessage[],
+  choices: SchemaChoices,
+): EncodedMessage[] {
   check('produce', 'messages', messages, rule("an array like [{ value: 'a' }]", Array.isArray));
   return Array.from(messages, (message, index) => {
     const name = `messages[${index}]`;
     check('produce', name, message, rule("an object like { value: 'a' }", isObject));
-    checkFields('produce', name, message, NEW_MESSAGE);
-    check('produce', `${name}.value`, message.value, PAYLOAD);
-    const contents = mapContents<Payload, Buffer>(message, (content) => {
+    const plain = { ...message };
+    for (const part of PARTS) {
+      if (choices[part] === undefined || (message[part] ?? null) === null) continue;
+      plain[part] = stringifyExactly(forSchema('produce', `${name}.${part}`, message[part]));
+    }
+    checkFields('produce', name, plain, NEW_MESSAGE);
+    check('produce', `${name}.value`, plain.value, PAYLOAD);
+    const contents = mapContents<Payload, Buffer>(plain, (content) => {
       check('produce', `each header of ${name}`, content, PAYLOAD);
       if (typeof content === 'string') return Buffer.from(content);
       if (types.isAnyArrayBuffer(content)) return Buffer.from(content);
@@ -113,6 +162,33 @@ function payloadJson(name: string, content: Payload): string {
     check('produce', field === '' ? name : `'${field}' in ${name}`, part, NESTED_PAYLOAD);
     return value;
   });
+}
+
+/** A value for `stringifyExactly`, with bytes and times as the registry's formats take them. */
+function forSchema(method: string, path: string, given: unknown, depth = 0): unknown {
+  if (depth > MAX_DEPTH) throw new ArgumentError(`${method}: a value contains itself.`);
+  if (given instanceof JsonText || typeof given === 'bigint') return given;
+  if (types.isUint8Array(given)) return { $base64: Buffer.from(given).toString('base64') };
+  check(method, path, given, NESTED_PAYLOAD);
+  const value = asInJson(given);
+  const inner = (step: string, part: unknown) => forSchema(method, path + step, part, depth + 1);
+  if (Array.isArray(value)) return Array.from(value, (item, at) => inner(`[${at}]`, item));
+  if (typeof value !== 'object' || value === null) return value;
+  const fields = Object.entries(value).filter(([, field]) => field !== undefined);
+  return Object.fromEntries(fields.map(([name, field]) => [name, inner(`.${name}`, field)]));
+}
+
+/** For `registerSchema`. A Buffer is what `readFileSync` returns. */
+export function schemaText(schema: unknown): string {
+  if (typeof schema === 'string' || Buffer.isBuffer(schema)) return String(schema);
+  const isJson = isObject(schema) || Array.isArray(schema);
+  check(
+    'registerSchema',
+    'schema',
+    schema,
+    rule('a text or an object', () => isJson),
+  );
+  return stringifyExactly(forSchema('registerSchema', 'schema', schema));
 }
 
 const OPTIONS = {
@@ -157,9 +233,11 @@ export function readOptions({ where, from, isolation = 'read_committed' }: Messa
  */
 export function selectMessages(
   topic: string,
-  messages: readonly Message[],
+  messages: readonly ReadMessage[],
   options: MessagesOptions,
 ): Message<Decoding>[] {
+  const undecided = whyUndecided(topic, messages, options);
+  if (undecided !== undefined) throw new OperatorError(`Cannot search ${topic}: ${undecided}.`);
   const found = matching(topic, messages, options);
   if (found.length > 0) return found;
   const { mistake, suspicions } = doubtsAbout(topic, messages, options);
@@ -172,9 +250,9 @@ export function selectMessages(
 /** With this option, messages keep their bytes. The control port then encodes them itself. */
 export const KEEP_BYTES = Symbol('keep bytes');
 
-function matching(topic: string, messages: readonly Message[], options: MessagesOptions) {
+function matching(topic: string, messages: readonly ReadMessage[], options: MessagesOptions) {
   const { as, where = {} } = options;
-  const decode = (message: Message) => {
+  const decode = (message: ReadMessage) => {
     // This throws for a value that is not JSON.
     const result = decoded(topic, message, as);
     return KEEP_BYTES in options ? message : result;
@@ -189,24 +267,38 @@ function matching(topic: string, messages: readonly Message[], options: Messages
   });
 }
 
-function doubtsAbout(topic: string, messages: readonly Message[], options: MessagesOptions) {
+function doubtsAbout(topic: string, messages: readonly ReadMessage[], options: MessagesOptions) {
   const suspicions: string[] = [];
-  const decode = (message: Message, as: Decoding | undefined) => decoded(topic, message, as);
+  const decode = (message: ReadMessage, as: Decoding | undefined) => decoded(topic, message, as);
   const mistake = doubtAboutWhere(topic, messages, options, decode, (text) =>
     suspicions.push(text),
   );
   return { mistake, suspicions };
 }
 
-function decoded(topic: string, message: Message, as: Decoding = 'buffer'): Message<Decoding> {
-  if (as === 'buffer') return { ...message, ...mapContents(message, printedBriefly) };
+function decoded(topic: string, read: ReadMessage, as: Decoding = 'buffer'): Message<Decoding> {
+  const { decoded: parts = {}, ...message } = read;
+  if (as === 'buffer') {
+    mapContents(message, printedBriefly);
+    for (const part of PARTS) printedAsFields(message[part], jsonIn(read, part));
+    return message;
+  }
   const encoding = as === 'base64' ? 'base64' : 'utf8';
   const texts = mapContents<Buffer, string>(message, (bytes) => bytes.toString(encoding));
-  if (as !== 'json' || texts.value === null) return { ...message, ...texts };
+  if (as !== 'json') return { ...message, ...texts };
+  // A key that cannot be decoded may have no schema at all.
+  const keyJson = jsonIn(read, 'key');
+  const key = keyJson === undefined ? texts.key : fieldsOf(keyJson);
+  if (texts.value === null) return { ...message, ...texts, key };
+  if (parts.value !== undefined) {
+    if ('json' in parts.value)
+      return { ...message, ...texts, key, value: fieldsOf(parts.value.json) };
+    throw new OperatorError(`The ${notDecoded(topic, message, 'value', parts.value.problem)}.`);
+  }
   const value = readable(message.value as Buffer);
   try {
     // No JSON is empty, so a binary value fails too.
-    return { ...message, ...texts, value: JSON.parse(typeof value === 'string' ? value : '') };
+    return { ...message, ...texts, key, value: JSON.parse(typeof value === 'string' ? value : '') };
   } catch {
     const problem = `The value at ${positionOf(topic, message)} is not JSON: ${shown(value)}`;
     throw new OperatorError(`${problem}. Use { as: 'string' }, or { as: 'base64' } for bytes.`);
@@ -225,8 +317,15 @@ function printedBriefly(bytes: Buffer): Buffer {
   return Object.defineProperty(bytes, 'toJSON', { value: toJSON, configurable: true });
 }
 
+/** Matchers and `console.log` then show the fields, and not the bytes. */
+function printedAsFields(bytes: Buffer | null, json: string | undefined): void {
+  if (bytes === null || json === undefined) return;
+  const text = `<Buffer with ${json.slice(0, MAX_SHOWN_LENGTH)}>`;
+  Object.defineProperty(bytes, inspect.custom, { value: () => text, configurable: true });
+}
+
 /** Shows the messages that differ least from `where`. In a tie, the later message wins. */
-function closestMessages(topic: string, others: readonly Message[], options: MessagesOptions) {
+function closestMessages(topic: string, others: readonly ReadMessage[], options: MessagesOptions) {
   const { as, where = {} } = options;
   const describe = ({ path, expected, actual, isNotJson }: Difference) => [
     `    - ${path}: ${shown(expected)}`,
@@ -243,7 +342,11 @@ function closestMessages(topic: string, others: readonly Message[], options: Mes
     .sort((one, other) => one.distance - other.distance)
     .slice(0, CLOSEST_COUNT)
     .flatMap(({ message, all }) => {
-      const { key, value } = mapContents(message, readable);
+      const plain = mapContents(message, readable);
+      const [key, value] = PARTS.map((part) => {
+        const json = jsonIn(message, part);
+        return json === undefined ? plain[part] : fieldsOf(json);
+      });
       const title = `  ${positionOf(topic, message)}: key ${shown(key)}, value ${shown(value)}`;
       return [title, ...all.slice(0, SHOWN_DIFFERENCES).flatMap(describe)];
     });
@@ -257,7 +360,7 @@ export interface MessageSource extends Pick<TestHelpers, 'groups' | 'explain' | 
   readonly clock: Clock;
   readonly waitTimeout: number;
   /** Throws NotYet if the topic cannot be read now. */
-  read(topic: string, options: ReadOptions): Promise<Message[]>;
+  read(topic: string, options: ReadOptions): Promise<ReadMessage[]>;
 }
 
 export async function waitForMessages(
@@ -277,7 +380,7 @@ export async function waitForMessages(
   const { isolation, from } = readOptions(options);
   const reader = new TopicReader(source, topic, from);
   let found: Message<Decoding>[] = [];
-  let read: Message[] = [];
+  let read: ReadMessage[] = [];
   const progress = () => `${found.length} of ${counted(count, 'message')}`;
   const explain = async () => {
     const [hidden, groups, explanations] = await Promise.all([
@@ -293,7 +396,7 @@ export async function waitForMessages(
     return [
       listed(groups.map(groupSummary), '; '),
       hidden.length > 0 ? `${hidden.length} more in or behind an open or aborted transaction` : '',
-      mistake,
+      whyUndecided(topic, others, options) ?? mistake,
       ...suspicions,
       ...explanations
         .filter(({ cause }) => !isOnlyState(cause))

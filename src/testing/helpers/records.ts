@@ -2,11 +2,15 @@
 
 import { isTemporary } from '../../admin/cluster-client';
 import { consume } from '../../admin/consumer';
+import type { Message } from '../../admin/messages';
 import { partitionsOf } from '../../admin/partitions';
 import { Producer } from '../../admin/producer';
 import { createTopics } from '../../admin/topics';
 import { OperatorError } from '../../base/operator-error';
 import { errorMessage } from '../../base/system-error';
+import { withDecoded } from '../../registry/messages';
+import type { RecordCodec } from '../../registry/records';
+import type { ReadMessage } from './decoded';
 import { isClusterFailure } from './failures';
 import {
   type EncodedMessage,
@@ -17,14 +21,15 @@ import {
 } from './messages';
 import { MissingTopic, type Nodes } from './nodes';
 import { waitForWrites } from './settling';
-import type { Message, MessagePosition } from './types';
+import type { MessagePosition } from './types';
 import { NotYet, timedOut, type Wait, waitFor } from './wait';
 
 export function readMessages(
   nodes: Nodes,
+  codec: RecordCodec | string,
   topic: string,
   { isolation, from = {} }: ReadOptions,
-): Promise<Message[]> {
+): Promise<ReadMessage[]> {
   return nodes.attempt(async (client) => {
     await waitForWrites(nodes, client, topic);
     const endOffsets = nodes.leaders(topic).map(({ highWatermark }) => highWatermark);
@@ -42,9 +47,11 @@ export function readMessages(
     });
     const messages: Message[] = [];
     for await (const batch of batches) {
-      for (const one of batch) messages.push({ ...one, headers: headersByName(one.headers) });
+      for (const message of batch) messages.push(message);
     }
-    return messages.sort((one, other) => one.partition - other.partition);
+    messages.sort((one, other) => one.partition - other.partition);
+    const all = await withDecoded(codec, messages);
+    return all.map((message) => ({ ...message, headers: headersByName(message.headers) }));
   });
 }
 

@@ -19,8 +19,17 @@ export interface TestHelpers {
   produce(
     topic: string,
     messages: readonly NewMessage[],
-    options?: WaitOptions,
+    options?: ProduceOptions,
   ): Promise<MessagePosition[]>;
+  /**
+   * Adds a schema to the registry, or finds it there. Avro and JSON Schema can also be objects.
+   * Rejects with the field and the reason if it is not compatible with the subject.
+   */
+  registerSchema(
+    subject: string,
+    schema: string | object,
+    options?: SchemaOptions,
+  ): Promise<{ id: number; version: number }>;
   /** The messages of a topic, sorted by partition and offset. Rejects if it does not exist. */
   messages<As extends Decoding = 'buffer'>(
     topic: string,
@@ -95,6 +104,35 @@ export interface WaitOptions {
   readonly timeout?: number;
 }
 
+export interface ProduceOptions extends WaitOptions {
+  /**
+   * Encodes the values with a schema of the registry; `true` means `{}`. They can then contain
+   * bigints, Dates and Buffers. If one does not fit, nothing is written. Null is still a tombstone.
+   */
+  readonly schema?: boolean | SchemaChoice;
+  /** The same for the keys. */
+  readonly keySchema?: boolean | SchemaChoice;
+}
+
+export interface SchemaChoice {
+  /** By default `<topic>-value` or `<topic>-key`. */
+  readonly subject?: string;
+  /** By default the latest. */
+  readonly version?: number;
+  /** A message of Protobuf. By default the first in the file. */
+  readonly message?: string;
+}
+
+export interface SchemaOptions {
+  /** `AVRO` by default. */
+  readonly type?: 'AVRO' | 'PROTOBUF' | 'JSON';
+  /**
+   * `name` is the full name of a type (Avro), an import path (Protobuf) or a `$ref` (JSON Schema).
+   * `version` is the latest by default.
+   */
+  readonly references?: readonly { name: string; subject: string; version?: number }[];
+}
+
 export interface LagOptions extends WaitOptions {
   /** How many messages may be unread or skipped; 0 by default. */
   readonly maxLag?: number;
@@ -108,7 +146,7 @@ export interface MoveOptions extends WaitOptions {
 }
 
 /** Bytes are written unchanged, strings as UTF-8, and everything else except null as JSON. */
-export type Payload = Uint8Array | string | number | boolean | object | null;
+export type Payload = Uint8Array | string | number | bigint | boolean | object | null;
 
 export interface NewMessage {
   readonly key?: Payload | undefined;
@@ -127,7 +165,10 @@ export interface MessagePosition {
   readonly offset: number;
 }
 
-/** How keys, values and headers are returned. `json` parses values; the others are then strings. */
+/**
+ * How keys, values and headers are returned. `json` parses values, and decodes the keys and values
+ * that have a schema id. Other keys, and headers, are then strings.
+ */
 export type Decoding = 'buffer' | 'string' | 'json' | 'base64';
 
 type Decoded<As extends Decoding> = (As extends 'buffer' ? Buffer : string) | null;
@@ -136,7 +177,7 @@ type AnyJson = ReturnType<typeof JSON.parse>;
 
 /** `Value` is the type of the parsed value with `as: 'json'`. A tombstone has the value null. */
 export interface Message<As extends Decoding = 'buffer', Value = AnyJson> extends MessagePosition {
-  readonly key: Decoded<As>;
+  readonly key: As extends 'json' ? AnyJson : Decoded<As>;
   readonly value: As extends 'json' ? Value : Decoded<As>;
   /** As in KafkaJS, a header that the message has several times is an array of its values. */
   readonly headers: Readonly<Record<string, Decoded<As> | Decoded<As>[]>>;
@@ -146,8 +187,9 @@ export interface Message<As extends Decoding = 'buffer', Value = AnyJson> extend
 
 /**
  * Fields that a message must have: `{ key: 'a', value: { paid: true } }`. A string or a RegExp is
- * compared with the text, a Buffer with the bytes, and other values with the parsed JSON. Objects
- * may have more fields. Matchers like `expect.any(String)` work at each level.
+ * compared with the text, a Buffer with the bytes, and other values with the parsed JSON or
+ * the fields of a schema. Objects may have more fields. Matchers like `expect.any(String)` work at
+ * each level.
  */
 export type MessagePattern = { readonly [field in keyof Message]?: unknown };
 

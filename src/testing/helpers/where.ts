@@ -17,8 +17,9 @@ import {
   type Rule,
   rule,
 } from './arguments';
+import { fieldsOf, isDecimal, isNumber, meansTheSame, type ReadMessage } from './decoded';
 import { parseWithBigInts } from './exact-json';
-import type { Decoding, Message, MessagePattern } from './types';
+import type { Decoding, Message, MessagePattern, MessagePosition } from './types';
 
 /** The protocol of `expect.any(String)` and the like in Jest, Vitest and Playwright. */
 interface AsymmetricMatcher {
@@ -34,6 +35,8 @@ export interface Difference {
   readonly actual: unknown;
   /** The pattern is for JSON, but `actual` is a text that cannot be parsed. */
   readonly isNotJson?: true;
+  /** Why `actual` cannot be decoded. Nobody knows whether its fields match. */
+  readonly problem?: string;
 }
 
 type Content = Buffer | null | undefined;
@@ -47,7 +50,7 @@ const isText = (value: unknown): value is string | Uint8Array =>
   typeof value === 'string' || types.isUint8Array(value);
 
 /** A Date, for example, stands for the string that `produce` writes for it. */
-const asInJson = (value: unknown): unknown =>
+export const asInJson = (value: unknown): unknown =>
   !isText(value) && typeof (value as Date | null)?.toJSON === 'function'
     ? (value as Date).toJSON()
     : value;
@@ -135,14 +138,37 @@ export function checkPattern(method: string, pattern: MessagePattern): void {
 }
 
 /** Empty if the message matches. `as` is the option of the test, if it has given one. */
-export function differences(message: Message, pattern: MessagePattern, as?: Decoding) {
+export function differences(message: ReadMessage, pattern: MessagePattern, as?: Decoding) {
   const asText = as === 'json' ? 'string' : as;
   return Object.entries(pattern).flatMap(([name, expected]): Difference[] => {
-    if (name === 'key') return compareBytes(name, message.key, expected, asText);
-    if (name === 'value') return compareBytes(name, message.value, expected, as);
+    if (name === 'key') return comparePart(name, message, expected, asText);
+    if (name === 'value') return comparePart(name, message, expected, as);
     if (name === 'headers') return compareHeaders(message.headers, expected as object, asText);
     return compare(name, message[name as keyof Message], expected);
   });
+}
+
+/** A key or a value with a schema id stands for its fields, unless the pattern is for bytes. */
+function comparePart(path: 'key' | 'value', message: ReadMessage, given: unknown, as?: Decoding) {
+  const [bytes, decoded, expected] = [message[path], message.decoded?.[path], asInJson(given)];
+  if (decoded === undefined || expected === null) return compareBytes(path, bytes, given, as);
+  const kind = kindOf(expected, as);
+  const isForBytes = kind === 'bytes' || (kind === 'text' && as === 'base64');
+  if ('problem' in decoded) {
+    const { problem } = decoded;
+    const ofBytes = compareBytes(path, bytes, given, as);
+    // A binary key may only look as if it had an id, so a RegExp still finds a text in it.
+    const isDecided = isForBytes || (kind === 'text' && ofBytes.length === 0);
+    return isDecided ? ofBytes : [{ path, expected, actual: bytes, problem }];
+  }
+  const fields = fieldsOf(decoded.json);
+  if (isForBytes) {
+    // The schema can be just `bytes`.
+    const isInside = isText(fields) && compare(path, fields, expected).length === 0;
+    return isInside ? [] : compareBytes(path, bytes, given, as);
+  }
+  const isForText = kind === 'text' && typeof fields !== 'string' && !isForAnyText(expected);
+  return compare(path, isForText ? decoded.json : fields, expected, true);
 }
 
 /** A header with several values matches if one of them does. An array stands for all of them. */
@@ -219,13 +245,18 @@ function kindOf(expected: unknown, as?: Decoding): 'bytes' | 'text' | 'json' {
 }
 
 /** Objects may have more fields than expected. Arrays must have the same length. */
-function compare(path: string, actual: unknown, given: unknown): Difference[] {
+function compare(path: string, actual: unknown, given: unknown, hasSchema = false): Difference[] {
   const expected = asInJson(given);
   const unless = (isEqual: boolean) => (isEqual ? [] : [{ path, expected, actual }]);
-  if (isMatcher(expected)) return unless(expected.asymmetricMatch(actual));
+  if (hasSchema && meansTheSame(actual, expected)) return [];
+  if (isMatcher(expected)) {
+    const isForNumber = hasSchema && expected.getExpectedType?.() === 'number';
+    const isOtherNumber = isForNumber && (isNumber(actual) || isDecimal(actual));
+    return unless(expected.asymmetricMatch(isOtherNumber ? Number(actual) : actual));
+  }
   if (types.isRegExp(expected)) {
     // Unlike `test`, `search` does not depend on the previous match of a RegExp with the flag g.
-    const hasText = typeof actual === 'string' || typeof actual === 'number';
+    const hasText = typeof actual === 'string' || isNumber(actual);
     return unless(hasText && String(actual).search(expected) >= 0);
   }
   if (types.isUint8Array(expected)) {
@@ -235,19 +266,29 @@ function compare(path: string, actual: unknown, given: unknown): Difference[] {
     return unless(BigInt(actual as number) === expected);
   }
   if (Array.isArray(expected) && Array.isArray(actual) && actual.length === expected.length) {
-    return expected.flatMap((item, index) => compare(`${path}[${index}]`, actual[index], item));
+    return expected.flatMap((item, index) =>
+      compare(`${path}[${index}]`, actual[index], item, hasSchema),
+    );
   }
   if (!isObject(expected) || !isObject(actual)) return unless(actual === expected);
   return Object.entries(expected).flatMap(([name, field]) =>
-    compare(`${path}.${name}`, Object.hasOwn(actual, name) ? actual[name] : undefined, field),
+    compare(
+      `${path}.${name}`,
+      Object.hasOwn(actual, name) ? actual[name] : undefined,
+      field,
+      hasSchema,
+    ),
   );
 }
 
 /** The text, or the bytes if a text would have replacement characters in their place. */
 export const readable = (bytes: Buffer): string | Buffer => (isUtf8(bytes) ? String(bytes) : bytes);
 
-export const positionOf = (topic: string, { partition, offset }: Message<Decoding>): string =>
+export const positionOf = (topic: string, { partition, offset }: MessagePosition): string =>
   `offset ${offset} of ${topic}-${partition}`;
+
+export const notDecoded = (topic: string, message: MessagePosition, part: string, why: string) =>
+  `${part} at ${positionOf(topic, message)} cannot be decoded. ${why.replace(/\.$/, '')}`;
 
 /** One line, short enough for an error. */
 export function shown(value: unknown): string {
