@@ -60,7 +60,12 @@ export function messageFromJson(
   defaultEncoding: BufferEncoding = 'utf8',
   keepsPartition = false,
 ): NewMessage {
-  const fields: Record<string, unknown> = { ...JSON.parse(line) };
+  const given = { ...JSON.parse(line) };
+  // A line with decoded fields also has the bytes that they came from.
+  const hasBytes = given.base64?.value !== undefined;
+  const fields: Record<string, unknown> = hasBytes
+    ? { ...given, ...given.base64, encoding: 'base64' }
+    : given;
   const { key, value, timestamp = defaults.timestamp, encoding = defaultEncoding } = fields;
   const partition = keepsPartition ? fields.partition : undefined;
   if (value === undefined) throw new Error('it needs a "value", which can be null');

@@ -2,17 +2,27 @@
 
 import { consume } from '../../admin/consumer';
 import { headersByName } from '../../admin/message-json';
-import type { Message } from '../../admin/messages';
 import { printError } from '../../command/output';
 import { optionalNumber } from '../../command/values';
 import { prepareZstd } from '../../protocol/records/compression/zstd';
 import { NO_BYTES } from '../../protocol/schema';
-import { type AdminCommand, cell, flag, POSITIONS, positionOf, text, timeOf } from './command';
+import { jsonIn, PARTS } from '../../registry/messages';
+import {
+  type AdminCommand,
+  cell,
+  flag,
+  POSITIONS,
+  positionOf,
+  text,
+  texts,
+  timeOf,
+} from './command';
+import { type DecodedMessage, type FieldArgs, FieldReader } from './consume-fields';
+import { REGISTRY_OPTIONS } from './registry';
 
 const sharing = (): typeof import('./consume-shared') => require('./consume-shared');
 
-interface ConsumeArgs {
-  topic: string;
+interface ConsumeArgs extends FieldArgs {
   shareGroup?: string;
   from?: string;
   follow?: boolean;
@@ -20,11 +30,10 @@ interface ConsumeArgs {
   max?: string;
   uncommitted?: boolean;
   table?: boolean;
-  encoding?: BufferEncoding;
 }
 
 /** Only a share group counts deliveries. */
-type Printed = Message & { readonly deliveryCount?: number };
+type Printed = DecodedMessage & { readonly deliveryCount?: number };
 
 const NEWLINE = Buffer.from('\n');
 /** The widths are fixed, because later rows are not known yet. */
@@ -42,6 +51,12 @@ export const CONSUME: AdminCommand<ConsumeArgs> = {
     uncommitted: flag('also print messages of open and aborted transactions'),
     table: { ...flag('also print partition, offset, time and key'), conflicts: 'json' },
     encoding: { ...text('of keys, values and headers (utf8)'), choices: ['utf8', 'base64', 'hex'] },
+    where: {
+      ...texts("only messages with this field: 'value.total >= 10'"),
+      conflicts: 'share-group',
+    },
+    search: { ...text('only messages that contain this text'), conflicts: 'share-group' },
+    ...REGISTRY_OPTIONS,
   },
   async run(args, context) {
     const { client, isJson, write } = context;
@@ -50,14 +65,20 @@ export const CONSUME: AdminCommand<ConsumeArgs> = {
     let remaining = optionalNumber('--max', args.max, 1) ?? Number.POSITIVE_INFINITY;
     const partition = optionalNumber('--partition', args.partition);
     const from = positionOf('--from', args.from ?? 'earliest');
+    const fields = new FieldReader(args);
     const print = (messages: readonly Printed[]) =>
       write(Buffer.concat(messages.flatMap((one) => [lineOf(one, args, isJson), NEWLINE])));
     await prepareZstd();
     if (args.table === true) await write(`${row(Object.keys(COLUMNS))}\n`);
     if (shareGroup !== undefined) {
       const follows = args.follow === true;
-      const options = { group: shareGroup, topic, max: remaining, follows, print };
-      return sharing().consumeShared(context, options);
+      return sharing().consumeShared(context, {
+        group: shareGroup,
+        topic,
+        max: remaining,
+        follows,
+        print: async (messages) => print(await fields.select(messages)),
+      });
     }
     const batches = consume(client, {
       topic,
@@ -68,30 +89,44 @@ export const CONSUME: AdminCommand<ConsumeArgs> = {
       lostPosition: (partition, offset) =>
         printError(`ottla: ${topic}-${partition} has no offset ${offset}: reading from its start.`),
     });
-    for await (const messages of batches) {
+    for await (const batch of batches) {
+      const messages = await fields.select(batch);
       await print(messages.slice(0, remaining));
       remaining -= messages.length;
       if (remaining <= 0) return;
     }
+    fields.checkComplete();
   },
 };
 
-function lineOf(
-  { partition, offset, timestamp, key, value, headers, deliveryCount }: Printed,
-  { topic, table, encoding }: ConsumeArgs,
-  isJson: boolean,
-): Uint8Array {
+function lineOf(message: Printed, { topic, table, encoding }: ConsumeArgs, isJson: boolean) {
+  const { partition, offset, timestamp, key, value, headers, deliveryCount } = message;
   const textOf = (bytes: Buffer | null): string | null => bytes?.toString(encoding) ?? null;
+  // Whoever chooses an encoding wants the bytes.
+  const [keyJson, valueJson] = encoding ? [] : PARTS.map((part) => jsonIn(message, part));
   if (table === true) {
-    return Buffer.from(row([partition, offset, timeOf(timestamp), textOf(key), textOf(value)]));
+    const texts = [keyJson ?? textOf(key), valueJson ?? textOf(value)];
+    return Buffer.from(row([partition, offset, timeOf(timestamp), ...texts]));
   }
+  if (!isJson && valueJson !== undefined) return Buffer.from(valueJson);
   if (!isJson) return encoding ? Buffer.from(textOf(value) ?? '') : (value ?? NO_BYTES);
-  const message = { topic, partition, offset, timestamp, key: textOf(key), value: textOf(value) };
-  // Without this, an import would take the digits for the text of the message.
-  const note = encoding === 'utf8' ? {} : { encoding };
-  return Buffer.from(
-    JSON.stringify({ ...message, headers: headersByName(headers, textOf), deliveryCount, ...note }),
-  );
+  const place = JSON.stringify({ topic, partition, offset, timestamp });
+  const json = (bytes: Buffer | null) => JSON.stringify(textOf(bytes));
+  const rest = JSON.stringify({
+    headers: headersByName(headers, textOf),
+    deliveryCount,
+    // Without these two, an import would take the digits or the fields for the text of the message.
+    encoding: encoding === 'utf8' ? undefined : encoding,
+    base64: encoding || !message.decoded ? undefined : inBase64(message),
+  });
+  const content = `"key":${keyJson ?? json(key)},"value":${valueJson ?? json(value)}`;
+  return Buffer.from(`${place.slice(0, -1)},${content},${rest.slice(1)}`);
+}
+
+function inBase64({ key, value, headers }: Printed) {
+  const textOf = (bytes: Buffer | null) => bytes?.toString('base64') ?? null;
+  const pairs = headers.map((header) => [header.key, textOf(header.value)]);
+  return { key: textOf(key), value: textOf(value), headers: pairs };
 }
 
 const row = (values: readonly unknown[]): string =>

@@ -11,6 +11,7 @@ import { FEATURES } from './features';
 import { GROUPS } from './groups';
 import { PRODUCE } from './produce';
 import { COMMON_OPTIONS, runAdmin } from './run';
+import { SCHEMAS } from './schemas';
 import { TOPICS } from './topics';
 import { TRANSACTIONS } from './transactions';
 import { USERS } from './users';
@@ -22,6 +23,7 @@ const FAMILIES: readonly (readonly [string, string, Readonly<Record<string, Admi
   ['txns', 'show and abort transactions', TRANSACTIONS],
   ['acls', 'show and change what users may do', ACLS],
   ['users', 'list, create and delete users with SCRAM passwords', USERS],
+  ['schemas', 'list, register and check the schemas of a registry', SCHEMAS],
   ['features', 'show and enable features of the cluster, such as share groups', FEATURES],
 ];
 

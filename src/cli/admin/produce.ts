@@ -3,13 +3,17 @@
 import { messageFromJson } from '../../admin/message-json';
 import type { NewMessage } from '../../admin/messages';
 import { Producer } from '../../admin/producer';
+import { ArgumentError } from '../../base/argument-error';
+import { jsonAt } from '../../base/json-tokens';
 import { errorMessage } from '../../base/system-error';
 import { linesOf } from '../../command/input';
 import { ExitError, USAGE } from '../../command/output';
 import { optionalNumber, settingsOf } from '../../command/values';
-import { type AdminCommand, table, text, texts } from './command';
+import { PARTS, type SchemaChoices, withEncoded } from '../../registry/messages';
+import { type AdminCommand, flag, table, text, texts } from './command';
+import { REGISTRY_OPTIONS, type RegistryArgs, requiredRegistry } from './registry';
 
-interface ProduceArgs {
+interface ProduceArgs extends RegistryArgs {
   topic: string;
   values?: string[];
   key?: string;
@@ -18,6 +22,12 @@ interface ProduceArgs {
   partition?: string;
   input?: 'lines' | 'json';
   encoding?: BufferEncoding;
+  schema?: boolean;
+  subject?: string;
+  message?: string;
+  keySchema?: boolean;
+  keySubject?: string;
+  keyMessage?: string;
 }
 
 export const PRODUCE: AdminCommand<ProduceArgs> = {
@@ -30,10 +40,19 @@ export const PRODUCE: AdminCommand<ProduceArgs> = {
     partition: { ...text('the partition (chosen by the key)'), alias: 'p' },
     input: { ...text('json: lines as from `consume --json` (lines)'), choices: ['lines', 'json'] },
     encoding: { ...text('of the strings in JSON (utf8)'), choices: ['utf8', 'base64', 'hex'] },
+    schema: flag('encode the values, which are JSON, with the schema of <topic>-value'),
+    subject: text('the same with another schema: subject[:version]'),
+    message: text('the message of Protobuf (the first)'),
+    'key-schema': flag('encode the keys with the schema of <topic>-key'),
+    'key-subject': text('as --subject, for the keys'),
+    'key-message': text('as --message, for the keys'),
+    ...REGISTRY_OPTIONS,
   },
   async run(args, { client, input, print }) {
     const { topic, values = [] } = args;
-    const parse = parser(args);
+    const choices = schemaChoices(args);
+    const parse = parser(args, choices);
+    const encode = encoder(args, choices);
     const only = optionalNumber('--partition', args.partition);
     const producer = await Producer.open(client, topic, { only });
     const report = (): Promise<void> => {
@@ -45,7 +64,7 @@ export const PRODUCE: AdminCommand<ProduceArgs> = {
     };
     const chunks = values.length > 0 ? [values.map((one) => Buffer.from(one))] : linesOf(input());
     try {
-      for await (const lines of chunks) await producer.send(lines.map(parse));
+      for await (const lines of chunks) await producer.send(await encode(lines.map(parse)));
     } catch (error) {
       // The user has to know what is in the topic before trying again.
       if (producer.written.length > 0) await report();
@@ -55,7 +74,56 @@ export const PRODUCE: AdminCommand<ProduceArgs> = {
   },
 };
 
-function parser(args: ProduceArgs): (line: Buffer) => NewMessage {
+function schemaChoices(args: ProduceArgs): SchemaChoices {
+  const choice = (part: string, isAsked?: boolean, given?: string, message?: string) => {
+    if (!isAsked && given === undefined && message === undefined) return undefined;
+    const [subject = '', version] = (given ?? `${args.topic}-${part}`).split(/:(?=\d+$)/);
+    return { subject, version: optionalNumber('the version', version, 1), message };
+  };
+  const key = choice('key', args.keySchema, args.keySubject, args.keyMessage);
+  const value = choice('value', args.schema, args.subject, args.message);
+  if (args.registryUrl && !key && !value && args.input !== 'json') {
+    throw new ExitError(USAGE, 'ottla: to encode with the registry, add --schema or --key-schema.');
+  }
+  return { key, value };
+}
+
+function encoder(args: ProduceArgs, choices: SchemaChoices) {
+  if (!choices.key && !choices.value) return async (messages: NewMessage[]) => messages;
+  const { codec } = requiredRegistry(args);
+  let lineCount = 0;
+  return async (messages: NewMessage[]) => {
+    const nameOf = (index: number, part: string) => `the ${part} of line ${lineCount + index + 1}`;
+    const encoded = await withEncoded(codec, choices, messages, nameOf).catch((error: unknown) => {
+      throw error instanceof ArgumentError
+        ? new ExitError(USAGE, `ottla: ${error.message}`)
+        : error;
+    });
+    lineCount += messages.length;
+    return encoded;
+  };
+}
+
+/** Makes JSON of the parts that will get a schema. `line` is that of `--input json`. */
+function forSchemas(message: NewMessage, choices: SchemaChoices, line?: string): NewMessage {
+  const result = { ...message };
+  for (const part of PARTS) {
+    if (choices[part] === undefined) continue;
+    if (line && JSON.parse(line).encoding) throw new Error('it has bytes, which no schema encodes');
+    // An id in a header would win over the new one.
+    result.headers = result.headers.filter(({ key }) => key !== `__${part}_schema_id`);
+    const json = line && [...jsonAt(line, [part])].at(-1)?.text;
+    const given = result[part]?.toString();
+    if (json) result[part] = json === 'null' ? null : Buffer.from(json);
+    // A word needs no quotes.
+    else if (given !== undefined && !/^\s*([[{"]|(true|false|null|-?[\d.]+)\s*$)/.test(given)) {
+      result[part] = Buffer.from(JSON.stringify(given));
+    }
+  }
+  return result;
+}
+
+function parser(args: ProduceArgs, choices: SchemaChoices): (line: Buffer) => NewMessage {
   const { keySeparator, input, encoding = 'utf8' } = args;
   const pairs = (args.header ?? []).flatMap((pair) => [...settingsOf([pair], '--header')]);
   const headers = pairs.map(([name, value]) => ({ key: name, value: Buffer.from(value) }));
@@ -65,12 +133,15 @@ function parser(args: ProduceArgs): (line: Buffer) => NewMessage {
     lineNumber += 1;
     const record = { timestamp: Date.now(), key, value: line, headers };
     try {
-      if (input === 'json') return messageFromJson(line.toString(), record, encoding);
-      if (keySeparator === undefined) return record;
+      if (input === 'json') {
+        const json = line.toString();
+        return forSchemas(messageFromJson(json, record, encoding), choices, json);
+      }
+      if (keySeparator === undefined) return forSchemas(record, choices);
       const at = line.indexOf(keySeparator);
       if (at < 0) throw new Error(`it does not contain '${keySeparator}'`);
       const value = line.subarray(at + Buffer.byteLength(keySeparator));
-      return { ...record, key: line.subarray(0, at), value };
+      return forSchemas({ ...record, key: line.subarray(0, at), value }, choices);
     } catch (error) {
       throw new ExitError(USAGE, `ottla: line ${lineNumber} is invalid: ${errorMessage(error)}.`);
     }

@@ -3,7 +3,8 @@
 import { type CommonArgs, clientOf, explain } from '../../command/connect';
 import { ExitError, FAILED } from '../../command/output';
 import { keepProcessAlive } from '../../platform/keep-alive';
-import { type AdminCommand, type AdminContext, flag, text } from './command';
+import { RegistryFailure } from '../../registry/client';
+import { type AdminCommand, type AdminContext, cell, flag, text } from './command';
 
 export const COMMON_OPTIONS = {
   'bootstrap-server': {
@@ -29,6 +30,8 @@ export async function runAdmin<Args>(
   try {
     await keepProcessAlive(() => command.run(args, { ...terminal, client, isJson, print }));
   } catch (error) {
+    if (error instanceof RegistryFailure)
+      throw new ExitError(FAILED, `ottla: ${cell(error.message)}`);
     const sentence = explain(error, client, args);
     throw sentence === undefined ? error : new ExitError(FAILED, `ottla: ${sentence}.`);
   } finally {

@@ -1,0 +1,43 @@
+/** How a command reaches a schema registry. */
+import type { CommonArgs } from '../../command/connect';
+import { ExitError, USAGE } from '../../command/output';
+import { wholeNumber } from '../../command/values';
+import { nodePlatform } from '../../platform/node';
+import { answeringWithin, httpSend, RegistryClient } from '../../registry/client';
+import { RecordCodec } from '../../registry/records';
+import { text } from './command';
+
+export interface RegistryArgs extends CommonArgs {
+  registryUrl?: string;
+}
+
+export const REGISTRY_OPTIONS = {
+  'registry-url': text('schema registry, http://[user:password@]host:port ($SCHEMA_REGISTRY_URL)'),
+};
+export const ASK_FOR_REGISTRY =
+  'Give a schema registry with --registry-url or SCHEMA_REGISTRY_URL.';
+
+/** Undefined if the user has named none. */
+export function registryOf(args: RegistryArgs) {
+  const url = args.registryUrl ?? process.env.SCHEMA_REGISTRY_URL;
+  if (!url) return undefined;
+  const { network, clock, offload } = nodePlatform({ keepsProcessAlive: false });
+  const timeoutMs = 1000 * wholeNumber('--timeout', args.timeout ?? '15', 86_400, 1);
+  const send = httpSend(network, withLoginOfExec(url));
+  const client = new RegistryClient(answeringWithin(send, clock, timeoutMs));
+  return { client, codec: new RecordCodec(client, offload) };
+}
+
+export function requiredRegistry(args: RegistryArgs) {
+  const registry = registryOf(args);
+  if (registry === undefined) throw new ExitError(USAGE, `ottla: ${ASK_FOR_REGISTRY}`);
+  return registry;
+}
+
+/** `ottla exec --user` sets these variables. Another registry must not get that password. */
+function withLoginOfExec(given: string): string {
+  const { SCHEMA_REGISTRY_URL, OTTLA_URL, KAFKA_SASL_USERNAME, KAFKA_SASL_PASSWORD } = process.env;
+  if (given !== SCHEMA_REGISTRY_URL || !OTTLA_URL || !KAFKA_SASL_USERNAME) return given;
+  const login = [KAFKA_SASL_USERNAME, KAFKA_SASL_PASSWORD ?? ''].map(encodeURIComponent).join(':');
+  return given.replace(/^http:\/\/(?=(localhost|127\.0\.0\.1|\[::1\]):\d+$)/, `http://${login}@`);
+}
