@@ -135,6 +135,19 @@ async function checkNestjs(folder: string): Promise<void> {
   await rejects(runScript(folder, script), /Tests:\s+2 failed/);
 }
 
+const AVRO = join(EXAMPLES, 'avro');
+const avroPackages = Object.entries(manifestIn(AVRO).devDependencies).filter(
+  ([name]) => manifestIn(ROOT).devDependencies[name] === undefined,
+);
+
+async function checkAvro(folder: string): Promise<void> {
+  const script = { script: 'test', args: ['--runInBand', '--testTimeout=60000'] };
+  match(await runScript(folder, script), /Tests:\s+2 passed/);
+  const file = join(folder, 'billing.js');
+  writeFileSync(file, readFileSync(file, 'utf8').replace('cents === 0', 'cents !== 0'));
+  await rejects(runScript(folder, script), /Tests:\s+2 failed/);
+}
+
 const needing = (missing: OwnBrokersSuite['missing'], ...cases: Case[]): OwnBrokersSuite => ({
   name: 'examples',
   broker: 'own',
@@ -214,6 +227,10 @@ export const suites: readonly OwnBrokersSuite[] = [
   needing(() => missingDownloads(nestPackages), {
     name: "the recipe 'nestjs' works, and its tests fail if the service is broken",
     run: () => inExamples(checkNestjs, NESTJS, nestPackages),
+  }),
+  needing(() => missingDownloads(avroPackages), {
+    name: "the recipe 'avro' works, and its tests fail if the service is broken",
+    run: () => inExamples(checkAvro, AVRO, avroPackages),
   }),
   // Without optimization, Go compiles its libraries faster.
   needing(

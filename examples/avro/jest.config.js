@@ -1,0 +1,4 @@
+module.exports = {
+  preset: 'ottla/jest',
+  globals: { ottla: { registry: true, topics: ['orders', 'invoices'], resetBeforeEach: true } },
+};
