@@ -328,4 +328,4 @@ export class BrokerCluster {
 }
 
 const CLUSTER_ID = randomUuid({ bytes: (length) => Buffer.alloc(length, 7), below: () => 0 });
-const hostOf = (id: number): string => `host-${id}`;
+export const hostOf = (id: number): string => `host-${id}`;

@@ -1,5 +1,5 @@
 /** Checks the parts of a request. What ottla does not support is refused here. */
-import { jsonTokens, NotJsonError } from '../../base/json-tokens';
+import { errorMessage } from '../../base/system-error';
 import { HttpError } from '../../http/types';
 import { MAX_REFERENCES } from '../client';
 import { SCHEMA_TYPES, type SchemaType } from '../formats/format';
@@ -7,9 +7,8 @@ import { refusal, unsupported } from './errors';
 import { type Content, isNumber, isReference, type Scope } from './state';
 
 const MAX_SUBJECT_LENGTH = 4096;
-/** JSON.parse would hold the event loop with a larger body that has only tiny values. */
-const MAX_UNCHECKED_LENGTH = 64 * 1024;
-const MAX_TOKENS = 10 * MAX_REFERENCES;
+/** JSON.parse would hold the event loop with a large body that has only tiny values. */
+const MAX_VALUES = 10 * MAX_REFERENCES;
 const RESERVED_SUBJECTS = ['__GLOBAL', '__EMPTY'];
 
 /** Fields of schemas and configs, and what they are for. */
@@ -40,16 +39,19 @@ export interface SchemaRequest extends Content {
 }
 
 export function bodyOf(text: string): Body {
-  let body: unknown = null;
+  let [values, isInString] = [0, false];
+  for (let at = 0; at < text.length; at++) {
+    const sign = text[at];
+    if (sign === '\\') at++;
+    else if (sign === '"') isInString = !isInString;
+    else if (!isInString && (sign === ',' || sign === '[' || sign === '{')) values++;
+  }
+  if (values > MAX_VALUES) throw new HttpError(413, 'The body has too many values.');
+  let body: unknown;
   try {
-    let count = 0;
-    for (const _ of text.length > MAX_UNCHECKED_LENGTH ? jsonTokens(text) : []) {
-      if (++count > MAX_TOKENS) throw new HttpError(413, 'The body has too many values.');
-    }
-    if (text.trim() !== '') body = JSON.parse(text);
+    body = JSON.parse(text.trim() || 'null');
   } catch (error) {
-    if (!(error instanceof SyntaxError || error instanceof NotJsonError)) throw error;
-    throw new HttpError(400, `The body is not JSON: ${error.message}.`);
+    throw new HttpError(400, `The body is not JSON: ${errorMessage(error)}.`);
   }
   if (body === null) throw new HttpError(422, 'The request needs a body.');
   if (typeof body !== 'object' || Array.isArray(body)) {

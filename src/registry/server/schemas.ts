@@ -1,4 +1,5 @@
 /** The decisions that need parsed schemas: are two the same, and may one follow the other? */
+import { nextTurn } from '../../base/next-turn';
 import { inTurns, type StepClock, type Steps } from '../../base/steps';
 import { MAX_REFERENCES, type Reference } from '../client';
 import { type Form, SchemaError, type SchemaSource } from '../formats/format';
@@ -24,14 +25,15 @@ const MAX_REFERENCE_DEPTH = 100;
 const MAX_SOURCE_LENGTH = 8 * 1024 * 1024;
 /** All schemas are in memory. */
 const MAX_STATE_LENGTH = 256 * 1024 * 1024;
+const VERSIONS_PER_TURN = 200;
 const MAX_PROBLEMS = 100;
 const MAX_QUOTED_LENGTH = 10_000;
 const [NEW, OLD] = ['the new schema', 'the old schema'];
 
 /** All methods reject with an HttpError or a SchemaError. */
 export class Schemas {
-  /** See `#printed`. */
-  readonly #texts = { stored: new WeakMap<Version, string>(), resolved: new WeakMap() };
+  readonly #printedGuids = new WeakMap<Version, string>();
+  readonly #inlinedGuids = new WeakMap<Version, string>();
 
   constructor(
     private readonly clock: StepClock,
@@ -63,17 +65,14 @@ export class Schemas {
   /** The last of `versions` that has this schema. */
   async match(state: State, versions: readonly Version[], content: Content) {
     const guid = guidOf(content);
-    const same = versions
-      .filter((stored) => stored.guid === guid && isSame(stored, content))
-      .at(-1);
+    const same = versions.filter((stored) => isSame(stored, content, guid)).at(-1);
     if (same !== undefined) return same;
-    const references = JSON.stringify(content.references);
-    for (const stored of await inTurns(this.clock, comparable(versions, content))) {
+    for (const [at, stored] of [...versions].reverse().entries()) {
+      if (at % VERSIONS_PER_TURN === VERSIONS_PER_TURN - 1) await nextTurn(this.clock);
+      if (stored.schemaType !== content.schemaType || unsupportedIn(stored)) continue;
       // Avro's serializers send a schema with the types of its references in it.
       const isInlined = content.references.length === 0 && stored.references.length > 0;
-      if (!isInlined && JSON.stringify(stored.references) !== references) continue;
-      const text = await this.#printed(state, stored, isInlined ? 'resolved' : 'stored');
-      if (text === content.schema) return stored;
+      if ((await this.#guidAs(state, stored, isInlined)) === guid) return stored;
     }
     return undefined;
   }
@@ -147,14 +146,19 @@ export class Schemas {
   }
 
   /** Other registries store other texts for the same schema, and some that are invalid here. */
-  async #printed(state: State, stored: Version, form: 'stored' | 'resolved'): Promise<string> {
-    let text = this.#texts[form].get(stored);
-    text ??= await this.print(state, stored, form).catch((error: unknown) => {
-      if (error instanceof SchemaError) return stored.schema;
-      throw error;
-    });
-    this.#texts[form].set(stored, text === stored.schema ? stored.schema : text);
-    return text;
+  async #guidAs(state: State, stored: Version, isInlined: boolean): Promise<string> {
+    const guids = isInlined ? this.#inlinedGuids : this.#printedGuids;
+    const guid =
+      guids.get(stored) ??
+      (await this.print(state, stored, isInlined ? 'resolved' : 'stored').then(
+        (schema) => guidOf({ schema, references: isInlined ? [] : stored.references }),
+        (error: unknown) => {
+          if (error instanceof SchemaError) return stored.guid;
+          throw error;
+        },
+      ));
+    guids.set(stored, guid);
+    return guid;
   }
 
   #sourceOf(state: State, content: Content): Promise<SchemaSource> {
@@ -195,11 +199,11 @@ function add(
   if (version !== next && !isImport) {
     throw new SchemaError(`The next version of '${subject}' is ${next}, not ${version}.`);
   }
-  const twin = state.byGuid.first(guidOf(content));
-  const usualId = twin !== undefined && isSame(twin, content) ? twin.id : state.maxId + 1;
-  const id = isImport ? request.id : usualId;
+  const guid = guidOf(content);
+  const twin = [...(state.byGuid.get(guid) ?? [])].find((old) => isSame(old, content, guid));
+  const id = isImport ? request.id : (twin?.id ?? state.maxId + 1);
   const owner = state.byId.first(id);
-  if (owner !== undefined && !isSame(owner, content)) {
+  if (owner !== undefined && !isSame(owner, content, guid)) {
     throw refusal('notPermitted', `The id ${id} belongs to another schema.`);
   }
   if ((state.find(subject, version)?.id ?? id) !== id) {
@@ -217,21 +221,13 @@ function add(
   return { changes: [versionChange(result, false), ...replaced.map(tombstoneOf)], result };
 }
 
-function* comparable(versions: readonly Version[], { schemaType }: Content): Steps<Version[]> {
-  const found: Version[] = [];
-  for (const stored of versions) {
-    if (stored.schemaType === schemaType && !unsupportedIn(stored)) found.push(stored);
-    yield;
-  }
-  return found.reverse();
-}
-
 const isReferenced = (state: State, stored: Version) => state.referrers.has(targetOf(stored));
 
-const isSame = (stored: Version, content: Content): boolean =>
-  stored.schemaType === content.schemaType &&
-  stored.schema === content.schema &&
-  stored.guid === guidOf(content);
+const isSame = (stored: Version, { schemaType, schema }: Content, guid: string): boolean =>
+  stored.guid === guid &&
+  stored.schemaType === schemaType &&
+  stored.schema === schema &&
+  !unsupportedIn(stored);
 
 const bySubjectAndVersion = (a: Reference, b: Reference): number =>
   a.subject === b.subject ? a.version - b.version : a.subject < b.subject ? -1 : 1;

@@ -72,7 +72,7 @@ export function scopeChange(
   };
 }
 
-export function guidOf({ schema, references }: Content): string {
+export function guidOf({ schema, references }: Omit<Content, 'schemaType'>): string {
   const hash = createHash('md5').update(schema);
   const digits = Buffer.alloc(4);
   for (const { name, subject, version } of references) {

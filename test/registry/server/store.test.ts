@@ -1,0 +1,233 @@
+/** What the registry writes to its topic, what it reads there, and how several registries share it. */
+import { type RunningBroker, startBroker } from '../../../src';
+import { alterConfigs } from '../../../src/admin/configs';
+import { consume } from '../../../src/admin/consumer';
+import { createTopics, deleteTopic } from '../../../src/admin/topics';
+import { deferred } from '../../../src/base/deferred';
+import { ChannelError } from '../../../src/client/channel';
+import { avro, registryOn, type TestRegistry } from './support';
+
+let broker: RunningBroker;
+let first: TestRegistry;
+let second: TestRegistry;
+let topic = '_';
+
+beforeAll(async () => {
+  broker = await startBroker();
+});
+beforeEach(async () => {
+  topic += 's';
+  first = await registryOn(broker.bootstrapServers, { topic });
+  second = await registryOn(broker.bootstrapServers, { topic });
+});
+afterEach(() => Promise.all([first.close(), second.close()]));
+afterAll(() => broker.stop());
+
+const [A, B] = [avro('A'), avro('B')];
+const COMPACT = new Map([['cleanup.policy', 'compact']]);
+const create = (partitions = 1, settings = COMPACT) =>
+  createTopics(first.client, [{ topic, partitions, settings }]);
+
+type Entry = [key: object | string, value: object | string | null];
+const textOf = (value: Entry[1]) =>
+  value === null || typeof value === 'string' ? value : JSON.stringify(value);
+const append = (...entries: Entry[]) =>
+  broker.produce(
+    topic,
+    entries.map(([key, value]) => ({ key: textOf(key), value: textOf(value) })),
+  );
+const schemaEntry = (subject: string, id: number, more = {}, moreInKey = {}): Entry => [
+  { keytype: 'SCHEMA', subject, version: 1, magic: 1, ...moreInKey },
+  { subject, version: 1, id, ...avro(`R${id}`), deleted: false, ...more },
+];
+
+/** Runs `instead` for the next Produce request of a registry. */
+function onProduce(
+  { client }: TestRegistry,
+  instead: <Result>(send: () => Promise<Result>) => Promise<Result>,
+) {
+  const toBroker = client.toBroker.bind(client);
+  const spy = jest.spyOn(client, 'toBroker').mockImplementation((id, api, body) => {
+    if (api.name !== 'Produce') return toBroker(id, api, body);
+    spy.mockRestore();
+    return instead(() => toBroker(id, api, body));
+  });
+}
+
+describe('the topic', () => {
+  test('is created by the first change, and has the records of Confluent', async () => {
+    expect(await first.ask('GET /subjects')).toEqual([]);
+    expect((await first.client.metadata(null)).topics.map(({ name }) => name)).not.toContain(topic);
+    await first.ask('POST /subjects/s/versions', { schema: '"int"' });
+    await first.ask('PUT /config', { compatibility: 'FULL' });
+    await first.ask('PUT /mode/s', { mode: 'READWRITE' });
+    await first.ask('DELETE /subjects/s');
+    await first.ask('DELETE /subjects/s?permanent=true');
+    const lines: string[] = [];
+    const options = { topic, partition: 0, follows: false, isCommitted: false };
+    const all = { ...options, from: { kind: 'earliest' }, lostPosition: () => {} } as const;
+    for await (const messages of consume(first.client, all)) {
+      lines.push(...messages.map(({ key, value }) => `${key} ${value}`));
+    }
+    expect(lines.filter((line) => !line.includes('NOOP'))).toEqual([
+      '{"keytype":"SCHEMA","subject":"s","version":1,"magic":1} ' +
+        '{"subject":"s","version":1,"id":1,"schemaType":"AVRO","schema":"\\"int\\"","deleted":false}',
+      '{"keytype":"CONFIG","magic":0} {"compatibilityLevel":"FULL"}',
+      '{"keytype":"MODE","subject":"s","magic":0} {"subject":"s","mode":"READWRITE"}',
+      '{"keytype":"DELETE_SUBJECT","subject":"s","magic":0} {"subject":"s","version":1}',
+      '{"keytype":"MODE","subject":"s","magic":0} null',
+      '{"keytype":"SCHEMA","subject":"s","version":1,"magic":1} null',
+    ]);
+  });
+
+  test('is refused with several partitions or without compaction, until that is changed', async () => {
+    await create(2);
+    expect((await first.send('GET', '/subjects')).body).toMatch(/50001.*needs one partition/);
+    await deleteTopic(first.client, topic);
+    await create(1, new Map());
+    expect(await first.ask('POST /subjects/s/versions', A)).toBe(50001);
+    await alterConfigs(first.client, { type: 'topic', name: topic }, COMPACT);
+    expect(await first.ask('POST /subjects/s/versions', A)).toMatchObject({ id: 1 });
+  });
+
+  test('can be deleted and created again, and a running registry repeats no id', async () => {
+    await first.ask('POST /subjects/old/versions', A);
+    await second.ask('GET /subjects');
+    await deleteTopic(first.client, topic);
+    expect(await first.ask('GET /subjects')).toEqual([]);
+    expect(await first.ask('POST /subjects/new/versions', B)).toMatchObject({ id: 2 });
+    expect(await second.ask('GET /subjects')).toEqual(['new']);
+  });
+});
+
+describe('the replay', () => {
+  test('reads the records of Confluent, Karapace and Redpanda', async () => {
+    await create();
+    const spaced = { schema: '{ "type": "record", "name": "R1", "fields": [] }' };
+    await append(
+      schemaEntry('karapace', 1, spaced),
+      schemaEntry('redpanda', 2, {}, { seq: 1, node: 0 }),
+      schemaEntry('redpanda', 3, {}, { seq: 1, node: 1 }),
+      [{ keytype: 'CONFIG', subject: null, magic: 0 }, { compatibilityLevel: 'FULL' }],
+      schemaEntry('emptied', 4),
+      [schemaEntry('emptied', 4)[0], ''],
+      schemaEntry('cleared', 5, { deleted: true }),
+      [{ keytype: 'CLEAR_SUBJECT', subject: 'cleared', magic: 0 }, { subject: 'cleared' }],
+      [{ keytype: 'NOOP', magic: 0 }, null],
+      [{ keytype: 'ASSOC', magic: 0 }, { guid: 'x' }],
+      schemaEntry('ruled', 6, { ruleSet: { domainRules: [{ name: 'r' }] } }),
+    );
+    expect(await first.ask('GET /schemas?deleted=true')).toMatchObject([
+      { subject: 'karapace', id: 1, schemaType: 'AVRO', ...spaced },
+      { subject: 'redpanda', id: 2 },
+      { subject: 'ruled', ruleSet: { domainRules: [{ name: 'r' }] } },
+    ]);
+    expect(await first.ask('GET /config')).toEqual({ compatibilityLevel: 'FULL' });
+    expect(await first.ask('POST /subjects/karapace/versions', avro('R1'))).toMatchObject({
+      id: 1,
+    });
+    expect(await first.ask('POST /subjects/ruled/versions', avro('R6', 'a=0'))).toBe(42205);
+    expect(await first.ask('POST /subjects/s/versions', avro('R6'))).toMatchObject({ id: 7 });
+    expect(first.lines).toEqual([]);
+  });
+
+  test('skips bad records, and names them in the log', async () => {
+    await create();
+    await append(
+      schemaEntry('a', 1),
+      ['{', '{}'],
+      ['null', '1'],
+      [schemaEntry('b', 2)[0], '['],
+      schemaEntry('b', 1, { schema: '"int"' }),
+      schemaEntry('b', 2, { schema: 5 }),
+      schemaEntry('b', 2, { references: [null] }),
+      schemaEntry('b', 2, {}, { version: 'x' }),
+      schemaEntry(':.context:b', 3),
+      [{ keytype: 'CONFIG', magic: 0 }, { compatibilityLevel: 7 }],
+      [{ keytype: 'DELETE_SUBJECT', subject: 'a', magic: 0 }, {}],
+      schemaEntry('invalid', 4, { schema: '{' }),
+      schemaEntry('thrift', 5, { schemaType: 'THRIFT' }),
+      schemaEntry('z', 6),
+    );
+    expect(await first.ask('GET /subjects')).toEqual(['a', 'invalid', 'thrift', 'z']);
+    expect(await first.ask('GET /schemas/ids/1')).toMatchObject(avro('R1'));
+    expect(await first.ask('GET /schemas/ids/5?format=resolved')).toBe(42201);
+    expect(await first.ask('POST /subjects/invalid/versions', A)).toBe(42201);
+    expect(first.lines.map(({ offset }) => offset)).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9, 10]);
+  });
+
+  test('limits chains of references, and ends in a circle of them', async () => {
+    await create();
+    const to = (id: number) => ({ references: [{ name: `R${id}`, subject: `${id}`, version: 1 }] });
+    const chain = Array.from({ length: 102 }, (_, id) => schemaEntry(`${id}`, id, to(id + 1)));
+    await append(...chain, schemaEntry('102', 102, to(101)));
+    const register = (id: number) =>
+      first.send('POST', '/subjects/s/versions', JSON.stringify({ ...A, ...to(id) }));
+    expect((await register(0)).body).toMatch(/42201.*100 levels/);
+    expect((await register(100)).status).toBe(200);
+  });
+
+  test('a delete of more versions than fit a batch removes them all', async () => {
+    await create();
+    const subject = 's'.repeat(2000);
+    const numbers = Array.from({ length: 40 }, (_, at) => at + 1);
+    await append(...numbers.map((version) => schemaEntry(subject, 1, {}, { version })));
+    await first.ask(`DELETE /subjects/${subject}`);
+    expect(await first.ask(`DELETE /subjects/${subject}?permanent=true`)).toEqual(numbers);
+    expect(await second.ask('GET /subjects?deleted=true')).toEqual([]);
+  });
+});
+
+describe('several registries', () => {
+  test.each([
+    ['', []],
+    [', also after a record of another product', [[{ keytype: 'NOOP', magic: 0 }, null]]],
+  ] as [string, Entry[]][])('the slower one decides again%s', async (_, between) => {
+    await create();
+    onProduce(first, async (send) => {
+      if (between.length > 0) await append(...between);
+      await second.ask('POST /subjects/s/versions', avro('R', 'a=0'));
+      return send();
+    });
+    const slower = await first.ask('POST /subjects/s/versions', avro('R', 'b=0'));
+    expect(slower).toMatchObject({ id: 2, version: 2 });
+    expect(await second.ask('GET /subjects/s/versions/1')).toMatchObject(avro('R', 'a=0'));
+    expect(first.lines).toEqual([]);
+  });
+
+  test('an id that another product has just taken is not used', async () => {
+    await create();
+    onProduce(first, (send) => append(schemaEntry('other', 1)).then(send));
+    expect(await first.ask('POST /subjects/s/versions', A)).toMatchObject({ id: 2 });
+    expect(await second.ask('GET /schemas/ids/1')).toMatchObject({ subject: 'other' });
+  });
+
+  test('a delete whose response was lost succeeds, and the same delete of another fails', async () => {
+    await first.ask('POST /subjects/s/versions', A);
+    const [isHeld, isDeleted] = [deferred(), deferred()];
+    onProduce(second, (send) => {
+      isHeld.resolve();
+      return isDeleted.promise.then(send);
+    });
+    const other = second.ask('DELETE /subjects/s');
+    await isHeld.promise;
+    onProduce(first, async (send) => {
+      await send();
+      throw new ChannelError('timed-out', 'no response');
+    });
+    expect(await first.ask('DELETE /subjects/s')).toEqual([1]);
+    isDeleted.resolve();
+    expect(await other).toBe(40404);
+  });
+
+  test('a known id is served while the topic cannot be read', async () => {
+    await first.ask('POST /subjects/s/versions', A);
+    jest.spyOn(first.client, 'metadata').mockReturnValue(new Promise(() => {}));
+    const waiting = first.ask('GET /subjects');
+    expect(await first.ask('GET /schemas/ids/1')).toMatchObject(A);
+    const more = Array.from({ length: 2000 }, () => first.send('GET', '/subjects'));
+    expect((await more.at(-1))?.status).toBe(429);
+    await first.close();
+    expect(await waiting).toBe(503);
+  });
+});
