@@ -59,6 +59,13 @@ describe('schemas and versions', () => {
     ]);
   });
 
+  test('a subject can be a long path, also over HTTP', async () => {
+    const subject = `${'folder/'.repeat(100)}ü.proto`;
+    await register(subject, A);
+    const path = `/subjects/${encodeURIComponent(subject)}/versions/`;
+    expect(await (await fetch(registry.url + path)).json()).toEqual([1]);
+  });
+
   test('lists are sorted, and take a prefix, an offset and a limit', async () => {
     for (const subject of ['b', 'ab', 'B', 'aa']) await register(subject, A);
     await register('aa', AB);

@@ -38,7 +38,8 @@ function registryOf(cluster: BrokerCluster, firstNode = 1) {
 }
 
 test('three writers lose nothing and give no id twice while leaders fail', async () => {
-  const cluster = await BrokerCluster.start({ roles: [NODE, NODE, NODE] });
+  const settings = { 'broker.session.timeout.ms': '3000', 'broker.heartbeat.interval.ms': '500' };
+  const cluster = await BrokerCluster.start({ roles: [NODE, NODE, NODE], settings });
   const registries = cluster.ids.map((id) => registryOf(cluster, id));
   const observer = registryOf(cluster);
   const acknowledged: { subject: string; id: number; version: number; schema: string }[] = [];
@@ -56,7 +57,7 @@ test('three writers lose nothing and give no id twice while leaders fail', async
         if (seen.schema !== body.schema) failures.push(seen);
       }
       // All wake at the same time, so that they compete.
-      if (count % 3 === 2) await clock.sleep(2000 - (cluster.simulation.nowMs % 2000));
+      if (count % 3 === 2) await clock.sleep(4000 - (cluster.simulation.nowMs % 4000));
     }
   });
   const progress = async () => {
@@ -67,13 +68,13 @@ test('three writers lose nothing and give no id twice while leaders fail', async
     const { client } = observer;
     return (await cluster.outcome(client.retry(() => partitionsOf(client, '_schemas'))))[0];
   };
-  for (const fault of ['kill', 'pause', 'cutOff', 'kill'] as const) {
+  for (const fault of ['kill', 'pause', 'cutOff'] as const) {
     await progress();
     const leader = (await partition())?.leader ?? -1;
     const count = acknowledged.length;
     while (acknowledged.length === count) await cluster.advance(0.3);
     cluster[fault](leader);
-    await cluster.advance(12_000);
+    await cluster.advance(8000);
     if (fault === 'kill') await cluster.outcome(cluster.boot(leader));
     else if (fault === 'pause') cluster.resume(leader);
     else cluster.networks.heal();

@@ -1,24 +1,22 @@
 /** The registry over HTTP: media types, web pages, limits, and who may do what. */
 import http from 'node:http';
-import { type RunningBroker, startBroker } from '../../../src';
 import { HttpError } from '../../../src/http/types';
 import { avro, registryOn, type TestRegistry } from './support';
 
 const V1 = 'application/vnd.schemaregistry.v1+json';
 const BODY = JSON.stringify(avro('R'));
-let broker: RunningBroker;
 let registry: TestRegistry;
 
 beforeAll(async () => {
-  broker = await startBroker();
-  registry = await registryOn(broker.bootstrapServers, {
+  // No request of this file gets as far as a broker.
+  registry = await registryOn('nowhere:9092', {
     async authorize({ headers: { authorization } }, access) {
       if (authorization === undefined || authorization === access) return;
       throw new HttpError(401, `No ${access}.`, { 'www-authenticate': 'Basic' });
     },
   });
 });
-afterAll(() => registry.close().then(() => broker.stop()));
+afterAll(() => registry.close());
 
 function request(line: string, headers = {}, body?: string) {
   const [method, path] = line.split(' ');
@@ -38,19 +36,18 @@ const codeOf = async (...args: Parameters<typeof request>) =>
   (await request(...args)).json.error_code ?? 200;
 
 test('takes the media types of all clients, and answers in one that the client accepts', async () => {
-  const path = `/subjects/${encodeURIComponent(`${'folder/'.repeat(100)}ü.proto`)}/versions/`;
   for (const type of [V1, 'Application/JSON; charset=utf-8', 'application/octet-stream']) {
-    expect(await request(`POST ${path}`, { 'content-type': type }, BODY)).toMatchObject({
+    expect(await request('POST /', { 'content-type': type }, BODY)).toMatchObject({
       headers: { 'content-type': V1 },
-      json: { id: 1 },
+      json: {},
     });
   }
-  expect(await request(`GET ${path}`, { accept: 'application/json' })).toMatchObject({
+  expect(await request('GET /contexts/', { accept: 'application/json' })).toMatchObject({
     headers: { 'content-type': 'application/json' },
-    json: [1],
+    json: ['.'],
   });
-  expect(await codeOf(`POST ${path}`, { 'content-type': 'text/plain' }, BODY)).toBe(415);
-  expect(await codeOf('GET /subjects', { accept: 'text/html' })).toBe(406);
+  expect(await codeOf('POST /', { 'content-type': 'text/plain' }, BODY)).toBe(415);
+  expect(await codeOf('GET /', { accept: 'text/html' })).toBe(406);
 });
 
 test('each error has the body of Confluent', async () => {
@@ -67,20 +64,20 @@ test('each error has the body of Confluent', async () => {
 });
 
 test('refuses web pages, also under a name that points to loopback', async () => {
-  expect(await codeOf('GET /subjects', { origin: registry.url })).toBe(403);
-  expect(await codeOf('GET /subjects', { 'sec-fetch-site': 'cross-site' })).toBe(403);
+  expect(await codeOf('GET /', { origin: registry.url })).toBe(403);
+  expect(await codeOf('GET /', { 'sec-fetch-site': 'cross-site' })).toBe(403);
   for (const host of ['example.com:8081', 'localhost.example.com', 'example.com.', '1.1.com']) {
-    expect([host, await codeOf('GET /subjects', { host })]).toEqual([host, 403]);
+    expect([host, await codeOf('GET /', { host })]).toEqual([host, 403]);
   }
   for (const host of ['schema-registry:8081', 'host.docker.internal:1', '[::1]:1', '10.0.0.1']) {
-    expect([host, await codeOf('GET /subjects', { host })]).toEqual([host, 200]);
+    expect([host, await codeOf('GET /', { host })]).toEqual([host, 200]);
   }
 });
 
 test('asks for write access for each change, and only for a change', async () => {
   const reader = { authorization: 'read' };
-  expect(await codeOf('POST /subjects/none', reader, BODY)).toBe(40401);
-  expect(await codeOf('POST /compatibility/subjects/s/versions', reader, BODY)).toBe(200);
+  expect(await codeOf('POST /subjects/none', reader, '{')).toBe(400);
+  expect(await codeOf('POST /compatibility/subjects/s/versions', reader, '{')).toBe(400);
   for (const line of ['POST /subjects/s/versions/', 'PUT /config', 'PUT /mode/s']) {
     expect(await codeOf(line, reader, BODY)).toBe(401);
   }
