@@ -19,6 +19,7 @@ import { folderMebibytes, installedPackageMebibytes } from './install-size';
 import { kafkajsRows } from './kafkajs-rows';
 import { LoadProcess } from './load';
 import { parseOptions, type RowsCommand, USAGE } from './options';
+import { measureRegistry } from './registry';
 import { replayRow } from './replay-row';
 import { printGoals, Result, say } from './report';
 import { type Row, replicatedRows, rows, tlsRows } from './rows';
@@ -56,6 +57,8 @@ async function main(): Promise<void> {
       return measureSearch(command);
     case 'embedded':
       return measureEmbedded(command);
+    case 'registry':
+      return measureRegistry(command);
     case 'starts':
       await measureFirstStarts(command.repetitions);
       return measureTestFiles(command.repetitions);

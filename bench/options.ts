@@ -13,6 +13,7 @@ npm run bench -- --failover [--fault kill|stop|freeze] [--times 30] [--profile F
 npm run bench -- --curves [--repetitions 3] [--only NAME] [--max-warm-up 300]
 npm run bench -- --groups [--against kafka] [--repetitions 5] [--only TEXT …] [--max-warm-up 300]
 npm run bench -- --embedded [--repetitions 20]
+npm run bench -- --registry [--repetitions 20]
 npm run bench -- --starts [--repetitions 5]
 npm run bench -- --search [--mebibytes 1024] [--only TEXT …]
 npm run bench -- --storage [--partitions 10000] [--only partitions|large|durable]
@@ -30,6 +31,7 @@ npm run bench -- --storage [--partitions 10000] [--only partitions|large|durable
   --whole-fuzzer makes a row of each of the fuzzer's requests, not only of the costliest
   --curves       measures how ottla and Kafka scale, and draws charts
   --embedded     how long one embedded node and three take to start and to stop
+  --registry     what the schema registry adds to a start, and how fast it is with 10,000 schemas
   --starts       the first start next to that of Node.js, and its cost for each file in Jest and Vitest
   --search       the console's search through that many mebibytes, and its live list
   --storage      restart and stop with many partitions and with a log of 100 GiB; the cost of --durable
@@ -108,7 +110,7 @@ export interface StartsCommand {
 }
 
 export interface EmbeddedCommand {
-  readonly measures: 'embedded';
+  readonly measures: 'embedded' | 'registry';
   /** The number of repetitions after the first time, which is printed separately. */
   readonly repetitions: number;
 }
@@ -149,7 +151,7 @@ export function parseOptions(args: readonly string[]): Command | undefined {
   if (args.includes('--curves')) return curvesCommand(args);
   if (args.includes('--search')) return searchCommand(args);
   if (args.includes('--starts')) return startsCommand(args);
-  if (args.includes('--embedded')) return embeddedCommand(args);
+  if (args.includes('--embedded') || args.includes('--registry')) return embeddedCommand(args);
   return args.includes('--failover') ? failoverCommand(args) : rowsCommand(args);
 }
 
@@ -199,9 +201,14 @@ function hostileCommand(args: readonly string[]): HostileCommand {
 function embeddedCommand(args: readonly string[]): EmbeddedCommand {
   const { values } = parseArgs({
     args: [...args],
-    options: { embedded: { type: 'boolean' }, repetitions: { type: 'string', default: '20' } },
+    options: {
+      embedded: { type: 'boolean' },
+      registry: { type: 'boolean' },
+      repetitions: { type: 'string', default: '20' },
+    },
   });
-  return { measures: 'embedded', repetitions: numberOf('repetitions', values.repetitions) };
+  const measures = values.registry ? 'registry' : 'embedded';
+  return { measures, repetitions: numberOf('repetitions', values.repetitions) };
 }
 
 function startsCommand(args: readonly string[]): StartsCommand {
