@@ -46,7 +46,7 @@ const alsoAllowed = {
   plan: ['security/sasl/jaas', 'platform/(platform|generate-certificate)'],
   admin: ['machine/record-codec', '(group|transaction|share/coordinator)/records'],
   runners: ['index', 'embed/child-messages'],
-  command: ['broker/node', 'http-port/port'],
+  command: ['broker/node', 'http-port/(port|registry)'],
   image: ['storage/folder/meta-properties'],
   compose: ['broker/settings-check'],
   'kafka-tools': ['broker/format/[a-z-]+', 'metadata/(features|image/access)'],

@@ -41,6 +41,6 @@ const INTERNAL_TOPICS = new Set([OFFSETS_TOPIC, TRANSACTIONS_TOPIC, SHARE_STATE_
 /** Clients may read internal topics, but not write to them or delete their records. */
 export const isInternalTopic = (topic: string): boolean => INTERNAL_TOPICS.has(topic);
 
-/** Lists of topics hide these unless they are asked for, and a reset does not treat them as data. */
+/** The topics that hold no data of a test. A reset neither deletes nor saves them. */
 export const isSystemTopic = (topic: string): boolean =>
   isInternalTopic(topic) || topic === SCHEMAS_TOPIC;

@@ -1,32 +1,18 @@
-/** The schema registry of a node, behind the logins and ACLs of that node. */
-import { remedyOf } from '../admin/denials';
-import { SCHEMAS_TOPIC } from '../base/ids';
-import { OperatorError } from '../base/operator-error';
-import type { KafkaNode } from '../broker/node';
-import { HttpError, type HttpRequest } from '../http/types';
+/** Opens the schema registry of a node. What only requests need loads with the first of them. */
 import { openRegistry } from '../registry/server/port';
-import type { AclClient } from '../security/authorizer/authorizer';
-import { ANONYMOUS, type Principal, principalText } from '../security/principal';
-import { Passwords, passwordLogins } from '../security/sasl/passwords';
 import { REGISTRY_HOST, REGISTRY_PORT } from '../settings/http-port';
-import { usesSasl } from '../settings/listeners';
 import { Settings, staticSetting } from '../settings/settings';
-import { insideClients } from './clients';
+import type * as Clients from './clients';
 import {
   type HttpPortOptions,
   listenError,
   listenersWithLogin,
   type RegistryPort,
-  startedNode,
 } from './options';
+import type * as Access from './registry-access';
 
 /** Long enough for a failover after a crash, which takes up to 10 s with Kafka's defaults. */
 const TIMEOUT_MS = 30_000;
-const CHALLENGE = { 'www-authenticate': 'Basic realm="ottla", charset="UTF-8"' };
-const NO_PASSWORDS =
-  'The schema registry would bypass the logins of this broker, because it can only check ' +
-  'passwords, and no listener accepts just a password. Offer PLAIN or SCRAM in ' +
-  'sasl.enabled.mechanisms, or turn the registry off';
 
 /**
  * Like the HTTP port, it opens before its node and outlives it. Undefined for a node that is only
@@ -38,22 +24,26 @@ export async function openRegistryPort(
   const { platform, properties } = options;
   const settings = new Settings(properties);
   if (!settings.hasRole('broker')) return undefined;
-  if (loginsOf({ settings, listeners: [] })?.length === 0) {
-    throw new OperatorError(`${NO_PASSWORDS} (${REGISTRY_PORT}).`);
-  }
+  const access = (): typeof Access => require('./registry-access');
+  if (listenersWithLogin({ settings, listeners: [] }).length > 0)
+    access().requirePasswords(settings);
   const host = staticSetting(properties, REGISTRY_HOST);
   const port = staticSetting(properties, REGISTRY_PORT) ?? 0;
   const closed = new AbortController();
-  const passwords = new Passwords();
+  let clients: ReturnType<typeof Clients.insideClients> | undefined;
+  let check: ReturnType<typeof Access.accessCheck> | undefined;
   const registry = await openRegistry({
     platform,
     host,
     port,
-    client: insideClients(options, closed.signal, TIMEOUT_MS).sharedClient,
-    async authorize(request, operation) {
-      const node = decidingNode(options);
-      const principal = await authenticate(options, node, passwords, request);
-      checkAcls(node, { principal, clientHost: request.clientHost }, operation);
+    client() {
+      const { insideClients }: typeof Clients = require('./clients');
+      clients ??= insideClients(options, closed.signal, TIMEOUT_MS);
+      return clients.sharedClient();
+    },
+    authorize(request, operation) {
+      check ??= access().accessCheck(options);
+      return check(request, operation);
     },
   }).catch((error: unknown) => {
     throw listenError('registry', { host, port }, error);
@@ -65,56 +55,4 @@ export async function openRegistryPort(
       return registry.close();
     },
   };
-}
-
-/** Undefined if clients need no login. Empty if they need one, but a password is not enough. */
-function loginsOf(node: Pick<KafkaNode, 'settings' | 'listeners'>) {
-  const listeners = listenersWithLogin(node);
-  const withSasl = listeners.filter(({ protocol }) => usesSasl(protocol)).map(({ name }) => name);
-  return listeners.length === 0 ? undefined : passwordLogins(node.settings, withSasl);
-}
-
-/** A node that a test has killed or paused does not know the newest users and ACLs. */
-function decidingNode(options: HttpPortOptions): KafkaNode {
-  const running = options.embedded?.running() ?? [];
-  return running.find((node) => node === options.node()) ?? running[0] ?? startedNode(options);
-}
-
-/** HTTP Basic (RFC 7617). Without logins, credentials are ignored. */
-async function authenticate(
-  { platform }: HttpPortOptions,
-  node: KafkaNode,
-  passwords: Passwords,
-  { headers, clientHost }: Pick<HttpRequest, 'headers' | 'clientHost'>,
-): Promise<Principal> {
-  const logins = loginsOf(node);
-  if (logins === undefined) return ANONYMOUS;
-  if (logins.length === 0) throw new HttpError(403, `${NO_PASSWORDS}.`);
-  const encoded = /^Basic +(\S+)$/i.exec(String(headers.authorization))?.[1] ?? '';
-  const [, name, password] = /^([^:]+):(.+)$/s.exec(`${Buffer.from(encoded, 'base64')}`) ?? [];
-  if (name === undefined || password === undefined) {
-    const message = 'This broker has logins. Send one of its users and passwords with HTTP Basic.';
-    throw new HttpError(401, message, CHALLENGE);
-  }
-  if (await passwords.isRight(node.services, logins, name, password)) return { type: 'User', name };
-  const event = 'a client of the schema registry has a wrong user or password';
-  platform.log.recurring('warn', event, { clientHost }, clientHost);
-  await platform.clock.sleep(node.settings.get('connection.failed.authentication.delay.ms'));
-  throw new HttpError(401, 'The user or the password is wrong.', CHALLENGE);
-}
-
-/** The registry shows and changes what is in `_schemas`, so the ACLs of that topic apply. */
-function checkAcls(node: KafkaNode, client: AclClient, operation: 'read' | 'write'): void {
-  const { authorizer } = node.services;
-  const resource = { type: 'topic', name: SCHEMAS_TOPIC } as const;
-  if (authorizer === undefined || authorizer.isAllowed(client, operation, resource)) return;
-  authorizer.reportDenied(client, operation, resource);
-  const principal = principalText(client.principal);
-  const denial = { resourceType: 'topic', name: SCHEMAS_TOPIC, deniedBy: null } as const;
-  const { command } = remedyOf({ ...denial, principal, operation });
-  const remedy = authorizer.denyingAcl(client, operation, resource)
-    ? 'An ACL denies it: see `ottla acls list`.'
-    : `Add an ACL${command === null ? '.' : `: ${command}`}`;
-  const who = `${principal} at ${client.clientHost}`;
-  throw new HttpError(403, `${who} may not ${operation} the topic ${SCHEMAS_TOPIC}. ${remedy}`);
 }

@@ -93,9 +93,9 @@ export class Session implements AclClient {
   /** The client has sent only requests with which it looks for brokers. */
   isBootstrapping = true;
   /**
-   * The client is the console, the metrics or the schema registry of a node (`console-requests.ts`).
-   * Its requests are not counted or recorded, meet no quotas or injected faults, and create no
-   * internal topics.
+   * The client is a node's console, metrics or schema registry (`console-requests.ts`). Its
+   * requests are not counted or recorded, meet no quotas or injected faults, and create no internal
+   * topics.
    */
   isConsole = false;
   /** How many operations were denied since the latest request arrived. */

@@ -22,6 +22,27 @@ test.each([{}, { control: true }, { console: true }, NAMED_PORT])(
   },
 );
 
+test.each([
+  [{ control: true, console: true }, []],
+  [{ registry: true }, ['registry']],
+])(
+  'the registry is read only if it is on, and its formats not until they are used: %j',
+  (options, parts) => {
+    const script = `const fs = require('node:fs'), { readFileSync } = fs, read = [];
+    fs.readFileSync = (path, ...rest) => (read.push(path), readFileSync(path, ...rest));
+    require(${JSON.stringify(join(__dirname, '../../dist'))})
+    .startBroker({ ...${JSON.stringify(options)}, waitTimeout: 60000 })
+    .then(async (broker) => {
+      await broker.produce('orders', [{ value: 'tea' }]);
+      await broker.messages('orders');
+      await broker.reset({ deleteSubjects: true });
+      console.log(JSON.stringify([...new Set(read.join().match(/(?<=library\\.)registry|bufbuild/g))]));
+    })`;
+    const printed = execFileSync(process.execPath, ['-'], { input: script, encoding: 'utf8' });
+    expect(JSON.parse(printed)).toEqual(parts);
+  },
+);
+
 test.each(['src/index.ts', 'src/cli/main.ts'])(
   'a start from %s loads nothing of the port, the console, the metrics or the registry',
   async (entry) => {

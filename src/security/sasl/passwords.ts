@@ -1,8 +1,8 @@
 /** Checks a password that does not arrive by SASL against the users of PLAIN and SCRAM. */
-import { createHmac, pbkdf2, timingSafeEqual } from 'node:crypto';
-import { promisify } from 'node:util';
+import { createHmac, timingSafeEqual } from 'node:crypto';
 import { type ScramCredential, scramKey } from '../../metadata/image/access';
 import type { MetadataImage } from '../../metadata/image/image';
+import { hashPassword } from '../../platform/password-hash';
 import type { Settings } from '../../settings/settings';
 import { isPlainPassword } from './plain';
 import {
@@ -69,7 +69,7 @@ export class Passwords {
     // Once the right password is known, its digest also tells that another one is wrong.
     if (this.#matched.has(credential)) return;
     const { user, salt, iterations, storedKey } = credential;
-    const salted = await promisify(pbkdf2)(password, salt, iterations, scram.keyBytes, scram.hash);
+    const salted = await hashPassword(password, credential, scram);
     const given = scramCredential(scram, user, salt, iterations, salted).storedKey;
     if (given.length !== storedKey.length || !timingSafeEqual(given, storedKey)) return;
     this.#matched.set(credential, digestOf(credential, password));
