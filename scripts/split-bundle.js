@@ -49,6 +49,8 @@ function lazyPartOf(path) {
   const [top, folder, below, ...rest] = path.split('/');
   if (top !== 'src') return folder ?? 'package';
   if (folder === 'cli') return rest.length > 0 ? `cli-${below}` : 'cli';
+  // The test helpers recognize a schema id also if there is no registry.
+  if (/^src\/registry\/(frame|messages)\.ts$/.test(path)) return 'admin';
   return /\/(share|streams)\//.exec(path)?.[1] ?? folder;
 }
 

@@ -25,8 +25,8 @@ export async function openRegistryPort(
   const settings = new Settings(properties);
   if (!settings.hasRole('broker')) return undefined;
   const access = (): typeof Access => require('./registry-access');
-  if (listenersWithLogin({ settings, listeners: [] }).length > 0)
-    access().requirePasswords(settings);
+  const hasLogins = listenersWithLogin({ settings, listeners: [] }).length > 0;
+  if (hasLogins) access().requirePasswords(settings);
   const host = staticSetting(properties, REGISTRY_HOST);
   const port = staticSetting(properties, REGISTRY_PORT) ?? 0;
   const closed = new AbortController();

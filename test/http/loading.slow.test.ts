@@ -22,26 +22,21 @@ test.each([{}, { control: true }, { console: true }, NAMED_PORT])(
   },
 );
 
-test.each([
-  [{ control: true, console: true }, []],
-  [{ registry: true }, ['registry']],
-])(
-  'the registry is read only if it is on, and its formats not until they are used: %j',
-  (options, parts) => {
-    const script = `const fs = require('node:fs'), { readFileSync } = fs, read = [];
-    fs.readFileSync = (path, ...rest) => (read.push(path), readFileSync(path, ...rest));
+test.each([false, true])('the helpers load the registry only if it is on: %j', (registry) => {
+  const script = `const fs = require('node:fs'), { openSync } = fs, opened = [];
+    fs.openSync = (path, ...rest) => (opened.push(path), openSync(path, ...rest));
     require(${JSON.stringify(join(__dirname, '../../dist'))})
-    .startBroker({ ...${JSON.stringify(options)}, waitTimeout: 60000 })
+    .startBroker({ registry: ${registry}, control: true, console: true, waitTimeout: 60000 })
     .then(async (broker) => {
       await broker.produce('orders', [{ value: 'tea' }]);
       await broker.messages('orders');
       await broker.reset({ deleteSubjects: true });
-      console.log(JSON.stringify([...new Set(read.join().match(/(?<=library\\.)registry|bufbuild/g))]));
+      console.log([...opened, ...Object.keys(require.cache)].join());
     })`;
-    const printed = execFileSync(process.execPath, ['-'], { input: script, encoding: 'utf8' });
-    expect(JSON.parse(printed)).toEqual(parts);
-  },
-);
+  const printed = execFileSync(process.execPath, ['-'], { input: script, encoding: 'utf8' });
+  expect(printed.includes('library.registry.js')).toBe(registry);
+  expect(printed).not.toContain('bufbuild');
+});
 
 test.each(['src/index.ts', 'src/cli/main.ts'])(
   'a start from %s loads nothing of the port, the console, the metrics or the registry',

@@ -9,7 +9,8 @@ import { errorMessage } from '../../base/system-error';
 import { linesOf } from '../../command/input';
 import { ExitError, USAGE } from '../../command/output';
 import { optionalNumber, settingsOf } from '../../command/values';
-import { PARTS, type SchemaChoices, withEncoded } from '../../registry/messages';
+import { withEncoded } from '../../registry/encode-messages';
+import { PARTS, type SchemaChoices } from '../../registry/messages';
 import { type AdminCommand, flag, table, text, texts } from './command';
 import { REGISTRY_OPTIONS, type RegistryArgs, requiredRegistry } from './registry';
 

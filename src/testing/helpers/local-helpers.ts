@@ -31,7 +31,7 @@ import {
 import { GROUP_APIS, LEADER_APIS, moveLeader, TRANSACTION_APIS } from './move-leader';
 import { MissingTopic, Nodes, RESPONSE_TIMEOUT_MS } from './nodes';
 import { readMessages, writeMessages } from './records';
-import { Schemas } from './schemas';
+import type { Schemas } from './schemas';
 import type {
   Fault,
   Group,
@@ -49,13 +49,16 @@ import { groupSummary, listed, NotYet, type Wait, waitFor } from './wait';
 const RIVAL_MS = 1000;
 const METADATA = rule('Metadata', (value) => value === 'Metadata');
 const MOVE_OPTIONS = { to: integer(0), ...WAIT_OPTIONS };
+const NO_REGISTRY =
+  'The broker has no schema registry. Give it the option registry: true or registry: { url }, ' +
+  'or give ottla exec the flag --registry.';
 
 export class LocalHelpers implements MessageSource {
   readonly clock: Clock;
   readonly #nodes: Nodes;
   readonly #groups: GroupReader;
   readonly #faults: Faults;
-  readonly #schemas: Schemas;
+  readonly #schemas: Schemas | undefined;
   /** How many messages without a key each topic has got. */
   readonly #turns = new Map<string, number>();
   /** The topics to which `produce` has written during this test. */
@@ -71,7 +74,15 @@ export class LocalHelpers implements MessageSource {
     this.#nodes = new Nodes(cluster);
     this.#groups = new GroupReader(this.#nodes, cluster.traffic.reads);
     this.#faults = new Faults(cluster.traffic, seed);
-    this.#schemas = new Schemas(cluster, waitTimeout);
+    const send = cluster.registry();
+    if (send === undefined) return;
+    const loaded: typeof import('./schemas') = require('./schemas');
+    this.#schemas = new loaded.Schemas(cluster.platform, send, waitTimeout);
+  }
+
+  #schemasFor(method: string): Schemas {
+    if (this.#schemas === undefined) throw new OperatorError(`${method}: ${NO_REGISTRY}`);
+    return this.#schemas;
   }
 
   onReset(): void {
@@ -98,20 +109,23 @@ export class LocalHelpers implements MessageSource {
       return turn;
     };
     const wait = this.#wait(`produce('${topic}')`, options);
-    const write = this.#schemas
-      .encode(choices, given)
-      .then((encoded) => writeMessages(this.#nodes, topic, encoded, nextInTurn, wait));
+    const send = (encoded: typeof given) =>
+      writeMessages(this.#nodes, topic, encoded, nextInTurn, wait);
+    const hasSchema = (choices.key ?? choices.value) !== undefined;
+    const write = hasSchema
+      ? this.#schemasFor('produce').encode(choices, given).then(send)
+      : send(given);
     if (messages.length > 0) this.#produced.add(topic);
     this.#runningWrites.add(write);
     return await write.finally(() => this.#runningWrites.delete(write));
   }
 
-  registerSchema(subject: string, schema: string | object, options: SchemaOptions = {}) {
-    return this.#schemas.register(subject, schema, options);
+  async registerSchema(subject: string, schema: string | object, options: SchemaOptions = {}) {
+    return await this.#schemasFor('registerSchema').register(subject, schema, options);
   }
 
   read(topic: string, options: ReadOptions) {
-    return readMessages(this.#nodes, this.#schemas.codec, topic, options);
+    return readMessages(this.#nodes, this.#schemas?.codec ?? NO_REGISTRY, topic, options);
   }
 
   async messages(topic: string, options: MessagesOptions = {}) {

@@ -1,18 +1,16 @@
 /** The helpers' side of the schema registry, for the nodes in this process. */
 import { ArgumentError } from '../../base/argument-error';
 import { OperatorError } from '../../base/operator-error';
-import { answeringWithin, RegistryClient, RegistryError } from '../../registry/client';
+import type { Platform } from '../../platform/platform';
+import { answeringWithin, RegistryClient, RegistryError, type Send } from '../../registry/client';
+import { withEncoded } from '../../registry/encode-messages';
 import { SCHEMA_TYPES } from '../../registry/formats/format';
-import { type SchemaChoices, withEncoded } from '../../registry/messages';
+import type { SchemaChoices } from '../../registry/messages';
 import { RecordCodec } from '../../registry/records';
-import type { TestCluster } from '../cluster';
 import { check, checkFields, integer, NAME, oneOf, rule } from './arguments';
 import { type EncodedMessage, schemaText } from './messages';
 import type { SchemaOptions } from './types';
 
-const IS_OFF =
-  'The broker has no schema registry. Give it the option registry: true or registry: { url }, ' +
-  'or give ottla exec the flag --registry.';
 /** A short `waitTimeout` is meant for messages that do not come, not for the registry. */
 const MIN_TIMEOUT_MS = 3000;
 const INVALID_SCHEMA = 42201;
@@ -22,22 +20,16 @@ const OPTIONS = {
 };
 
 export class Schemas {
-  readonly #client: RegistryClient | undefined;
-  /** Without a registry, a sentence that says how to get one. */
-  readonly codec: RecordCodec | string = IS_OFF;
+  readonly #client: RegistryClient;
+  readonly codec: RecordCodec;
 
-  constructor(cluster: TestCluster, timeoutMs: number) {
-    const { clock, offload } = cluster.platform;
-    const send = cluster.registry();
-    if (send === undefined) return;
+  constructor({ clock, offload }: Platform, send: Send, timeoutMs: number) {
     const limitMs = Math.max(timeoutMs, MIN_TIMEOUT_MS);
     this.#client = new RegistryClient(answeringWithin(send, clock, limitMs));
     this.codec = new RecordCodec(this.#client, offload);
   }
 
   async encode(choices: SchemaChoices, messages: EncodedMessage[]): Promise<EncodedMessage[]> {
-    if (choices.key === undefined && choices.value === undefined) return messages;
-    if (typeof this.codec === 'string') throw new OperatorError(`produce: ${IS_OFF}`);
     const nameOf = (index: number, part: string) => `produce: messages[${index}].${part}`;
     return await withEncoded(this.codec, choices, messages, nameOf);
   }
@@ -54,7 +46,6 @@ export class Schemas {
       check(method, `${name}.subject`, reference.subject, NAME);
     }
     const schema = schemaText(given);
-    if (this.#client === undefined) throw new OperatorError(`${method}: ${IS_OFF}`);
     try {
       const body = { schema, schemaType, references: await this.#client.pinned(references) };
       return await this.#client.register(subject, body);
