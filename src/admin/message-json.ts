@@ -31,23 +31,35 @@ export function headersByName(headers: readonly Header[], textOf: TextOf) {
 /**
  * The line of `ottla consume --json`, with two additions that keep every byte. If anything is not
  * text, the line has `"encoding":"base64"`. If an object would change the order of the headers,
- * they are a list of pairs.
+ * they are a list of pairs. With the JSON of a `decoded` key or value, the bytes are in `base64`.
  */
-export function exactJsonOf({ topic, partition }: TopicPartition, record: BatchRecord): string {
+export function exactJsonOf(
+  { topic, partition }: TopicPartition,
+  record: BatchRecord,
+  decoded: { readonly key?: string; readonly value?: string } = {},
+): string {
   const { offset, exactTimestamp, key, value, headers } = record;
-  const parts = [key, value, ...headers.map((header) => header.value)];
-  const encoding = parts.every((part) => part === null || isText(part)) ? undefined : 'base64';
-  const textOf: TextOf = (bytes) => bytes?.toString(encoding) ?? null;
-  const byName = headersByName(headers, textOf);
-  const keepsOrder = pairsOf(byName).every(([name], at) => name === headers[at]?.key);
-  const content = JSON.stringify({
-    key: textOf(key),
-    value: textOf(value),
-    headers: keepsOrder ? byName : headers.map((header) => [header.key, textOf(header.value)]),
-    encoding,
-  });
+  const contentIn = (encoding?: 'base64') => {
+    const textOf: TextOf = (bytes) => bytes?.toString(encoding) ?? null;
+    const byName = headersByName(headers, textOf);
+    const keepsOrder = pairsOf(byName).every(([name], at) => name === headers[at]?.key);
+    return {
+      key: textOf(key),
+      value: textOf(value),
+      headers: keepsOrder ? byName : headers.map((header) => [header.key, textOf(header.value)]),
+    };
+  };
   const place = JSON.stringify({ topic, partition, offset });
-  return `${place.slice(0, -1)},"timestamp":${exactTimestamp},${content.slice(1)}`;
+  const start = `${place.slice(0, -1)},"timestamp":${exactTimestamp}`;
+  if (decoded.key === undefined && decoded.value === undefined) {
+    const parts = [key, value, ...headers.map((header) => header.value)];
+    const encoding = parts.every((part) => part === null || isText(part)) ? undefined : 'base64';
+    return `${start},${JSON.stringify({ ...contentIn(encoding), encoding }).slice(1)}`;
+  }
+  const texts = contentIn();
+  const jsonOf = (part: 'key' | 'value') => decoded[part] ?? JSON.stringify(texts[part]);
+  const rest = JSON.stringify({ headers: texts.headers, base64: contentIn('base64') });
+  return `${start},"key":${jsonOf('key')},"value":${jsonOf('value')},${rest.slice(1)}`;
 }
 
 /**

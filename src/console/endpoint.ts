@@ -22,6 +22,7 @@ export interface Action<Data> {
   readonly kind: 'action';
   readonly path: string;
   readonly maxBodyBytes: number;
+  readonly changesNothing: boolean;
   handle(context: ConsoleContext, body: Body, request: HttpRequest): Data | Promise<Data>;
 }
 
@@ -39,11 +40,14 @@ export function stream<Line>(path: string, handle: Stream<Line>['handle']): Stre
   return { kind: 'stream', path, handle };
 }
 
-/** A POST with a JSON object, by default of at most 1 MiB. Read-only mode refuses it. */
+/**
+ * A POST with a JSON object, by default of at most 1 MiB. Read-only mode refuses it, unless it
+ * `changesNothing` and is a POST only because its input does not fit into a URL.
+ */
 export function action<Data>(
   path: string,
   handle: Action<Data>['handle'],
-  { maxBodyBytes = 1024 * 1024 } = {},
+  { maxBodyBytes = 1024 * 1024, changesNothing = false } = {},
 ): Action<Data> {
-  return { kind: 'action', path, handle, maxBodyBytes };
+  return { kind: 'action', path, handle, maxBodyBytes, changesNothing };
 }

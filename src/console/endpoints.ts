@@ -7,6 +7,7 @@ import { EXPLAIN } from './explain';
 import { GROUPS } from './groups';
 import { info } from './info';
 import { MESSAGES } from './messages';
+import { SCHEMAS } from './schemas';
 import { TOPICS } from './topics';
 
 export const ENDPOINTS: readonly Endpoint[] = [
@@ -19,4 +20,5 @@ export const ENDPOINTS: readonly Endpoint[] = [
   ...CLUSTER,
   ...CONTROLS,
   ...MESSAGES,
+  ...SCHEMAS,
 ];

@@ -5,6 +5,7 @@ export interface Info {
   readonly isInside: boolean;
   readonly isReadOnly: boolean;
   readonly hasControls: boolean;
+  readonly hasRegistry: boolean;
   readonly bootstrapServers: string;
   /** The broker's time, in milliseconds since 1970. */
   readonly nowMs: number;
@@ -16,6 +17,7 @@ export const info = read(
     isInside: context.isInside,
     isReadOnly: context.isReadOnly,
     hasControls: context.controls !== undefined,
+    hasRegistry: context.registry() !== undefined,
     bootstrapServers: context.bootstrapServers(),
     nowMs: context.now(),
   }),

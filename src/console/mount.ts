@@ -95,7 +95,7 @@ async function respond(
     const body = lines(await items.next(), items, done);
     return { status: 200, headers: { 'content-type': 'application/x-ndjson' }, body };
   }
-  if (endpoint.kind === 'action' && context.isReadOnly) {
+  if (endpoint.kind === 'action' && context.isReadOnly && !endpoint.changesNothing) {
     throw new HttpError(403, 'This console is read-only.');
   }
   const data = await (endpoint.kind === 'read'

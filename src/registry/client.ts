@@ -107,9 +107,13 @@ export class RegistryClient {
     throw new RegistryError(answer?.error_code ?? status, message);
   }
 
-  /** `id` is a number or a GUID. Older registries do not say the subject and the version. */
-  async schemaOf(id: number | string) {
-    const path = `/schemas/${typeof id === 'number' ? 'ids' : 'guids'}/${id}`;
+  /**
+   * `id` is a number or a GUID. Of several subjects with this schema, the registry prefers
+   * `subject`. Older registries do not say the subject and the version.
+   */
+  async schemaOf(id: number | string, subject?: string) {
+    const hint = subject === undefined ? '' : `?subject=${encodeURIComponent(subject)}`;
+    const path = `/schemas/${typeof id === 'number' ? 'ids' : 'guids'}/${id}${hint}`;
     const found = await this.request<SchemaBody & Partial<Version>>('GET', path);
     const source = await this.sourceOf(found);
     return { subject: found.subject, version: found.version, source };

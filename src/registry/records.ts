@@ -25,6 +25,12 @@ export interface NoSchema {
   readonly isUnknown?: boolean;
 }
 
+export function noSchema(id: Frame['id'], error: OperatorError): NoSchema {
+  const isUnknown = error instanceof RegistryError && error.code === UNKNOWN_SCHEMA;
+  const problem = isUnknown ? `The registry has no schema with the id ${id}.` : error.message;
+  return { problem, isUnknown };
+}
+
 export interface SchemaChoice {
   readonly subject: string;
   /** By default the latest. */
@@ -56,10 +62,8 @@ export class RecordCodec {
         found.set(id, this.#schemas.get(id) ?? stop ?? (await this.#fetch(id)));
       } catch (error) {
         if (!(error instanceof OperatorError)) throw error;
-        const isUnknown = error instanceof RegistryError && error.code === UNKNOWN_SCHEMA;
-        const problem = isUnknown ? `The registry has no schema with the id ${id}.` : error.message;
-        found.set(id, { problem, isUnknown });
-        if (!(error instanceof RegistryError)) stop = { problem };
+        found.set(id, noSchema(id, error));
+        if (!(error instanceof RegistryError)) stop = { problem: error.message };
         else if (++unknownCount === MAX_UNKNOWN_IDS) {
           stop = { problem: `ottla gave up after ${MAX_UNKNOWN_IDS} ids without a schema.` };
         }

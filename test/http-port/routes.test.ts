@@ -73,9 +73,9 @@ test.each([
   expect(await exceptions(403, broker.consoleUrl, headers)).toEqual([]);
 });
 
-test('read-only mode refuses all but GET', async () => {
+test('read-only mode refuses all but GET and the check of a schema', async () => {
   const actions = routes.filter(({ method }) => method !== 'GET');
-  expect(await exceptions(403, broker.consoleUrl, {}, actions)).toEqual([]);
+  expect(await exceptions(403, broker.consoleUrl, {}, actions)).toEqual(['/api/schemas/check']);
 });
 
 test('browsers are told to run only the page itself, and to keep nothing', async () => {

@@ -1,4 +1,5 @@
 /** Decides which records match a search and its conditions, and finds where they match. */
+import type { Offset } from '../../base/ids';
 import {
   compactJson,
   compareNumbers,
@@ -42,6 +43,8 @@ const NULL: Value = { encoding: 'json', text: 'null', at: 0 };
 /** For the records of one partition. */
 export class Matcher {
   readonly isFiltering: boolean;
+  /** The offsets of the records for which `matches` needed a schema that did not decode them. */
+  readonly undecoded: Offset[] = [];
   readonly #pattern: RegExp | undefined;
   /** The key and the value of the last record, so that each is decoded once. */
   #last: { readonly record: BatchRecord; key?: Content; value?: Content } | undefined;
@@ -64,7 +67,18 @@ export class Matcher {
 
   matches(record: BatchRecord): boolean {
     const { conditions } = this.filter;
-    return this.#hasText(record) && conditions.every((next) => this.#holds(record, next));
+    const isMatch = this.#hasText(record) && conditions.every((next) => this.#holds(record, next));
+    const parts = this.#last?.record === record ? [this.#last.key, this.#last.value] : [];
+    if (parts.some((part) => part?.schema && part.misfit)) this.undecoded.push(record.offset);
+    return isMatch;
+  }
+
+  /** Undefined unless the key or the value names a schema. */
+  withSchema(record: BatchRecord, source: 'key' | 'value'): Content | undefined {
+    const bytes = record[source];
+    if (bytes === null || this.formats.formatOf({ source }, bytes, record) !== 'schema')
+      return undefined;
+    return this.#read(record, { source }, bytes);
   }
 
   /** The start of a field as text, with commas between several values. Null if it has none. */
@@ -108,9 +122,9 @@ export class Matcher {
 
   #read(record: BatchRecord, place: Place, bytes: Buffer): Content {
     const { source } = place;
-    if (source !== 'key' && source !== 'value') return this.formats.read(place, bytes, record.key);
+    if (source !== 'key' && source !== 'value') return this.formats.read(place, bytes, record);
     if (this.#last?.record !== record) this.#last = { record };
-    this.#last[source] ??= this.formats.read(place, bytes, record.key);
+    this.#last[source] ??= this.formats.read(place, bytes, record);
     return this.#last[source];
   }
 
@@ -119,7 +133,8 @@ export class Matcher {
     if (pattern === undefined) return true;
     const isIn = (place: Place, bytes: Buffer | null): boolean => {
       if (bytes === null) return false;
-      const content = this.formats.formatOf(place, bytes) && this.#read(record, place, bytes);
+      const content =
+        this.formats.formatOf(place, bytes, record) && this.#read(record, place, bytes);
       return pattern.test(
         (content?.isDecoded ? Buffer.from(content.text) : bytes).toString('latin1'),
       );

@@ -6,7 +6,7 @@ import { eachInTurns } from '../../base/steps';
 import * as batch from '../../protocol/records/batch';
 import { partitionName } from '../cluster-client';
 import { EARLIEST, LATEST } from '../partitions';
-import { Lane, merge, PAGE_ROWS } from './merge';
+import { Lane, merge, PAGE_ROWS, type Undecoded, undecodedIn } from './merge';
 import { fetchBatches, type Reader, readRow } from './read';
 import type { Outcome, Row } from './scan';
 import { lookUp, problemOf, problemsIn, type Selection, type Source, sourcesOf } from './sources';
@@ -22,6 +22,7 @@ export interface LiveChanges {
   readonly rows: Row[];
   /** How many new offsets were not looked at. */
   skipped: number;
+  undecoded: Undecoded;
   partitions: number;
   problems: ReturnType<typeof problemsIn>;
 }
@@ -92,6 +93,7 @@ export class LiveTail {
       ended: [],
       rows: [],
       skipped: 0,
+      undecoded: { count: 0 },
       partitions: 0,
       problems: null,
     };
@@ -185,6 +187,7 @@ export class LiveTail {
       else bytes += step;
       if (bytes > ROUND_BYTES) break;
     }
+    changes.undecoded = undecodedIn(lanes);
     // What was read already is shown, also if the round could not wait for the other partitions.
     for (const lane of lanes) {
       while (changes.rows.length < PAGE_ROWS) {

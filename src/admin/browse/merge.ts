@@ -25,6 +25,10 @@ export class Lane {
   #span = 8;
   #maxBytes = FIRST_FETCH_BYTES;
   #taken = 0;
+  /** How many of the records that were read the filter could not look into. */
+  undecoded = 0;
+  /** The offset of one of them. */
+  undecodedOffset: Offset | undefined;
 
   constructor(
     readonly source: Source,
@@ -77,7 +81,7 @@ export class Lane {
     if (this.direction === 'newer') {
       const range = { from: position, to: bound, maxBytes };
       const read = await readRows(reader, source, range, { limit, keeps: 'first' });
-      this.#accept(read.rows.reverse(), read.next, read.timestamp);
+      this.#accept(read.rows.reverse(), read.next, read);
       return read.bytes;
     }
     // Kafka reads only forward, so this guesses how far back one Fetch reaches.
@@ -91,16 +95,32 @@ export class Lane {
     const load = Math.max(read.usedBytes / this.#maxBytes, read.bytes / SCAN_BYTES);
     this.#span = Math.ceil((position - read.from) * Math.min(8, AIM / load));
     const reached = read.hasMore ? (read.rows[0] as Row).offset : read.from;
-    this.#accept(read.rows, reached, read.timestamp);
+    this.#accept(read.rows, reached, read);
     return read.bytes;
   }
 
-  #accept(rows: Row[], position: Offset, timestamp: number | undefined): void {
+  #accept(rows: Row[], position: Offset, read: Awaited<ReturnType<typeof readRows>>): void {
+    const { timestamp, undecoded } = read;
+    this.undecoded += undecoded;
+    this.undecodedOffset ??= read.undecodedOffset;
     this.#rows = rows;
     this.#position = position;
     this.expectedMs =
       rows[0] === undefined ? (timestamp ?? this.expectedMs) : Number(rows[0].timestamp);
   }
+}
+
+/** The records that a filter could not look into, because no schema decodes them. */
+export interface Undecoded {
+  readonly count: number;
+  readonly example?: Pick<Row, 'topic' | 'partition' | 'offset'>;
+}
+
+export function undecodedIn(lanes: readonly Lane[]): Undecoded {
+  const count = lanes.reduce((sum, lane) => sum + lane.undecoded, 0);
+  const { source, undecodedOffset: offset = 0 } = lanes.find((lane) => lane.undecoded > 0) ?? {};
+  if (source === undefined) return { count };
+  return { count, example: { topic: source.topic, partition: source.partition, offset } };
 }
 
 /** The order of partitions whose records have the same timestamp. */

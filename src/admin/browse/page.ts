@@ -3,7 +3,7 @@ import type { Offset, TopicPartition } from '../../base/ids';
 import { OperatorError } from '../../base/operator-error';
 import { eachInTurns } from '../../base/steps';
 import { type ClusterClient, partitionName } from '../cluster-client';
-import { type Direction, isBefore, Lane, merge } from './merge';
+import { type Direction, isBefore, Lane, merge, type Undecoded, undecodedIn } from './merge';
 import { fetchBatches, MAX_FETCH_BYTES, type Reader, runOn } from './read';
 import { exportTask, type Row } from './scan';
 import { hasRecords, lookUp, problemsIn, type Source } from './sources';
@@ -31,6 +31,7 @@ export interface PageProgress {
   readonly offsets: number;
   /** Without compression. */
   readonly bytesRead: number;
+  readonly undecoded: Undecoded;
 }
 
 export interface PageEnd {
@@ -70,7 +71,8 @@ export async function* readPage(
     const added = rows.slice(sent);
     sent = rows.length;
     const offsetsRead = sum((lane) => lane.offsetsRead);
-    return { kind: 'progress', rows: added, offsetsRead, offsets, bytesRead };
+    const undecoded = undecodedIn(lanes);
+    return { kind: 'progress', rows: added, offsetsRead, offsets, bytesRead, undecoded };
   };
   let dueMs = clock.monotonicMs() + PROGRESS_MS;
   for await (const step of merge(reader, lanes, direction)) {
@@ -185,8 +187,8 @@ export async function* exportLines(reader: Reader, sources: readonly Source[]) {
       const batches = await fetchBatches(reader.client, source, from, MAX_FETCH_BYTES);
       if (batches.aborted === undefined) break;
       const input = { ...batches, topic, partition, from, to, filter, formats };
-      const { lines, next, problem } = await runOn(reader, exportTask, input);
-      yield lines;
+      const { lines, next, problem, undecoded } = await runOn(reader, exportTask, input);
+      yield { lines, undecoded };
       if (problem !== undefined) throw unreadable(`${name} near offset ${next - 1}`, problem);
       from = Math.max(next, from + 1);
     }

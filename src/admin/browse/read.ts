@@ -12,7 +12,8 @@ import { type ClusterClient, checked, isTemporary, partitionName } from '../clus
 import { partitionsOf } from '../partitions';
 import type { Filter } from './filter';
 import type { FormatChoice } from './formats/formats';
-import { type Batches, type Row, scanTask, type Wanted } from './scan';
+import { type Batches, type Progress, type Row, scanTask, type Wanted } from './scan';
+import type { SchemaLookup } from './schema-lookup';
 import type { Source } from './sources';
 
 export interface Reader {
@@ -21,6 +22,8 @@ export interface Reader {
   readonly filter: Filter;
   readonly formats: readonly FormatChoice[];
   readonly columns?: readonly Field[] | undefined;
+  /** Undefined without a schema registry. */
+  readonly schemas?: SchemaLookup | undefined;
 }
 
 type Place = Pick<Source, 'topic' | 'partition' | 'leader'>;
@@ -58,7 +61,16 @@ export async function fetchBatches(
 }
 
 /** Runs a task for those of the batches that start before `to`, in a turn of its own. */
-export async function runOn<Input extends Batches, Output>(
+export function runOn<Input extends Batches, Output extends Progress>(
+  reader: Reader,
+  task: OffloadTask<Input, Output>,
+  input: Input,
+): Promise<Output> {
+  if (reader.schemas === undefined) return runOnce(reader, task, input);
+  return reader.schemas.run(input.topic, (schemas) => runOnce(reader, task, { ...input, schemas }));
+}
+
+async function runOnce<Input extends Batches, Output>(
   reader: Reader,
   task: OffloadTask<Input, Output>,
   input: Input,
@@ -73,7 +85,8 @@ export async function runOn<Input extends Batches, Output>(
   const isPlain = (at: number) => at >= needed.bytes.length || batch.compressionId(bytes, at) === 0;
   // Each of these reads every record once more.
   const passes = 1 + reader.filter.conditions.length + (reader.columns?.length ?? 0);
-  const isCheap = passes * needed.bytes.length <= INLINE_BYTES && reader.formats.length === 0;
+  const decodes = reader.formats.length > 0 || Boolean(input.schemas?.known.size);
+  const isCheap = passes * needed.bytes.length <= INLINE_BYTES && !decodes;
   if (isCheap && positions.every(isPlain)) return task.work(needed);
   const isSmall = bytes.buffer.byteLength <= MAX_COPIED_BYTES;
   const sent = isSmall ? needed : { ...needed, bytes: await shared(reader, needed.bytes) };
@@ -87,7 +100,7 @@ export async function runOn<Input extends Batches, Output>(
   return result;
 }
 
-/** A hostile batch can take many seconds. All readers take turns, so clients keep a thread. */
+/** A hostile batch can take many seconds. Readers take turns, so the registry keeps a thread. */
 const lastTasks = new WeakMap<Offload, Promise<void>>();
 
 /** V8 frees shared memory late, so a reader keeps using the same. It runs one task at a time. */

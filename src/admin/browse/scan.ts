@@ -1,5 +1,6 @@
 /** Finds records in fetched batches and describes them. The worker thread can do this. */
 import type { Offset, ProducerId, TopicPartition } from '../../base/ids';
+import { compactJson } from '../../base/json-tokens';
 import type { Field } from '../../base/record-filter';
 import type { OffloadTask } from '../../platform/platform';
 import * as batch from '../../protocol/records/batch';
@@ -10,6 +11,7 @@ import { type BatchRecord, decompressedRecords, recordsOf } from '../../protocol
 import { exactJsonOf, isText } from '../message-json';
 import { type Filter, type Mark, type Marked, Matcher } from './filter';
 import { type Content, type FormatChoice, type Place, TopicFormats } from './formats/formats';
+import type * as WithSchemas from './formats/schemas';
 
 /** A piece of a key or a value: its start, or the place where it matches the filter. */
 export interface Preview extends Omit<Content, 'text'> {
@@ -54,6 +56,8 @@ export interface Batches extends TopicPartition {
   readonly aborted: readonly { producerId: ProducerId; firstOffset: Offset }[] | undefined;
   readonly filter: Filter;
   readonly formats: readonly FormatChoice[];
+  /** Undefined without a schema registry. */
+  readonly schemas?: WithSchemas.Schemas;
 }
 
 export interface Wanted {
@@ -66,11 +70,13 @@ export interface Wanted {
   readonly hasDetail?: boolean;
 }
 
-interface Progress {
+export interface Progress {
   /** The first offset that was not looked at. */
   next: Offset;
   /** The size of the records that were looked at, without compression. */
   bytes: number;
+  /** The ids in the batches, if the task has lacked a schema. It should run again with them. */
+  readonly needed?: WithSchemas.NeededIds;
 }
 
 interface Found {
@@ -95,48 +101,78 @@ const DETAIL_MARKS = 1000;
 const MAX_EXPORTED_HEADERS = 100_000;
 const EXPORT_CHARACTERS = 1024 * 1024;
 
-/** `rows` is in the order of the offsets. With `hasMore`, earlier matches were left out. */
-export const scanTask: OffloadTask<Batches & Wanted, Progress & { rows: Row[]; hasMore: boolean }> =
-  {
-    name: 'scan records',
-    work(input) {
-      const { limit, keeps } = input;
-      const progress = { next: input.from, bytes: 0 };
-      const found: Found[] = [];
-      let count = 0;
-      const matcher = matcherOf(input);
-      for (const match of find(input, input.takesAll ? undefined : matcher, progress)) {
-        count += 1;
-        if (found.push(match) === limit && keeps === 'first') break;
-        if (found.length === 2 * limit) found.splice(0, limit);
-      }
-      const rows = found.slice(-limit).map((match) => rowOf(input, matcher, match));
-      return { ...progress, rows, hasMore: count > limit };
-    },
-  };
+/**
+ * `rows` is in the order of the offsets. With `hasMore`, earlier matches were left out. `undecoded`
+ * counts the records since then that the filter could not look into.
+ */
+export const scanTask = taskOf('scan records', (input: Batches & Wanted, matcher) => {
+  const { limit, keeps } = input;
+  const progress = { next: input.from, bytes: 0 };
+  const found: Found[] = [];
+  let count = 0;
+  for (const match of find(input, input.takesAll ? undefined : matcher, progress)) {
+    count += 1;
+    if (found.push(match) === limit && keeps === 'first') break;
+    if (found.length === 2 * limit) found.splice(0, limit);
+  }
+  const rows = found.slice(-limit).map((match) => rowOf(input, matcher, match));
+  const hasMore = count > limit;
+  const first = hasMore ? (rows[0] as Row).offset : 0;
+  const missed = matcher.undecoded.filter((offset) => offset >= first);
+  return { ...progress, rows, hasMore, undecoded: missed.length, undecodedOffset: missed[0] };
+});
 
 /** The committed records as lines of JSON. With a `problem`, they end before an unreadable one. */
-export const exportTask: OffloadTask<Batches, Progress & { lines: string; problem?: string }> = {
-  name: 'export records',
-  work(input) {
-    const progress = { next: input.from, bytes: 0 };
-    let lines = '';
-    for (const { at, outcome = 'committed', record } of find(input, matcherOf(input), progress)) {
-      if (outcome !== 'committed' || batch.isControl(input.bytes, at)) continue;
-      if (record instanceof CorruptRecordError)
-        return { ...progress, lines, problem: record.message };
-      if (countOf(record.eachHeader()) > MAX_EXPORTED_HEADERS) {
-        return { ...progress, lines, problem: `more than ${MAX_EXPORTED_HEADERS} headers` };
-      }
-      lines += `${exactJsonOf(input, record)}\n`;
-      if (lines.length >= EXPORT_CHARACTERS) break;
-    }
-    return { ...progress, lines };
-  },
-};
+export const exportTask = taskOf('export records', (input: Batches, matcher) => {
+  const progress = { next: input.from, bytes: 0 };
+  let lines = '';
+  let problem: string | undefined;
+  for (const { at, outcome = 'committed', record } of find(input, matcher, progress)) {
+    if (outcome !== 'committed' || batch.isControl(input.bytes, at)) continue;
+    if (record instanceof CorruptRecordError) problem = record.message;
+    else if (countOf(record.eachHeader()) > MAX_EXPORTED_HEADERS) {
+      problem = `more than ${MAX_EXPORTED_HEADERS} headers`;
+    } else lines += lineOf(input, matcher, record);
+    if (problem !== undefined || lines.length >= EXPORT_CHARACTERS) break;
+  }
+  return { ...progress, lines, problem, undecoded: matcher.undecoded.length };
+});
 
-const matcherOf = ({ topic, partition, filter, formats }: Batches) =>
-  new Matcher(filter, partition, new TopicFormats(topic, formats));
+function lineOf(place: TopicPartition, matcher: Matcher, record: BatchRecord): string {
+  const decoded: { key?: string; value?: string } = {};
+  let schemas = '';
+  for (const part of ['key', 'value'] as const) {
+    const { schema, misfit, text = '' } = matcher.withSchema(record, part) ?? {};
+    if (schema === undefined) continue;
+    schemas += `,"${part}Schema":${JSON.stringify({ ...schema, problem: misfit })}`;
+    if (misfit === undefined) decoded[part] = compactJson(text);
+  }
+  return `${exactJsonOf(place, record, decoded).slice(0, -1)}${schemas}}\n`;
+}
+
+function taskOf<Input extends Batches, Output extends Progress>(
+  name: string,
+  scan: (input: Input, matcher: Matcher) => Output,
+): OffloadTask<Input, Output & Progress> {
+  const work = (input: Input) => {
+    const { topic, partition, filter, schemas } = input;
+    const decoder =
+      schemas && new (require('./formats/schemas') as typeof WithSchemas).SchemaDecoder(schemas);
+    const formats = new TopicFormats(topic, input.formats, decoder);
+    const run = () => scan(input, new Matcher(filter, partition, formats));
+    const output = decoder?.withinTime(run) ?? run();
+    if (!decoder?.isLacking) return output;
+    // With more schemas, the filter can reach records and parts that it has not read this time.
+    return { ...output, needed: decoder.idsIn(allRecords(input)) };
+  };
+  return { name, isSlow: true, work };
+}
+
+function* allRecords(input: Batches): Generator<BatchRecord> {
+  for (const { record } of find(input, undefined, { next: input.from, bytes: 0 })) {
+    if (!(record instanceof CorruptRecordError)) yield record;
+  }
+}
 
 /** Yields the records that match, and moves `progress` behind each one first. */
 function* find(input: Batches, matcher: Matcher | undefined, progress: Progress): Generator<Found> {

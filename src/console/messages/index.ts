@@ -3,6 +3,7 @@ import { FORMAT_TITLES, parseFormatChoice } from '../../admin/browse/formats/for
 import { LiveTail, ROUND_MS } from '../../admin/browse/live';
 import { exportLines, readPage } from '../../admin/browse/page';
 import { type Reader, readRow } from '../../admin/browse/read';
+import type * as Lookup from '../../admin/browse/schema-lookup';
 import { findRanges, problemOf, type Selection, sourcesOf } from '../../admin/browse/sources';
 import { type ClusterClient, NotFoundError, partitionName } from '../../admin/cluster-client';
 import { listGroupsUnsorted } from '../../admin/groups';
@@ -18,6 +19,7 @@ import { flag, integer, list, optional, type Source, text, wrongArgument } from 
 import type { ConsoleContext } from '../context';
 import { action, type Endpoint, read, stream } from '../endpoint';
 import { type Failure, failureOf } from '../failures';
+import { registryOf } from '../schemas';
 import { cursor, cursorText } from './cursors';
 
 const MAX_SEARCH = 200;
@@ -42,9 +44,17 @@ function linesOf(query: Source, name: string, maxCount: number): string[] {
   return lines;
 }
 
-const readerOf = ({ platform }: ConsoleContext, client: ClusterClient, query: Source): Reader => ({
+function lookupOf(context: ConsoleContext): Reader['schemas'] {
+  const registry = registryOf(context);
+  if (registry === undefined) return undefined;
+  const { SchemaLookup }: typeof Lookup = require('../../admin/browse/schema-lookup');
+  return new SchemaLookup(registry, context.platform.clock);
+}
+
+const readerOf = (context: ConsoleContext, client: ClusterClient, query: Source): Reader => ({
   client,
-  offload: platform.offload,
+  offload: context.platform.offload,
+  schemas: lookupOf(context),
   filter: {
     text: optional(query, 'search', text, MAX_SEARCH),
     conditions: linesOf(query, 'where', MAX_CONDITIONS).map(parseCondition),
@@ -95,7 +105,12 @@ export const messages = stream('/messages', async function* (context, { query, s
         .catch((error: unknown) => ({ kind: 'failed' as const, ...failureOf(error) }));
       const isNews =
         line.kind === 'live' &&
-        line.rows.length + line.gone.length + line.ended.length + line.skipped > 0;
+        line.rows.length +
+          line.gone.length +
+          line.ended.length +
+          line.skipped +
+          line.undecoded.count >
+          0;
       const state = JSON.stringify(line.kind === 'live' ? [line.partitions, line.problems] : line);
       if (isNews || state !== last) yield line;
       last = state;
@@ -112,11 +127,11 @@ export const exportMessages = stream('/messages/export', async function* (contex
     const reader = readerOf(context, client, request.query);
     const { sources } = await sourcesOf(client, selectionOf(request.query));
     await findRanges(client, sources);
-    for await (const lines of exportLines(reader, sources)) {
+    for await (const piece of exportLines(reader, sources)) {
       if (request.signal.aborted) return;
-      yield { lines, isDone: false };
+      yield { ...piece, isDone: false };
     }
-    yield { lines: '', isDone: true };
+    yield { lines: '', undecoded: 0, isDone: true };
   } finally {
     client.close();
   }

@@ -37,7 +37,7 @@ const call = new Script('work()');
 const context = createContext();
 
 /** V8 interrupts the code wherever it is, also inside a regular expression. */
-function withinTime<Result>(work: () => Result): Result {
+export function withinTime<Result>(work: () => Result): Result {
   try {
     return call.runInContext(Object.assign(context, { work }), { timeout: TIME_LIMIT_MS });
   } catch (error) {

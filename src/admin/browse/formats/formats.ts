@@ -6,10 +6,12 @@
 import { ArgumentError } from '../../../base/argument-error';
 import { jsonTokens, NotJsonError } from '../../../base/json-tokens';
 import { type Field, parseField } from '../../../base/record-filter';
+import type { BatchRecord } from '../../../protocol/records/record';
 import { isText } from '../../message-json';
 import { bytesAsJson, doubleText, type Format, floatText, MisfitError } from './format';
 import type * as Internal from './internal-topics';
 import { messagePackAsJson } from './message-pack';
+import type { Part, SchemaDecoder, SchemaName } from './schemas';
 
 /** No format decodes more, and more has no fields. */
 export const MAX_DECODED_BYTES = 4 * 1024 * 1024;
@@ -50,12 +52,13 @@ const FORMATS = {
   'share-group-state': internal('Share group state', 'shares'),
 } satisfies Record<string, Format>;
 
-/** `text` and `bytes` decode nothing, so they fit anything. */
-export type FormatName = 'text' | 'bytes' | keyof typeof FORMATS;
+/** `text` and `bytes` decode nothing, so they fit anything. `schema` needs a registry. */
+export type FormatName = 'text' | 'bytes' | 'schema' | keyof typeof FORMATS;
 
 export const FORMAT_TITLES = {
   text: 'Text',
   bytes: 'Bytes',
+  schema: 'Schema',
   ...Object.fromEntries(Object.entries(FORMATS).map(([name, { title }]) => [name, title])),
 } as Readonly<Record<FormatName, string>>;
 
@@ -97,6 +100,8 @@ export interface Content {
   readonly isDecoded?: boolean;
   /** Why the bytes do not fit the format. They are then read as if there were none. */
   readonly misfit?: string;
+  /** The schema that the bytes name. With it, `misfit` is a whole sentence. */
+  readonly schema?: SchemaName;
 }
 
 /** Reads a text such as `orders:key=long`. Throws an ArgumentError. */
@@ -118,37 +123,56 @@ export class TopicFormats {
   readonly #choices: readonly FormatChoice[];
   readonly #ofTopic: FormatName | undefined;
 
-  constructor(topic: string, choices: readonly FormatChoice[]) {
+  constructor(
+    topic: string,
+    choices: readonly FormatChoice[],
+    private readonly schemas?: SchemaDecoder,
+  ) {
     this.#choices = choices.filter((choice) => choice.topic === topic);
     this.#ofTopic = TOPIC_FORMATS.get(topic);
   }
 
   /** False if no format applies to the records in these bytes, which are read as Latin-1. */
   mayDecode(records: string): boolean {
+    if (this.schemas !== undefined) return true;
     return this.#choices.length > 0 || this.#ofTopic !== undefined || KNOWN_HEADER.test(records);
   }
 
-  formatOf({ source, name }: Place, bytes: Buffer): FormatName | undefined {
+  formatOf({ source, name }: Place, bytes: Buffer, record: BatchRecord): FormatName | undefined {
     const chosen = this.#choices.find((choice) => choice.source === source && choice.name === name);
-    if (chosen !== undefined || name === undefined) return chosen?.format ?? this.#ofTopic;
+    if (chosen !== undefined) return chosen.format;
+    if (name === undefined)
+      return this.#ofTopic ?? (this.schemas?.frameOf(record, source as Part) && 'schema');
     const known = HEADER_FORMATS.get(name);
     // Other libraries use Spring's names, but write digits.
     return known && !isText(bytes) ? known : undefined;
   }
 
-  read(place: Place, bytes: Buffer, recordKey: Buffer | null): Content {
-    const format = this.formatOf(place, bytes);
+  read(place: Place, bytes: Buffer, record: BatchRecord): Content {
+    const format = this.formatOf(place, bytes, record);
     if (format === undefined) return plain(bytes);
     if (format === 'text' || format === 'bytes') return { ...plain(bytes, format), format };
+    if (format === 'schema') return this.#readWithSchema(place, bytes, record);
     const { decode, isJson }: Format = FORMATS[format];
     try {
       if (bytes.length > MAX_DECODED_BYTES) throw new MisfitError('ottla decodes at most 4 MiB');
-      const text = decode(bytes, place.source === 'key' ? undefined : recordKey);
+      const text = decode(bytes, place.source === 'key' ? undefined : record.key);
       return { encoding: isJson ? 'json' : 'text', text, format, isDecoded: true };
     } catch (error) {
       if (!(error instanceof MisfitError)) throw error;
       return { ...plain(bytes), format, misfit: error.message };
     }
+  }
+
+  #readWithSchema({ source }: Place, bytes: Buffer, record: BatchRecord): Content {
+    const { schemas } = this;
+    const format = 'schema';
+    if (schemas === undefined) return { ...plain(bytes), format, misfit: 'there is no registry' };
+    const frame = source === 'header' ? undefined : schemas.frameOf(record, source as Part);
+    if (frame === undefined) return { ...plain(bytes), format, misfit: 'it names no schema' };
+    const { schema, ...result } = schemas.decode(frame, source as Part);
+    if ('problem' in result) return { ...plain(bytes), format, schema, misfit: result.problem };
+    return { encoding: 'json', text: result.json, format, schema, isDecoded: true };
   }
 }
 

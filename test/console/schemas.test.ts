@@ -1,0 +1,50 @@
+/** The endpoints of the view Schemas, with a registry that only notes what it is asked. */
+import type { ConsoleContext } from '../../src/console/context';
+import { httpErrorOf } from '../../src/console/failures';
+import { checkSchema, readRegistry } from '../../src/console/schemas';
+import type { HttpRequest } from '../../src/http/types';
+import type { Send } from '../../src/registry/client';
+
+function setUp(status = 200, body = '{}') {
+  const sent: string[] = [];
+  const send: Send = async (method, path) => {
+    sent.push(`${method} ${path}`);
+    return { status, body };
+  };
+  const context = { registry: () => send } as ConsoleContext;
+  const read = async (query: Record<string, string>) =>
+    readRegistry.handle(context, { query: new URLSearchParams(query) } as HttpRequest);
+  return { sent, context, read };
+}
+
+test('no argument leads to another path or method of the registry', async () => {
+  const { sent, context, read } = setUp();
+  const subject = '../../mode?a#\ud800';
+  for (const resource of ['subjects', 'versions', 'version', 'config']) {
+    await read({ resource, subject });
+  }
+  await checkSchema.handle(context, { subject, schema: '', schemaType: '' }, {} as HttpRequest);
+  const escaped = '..%2F..%2Fmode%3Fa%23%EF%BF%BD';
+  expect(sent.splice(0)).toEqual([
+    `GET /subjects?subjectPrefix=${escaped}`,
+    `GET /subjects/${escaped}/versions?deleted=false`,
+    `GET /subjects/${escaped}/versions/latest?deleted=false`,
+    `GET /config/${escaped}?defaultToGlobal=true`,
+    `POST /compatibility/subjects/${escaped}/versions?verbose=true`,
+  ]);
+  for (const wrong of [{ resource: 'constructor' }, { resource: 'version', version: '1/..' }]) {
+    await expect(read({ subject, ...wrong })).rejects.toMatchObject({ status: 400 });
+  }
+  expect(sent).toEqual([]);
+});
+
+test.each([
+  [404, 40401, 404],
+  // The page would take 401 for a refusal of its own token.
+  [401, 401, 409],
+  [500, 50001, 409],
+])('status %i of the registry with code %i becomes status %i', async (status, code, expected) => {
+  const { read } = setUp(status, JSON.stringify({ error_code: code, message: 'Why.' }));
+  const error = await read({ resource: 'subjects' }).catch(httpErrorOf);
+  expect(error).toMatchObject({ status: expected, message: 'Why.' });
+});
