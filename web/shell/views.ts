@@ -13,6 +13,7 @@ export interface View {
 export const VIEWS: readonly View[] = [
   { name: 'messages', title: 'Messages', load: () => import('../views/messages') },
   { name: 'topics', title: 'Topics', load: () => import('../views/topics') },
+  { name: 'schemas', title: 'Schemas', load: () => import('../views/schemas') },
   { name: 'groups', title: 'Groups', load: () => import('../views/groups') },
   {
     name: 'clients',

@@ -4,6 +4,7 @@ export * from './controls';
 export * from './feedback';
 export * from './form';
 export * from './layout';
+export * from './registry';
 export * from './sentence';
 export * from './table';
 export * from './values';

@@ -1,6 +1,6 @@
 /** Shows the parts of a record in one line. */
 import { plural, visible } from '../../lib/format';
-import { Badge, Time } from '../../ui';
+import { Badge, SubjectLink, Time } from '../../ui';
 import type { Row } from './feed';
 import { inHex, Marked } from './marks';
 
@@ -10,7 +10,7 @@ const LEAD_CHARACTERS = 12;
 /** Null and empty are badges, so that no text can look like them. */
 export function Preview({ of, nullText = 'null' }: { of: Row['value']; nullText?: string }) {
   if (of === null) return <Badge>{nullText}</Badge>;
-  if (of.size === 0) return <Badge>empty</Badge>;
+  if (of.size === 0 && !(of.schema && of.text)) return <Badge>empty</Badge>;
   const isBytes = of.encoding === 'bytes';
   const text = isBytes ? of.text.replace(/..(?!$)/g, '$& ') : of.text;
   const marks = isBytes ? inHex(of.marks) : of.marks;
@@ -19,7 +19,11 @@ export function Preview({ of, nullText = 'null' }: { of: Row['value']; nullText?
   const rest = <Marked text={text.slice(cut)} marks={marks} at={cut} />;
   return (
     <>
-      {of.misfit ? (
+      {of.misfit && of.schema ? (
+        <Badge tone="warning" title={visible(of.misfit)}>
+          not decoded
+        </Badge>
+      ) : of.misfit ? (
         <Badge tone="warning" title={`This does not fit the format: ${visible(of.misfit)}.`}>
           not {of.format}
         </Badge>
@@ -79,6 +83,19 @@ export const Value = ({ row }: { row: Row }) => (
     )}
   </span>
 );
+
+/** The schema of the value, or else that of the key. */
+export function Schema({ row }: { row: Row }) {
+  const { id, subject, version } = (row.value?.schema ?? row.key?.schema) || {};
+  if (id === undefined) return null;
+  if (subject === undefined) return <span class="preview muted">id {id}</span>;
+  return (
+    <span class="cell">
+      <SubjectLink subject={subject} version={version} />
+      <Badge title={`Version ${version}, schema id ${id}`}>v{version}</Badge>
+    </span>
+  );
+}
 
 export const Timestamp = ({ ms, isShort = false }: { ms: string; isShort?: boolean }) =>
   ms === '-1' ? <span class="muted">no timestamp</span> : <Time ms={ms} isShort={isShort} />;

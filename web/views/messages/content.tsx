@@ -12,6 +12,7 @@ import { Json, ShowMore } from './json';
 import { treeOf } from './json-tree';
 import { inHex, Marked } from './marks';
 import { chosenFormat, setFormat } from './query';
+import { SchemaLine } from './schema';
 
 export type Found = Answer<typeof record>;
 export type RecordDetail = NonNullable<Found['detail']>;
@@ -47,14 +48,15 @@ function read({ base64, decoded, encoding, format }: NonNullable<Part>) {
 type Reading = ReturnType<typeof read>;
 
 const useReading = (part: NonNullable<Part>): Reading =>
-  useMemo(() => read(part), [part.base64, part.format]);
+  useMemo(() => read(part), [part.base64, part.format, part.decoded]);
 
 /** With `isRaw`, it shows the bytes, whatever the format is. */
 export function Content(props: { row: Found; source: 'key' | 'value'; isRaw: boolean }) {
   const { row, source, isRaw } = props;
   const part = row.detail?.[source] ?? null;
   const title = source === 'key' ? 'Key' : 'Value';
-  if (part === null || part.size === 0) {
+  // With its schema in a header, a record without any bytes can have fields.
+  if (part === null || (part.size === 0 && (isRaw || !part.schema))) {
     return (
       <Section title={title}>
         <p class="cell">
@@ -89,6 +91,7 @@ function Filled({ title, isRaw, ...props }: PartProps & { title: string; isRaw: 
   );
   return (
     <Section title={title} actions={actions}>
+      {part.schema && <SchemaLine schema={part.schema} />}
       <Box {...props} reading={reading} />
     </Section>
   );
@@ -140,7 +143,10 @@ function Box({ row, field, part, reading }: PartProps & { reading: Reading }) {
     <>
       {misfit && (
         <Notice tone="warning">
-          This does not fit the format {row.formats[format]}: {visible(misfit)}.
+          {part.schema
+            ? `This cannot be decoded. ${visible(misfit)}`
+            : `This does not fit the format ${row.formats[format]}: ${visible(misfit)}.`}
+          {part.schema && !part.schema.type && ' If it has no schema, choose its format above.'}
         </Notice>
       )}
       {toFirstMark >= portions && (

@@ -16,6 +16,8 @@ export interface Feed {
   readonly waiting: readonly Row[];
   readonly newCount: number;
   readonly skipped: number;
+  /** Of the records that came after `progress`. */
+  readonly undecoded: LineOf<'live'>['undecoded'];
   /** Whether the oldest rows were dropped to make room. */
   readonly isTrimmed: boolean;
   /** The rows are from an earlier connection. They stay until the new one has its own. */
@@ -26,7 +28,14 @@ export interface Feed {
 }
 
 const MAX_ROWS = 1000;
-const EMPTY: Feed = { rows: [], waiting: [], newCount: 0, skipped: 0, isTrimmed: false };
+const EMPTY: Feed = {
+  rows: [],
+  waiting: [],
+  newCount: 0,
+  skipped: 0,
+  undecoded: { count: 0 },
+  isTrimmed: false,
+};
 
 export const idOf = (row: Pick<Row, 'topic' | 'partition' | 'offset'>): string =>
   `${row.topic}:${row.partition}:${row.offset}`;
@@ -60,6 +69,11 @@ function withLine(feed: Feed, line: Line, isForward: boolean): Feed {
     waiting: [...line.rows, ...waiting].slice(0, MAX_ROWS + 1),
     newCount: (waiting.length === 0 ? 0 : feed.newCount) + line.rows.length,
     skipped: feed.skipped + line.skipped,
+    undecoded: {
+      ...feed.undecoded,
+      ...line.undecoded,
+      count: feed.undecoded.count + line.undecoded.count,
+    },
     failure: undefined,
     ...(feed.end && { end: { ...feed.end, partitions, problems } }),
   };

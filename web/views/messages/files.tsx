@@ -3,6 +3,7 @@ import { useEffect, useMemo, useState } from 'preact/hooks';
 import type { exportMessages } from '../../../src/console/messages';
 import { type Answer, lines, RequestError } from '../../lib/api';
 import { formatBytes, formatNumber, plural, shellCommand } from '../../lib/format';
+import { info } from '../../lib/info';
 import type { Params } from '../../lib/route';
 import { announce, Checkbox, Detail, Field, Form, ottlaCommand } from '../../ui';
 import { closePane, useTarget } from './produce';
@@ -28,7 +29,7 @@ export function ExportPane({ filter, topic }: { filter: Params; topic: string | 
   const [progress, setProgress] = useState('');
   const save = async () => {
     const parts: Blob[] = [];
-    let [count, size, isComplete] = [0, 0, false];
+    let [count, undecoded, size, isComplete] = [0, 0, 0, false];
     for await (const some of lines<Answer<typeof exportMessages>>(
       '/messages/export',
       filter,
@@ -39,6 +40,7 @@ export function ExportPane({ filter, topic }: { filter: Params; topic: string | 
       parts.push(part);
       count += text.split('\n').length - 1;
       size += part.size;
+      for (const piece of some) undecoded += piece.undecoded;
       isComplete = some.some(({ isDone }) => isDone);
       if (size > MAX_EXPORT_BYTES)
         throw new Error('The file would exceed 1 GiB. Use a filter, or ottla consume.');
@@ -51,7 +53,11 @@ export function ExportPane({ filter, topic }: { filter: Params; topic: string | 
     link.click();
     URL.revokeObjectURL(link.href);
     announce(`Exported ${plural(count, 'record')}.`);
-    closePane();
+    if (undecoded === 0) closePane();
+    else {
+      const missed = `The filter could not look into ${plural(undecoded, 'record')}`;
+      setProgress(`${missed}, because no schema decodes them.`);
+    }
   };
   const isFiltered = isSearch();
   const start = prefix ? ` that start with ${String(prefix).replace(/\*$/, '')}` : '';
@@ -70,7 +76,8 @@ export function ExportPane({ filter, topic }: { filter: Params; topic: string | 
       >
         <p class="wraps">
           Saves all {isFiltered && 'matching '}records of <strong>{place}</strong>, one line of JSON
-          for each, with their exact bytes.
+          for each, with their exact bytes
+          {info().hasRegistry && ' and the fields that a schema decodes'}.
         </p>
         <p class="muted">
           The file has what a consumer with read_committed gets: no markers, no aborted records, and

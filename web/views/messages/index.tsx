@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks';
 import { formatBytes, formatNumber, plural, visible } from '../../lib/format';
 import { isUnanswered, windowWidth } from '../../lib/hooks';
 import { info } from '../../lib/info';
-import { type Params, param, queryOf, setParams } from '../../lib/route';
+import { href, hrefWith, type Params, param, queryOf, setParams } from '../../lib/route';
 import {
   Button,
   Checkbox,
@@ -22,7 +22,7 @@ import {
   Table,
   TopicLink,
 } from '../../ui';
-import { Preview, Timestamp, Value } from './cells';
+import { Preview, Schema, Timestamp, Value } from './cells';
 import { Chips, ConditionForm, mistakeIn } from './conditions';
 import { type Feed, idOf, type Row, useFeed } from './feed';
 import { ExportPane, ImportPane } from './files';
@@ -44,6 +44,8 @@ export default function Messages() {
   const list = useFeed(query, isPointedAt || (record !== undefined && param('pane') === undefined));
   const { feed, error, isStopped } = list;
   const { end, failure } = feed;
+  const undecoded = (feed.progress?.undecoded.count ?? 0) + feed.undecoded.count;
+  const example = feed.progress?.undecoded.example ?? feed.undecoded.example;
   const showNew = (event: MouseEvent) => {
     const body = (event.currentTarget as HTMLElement).parentElement;
     body?.querySelector('table')?.focus();
@@ -92,6 +94,13 @@ export default function Messages() {
           <strong>Cannot read {plural(end.problems.count, 'partition')}.</strong> Partition{' '}
           {end.problems.partition} of <TopicLink topic={end.problems.topic} />:{' '}
           {visible(end.problems.why ?? '')}.
+        </Notice>
+      )}
+      {undecoded > 0 && (
+        <Notice tone="warning">
+          <strong>The search could not look into {plural(undecoded, 'record')}.</strong> The key or
+          the value names a schema, but cannot be decoded.{' '}
+          {example && <a href={hrefWith({ record: idOf(example), pane: undefined })}>See why</a>}
         </Notice>
       )}
       {feed.rows.length > 0 ? (
@@ -172,7 +181,8 @@ function columnsOf(
     key?.encoding === 'bytes' || key?.misfit ? 24 : (key?.text.length ?? 0),
   );
   // In the internal topics, the key says most.
-  const hasDecodedKeys = rows.some(({ key }) => key?.isDecoded);
+  const hasDecodedKeys = rows.some(({ key }) => key?.isDecoded && !key.schema);
+  const schemas = rows.flatMap(({ key, value }) => value?.schema ?? key?.schema ?? []);
   const topicLengths = lengths(({ topic }) => topic);
   const offsetLengths = lengths(({ offset }) => formatNumber(offset));
   const place = (title: string, width: number, name: 'partition' | 'offset') => ({
@@ -205,6 +215,17 @@ function columnsOf(
           <span class="cell">{row.key ? <Preview of={row.key} /> : <None />}</span>
         ),
     },
+    schemas.length > 0 &&
+      !hasPane && {
+        title: 'Schema',
+        width: widthFor(
+          schemas.map(({ subject = '' }) => subject.length + 4),
+          96,
+          share,
+        ),
+        isOptional: true,
+        cell: (row) => <Schema row={row} />,
+      },
     ...fields,
     { title: 'Value', minWidth: 200, cell: (row) => <Value row={row} /> },
   ];
@@ -250,6 +271,12 @@ function Nothing({ feed }: { feed: Feed }) {
           <p>
             Filters compare JSON and text. For numbers or MessagePack, first open a record and
             choose its format.
+          </p>
+        )}
+        {!info().hasRegistry && (
+          <p>
+            To search the fields of Avro and Protobuf,{' '}
+            <a href={href('schemas')}>connect a schema registry</a>.
           </p>
         )}
       </Empty>

@@ -1,8 +1,11 @@
 /** The form that writes one record. */
 import { useState } from 'preact/hooks';
+import { compactJson } from '../../../src/base/json-tokens';
 import type { produce } from '../../../src/console/messages';
+import type { encodeJson } from '../../../src/console/schemas';
 import { type Answer, post, RequestError } from '../../lib/api';
 import { shellCommand } from '../../lib/format';
+import { info } from '../../lib/info';
 import { param, setParams } from '../../lib/route';
 import {
   announce,
@@ -16,14 +19,20 @@ import {
   Select,
   TextField,
 } from '../../ui';
+import { linesOf } from '../schemas/text';
 import { fromBase64, fromHex, toBase64, toHex, toText } from './bytes';
 import type { Part, RecordDetail } from './content';
 import { useRecord } from './record';
+import { type Choice, choiceOf, SchemaFields, schemaHeader, useChoice } from './schema';
 import { TopicInput } from './topic-input';
 
 interface Draft {
-  readonly format: 'text' | 'hex' | 'base64' | 'null';
+  readonly format: 'text' | 'hex' | 'base64' | 'null' | 'schema';
   readonly text: string;
+  /** For the format `schema`. By default, it is the subject that has the name of the topic. */
+  readonly choice?: Choice;
+  /** The bytes of the record that this copies, in base64, until the user changes anything. */
+  readonly original?: string | undefined;
 }
 
 const FORMATS = { text: 'Text', hex: 'Hex', base64: 'Base64', null: 'Null' };
@@ -88,8 +97,65 @@ function draftOf(part: Part, changed: RegExp): Draft {
     : { format: 'hex', text: toHex(bytes) };
 }
 
-function base64Of(name: string, { format, text }: Draft): string | null {
+const needsEncoding = ({ format, original }: Draft): boolean =>
+  format === 'schema' && original === undefined;
+
+/** The key or the value of the form. */
+function usePart(source: 'key' | 'value', topic: string, like: RecordDetail | undefined) {
+  const [draft, setDraft] = useState((): Draft => {
+    if (like === undefined) return source === 'key' ? { ...BLANK, format: 'null' } : BLANK;
+    const choice = choiceOf(like, source);
+    if (choice === undefined) return draftOf(like[source], source === 'key' ? /[\r\n]/ : /\r/);
+    const { decoded = '', base64: original } = like[source] ?? {};
+    const text = source === 'key' ? decoded : linesOf(decoded).join('\n');
+    return { format: 'schema', text, choice, original };
+  });
+  const choice =
+    draft.format === 'schema' ? (draft.choice ?? { subject: `${topic}-${source}` }) : undefined;
+  const chosen = useChoice(choice);
+  const change = (next: Draft) => setDraft({ ...next, original: undefined });
+  const flag = source === 'key' ? '--key-' : '--';
+  const flags = [
+    `${flag}subject`,
+    [choice?.subject, choice?.version].filter(Boolean).join(':'),
+    ...(chosen.message === undefined ? [] : [`${flag}message`, chosen.message]),
+  ];
+  async function encoded(): Promise<Draft> {
+    if (!needsEncoding(draft)) return draft;
+    if (chosen.isUnclear) throw new Error(`Choose the message of the ${source}.`);
+    const body = { ...choice, message: chosen.message, json: draft.text };
+    const { base64 } = await post<Answer<typeof encodeJson>>('/schemas/encode', body).catch(
+      (cause: Error) => {
+        throw new Error(`The ${source} cannot be encoded. ${cause.message}`, { cause });
+      },
+    );
+    return { format: 'base64', text: base64 };
+  }
+  const fields = (
+    <>
+      <DraftField
+        label={source === 'key' ? 'Key' : 'Value'}
+        draft={draft}
+        onChange={change}
+        hasSchemas={info().hasRegistry}
+        {...(source === 'value' && { rows: 10, nullText: 'Null (tombstone)' })}
+      />
+      {choice && (
+        <SchemaFields
+          source={source}
+          choice={choice}
+          chosen={chosen}
+          onChange={(next) => change({ ...draft, choice: next })}
+        />
+      )}
+    </>
+  );
+  return { source, draft, flags, encoded, fields };
+}
+
+function base64Of(name: string, { format, text, original }: Draft): string | null {
   if (format === 'null') return null;
+  if (original !== undefined) return original;
   if (format === 'text') return toBase64(new TextEncoder().encode(text));
   try {
     return toBase64(format === 'hex' ? fromHex(text) : fromBase64(text));
@@ -104,26 +170,34 @@ function ProduceForm(props: { topic: string; partition: string; like?: RecordDet
   const [typedPartition, setPartition] = useState<string>();
   // The number of a partition means nothing in another topic. There, the key chooses.
   const partition = typedPartition ?? (target.topic === props.topic ? props.partition : '');
-  const [key, setKey] = useState(() => draftOf(like?.key ?? null, /[\r\n]/));
-  const [value, setValue] = useState(() => (like ? draftOf(like.value, /\r/) : BLANK));
+  const keyPart = usePart('key', target.topic, like);
+  const valuePart = usePart('value', target.topic, like);
+  const encodedParts = [keyPart, valuePart].filter(({ draft }) => needsEncoding(draft));
   const [headers, setHeaders] = useState(() =>
     (like?.headers ?? []).map((one) => ({ name: one.key, ...draftOf(one.value, /[\r\n]/) })),
   );
-  const isPlain = [key, value, ...headers].every(
-    ({ format }) => format === 'text' || format === 'null',
-  );
   /** A line of an export. Throws if a field is not valid. */
-  const line = (): string => {
+  const line = (key: Draft, value: Draft): string => {
+    // What the form encodes starts with the id of its schema. A header would overrule that.
+    const sent = headers.filter(({ name }) =>
+      encodedParts.every(({ source }) => name !== schemaHeader(source)),
+    );
+    const drafts = [key, value, ...sent];
+    const isPlain = drafts.every(
+      (draft) => draft.format === 'text' || draft.format === 'null' || needsEncoding(draft),
+    );
+    if (!isPlain && drafts.some(needsEncoding)) throw new Error('A line has fields or bytes.');
     const textOf = (name: string, draft: Draft) =>
       isPlain && draft.format === 'text' ? draft.text : base64Of(name, draft);
-    return JSON.stringify({
+    const jsonOf = (name: string, draft: Draft) =>
+      needsEncoding(draft) ? compactJson(draft.text) : JSON.stringify(textOf(name, draft));
+    const parts = `"key":${jsonOf('key', key)},"value":${jsonOf('value', value)}`;
+    const rest = JSON.stringify({
       partition: partition === '' ? undefined : Number(partition),
-      key: textOf('key', key),
-      value: textOf('value', value),
-      headers:
-        headers.length === 0 ? undefined : headers.map((one) => [one.name, textOf('header', one)]),
+      headers: sent.length === 0 ? undefined : sent.map((one) => [one.name, textOf('header', one)]),
       encoding: isPlain ? undefined : 'base64',
     });
+    return rest === '{}' ? `{${parts}}` : `{${parts},${rest.slice(1)}`;
   };
   const command = (): string | undefined => {
     const words = [
@@ -132,16 +206,19 @@ function ProduceForm(props: { topic: string; partition: string; like?: RecordDet
       '--input',
       'json',
       ...(partition ? ['-p', partition] : []),
+      ...encodedParts.flatMap(({ flags }) => flags),
     ];
     try {
-      return `${shellCommand(['printf', '%s', line()])} | ${ottlaCommand(words)}`;
+      const input = line(keyPart.draft, valuePart.draft);
+      return `${shellCommand(['printf', '%s', input])} | ${ottlaCommand(words)}`;
     } catch {
       // The form says what is wrong when the user submits it.
       return undefined;
     }
   };
   const submit = async () => {
-    const { written, invalid, failure } = await target.send([line()], true);
+    const lines = [line(await keyPart.encoded(), await valuePart.encoded())];
+    const { written, invalid, failure } = await target.send(lines, true);
     if (failure) throw new RequestError(failure.error, 200, failure.kafkaError);
     if (invalid) throw new Error(`The record was not written: ${invalid.why}.`);
     const [place] = written;
@@ -155,19 +232,13 @@ function ProduceForm(props: { topic: string; partition: string; like?: RecordDet
         <TextField
           label="Partition"
           min={0}
-          placeholder={key.format === 'null' ? '0, without a key' : 'chosen by the key'}
+          placeholder={keyPart.draft.format === 'null' ? '0, without a key' : 'chosen by the key'}
           value={partition}
           onInput={setPartition}
         />
       </div>
-      <DraftField label="Key" draft={key} onChange={setKey} />
-      <DraftField
-        label="Value"
-        draft={value}
-        onChange={setValue}
-        rows={10}
-        nullText="Null (tombstone)"
-      />
+      {keyPart.fields}
+      {valuePart.fields}
       {headers.map((header, at) => (
         <div key={at} class="draft">
           <TextField
@@ -206,24 +277,32 @@ interface DraftFieldProps {
   onChange: (draft: Draft) => void;
   rows?: number;
   nullText?: string;
+  hasSchemas?: boolean;
 }
 
-function DraftField({ label, draft, onChange, nullText = 'Null', ...size }: DraftFieldProps) {
+function DraftField({
+  label,
+  draft,
+  onChange,
+  nullText = 'Null',
+  hasSchemas,
+  ...size
+}: DraftFieldProps) {
   const isNull = draft.format === 'null';
   return (
     <div class="draft">
       <TextField
         label={label}
-        placeholder={isNull ? 'null' : ''}
+        placeholder={isNull ? 'null' : draft.format === 'schema' ? 'its fields as JSON' : ''}
         value={isNull ? '' : draft.text}
-        onInput={(text) => onChange({ format: isNull ? 'text' : draft.format, text })}
+        onInput={(text) => onChange({ ...draft, format: isNull ? 'text' : draft.format, text })}
         {...size}
       />
-      <Select
+      <Select<string>
         label={`Format of the ${label.toLowerCase()}`}
         value={draft.format}
-        options={{ ...FORMATS, null: nullText }}
-        onChange={(format) => onChange({ ...draft, format })}
+        options={{ ...FORMATS, null: nullText, ...(hasSchemas && { schema: 'Schema' }) }}
+        onChange={(format) => onChange({ ...draft, format: format as Draft['format'] })}
       />
     </div>
   );

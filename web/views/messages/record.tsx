@@ -4,6 +4,7 @@ import type { commits } from '../../../src/console/messages';
 import type { Answer } from '../../lib/api';
 import { formatNumber, plural } from '../../lib/format';
 import { useRead } from '../../lib/hooks';
+import { info } from '../../lib/info';
 import { param, setParams } from '../../lib/route';
 import {
   Button,
@@ -25,6 +26,7 @@ import {
 import { State, Timestamp } from './cells';
 import { Content, type Found, Headers, isMatch, type RecordDetail } from './content';
 import { paramsOf } from './query';
+import { RegistryHint } from './schema';
 
 const MAX_GROUPS_SHOWN = 20;
 
@@ -119,6 +121,7 @@ function Body({ row }: { row: Found }) {
               <Content key={source} row={row} source={source} isRaw={tab === 'bytes'} />
             ))
           )}
+          {tab === 'value' && !info().hasRegistry && <RegistryHint detail={detail} />}
         </>
       )}
     </>

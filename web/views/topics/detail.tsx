@@ -3,6 +3,7 @@ import type { topicDetail } from '../../../src/console/topics/detail';
 import { type Answer, RequestError } from '../../lib/api';
 import { formatBytes, formatNumber } from '../../lib/format';
 import { type Read, useRead } from '../../lib/hooks';
+import { topicOf, useRegistry } from '../../lib/registry';
 import { go, href, param, setParams } from '../../lib/route';
 import {
   Amount,
@@ -18,6 +19,7 @@ import {
   Name,
   Notice,
   Num,
+  SubjectLink,
   Table,
   Tabs,
 } from '../../ui';
@@ -31,6 +33,7 @@ type Partition = Data['partitions'][number];
 
 const TABS = { partitions: 'Partitions', groups: 'Groups', settings: 'Settings' };
 const MAX_ROWS = 14;
+const MAX_SUBJECTS = 6;
 
 interface Props {
   topic: string;
@@ -42,6 +45,9 @@ interface Props {
 export function TopicDetail({ topic, listed, onClose }: Props) {
   const read = useRead<Data>('/topics/detail', { topic });
   const readers = useReaders(topic);
+  const subjects = useRegistry('subjects', { subject: `${topic}-` }).data?.filter(
+    (subject) => topicOf(subject) === topic,
+  );
   const tab =
     (Object.keys(TABS) as (keyof typeof TABS)[]).find((one) => one === param('tab')) ??
     'partitions';
@@ -110,6 +116,9 @@ export function TopicDetail({ topic, listed, onClose }: Props) {
                 Read: listed?.traffic ? (
                   <Rate value={listed.rates.bytesOut} format={formatBytes} />
                 ) : undefined,
+                Schemas: subjects?.[0] !== undefined && (
+                  <Subjects topic={topic} subjects={subjects} />
+                ),
               }}
             />
             <Tabs
@@ -142,6 +151,19 @@ export function TopicDetail({ topic, listed, onClose }: Props) {
     </Detail>
   );
 }
+
+const Subjects = ({ topic, subjects }: { topic: string; subjects: readonly string[] }) => (
+  <span class="row">
+    {subjects.slice(0, MAX_SUBJECTS).map((subject) => (
+      <SubjectLink key={subject} subject={subject} />
+    ))}
+    {subjects.length > MAX_SUBJECTS && (
+      <a href={href('schemas', { search: `${topic}-` })}>
+        and {formatNumber(subjects.length - MAX_SUBJECTS)} more
+      </a>
+    )}
+  </span>
+);
 
 function InSync({ partition: { leader, isr, replicas } }: { partition: Partition }) {
   const missing = replicas.filter((id) => !isr.includes(id));

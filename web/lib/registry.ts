@@ -1,0 +1,46 @@
+/** Reads the schema registry. The answers are those of Confluent's API. */
+import type { Resource } from '../../src/console/schemas';
+import type { Version } from '../../src/registry/client';
+import type { SchemaType } from '../../src/registry/formats/format';
+import { get } from './api';
+import { useRead } from './hooks';
+import { info } from './info';
+import { href, type Params } from './route';
+
+export type { SchemaType, Version };
+
+interface Answers extends Record<Resource, unknown> {
+  subjects: string[];
+  versions: number[];
+  version: Version;
+  config: { compatibilityLevel?: string };
+}
+
+export const TYPE_TITLES = { AVRO: 'Avro', PROTOBUF: 'Protobuf', JSON: 'JSON Schema' };
+
+export const typeOf = ({ schemaType }: Version): SchemaType => schemaType ?? 'AVRO';
+
+/** The registry can be a remote one with a limit on requests, so this asks seldom. */
+export const REGISTRY_MS = 10_000;
+
+/** Reads nothing without a registry, or while `query` is false. */
+export const useRegistry = <Name extends Resource>(resource: Name, query: Params | false = {}) =>
+  useRead<Answers[Name]>(
+    query && info().hasRegistry ? '/schemas/read' : undefined,
+    { resource, ...query },
+    REGISTRY_MS,
+  );
+
+export const getRegistry = <Name extends Resource>(
+  resource: Name,
+  query: Params,
+  abort: AbortSignal,
+) => get<Answers[Name]>('/schemas/read', { resource, ...query }, abort);
+
+export const schemaHref = (subject: string, version?: number): string =>
+  href('schemas', { subject, version });
+
+/** Serializers call a subject `TOPIC-key`, `TOPIC-value`, or `TOPIC-` and the name of a record. */
+export function topicOf(subject: string): string | undefined {
+  return /^(.+)-[\w.]+$/.exec(subject)?.[1];
+}
