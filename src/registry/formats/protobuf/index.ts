@@ -23,6 +23,8 @@ import type { File } from './tree';
 
 /** No .proto file is like this, because each statement has a semicolon or braces. */
 const BASE64 = /^[A-Za-z\d+/]+={0,2}$/;
+/** The normalized text and the descriptor have the full name wherever the text has a short one. */
+const MAX_LENGTH_OF_FULL_NAMES = 16 * 1024 * 1024;
 
 export function parseProtobuf({ text, references }: SchemaSource): Schema {
   const files = new Map<string, File>();
@@ -35,8 +37,7 @@ export function parseProtobuf({ text, references }: SchemaSource): Schema {
       throw new SchemaError(`The reference ${reference.name} is not valid. ${error.message}`);
     }
   }
-  const file = fileOf(text, namesWith);
-  return new ProtobufSchema(file, namesWith(file));
+  return new ProtobufSchema(fileOf(text, namesWith), namesWith);
 }
 
 function fileOf(text: string, namesWith: (file: File) => Names): File {
@@ -60,18 +61,29 @@ function fileOf(text: string, namesWith: (file: File) => Names): File {
 }
 
 class ProtobufSchema implements Schema {
+  readonly names: Names;
   readonly #normalized: File;
   #registry: FileRegistry | undefined;
 
   constructor(
     readonly file: File,
-    readonly names: Names,
+    private readonly namesWith: (file: File) => Names,
   ) {
-    this.#normalized = normalize(file, names);
+    this.names = namesWith(file);
+    this.#normalized = normalize(file, this.names);
+    if (this.names.foundLength > MAX_LENGTH_OF_FULL_NAMES) {
+      throw new SchemaError('The schema uses long names too often.');
+    }
   }
 
   print(form: Form): string {
-    if (form === 'normalized') return printText(this.#normalized);
+    if (form === 'normalized') {
+      // Never return a text that cannot be read. The entry of a map in a oneof would give one.
+      const text = printText(this.#normalized);
+      const file = parseText(text);
+      normalize(file, this.namesWith(file));
+      return text;
+    }
     if (form !== 'serialized') return printText(this.file, form !== 'ignore_extensions');
     this.#registry ??= registryOf(this.names);
     const proto = descriptorOf(OWN_PATH, this.names, this.#registry);

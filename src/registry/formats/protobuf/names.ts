@@ -23,6 +23,8 @@ export interface FieldType {
 export class Names {
   readonly #types = new Map<string, Definition>();
   readonly #extensions = new Map<string, Field>();
+  /** Of all full names that were looked up. */
+  foundLength = 0;
 
   /** `files` has them by their paths. */
   constructor(
@@ -53,7 +55,7 @@ export class Names {
   type(user: Block, name: string): FieldType {
     if (SCALAR.test(name)) return { name };
     const found = this.#search(user.scope, name, (names) => names.#types);
-    if (found !== undefined) return { name: found[0], definition: found[1] };
+    if (found !== undefined) return { name: found[1].block.scope, definition: found[1] };
     throw new SchemaError(
       `The ${user.kind} ${user.name} uses the type ${name}, but neither the schema nor its ` +
         'references define it.',
@@ -90,7 +92,10 @@ export class Names {
     for (let end = isAbsolute ? 0 : scope.length; ; end = scope.lastIndexOf('.', end - 1)) {
       const fullName = isAbsolute ? name : `${scope.slice(0, end)}.${name}`;
       const item = table(this).get(fullName) ?? (this.outer && table(this.outer).get(fullName));
-      if (item !== undefined) return [fullName, item];
+      if (item !== undefined) {
+        this.foundLength += fullName.length;
+        return [fullName, item];
+      }
       if (end === 0) return undefined;
     }
   }

@@ -42,13 +42,15 @@ function newBlock(kind: Block['kind'], name: string): Block {
   return { kind, name, scope: '', ...parts };
 }
 
+function short(name: string): string {
+  if (name.length <= MAX_NAME_LENGTH) return name;
+  throw new SchemaError(`The name ${name.slice(0, 40)}… has over ${MAX_NAME_LENGTH} characters.`);
+}
+
 /** Runs last, because the package may follow the messages. */
 function setScopes(block: Block, outer: string): void {
   const hasOwnScope = block.kind !== 'oneof' && block.kind !== 'extend' && block.name !== '';
-  block.scope = hasOwnScope ? `${outer}.${block.name}` : outer;
-  if (block.scope.length > MAX_NAME_LENGTH) {
-    throw new SchemaError(`A full name has more than ${MAX_NAME_LENGTH} characters.`);
-  }
+  block.scope = hasOwnScope ? short(`${outer}.${block.name}`) : outer;
   for (const inner of innerBlocks(block)) setScopes(inner, block.scope);
 }
 
@@ -172,32 +174,40 @@ class Parser {
 
   #option(): Option {
     let name = '';
-    do name += this.#skip('(') ? `(${this.#dottedName()}${this.#expect(')')}` : this.#dottedName();
-    while (name.endsWith('.') || this.#token.startsWith('.'));
+    do {
+      const opening = this.#any('(');
+      name = short(name + opening + this.#dottedName() + (opening && this.#expect(')')));
+    } while (name.endsWith('.') || this.#token.startsWith('.'));
     const [first, ...rest] = name.match(/\(.*?\)|[^.(]+/g) ?? [];
-    if (first === undefined || rest.length > MAX_NESTING) this.#fail('the name of an option');
+    if (first === undefined) this.#fail('the name of an option');
     this.#expect('=');
     return { path: [first, ...rest], value: this.#value() };
   }
 
-  #value(): Value {
+  #value(mayBeList = true): Value {
     if (STRING.test(this.#token)) return quote(this.#string());
-    const opening = this.#any('[', '{', '<');
+    if (mayBeList && this.#skip('[')) {
+      const list: Value[] = [];
+      while (!this.#skip(']')) {
+        list.push(this.#value(false));
+        if (this.#token !== ']') this.#expect(',');
+      }
+      return list;
+    }
+    const opening = this.#any('{', '<');
     if (opening === '') return this.#any('-') + this.#take(WORD, 'a value');
-    const list: Value[] = [];
     const message = new Map<string, Value>();
-    this.#until({ '[': ']', '{': '}' }[opening] ?? '>', () => {
-      if (opening === '[') list.push(this.#value());
-      else addValue(message, this.#key(), this.#value());
+    this.#until(opening === '{' ? '}' : '>', () => {
+      addValue(message, this.#key(), this.#value());
       this.#any(',', ';');
     });
-    return opening === '[' ? list : message;
+    return message;
   }
 
   /** A key in square brackets is an extension, or the type in an `Any`. */
   #key(): string {
     let key = this.#any('[');
-    do key += this.#dottedName() + this.#any('/');
+    do key = short(key + this.#dottedName() + this.#any('/'));
     while (key.endsWith('/'));
     if (key.startsWith('[')) key += this.#expect(']');
     if (!/^[[{<]/.test(this.#token)) this.#expect(':');
@@ -219,16 +229,14 @@ class Parser {
   }
 
   #name(): string {
-    return this.#take(/^[a-z_][\w-]*$/i, 'a name');
+    return short(this.#take(/^[a-z_][\w-]*$/i, 'a name'));
   }
 
   /** There may be gaps around the dots. */
   #dottedName(): string {
-    let part = this.#take(WORD, 'a name');
-    let name = part;
-    while (this.#token.startsWith('.') || (part.endsWith('.') && WORD.test(this.#token))) {
-      part = this.#next();
-      name += part;
+    let name = short(this.#take(WORD, 'a name'));
+    while (this.#token.startsWith('.') || (name.endsWith('.') && WORD.test(this.#token))) {
+      name = short(name + this.#next());
     }
     return name;
   }
