@@ -37,6 +37,7 @@ import { suite as mixed } from './mixed/suite';
 import { suites as moving } from './moving/suite';
 import { suite as oldClients } from './old-clients/suite';
 import { suite as prometheus } from './prometheus/suite';
+import { suite as registryProtoc } from './registry/protobuf';
 import { suites as randomResets } from './reset/random';
 import { suite as resetStreams } from './reset/streams';
 import { suites as reset } from './reset/suite';
@@ -81,6 +82,7 @@ const PARTS: Readonly<Record<string, readonly AnySuite[]>> = {
     ...examples,
     ...commands,
     kafkaTools,
+    registryProtoc,
     consoleOfKafka,
     cluster,
     java,

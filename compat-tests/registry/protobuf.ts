@@ -1,0 +1,126 @@
+/** protoc judges ottla's descriptors, texts and records, for generated schemas. */
+import assert from 'node:assert/strict';
+import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { type DescMessage, fromBinary, toBinary } from '@bufbuild/protobuf';
+import { FileDescriptorProtoSchema } from '@bufbuild/protobuf/wkt';
+import type { Schema } from '../../src/registry/formats/format';
+import { type Json, JsonNumber, parseJson } from '../../src/registry/formats/json';
+import { parseProtobuf } from '../../src/registry/formats/protobuf';
+import { builtInNames } from '../../src/registry/formats/protobuf/built-in';
+import { descriptorOf } from '../../src/registry/formats/protobuf/to-descriptor';
+import { temporaryFolder } from '../support/ottla';
+import type { OwnBrokersSuite, SuiteOptions } from '../support/suite';
+import { IMPORTED, Samples } from './protobuf-samples';
+import { compile, googleFiles, meaningOf, missingProtoc, protoc } from './protoc';
+
+const references = Object.entries(IMPORTED).map(([name, text]) => ({ name, text }));
+const parse = (text: string) => parseProtobuf({ type: 'PROTOBUF', text, references });
+
+/** Calls `check` for each seed, with its schema in `main.proto`. */
+function withSchemas(
+  folder: string,
+  { includesLong }: SuiteOptions,
+  check: (folder: string, text: string, samples: Samples) => void,
+): void {
+  mkdirSync(join(folder, 'lib'));
+  for (const { name, text } of references) writeFileSync(join(folder, name), text);
+  for (let seed = 1; seed <= (includesLong ? 60 : 12); seed++) {
+    const samples = new Samples(seed);
+    const text = samples.file();
+    writeFileSync(join(folder, 'main.proto'), text);
+    try {
+      check(folder, text, samples);
+    } catch (cause) {
+      throw new Error(`seed ${seed}: ${(cause as Error).message}`, { cause });
+    }
+  }
+}
+
+function checkForms(folder: string, text: string): void {
+  const { proto, registry } = compile(folder, 'main.proto');
+  const expected = meaningOf(proto, registry);
+  const serialized = (schema: Schema) =>
+    fromBinary(FileDescriptorProtoSchema, Buffer.from(schema.print('serialized'), 'base64'));
+  const compiled = (printed: string) => {
+    writeFileSync(join(folder, 'printed.proto'), printed);
+    return compile(folder, 'printed.proto').proto;
+  };
+  const ofText = parse(text);
+  const ofDescriptor = parse(
+    Buffer.from(toBinary(FileDescriptorProtoSchema, proto)).toString('base64'),
+  );
+  for (const actual of [
+    serialized(ofText),
+    serialized(parse(ofDescriptor.print('stored'))),
+    compiled(ofText.print('stored')),
+    compiled(ofText.print('normalized')),
+    // The stored text of a descriptor has the entries of maps, which protoc does not take.
+    compiled(ofDescriptor.print('normalized')),
+  ]) {
+    assert.deepEqual(meaningOf(actual, registry), expected);
+  }
+}
+
+/** The order of keys does not count. The digits of numbers do. */
+const comparable = (json: Json): unknown => {
+  if (json instanceof JsonNumber) return { digits: json.text };
+  if (Array.isArray(json)) return json.map(comparable);
+  return json instanceof Map
+    ? new Map([...json].map(([key, item]) => [key, comparable(item)]))
+    : json;
+};
+
+function checkRecords(folder: string, text: string, samples: Samples): void {
+  const { registry } = compile(folder, 'main.proto');
+  const batch = registry.getFile('main.proto')?.messages.at(-1) as DescMessage;
+  const schema = parse(parse(text).print('stored'));
+  // Batch is the fourth message. These are the count of indexes and its index, as zigzag varints.
+  const indexes = Buffer.from([2, 6]);
+  const shown = (bytes: Buffer) =>
+    protoc(folder, [`--decode=${batch.typeName}`, 'main.proto'], bytes).toString();
+  const [record, json] = samples.record(batch);
+  const theirs = protoc(folder, [`--encode=${batch.typeName}`, 'main.proto'], record);
+  const decoded = schema.decode(Buffer.concat([indexes, theirs]));
+  assert.deepEqual(comparable(parseJson(decoded)), comparable(parseJson(json)));
+  const ours = schema.encode(parseJson(json), 'Batch');
+  assert.deepEqual(ours.subarray(0, 2), indexes);
+  assert.equal(shown(ours.subarray(2)), shown(theirs));
+}
+
+function checkBuiltIn(folder: string): void {
+  for (const name of readdirSync(join(googleFiles, 'google/type'))) {
+    const { proto, registry } = compile(folder, `google/type/${name}`);
+    const expected = meaningOf({ ...proto, options: undefined }, registry);
+    assert.deepEqual(meaningOf(descriptorOf(proto.name, builtInNames()), registry), expected);
+  }
+}
+
+async function inFolder(work: (folder: string) => void): Promise<void> {
+  const folder = temporaryFolder();
+  try {
+    work(folder.path);
+  } finally {
+    folder.end();
+  }
+}
+
+export const suite: OwnBrokersSuite = {
+  name: 'registry-protoc',
+  broker: 'own',
+  missing: missingProtoc,
+  cases: [
+    {
+      name: 'each form of a schema means the same as the descriptor of protoc',
+      run: (options) => inFolder((folder) => withSchemas(folder, options, checkForms)),
+    },
+    {
+      name: 'protoc and ottla read the records of each other',
+      run: (options) => inFolder((folder) => withSchemas(folder, options, checkRecords)),
+    },
+    {
+      name: 'the built-in files of google/type define the same as those of Google',
+      run: () => inFolder(checkBuiltIn),
+    },
+  ],
+};
