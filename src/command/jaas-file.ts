@@ -1,4 +1,6 @@
 /** Reads the JAAS file that the options of Java name, for a broker or for a tool. */
+import { readFileSync } from 'node:fs';
+import type { Properties } from '../settings/settings';
 import { ExitError, USAGE } from './output';
 
 type Variables = Readonly<Record<string, string | undefined>>;
@@ -27,6 +29,15 @@ export function jaasSections(text: string, name: string, variables: Variables) {
       const login = modules.map((module) => module.trim()).join(' ');
       return { listener, login: withSystemProperties(login, javaOptionsOf(variables)) };
     });
+}
+
+/** Without `sasl.jaas.config`, Java uses the section KafkaClient of the file in KAFKA_OPTS. */
+export function withJaasLogin(properties: Properties, env: Variables): Properties {
+  const path = jaasPathOf(env);
+  const usesSasl = /sasl/i.test(properties.get('security.protocol') ?? '');
+  if (path === undefined || !usesSasl || properties.has('sasl.jaas.config')) return properties;
+  const [section] = jaasSections(readFileSync(path, 'utf8'), 'KafkaClient', env);
+  return section ? new Map([...properties, ['sasl.jaas.config', section.login]]) : properties;
 }
 
 /** In a JAAS file, Java replaces `${name}` with the value of the option `-Dname=value`. */

@@ -1,11 +1,12 @@
 /** `kafka-cluster cluster-id` and `kafka-metadata-quorum describe`. Health checks call them. */
 import { describeControllers, describeQuorum, type Quorum } from '../admin/quorum';
 import { ZERO_UUID } from '../base/ids';
+import { keepTrying } from '../command/keep-trying';
 import { readProperties } from '../command/properties-file';
 import { ApiError, Errors } from '../protocol/errors';
 import { hostAndPort } from '../settings/listeners';
 import { type Arguments, flag, text, UsageError } from './arguments';
-import { CONNECTION_OPTIONS, keepTrying } from './connection';
+import { CONNECTION_OPTIONS } from './connection';
 import type { Tool, ToolContext } from './tool';
 
 const OPTIONS = {

@@ -1,11 +1,9 @@
 /** Connects a tool to its cluster. Like Kafka's clients, it waits for a late broker. */
-import { readFileSync } from 'node:fs';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClusterClient } from '../admin/cluster-client';
 import type { Transport } from '../admin/transport';
-import { isWorthWaiting, reasonToWait } from '../admin/waiting';
 import { clientOf } from '../command/connect';
-import { jaasPathOf, jaasSections } from '../command/jaas-file';
+import { withJaasLogin } from '../command/jaas-file';
+import { keepTrying } from '../command/keep-trying';
 import { readProperties } from '../command/properties-file';
 import { ApiError, Errors } from '../protocol/errors';
 import type { Properties } from '../settings/settings';
@@ -29,7 +27,6 @@ export const zookeeperOf = (args: Arguments): string | undefined =>
     : (args.text('zookeeper') ?? args.pairs('authorizer-properties').get('zookeeper.connect'));
 
 const DEFAULT_TIMEOUT_MS = '60000';
-const PAUSE_MS = 100;
 
 /** The file of `--command-config`, then `--command-property`, then `--bootstrap-server`. */
 export function clientProperties(
@@ -53,16 +50,7 @@ export function openClient(
   if (!properties.has('bootstrap.servers')) throw new UsageError('--bootstrap-server is missing');
   const name = 'default.api.timeout.ms';
   const timeoutMs = integerOf(name, properties.get(name)?.trim() ?? DEFAULT_TIMEOUT_MS);
-  return clientOf({}, withLogin(properties, env), timeoutMs, adapt);
-}
-
-/** Without `sasl.jaas.config`, Java uses the section KafkaClient of the file in KAFKA_OPTS. */
-function withLogin(properties: Properties, env: Terminal['env']): Properties {
-  const path = jaasPathOf(env);
-  const usesSasl = /sasl/i.test(properties.get('security.protocol') ?? '');
-  if (path === undefined || !usesSasl || properties.has('sasl.jaas.config')) return properties;
-  const [section] = jaasSections(readFileSync(path, 'utf8'), 'KafkaClient', env);
-  return section ? new Map([...properties, ['sasl.jaas.config', section.login]]) : properties;
+  return clientOf({}, withJaasLogin(properties, env), timeoutMs, adapt);
 }
 
 /** Resolves when the cluster has this many brokers. Rejects like `keepTrying`. */
@@ -72,25 +60,3 @@ export const waitForBrokers = (client: ClusterClient, count: number, warn: Termi
     if (length >= count) return;
     throw new ApiError(Errors.LEADER_NOT_AVAILABLE, `${length} of ${count} brokers are running`);
   });
-
-/** Repeats `attempt` and says what it waits for. After the timeout, rejects with the last error. */
-export async function keepTrying<T>(
-  timeoutMs: number,
-  warn: Terminal['warn'],
-  attempt: () => Promise<T>,
-  isWorthIt: (error: unknown) => boolean = isWorthWaiting,
-): Promise<T> {
-  const deadlineMs = performance.now() + timeoutMs;
-  const told = new Set<string>();
-  for (;;) {
-    try {
-      return await attempt();
-    } catch (error) {
-      if (!isWorthIt(error) || performance.now() >= deadlineMs) throw error;
-      const message = reasonToWait(error);
-      if (!told.has(message)) warn(`Trying again: ${message}`);
-      told.add(message);
-    }
-    await sleep(PAUSE_MS);
-  }
-}

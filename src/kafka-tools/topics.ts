@@ -2,9 +2,10 @@
 import type { ClusterClient } from '../admin/cluster-client';
 import { addPartitions, createTopics, deleteTopic, type NewTopic } from '../admin/topics';
 import { ZERO_UUID } from '../base/ids';
+import { keepTrying } from '../command/keep-trying';
 import { ApiError, Errors } from '../protocol/errors';
 import { type Arguments, flag, text, UsageError } from './arguments';
-import { CONNECTION_OPTIONS, keepTrying, ZOOKEEPER_OPTION } from './connection';
+import { CONNECTION_OPTIONS, ZOOKEEPER_OPTION } from './connection';
 import { describeTopics, PARTITION_FILTERS } from './describe-topics';
 import { javaMessage, ToolError } from './java-errors';
 import { byCodeUnits } from './java-order';

@@ -3,11 +3,12 @@ import { once } from 'node:events';
 import { accessSync, constants } from 'node:fs';
 import { connect } from 'node:net';
 import { errorMessage, systemErrorCode } from '../base/system-error';
+import { keepTrying } from '../command/keep-trying';
 import { readProperties } from '../command/properties-file';
 import { bootstrapServersBehind } from '../image/zookeeper/find-brokers';
 import { parseConnect, probe } from '../image/zookeeper/messages';
 import { type Arguments, flag, integerOf, text, UsageError } from './arguments';
-import { keepTrying, waitForBrokers } from './connection';
+import { waitForBrokers } from './connection';
 import { ToolError } from './java-errors';
 import type { Tool, ToolContext } from './tool';
 
