@@ -10,6 +10,7 @@ import {
   orError,
 } from '../../admin/cluster-client';
 import { describeConfigs } from '../../admin/configs';
+import { listGroupsUnsorted } from '../../admin/groups';
 import { offsetRanges } from '../../admin/partitions';
 import { createTopics } from '../../admin/topics';
 import type { NodeId, Offset } from '../../base/ids';
@@ -63,6 +64,8 @@ interface Replay {
   turn: Offset;
   /** Whether compaction has removed records before they were read. */
   hasGaps: boolean;
+  /** Whether another product has written to the topic. */
+  isShared: boolean;
 }
 
 const newReplay = (topicId: string | undefined, maxId: number, start = 0): Replay => ({
@@ -72,6 +75,7 @@ const newReplay = (topicId: string | undefined, maxId: number, start = 0): Repla
   offset: start,
   turn: start,
   hasGaps: false,
+  isShared: false,
 });
 
 /** All methods reject with an HttpError. */
@@ -123,6 +127,7 @@ export class Store {
           length += key.length;
           return at === 0 || length <= MAX_KEYS_LENGTH;
         });
+        if (changes.length > 0 && this.#replay.isShared) await this.#checkOwner();
         if (changes.length > 0 && topicId === undefined) await this.#retry(() => this.#create());
         else if (changes.length === 0 || (await this.#append(changes, state, turn))) {
           begun ??= decision;
@@ -134,6 +139,20 @@ export class Store {
     });
     this.#lastWrite = Promise.allSettled([written]);
     return written;
+  }
+
+  /**
+   * Confluent's registry and Karapace elect their only writer in a group of the protocol `sr`.
+   * They know nothing of our turns, so they could give an id of ours to another schema.
+   */
+  async #checkOwner(): Promise<void> {
+    const groups = await this.#retry(() => listGroupsUnsorted(this.client));
+    const owner = groups.find(
+      ({ protocol, state }) => protocol === 'sr' && !/Empty|Dead/.test(state),
+    );
+    if (owner === undefined) return;
+    const problem = `Another schema registry owns ${this.topic} (its group is ${owner.group})`;
+    throw refusal('notPermitted', `${problem}. Send changes to that registry, or stop it.`);
   }
 
   /** False if the batch was not written, because the log has changed since `turn`. */
@@ -299,6 +318,7 @@ export class Store {
       }
       replay.offset = end;
       if (batch.producerId(bytes, at) >= FIRST_PRODUCER_ID) replay.turn = end;
+      else replay.isShared = true;
     }
   }
 
