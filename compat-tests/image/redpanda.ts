@@ -1,5 +1,6 @@
 /** Compose files that were written for Redpanda. */
 import { deepStrictEqual, match } from 'node:assert';
+import { registering } from './registry';
 import type { ImageCase } from './support/docker';
 import { missingCompose } from './support/docker';
 import { exchange } from './support/kafkajs';
@@ -19,6 +20,7 @@ services:
       - --kafka-addr outside://0.0.0.0:19092,inside://0.0.0.0:29092
       - --advertise-kafka-addr outside://localhost:19092,inside://first:29092
       - --advertise-rpc-addr first:33145
+      - --schema-registry-addr inside://0.0.0.0:8081,outside://0.0.0.0:18081
     healthcheck: *health
   second:
     image: $IMAGE
@@ -39,14 +41,18 @@ services:
 
 export const cases: readonly ImageCase[] = [
   {
-    name: "two nodes with Redpanda's flags form a cluster, in which rpk creates a topic",
+    name: "two nodes with Redpanda's flags form a cluster, with a schema registry, in which rpk creates a topic",
     missing: missingCompose,
     async run(docker) {
       const project = docker.compose(CLUSTER);
       await project.run('up', '--detach');
       const [first, init] = [await project.container('first'), await project.container('init')];
       deepStrictEqual(await init.exitCode(), 0);
-      match(await first.logs(), /not Redpanda's schema registry/);
+      match(await first.logs(), /Redpanda's HTTP proxy and admin API are not served/);
+      match(await first.sh(registering('localhost:18081')), /"id":1\b/);
+      for (const address of ['first:8081', 'second:8081']) {
+        deepStrictEqual(await first.sh(`curl -fsS ${address}/subjects`), '["orders-value"]');
+      }
       const client = { brokers: ['second:9092'] };
       const { network } = project;
       const what = { client, topic: 'orders', network, send: ['a'], count: 1 };

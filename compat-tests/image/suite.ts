@@ -4,6 +4,7 @@ import { cases as addresses } from './addresses';
 import { cases as basics } from './basics';
 import { cases as clusters } from './clusters';
 import { cases as redpanda } from './redpanda';
+import { cases as registry } from './registry';
 import { cases as scripts } from './scripts';
 import { buildImage, provideBase } from './support/build';
 import { Docker, type ImageCase } from './support/docker';
@@ -19,6 +20,7 @@ const CASES: readonly ImageCase[] = [
   ...basics,
   ...scripts,
   ...redpanda,
+  ...registry,
   ...clusters,
   ...usedVolumes,
   ...vendors,

@@ -16,14 +16,17 @@ import type { Docker, ImageCase } from './support/docker';
 const PROGRAMS = join(__dirname, 'testcontainers');
 /** The version for Go is in go.mod. */
 const VERSIONS = { node: '12.2.0', java: '2.0.5', python: '4.15.0' };
+const REDPANDA_MODULE = '@testcontainers/redpanda@12.1.0';
 const timeoutMs = 600_000;
 
 const cacheOf = (language: keyof typeof VERSIONS): string =>
-  cacheFolder(`testcontainers-${language}-${VERSIONS[language]}`);
+  cacheFolder(
+    `testcontainers-${language}-${VERSIONS[language]}${language === 'node' ? '-redpanda' : ''}`,
+  );
 
 export const cases: readonly ImageCase[] = [
   {
-    name: 'Testcontainers for Node.js: default, withKraft, withSaslSslListener and a network',
+    name: 'Testcontainers for Node.js: default, withKraft, withSaslSslListener, a network and Redpanda',
     missing: async () => (await missingNode(NEW_NODE)) ?? missingNodeModule(),
     async run(docker) {
       const args = [join(PROGRAMS, 'node.cjs'), docker.image, await keyStores(docker)];
@@ -133,7 +136,7 @@ function missingNodeModule(): Promise<string | undefined> {
   return installOnce('Testcontainers for Node.js', cwd, async () => {
     mkdirSync(cwd, { recursive: true });
     const names = ['testcontainers', '@testcontainers/kafka'];
-    const packages = names.map((name) => `${name}@${VERSIONS.node}`);
+    const packages = names.map((name) => `${name}@${VERSIONS.node}`).concat(REDPANDA_MODULE);
     const options = ['--prefix', cwd, '--ignore-scripts', '--omit=optional', '--no-audit'];
     await runWell('npm', ['install', ...options, ...packages], { cwd, timeoutMs });
   });

@@ -10,6 +10,7 @@ writable_folders=(
   /home/appuser
   /etc/kafka/{,docker,kraft,secrets}
   /etc/confluent/{,docker}
+  /etc/{redpanda,schema-registry}
   /mnt/shared/config
   /opt/kafka/{,bin,config,config/kraft,data,logs}
   /opt/bitnami/kafka/{,config,config/certs,logs}

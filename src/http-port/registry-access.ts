@@ -34,7 +34,7 @@ export function accessCheck(options: HttpPortOptions) {
 }
 
 /** Undefined if clients need no login. Empty if they need one, but a password is not enough. */
-function loginsOf(node: Pick<KafkaNode, 'settings' | 'listeners'>) {
+export function loginsOf(node: Pick<KafkaNode, 'settings' | 'listeners'>) {
   const listeners = listenersWithLogin(node);
   const withSasl = listeners.filter(({ protocol }) => usesSasl(protocol)).map(({ name }) => name);
   return listeners.length === 0 ? undefined : passwordLogins(node.settings, withSasl);

@@ -1,6 +1,6 @@
 /** Opens the schema registry of a node. What only requests need loads with the first of them. */
 import { openRegistry } from '../registry/server/port';
-import { REGISTRY_HOST, REGISTRY_PORT } from '../settings/http-port';
+import { REGISTRY_COMPATIBILITY, REGISTRY_HOST, REGISTRY_PORT } from '../settings/http-port';
 import { Settings, staticSetting } from '../settings/settings';
 import type * as Clients from './clients';
 import {
@@ -36,6 +36,7 @@ export async function openRegistryPort(
     platform,
     host,
     port,
+    compatibility: staticSetting(properties, REGISTRY_COMPATIBILITY),
     client() {
       const { insideClients }: typeof Clients = require('./clients');
       clients ??= insideClients(options, closed.signal, TIMEOUT_MS);

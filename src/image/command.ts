@@ -13,6 +13,7 @@ import { readProperties, writeProperties } from '../command/properties-file';
 import { writeReadyFile } from '../command/ready-file';
 import { exitOnFailure, stopOnSignals } from '../command/signals';
 import { settingsOf } from '../command/values';
+import type { RegistryPort } from '../http-port/options';
 import {
   hasOtherNodes,
   hasTlsListener,
@@ -24,11 +25,13 @@ import { holdingProcess } from '../platform/keep-alive';
 import { localHost } from '../platform/local-host';
 import { nodePlatform } from '../platform/node';
 import type { Logger } from '../platform/platform';
+import type { Address } from '../settings/listeners';
 import { merge } from '../settings/merge';
 import { warnOfBitnamiPort, warnOfClosedPorts } from './closed-ports';
 import { completeNode } from './complete-node';
-import { httpLogLines, openContainerPort } from './http-port';
+import { httpLogLines, openContainerPort, openRegistries } from './http-port';
 import { logLevelIn, logLine, readyLines, warnOfMissingParts } from './log-lines';
+import { isRegistry } from './registry/settings';
 import { runInitScripts, withResultsOfCommands } from './scripts';
 import { createTopics, createTopicsLater, withoutReplicas } from './topics';
 import { startInTopology } from './topology';
@@ -43,10 +46,15 @@ const USAGE_LINE = 'ottla container [FILE.properties] [--override key=value …]
 export async function containerCommand(
   args: readonly string[],
   environment = process.env,
+  registryAddresses: readonly Address[] = [],
 ): Promise<void> {
   if (args[0] === '-h' || args[0] === '--help') return printLine(USAGE_LINE);
   const { file, overrides, target } = parseArguments(args);
   const isPlainStart = file === undefined && target === undefined;
+  if (args.length === 0 && isRegistry(environment, [hostname()])) {
+    const loaded: typeof import('./registry/command') = require('./registry/command');
+    return loaded.registryCommand(environment);
+  }
   if (isPlainStart && isZooKeeper(environment)) return standInCommand(environment);
   const platform = nodePlatform({
     // The start that follows `--write` has the same warnings.
@@ -80,7 +88,9 @@ export async function containerCommand(
   void warnOfClosedPorts(given, log);
 
   let created: KafkaNode | undefined;
-  const port = await openContainerPort(given, platform, () => created);
+  let registries: RegistryPort[] | undefined;
+  const access = { node: () => created, registry: () => registries?.[0]?.send };
+  const port = await openContainerPort(given, platform, access);
   const onCreated = (node: KafkaNode) => {
     created = node;
     port?.onNodeCreated();
@@ -91,10 +101,17 @@ export async function containerCommand(
       isBroker: !isPlainStart || topics.length > 0 || !!variables.OTTLA_PUBLISHED_PORT,
       given,
       platform,
-      start: (properties) => start({ platform, properties, onCreated }, topics),
+      async start(properties) {
+        // Only now are the roles and the listeners known. With ZooKeeper, a node can start again.
+        registries ??= await openRegistries({ platform, properties, ...access }, registryAddresses);
+        return start({ platform, properties, onCreated }, topics);
+      },
     }),
   ).catch((error) => Promise.reject(explainVolume(error)));
   exitOnFailure(running);
+  for (const { url } of registries ?? []) {
+    printLine(logLine('info', `The schema registry is at ${url}`));
+  }
   printLine(
     [...httpLogLines(port), ...readyLines(running.node, planOf(running.properties))].join('\n'),
   );

@@ -1,12 +1,19 @@
 /** The HTTP port of a container: health and metrics for everybody, and the console if asked for. */
 
-import type { KafkaNode } from '../broker/node';
-import { openHttpPort, warnIfClosed } from '../command/http-port';
+import { openHttpPort, openRegistryPort, warnIfClosed } from '../command/http-port';
 import { ExitError, USAGE } from '../command/output';
-import type { HttpPort } from '../http-port/port';
+import type { HttpPort, HttpPortOptions } from '../http-port/port';
 import { type NodePlan, toSettings } from '../plan/node-plan';
 import type { Platform } from '../platform/platform';
-import { CONSOLE_ENABLE, HTTP_PORT, refusesHttpPort } from '../settings/http-port';
+import {
+  CONSOLE_ENABLE,
+  DEFAULT_REGISTRY_PORT,
+  HTTP_PORT,
+  REGISTRY_HOST,
+  REGISTRY_PORT,
+  refusesHttpPort,
+} from '../settings/http-port';
+import type { Address } from '../settings/listeners';
 import { merge } from '../settings/merge';
 import type { Properties } from '../settings/settings';
 import { logLine } from './log-lines';
@@ -21,11 +28,18 @@ const DEFAULTS: Properties = new Map([
 /** The settings that the short variables stand for. Throws ExitError. */
 export function httpVariables(variables: NodeJS.ProcessEnv): Properties {
   const { OTTLA_HTTP_PORT: port, OTTLA_HTTP_ALLOWED_HOSTS: hosts } = variables;
+  const registry = variables.OTTLA_REGISTRY?.trim().toLowerCase() || 'false';
   const mode = variables.OTTLA_CONSOLE?.trim().toLowerCase();
   const properties = new Map<string, string>();
   // Kubernetes sets it to a URL if there is a service `ottla-http`.
   if (port && !port.includes('://')) properties.set(HTTP_PORT, port);
   if (hosts) properties.set('ottla.http.allowed.hosts', hosts);
+  if (!/^(true|false|\d+)$/.test(registry)) {
+    throw new ExitError(USAGE, 'ottla: OTTLA_REGISTRY must be true, false or a port.');
+  }
+  if (registry !== 'false') {
+    properties.set(REGISTRY_PORT, registry === 'true' ? String(DEFAULT_REGISTRY_PORT) : registry);
+  }
   if (!mode) return properties;
   if (!['true', 'false', 'read-only'].includes(mode)) {
     throw new ExitError(USAGE, 'ottla: OTTLA_CONSOLE must be true, false or read-only.');
@@ -39,15 +53,26 @@ export function httpVariables(variables: NodeJS.ProcessEnv): Properties {
 export async function openContainerPort(
   plan: NodePlan,
   platform: Platform,
-  node: () => KafkaNode | undefined,
+  access: Pick<HttpPortOptions, 'node' | 'registry'>,
 ): Promise<HttpPort | undefined> {
   const given = toSettings(plan);
   if (refusesHttpPort(given)) return undefined;
-  const options = { platform, properties: merge(DEFAULTS, given), node };
+  const options = { platform, properties: merge(DEFAULTS, given), ...access };
   if (given.has(HTTP_PORT)) return openHttpPort(options);
   if (plan.listeners.some(({ port }) => port === DEFAULT_PORT)) return undefined;
   // Containers can share their ports with the host or with each other.
   return warnIfClosed(openHttpPort(options), platform.log);
+}
+
+/** One registry for each address. Without any, the settings say whether there is one. */
+export async function openRegistries(options: HttpPortOptions, addresses: readonly Address[]) {
+  const { properties } = options;
+  const all = addresses.map(({ host, port }) =>
+    new Map(properties).set(REGISTRY_HOST, host).set(REGISTRY_PORT, String(port)),
+  );
+  if (all.length === 0) all.push(new Map([[REGISTRY_HOST, ''], ...properties]));
+  const opened = all.map((own) => openRegistryPort({ ...options, properties: own }));
+  return (await Promise.all(opened)).filter((registry) => registry !== undefined);
 }
 
 /** Logs are often collected, so they get the token only if it cannot be known otherwise. */

@@ -23,6 +23,7 @@ import {
   validGzipLevel,
   validHttpUrl,
 } from './definition';
+import { COMPATIBILITY_LEVELS } from './http-port';
 
 const bool = settingOfType('boolean');
 const string = settingOfType('string');
@@ -1159,6 +1160,9 @@ const ROWS = [
   int('ottla.fetch.max.wait.ms', '2147483647', 'low',
     'The longest wait of a consumer for records if there are none, whatever it asks for. It is ' +
     '50 in brokers for tests, so that idle consumers disconnect quickly.', { valid: atLeast(0) }),
+  string('ottla.registry.compatibility.level', 'BACKWARD', 'low',
+    'The compatibility level of the schema registry until a client sets one. Give all nodes the ' +
+    'same.', { valid: oneOf(...COMPATIBILITY_LEVELS) }),
   string('ottla.registry.host', '127.0.0.1', 'medium',
     'The address on which the schema registry listens. Empty means all interfaces.'),
   int('ottla.registry.port', null, 'medium',

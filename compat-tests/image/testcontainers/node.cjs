@@ -3,6 +3,7 @@ const { deepEqual, equal, match, rejects } = require('node:assert');
 const { readFileSync } = require('node:fs');
 const { join } = require('node:path');
 const { KafkaContainer } = require('@testcontainers/kafka');
+const { RedpandaContainer } = require('@testcontainers/redpanda');
 const { Kafka, logLevel } = require('kafkajs');
 const { GenericContainer, Network, Wait } = require('testcontainers');
 
@@ -92,6 +93,11 @@ async function main() {
   });
   const secure = new KafkaContainer(image).withSaslSslListener(secureListener);
   await check('withSaslSslListener', secure, logsIn);
+  await check('Redpanda', new RedpandaContainer(image), async (redpanda) => {
+    await producesAndConsumes(clientOf(redpanda, 9092));
+    const subjects = await fetch(`${redpanda.getSchemaRegistryAddress()}/subjects`);
+    deepEqual(await subjects.json(), []);
+  });
   const network = await new Network().start();
   try {
     const inNetwork = new KafkaContainer(image).withNetwork(network).withNetworkAliases('kafka');

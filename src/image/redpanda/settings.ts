@@ -8,6 +8,7 @@ import { itemsOf } from '../../base/items-of';
 import { OperatorError } from '../../base/operator-error';
 import { errorMessage } from '../../base/system-error';
 import { type NodePlan, planOf } from '../../plan/node-plan';
+import { DEFAULT_REGISTRY_PORT } from '../../settings/http-port';
 import { type Endpoint, isWildcardAddress } from '../../settings/listeners';
 import type { Container } from '../translate';
 
@@ -21,6 +22,8 @@ export interface RedpandaNode {
   readonly advertisedRpc: Endpoint | undefined;
   /** The addresses of the admin API. */
   readonly admin: readonly Endpoint[];
+  /** The addresses of the schema registry. */
+  readonly registries: readonly Endpoint[];
   /** What the user must know, in complete sentences. */
   readonly notes: readonly string[];
 }
@@ -59,11 +62,18 @@ const ADDRESSES = {
   'rpc-addr': ['REDPANDA_RPC_ADDRESS', 'rpc_server'],
   'advertise-rpc-addr': ['REDPANDA_ADVERTISE_RPC_ADDRESS', 'advertised_rpc_api'],
   seeds: ['REDPANDA_SEEDS', 'seed_servers'],
+  'schema-registry-addr': ['REDPANDA_SCHEMA_REGISTRY_ADDRESS', 'schema_registry_api'],
 } as const;
 const OTHER_KNOWN = [
   ...Object.values(ADDRESSES).map(([, property]) => property),
   ...['enable_sasl', 'kafka_enable_authorization', 'superusers', 'kafka_api_tls', 'admin'],
-  ...['data_directory', 'developer_mode', 'enable_idempotence', 'enable_transactions'],
+  ...[
+    'schema_registry_api_tls',
+    'data_directory',
+    'developer_mode',
+    'enable_idempotence',
+    'enable_transactions',
+  ],
 ];
 
 /** Redpanda's image splits its arguments again, so files often have `--smp 1` as one word. */
@@ -100,6 +110,11 @@ export function redpandaNode(
     .filter(({ host }) => !isWildcardAddress(host))
     .map((one) => (listeners.length === 1 ? { ...one, name: listeners[0]?.name ?? '' } : one));
   const security = securityOf(config, listeners, variables);
+  const registries = addresses('schema-registry-addr', DEFAULT_REGISTRY_PORT);
+  const hasLogins = security.protocols.some(({ protocol }) => protocol !== 'PLAINTEXT');
+  const isTooOpen =
+    hasTls(config.schema_registry_api_tls) ||
+    registries.some(({ authentication }) => authentication === 'http_basic' && !hasLogins);
   const ignored = Object.keys(config).filter(
     (name) => !Object.hasOwn(SETTINGS, name) && !OTHER_KNOWN.includes(name),
   );
@@ -114,8 +129,12 @@ export function redpandaNode(
     rpcPort: addresses('rpc-addr', RPC_PORT)[0]?.port ?? RPC_PORT,
     advertisedRpc: addresses('advertise-rpc-addr', RPC_PORT)[0],
     admin: addressesIn(config.admin ?? {}).map((text) => parseAddress('admin', text, ADMIN_PORT)),
+    registries: isTooOpen ? [] : registries,
     notes: [
-      "Only Kafka's protocol is served, not Redpanda's schema registry, HTTP proxy and admin API.",
+      "Redpanda's HTTP proxy and admin API are not served.",
+      ...(isTooOpen
+        ? ['The schema registry is off: it has no TLS, and no logins without SASL.']
+        : []),
       ...(ignored.length > 0
         ? [`These properties of Redpanda have no effect: ${ignored.join(', ')}.`]
         : []),
@@ -141,18 +160,23 @@ function configOf(flags: readonly string[], locate: Container['locate']): Config
   };
   const [file = `${CONFIG_FOLDER}/redpanda.yaml`] = valuesOf(flags, 'config');
   const set = valuesOf(flags, 'set').flatMap((pair) => {
-    const [, name, value = ''] = /^["']?redpanda\.([^=]+)=(.*?)["']?$/.exec(pair) ?? [];
+    const [, name, value = ''] =
+      /^["']?(?:redpanda|schema_registry)\.([^=]+)=(.*?)["']?$/.exec(pair) ?? [];
     if (name === undefined) return [];
     // Only a part of a listener is set this way, and that part is usually its security.
-    if (/^kafka_api(_tls)?\W/.test(name)) {
-      throw new OperatorError(`--set redpanda.${name} is not supported: use --kafka-addr.`);
+    if (/^(kafka|schema_registry)_api(_tls)?\W/.test(name)) {
+      throw new OperatorError(`--set of ${name} is not supported: set the whole listener.`);
     }
     return [[name, /^[[{]/.test(value) ? parseYaml(`--set ${name}`, value) : value]];
   });
   const ids = valuesOf(flags, 'node-id').map((id) => ['node_id', id]);
+  const { redpanda, schema_registry: registry } = read(file);
+  // Redpanda's own file has this section. Without it, there is no registry.
+  const hasRegistry = redpanda === undefined || registry !== undefined;
   return {
+    ...(hasRegistry && { schema_registry_api: { address: '0.0.0.0' }, ...Object(registry) }),
     ...read(`${CONFIG_FOLDER}/.bootstrap.yaml`),
-    ...Object(read(file).redpanda),
+    ...Object(redpanda),
     ...Object.fromEntries([...set, ...ids]),
   };
 }
@@ -187,11 +211,15 @@ function parseAddress(flag: string, text: string, defaultPort: number): Listener
   return { name: name.toUpperCase(), host, port: Number(port), authentication };
 }
 
+/** Redpanda's YAML parser reads all these words as true. */
+const isOn = (value: unknown): boolean => /^(true|yes|y|on)$/i.test(String(value));
+
+const hasTls = (listeners: unknown): boolean =>
+  [listeners ?? []].flat().some((listener) => isOn(Object(listener).enabled));
+
 /** A listener must never be more open than in Redpanda, so what ottla cannot do is an error. */
 function securityOf(config: Config, listeners: readonly Listener[], variables: NodeJS.ProcessEnv) {
-  // Redpanda's YAML parser reads all these words as true.
-  const isOn = (value: unknown): boolean => /^(true|yes|y|on)$/i.test(String(value));
-  if ([config.kafka_api_tls ?? []].flat().some((one) => isOn(Object(one).enabled))) {
+  if (hasTls(config.kafka_api_tls)) {
     throw new OperatorError(
       "kafka_api_tls is not supported: use Kafka's settings for TLS instead.",
     );

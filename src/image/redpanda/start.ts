@@ -32,12 +32,16 @@ export async function startAsRedpanda(command: readonly string[]): Promise<boole
   if (flags === undefined) return false;
   const node = redpandaNode(flags, { variables: process.env, locate: (path) => path });
   for (const note of node.notes) printError(`ottla: ${note}`);
-  await containerCommand(containerArguments(node));
+  await containerCommand(containerArguments(node), process.env, node.registries);
   const { serveReadiness }: typeof import('./readiness') = require('./readiness');
   const { log } = nodePlatform({ level: 'warn', write: (...line) => printLine(logLine(...line)) });
   for (const { host, port } of node.admin) {
     await serveReadiness({ host: host || '0.0.0.0', port }, log);
   }
+  // The modules of Testcontainers wait for one of these two sentences.
+  printLine(
+    logLine('info', 'Started Kafka API server. Successfully started Redpanda! It is ottla.'),
+  );
   return true;
 }
 

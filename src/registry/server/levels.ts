@@ -1,13 +1,5 @@
 /** The compatibility levels and the modes of Confluent's registry. */
 
-export const LEVELS = [
-  'NONE',
-  'BACKWARD',
-  'BACKWARD_TRANSITIVE',
-  'FORWARD',
-  'FORWARD_TRANSITIVE',
-  'FULL',
-  'FULL_TRANSITIVE',
-];
+export { COMPATIBILITY_LEVELS as LEVELS } from '../../settings/http-port';
 
 export const MODES = ['READWRITE', 'READONLY', 'READONLY_OVERRIDE', 'IMPORT'];

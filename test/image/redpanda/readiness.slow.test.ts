@@ -7,17 +7,29 @@ import { eventually } from '../../support/eventually';
 
 jest.setTimeout(120_000);
 
-test('the admin port says that the node is ready, and refuses everything else', async () => {
+test('the admin port says that the node is ready, and refuses everything else; each registry opens', async () => {
   const port = await freePort();
   const place = new Workplace();
   const admin = `redpanda.admin=[{"address":"127.0.0.1","port":${port}}]`;
   const server = new Server(
     process.execPath,
-    [COMMAND, 'rpk', 'redpanda', 'start', '--kafka-addr', '127.0.0.1:0', '--set', admin],
+    [
+      COMMAND,
+      'rpk',
+      'redpanda',
+      'start',
+      '--kafka-addr',
+      '127.0.0.1:0',
+      '--set',
+      admin,
+      '--schema-registry-addr',
+      '127.0.0.1:0,127.0.0.1:0',
+    ],
     { ...ENV, KAFKA_LOG_DIRS: place.path('data'), TMPDIR: place.folder },
   );
   try {
     await server.until(/Kafka Server started/);
+    expect(new Set(server.stdout.match(/(?<=schema registry is at )\S+/g)).size).toBe(2);
     const url = `http://127.0.0.1:${port}/v1`;
     const ready = await eventually(() => fetch(`${url}/status/ready`).catch(() => undefined));
     expect([ready.status, await ready.json()]).toEqual([200, { status: 'ready' }]);

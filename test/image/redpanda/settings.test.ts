@@ -34,7 +34,7 @@ test('flags become settings, and a note names the properties without an effect',
     'listener.security.protocol.map': 'IN:PLAINTEXT,OUT:PLAINTEXT',
     'auto.create.topics.enable': 'false',
   });
-  expect(notes.join()).toMatch(/schema registry.*topic_partitions_per_shard/);
+  expect(notes.join()).toMatch(/admin API.*topic_partitions_per_shard/);
 });
 
 test('a flag overrides a variable, which overrides redpanda.yaml', () => {
@@ -86,4 +86,30 @@ test('a node with SASL opens no listener for other nodes', () => {
     'listener.security.protocol.map': 'PLAINTEXT:SASL_PLAINTEXT',
     'ottla.format.add.scram': 'SCRAM-SHA-256=[name=u,password="p"]',
   });
+});
+
+const WITH_SECTION = 'redpanda: {}\nschema_registry: ';
+
+test.each([
+  ['', '', [8081]],
+  ['--schema-registry-addr in://0.0.0.0:1,out://0.0.0.0:2', '', [1, 2]],
+  ['', 'redpanda: {}', []],
+  ['--schema-registry-addr 0.0.0.0', 'redpanda: {}', [8081]],
+  ['', `${WITH_SECTION}{}`, [8081]],
+  ['', `${WITH_SECTION}{ schema_registry_api: [{ address: 0.0.0.0, port: 3 }] }`, [3]],
+  ['--set schema_registry.schema_registry_api=[{"address":"a","port":4}]', '', [4]],
+  ['--schema-registry-addr :5|http_basic --kafka-addr :1|sasl', '', [5]],
+])('the schema registry listens where that of Redpanda would: %s %s', (flags, yaml, ports) => {
+  const { registries, notes } = nodeOf(flags, { RP_BOOTSTRAP_USER: 'u:p' }, yaml);
+  expect(registries.map(({ port }) => port)).toEqual(ports);
+  expect(notes).toHaveLength(1);
+});
+
+test.each([
+  '{ schema_registry_api_tls: [{ enabled: true }] }',
+  '{ schema_registry_api: [{ port: 1, authentication_method: http_basic }] }',
+])('a registry that would be more open than in Redpanda stays off: %s', (section) => {
+  const { registries, notes } = nodeOf('', {}, WITH_SECTION + section);
+  expect(registries).toEqual([]);
+  expect(notes.join()).toContain('The schema registry is off');
 });

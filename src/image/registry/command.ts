@@ -1,0 +1,74 @@
+/** Runs only the schema registry, as a client of any Kafka, in the place of cp-schema-registry. */
+import { OperatorError } from '../../base/operator-error';
+import { errorMessage } from '../../base/system-error';
+import { workerFile } from '../../broker/worker-file';
+import { clientOf } from '../../command/connect';
+import { withJaasLogin } from '../../command/jaas-file';
+import { keepTrying } from '../../command/keep-trying';
+import { printLine } from '../../command/output';
+import { writeReadyFile } from '../../command/ready-file';
+import { exitOnFailure, stopOnSignals } from '../../command/signals';
+import { holdingProcess } from '../../platform/keep-alive';
+import { nodePlatform } from '../../platform/node';
+import { openRegistry } from '../../registry/server/port';
+import { hostAndPort } from '../../settings/listeners';
+import type { Properties } from '../../settings/settings';
+import { logLine } from '../log-lines';
+import { bootstrapServersBehind, findStandIn } from '../zookeeper/find-brokers';
+import { registryService } from './settings';
+
+/** Resolves when it has read its topic and listens. Rejects with an OperatorError or ExitError. */
+export async function registryCommand(variables: NodeJS.ProcessEnv): Promise<void> {
+  const signals = stopOnSignals();
+  // If nobody reads the lines any more, they are lost, but the registry goes on.
+  process.stdout.on('error', () => undefined);
+  const write = (...entry: Parameters<typeof logLine>) => printLine(logLine(...entry));
+  const platform = nodePlatform({ level: 'warn', write, workerFile });
+  const warn = (line: string) => platform.log.warn(line);
+  const { listeners, client: given, topic, compatibility, notes } = registryService(variables);
+  for (const note of notes) warn(note);
+  const bootstrapServer =
+    given.get('bootstrap.servers') ?? (await brokersOf(given, variables, warn));
+  const login = withJaasLogin(given, { KAFKA_OPTS: variables.SCHEMA_REGISTRY_OPTS });
+  const client = clientOf({ bootstrapServer }, login);
+  const refuse = (what: string) => (error: unknown) =>
+    Promise.reject(new OperatorError(`The registry cannot ${what}: ${errorMessage(error)}`));
+
+  // The port opens last, because many health checks only connect to it.
+  await holdingProcess(() => keepTrying(Infinity, warn, () => client.metadata([]))).catch(
+    refuse(`use Kafka at ${bootstrapServer}`),
+  );
+  const ports = await Promise.all(
+    listeners.map(({ host, port }) =>
+      openRegistry({ platform, host, port, topic, compatibility, client: () => client }).catch(
+        refuse(`listen on ${hostAndPort({ host, port })}`),
+      ),
+    ),
+  );
+  exitOnFailure({ failed: new Promise(() => undefined) });
+  for (const { send, url } of ports) {
+    const { status, body } = await send('GET', '/subjects');
+    if (status !== 200) throw new OperatorError(`The registry cannot read its topic: ${body}`);
+    write('info', `ottla is the schema registry at ${url}, for Kafka at ${bootstrapServer}`);
+  }
+  // Testcontainers and many scripts wait for this line.
+  write('info', 'Server started, listening for requests...');
+  if (variables.OTTLA_READY_FILE) writeReadyFile(variables.OTTLA_READY_FILE);
+  signals.nodeRuns({
+    stop: async () => void (await Promise.all(ports.map((port) => port.close()))),
+  });
+}
+
+/** Before Confluent 7, the registry could find the brokers in ZooKeeper. */
+async function brokersOf(
+  client: Properties,
+  variables: NodeJS.ProcessEnv,
+  warn: (line: string) => void,
+): Promise<string> {
+  const connect = client.get('connection.url') ?? '';
+  if (await findStandIn(connect)) return bootstrapServersBehind(connect, variables, warn);
+  throw new OperatorError(
+    `ottla cannot read ZooKeeper at ${connect}: set SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS, ` +
+      "or give ottla's image to the services of ZooKeeper and Kafka.",
+  );
+}
