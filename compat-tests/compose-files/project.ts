@@ -155,8 +155,22 @@ export class Project {
     if (found.length === 0) throw new Error(`no client could use it: ${checked.join(', ')}`);
     const missing = topics.filter((topic) => !found.includes(topic));
     if (missing.length > 0) throw new Error(`topics are missing: ${missing.join(', ')}`);
+    for (const container of containers) checked.push(...(await this.#useRegistry(container)));
     await this.#settle();
     return [...checked, ...(topics.length > 0 ? [`${topics.length} topics`] : [])].join(', ');
+  }
+
+  /** Registers a schema if the service is a registry. */
+  async #useRegistry(container: Container): Promise<string[]> {
+    const name = serviceOf(container);
+    const service = this.#services.get(name) as Service;
+    if (roleOf(service) !== 'registry') return [];
+    const listeners = service.environment?.SCHEMA_REGISTRY_LISTENERS ?? '';
+    const port = /http:\/\/[^:]*:(\d+)/.exec(listeners)?.[1] ?? 8081;
+    const body = ['--header', 'content-type: application/json', '--data', '{"schema":"\\"int\\""}'];
+    const url = `http://${name}:${port}/subjects/check/versions`;
+    await runWell('docker', ['exec', container.Id, 'curl', '-fsS', ...body, url]);
+    return [`registry:${port}`];
   }
 
   async #use(place: Place, broker: Container, tasks: readonly Task[]): Promise<Outcome[]> {

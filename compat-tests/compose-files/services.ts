@@ -33,7 +33,8 @@ export const commandOf = ({ entrypoint, command }: Service): string =>
 /** Returns undefined for a service that keeps its image. */
 export function roleOf(
   service: Service,
-): 'broker' | 'controller' | 'zookeeper' | 'tool' | undefined {
+): 'broker' | 'controller' | 'zookeeper' | 'registry' | 'tool' | undefined {
+  if (service.image?.includes('cp-schema-registry') && commandOf(service) === '') return 'registry';
   if (/zookeeper([:@]|$)/.test(service.image ?? '')) return 'zookeeper';
   if (!KAFKA_IMAGE.test(service.image ?? '')) return undefined;
   const command = commandOf(service);

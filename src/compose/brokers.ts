@@ -7,9 +7,11 @@ import { itemsOf } from '../base/items-of';
 import { readProperties } from '../command/properties-file';
 import { settingsOf } from '../command/values';
 import { redpandaNode, rpkWords, startFlags } from '../image/redpanda/settings';
+import { isRegistry } from '../image/registry/settings';
 import { translate } from '../image/translate';
 import { type NodePlan, toSettings, withoutSettings } from '../plan/node-plan';
 import type { Logger } from '../platform/platform';
+import { REGISTRY_PORT } from '../settings/http-port';
 import type { Service } from './file';
 import { blaming, checkIdentity, checkUnset } from './mistakes';
 import { mountedPath } from './mounts';
@@ -24,6 +26,8 @@ export interface ComposeNode {
   readonly plan: NodePlan;
   /** The controllers, ZooKeeper servers or seeds that it names. */
   readonly peers: readonly string[];
+  /** The ports in the container on which it serves the schema registry. */
+  readonly registryPorts: readonly number[];
   readonly notes: readonly string[];
 }
 
@@ -31,6 +35,7 @@ const BROKER_IMAGE =
   /(^|\/)(ottla|kafka|kafka-native|cp-(enterprise-)?kafka|cp-server|confluent-local)([:@]|$)/;
 const BITNAMI_IMAGE = /(^|\/)bitnami\w*\//;
 const REDPANDA_IMAGE = /(^|\/)redpanda([:@]|$)/;
+const REGISTRY_IMAGE = /(^|\/)(ottla|cp-schema-registry)([:@]|$)/;
 const BROKER_VARIABLE =
   /^KAFKA_(CFG_)?(PROCESS_ROLES|(ADVERTISED_)?LISTENERS|ADVERTISED_HOST_NAME)$/;
 export const START_PROGRAM =
@@ -45,9 +50,14 @@ export const isZookeeper = ({ name, image }: Service): boolean =>
 export const hasKafkaImage = ({ image }: Service): boolean =>
   BROKER_IMAGE.test(image) || REDPANDA_IMAGE.test(image);
 
+/** A service that only runs tools has the same image, but none of the variables. */
+export const runsRegistry = ({ image, variables, hosts }: Service): boolean =>
+  REGISTRY_IMAGE.test(image) && isRegistry(variables, hosts);
+
 /** Empty if there is none. */
 export function findBrokers(services: readonly Service[]): Service[] {
-  const all = services.map((service) => {
+  const candidates = services.filter((service) => !runsRegistry(service));
+  const all = candidates.map((service) => {
     const calls = callsOf(service, service.command);
     const runs = (pattern: RegExp) => calls.some(({ program }) => pattern.test(program));
     // A container that creates topics has the same image, and often the same variables.
@@ -92,12 +102,13 @@ export function readNode(service: Service, overriding: Variables, log: Logger): 
     const flags = redpandaFlags(service);
     if (flags === undefined) return kafkaNode(service, overriding, log);
     const { variables } = service;
-    const { plan, seeds, notes } = redpandaNode(flags, { variables, locate });
+    const { plan, seeds, registries, notes } = redpandaNode(flags, { variables, locate });
     return {
       service,
       variables,
       plan,
       peers: seeds.map(({ host }) => host),
+      registryPorts: registries.map(({ port }) => port),
       notes,
     };
   });
@@ -154,7 +165,8 @@ function kafkaNode(service: Service, overriding: Variables, log: Logger): Compos
     if (!isLoopback(host)) return host + root;
     return service.isOnHostNetwork ? `localhost:${port}${root}` : [];
   });
-  return { service, variables, plan, peers, notes };
+  const registryPorts = itemsOf(plan.settings.get(REGISTRY_PORT)).map(Number);
+  return { service, variables, plan, peers, registryPorts, notes };
 }
 
 /**

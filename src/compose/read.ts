@@ -5,8 +5,9 @@ import { ExitError, USAGE } from '../command/output';
 import { isBroker, type PlannedTopic } from '../plan/node-plan';
 import type { Logger } from '../platform/platform';
 import { type PlacedNode, placeNodes } from './addresses';
-import { clustersOf, findBrokers, isZookeeper, readNode } from './brokers';
+import { clustersOf, findBrokers, isZookeeper, readNode, runsRegistry } from './brokers';
 import { readServices, type Service } from './file';
+import { placeRegistries } from './registries';
 import { type CreatedTopic, topicsOf } from './topics';
 import type { Variables } from './variables';
 
@@ -41,9 +42,9 @@ export async function readCompose(
   log: Logger,
 ): Promise<Compose> {
   const services = activeServices(file, shell);
-  const nodes = await inFile(file, () => {
+  const { nodes, notes: ofRegistries } = await inFile(file, async () => {
     const brokers = findBrokers(services).map((service) => readNode(service, overriding, log));
-    return placeNodes(brokers, services);
+    return placeRegistries(await placeNodes(brokers, services), services);
   });
   const created = services.map((service) => ({
     service,
@@ -51,7 +52,7 @@ export async function readCompose(
   }));
   const notes = [
     ...nodes.flatMap(({ service, notes }) => about(service, notes)),
-    ...created.flatMap(({ service, notes }) => about(service, notes)),
+    ...[...ofRegistries, ...created].flatMap(({ service, notes }) => about(service, notes)),
   ];
   const [first, ...others] = clustersOf(nodes).map((members, index): ComposeCluster => {
     const brokers = members.filter(({ plan }) => isBroker(plan));
@@ -85,7 +86,7 @@ export async function readCompose(
   }
   const replaced = created.filter(({ topics }) => topics.length > 0).map(({ service }) => service);
   const left = services
-    .filter((one) => !replaced.includes(one) && needsBroker(one, nodes))
+    .filter((one) => !replaced.includes(one) && !runsRegistry(one) && needsBroker(one, nodes))
     .map(({ name }) => name);
   if (left.length > 0) {
     notes.push(

@@ -24,8 +24,9 @@ import { ConfigProviders } from '../../settings/config-providers';
 import { REGISTRY_PORT, withOwnHttpPort } from '../../settings/http-port';
 import type { Endpoint } from '../../settings/listeners';
 import { merge } from '../../settings/merge';
+import { Settings } from '../../settings/settings';
 import { META_PROPERTIES_FILE } from '../../storage/folder/meta-properties';
-import { type StartOptions, topicsOf } from '../commands/start-options';
+import { registryFlags, type StartOptions, topicsOf } from '../commands/start-options';
 import {
   DEFAULT_FOLDER,
   flagProperties,
@@ -62,9 +63,11 @@ export async function composeSetups(
   const notes: string[] = [];
   const setupOf = ({ service, plan, variables, mainListener }: PlacedNode, brokers: number) => {
     notes.push(...about(service, checkNode(service, plan, brokers)));
+    const registry = checkRegistry(plan, options);
+    notes.push(...about(service, registry.notes));
     const explain = (error: unknown) => explainStart(service, error);
     return {
-      plan: fitting(plan, brokers),
+      plan: fitting(registry.plan, brokers),
       variables,
       service: service.name,
       mainListener,
@@ -79,6 +82,24 @@ export async function composeSetups(
   );
   tell(options, [...notes, ...compose.notes]);
   return setups;
+}
+
+/** The brokers of a file must also start if the registry of that file cannot. */
+function checkRegistry(given: NodePlan, options: StartOptions) {
+  const isAskedFor = registryFlags(options).size > 0;
+  if (isAskedFor || !given.settings.has(REGISTRY_PORT)) return { plan: given, notes: [] };
+  const {
+    loginsOf,
+  }: typeof import('../../http-port/registry-access') = require('../../http-port/registry-access');
+  const logins = loginsOf({ settings: new Settings(toSettings(given)), listeners: [] });
+  if (logins?.length === 0) {
+    const note = 'The schema registry is not served, because the logins here have no passwords.';
+    return { plan: withoutSettings(given, [REGISTRY_PORT]), notes: [note] };
+  }
+  return {
+    plan: options.port === '0' ? withSettings(given, [[REGISTRY_PORT, '0']]) : given,
+    notes: logins ? ['The schema registry asks for a user of this broker, with HTTP Basic.'] : [],
+  };
 }
 
 async function singleNode(node: PlacedNode, options: StartOptions, log: Logger) {
