@@ -38,6 +38,7 @@ import { suites as moving } from './moving/suite';
 import { suite as oldClients } from './old-clients/suite';
 import { suite as prometheus } from './prometheus/suite';
 import { suite as registryProtoc } from './registry/protobuf';
+import { suites as serializers } from './registry/serializers';
 import { suites as randomResets } from './reset/random';
 import { suite as resetStreams } from './reset/streams';
 import { suites as reset } from './reset/suite';
@@ -69,6 +70,7 @@ const PARTS: Readonly<Record<string, readonly AnySuite[]>> = {
     falsePasses,
     kcat,
     oldClients,
+    ...serializers,
     ...fire,
     ...image,
   ],

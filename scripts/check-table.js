@@ -83,7 +83,7 @@ module.exports = {
   'compat-tests/moving/': 'moving moving-clusters',
   'compat-tests/old-clients/': 'old-clients',
   'compat-tests/prometheus/': 'prometheus',
-  'compat-tests/registry/': 'registry-protoc',
+  'compat-tests/registry/': 'registry-protoc registry-serializers registry-serializers-go',
   'compat-tests/reset/': 'reset reset-cluster reset-random reset-random-cluster reset-streams',
   'compat-tests/run.ts': 'test/compat crash',
   'compat-tests/security/': 'security mixed-security',
