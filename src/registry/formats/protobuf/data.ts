@@ -63,6 +63,20 @@ const childNames = (parent: DescFile | DescMessage): string[] =>
 /** `payload` starts with the indexes of its message in `file`. Throws a DataError. */
 export function decodeMessage(registry: FileRegistry, file: DescFile, payload: Buffer): string {
   const reader = new BinaryReader(payload);
+  let message: DescMessage;
+  try {
+    message = indexedMessage(file, reader);
+  } catch (error) {
+    // @kafkajs/confluent-schema-registry writes no indexes, but starts with a field's tag.
+    const [first] = file.messages;
+    const number = reading('', () => new BinaryReader(payload).uint32()) >>> 3;
+    if (!first?.fields.some((field) => field.number === number)) throw error;
+    [message, reader.pos] = [first, 0];
+  }
+  return printJson(new Decoder(registry).message(message, payload.subarray(reader.pos), ''));
+}
+
+function indexedMessage(file: DescFile, reader: BinaryReader): DescMessage {
   const nextIndex = () => reading('', () => reader.sint32());
   const childOf = (parent: DescFile | DescMessage, index: number) => {
     const name = childNames(parent)[index];
@@ -78,7 +92,7 @@ export function decodeMessage(registry: FileRegistry, file: DescFile, payload: B
   if (count < 0) throw new DataError('The record does not start with the indexes of its message.');
   let message = childOf(file, count === 0 ? 0 : nextIndex());
   for (let level = 1; level < count; level++) message = childOf(message, nextIndex());
-  return printJson(new Decoder(registry).message(message, payload.subarray(reader.pos), ''));
+  return message;
 }
 
 /** `message` is a full name, or one without the package. Throws a DataError. */
