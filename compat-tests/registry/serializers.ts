@@ -146,7 +146,7 @@ export const suites: readonly OwnBrokersSuite[] = [
     missing: async () => (await missing()) ?? missingGo(),
     cases: [
       {
-        name: 'franz-go and all others read each other\'s records, with normalized descriptors',
+        name: "franz-go and all others read each other's records, with normalized descriptors",
         // Go's compiler refuses the entries of maps that the text of a descriptor has otherwise.
         run: () => exchange([GO, ...[...WITHOUT_GO].reverse()], true),
       },
