@@ -184,7 +184,10 @@ test('ottla cluster serves every node and a lasting URL, though its nodes may no
   const cluster = JSON.parse(server.stdout);
   const admin = adminOf({ ...cluster, security: { users: { bob: 'b' } } });
   const acl = { ...ON_SCHEMAS, principal: 'User:bob', permission: 'allow' } as const;
-  await createAcls(admin, [acl]).finally(() => admin.close());
+  const ofNodes = { resourceType: 'cluster', name: 'kafka-cluster', principal: 'User:*' } as const;
+  await createAcls(admin, [acl, { ...acl, ...ofNodes, operation: 'clusterAction' }]).finally(() =>
+    admin.close(),
+  );
   const add = async (at: Registry, subject: string) => {
     const request = `POST /subjects/${subject}/versions`;
     return (await callRegistry(at, request, { schema: '"int"' }, basic('bob:b'))).body;

@@ -3,6 +3,8 @@ import crypto from 'node:crypto';
 import { type StartBrokerOptions, startBroker } from '../../src';
 import { type Acl, createAcls } from '../../src/admin/acls';
 import { deletePassword, setPassword } from '../../src/admin/users';
+import type { Authorizer } from '../../src/security/authorizer/authorizer';
+import { Session } from '../../src/server/session';
 import { adminOf, basic, callRegistry, STANDARD_AUTHORIZER } from './registry';
 
 const opened: (() => unknown)[] = [];
@@ -98,4 +100,23 @@ test('reading and changing need the ACLs of _schemas, for that user and address'
 test('without logins, the ACLs of ANONYMOUS apply, whoever the client claims to be', async () => {
   const { read } = await start({ settings: { ...STANDARD_AUTHORIZER, 'super.users': 'User:a' } });
   expect((await read(basic('a:a'))).body.message).toContain('User:ANONYMOUS at 127.0.0.1 may not');
+});
+
+test('only a node with ClusterAction may use _schemas without an ACL, and no other topic', () => {
+  const allowed = (isNode: boolean, client: Partial<Session>, name = '_schemas') => {
+    const authorizer: Partial<Authorizer> = {
+      isAllowed: (_, operation) => isNode && operation === 'clusterAction',
+    };
+    const session = Object.assign(new Session({ authorizer } as Session), client);
+    const operations = ['create', 'write'] as const;
+    return operations.filter((wanted) =>
+      session.isAllowedSilently(wanted, { type: 'topic', name }),
+    );
+  };
+  expect(allowed(true, { isConsole: true })).toEqual(['create', 'write']);
+  expect(allowed(true, { listenerType: 'controller' })).toEqual(['create']);
+  expect(allowed(true, { listenerType: 'controller', isForwarded: true })).toEqual([]);
+  expect(allowed(true, { listenerType: 'broker' })).toEqual([]);
+  expect(allowed(true, { isConsole: true }, 'orders')).toEqual([]);
+  expect(allowed(false, { isConsole: true })).toEqual([]);
 });
