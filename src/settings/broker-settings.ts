@@ -6,6 +6,7 @@
  * To add a setting, add a row and read its value with `settings.get(name)`. To support a setting
  * that ottla ignores, remove `isIgnored` from its row.
  */
+import { COMPATIBILITY_LEVELS } from '../base/compatibility-levels';
 import { InvariantError } from '../base/invariant';
 import {
   atLeast,
@@ -23,7 +24,6 @@ import {
   validGzipLevel,
   validHttpUrl,
 } from './definition';
-import { COMPATIBILITY_LEVELS } from './http-port';
 
 const bool = settingOfType('boolean');
 const string = settingOfType('string');

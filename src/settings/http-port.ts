@@ -7,15 +7,6 @@ export const REGISTRY_PORT = 'ottla.registry.port';
 export const REGISTRY_HOST = 'ottla.registry.host';
 export const REGISTRY_URL = 'ottla.registry.url';
 export const REGISTRY_COMPATIBILITY = 'ottla.registry.compatibility.level';
-export const COMPATIBILITY_LEVELS = [
-  'NONE',
-  'BACKWARD',
-  'BACKWARD_TRANSITIVE',
-  'FORWARD',
-  'FORWARD_TRANSITIVE',
-  'FULL',
-  'FULL_TRANSITIVE',
-];
 /** Where Confluent's and Redpanda's registries listen. */
 export const DEFAULT_REGISTRY_PORT = 8081;
 /** The value of `ottla.http.port` that keeps the port closed. */

@@ -2,9 +2,10 @@
  * Reads the variables of confluentinc/cp-schema-registry. It also works outside a container.
  * Source: Confluent's references of that image and of the registry's settings.
  */
+import { COMPATIBILITY_LEVELS } from '../../base/compatibility-levels';
 import { itemsOf } from '../../base/items-of';
 import { OperatorError } from '../../base/operator-error';
-import { COMPATIBILITY_LEVELS, DEFAULT_REGISTRY_PORT } from '../../settings/http-port';
+import { DEFAULT_REGISTRY_PORT } from '../../settings/http-port';
 import { type Endpoint, parseEndpoint } from '../../settings/listeners';
 import type { Properties } from '../../settings/settings';
 import { variablesAsSettings } from '../variables';
@@ -68,7 +69,7 @@ export function registryService(variables: Variables): RegistryService {
   const closed = `${PREFIX}LISTENERS has ports that stay closed, because ottla serves only http://`;
   if (listeners.length === 0) throw new OperatorError(`${closed}: add such a listener.`);
   const level = given.get('SCHEMA_COMPATIBILITY_LEVEL') || given.get('AVRO_COMPATIBILITY_LEVEL');
-  if (level && !COMPATIBILITY_LEVELS.some((known) => known === level.toUpperCase())) {
+  if (level && !COMPATIBILITY_LEVELS.includes(level.toUpperCase())) {
     throw new OperatorError(
       `The compatibility level is '${level}': use one of ${COMPATIBILITY_LEVELS.join(', ')}.`,
     );
