@@ -30,7 +30,7 @@ function ofConfluent() {
       const client = newClient();
       const config = {
         autoRegisterSchemas: mode !== 'lookup' && mode !== 'latest',
-        normalizeSchemas: job.normalizes,
+        normalizeSchemas: job.normalizes && format === 'PROTOBUF',
         useLatestVersion: mode === 'latest',
         ...(mode === 'header' && { schemaIdSerializer: library.HeaderSchemaIdSerializer }),
       };

@@ -47,7 +47,7 @@ def message_of(step):
 
 def serialize(step, context):
     registry, kind = new_registry(), step["format"]
-    conf = {**MODES[step["mode"]], "normalize.schemas": job["normalizes"]}
+    conf = {**MODES[step["mode"]], "normalize.schemas": job["normalizes"] and kind == "PROTOBUF"}
     if kind == "PROTOBUF":
         message = json_format.ParseDict(step["value"], message_of(step)())
         return ProtobufSerializer(message_of(step), registry, conf)(message, context)
