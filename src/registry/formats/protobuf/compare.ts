@@ -63,7 +63,7 @@ export function problemsReading(reader: Side, writer: Side, roles: Roles): Incom
     const from = writer.names.typeOfField(pair.writer.block, older);
     const to = reader.names.typeOfField(pair.reader.block, newer);
     const change = (before: string, after: string) =>
-      `The ${titleOf(pair, newer)} is ${after} in ${roles.reader}, but ${before} in ${roles.writer}.`;
+      `The ${titleOf(pair, newer)} is ${differently(before, after)}.`;
     const changed = (errorType: string) =>
       report(pair, errorType, steps, change(shown(from), shown(to)));
     if (!older.group !== !newer.group) {
@@ -128,6 +128,8 @@ export function problemsReading(reader: Side, writer: Side, roles: Roles): Incom
     }
   }
 
+  const differently = (before: string, after: string) =>
+    `${after} in ${roles.reader}, but ${before} in ${roles.writer}`;
   const onlyIn = (role: keyof Roles) =>
     `in ${roles[role]}, but not in ${roles[role === 'reader' ? 'writer' : 'reader']}`;
 
@@ -140,8 +142,8 @@ export function problemsReading(reader: Side, writer: Side, roles: Roles): Incom
         compareField(pair, [number], older, field);
       else if (field.label === 'required') {
         const errorType = older ? 'REQUIRED_FIELD_REMOVED' : 'REQUIRED_FIELD_ADDED';
-        const reason = `The required ${titleOf(pair, field)} is ${onlyIn(older ? 'writer' : 'reader')}.`;
-        report(pair, errorType, [number], reason);
+        const where = onlyIn(older ? 'writer' : 'reader');
+        report(pair, errorType, [number], `The required ${titleOf(pair, field)} is ${where}.`);
       }
     }
     const newerMessages = byName(pair.reader.block, 'message');
@@ -157,8 +159,8 @@ export function problemsReading(reader: Side, writer: Side, roles: Roles): Incom
   const whole = ({ file }: Side): Definition => ({ block: file, file, path: '' });
   const files = pairOf(whole(writer), whole(reader));
   if (writer.file.name !== reader.file.name) {
-    const reason = `The package is "${reader.file.name}" in ${roles.reader}, but "${writer.file.name}" in ${roles.writer}.`;
-    report(files, 'PACKAGE_CHANGED', [], reason);
+    const change = differently(`"${writer.file.name}"`, `"${reader.file.name}"`);
+    report(files, 'PACKAGE_CHANGED', [], `The package is ${change}.`);
   }
   // Both loops also visit what is added while they run.
   for (const pair of pairs.values()) compareMessage(pair);

@@ -32,6 +32,8 @@ function word(text: string): string {
 
 const each = <Item>(items: readonly Item[], text: (item: Item) => string): string =>
   items.map(text).join('\n');
+const block = (kind: string, name: string, ...parts: string[]) =>
+  `${kind} ${word(name)} { ${parts.join(' ')} }`;
 const range = (start: number, end: number) => (start === end ? start : `${start} to ${end}`);
 const inBrackets = (items: string[]) => (items.length === 0 ? '' : `[${items.join()}]`);
 
@@ -93,8 +95,8 @@ export function textOfDescriptor(file: FileDescriptorProto, registry?: () => Reg
       extended.set(proto.extendee, (extended.get(proto.extendee) ?? '') + field(proto, nested));
     }
     return `${statements(owner.options)}
-      ${each([...extended], ([name, fields]) => `extend ${word(name)} { ${fields} }`)}
-      ${each([...nested.values()], (type) => `message ${word(type.name)} { ${message(type)} }`)}
+      ${each([...extended], ([name, fields]) => block('extend', name, fields))}
+      ${each([...nested.values()], (type) => block('message', type.name, message(type)))}
       ${each(owner.enumType, enumeration)}`;
   }
 
@@ -109,7 +111,7 @@ export function textOfDescriptor(file: FileDescriptorProto, registry?: () => Reg
     }
     const oneofs = proto.oneofDecl.map(
       ({ name, options }, index) =>
-        members[index] && `oneof ${word(name)} { ${statements(options)} ${members[index]} }`,
+        members[index] && block('oneof', name, statements(options), members[index]),
     );
     const extensions = proto.extensionRange.map(
       (item) =>
@@ -124,7 +126,7 @@ export function textOfDescriptor(file: FileDescriptorProto, registry?: () => Reg
       proto.value,
       (value) => `${word(value.name)} = ${value.number} ${inBrackets(options(value.options))};`,
     );
-    return `enum ${word(proto.name)} { ${reserved(proto, 0)} ${statements(proto.options)} ${values} }`;
+    return block('enum', proto.name, reserved(proto, 0), statements(proto.options), values);
   }
 
   const rpc = (proto: MethodDescriptorProto) =>
@@ -132,6 +134,9 @@ export function textOfDescriptor(file: FileDescriptorProto, registry?: () => Reg
       returns (${proto.serverStreaming ? 'stream' : ''} ${word(proto.outputType)})
       { ${statements(proto.options)} }`;
 
+  const services = each(file.service, ({ name, options, method }) =>
+    block('service', name, statements(options), each(method, rpc)),
+  );
   const [publics, weaks] = [new Set(file.publicDependency), new Set(file.weakDependency)];
   const modifier = (index: number) =>
     publics.has(index) ? 'public' : weaks.has(index) ? 'weak' : '';
@@ -139,7 +144,7 @@ export function textOfDescriptor(file: FileDescriptorProto, registry?: () => Reg
     ${file.package && `package ${word(file.package)};`}
     ${file.dependency.map((path, index) => `import ${modifier(index)} ${quote(path)};`).join('')}
     ${definitions(file, byName(file.messageType))}
-    ${each(file.service, ({ name, options, method }) => `service ${word(name)} { ${statements(options)} ${each(method, rpc)} }`)}`;
+    ${services}`;
 }
 
 function byName(messages: readonly DescriptorProto[]): Map<string, DescriptorProto> {

@@ -77,9 +77,10 @@ test('a reference takes the place of a built-in file', () => {
   expect(schema.decode(Buffer.from([0, 10, 2, 8, 5]))).toBe('{"d":{"days":5}}');
 });
 
-test('ignore_extensions leaves out extensions, and custom options except those of Confluent', () => {
+test('ignore_extensions keeps no extensions, and only the custom options of Confluent', () => {
   const schema = parse(`option (mine) = 1; extend M { optional int32 x = 5; }
-    message M { extensions 5; optional int32 a = 1 [(mine) = 1, (confluent.field_meta).doc = "d"]; }`);
+    message M { extensions 5;
+      optional int32 a = 1 [(mine) = 1, (confluent.field_meta).doc = "d"]; }`);
   expect(schema.print('ignore_extensions')).toBe(
     '\nmessage M {\n  optional int32 a = 1 [(confluent.field_meta).doc = "d"];\n}\n',
   );
