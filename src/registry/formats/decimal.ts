@@ -7,6 +7,9 @@ export interface Decimal {
   readonly scale: number;
 }
 
+/** Turning more digits into bytes, or back, would take more than linear time. */
+export const MAX_DIGITS = 2000;
+
 /** The digits of the exponent are limited, because 1e999999999 would fill the memory. */
 const DECIMAL = /^(-?\d+)(?:\.(\d+))?(?:[eE]([+-]?\d{1,4}))?$/;
 
@@ -61,4 +64,20 @@ export function printDecimal({ unscaled, scale }: Decimal): string {
 export function isMultiple(value: Decimal, divisor: Decimal): boolean {
   const [a, b] = aligned(value, divisor);
   return b === 0n ? a === 0n : a % b === 0n;
+}
+
+/** Two's complement, with the highest byte first. */
+export function shownDecimal(bytes: Buffer, scale: number): string | undefined {
+  if (bytes.length === 0 || 2 * bytes.length + Math.abs(scale) > MAX_DIGITS) return undefined;
+  const unscaled = BigInt.asIntN(8 * bytes.length, BigInt(`0x${bytes.toString('hex')}`));
+  if (scale <= 0) return scale === 0 ? String(unscaled) : `${unscaled}E+${-scale}`;
+  const digits = String(unscaled < 0n ? -unscaled : unscaled).padStart(scale + 1, '0');
+  return `${unscaled < 0n ? '-' : ''}${digits.slice(0, -scale)}.${digits.slice(-scale)}`;
+}
+
+export function bytesOfDecimal(unscaled: bigint, size?: number): Buffer {
+  const bits = (unscaled < 0n ? ~unscaled : unscaled).toString(2).length + 1;
+  const length = size ?? Math.ceil(bits / 8);
+  const hex = BigInt.asUintN(8 * length, unscaled).toString(16);
+  return Buffer.from(hex.padStart(2 * length, '0'), 'hex');
 }

@@ -2,8 +2,9 @@
  * Avro's logical types in JSON. A value that has no such form, for example a timestamp after the
  * year 275760, stays a number or bytes, and the encoder takes those too.
  */
+import { bytesOfDecimal, MAX_DIGITS, shownDecimal } from '../decimal';
 import { isObject, type Json } from '../json';
-import { decimalOf, integerOf, MAX_DIGITS, unscaledOf, varint, varintAt } from './numbers';
+import { decimalOf, integerOf, unscaledOf, varint, varintAt } from './numbers';
 import type { Type } from './types';
 
 interface Logical<Raw> {
@@ -74,22 +75,6 @@ const OF_INTEGERS = new Map([
     [`long local-timestamp-${unit}`, timestamp(digits, '')] as const,
   ]),
 ]);
-
-/** Two's complement, with the highest byte first. */
-function shownDecimal(bytes: Buffer, scale: number): string | undefined {
-  if (bytes.length === 0 || 2 * bytes.length + Math.abs(scale) > MAX_DIGITS) return undefined;
-  const unscaled = BigInt.asIntN(8 * bytes.length, BigInt(`0x${bytes.toString('hex')}`));
-  if (scale <= 0) return scale === 0 ? String(unscaled) : `${unscaled}E+${-scale}`;
-  const digits = String(unscaled < 0n ? -unscaled : unscaled).padStart(scale + 1, '0');
-  return `${unscaled < 0n ? '-' : ''}${digits.slice(0, -scale)}.${digits.slice(-scale)}`;
-}
-
-function bytesOfDecimal(unscaled: bigint, size?: number): Buffer {
-  const bits = (unscaled < 0n ? ~unscaled : unscaled).toString(2).length + 1;
-  const length = size ?? Math.ceil(bits / 8);
-  const hex = BigInt.asUintN(8 * length, unscaled).toString(16);
-  return Buffer.from(hex.padStart(2 * length, '0'), 'hex');
-}
 
 function decimal({ custom }: Type, size: number | undefined): Logical<Buffer> | undefined {
   const precision = Number(integerOf(custom.get('precision'), 32));

@@ -1,9 +1,6 @@
 /** Exact numbers, in JSON and in Avro's bytes. */
-import { atScale, type Decimal, parseDecimal } from '../decimal';
+import { atScale, type Decimal, MAX_DIGITS, parseDecimal } from '../decimal';
 import { type Json, JsonNumber } from '../json';
-
-/** Turning more digits into bytes, or back, would take more than linear time. */
-export const MAX_DIGITS = 2000;
 
 /** Undefined unless the value is written as an integer, and fits into that many bits. */
 export function integerOf(value: Json | undefined, bits: number): bigint | undefined {

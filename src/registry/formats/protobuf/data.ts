@@ -15,7 +15,7 @@ import {
 import { nestedTypes } from '@bufbuild/protobuf/reflect';
 import { BinaryReader, BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
 import { FeatureSet_FieldPresence as Presence } from '@bufbuild/protobuf/wkt';
-import { atScale, parseDecimal, shortestFloat } from '../decimal';
+import { atScale, hasDigitsOf, parseDecimal, shortestFloat } from '../decimal';
 import { DataError, MAX_DECODED_LENGTH, MAX_DEPTH } from '../format';
 import { isObject, type Json, JsonNumber, type JsonObject, printJson } from '../json';
 import { bytesOfJson, misfit } from '../values';
@@ -24,8 +24,8 @@ import { asBytes, SHORT_FORMS } from './well-known';
 type Field = DescField | DescExtension;
 type Type = ScalarType | DescEnum | DescMessage;
 type ScalarName = Lowercase<keyof typeof ScalarType>;
-/** One occurrence of a field. `body` has no tag and no length, `whole` has both. */
-type Piece = { number: number; wireType: WireType; body: Uint8Array; whole: Uint8Array };
+/** One occurrence of a field. `body` has no tag and no length. */
+type Piece = { number: number; wireType: WireType; body: Uint8Array; start: number; end: number };
 
 /** Holds the bytes of the fields that the schema does not have. No field can have this name. */
 const UNKNOWN = '$unknown';
@@ -33,6 +33,9 @@ const ANY = 'google.protobuf.Any';
 const NULL_VALUE = 'google.protobuf.NullValue';
 /** A message can take two levels of JSON, and `parseJson` must be able to read the result. */
 const MAX_MESSAGE_DEPTH = MAX_DEPTH / 2 - 2;
+/** Allows a million occurrences of fields in a record. */
+const PIECE_COST = 16;
+/** Reads as the default of every type of number. */
 const ZEROS = new Uint8Array(8);
 
 const typeOf = (field: Field): Type => field.message ?? field.enum ?? field.scalar;
@@ -54,7 +57,7 @@ function wireTypeOf(type: Type): WireType {
   return name === 'float' || name.endsWith('fixed32') ? WireType.Bit32 : WireType.Varint;
 }
 
-/** The messages that an index counts. Those for the entries of maps count too. */
+/** The messages that an index counts. The entries of maps count where the descriptor has them. */
 const childNames = (parent: DescFile | DescMessage): string[] =>
   (parent.kind === 'file' ? parent.proto.messageType : parent.proto.nestedType).map(
     ({ name }) => name,
@@ -128,20 +131,19 @@ function reading<T>(path: string, read: () => T): T {
   }
 }
 
-function piecesOf(bytes: Uint8Array, path: string): Piece[] {
+function piecesOf(bytes: Uint8Array, path: string, onPiece?: () => void): Piece[] {
   const reader = new BinaryReader(bytes);
+  const next = (): Piece => {
+    const start = reader.pos;
+    const [number, wireType] = reader.tag();
+    const endTagSize = wireType === WireType.StartGroup ? reader.pos - start : 0;
+    const rest =
+      wireType === WireType.LengthDelimited ? reader.bytes() : reader.skip(wireType, number);
+    const body = endTagSize === 0 ? rest : rest.subarray(0, -endTagSize);
+    return { number, wireType, body, start, end: reader.pos };
+  };
   const pieces: Piece[] = [];
-  reading(path, () => {
-    while (reader.pos < reader.len) {
-      const start = reader.pos;
-      const [number, wireType] = reader.tag();
-      const tagSize = reader.pos - start;
-      let body =
-        wireType === WireType.LengthDelimited ? reader.bytes() : reader.skip(wireType, number);
-      if (wireType === WireType.StartGroup) body = body.subarray(0, -tagSize);
-      pieces.push({ number, wireType, body, whole: bytes.subarray(start, reader.pos) });
-    }
-  });
+  for (; reader.pos < reader.len; onPiece?.()) pieces.push(reading(path, next));
   return pieces;
 }
 
@@ -163,7 +165,7 @@ function fieldTable(registry: FileRegistry, type: DescMessage): Map<number | str
 
 class Decoder {
   private depth = 0;
-  private length = 0;
+  private spent = 0;
 
   constructor(private readonly registry: FileRegistry) {}
 
@@ -186,25 +188,29 @@ class Decoder {
   private fields(type: DescMessage, bytes: Uint8Array, path: string): JsonObject {
     const table = fieldTable(this.registry, type);
     const found = new Map<Field, Piece[]>();
+    const chosen = new Map<object, Field>();
     const unknown: Uint8Array[] = [];
-    for (const piece of piecesOf(bytes, path)) {
+    this.spend(type.fields.length);
+    for (const piece of piecesOf(bytes, path, () => this.spend(PIECE_COST))) {
       const field = table.get(piece.number);
-      if (field === undefined) unknown.push(piece.whole);
+      if (field === undefined) unknown.push(bytes.subarray(piece.start, piece.end));
       else if (found.has(field)) found.get(field)?.push(piece);
       else {
-        for (const rival of field.oneof?.fields ?? []) found.delete(rival);
+        found.delete(chosen.get(field.oneof ?? field) ?? field);
+        chosen.set(field.oneof ?? field, field);
         found.set(field, [piece]);
       }
     }
     const fields: JsonObject = new Map();
-    for (const field of new Set([...type.fields, ...found.keys()])) {
+    const extensions = [...found.keys()].filter(({ kind }) => kind === 'extension');
+    for (const field of [...type.fields, ...extensions]) {
       const [key, pieces] = [keyOf(field), found.get(field)];
       if (pieces === undefined && field.presence === Presence.LEGACY_REQUIRED) {
         throw new DataError(`The required field ${below(path, key)} is missing.`);
       }
       const isSingle = field.fieldKind !== 'list' && field.fieldKind !== 'map';
       if (pieces === undefined && isSingle && field.presence !== Presence.IMPLICIT) continue;
-      this.count(key);
+      this.spend(key.length + 4);
       fields.set(key, this.field(field, pieces ?? [], below(path, key)));
     }
     return unknown.length === 0 ? fields : fields.set(UNKNOWN, asBytes(Buffer.concat(unknown)));
@@ -214,7 +220,8 @@ class Decoder {
     const type = typeOf(field);
     if (field.fieldKind === 'map') {
       const entries = pieces.map((entry): [string, Json] => {
-        const parts = piecesOf(this.bodyOf(entry, WireType.LengthDelimited, path), path);
+        const body = this.bodyOf(entry, WireType.LengthDelimited, path);
+        const parts = piecesOf(body, path, () => this.spend(PIECE_COST));
         const [keys, values] = [
           parts.filter(({ number }) => number === 1),
           parts.filter(({ number }) => number === 2),
@@ -251,12 +258,12 @@ class Decoder {
     const bodies = pieces.map((piece) => this.bodyOf(piece, wireType, path));
     const last = bodies.at(-1);
     if (isMessage(type)) {
-      this.count('');
       return this.message(type, last && bodies.length === 1 ? last : Buffer.concat(bodies), path);
     }
     if (wireType !== WireType.LengthDelimited)
       return this.scalar(type, new BinaryReader(last ?? ZEROS), path);
     const bytes = Buffer.from(last ?? []);
+    this.spend(bytes.length);
     if (type === ScalarType.BYTES) return asBytes(bytes);
     if (!isUtf8(bytes)) throw new DataError(`${named(path)} is a string, but is not UTF-8.`);
     return bytes.toString();
@@ -270,12 +277,12 @@ class Decoder {
   private scalar(type: ScalarType | DescEnum, reader: BinaryReader, path: string): Json {
     const name = typeof type === 'object' ? 'int32' : nameOf(type);
     const read = reading(path, () => reader[name]());
+    this.spend(8);
     if (typeof type === 'object') {
       const symbol = type.value[Number(read)]?.name;
-      this.count(symbol ?? '');
+      this.spend(symbol?.length ?? 0);
       if (symbol !== undefined) return type.typeName === NULL_VALUE ? null : symbol;
     }
-    this.count('');
     if (typeof read === 'boolean') return read;
     if (typeof read !== 'number') return new JsonNumber(String(read));
     if (!Number.isFinite(read)) return String(read);
@@ -295,11 +302,13 @@ class Decoder {
     return new Map([['@type', url], ...(isInline ? value : new Map([['value', value]]))]);
   }
 
-  /** Names and defaults are not in the record, so two bytes can stand for a long text. */
-  private count(name: string): void {
-    this.length += name.length + 4;
-    if (this.length <= MAX_DECODED_LENGTH) return;
-    throw new DataError(`The record has more than ${MAX_DECODED_LENGTH} characters as JSON.`);
+  /**
+   * Names and defaults are not in the record, so two bytes can stand for much text and work. The
+   * unit is about a character of the result.
+   */
+  private spend(cost: number): void {
+    this.spent += cost;
+    if (this.spent > MAX_DECODED_LENGTH) throw new DataError('The record is too large to decode.');
   }
 }
 
@@ -443,9 +452,9 @@ function encodeScalar(name: ScalarName, value: Json, path: string): Uint8Array {
   if (name === 'float' || name === 'double') {
     const number = name === 'float' ? Math.fround(Number(text)) : Number(text);
     const fits =
-      value instanceof JsonNumber ? Number.isFinite(number) : /^(NaN|-?Infinity)$/.test(text);
+      value instanceof JsonNumber ? hasDigitsOf(number, text) : /^(NaN|-?Infinity)$/.test(text);
     if (fits) return writer[name](number).finish();
-    throw misfit(path, `a number that fits a ${name}`, value);
+    throw misfit(path, `a number that a ${name} can hold`, value);
   }
   const bits = name.endsWith('32') ? 32n : 64n;
   const min = /^(uint|fixed)/.test(name) ? 0n : -(2n ** (bits - 1n));

@@ -3,7 +3,7 @@
  * decimal. `Any` is in `data.ts`, because it holds another message.
  */
 import { protoCamelCase, protoSnakeCase } from '@bufbuild/protobuf/reflect';
-import { parseDecimal } from '../decimal';
+import { bytesOfDecimal, parseDecimal, shownDecimal } from '../decimal';
 import { type Json, JsonNumber, type JsonObject } from '../json';
 import { bytesOfJson } from '../values';
 
@@ -17,7 +17,6 @@ export interface ShortForm {
 
 const MIN_SECONDS = -62_135_596_800;
 const MAX_SECONDS = 253_402_300_799;
-const MAX_PLAIN_SCALE = 1000;
 const TIMESTAMP = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(?:\.(\d{1,9}))?(Z|[+-]\d\d:\d\d)$/;
 const DURATION = /^(-?)(\d{1,12})(?:\.(\d{1,9}))?s$/;
 
@@ -85,21 +84,16 @@ const decimal: ShortForm = {
   shorten(fields) {
     const bytes = bytesOfJson(fields.get('value') ?? null);
     const scale = numberIn(fields, 'scale');
-    if (bytes === undefined || !(Math.abs(scale) <= MAX_PLAIN_SCALE)) return undefined;
-    const unscaled = BigInt.asIntN(bytes.length * 8, BigInt(`0x0${bytes.toString('hex')}`));
-    if (scale <= 0) return scale === 0 ? `${unscaled}` : `${unscaled}E+${-scale}`;
-    const digits = String(unscaled < 0n ? -unscaled : unscaled).padStart(scale + 1, '0');
-    return `${unscaled < 0n ? '-' : ''}${digits.slice(0, -scale)}.${digits.slice(-scale)}`;
+    if (bytes === undefined || Number.isNaN(scale)) return undefined;
+    return shownDecimal(bytes.length === 0 ? Buffer.of(0) : bytes, scale);
   },
   expand(value) {
     const text = value instanceof JsonNumber ? value.text : value;
     const number = typeof text === 'string' ? parseDecimal(text) : undefined;
     if (number === undefined) return undefined;
     const { unscaled, scale } = number;
-    const size = Math.floor((unscaled < 0n ? ~unscaled : unscaled).toString(2).length / 8) + 1;
-    const hex = BigInt.asUintN(size * 8, unscaled).toString(16);
     return {
-      value: asBytes(Buffer.from(hex.padStart(size * 2, '0'), 'hex')),
+      value: asBytes(bytesOfDecimal(unscaled)),
       precision: asNumber(String(unscaled).replace('-', '').length),
       scale: asNumber(scale),
     };
