@@ -85,7 +85,8 @@ export class Documents {
     const declared = DRAFT.exec(textAt('$schema'));
     if (declared !== null) draft = Number(declared[1] ?? declared[2] ?? 4);
     const [id, idAnchor] = textAt(draft === 4 ? 'id' : '$id').split('#');
-    if (id) base = resolved(id, base);
+    if (id && (draft >= 2019 || !json.has('$ref') || this.byUri.get(base) === json))
+      base = resolved(id, base);
     this.name(base, json);
     for (const anchor of [idAnchor, textAt('$anchor'), textAt('$dynamicAnchor')]) {
       if (anchor) this.name(`${base}#${anchor}`, json);

@@ -27,7 +27,11 @@ class JsonSchema implements Schema {
   }
 
   print(form: Form): string {
-    return printJson(rewritten(this.root().json, asStored, form === 'normalized'));
+    const text = printJson(rewritten(this.root().json, asStored, form === 'normalized'));
+    // Java writes the digits of an escape in capitals, and the GUID depends on them.
+    return text.replace(/\\u(\w{4})|\\./g, (all, hex?: string) =>
+      hex ? `\\u${hex.toUpperCase()}` : all,
+    );
   }
 
   problemsReading(writer: this, roles: Roles) {

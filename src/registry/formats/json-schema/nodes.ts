@@ -29,57 +29,38 @@ export const LIMITS = {
 export type Limit = keyof typeof LIMITS;
 export const isUpper = (limit: Limit): boolean => /max/i.test(limit);
 
-const SINGLE = [
-  'not',
-  'if',
-  'then',
-  'else',
-  'contains',
-  'propertyNames',
-  'additionalProperties',
-  'additionalItems',
-  'unevaluatedProperties',
-  'unevaluatedItems',
-] as const;
 export const COMBINED = ['allOf', 'anyOf', 'oneOf'] as const;
+export type Rest = `${'additional' | 'unevaluated'}${'Properties' | 'Items'}`;
+type Single = Rest | 'not' | 'if' | 'then' | 'else' | 'contains' | 'propertyNames';
+type Subschemas = { [Key in Single]?: Node } & { [Key in (typeof COMBINED)[number]]?: Node[] };
 
-/** Keywords that a draft does not have are like unknown ones: the first and the last draft. */
-const DRAFTS: [RegExp, number, number][] = [
-  [/^(const|contains|propertyNames)$/, 6, 2020],
-  [/^(if|then|else)$/, 7, 2020],
-  [
-    /^(unevaluated|dependent|m..Contains|prefixItems|\$defs|\$dynamicRef|\$recursiveRef)/,
-    2019,
-    2020,
-  ],
-  [/^dependencies$/, 4, 7],
-];
-
-export interface Node
-  extends Partial<Record<(typeof SINGLE)[number], Node>>,
-    Partial<Record<(typeof COMBINED)[number], Node[]>> {
+export interface Node extends Subschemas {
   /** As it was written. */
   readonly json: Json;
+  readonly draft: number;
   readonly limits: Map<Limit, Decimal>;
-  /** Draft 4 makes `maximum` and `minimum` exclusive with a flag. */
-  exclusive?: Limit[];
-  ref?: Node;
+  $ref?: Node;
   type?: Type | Type[];
   /** These two hold the texts of `canonical`. */
   enum?: Set<string>;
   const?: string;
   multipleOf?: Decimal;
   pattern?: Pattern;
+  format?: string;
   required?: Set<string>;
   properties?: Map<string, Node>;
   patternProperties?: [Pattern, Node][];
   dependentRequired?: Map<string, Set<string>>;
   dependentSchemas?: Map<string, Node>;
-  /** An array has either `items`, or `tuple` and then `additionalItems`. */
+  /** An array has either `items`, or `prefixItems` and then `additionalItems`. */
   items?: Node;
-  tuple?: Node[];
+  prefixItems?: Node[];
   uniqueItems?: boolean;
 }
+
+/** A keyword as it was written. */
+export const written = ({ json }: Node, key: string): Json | undefined =>
+  isObject(json) ? json.get(key) : undefined;
 
 /** A copy with other texts for its numbers, and perhaps with sorted keys. */
 export function rewritten(json: Json, number: (text: string) => string, isSorted: boolean): Json {
@@ -122,6 +103,8 @@ const number: Read<Decimal> = (json, path) =>
   (json instanceof JsonNumber && parseDecimal(json.text)) || invalid(path, 'a number');
 const count: Read<Decimal> = (json, path) =>
   atScale(number(json, path), 0) === undefined ? invalid(path, 'an integer') : number(json, path);
+const divisor: Read<Decimal> = (json, path) =>
+  number(json, path).unscaled === 0n ? invalid(path, 'more than 0') : number(json, path);
 const type: Read<Type> = (json, path) =>
   TYPES.find((name) => name === json) ?? invalid(path, `one of ${TYPES.join(', ')}`);
 const pattern: Read<Pattern> = (json, path) =>
@@ -142,102 +125,101 @@ const mapOf =
       : invalid(path, 'an object');
 const names: Read<Set<string>> = (json, path) => new Set(listOf(text)(json, path));
 
+/** The keywords of a draft. Others are like unknown ones. */
+function readersOf(draft: number, schema: Read<Node>): Map<string, Read<unknown>> {
+  const [schemas, byName] = [listOf(schema), mapOf(schema)];
+  const all = (keys: string, read: Read<unknown>) =>
+    Object.fromEntries(keys.split(' ').map((key) => [key, read]));
+  const readers: Record<string, Read<unknown>> = {
+    ...all(`$schema ${draft === 4 ? 'id' : '$id'} title description format`, text),
+    ...all('maxLength minLength maxProperties minProperties maxItems minItems', count),
+    ...all('maximum minimum', number),
+    ...all('exclusiveMaximum exclusiveMinimum', draft === 4 ? flag : number),
+    ...all('not additionalProperties', schema),
+    ...all('allOf anyOf oneOf', schemas),
+    type: (json, path) => (Array.isArray(json) ? listOf(type) : type)(json, path),
+    enum: (json, path) => new Set(listOf(canonical)(json, path)),
+    multipleOf: divisor,
+    pattern,
+    required: names,
+    properties: byName,
+    patternProperties: (json, path) =>
+      [...byName(json, path)].map(([key, child]) => [pattern(key, `${path}/${key}`), child]),
+    items: (json, path) => (Array.isArray(json) && draft < 2020 ? schemas : schema)(json, path),
+    uniqueItems: flag,
+    ...(draft < 2020 && { additionalItems: schema }),
+    ...(draft >= 6 && { const: canonical, ...all('contains propertyNames', schema) }),
+    ...(draft >= 7 && { ...all('if then else', schema), ...all('readOnly writeOnly', flag) }),
+    ...(draft >= 2019 && {
+      ...all('$defs definitions dependentSchemas', byName),
+      ...all('unevaluatedProperties unevaluatedItems', schema),
+      ...all('maxContains minContains', count),
+      dependentRequired: mapOf(names),
+      prefixItems: schemas,
+    }),
+  };
+  return new Map(Object.entries(readers));
+}
+
 /** Throws a SchemaError. */
 export function load(documents: Documents): Node {
   const nodes = new Map<Json, Node>();
+  const readersByDraft = new Map<number, Map<string, Read<unknown>>>();
   // A list instead of recursion, because a chain of references can have any length.
   const open: [Node, JsonObject, string][] = [];
   const schema: Read<Node> = (json, path) => {
     if (!isObject(json) && typeof json !== 'boolean') invalid(path, 'an object, true or false');
-    let node = nodes.get(json);
-    if (node === undefined) {
-      node = { json, limits: new Map() };
-      nodes.set(json, node);
-      if (isObject(json)) open.push([node, json, path]);
-    }
+    const node = nodes.get(json) ?? {
+      json,
+      draft: documents.scopeOf(json).draft,
+      limits: new Map(),
+    };
+    if (isObject(json) && !nodes.has(json)) open.push([node, json, path]);
+    nodes.set(json, node);
     return node;
   };
 
   const root = schema(documents.root, '#');
   for (const [node, json, path] of open) {
-    const { draft } = documents.scopeOf(json);
-    // Before 2019, the keywords beside a `$ref` do not count.
-    const keys = draft < 2019 && json.has('$ref') ? ['$ref'] : json.keys();
-    for (const key of keys) {
-      if (DRAFTS.some(([keywords, from, to]) => keywords.test(key) && (draft < from || draft > to)))
-        continue;
-      const [value = null, at] = [json.get(key), `${path}/${key}`];
-      if (key === '$ref' || key === '$dynamicRef' || key === '$recursiveRef') {
-        const ref = text(value, at);
-        const target = documents.target(ref, json);
-        if (target === undefined) {
-          throw new SchemaError(
-            `${at} points to ${ref}, which is not in the schema or its references.`,
-          );
-        }
-        node.ref = schema(target, ref);
-      } else readKeyword(node, key, value, at, schema, draft);
+    const { draft } = node;
+    if (json.has('$ref')) {
+      const ref = text(json.get('$ref') ?? null, `${path}/$ref`);
+      const target = documents.target(ref, json);
+      if (target === undefined) {
+        throw new SchemaError(
+          `${path}/$ref points to ${ref}, which is not in the schema or its references.`,
+        );
+      }
+      node.$ref = schema(target, ref);
+      // In the older drafts, the keywords beside it do not count.
+      if (draft < 2019) continue;
     }
-    if (draft >= 2019 && node.items !== undefined && (node.tuple || node.items.json === false)) {
-      [node.tuple, node.additionalItems] = [node.tuple ?? [], node.items];
+    const readers = readersByDraft.get(draft) ?? readersOf(draft, schema);
+    readersByDraft.set(draft, readers);
+    for (const [key, value] of json) {
+      const read = readers.get(key)?.(value, `${path}/${key}`);
+      if (read === undefined) continue;
+      if (!(key in LIMITS))
+        Object.assign(node, {
+          [key === 'items' && Array.isArray(read) ? 'prefixItems' : key]: read,
+        });
+      else if (typeof read !== 'boolean') node.limits.set(key as Limit, read as Decimal);
+    }
+    if (draft < 2019 && json.has('dependencies')) {
+      const at = `${path}/dependencies`;
+      const members = [...mapOf((item) => item)(json.get('dependencies') ?? null, at)];
+      const only = (isList: boolean) =>
+        new Map(members.filter(([, item]) => Array.isArray(item) === isList));
+      node.dependentRequired = mapOf(names)(only(true), at);
+      node.dependentSchemas = mapOf(schema)(only(false), at);
+    }
+    if (draft < 2019) continue;
+    if (node.contains && !node.limits.has('minContains'))
+      node.limits.set('minContains', { unscaled: 1n, scale: 0 });
+    if (node.items && (node.prefixItems || typeof node.items.json === 'boolean')) {
+      [node.prefixItems, node.additionalItems] = [node.prefixItems ?? [], node.items];
       delete node.items;
     }
   }
   return root;
-}
-
-const isIn = <Key extends string>(keys: readonly Key[], key: string): key is Key =>
-  keys.includes(key as Key);
-const LIMIT_KEYS = Object.keys(LIMITS) as Limit[];
-
-function readKeyword(
-  node: Node,
-  key: string,
-  json: Json,
-  at: string,
-  schema: Read<Node>,
-  draft: number,
-): void {
-  if (draft === 4 && (key === 'exclusiveMaximum' || key === 'exclusiveMinimum')) {
-    if (flag(json, at))
-      node.exclusive = [
-        ...(node.exclusive ?? []),
-        key === 'exclusiveMaximum' ? 'maximum' : 'minimum',
-      ];
-  } else if (isIn(LIMIT_KEYS, key))
-    node.limits.set(key, (LIMITS[key] === 'number' ? number : count)(json, at));
-  else if (isIn(SINGLE, key)) node[key] = schema(json, at);
-  else if (isIn(COMBINED, key)) node[key] = listOf(schema)(json, at);
-  else if (key === 'type')
-    node.type = Array.isArray(json) ? listOf(type)(json, at) : type(json, at);
-  else if (key === 'enum') node.enum = new Set(listOf(canonical)(json, at));
-  else if (key === 'const') node.const = canonical(json);
-  else if (key === 'multipleOf') node.multipleOf = number(json, at);
-  else if (key === 'pattern') node.pattern = pattern(json, at);
-  else if (key === 'uniqueItems') node.uniqueItems = flag(json, at);
-  else if (key === 'required') node.required = names(json, at);
-  else if (key === 'properties' || key === 'dependentSchemas') node[key] = mapOf(schema)(json, at);
-  else if (key === 'dependentRequired') node[key] = mapOf(names)(json, at);
-  else if (key === 'prefixItems' || (key === 'items' && Array.isArray(json) && draft < 2020)) {
-    node.tuple = listOf(schema)(json, at);
-  } else if (key === 'items') node.items = schema(json, at);
-  else if (key === 'patternProperties') {
-    node[key] = [...mapOf(schema)(json, at)].map(([name, child]) => [
-      pattern(name, `${at}/${name}`),
-      child,
-    ]);
-  } else if (key === 'dependencies') {
-    const all = [
-      ...mapOf((item, path) => (Array.isArray(item) ? names : schema)(item, path))(json, at),
-    ];
-    node.dependentRequired = new Map(
-      all.filter((entry): entry is [string, Set<string>] => !('json' in entry[1])),
-    );
-    node.dependentSchemas = new Map(
-      all.filter((entry): entry is [string, Node] => 'json' in entry[1]),
-    );
-  } else if (key === '$defs') mapOf(schema)(json, at);
-  else if (['title', 'description', 'format', draft === 4 ? 'id' : '$id'].includes(key))
-    text(json, at);
-  else if (key === 'readOnly' || key === 'writeOnly') flag(json, at);
 }

@@ -5,8 +5,7 @@
  */
 import { aligned, isMultiple, printDecimal } from '../decimal';
 import type { Roles } from '../format';
-import { isObject } from '../json';
-import { isUpper, LIMITS, type Node } from './nodes';
+import { isUpper, LIMITS, type Node, type Rest, written } from './nodes';
 import { type Shape, shapeOf } from './shapes';
 
 export interface Pair {
@@ -30,16 +29,10 @@ export interface Finding extends Place {
 }
 
 type Findings = Generator<Finding>;
-type Rest =
-  | 'additionalProperties'
-  | 'unevaluatedProperties'
-  | 'additionalItems'
-  | 'unevaluatedItems';
 
 const constantOf = (keyword: string) => keyword.replace(/[A-Z]/g, '_$&').toUpperCase();
 const familyOf = ({ kind }: Shape) => (kind === 'integer' ? 'number' : kind);
-const annotation = ({ json }: Node, key: string) => (isObject(json) ? json.get(key) : undefined);
-const hasDefault = (node: Node) => annotation(node, 'default') !== undefined;
+const hasDefault = (node: Node) => written(node, 'default') !== undefined;
 const isAny = (node: Node) => shapeOf(node).kind === 'any';
 const lacking = (all: Iterable<string>, some: { has(key: string): boolean } | undefined) =>
   [...all].filter((key) => !some?.has(key));
@@ -77,7 +70,7 @@ export class Rules {
   *findings(reader: Shape, writer: Shape): Findings {
     if (reader.kind === 'ref' || writer.kind === 'ref') {
       const followed = (shape: Shape) =>
-        shape.kind === 'ref' && shape.node.ref ? shapeOf(shape.node.ref) : shape;
+        shape.kind === 'ref' && shape.node.$ref ? shapeOf(shape.node.$ref) : shape;
       const cause = this.failure(followed(reader), followed(writer));
       if (cause) yield { cause };
     } else if (reader.branches && writer.branches) yield* this.combinations(reader, writer);
@@ -104,7 +97,7 @@ export class Rules {
   private *otherKinds(reader: Shape, writer: Shape): Findings {
     if (writer.kind === 'nothing' || reader.kind === 'any') return;
     // Kafka Connect has changed how it writes decimals.
-    if ([reader, writer].every(({ node }) => annotation(node, 'connect.type') === 'bytes')) return;
+    if ([reader, writer].every(({ node }) => written(node, 'connect.type') === 'bytes')) return;
     const { branches } = reader.branches ? reader : writer;
     const isOneEnough =
       branches?.size === 1 || (reader.branches ? reader.kind !== 'allOf' : writer.kind === 'allOf');
@@ -142,33 +135,42 @@ export class Rules {
         counted(writer),
       );
     }
-    // Each branch needs a partner of its own: a matching in a bipartite graph (Kuhn's algorithm).
+    const { alone, free } = this.pairUp(now, old);
+    const [first] = alone;
+    if (first === undefined || free.size === 0) return;
+    const similar = [...free].find((branch) => familyOf(branch) === familyOf(first));
+    yield {
+      errorType: 'COMBINED_TYPE_SUBSCHEMAS_CHANGED',
+      says: `has a part (${first.kind}) in ${this.roles.writer} that no part in ${this.roles.reader} accepts`,
+      cause: similar && this.failure(similar, first),
+    };
+  }
+
+  /** Gives as many old branches as possible a new one of their own (Kuhn's algorithm). */
+  private pairUp(now: ReadonlyMap<string, Shape>, old: ReadonlyMap<string, Shape>) {
     const partners = new Map<Shape, Shape>();
+    const free = new Set(now.values());
+    const take = (candidate: Shape | undefined, branch: Shape): boolean => {
+      if (candidate === undefined || this.failure(candidate, branch)) return false;
+      partners.set(candidate, branch);
+      return free.delete(candidate);
+    };
     const place = (branch: Shape, tried: Set<Shape>): boolean => {
-      for (const candidate of now.values()) {
+      for (const candidate of free) if (take(candidate, branch)) return true;
+      for (const [candidate, rival] of partners) {
         if (tried.has(candidate) || this.failure(candidate, branch)) continue;
-        const rival = partners.get(candidate);
-        if (rival !== undefined && !place(rival, tried.add(candidate))) continue;
+        if (!place(rival, tried.add(candidate))) continue;
         partners.set(candidate, branch);
         return true;
       }
       return false;
     };
-    // Most branches have not changed, so that a large combination needs few comparisons.
-    const changed = [...old].filter(([text, branch]) => {
-      const same = now.get(text);
-      return same === undefined || this.failure(same, branch) || !partners.set(same, branch);
-    });
-    const alone = changed.map(([, branch]) => branch).filter((branch) => !place(branch, new Set()));
-    const [first] = alone;
-    if (first === undefined || partners.size === now.size) return;
-    const similar = [...now.values()].find(
-      (branch) => !partners.has(branch) && familyOf(branch) === familyOf(first),
-    );
-    yield {
-      errorType: 'COMBINED_TYPE_SUBSCHEMAS_CHANGED',
-      says: `has a part (${first.kind}) in ${this.roles.writer} that no part in ${this.roles.reader} accepts`,
-      cause: similar && this.failure(similar, first),
+    // Most branches have not changed, so a large combination needs few comparisons.
+    const changed = [...old].filter(([text, branch]) => !take(now.get(text), branch));
+    const branches = changed.map(([, branch]) => branch);
+    return {
+      alone: branches.filter((branch) => free.size === 0 || !place(branch, new Set())),
+      free,
     };
   }
 
@@ -301,7 +303,7 @@ export class Rules {
       yield* this.below(now.items, old.items, { step: 'items', member: '[]' });
     else if (now.items)
       yield this.differs('SCHEMA_ADDED', 'has a schema for its items', 'none', { step: 'items' });
-    const [inReader = [], inWriter = []] = [now.tuple, old.tuple];
+    const [inReader = [], inWriter = []] = [now.prefixItems, old.prefixItems];
     for (let index = 0; index < Math.max(inReader.length, inWriter.length); index++) {
       const [child, before] = [inReader[index], inWriter[index]];
       const place = { step: `items/${index}`, member: `[${index}]` };
@@ -353,7 +355,7 @@ export class Rules {
     if (rest === false && before.json !== false) {
       yield this.differs(
         `${what}_REMOVED_FROM_CLOSED_CONTENT_MODEL`,
-        'is not declared in the closed content',
+        'is not allowed',
         'declared',
         place,
       );

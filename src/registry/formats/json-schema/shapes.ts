@@ -2,7 +2,7 @@
  * Confluent's registry compares only schemas of the same kind. It takes a schema with keywords of
  * several kinds, such as `type` and `enum`, as an `allOf`, and a list of types as an `anyOf`.
  */
-import { isObject, printJson } from '../json';
+import { printJson } from '../json';
 import { COMBINED, LIMITS, type Node, type Type } from './nodes';
 
 export interface Shape {
@@ -23,7 +23,7 @@ export interface Shape {
 
 /** The keywords that imply a kind, also without `type`. */
 const IMPLYING = {
-  array: ['items', 'tuple', 'additionalItems', 'unevaluatedItems', 'uniqueItems', 'contains'],
+  array: ['items', 'prefixItems', 'additionalItems', 'unevaluatedItems', 'uniqueItems', 'contains'],
   object: [
     'properties',
     'required',
@@ -35,13 +35,20 @@ const IMPLYING = {
     'dependentSchemas',
   ],
   number: ['multipleOf'],
-  string: ['pattern'],
+  string: ['pattern', 'format'],
   if: ['if', 'then', 'else'],
   enum: ['enum'],
   const: ['const'],
   not: ['not'],
-  ref: ['ref'],
+  ref: ['$ref'],
 } as const;
+
+/** From draft 2019 on, Confluent's registry ignores some keywords that say nothing alone. */
+function counts(node: Node, key: keyof Node): boolean {
+  if (node.draft < 2019) return key in node;
+  if (key === 'properties') return Boolean(node.properties?.size);
+  return key in node && key !== 'format' && key !== 'then' && key !== 'else';
+}
 
 const shapes = new WeakMap<Node, Shape>();
 
@@ -56,10 +63,9 @@ export function shapeOf(node: Node): Shape {
     : typed;
   for (const kind of Object.keys(IMPLYING) as (keyof typeof IMPLYING)[]) {
     if (types.some((type) => (type === 'integer' ? 'number' : type) === kind)) continue;
-    const isImplied = IMPLYING[kind].some((key) => node[key] !== undefined);
+    const isImplied = IMPLYING[kind].some((key) => counts(node, key));
     const hasLimit = [...node.limits.keys()].some((limit) => LIMITS[limit] === kind);
-    const hasFormat = kind === 'string' && isObject(node.json) && node.json.has('format');
-    if (isImplied || hasLimit || hasFormat) parts.push({ kind, node });
+    if (isImplied || hasLimit) parts.push({ kind, node });
   }
   for (const kind of COMBINED) {
     const branches = node[kind]?.map(

@@ -3,7 +3,7 @@ import { aligned, atScale, type Decimal, isMultiple, parseDecimal, printDecimal 
 import { DataError, MAX_DEPTH, SchemaError } from '../format';
 import { isObject, type Json, JsonNumber, type JsonObject } from '../json';
 import { misfit } from '../values';
-import { canonical, isUpper, LIMITS, type Node, type Type } from './nodes';
+import { canonical, isUpper, LIMITS, type Node, type Type, written } from './nodes';
 
 /** Most failures are those of branches that nobody sees, so the message is made later. */
 interface Failure {
@@ -76,9 +76,12 @@ class Validation {
   }
 
   private *checks(node: Node, value: Json, path: string, evaluated: Evaluated): Checks {
+    if (node.draft >= 2019 && (written(node, '$dynamicRef') ?? written(node, '$recursiveRef'))) {
+      throw new SchemaError('Values cannot be checked against $dynamicRef and $recursiveRef.');
+    }
     yield* simpleChecks(node, value, path);
     const apply = (other: Node) => this.check(other, value, path, evaluated);
-    if (node.ref) yield apply(node.ref);
+    if (node.$ref) yield apply(node.$ref);
     for (const part of node.allOf ?? []) yield apply(part);
     for (const keyword of ['anyOf', 'oneOf'] as const) {
       const results = node[keyword]?.map(apply);
@@ -143,7 +146,7 @@ class Validation {
         contained++;
         evaluated.add(index);
       }
-      const own = node.tuple ? (node.tuple[index] ?? node.additionalItems) : node.items;
+      const own = node.prefixItems ? (node.prefixItems[index] ?? node.additionalItems) : node.items;
       const child = own ?? (evaluated.has(index) ? undefined : node.unevaluatedItems);
       if (child === undefined) continue;
       evaluated.add(index);
@@ -206,7 +209,10 @@ function* limitChecks(
 ): Checks {
   for (const [keyword, limit] of node.limits) {
     if (LIMITS[keyword] !== kind) continue;
-    const isExclusive = keyword.startsWith('exclusive') || node.exclusive?.includes(keyword);
+    // Draft 4 has a flag beside `maximum` and `minimum`.
+    const isExclusive =
+      keyword.startsWith('exclusive') ||
+      (node.draft === 4 && written(node, `exclusiveM${keyword.slice(1)}`) === true);
     const [lower, upper] = isUpper(keyword) ? aligned(actual, limit) : aligned(limit, actual);
     if (isExclusive ? lower < upper : lower <= upper) continue;
     const [inclusive, exclusive] = isUpper(keyword)
