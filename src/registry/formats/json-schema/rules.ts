@@ -139,9 +139,10 @@ export class Rules {
     const [first] = alone;
     if (first === undefined || free.size === 0) return;
     const similar = [...free].find((branch) => familyOf(branch) === familyOf(first));
+    const { reader: here, writer: there } = this.roles;
     yield {
       errorType: 'COMBINED_TYPE_SUBSCHEMAS_CHANGED',
-      says: `has a part (${first.kind}) in ${this.roles.writer} that no part in ${this.roles.reader} accepts`,
+      says: `has a part (${first.kind}) in ${there} that no part in ${here} accepts`,
       cause: similar && this.failure(similar, first),
     };
   }

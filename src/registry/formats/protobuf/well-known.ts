@@ -3,6 +3,8 @@
  * decimal. `Any` is in `data.ts`, because it holds another message.
  */
 import { protoCamelCase, protoSnakeCase } from '@bufbuild/protobuf/reflect';
+import { wallMs } from '../../../base/times';
+import { toDate } from '../../../platform/to-date';
 import { bytesOfDecimal, parseDecimal, shownDecimal } from '../decimal';
 import { type Json, JsonNumber, type JsonObject } from '../json';
 import { bytesOfJson } from '../values';
@@ -31,7 +33,7 @@ const numberIn = (fields: JsonObject, name: string): number => {
 const fractionOf = (nanos: number): string =>
   `.${String(nanos).padStart(9, '0')}`.replace(/\.?(000)+$/, '');
 const nanosOf = (fraction = ''): number => Number(fraction.padEnd(9, '0'));
-const clockAt = (ms: number): string => new Date(ms).toISOString().slice(0, 19);
+const clockAt = (ms: number): string => toDate(wallMs(ms)).toISOString().slice(0, 19);
 
 const timestamp: ShortForm = {
   expected: 'a time such as "2026-12-27T10:00:00Z"',

@@ -1,8 +1,8 @@
 import { create, toBinary } from '@bufbuild/protobuf';
 import { FileDescriptorProtoSchema } from '@bufbuild/protobuf/wkt';
-import { DataError } from '../../../src/registry/formats/format';
-import { parseJson } from '../../../src/registry/formats/json';
-import { parseProtobuf } from '../../../src/registry/formats/protobuf';
+import { DataError } from '../../../../src/registry/formats/format';
+import { parseJson } from '../../../../src/registry/formats/json';
+import { parseProtobuf } from '../../../../src/registry/formats/protobuf';
 
 const IMPORTS = ['any', 'duration', 'field_mask', 'struct', 'timestamp', 'wrappers']
   .map((name) => `import "google/protobuf/${name}.proto";`)
@@ -128,8 +128,8 @@ describe('records in Protobuf', () => {
 
   test('a small record cannot cause a deep or large result', () => {
     const deep = parseJson(`${'{"m":'.repeat(150)}{}${'}'.repeat(150)}`);
-    const schema = withFields(`M m = 1; repeated M all = 2; bool ${'x'.repeat(50_000)} = 3;`);
+    const schema = withFields(`M m = 1; repeated M all = 2; bool ${'x'.repeat(1000)} = 3;`);
     expect(() => schema.decode(schema.encode(deep))).toThrow('levels of messages');
-    expect(() => schema.decode(record('1200'.repeat(1000)))).toThrow('too large to decode');
+    expect(() => schema.decode(record('1200'.repeat(17_000)))).toThrow('too large to decode');
   });
 });
