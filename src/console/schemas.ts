@@ -1,11 +1,21 @@
 /** The endpoints of the view Schemas. None of them changes the registry. */
-
+import { nextTurn } from '../base/next-turn';
 import { OperatorError } from '../base/operator-error';
 import { HttpError } from '../http/types';
 import type * as Client from '../registry/client';
 import type * as Formats from '../registry/formats/format';
 import type * as Records from '../registry/records';
-import { flag, integer, list, object, oneOf, optional, type Source, text } from './arguments';
+import {
+  flag,
+  integer,
+  list,
+  object,
+  oneOf,
+  optional,
+  type Source,
+  text,
+  wrongArgument,
+} from './arguments';
 import type { ConsoleContext } from './context';
 import { action, type Endpoint, read } from './endpoint';
 
@@ -16,7 +26,11 @@ export function registryOf(context: ConsoleContext): Client.RegistryClient | und
   const send = context.registry();
   if (send === undefined) return undefined;
   const { RegistryClient }: typeof Client = require('../registry/client');
-  return new RegistryClient(send);
+  return new RegistryClient(async (...request) => {
+    // The broker's own registry can answer at once, and one scan can need a thousand schemas.
+    await nextTurn(context.platform.clock);
+    return send(...request);
+  });
 }
 
 async function withRegistry<Result>(
@@ -36,9 +50,14 @@ async function withRegistry<Result>(
   });
 }
 
-/** `encodeURIComponent` throws at half of a surrogate pair, which the Buffer replaces. */
-const subjectIn = (source: Source): string =>
-  encodeURIComponent(Buffer.from(text(source, 'subject')).toString());
+function nameIn(source: Source): string {
+  const subject = text(source, 'subject');
+  // In a URL, these would lead to another path. Half of a surrogate pair cannot be escaped.
+  if (/^\.{0,2}$|\p{Surrogate}/u.test(subject)) throw wrongArgument('subject', 'a valid name');
+  return subject;
+}
+
+const subjectIn = (source: Source): string => encodeURIComponent(nameIn(source));
 const versionsIn = (source: Source): string => `/subjects/${subjectIn(source)}/versions`;
 const versionIn = (source: Source) => optional(source, 'version', integer, 1) ?? 'latest';
 
@@ -67,7 +86,11 @@ export const checkSchema = action(
     const schema = {
       schema: text(body, 'schema', MAX_BODY_BYTES),
       schemaType: text(body, 'schemaType'),
-      references: list(body, 'references', object),
+      references: list(body, 'references', object).map((reference) => ({
+        name: text(reference, 'name'),
+        subject: text(reference, 'subject'),
+        version: integer(reference, 'version', 1),
+      })),
     };
     type Verdict = { is_compatible: boolean; messages?: string[] };
     return withRegistry(context, (registry) => registry.request<Verdict>('POST', path, schema));
@@ -80,16 +103,15 @@ export const encodeJson = action(
   '/schemas/encode',
   (context, body) => {
     const choice = {
-      subject: Buffer.from(text(body, 'subject')).toString(),
+      subject: nameIn(body),
       version: versionIn(body),
       message: optional(body, 'message', text),
     } as const;
     const json = text(body, 'json', MAX_BODY_BYTES);
     return withRegistry(context, async (registry) => {
       const { RecordCodec }: typeof Records = require('../registry/records');
-      const [bytes] = await new RecordCodec(registry, context.platform.offload).encode(choice, [
-        json,
-      ]);
+      const codec = new RecordCodec(registry, context.platform.offload);
+      const [bytes] = await codec.encode(choice, [json]);
       return { base64: (bytes as Buffer).toString('base64') };
     });
   },

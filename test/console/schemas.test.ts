@@ -3,6 +3,7 @@ import type { ConsoleContext } from '../../src/console/context';
 import { httpErrorOf } from '../../src/console/failures';
 import { checkSchema, readRegistry } from '../../src/console/schemas';
 import type { HttpRequest } from '../../src/http/types';
+import { buildBatch } from '../../src/protocol/records/builder';
 import type { Send } from '../../src/registry/client';
 
 function setUp(status = 200, body = '{}') {
@@ -11,7 +12,8 @@ function setUp(status = 200, body = '{}') {
     sent.push(`${method} ${path}`);
     return { status, body };
   };
-  const context = { registry: () => send } as ConsoleContext;
+  const platform = { clock: { nextTurn: setImmediate } };
+  const context = { registry: () => send, platform } as unknown as ConsoleContext;
   const read = async (query: Record<string, string>) =>
     readRegistry.handle(context, { query: new URLSearchParams(query) } as HttpRequest);
   return { sent, context, read };
@@ -19,12 +21,12 @@ function setUp(status = 200, body = '{}') {
 
 test('no argument leads to another path or method of the registry', async () => {
   const { sent, context, read } = setUp();
-  const subject = '../../mode?a#\ud800';
+  const subject = '../../mode?a#';
   for (const resource of ['subjects', 'versions', 'version', 'config']) {
     await read({ resource, subject });
   }
   await checkSchema.handle(context, { subject, schema: '', schemaType: '' }, {} as HttpRequest);
-  const escaped = '..%2F..%2Fmode%3Fa%23%EF%BF%BD';
+  const escaped = '..%2F..%2Fmode%3Fa%23';
   expect(sent.splice(0)).toEqual([
     `GET /subjects?subjectPrefix=${escaped}`,
     `GET /subjects/${escaped}/versions?deleted=false`,
@@ -32,7 +34,11 @@ test('no argument leads to another path or method of the registry', async () => 
     `GET /config/${escaped}?defaultToGlobal=true`,
     `POST /compatibility/subjects/${escaped}/versions?verbose=true`,
   ]);
-  for (const wrong of [{ resource: 'constructor' }, { resource: 'version', version: '1/..' }]) {
+  for (const wrong of [
+    { resource: 'constructor' },
+    { resource: 'version', version: '1/..' },
+    { resource: 'config', subject: '..' },
+  ]) {
     await expect(read({ subject, ...wrong })).rejects.toMatchObject({ status: 400 });
   }
   expect(sent).toEqual([]);
@@ -47,4 +53,21 @@ test.each([
   const { read } = setUp(status, JSON.stringify({ error_code: code, message: 'Why.' }));
   const error = await read({ resource: 'subjects' }).catch(httpErrorOf);
   expect(error).toMatchObject({ status: expected, message: 'Why.' });
+});
+
+test('without a registry, the console loads none of its code', () => {
+  jest.isolateModules(() => {
+    for (const name of ['client', 'frame', 'formats/format']) {
+      jest.doMock(`../../src/registry/${name}`, () => {
+        throw new Error(`${name} was loaded`);
+      });
+    }
+    const { scanTask } = require('../../src/admin/browse/scan');
+    const { registryOf } = require('../../src/console/schemas');
+    require('../../src/console/messages');
+    expect(registryOf({ registry: () => undefined })).toBeUndefined();
+    const bytes = buildBatch([{ value: Buffer.of(0, 0, 0, 0, 1, 2), timestamp: 0 }]);
+    const input = { bytes, from: 0, to: 1, filter: { conditions: [] }, formats: [], limit: 1 };
+    expect(scanTask.work(input).rows).toMatchObject([{ value: { encoding: 'bytes' } }]);
+  });
 });

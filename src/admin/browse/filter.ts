@@ -76,9 +76,8 @@ export class Matcher {
   /** Undefined unless the key or the value names a schema. */
   withSchema(record: BatchRecord, source: 'key' | 'value'): Content | undefined {
     const bytes = record[source];
-    if (bytes === null || this.formats.formatOf({ source }, bytes, record) !== 'schema')
-      return undefined;
-    return this.#read(record, { source }, bytes);
+    const hasSchema = bytes && this.formats.formatOf({ source }, bytes, record) === 'schema';
+    return hasSchema ? this.#read(record, { source }, bytes) : undefined;
   }
 
   /** The start of a field as text, with commas between several values. Null if it has none. */

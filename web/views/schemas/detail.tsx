@@ -152,10 +152,10 @@ function Changes(props: { found: Version; titles: (readonly [number, string])[] 
     <Section
       title={`From version ${from} to ${to}`}
       actions={
-        <>
+        <span class="row">
           <span class="muted">Compare with</span>
           {select}
-        </>
+        </span>
       }
     >
       <Loaded read={read}>

@@ -171,7 +171,10 @@ export class TopicFormats {
     const frame = source === 'header' ? undefined : schemas.frameOf(record, source as Part);
     if (frame === undefined) return { ...plain(bytes), format, misfit: 'it names no schema' };
     const { schema, ...result } = schemas.decode(frame, source as Part);
-    if ('problem' in result) return { ...plain(bytes), format, schema, misfit: result.problem };
+    if ('problem' in result || result.json.length > MAX_DECODED_BYTES) {
+      const misfit = 'problem' in result ? result.problem : 'Its fields have more than 4 MiB.';
+      return { ...plain(bytes), format, schema, misfit };
+    }
     return { encoding: 'json', text: result.json, format, schema, isDecoded: true };
   }
 }
