@@ -109,6 +109,7 @@ async function read(kafka, { deserialize }) {
       messages.set(String(message.key), message);
       if (job.reads.every(({ key }) => messages.has(key))) resolve();
     };
+    consumer.on(consumer.events.CRASH, ({ payload }) => reject(payload.error));
     consumer.run({ eachMessage }).catch(reject);
   });
   await consumer.disconnect();

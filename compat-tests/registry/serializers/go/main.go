@@ -147,7 +147,9 @@ func main() {
 	check(json.Unmarshal([]byte(os.Args[1]), &job))
 	registry = must(sr.NewClient(sr.URLs(job.RegistryURL), sr.BasicAuth(job.Username, job.Password)))
 	login := plain.Auth{User: job.Username, Pass: job.Password}.AsMechanism()
-	kafka := must(kgo.NewClient(kgo.SeedBrokers(job.Broker), kgo.SASL(login)))
+	// kafkajs cannot read the default, Snappy.
+	compression := kgo.ProducerBatchCompression(kgo.GzipCompression())
+	kafka := must(kgo.NewClient(kgo.SeedBrokers(job.Broker), kgo.SASL(login), compression))
 	for _, s := range job.Writes {
 		record := &kgo.Record{Topic: s.Topic, Key: []byte(s.Key), Value: serialize(s)}
 		check(kafka.ProduceSync(ctx, record).FirstErr())
