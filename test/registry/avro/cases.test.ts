@@ -1,5 +1,6 @@
 import { parseAvro } from '../../../src/registry/formats/avro';
 import { SchemaError } from '../../../src/registry/formats/format';
+import { ROLES } from './support';
 
 interface Cases {
   schemas: { type: string; name: string; schema: string; stored: string; normalized: string }[];
@@ -22,8 +23,7 @@ describe("Avro gets the verdicts of Confluent's registry 8.3", () => {
   });
 
   test.each(cases.pairs.filter(({ type }) => type === 'AVRO'))('pair: $name', (pair) => {
-    const roles = { reader: 'the new schema', writer: 'the old schema' };
-    const problems = parse(pair.new).problemsReading(parse(pair.old), roles);
+    const problems = parse(pair.new).problemsReading(parse(pair.old), ROLES);
     expect(problems.length === 0).toBe(pair.backward);
   });
 });

@@ -24,12 +24,14 @@ const PROMOTIONS: Partial<Record<Type['kind'], readonly string[]>> = {
 
 export function problemsReading(readerRoot: Type, writerRoot: Type, roles: Roles) {
   const compared = new PairMap<Type, Type, Incompatibility[]>();
-  let depth = 0;
 
   /** `what` starts a sentence. Paths start at these two types. */
-  function compare(reader: Type, writer: Type, what: string): Incompatibility[] {
+  function compare(reader: Type, writer: Type, what: string, depth: number): Incompatibility[] {
+    if (depth > MAX_DEPTH) throw new SchemaError(`The schema has more than ${MAX_DEPTH} levels.`);
     if (writer.kind === 'union') {
-      return writer.branches.flatMap((branch, i) => below(`/${i}`, compare(reader, branch, what)));
+      return writer.branches.flatMap((branch, i) =>
+        below(`/${i}`, compare(reader, branch, what, depth)),
+      );
     }
     const differs = (own: string | number, other: string | number): string =>
       `${what} is ${own} in ${roles.reader}, but ${other} in ${roles.writer}.`;
@@ -39,7 +41,7 @@ export function problemsReading(readerRoot: Type, writerRoot: Type, roles: Roles
       let cause = '';
       for (const branch of reader.branches) {
         if (!isPromoted(branch, writer) && !isSameType(branch, writer)) continue;
-        const [first] = compare(branch, writer, what);
+        const [first] = compare(branch, writer, what, depth);
         if (first === undefined) return [];
         cause = first.reason;
       }
@@ -52,7 +54,7 @@ export function problemsReading(readerRoot: Type, writerRoot: Type, roles: Roles
     if ('of' in reader && 'of' in writer) {
       const step = reader.kind === 'array' ? 'item' : 'value';
       const inner = `Each ${step} of ${what.charAt(0).toLowerCase()}${what.slice(1)}`;
-      return below(`/${step}s`, compare(reader.of, writer.of, inner));
+      return below(`/${step}s`, compare(reader.of, writer.of, inner, depth + 1));
     }
     const problems = isSameType(reader, writer)
       ? []
@@ -68,13 +70,14 @@ export function problemsReading(readerRoot: Type, writerRoot: Type, roles: Roles
       if (lost.length > 0) problems.push(...problem('MISSING_ENUM_SYMBOLS', '/symbols', reason));
     }
     if (reader.kind === 'record' && writer.kind === 'record') {
-      problems.push(...compared.remember(reader, writer, [], () => compareFields(reader, writer)));
+      problems.push(
+        ...compared.remember(reader, writer, [], () => compareFields(reader, writer, depth + 1)),
+      );
     }
     return problems;
   }
 
-  function compareFields(reader: RecordType, writer: RecordType): Incompatibility[] {
-    if (++depth > MAX_DEPTH) throw new SchemaError(`The schema has more than ${MAX_DEPTH} levels.`);
+  function compareFields(reader: RecordType, writer: RecordType, depth: number): Incompatibility[] {
     const problems = [...reader.fields.values()].flatMap((field, index) => {
       const [what, path] = [`The field ${field.name} of ${reader.name}`, `/fields/${index}`];
       const [old, second] = [field.name, ...field.aliases].flatMap(
@@ -83,17 +86,20 @@ export function problemsReading(readerRoot: Type, writerRoot: Type, roles: Roles
       if (old === undefined) {
         const reason = `${what} has no default in ${roles.reader}, and ${roles.writer} lacks it.`;
         if (field.default !== undefined) return [];
+        // Java has another name for it if the type has a default, which does not help.
+        const hasOwn = field.type.kind === 'enum' && field.type.default !== undefined;
+        if (hasOwn) return problem('TYPE_MISMATCH', `${path}/type`, reason);
         return problem('READER_FIELD_MISSING_DEFAULT_VALUE', path, reason);
       }
-      if (second === undefined) return below(`${path}/type`, compare(field.type, old.type, what));
+      if (second === undefined)
+        return below(`${path}/type`, compare(field.type, old.type, what, depth));
       const both = `both ${old.name} and ${second.name} of ${roles.writer}`;
       return problem('NAME_MISMATCH', path, `${what} matches ${both}. Remove an alias.`);
     });
-    depth -= 1;
     return problems.slice(0, MAX_PROBLEMS);
   }
 
-  const problems = compare(readerRoot, writerRoot, 'The value').slice(0, MAX_PROBLEMS);
+  const problems = compare(readerRoot, writerRoot, 'The value', 0).slice(0, MAX_PROBLEMS);
   return problems.map((found) => ({ ...found, path: found.path || '/' }));
 }
 

@@ -7,10 +7,19 @@ import { logicalOfBytes, logicalOfInteger } from './logical';
 import { varintAt } from './numbers';
 import type { Type } from './types';
 
+/** An item such as null takes no bytes. A tiny record must not keep the thread busy with those. */
+const MAX_LENGTH_PER_BYTE = 1024;
+const MAX_LENGTH_WITHOUT_BYTES = 128 * 1024;
+const MAX_PIECES = 4096;
+
 export function decode(root: Type, payload: Buffer): string {
+  const earned = MAX_LENGTH_WITHOUT_BYTES + MAX_LENGTH_PER_BYTE * payload.length;
+  const maxLength = Math.min(earned, MAX_DECODED_LENGTH);
   /** The names, keys and indexes on the way to the current value. */
   const path: (string | number)[] = [];
+  const pieces: string[] = [];
   let at = 0;
+  let length = 0;
   let json = '';
 
   function fail(problem: string): never {
@@ -20,11 +29,11 @@ export function decode(root: Type, payload: Buffer): string {
   }
 
   function write(text: string): void {
-    json += text;
-    if (json.length > MAX_DECODED_LENGTH) failAsTooLong();
+    // Millions of tiny strings would take far more memory than their text.
+    if (pieces.push(text) === MAX_PIECES) json += pieces.splice(0).join('');
+    length += text.length;
+    if (length > maxLength) fail(`makes the JSON longer than ${maxLength} characters`);
   }
-
-  const failAsTooLong = () => fail(`makes the JSON longer than ${MAX_DECODED_LENGTH} characters`);
 
   function integer(bits = 64): bigint {
     const found = varintAt(payload, at, bits) ?? fail(`lacks a valid number at byte ${at}`);
@@ -32,11 +41,11 @@ export function decode(root: Type, payload: Buffer): string {
     return found.value;
   }
 
-  function take(length = Number(integer())): Buffer {
+  function take(size = Number(integer())): Buffer {
     const left = payload.length - at;
-    if (length < 0 || length > left) fail(`needs ${length} bytes, but ${left} are left`);
-    at += length;
-    return payload.subarray(at - length, at);
+    if (size < 0 || size > left) fail(`needs ${size} bytes, but ${left} are left`);
+    at += size;
+    return payload.subarray(at - size, at);
   }
 
   function text(): string {
@@ -62,7 +71,6 @@ export function decode(root: Type, payload: Buffer): string {
       // The size in bytes follows a negative count, for readers that skip the block.
       if (count < 0) integer();
       const end = index + Math.abs(count);
-      if (end > MAX_DECODED_LENGTH / 2) fail(`claims to have ${end} items`);
       for (; index < end; index++) member(hasKeys ? text() : index, index, type);
     }
   }
@@ -111,8 +119,12 @@ export function decode(root: Type, payload: Buffer): string {
 
   value(root);
   if (at < payload.length) fail(`ends after ${at} of ${payload.length} bytes`);
-  return json;
+  return json + pieces.join('');
 }
 
-const floatAsJson = (number: number): string =>
-  Object.is(number, -0) ? '-0' : Number.isFinite(number) ? String(number) : `"${number}"`;
+/** Readers take a long run of digits for a 64-bit integer, so large numbers get an exponent. */
+function floatAsJson(number: number): string {
+  if (!Number.isFinite(number)) return `"${number}"`;
+  if (Object.is(number, -0)) return '-0';
+  return Math.abs(number) < 2 ** 53 ? String(number) : number.toExponential();
+}

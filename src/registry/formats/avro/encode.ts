@@ -1,7 +1,7 @@
 /** Turns JSON into Avro's binary encoding. */
 
 import { hasDigitsOf } from '../decimal';
-import { DataError, MAX_DECODED_LENGTH, MAX_DEPTH } from '../format';
+import { DataError, MAX_DEPTH } from '../format';
 import { isObject, type Json, JsonNumber, type JsonObject } from '../json';
 import { bytesOfJson, misfit } from '../values';
 import { isUuidText, logicalOfBytes, logicalOfInteger, UUID } from './logical';
@@ -30,12 +30,22 @@ interface Place {
   readonly isDefault: boolean;
 }
 
+/** Defaults of defaults can make a small value exponentially large. Each level copies once. */
+const MAX_COPIED_BYTES = 128 * 1024 * 1024;
 const NOTHING = Buffer.alloc(0);
 const END_OF_BLOCKS = exact(varint(0));
 
 export function encode(root: Type, given: Json): Buffer {
   const chosen = new PairMap<Union, Json, Result | undefined>();
   const defaults = new Map<Field, Result>();
+  let copied = 0;
+
+  function joined(parts: readonly Fit[]): Fit {
+    for (const { bytes } of parts) copied += bytes.length;
+    if (copied > MAX_COPIED_BYTES) throw new DataError('The value is too large.');
+    const bytes = Buffer.concat(parts.map((part) => part.bytes));
+    return { bytes, isExact: parts.every((part) => part.isExact) };
+  }
 
   function value(type: Type, json: Json | undefined, place: Place): Result {
     if (place.depth > MAX_DEPTH) throw new DataError(`The value has over ${MAX_DEPTH} levels.`);
@@ -104,16 +114,8 @@ export function encode(root: Type, given: Json): Buffer {
     const exacts = fits.filter(({ isExact }) => isExact);
     if (place.isDefault) return fits[0] ?? wrong(type, json, place);
     const [key, inner = null] = (isObject(json) && json.size === 1 && [...json][0]) || [];
-    const withName = (name: (branch: Type) => string) =>
-      type.branches.filter((branch) => name(branch) === key);
-    const [named, namesake] =
-      [withName(({ name }) => name), withName((t) => shortName(t.name))].find(
-        (found) => found.length > 0,
-      ) ?? [];
-    const wrapped =
-      named && !namesake && exacts.length === 0
-        ? attempt(named, type.branches.indexOf(named), inner)
-        : undefined;
+    const named = exacts.length === 0 && key !== undefined ? branchNamed(type, key) : undefined;
+    const wrapped = named && attempt(named, type.branches.indexOf(named), inner);
     if (wrapped && ('bytes' in wrapped || fits.length === 0)) return wrapped;
     const best = exacts.length > 0 ? exacts : fits;
     // An int and a long mean the same, but two records may be different events.
@@ -133,6 +135,12 @@ export function encode(root: Type, given: Json): Buffer {
   return result.bytes;
 }
 
+/** The namespace may be left out if no other branch has the same name. */
+function branchNamed({ branches }: Union, key: string): Type | undefined {
+  const [first, second] = branches.filter(({ name }) => shortName(name) === key);
+  return branches.find(({ name }) => name === key) ?? (second ? undefined : first);
+}
+
 function scalar(type: Type, json: Json, isDefault: boolean, hasLength: boolean): Fit | undefined {
   const isNumber = json instanceof JsonNumber;
   switch (type.kind) {
@@ -147,7 +155,7 @@ function scalar(type: Type, json: Json, isDefault: boolean, hasLength: boolean):
       const hasDigits = isNumber || (type.kind === 'long' && !isDefault);
       const raw = read ?? (hasDigits ? unscaledOf(json, 0) : undefined);
       if (raw === undefined || BigInt.asIntN(type.kind === 'int' ? 32 : 64, raw) !== raw) break;
-      const isExact = read !== undefined || (isNumber && logical?.show(raw) === undefined);
+      const isExact = logical ? logical.show(raw) === json : isNumber && json.text === `${raw}`;
       return { bytes: varint(raw), isExact };
     }
     case 'float':
@@ -159,7 +167,8 @@ function scalar(type: Type, json: Json, isDefault: boolean, hasLength: boolean):
       if (isNumber && !isDefault && !hasDigitsOf(stored, json.text)) break;
       const bytes = Buffer.alloc(type.kind === 'float' ? 4 : 8);
       bytes[type.kind === 'float' ? 'writeFloatLE' : 'writeDoubleLE'](stored);
-      return exact(bytes);
+      // Decoding gives so many digits without an exponent only for a long.
+      return { bytes, isExact: !isNumber || !/^-?\d{16,}$/.test(json.text) };
     }
     case 'string': {
       if (typeof json !== 'string' || (isUuidText(type) && !isDefault && !UUID.test(json))) break;
@@ -179,7 +188,8 @@ function scalar(type: Type, json: Json, isDefault: boolean, hasLength: boolean):
       const raw = isDefault ? latin1 : (read ?? bytesOfJson(json));
       if (raw === undefined || (type.kind === 'fixed' && raw.length !== type.size)) break;
       const bytes = type.kind === 'bytes' && hasLength ? withLength(raw) : raw;
-      return { bytes, isExact: read ? !isNumber : logical?.show(raw) === undefined };
+      const isExact = read ? isObject(json) || logical?.show(raw) === json : !logical;
+      return { bytes, isExact };
     }
   }
   return undefined;
@@ -211,15 +221,6 @@ const wrong = (type: Type, json: Json | undefined, { path }: Place): Misfit => (
 function inside({ path, depth, isDefault }: Place, step: string | number): Place {
   const next = typeof step === 'number' ? `[${step}]` : path === '' ? step : `.${step}`;
   return { path: path + next, depth: depth + 1, isDefault };
-}
-
-/** Defaults of defaults can make a small value exponentially large. */
-function joined(parts: readonly Fit[]): Fit {
-  if (parts.reduce((sum, { bytes }) => sum + bytes.length, 0) > MAX_DECODED_LENGTH) {
-    throw new DataError(`The value needs more than ${MAX_DECODED_LENGTH} bytes.`);
-  }
-  const bytes = Buffer.concat(parts.map((part) => part.bytes));
-  return { bytes, isExact: parts.every((part) => part.isExact) };
 }
 
 function exact(bytes: Buffer): Fit {

@@ -35,6 +35,7 @@ class AvroSchema implements Schema {
     const text = print(this.#type, this.#referenced, form === 'normalized' ? form : 'stored');
     // This also keeps a text out of the registry that nobody could parse again.
     const again = new AvroSchema({ ...this.#source, text });
+    if (again.#flaw !== undefined) throw new SchemaError(again.#flaw);
     return form === 'normalized' ? print(again.#type, this.#referenced, 'stored') : text;
   }
 

@@ -16,8 +16,7 @@ interface Logical<Raw> {
 }
 
 export const UUID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i;
-const MOMENT = /^(\d{4}|[+-]\d{6})(-\d\d-\d\dT\d\d:\d\d)(:\d\d)?(?:(?<=:\d\d:\d\d)\.(\d+))?(.*)$/;
-const ZONE = /^(Z|[+-]\d\d:\d\d)$/;
+const MOMENT = /^(\d{4}|[+-]\d{6})(-\d\d-\d\dT\d\d:\d\d)(:\d\d)?(?:(?<=:\d\d:\d\d)\.(\d+))?(.*)$/s;
 const DURATION_PARTS = ['months', 'days', 'milliseconds'];
 
 /** `digits` is the number of digits after the seconds. `zone` is empty for local times. */
@@ -36,7 +35,8 @@ function timestamp(digits: number, zone: 'Z' | ''): Logical<bigint> {
       const local = `${year}${rest}${seconds}`;
       // Date.parse takes February 30 for a day in March.
       if (isoOf(Date.parse(`${local}Z`)) !== `${local}.000Z`) return undefined;
-      if (zone === '' ? offset !== '' : !ZONE.test(offset)) return undefined;
+      // A Date of JavaScript has a Z in JSON, also if it is meant as a local time.
+      if (!(zone === '' ? /^Z?$/ : /^(Z|[+-]\d\d:\d\d)$/).test(offset)) return undefined;
       const ms = Date.parse(local + (offset || 'Z'));
       const part = unscaledOf(`0.${fraction}`, digits);
       if (part === undefined || Number.isNaN(ms)) return undefined;
@@ -61,8 +61,9 @@ const date: Logical<bigint> = {
   expected: 'a date like "2026-12-27"',
   show: (raw) => isoOf(Number(raw) * 86_400_000)?.split('T')[0],
   read(value) {
-    const seconds = typeof value === 'string' ? SECONDS.read(`${value}T00:00`) : undefined;
-    return seconds && seconds / 86_400n;
+    if (typeof value !== 'string') return undefined;
+    const seconds = SECONDS.read(value.includes('T') ? value : `${value}T00:00`);
+    return seconds !== undefined && seconds % 86_400n === 0n ? seconds / 86_400n : undefined;
   },
 };
 

@@ -16,6 +16,8 @@ import {
   type Type,
 } from './types';
 
+/** Each type inside a record has a copy of its namespace. */
+const MAX_NAME_LENGTH = 1000;
 const TYPE_KEYS = 'type name namespace doc aliases fields symbols items values size'.split(' ');
 const FIELD_KEYS = 'name type doc default order aliases'.split(' ');
 const STRING_OR_COMMENT = /"[^"\\]*(?:\\.[^"\\]*)*"?|\/\/[^\r\n]*|\/\*.*?(?:\*\/|$)/gs;
@@ -73,6 +75,9 @@ export class Parser {
     const given = textOf(json, 'name');
     if (given === undefined) throw new SchemaError(`Each ${kind} needs a "name".`);
     const name = fullName(given, textOf(json, 'namespace') ?? enclosing).replace(/^\.(?=\w*$)/, '');
+    if (name.length > MAX_NAME_LENGTH) {
+      throw new SchemaError(`A full name may have at most ${MAX_NAME_LENGTH} characters.`);
+    }
     const [space, where] = [namespaceOf(name), `The ${kind} ${name}`];
     if (PRIMITIVES.includes(name)) throw new SchemaError(`${where} has the name of a primitive.`);
     const aliases = aliasesOf(json, where).map((alias) => fullName(alias, space));
@@ -96,7 +101,10 @@ export class Parser {
       return { ...common, kind, symbols: list, default: fallback };
     }
     if (!Array.isArray(list)) throw new SchemaError(`${where} needs "fields", an array.`);
+    const earlier = this.#defined.get(name);
     const fields = list.map((field) => this.#field(field, name));
+    if (this.#defined.get(name) !== earlier)
+      throw new SchemaError(`${where} is defined in itself.`);
     const names = fields.map((field) => field.name);
     this.#checkNames(names, where);
     refuseRepeated(names, `${where} has the field`);
@@ -140,10 +148,11 @@ export class Parser {
 
   #define(type: NamedType): NamedType {
     const earlier = this.#defined.get(type.name);
-    if (earlier !== undefined && shapeOf(earlier) !== shapeOf(type)) {
+    if (earlier !== undefined) {
+      if (shapeOf(earlier) === shapeOf(type)) return type;
       throw new SchemaError(`The type ${type.name} has two different definitions.`);
     }
-    const defined = earlier ?? Object.assign(this.#awaited.get(type.name) ?? {}, type);
+    const defined = Object.assign(this.#awaited.get(type.name) ?? {}, type);
     this.#awaited.delete(type.name);
     this.#defined.set(type.name, defined);
     return defined;

@@ -76,7 +76,7 @@ export function print(root: Type, known: readonly string[], style: Style): strin
   }
 
   // Java writes the hex digits of control characters as capitals.
-  return printJson(jsonOf(root, '', 0)).replace(/\\(u00..|.)/g, (found, code: string) =>
+  return printJson(jsonOf(root, '', 0)).replace(/\\(u00..|\\)/g, (found, code: string) =>
     code.length === 1 ? found : `\\u${code.slice(1).toUpperCase()}`,
   );
 }

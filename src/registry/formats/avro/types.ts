@@ -1,4 +1,4 @@
-/** A parsed Avro schema. A named type is one object wherever it is used, so there can be cycles. */
+/** A parsed Avro schema. Each use of a name is the object that defines it, so there are cycles. */
 import type { Json, JsonObject } from '../json';
 
 export const PRIMITIVES = 'null boolean int long float double bytes string'.split(' ');
