@@ -37,6 +37,7 @@ import { suite as mixed } from './mixed/suite';
 import { suites as moving } from './moving/suite';
 import { suite as oldClients } from './old-clients/suite';
 import { suite as prometheus } from './prometheus/suite';
+import { suite as registryAvro } from './registry/avro';
 import { suite as registryProtoc } from './registry/protobuf';
 import { suites as serializers } from './registry/serializers';
 import { suites as randomResets } from './reset/random';
@@ -94,6 +95,7 @@ const PARTS: Readonly<Record<string, readonly AnySuite[]>> = {
     ...moving,
     ...security,
     compaction,
+    registryAvro,
     ...kafkaFolders,
     shareState,
     streamsGroups.onOttla,
@@ -123,7 +125,8 @@ const USAGE = `npm run compat -- [SUITE …] [--checkout DIR] [--only PATTERN] [
   --prepare     downloads and builds what the suites need, and runs no test
   --list        prints all suites and tests, and marks the long ones
   --only        runs only the tests (kafkajs: the files) that match this regular expression
-  --rounds      kafkajs and examples: runs the tests several times on the same brokers
+  --rounds      kafkajs and examples: runs the tests several times on the same brokers;
+                registry-avro: tries that many times as many seeds
   --set         a setting for the brokers that run as the command, for example
                 ottla.zero.copy.min.bytes=1
 

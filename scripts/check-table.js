@@ -32,6 +32,7 @@ module.exports = {
   'src/platform/': 'slow crash disks node',
   'src/protocol/': 'test/protocol test/server fuzzer kcat old-clients java',
   'src/raft/': 'test/raft test/broker simulation torture cluster mixed',
+  'src/registry/formats/avro/': 'test/registry registry-avro',
   'src/replication/': 'test/replication test/broker test/server simulation torture mixed',
   'src/runners/': 'package test/runners embed http-mocks examples',
   'src/security/': 'test/security test/broker test/cli test/http-port fuzzer security',
@@ -83,7 +84,8 @@ module.exports = {
   'compat-tests/moving/': 'moving moving-clusters',
   'compat-tests/old-clients/': 'old-clients',
   'compat-tests/prometheus/': 'prometheus',
-  'compat-tests/registry/': 'registry-protoc registry-serializers registry-serializers-go',
+  'compat-tests/registry/':
+    'registry-avro registry-protoc registry-serializers registry-serializers-go',
   'compat-tests/reset/': 'reset reset-cluster reset-random reset-random-cluster reset-streams',
   'compat-tests/run.ts': 'test/compat crash',
   'compat-tests/security/': 'security mixed-security',
