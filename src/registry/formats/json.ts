@@ -52,7 +52,7 @@ function scalarOf(text: string): Json {
 export function printJson(value: Json): string {
   if (value instanceof JsonNumber) return value.text;
   if (Array.isArray(value)) return `[${value.map(printJson).join()}]`;
-  if (!(value instanceof Map)) return JSON.stringify(value);
+  if (!isObject(value)) return JSON.stringify(value);
   const members = Array.from(value, ([key, child]) => `${JSON.stringify(key)}:${printJson(child)}`);
   return `{${members.join()}}`;
 }

@@ -1,6 +1,6 @@
 /** How Avro and Protobuf write in JSON what JSON does not have. */
 import { DataError } from './format';
-import { type Json, printJson } from './json';
+import { isObject, type Json, printJson } from './json';
 
 const BASE64 = /^[\w+/-]*={0,2}$/;
 const MAX_SHOWN_LENGTH = 60;
@@ -11,7 +11,7 @@ export const bytesAsJson = (bytes: Uint8Array): string =>
 
 /** The opposite of `bytesAsJson`. Undefined for any other value. */
 export function bytesOfJson(value: Json): Buffer | undefined {
-  const text = value instanceof Map && value.size === 1 ? value.get('$base64') : undefined;
+  const text = isObject(value) && value.size === 1 ? value.get('$base64') : undefined;
   return typeof text === 'string' && BASE64.test(text) ? Buffer.from(text, 'base64') : undefined;
 }
 

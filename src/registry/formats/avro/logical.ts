@@ -2,6 +2,9 @@
  * Avro's logical types in JSON. A value that has no such form, for example a timestamp after the
  * year 275760, stays a number or bytes, and the encoder takes those too.
  */
+
+import { wallMs } from '../../../base/times';
+import { toDate } from '../../../platform/to-date';
 import { bytesOfDecimal, MAX_DIGITS, shownDecimal } from '../decimal';
 import { isObject, type Json } from '../json';
 import { decimalOf, integerOf, unscaledOf, varint, varintAt } from './numbers';
@@ -45,7 +48,8 @@ function timestamp(digits: number, zone: 'Z' | ''): Logical<bigint> {
   };
 }
 
-const isoOf = (ms: number) => (Math.abs(ms) <= 8.64e15 ? new Date(ms).toISOString() : undefined);
+const isoOf = (ms: number) =>
+  Math.abs(ms) <= 8.64e15 ? toDate(wallMs(ms)).toISOString() : undefined;
 
 function timeOfDay(digits: number): Logical<bigint> {
   const [day, { show, read }] = ['1970-01-01T', timestamp(digits, '')];
