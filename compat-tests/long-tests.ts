@@ -22,7 +22,10 @@ const LONG_TESTS: Readonly<Record<string, readonly RegExp[]>> = {
     /^Vitest in happy-dom/,
     /moduleResolution (bundler|node10)$/,
   ],
-  examples: [/^the recipe '(nestjs|go|junit|bun|deno|mocha-shared|playwright.*)'/, /work in deno$/],
+  examples: [
+    /^the recipe '(nestjs|avro|go|junit|bun|deno|mocha-shared|playwright.*)'/,
+    /work in deno$/,
+  ],
   fire: [/^java /],
   'http-mocks': [
     /jest works with (?!nock14)/,

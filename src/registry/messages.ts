@@ -25,6 +25,12 @@ export function jsonIn(
   return found !== undefined && 'json' in found ? found.json : undefined;
 }
 
+/** Why the part cannot be decoded, if it seems to have a schema id. */
+export function problemIn({ decoded }: { readonly decoded?: DecodedParts }, part: Part) {
+  const found = decoded?.[part];
+  return found !== undefined && 'problem' in found ? found.problem : undefined;
+}
+
 /** Adds `decoded` to the messages with a schema id. Without a codec, pass the reason for that. */
 export async function withDecoded<Message extends Contents>(
   codec: RecordCodec | string,

@@ -8,7 +8,14 @@ import { unquoted } from '../../base/json-tokens';
 import { type Condition, parseCondition } from '../../base/record-filter';
 import { ExitError, FAILED, printError, USAGE } from '../../command/output';
 import type { BatchRecord } from '../../protocol/records/record';
-import { type DecodedParts, jsonIn, PARTS, type Part, withDecoded } from '../../registry/messages';
+import {
+  type DecodedParts,
+  jsonIn,
+  PARTS,
+  type Part,
+  problemIn,
+  withDecoded,
+} from '../../registry/messages';
 import { cell } from './command';
 import { ASK_FOR_REGISTRY, type RegistryArgs, registryOf } from './registry';
 
@@ -58,10 +65,10 @@ export class FieldReader {
     const { key, decoded, offset, partition } = message;
     this.#hasTextKeys ||= key !== null && decoded?.key === undefined && isText(key);
     for (const part of PARTS) {
-      const found = decoded?.[part];
-      if (found === undefined || 'json' in found || this.#problems.has(part)) continue;
+      const why = problemIn(message, part);
+      if (why === undefined || this.#problems.has(part)) continue;
       const place = `the ${part} at offset ${offset} of ${this.args.topic}-${partition}`;
-      const problem = `${place} cannot be decoded. ${cell(found.problem)}`;
+      const problem = `${place} cannot be decoded. ${cell(why)}`;
       this.#problems.set(part, problem);
       // Many binary keys start with a zero, so they get no warning.
       if (part === 'value') printError(`ottla: ${problem}`);

@@ -112,7 +112,10 @@ const check: AdminCommand<FileArgs & { allowNew?: boolean }> = {
     await print(
       { subject, isCompatible, compatibility, isNewSubject, messages },
       `${verdict} (${isNewSubject ? 'a new subject' : `level ${compatibility}`}).`,
-      messages.map(cell).join('\n'),
+      messages
+        .filter((line) => !line.startsWith('{oldSchema:'))
+        .map(cell)
+        .join('\n'),
     );
     if (!isCompatible) throw new ExitError(FAILED, `ottla: ${verdict}.`);
   },

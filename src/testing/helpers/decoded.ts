@@ -20,9 +20,9 @@ export function fieldsOf(json: string): unknown {
     if (Array.isArray(value)) return value.map(withBytes);
     if (!isObject(value)) return value;
     const fields = Object.entries(value);
-    if (fields.length === 1 && typeof value.$base64 === 'string') {
-      return Buffer.from(value.$base64, 'base64');
-    }
+    const bytes = typeof value.$base64 === 'string' && Buffer.from(value.$base64, 'base64');
+    // A map can have this key too.
+    if (bytes && fields.length === 1 && bytes.toString('base64') === value.$base64) return bytes;
     return Object.fromEntries(fields.map(([name, field]) => [name, withBytes(field)]));
   };
   const value = /\d{16}/.test(json) ? parseWithBigInts(json) : JSON.parse(json);

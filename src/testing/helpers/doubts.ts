@@ -5,9 +5,9 @@
 import { isUtf8 } from 'node:buffer';
 import { types } from 'node:util';
 import { isTypo } from '../../base/closest';
-import { jsonIn, type Part } from '../../registry/messages';
+import { jsonIn, PARTS, type Part, problemIn } from '../../registry/messages';
 import { isObject } from './arguments';
-import { fieldsOf, isDecimal, isNumber, type ReadMessage } from './decoded';
+import { fieldsOf, isDecimal, isNumber, meansTheSame, type ReadMessage } from './decoded';
 import type { Decoding, Message, MessagePattern, MessagesOptions } from './types';
 import { asInJson, differences, isMatcher, notDecoded, positionOf, shown } from './where';
 
@@ -25,9 +25,7 @@ export function whyUndecided(
   { as, where = {} }: MessagesOptions,
 ): string | undefined {
   if (typeof where === 'function') return undefined;
-  const isUndecided = ({ decoded = {} }: ReadMessage) =>
-    Object.values(decoded).some((part) => 'problem' in part);
-  const candidates = messages.filter(isUndecided);
+  const candidates = messages.filter((message) => PARTS.some((part) => problemIn(message, part)));
   const ignoresKeys = candidates.length > 0 && hasTextKeys(messages);
   for (const message of candidates) {
     const all = differences(message, where, as);
@@ -80,7 +78,7 @@ function doubtAboutFields(
     const isForWhole = typeof expected === 'string' || types.isUint8Array(expected);
     return isForWhole && !fields.some(isDecimal)
       ? undefined
-      : doubtAboutDecoded(name, expected, fields, suspect);
+      : doubtAboutDecoded(name, expected, fields);
   });
   if (doubt !== undefined) return doubt;
   // One broken message among JSON is no reason for doubt. Tests write those on purpose.
@@ -151,7 +149,6 @@ function doubtAboutDecoded(
   path: string,
   given: unknown,
   all: readonly unknown[],
-  suspect: Suspect,
   isInMatcher = false,
 ): string | undefined {
   const expected = asInJson(partsOf(given));
@@ -160,7 +157,7 @@ function doubtAboutDecoded(
   if (values.length === 0 || kind === undefined) return undefined;
   const fitting = values.filter((value) => kindOf(value) === kind);
   const inner = (step: string, part: unknown, parts: readonly unknown[]) =>
-    doubtAboutDecoded(path + step, part, parts, suspect, isInMatcher || isMatcher(given));
+    doubtAboutDecoded(path + step, part, parts, isInMatcher || isMatcher(given));
   const insteadOf = (found: unknown) =>
     `${path} is ${shown(found)} in a message, not ${shown(partsOf(given))}`;
   if (fitting.length === 0) {
@@ -178,22 +175,23 @@ function doubtAboutDecoded(
     const others = names.filter((name) => !Object.hasOwn(expected, name));
     return firstOf(Object.entries(expected), ([name, field]) => {
       const fields = objects.map((object) => object[name]);
-      if (names.includes(name)) return inner(`.${name}`, field, fields);
-      // The generated code of Protobuf has `orderId` for `order_id`.
-      const meant = others.find((other) => bare(other) === bare(name));
-      if (meant !== undefined) return `the schema calls ${path}.${name} '${meant}'`;
-      return void checkName(`${path}.${name}`, name, others, suspect);
+      // The generated code of Protobuf has `orderId` for `order_id`, and null for what is not set.
+      const meant = names.includes(name) ? undefined : similarName(name, others);
+      if (meant !== undefined) return `none has ${path}.${name}, and the schema has '${meant}'`;
+      if (field === null && !fields.includes(null) && fields.includes(undefined)) {
+        return `${path}.${name} is missing in a message, not null`;
+      }
+      return inner(`.${name}`, field, fields);
     });
   }
   // '12.5' may be meant for the decimal '12.50', or it may be another version than '12.50'.
   const short = (text: unknown) => String(text).replace(/(?:\.0+|(\.\d*[1-9])0+)(Z?)$/, '$1$2');
-  const isOfTime = !isInMatcher && /^\d{4}-/.test(String(expected));
-  if (kind !== 'string' || isOfTime || fitting.includes(expected as string)) return undefined;
-  const similar = fitting.find((value) => short(value) === short(expected));
+  if (kind !== 'string' || fitting.includes(expected as string)) return undefined;
+  const similar = fitting.find((value) =>
+    meansTheSame(value, expected) ? isInMatcher : short(value) === short(expected),
+  );
   return similar === undefined ? undefined : insteadOf(similar);
 }
-
-const bare = (name: string): string => name.replaceAll('_', '').toLowerCase();
 
 /** Undefined for null, a RegExp and the like. */
 function kindOf(value: unknown): string | undefined {
@@ -205,12 +203,16 @@ function kindOf(value: unknown): string | undefined {
 
 /** A field that no message has can be what the test expects. So only a similar name counts. */
 function checkName(path: string, name: string, names: readonly string[], suspect: Suspect): void {
+  const meant = similarName(name, names);
+  if (meant !== undefined) suspect(`none has ${path}, and some have '${meant}'`);
+}
+
+function similarName(name: string, names: readonly string[]): string | undefined {
   const letters = (word: string) => [...word.toLowerCase()].sort().join();
   // Short words that differ in a letter are often two words, like `card` and `cart`.
   const isOtherWord = (other: string) =>
     name.length <= 5 && other.length === name.length && letters(other) !== letters(name);
-  const meant = [...new Set(names)].find((other) => isTypo(name, other) && !isOtherWord(other));
-  if (meant !== undefined) suspect(`none has ${path}, and some have '${meant}'`);
+  return [...new Set(names)].find((other) => isTypo(name, other) && !isOtherWord(other));
 }
 
 /** What a pattern asks for. Undefined for a matcher that does not tell. */
@@ -248,11 +250,12 @@ function doubtAboutFunction(
       },
     });
   const results = messages.map((message) => where(watched(decode(message, as), '')));
-  for (const message of as === 'json' && present.has('key') && !hasTextKeys(messages)
-    ? messages
-    : []) {
-    const key = message.decoded?.key;
-    if (key && 'problem' in key) return `the ${notDecoded(topic, message, 'key', key.problem)}`;
+  for (const part of PARTS) {
+    const message = messages.find((candidate) => problemIn(candidate, part) !== undefined);
+    if (message === undefined || (part === 'key' && hasTextKeys(messages))) continue;
+    const needsFields = as === 'json' ? present.has(part) : asksForFields(where, message, part);
+    if (needsFields)
+      return `the ${notDecoded(topic, message, part, problemIn(message, part) ?? '')}`;
   }
   const isSilent = results.every((result) => result === undefined);
   const unknownField = [...missing.keys()].find((path) => !path.includes('.'));
@@ -268,6 +271,19 @@ function doubtAboutFunction(
   // Undefined alone is no mistake: `({ headers }) => headers.retry` returns it too.
   if (!isSilent || RETURNS_A_VALUE.test(String(where))) return undefined;
   return 'the function in where has only returned undefined. Return true or false';
+}
+
+/** Whether the function reads something of the part that neither a Buffer nor a string has. */
+function asksForFields(where: Predicate, message: Message, part: Part): boolean {
+  let asks = false;
+  const get = (_: object, name: string | symbol) => {
+    asks ||=
+      typeof name === 'string' &&
+      !(name in Buffer.alloc(0) || name in Object('')) &&
+      !/^\d/.test(name);
+  };
+  attempt(() => where({ ...message, [part]: new Proxy({}, { get }) }));
+  return asks;
 }
 
 /** `present` is what `where` was compared with, if the test has not chosen that itself. */

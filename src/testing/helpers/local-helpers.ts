@@ -113,7 +113,7 @@ export class LocalHelpers implements MessageSource {
       writeMessages(this.#nodes, topic, encoded, nextInTurn, wait);
     const hasSchema = (choices.key ?? choices.value) !== undefined;
     const write = hasSchema
-      ? this.#schemasFor('produce').encode(choices, given).then(send)
+      ? this.#schemasFor('produce').encode(choices, given, wait.timeout).then(send)
       : send(given);
     if (messages.length > 0) this.#produced.add(topic);
     this.#runningWrites.add(write);

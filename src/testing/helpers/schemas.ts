@@ -11,8 +11,10 @@ import { check, checkFields, integer, NAME, oneOf, rule } from './arguments';
 import { type EncodedMessage, schemaText } from './messages';
 import type { SchemaOptions } from './types';
 
-/** A short `waitTimeout` is meant for messages that do not come, not for the registry. */
+/** A short timeout is meant for messages that do not come, not for the registry. */
 const MIN_TIMEOUT_MS = 3000;
+/** The first schema creates a topic, and `registerSchema` has no option for a busy machine. */
+const REGISTER_TIMEOUT_MS = 30_000;
 const INVALID_SCHEMA = 42201;
 const OPTIONS = {
   type: oneOf(SCHEMA_TYPES),
@@ -20,18 +22,26 @@ const OPTIONS = {
 };
 
 export class Schemas {
-  readonly #client: RegistryClient;
+  /** For reading. */
   readonly codec: RecordCodec;
 
-  constructor({ clock, offload }: Platform, send: Send, timeoutMs: number) {
-    const limitMs = Math.max(timeoutMs, MIN_TIMEOUT_MS);
-    this.#client = new RegistryClient(answeringWithin(send, clock, limitMs));
-    this.codec = new RecordCodec(this.#client, offload);
+  constructor(
+    private readonly platform: Platform,
+    private readonly send: Send,
+    waitTimeout: number,
+  ) {
+    this.codec = new RecordCodec(this.#client(waitTimeout), platform.offload);
   }
 
-  async encode(choices: SchemaChoices, messages: EncodedMessage[]): Promise<EncodedMessage[]> {
+  #client(timeoutMs: number): RegistryClient {
+    const limitMs = Math.max(timeoutMs, MIN_TIMEOUT_MS);
+    return new RegistryClient(answeringWithin(this.send, this.platform.clock, limitMs));
+  }
+
+  async encode(choices: SchemaChoices, messages: EncodedMessage[], timeoutMs: number) {
+    const codec = new RecordCodec(this.#client(timeoutMs), this.platform.offload);
     const nameOf = (index: number, part: string) => `produce: messages[${index}].${part}`;
-    return await withEncoded(this.codec, choices, messages, nameOf);
+    return await withEncoded(codec, choices, messages, nameOf);
   }
 
   async register(subject: string, given: string | object, options: SchemaOptions) {
@@ -46,9 +56,10 @@ export class Schemas {
       check(method, `${name}.subject`, reference.subject, NAME);
     }
     const schema = schemaText(given);
+    const client = this.#client(REGISTER_TIMEOUT_MS);
     try {
-      const body = { schema, schemaType, references: await this.#client.pinned(references) };
-      return await this.#client.register(subject, body);
+      const body = { schema, schemaType, references: await client.pinned(references) };
+      return await client.register(subject, body);
     } catch (error) {
       if (!(error instanceof RegistryError)) throw error;
       const problem = `${method}('${subject}'): ${error.message}`;

@@ -110,7 +110,10 @@ describe.each(['local', 'remote'])('%s helpers', (kind) => {
     [{ photo: 'AP8=' }, 'value.photo is <Buffer 00 ff>'],
     [{ zip_code: 10115 }, "value.zip_code is '10115'"],
     [{ zip_code: { string: '10115' } }, "value.zip_code is '10115'"],
-    [{ zipCode: '10115' }, "the schema calls value.zipCode 'zip_code'"],
+    [{ zipCode: '10115' }, "none has value.zipCode, and the schema has 'zip_code'"],
+    [{ totl: 12.5 }, "the schema has 'total'"],
+    [{ note: null }, 'value.note is missing in a message, not null'],
+    [expect.objectContaining({ at: '2026-12-27T11:00:00.12+01:00' }), "value.at is '2026"],
     [{ items: ['1'] }, 'value.items[0] is 1'],
   ])('a pattern that can never match is a mistake: %#', async (value, text) => {
     await expect(expect(broker).not.toHaveMessage('orders', { value }, NOW)).rejects.toThrow(text);
@@ -160,6 +163,9 @@ describe.each(['local', 'remote'])('%s helpers', (kind) => {
       const none = expect(other).not.toHaveMessage('orders', { value }, NOW);
       await expect(none).rejects.toThrow('registry: true');
     }
+    const where = ({ value }: { value: unknown }) => (value as typeof order).id === BIG;
+    await expect(other.messages('orders', { where })).rejects.toThrow('registry: true');
+    expect(await other.messages('orders', { where: ({ value }) => value?.[0] === 1 })).toEqual([]);
     await expect(other.produce('orders', [], { schema: true })).rejects.toThrow('registry: true');
     await expect(other.registerSchema('a', ORDER)).rejects.toThrow('registry: true');
     expect(await other.messages('orders')).toHaveLength(1);
@@ -215,6 +221,21 @@ describe.each(['local', 'remote'])('%s helpers', (kind) => {
     await broker.produce(topic, [{ value }], { schema: { message: 'B' } });
     expect(await broker.messages(topic, { as: 'json' })).toMatchObject([{ value }]);
     await expect(broker.registerSchema('other', money)).rejects.toThrow('the option type');
+  });
+
+  test('a Date stands for a date and for a local time', async () => {
+    const topic = `days-${kind}`;
+    const fields = [
+      { name: 'day', type: { type: 'int', logicalType: 'date' } },
+      { name: 'local', type: { type: 'long', logicalType: 'local-timestamp-millis' } },
+      { name: 'mass', type: 'double' },
+    ];
+    await broker.registerSchema(`${topic}-value`, { type: 'record', name: 'Day', fields });
+    const dates = { day: new Date('2026-12-27'), local: AT };
+    await broker.produce(topic, [{ value: { ...dates, mass: 1e20 } }], { schema: true });
+    expect(await broker.messages(topic, { as: 'json', where: { value: dates } })).toMatchObject([
+      { value: { day: '2026-12-27', local: '2026-12-27T10:00:00.120', mass: 1e20 } },
+    ]);
   });
 
   test('registerSchema names the field of an incompatible change', async () => {
