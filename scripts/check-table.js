@@ -32,7 +32,10 @@ module.exports = {
   'src/platform/': 'slow crash disks node',
   'src/protocol/': 'test/protocol test/server fuzzer kcat old-clients java',
   'src/raft/': 'test/raft test/broker simulation torture cluster mixed',
+  'src/registry/':
+    'test/registry test/console test/testing test/cli test/http-port registry-serializers',
   'src/registry/formats/avro/': 'test/registry registry-avro',
+  'src/registry/formats/protobuf/': 'test/registry registry-protoc registry-serializers',
   'src/replication/': 'test/replication test/broker test/server simulation torture mixed',
   'src/runners/': 'package test/runners embed http-mocks examples',
   'src/security/': 'test/security test/broker test/cli test/http-port fuzzer security',

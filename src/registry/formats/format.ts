@@ -4,8 +4,6 @@ import type { Json } from './json';
 export const SCHEMA_TYPES = ['AVRO', 'JSON', 'PROTOBUF'] as const;
 export type SchemaType = (typeof SCHEMA_TYPES)[number];
 
-/** No schema and no record is nested more deeply, so that no format runs out of stack. */
-export const MAX_DEPTH = 200;
 /** A few bytes of Avro can stand for any number of items, so `decode` must limit its result. */
 export const MAX_DECODED_LENGTH = 16 * 1024 * 1024;
 

@@ -3,7 +3,9 @@
  * `1`, and move keys such as `"1"` to the front.
  */
 import { isClosing, isOpening, jsonTokens, NotJsonError, unquoted } from '../../base/json-tokens';
-import { MAX_DEPTH } from './format';
+
+/** No schema and no record is nested more deeply, so that no format runs out of stack. */
+export const MAX_DEPTH = 200;
 
 export class JsonNumber {
   constructor(readonly text: string) {}

@@ -1,5 +1,6 @@
 /** Schema resolution of Avro's specification, with the verdicts of Apache Avro for Java. */
-import { type Incompatibility, MAX_DEPTH, type Roles, SchemaError } from '../format';
+import { type Incompatibility, type Roles, SchemaError } from '../format';
+import { MAX_DEPTH } from '../json';
 import {
   described,
   isNamed,

@@ -1,7 +1,8 @@
 /** Turns Avro's binary encoding into JSON. The time that it takes depends on the JSON's length. */
 import { isUtf8 } from 'node:buffer';
 import { shortestFloat } from '../decimal';
-import { DataError, MAX_DECODED_LENGTH, MAX_DEPTH } from '../format';
+import { DataError, MAX_DECODED_LENGTH } from '../format';
+import { MAX_DEPTH } from '../json';
 import { bytesAsJson } from '../values';
 import { logicalOfBytes, logicalOfInteger } from './logical';
 import { varintAt } from './numbers';

@@ -1,8 +1,8 @@
 /** Turns JSON into Avro's binary encoding. */
 
 import { hasDigitsOf } from '../decimal';
-import { DataError, MAX_DEPTH } from '../format';
-import { isObject, type Json, JsonNumber, type JsonObject } from '../json';
+import { DataError } from '../format';
+import { isObject, type Json, JsonNumber, type JsonObject, MAX_DEPTH } from '../json';
 import { bytesOfJson, misfit } from '../values';
 import { isUuidText, logicalOfBytes, logicalOfInteger, UUID } from './logical';
 import { unscaledOf, varint } from './numbers';

@@ -1,7 +1,15 @@
 /** Reads and checks Avro schemas as Apache Avro 1.12 for Java does. */
 import { NotJsonError } from '../../../base/json-tokens';
-import { MAX_DEPTH, SchemaError } from '../format';
-import { isObject, type Json, JsonNumber, type JsonObject, parseJson, printJson } from '../json';
+import { SchemaError } from '../format';
+import {
+  isObject,
+  type Json,
+  JsonNumber,
+  type JsonObject,
+  MAX_DEPTH,
+  parseJson,
+  printJson,
+} from '../json';
 import { integerOf } from './numbers';
 import { shapeOf } from './print';
 import {

@@ -1,8 +1,8 @@
 /** Prints schemas byte for byte as Confluent's registry does, because a GUID is a hash of that. */
 
 import { shortestFloat } from '../decimal';
-import { MAX_DEPTH, SchemaError } from '../format';
-import { isObject, type Json, JsonNumber, printJson } from '../json';
+import { SchemaError } from '../format';
+import { isObject, type Json, JsonNumber, MAX_DEPTH, printJson } from '../json';
 import { isUuidText, logicalOfBytes, logicalOfInteger } from './logical';
 import { integerOf } from './numbers';
 import { isNamed, type NamedType, namespaceOf, PRIMITIVES, shortName, type Type } from './types';

@@ -1,7 +1,7 @@
 /** Checks a value against a schema, with exact numbers. `format` is only an annotation. */
 import { aligned, atScale, type Decimal, isMultiple, parseDecimal, printDecimal } from '../decimal';
-import { DataError, MAX_DEPTH, SchemaError } from '../format';
-import { isObject, type Json, JsonNumber, type JsonObject } from '../json';
+import { DataError, SchemaError } from '../format';
+import { isObject, type Json, JsonNumber, type JsonObject, MAX_DEPTH } from '../json';
 import { misfit } from '../values';
 import { canonical, isUpper, LIMITS, type Node, type Type, written } from './nodes';
 

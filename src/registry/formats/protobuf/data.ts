@@ -16,8 +16,8 @@ import { nestedTypes } from '@bufbuild/protobuf/reflect';
 import { BinaryReader, BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
 import { FeatureSet_FieldPresence as Presence } from '@bufbuild/protobuf/wkt';
 import { atScale, hasDigitsOf, parseDecimal, shortestFloat } from '../decimal';
-import { DataError, MAX_DECODED_LENGTH, MAX_DEPTH } from '../format';
-import { isObject, type Json, JsonNumber, type JsonObject, printJson } from '../json';
+import { DataError, MAX_DECODED_LENGTH } from '../format';
+import { isObject, type Json, JsonNumber, type JsonObject, MAX_DEPTH, printJson } from '../json';
 import { bytesOfJson, misfit } from '../values';
 import { asBytes, SHORT_FORMS } from './well-known';
 
