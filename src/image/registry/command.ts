@@ -68,7 +68,7 @@ async function brokersOf(
   const connect = client.get('connection.url') ?? '';
   if (await findStandIn(connect)) return bootstrapServersBehind(connect, variables, warn);
   throw new OperatorError(
-    `ottla cannot read ZooKeeper at ${connect}: set SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS, ` +
-      "or give ottla's image to the services of ZooKeeper and Kafka.",
+    `ottla cannot read ZooKeeper at ${connect}. Give ottla's image to the services of ZooKeeper ` +
+      'and Kafka, or set SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS.',
   );
 }

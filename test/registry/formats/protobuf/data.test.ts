@@ -110,6 +110,12 @@ describe('records in Protobuf', () => {
     expect(() => schema.encode(new Map(), 'X')).toThrow('no message X. It has: p.M, p.M.A');
   });
 
+  test('a record of the client for kafkajs has no indexes, and is the first message', () => {
+    const schema = withFields('string a = 1;');
+    expect(schema.decode(Buffer.from('0a0178', 'hex'))).toBe('{"a":"x"}');
+    expect(() => schema.decode(Buffer.from('120178', 'hex'))).toThrow('the message at index');
+  });
+
   test('the indexes of a schema that came as a descriptor count the entries of its maps', () => {
     const field = (name: string, number: number) => ({ name, number, label: 1, type: 8 });
     const entry = { name: 'MEntry', field: [field('key', 1), field('value', 2)] };
