@@ -1,4 +1,5 @@
 /** How a record names its schema, in the format of Confluent's serializers. */
+import { uuidText } from '../base/uuid-text';
 
 const ID_PREFIX_BYTES = 5;
 const GUID_PREFIX_BYTES = 17;
@@ -32,8 +33,7 @@ export function framed(
     }
     // Serializers write a GUID only into a header.
     if (start !== header || start[0] !== 1 || start.length < GUID_PREFIX_BYTES) return undefined;
-    const hex = start.toString('hex', 1, GUID_PREFIX_BYTES);
-    const id = hex.replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-');
+    const id = uuidText(start.subarray(1, GUID_PREFIX_BYTES));
     return { id, payload: start.subarray(GUID_PREFIX_BYTES) };
   }
 }

@@ -1,5 +1,7 @@
 /** Random ids for clusters, log folders, topics, node starts and members of groups. */
+
 import type { Uuid } from '../../base/ids';
+import { uuidText } from '../../base/uuid-text';
 import type { Random } from '../../platform/platform';
 import { uuidOf } from '../../protocol/uuid';
 
@@ -15,10 +17,7 @@ export function randomUuid(random: Random): Uuid {
 }
 
 /** A UUID in Java's text format, with dashes. Kafka uses it in the ids of members. */
-export const randomJavaUuid = (random: Random): string =>
-  version4Bytes(random)
-    .toString('hex')
-    .replace(/^(.{8})(.{4})(.{4})(.{4})(.{12})$/, '$1-$2-$3-$4-$5');
+export const randomJavaUuid = (random: Random): string => uuidText(version4Bytes(random));
 
 function version4Bytes(random: Random): Buffer {
   const bytes = random.bytes(16);

@@ -1,5 +1,5 @@
 /** Exact decimal numbers, for what a double would round. */
-import { compareNumbers } from '../../base/json-tokens';
+import { type Json, JsonNumber } from './json';
 
 /** The number is `unscaled` × 10^-`scale`, as in Java's BigDecimal. */
 export interface Decimal {
@@ -27,20 +27,16 @@ export function atScale({ unscaled, scale }: Decimal, wanted: number): bigint | 
   return unscaled % factor === 0n ? unscaled / factor : undefined;
 }
 
-/** The number with the fewest digits that is the same float: 0.1, not 0.10000000149011612. */
-export function shortestFloat(float: number): number {
-  for (let digits = 1; digits < 10 && float !== 0; digits++) {
-    const short = Number(float.toPrecision(digits));
-    if (Math.fround(short) === float) return short;
-  }
-  return float;
+/** Of a number, or of a string with one. */
+export function decimalOf(value: Json): Decimal | undefined {
+  const text = value instanceof JsonNumber ? value.text : value;
+  return typeof text === 'string' && text.length <= 2 * MAX_DIGITS ? parseDecimal(text) : undefined;
 }
 
-/** Whether `stored` has all digits of `text`. A float has those of 0.1, but not of 16777217. */
-export function hasDigitsOf(stored: number, text: string): boolean {
-  const digits = /[1-9](?:[\d.]*[1-9])?|$/.exec(text.replace(/e.*/i, ''))?.[0].replace('.', '');
-  const rounded = stored.toPrecision(Math.min(digits?.length || 1, 100));
-  return compareNumbers(rounded, text) === 0 || compareNumbers(String(stored), text) === 0;
+/** Undefined if the value is no number, or if the scale would cut digits off. */
+export function unscaledOf(value: Json, scale: number): bigint | undefined {
+  const decimal = scale > MAX_DIGITS ? undefined : decimalOf(value);
+  return decimal && atScale(decimal, scale);
 }
 
 /** Both as integers of the same unit, so that they can be compared and divided. */
@@ -66,7 +62,7 @@ export function isMultiple(value: Decimal, divisor: Decimal): boolean {
   return b === 0n ? a === 0n : a % b === 0n;
 }
 
-/** Two's complement, with the highest byte first. */
+/** `bytes` are the unscaled value in two's complement, with the highest byte first. */
 export function shownDecimal(bytes: Buffer, scale: number): string | undefined {
   if (bytes.length === 0 || 2 * bytes.length + Math.abs(scale) > MAX_DIGITS) return undefined;
   const unscaled = BigInt.asIntN(8 * bytes.length, BigInt(`0x${bytes.toString('hex')}`));

@@ -1,6 +1,8 @@
 /** The records of `_schemas` in Confluent's format, and what follows from them. */
+
 import { createHash } from 'node:crypto';
 import type { Steps } from '../../base/steps';
+import { uuidText } from '../../base/uuid-text';
 import type { Reference } from '../client';
 import type { SchemaType } from '../formats/format';
 import { LEVELS, MODES } from './levels';
@@ -79,7 +81,7 @@ export function guidOf({ schema, references }: Omit<Content, 'schemaType'>): str
     digits.writeInt32BE(version);
     hash.update(name).update(subject).update(digits);
   }
-  return hash.digest('hex').replace(/(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-');
+  return uuidText(hash.digest());
 }
 
 /** Its key for `State.referrers`. */

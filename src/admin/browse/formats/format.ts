@@ -1,4 +1,5 @@
 /** What a format is, and what several of them need. `formats.ts` lists them. */
+import { shortestFloat } from '../../../base/shortest-float';
 
 export interface Format {
   readonly title: string;
@@ -22,11 +23,4 @@ export const bytesAsJson = (bytes: Uint8Array): string =>
 
 export const doubleText = (value: number): string => (Object.is(value, -0) ? '-0' : String(value));
 
-/** With as few digits as tell it from all other 32-bit floats: 0.1, not 0.10000000149011612. */
-export function floatText(value: number): string {
-  for (let digits = 1; digits <= 9 && value !== 0; digits++) {
-    const short = Number(value.toPrecision(digits));
-    if (Math.fround(short) === value) return String(short);
-  }
-  return doubleText(value);
-}
+export const floatText = (value: number): string => doubleText(shortestFloat(value));

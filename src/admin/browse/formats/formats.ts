@@ -3,9 +3,11 @@
  * and the list, the search and the filters all work with that text. To add one, add it to
  * `FORMATS`.
  */
+
 import { ArgumentError } from '../../../base/argument-error';
 import { jsonTokens, NotJsonError } from '../../../base/json-tokens';
 import { type Field, parseField } from '../../../base/record-filter';
+import { UUID_TEXT, uuidText } from '../../../base/uuid-text';
 import type { BatchRecord } from '../../../protocol/records/record';
 import { isText } from '../../message-json';
 import { bytesAsJson, doubleText, type Format, floatText, MisfitError } from './format';
@@ -17,7 +19,6 @@ import type { Part, SchemaDecoder, SchemaName } from './schemas';
 export const MAX_DECODED_BYTES = 4 * 1024 * 1024;
 /** A zero, and the id. */
 const SCHEMA_PREFIX_BYTES = 5;
-const UUID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i;
 
 /** As Kafka's serializer of that name writes it: big-endian. */
 const number = (title: string, size: number, read: (bytes: Buffer) => string): Format => ({
@@ -197,10 +198,8 @@ function checkedJson(bytes: Buffer): string {
 
 /** Kafka's UUIDSerializer writes the text. Many other programs write the 16 bytes. */
 function uuidOf(bytes: Buffer): string {
-  if (bytes.length === 16) {
-    return bytes.toString('hex').replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-');
-  }
-  if (UUID.test(bytes.toString('latin1'))) return bytes.toString();
+  if (bytes.length === 16) return uuidText(bytes);
+  if (UUID_TEXT.test(bytes.toString('latin1'))) return bytes.toString();
   throw new MisfitError('it is neither 16 bytes nor the 36 characters of a UUID');
 }
 

@@ -1,9 +1,9 @@
 /** Turns Avro's binary encoding into JSON. The time that it takes depends on the JSON's length. */
 import { isUtf8 } from 'node:buffer';
-import { shortestFloat } from '../decimal';
+import { shortestFloat } from '../../../base/shortest-float';
 import { DataError, MAX_DECODED_LENGTH } from '../format';
-import { MAX_DEPTH } from '../json';
-import { bytesAsJson } from '../values';
+import { MAX_DEPTH, printJson } from '../json';
+import { bytesAsJson, fieldAt, floatAsJson, pathTo } from '../values';
 import { logicalOfBytes, logicalOfInteger } from './logical';
 import { varintAt } from './numbers';
 import type { Type } from './types';
@@ -24,9 +24,7 @@ export function decode(root: Type, payload: Buffer): string {
   let json = '';
 
   function fail(problem: string): never {
-    const steps = path.map((step) => (typeof step === 'number' ? `[${step}]` : `.${step}`));
-    const field = steps.join('').replace(/^\./, '').slice(0, 200);
-    throw new DataError(`${path.length === 0 ? 'The value' : `The field ${field}`} ${problem}.`);
+    throw new DataError(`${fieldAt(path.reduce(pathTo, '').slice(0, 200))} ${problem}.`);
   }
 
   function write(text: string): void {
@@ -100,9 +98,9 @@ export function decode(root: Type, payload: Buffer): string {
         return JSON.stringify(logicalOfInteger(type)?.show(raw)) ?? String(raw);
       }
       case 'float':
-        return floatAsJson(shortestFloat(take(4).readFloatLE()));
+        return printJson(floatAsJson(shortestFloat(take(4).readFloatLE())));
       case 'double':
-        return floatAsJson(take(8).readDoubleLE());
+        return printJson(floatAsJson(take(8).readDoubleLE()));
       case 'string':
         return JSON.stringify(text());
       case 'enum':
@@ -111,7 +109,7 @@ export function decode(root: Type, payload: Buffer): string {
       case 'fixed': {
         // If the whole schema is `bytes`, Confluent's serializers write no length.
         const raw = take('size' in type ? type.size : type === root ? payload.length : undefined);
-        return JSON.stringify(logicalOfBytes(type)?.show(raw)) ?? bytesAsJson(raw);
+        return JSON.stringify(logicalOfBytes(type)?.show(raw)) ?? printJson(bytesAsJson(raw));
       }
       default:
         return 'null';
@@ -121,11 +119,4 @@ export function decode(root: Type, payload: Buffer): string {
   value(root);
   if (at < payload.length) fail(`ends after ${at} of ${payload.length} bytes`);
   return json + pieces.join('');
-}
-
-/** Readers take a long run of digits for a 64-bit integer, so large numbers get an exponent. */
-function floatAsJson(number: number): string {
-  if (!Number.isFinite(number)) return `"${number}"`;
-  if (Object.is(number, -0)) return '-0';
-  return Math.abs(number) < 2 ** 53 ? String(number) : number.toExponential();
 }

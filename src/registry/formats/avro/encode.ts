@@ -1,11 +1,12 @@
 /** Turns JSON into Avro's binary encoding. */
 
-import { hasDigitsOf } from '../decimal';
+import { UUID_TEXT } from '../../../base/uuid-text';
+import { unscaledOf } from '../decimal';
 import { DataError } from '../format';
 import { isObject, type Json, JsonNumber, type JsonObject, MAX_DEPTH } from '../json';
-import { bytesOfJson, misfit } from '../values';
-import { isUuidText, logicalOfBytes, logicalOfInteger, UUID } from './logical';
-import { unscaledOf, varint } from './numbers';
+import { bytesOfJson, floatOfJson, misfit, pathTo, utf8Of } from '../values';
+import { isUuidText, logicalOfBytes, logicalOfInteger } from './logical';
+import { varint } from './numbers';
 import {
   described,
   type Field,
@@ -160,18 +161,18 @@ function scalar(type: Type, json: Json, isDefault: boolean, hasLength: boolean):
     }
     case 'float':
     case 'double': {
-      const isWord = json === 'NaN' || json === 'Infinity' || json === '-Infinity';
-      if (!isNumber && (isDefault || !isWord)) break;
-      const number = Number(isNumber ? json.text : json);
-      const stored = type.kind === 'float' ? Math.fround(number) : number;
-      if (isNumber && !isDefault && !hasDigitsOf(stored, json.text)) break;
+      if (isDefault && !isNumber) break;
+      // Only a default may be rounded, as in Java.
+      const stored = isDefault && isNumber ? Number(json.text) : floatOfJson(json, type.kind);
+      if (stored === undefined) break;
       const bytes = Buffer.alloc(type.kind === 'float' ? 4 : 8);
       bytes[type.kind === 'float' ? 'writeFloatLE' : 'writeDoubleLE'](stored);
       // Decoding gives so many digits without an exponent only for a long.
       return { bytes, isExact: !isNumber || !/^-?\d{16,}$/.test(json.text) };
     }
     case 'string': {
-      if (typeof json !== 'string' || (isUuidText(type) && !isDefault && !UUID.test(json))) break;
+      if (typeof json !== 'string' || (isUuidText(type) && !isDefault && !UUID_TEXT.test(json)))
+        break;
       const bytes = textBytes(json);
       return bytes && exact(bytes);
     }
@@ -219,8 +220,7 @@ const wrong = (type: Type, json: Json | undefined, { path }: Place): Misfit => (
 });
 
 function inside({ path, depth, isDefault }: Place, step: string | number): Place {
-  const next = typeof step === 'number' ? `[${step}]` : path === '' ? step : `.${step}`;
-  return { path: path + next, depth: depth + 1, isDefault };
+  return { path: pathTo(path, step), depth: depth + 1, isDefault };
 }
 
 function exact(bytes: Buffer): Fit {
@@ -228,6 +228,8 @@ function exact(bytes: Buffer): Fit {
 }
 
 const withLength = (bytes: Buffer): Buffer => Buffer.concat([varint(bytes.length), bytes]);
-/** UTF-8 has no bytes for half of a surrogate pair. */
-const textBytes = (text: string) =>
-  /\p{Cs}/u.test(text) ? undefined : withLength(Buffer.from(text));
+
+function textBytes(text: string): Buffer | undefined {
+  const bytes = utf8Of(text);
+  return bytes && withLength(bytes);
+}

@@ -3,11 +3,11 @@
  * year 275760, stays a number or bytes, and the encoder takes those too.
  */
 
-import { wallMs } from '../../../base/times';
-import { toDate } from '../../../platform/to-date';
-import { bytesOfDecimal, MAX_DIGITS, shownDecimal } from '../decimal';
+import { UUID_TEXT, uuidText } from '../../../base/uuid-text';
+import { bytesOfDecimal, decimalOf, MAX_DIGITS, shownDecimal, unscaledOf } from '../decimal';
 import { isObject, type Json } from '../json';
-import { decimalOf, integerOf, unscaledOf, varint, varintAt } from './numbers';
+import { timeOfJson, timeText } from '../values';
+import { integerOf, varint, varintAt } from './numbers';
 import type { Type } from './types';
 
 interface Logical<Raw> {
@@ -18,8 +18,6 @@ interface Logical<Raw> {
   read(value: Json): Raw | undefined;
 }
 
-export const UUID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i;
-const MOMENT = /^(\d{4}|[+-]\d{6})(-\d\d-\d\dT\d\d:\d\d)(:\d\d)?(?:(?<=:\d\d:\d\d)\.(\d+))?(.*)$/s;
 const DURATION_PARTS = ['months', 'days', 'milliseconds'];
 
 /** `digits` is the number of digits after the seconds. `zone` is empty for local times. */
@@ -29,27 +27,20 @@ function timestamp(digits: number, zone: 'Z' | ''): Logical<bigint> {
     expected: `a time like "2026-12-27T10:00:00.${'0'.repeat(digits)}${zone}"`,
     show(raw) {
       const fraction = ((raw % perSecond) + perSecond) % perSecond;
-      const seconds = isoOf(Number((raw - fraction) / perSecond) * 1000)?.slice(0, -5);
+      const seconds = timeText(Number((raw - fraction) / perSecond));
       return seconds && `${seconds}.${String(fraction).padStart(digits, '0')}${zone}`;
     },
     read(value) {
-      const [, year, rest, seconds = ':00', fraction = '0', offset = ''] =
-        MOMENT.exec(typeof value === 'string' ? value : '') ?? [];
-      const local = `${year}${rest}${seconds}`;
-      // Date.parse takes February 30 for a day in March.
-      if (isoOf(Date.parse(`${local}Z`)) !== `${local}.000Z`) return undefined;
+      const time = timeOfJson(value);
+      if (time === undefined) return undefined;
       // A Date of JavaScript has a Z in JSON, also if it is meant as a local time.
-      if (!(zone === '' ? /^Z?$/ : /^(Z|[+-]\d\d:\d\d)$/).test(offset)) return undefined;
-      const ms = Date.parse(local + (offset || 'Z'));
-      const part = unscaledOf(`0.${fraction}`, digits);
-      if (part === undefined || Number.isNaN(ms)) return undefined;
-      return BigInt(ms / 1000) * perSecond + part;
+      const hasRightZone = zone === '' ? ['', 'Z'].includes(time.zone) : time.zone !== '';
+      const part = unscaledOf(time.fraction, digits);
+      if (!hasRightZone || part === undefined) return undefined;
+      return BigInt(time.seconds) * perSecond + part;
     },
   };
 }
-
-const isoOf = (ms: number) =>
-  Math.abs(ms) <= 8.64e15 ? toDate(wallMs(ms)).toISOString() : undefined;
 
 function timeOfDay(digits: number): Logical<bigint> {
   const [day, { show, read }] = ['1970-01-01T', timestamp(digits, '')];
@@ -63,7 +54,7 @@ function timeOfDay(digits: number): Logical<bigint> {
 const SECONDS = timestamp(0, '');
 const date: Logical<bigint> = {
   expected: 'a date like "2026-12-27"',
-  show: (raw) => isoOf(Number(raw) * 86_400_000)?.split('T')[0],
+  show: (raw) => timeText(Number(raw) * 86_400)?.split('T')[0],
   read(value) {
     if (typeof value !== 'string') return undefined;
     const seconds = SECONDS.read(value.includes('T') ? value : `${value}T00:00`);
@@ -119,9 +110,9 @@ const bigDecimal: Logical<Buffer> = {
 
 const uuid: Logical<Buffer> = {
   expected: 'a UUID',
-  show: (raw) => raw.toString('hex').replace(/(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-'),
+  show: uuidText,
   read: (value) =>
-    typeof value === 'string' && UUID.test(value)
+    typeof value === 'string' && UUID_TEXT.test(value)
       ? Buffer.from(value.replaceAll('-', ''), 'hex')
       : undefined,
 };

@@ -1,5 +1,3 @@
-/** Exact numbers, in JSON and in Avro's bytes. */
-import { atScale, type Decimal, MAX_DIGITS, parseDecimal } from '../decimal';
 import { type Json, JsonNumber } from '../json';
 
 /** Undefined unless the value is written as an integer, and fits into that many bits. */
@@ -7,18 +5,6 @@ export function integerOf(value: Json | undefined, bits: number): bigint | undef
   if (!(value instanceof JsonNumber) || !/^-?\d{1,19}$/.test(value.text)) return undefined;
   const integer = BigInt(value.text);
   return BigInt.asIntN(bits, integer) === integer ? integer : undefined;
-}
-
-/** Of a number, or of a string with one. */
-export function decimalOf(value: Json): Decimal | undefined {
-  const text = value instanceof JsonNumber ? value.text : value;
-  return typeof text === 'string' && text.length <= 2 * MAX_DIGITS ? parseDecimal(text) : undefined;
-}
-
-/** Undefined if the scale would cut digits off. */
-export function unscaledOf(value: Json, scale: number): bigint | undefined {
-  const decimal = scale > MAX_DIGITS ? undefined : decimalOf(value);
-  return decimal && atScale(decimal, scale);
 }
 
 /** An int or a long: zigzag, and then seven bits in each byte. */

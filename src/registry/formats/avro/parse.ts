@@ -1,15 +1,8 @@
 /** Reads and checks Avro schemas as Apache Avro 1.12 for Java does. */
-import { NotJsonError } from '../../../base/json-tokens';
+
 import { SchemaError } from '../format';
-import {
-  isObject,
-  type Json,
-  JsonNumber,
-  type JsonObject,
-  MAX_DEPTH,
-  parseJson,
-  printJson,
-} from '../json';
+import { isObject, type Json, JsonNumber, type JsonObject, MAX_DEPTH, printJson } from '../json';
+import { parseSchemaJson } from '../schema-json';
 import { integerOf } from './numbers';
 import { shapeOf } from './print';
 import {
@@ -212,12 +205,7 @@ function jsonOf(source: string): Json {
   const text = source.trimEnd();
   const blank = (found: string, at: number): string =>
     found.startsWith('"') || at + found.length === text.length ? found : ' '.repeat(found.length);
-  try {
-    return parseJson(text.replace(STRING_OR_COMMENT, blank));
-  } catch (error) {
-    if (!(error instanceof NotJsonError)) throw error;
-    throw new SchemaError(`The schema is not JSON: ${error.message}.`);
-  }
+  return parseSchemaJson(text.replace(STRING_OR_COMMENT, blank));
 }
 
 /** A float or a double may have its default in a string, because JSON has no NaN. */
@@ -235,8 +223,10 @@ function aliasesOf(json: JsonObject, where: string): string[] {
 
 function refuseRepeated(names: readonly string[], start: string): void {
   const seen = new Set<string>();
-  const repeated = names.find((name) => seen.size === seen.add(name).size);
-  if (repeated !== undefined) throw new SchemaError(`${start} ${repeated} twice.`);
+  for (const name of names) {
+    if (seen.has(name)) throw new SchemaError(`${start} ${name} twice.`);
+    seen.add(name);
+  }
 }
 
 function textOf(json: JsonObject, key: string): string | undefined {

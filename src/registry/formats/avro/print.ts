@@ -1,8 +1,9 @@
 /** Prints schemas byte for byte as Confluent's registry does, because a GUID is a hash of that. */
 
-import { shortestFloat } from '../decimal';
+import { shortestFloat } from '../../../base/shortest-float';
 import { SchemaError } from '../format';
-import { isObject, type Json, JsonNumber, MAX_DEPTH, printJson } from '../json';
+import { isObject, type Json, JsonNumber, MAX_DEPTH } from '../json';
+import { membersOf, printSchemaJson, rewritten } from '../schema-json';
 import { isUuidText, logicalOfBytes, logicalOfInteger } from './logical';
 import { integerOf } from './numbers';
 import { isNamed, type NamedType, namespaceOf, PRIMITIVES, shortName, type Type } from './types';
@@ -19,10 +20,10 @@ export const shapeOf = (type: NamedType): string => print(type, [], 'shape');
 export function print(root: Type, known: readonly string[], style: Style): string {
   const printed = new Set(known);
   const isSorted = style !== 'stored';
-  const value = (json: Json | undefined) => json && asJava(json, isSorted);
+  const value = (json: Json | undefined) => json && rewritten(json, asJava, isSorted);
   const note = (json: Json | undefined) => (style === 'shape' ? undefined : json);
   const members = (custom: ReadonlyMap<string, Json>): Member[] =>
-    inOrder(custom, isSorted).map(([key, json]) => [key, value(json)]);
+    membersOf(custom, isSorted).map(([key, json]) => [key, value(json)]);
   const aliasesOf = (aliases: readonly string[], shown = (alias: string) => alias) =>
     aliases.length === 0 ? undefined : (isSorted ? [...aliases].sort() : aliases).map(shown);
 
@@ -75,18 +76,11 @@ export function print(root: Type, known: readonly string[], style: Style): strin
     );
   }
 
-  // Java writes the hex digits of control characters as capitals.
-  return printJson(jsonOf(root, '', 0)).replace(/\\(u00..|\\)/g, (found, code: string) =>
-    code.length === 1 ? found : `\\u${code.slice(1).toUpperCase()}`,
-  );
+  return printSchemaJson(jsonOf(root, '', 0));
 }
 
 const object = (...members: Member[]): Json =>
   new Map(members.filter((member): member is [string, Json] => member[1] !== undefined));
-
-function inOrder(members: ReadonlyMap<string, Json>, isSorted: boolean): [string, Json][] {
-  return isSorted ? [...members].sort(([a], [b]) => (a < b ? -1 : 1)) : [...members];
-}
 
 function relativeName(name: string, space: string): string {
   const short = shortName(name);
@@ -104,18 +98,13 @@ function logicalMembers(type: Type): Member[] {
 }
 
 /** Java reads a number with a point or an exponent as a double, and prints that. */
-function asJava(json: Json, isSorted: boolean): Json {
-  if (Array.isArray(json)) return json.map((item) => asJava(item, isSorted));
-  if (isObject(json)) {
-    return new Map(inOrder(json, isSorted).map(([key, item]) => [key, asJava(item, isSorted)]));
-  }
-  if (!(json instanceof JsonNumber)) return json;
+function asJava(json: JsonNumber): Json {
   if (/^-?\d+$/.test(json.text)) return json.text === '-0' ? new JsonNumber('0') : json;
-  const number = Number(json.text);
-  return Number.isFinite(number) ? javaDouble(number) : String(number);
+  return javaDouble(Number(json.text));
 }
 
-function javaDouble(number: number): JsonNumber {
+function javaDouble(number: number): Json {
+  if (!Number.isFinite(number)) return String(number);
   const size = Math.abs(number);
   const isPlain = size === 0 || (size >= 1e-3 && size < 1e7);
   const text = isPlain ? String(size) : size.toExponential().replace(/e\+?/, 'E');
@@ -142,6 +131,5 @@ function typed(given: Type | undefined, json: Json | undefined): Json | undefine
   }
   if (type.kind !== 'float' && type.kind !== 'double') return undefined;
   const double = json.text === '-0' ? 0 : Number(json.text);
-  const number = type.kind === 'float' ? shortestFloat(Math.fround(double)) : double;
-  return Number.isFinite(number) ? javaDouble(number) : String(number);
+  return javaDouble(type.kind === 'float' ? shortestFloat(Math.fround(double)) : double);
 }

@@ -1,8 +1,9 @@
 /** Finds what a `$ref` points to, in a schema and its references. A URL is only a name. */
+
 import { unescape as decodePercents } from 'node:querystring';
-import { NotJsonError } from '../../../base/json-tokens';
-import { SchemaError, type SchemaSource } from '../format';
+import type { SchemaSource } from '../format';
 import { isObject, type Json, type JsonObject, parseJson } from '../json';
+import { parseSchemaJson } from '../schema-json';
 
 /** The URI against which a `$ref` is resolved, and the draft: 4, 6, 7, 2019 or 2020. */
 interface Scope {
@@ -10,6 +11,7 @@ interface Scope {
   readonly draft: number;
 }
 
+const ROOT_SCOPE: Scope = { base: 'schema://root/', draft: 7 };
 const DRAFT =
   /^https?:\/\/json-schema\.org\/(?:draft-0([467])\/|draft\/(2019|2020)-\d\d\/)?schema#?$/;
 const DATA_KEYWORDS = new Set(['const', 'default', 'enum', 'examples']);
@@ -29,7 +31,7 @@ export class Documents {
   private readonly scopes = new Map<JsonObject, Scope>();
 
   constructor({ text, references }: SchemaSource) {
-    this.root = this.add('The schema', text, { base: 'schema://root/', draft: 7 });
+    this.root = this.add('The schema', text, ROOT_SCOPE);
     const { base, draft } = this.scopeOf(this.root);
     for (const { name, text } of references) {
       const scope = { base: resolved(name, base).replace(/#.*/, ''), draft };
@@ -38,7 +40,7 @@ export class Documents {
   }
 
   scopeOf(json: Json): Scope {
-    return (isObject(json) && this.scopes.get(json)) || { base: 'schema://root/', draft: 7 };
+    return (isObject(json) && this.scopes.get(json)) || ROOT_SCOPE;
   }
 
   /** Undefined if there is nothing at `ref`. */
@@ -49,26 +51,19 @@ export class Documents {
     const document = this.byUri.get(uri) ?? this.byName.get(name);
     if (document === undefined) return DRAFT.test(uri) ? ANY_SCHEMA : undefined;
     const [anchor, ...steps] = decodePercents(fragment).split('/');
-    let found =
+    const start =
       anchor === '' ? document : this.byUri.get(`${this.scopeOf(document).base}#${anchor}`);
+    const found = steps.reduce(childAt, start);
+    if (found !== undefined || steps[0] !== '$defs') return found;
     // Confluent's registry also looks for `$defs` under `definitions`.
-    const follow = (path: string[]) => path.reduce(childAt, found);
-    found =
-      follow(steps) ??
-      (steps[0] === '$defs' ? follow(['definitions', ...steps.slice(1)]) : undefined);
-    return found;
+    return ['definitions', ...steps.slice(1)].reduce(childAt, start);
   }
 
   private add(what: string, text: string, scope: Scope): Json {
-    try {
-      const document = parseJson(text);
-      this.name(scope.base, document);
-      this.index(document, scope);
-      return document;
-    } catch (error) {
-      if (!(error instanceof NotJsonError)) throw error;
-      throw new SchemaError(`${what} is not JSON: ${error.message}.`);
-    }
+    const document = parseSchemaJson(text, what);
+    this.name(scope.base, document);
+    this.index(document, scope);
+    return document;
   }
 
   private name(uri: string, json: Json): void {

@@ -3,16 +3,17 @@ import { isUtf8 } from 'node:buffer';
 import { compactJson, NotJsonError } from '../../../base/json-tokens';
 import { parseDecimal, printDecimal } from '../decimal';
 import { DataError, type Form, type Roles, type Schema, type SchemaSource } from '../format';
-import { type Json, printJson } from '../json';
+import { type Json, JsonNumber, printJson } from '../json';
+import { printSchemaJson, rewritten } from '../schema-json';
 import { incompatibilities } from './compatibility';
 import { Documents } from './documents';
-import { load, type Node, rewritten } from './nodes';
+import { load, type Node } from './nodes';
 import { validate } from './validate';
 
 /** Confluent's registry reads numbers as Java's BigDecimal, so it keeps 1e-2 as 0.01. */
-function asStored(text: string): string {
-  const number = parseDecimal(text);
-  return number === undefined ? text : printDecimal(number);
+function asStored(json: JsonNumber): Json {
+  const number = parseDecimal(json.text);
+  return number === undefined ? json : new JsonNumber(printDecimal(number));
 }
 
 class JsonSchema implements Schema {
@@ -27,11 +28,7 @@ class JsonSchema implements Schema {
   }
 
   print(form: Form): string {
-    const text = printJson(rewritten(this.root().json, asStored, form === 'normalized'));
-    // Java writes the digits of an escape in capitals, and the GUID depends on them.
-    return text.replace(/\\u(\w{4})|\\./g, (all, hex?: string) =>
-      hex ? `\\u${hex.toUpperCase()}` : all,
-    );
+    return printSchemaJson(rewritten(this.root().json, asStored, form === 'normalized'));
   }
 
   problemsReading(writer: this, roles: Roles) {

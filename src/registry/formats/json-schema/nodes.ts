@@ -2,9 +2,11 @@
  * Checks the keywords of a schema, and gives them one form for all drafts. Like Confluent's
  * registry, it checks their types, and allows unknown keywords.
  */
+
 import { atScale, type Decimal, parseDecimal, printDecimal } from '../decimal';
 import { SchemaError } from '../format';
 import { isObject, type Json, JsonNumber, type JsonObject, printJson } from '../json';
+import { rewritten } from '../schema-json';
 import type { Documents } from './documents';
 import { isPattern, Pattern } from './pattern';
 
@@ -62,17 +64,9 @@ export interface Node extends Subschemas {
 export const written = ({ json }: Node, key: string): Json | undefined =>
   isObject(json) ? json.get(key) : undefined;
 
-/** A copy with other texts for its numbers, and perhaps with sorted keys. */
-export function rewritten(json: Json, number: (text: string) => string, isSorted: boolean): Json {
-  if (json instanceof JsonNumber) return new JsonNumber(number(json.text));
-  if (Array.isArray(json)) return json.map((item) => rewritten(item, number, isSorted));
-  if (!isObject(json)) return json;
-  const members = isSorted ? [...json].sort(([a], [b]) => (a < b ? -1 : 1)) : [...json];
-  return new Map(members.map(([key, value]) => [key, rewritten(value, number, isSorted)]));
-}
-
 /** The same text for equal values, such as 1 and 1.0. */
-export const canonical = (json: Json): string => printJson(rewritten(json, shortest, true));
+export const canonical = (json: Json): string =>
+  printJson(rewritten(json, ({ text }) => new JsonNumber(shortest(text)), true));
 
 function shortest(text: string): string {
   const number = parseDecimal(text);

@@ -2,7 +2,7 @@
 import { aligned, atScale, type Decimal, isMultiple, parseDecimal, printDecimal } from '../decimal';
 import { DataError, SchemaError } from '../format';
 import { isObject, type Json, JsonNumber, type JsonObject, MAX_DEPTH } from '../json';
-import { misfit } from '../values';
+import { fieldAt, misfit, pathTo } from '../values';
 import { canonical, isUpper, LIMITS, type Node, type Type, written } from './nodes';
 
 /** Most failures are those of branches that nobody sees, so the message is made later. */
@@ -23,11 +23,10 @@ const UNITS = {
   contains: 'items that fit "contains"',
 };
 
-const below = (path: string, name: string) => (path === '' ? name : `${path}.${name}`);
 const whole = (count: number): Decimal => ({ unscaled: BigInt(count), scale: 0 });
 const refusal = (path: string, says: string): Failure => ({
   path,
-  error: () => new DataError(`${path === '' ? 'The value' : `The field ${path}`} ${says}.`),
+  error: () => new DataError(`${fieldAt(path)} ${says}.`),
 });
 const mustBe = (path: string, expected: string, value: Json): Failure => ({
   path,
@@ -103,18 +102,18 @@ class Validation {
   private *objectChecks(node: Node, value: JsonObject, path: string, evaluated: Evaluated): Checks {
     for (const name of node.required ?? []) {
       if (!value.has(name))
-        yield refusal(below(path, name), 'is missing, but the schema requires it');
+        yield refusal(pathTo(path, name), 'is missing, but the schema requires it');
     }
     for (const name of value.keys()) {
       for (const other of node.dependentRequired?.get(name) ?? []) {
         if (!value.has(other))
-          yield refusal(below(path, other), `is missing, but ${name} requires it`);
+          yield refusal(pathTo(path, other), `is missing, but ${name} requires it`);
       }
       const dependent = node.dependentSchemas?.get(name);
       if (dependent) yield this.check(dependent, value, path, evaluated);
     }
     for (const [name, member] of value) {
-      const at = below(path, name);
+      const at = pathTo(path, name);
       if (node.propertyNames && this.check(node.propertyNames, name, at)) {
         yield refusal(at, 'has a name that propertyNames does not allow');
       }
@@ -138,7 +137,7 @@ class Validation {
     let contained = 0;
     const distinct = new Set<string>();
     for (const [index, item] of value.entries()) {
-      const at = `${path}[${index}]`;
+      const at = pathTo(path, index);
       if (node.uniqueItems && distinct.add(canonical(item)).size <= index) {
         yield refusal(at, 'repeats an earlier item, but the items must be unique');
       }

@@ -15,11 +15,21 @@ import {
 import { nestedTypes } from '@bufbuild/protobuf/reflect';
 import { BinaryReader, BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
 import { FeatureSet_FieldPresence as Presence } from '@bufbuild/protobuf/wkt';
-import { atScale, hasDigitsOf, parseDecimal, shortestFloat } from '../decimal';
+import { shortestFloat } from '../../../base/shortest-float';
+import { unscaledOf } from '../decimal';
 import { DataError, MAX_DECODED_LENGTH } from '../format';
 import { isObject, type Json, JsonNumber, type JsonObject, MAX_DEPTH, printJson } from '../json';
-import { bytesOfJson, misfit } from '../values';
-import { asBytes, SHORT_FORMS } from './well-known';
+import {
+  bytesAsJson,
+  bytesOfJson,
+  fieldAt,
+  floatAsJson,
+  floatOfJson,
+  misfit,
+  pathTo,
+  utf8Of,
+} from '../values';
+import { SHORT_FORMS } from './well-known';
 
 type Field = DescField | DescExtension;
 type Type = ScalarType | DescEnum | DescMessage;
@@ -43,8 +53,6 @@ const isMessage = (type: Type): type is DescMessage =>
   typeof type === 'object' && type.kind === 'message';
 const isGroup = (field: Field) => 'delimitedEncoding' in field && field.delimitedEncoding;
 const keyOf = (field: Field) => (field.kind === 'field' ? field.name : `[${field.typeName}]`);
-const below = (path: string, name: string) => (path === '' ? name : `${path}.${name}`);
-const named = (path: string) => (path === '' ? 'The record' : `The field ${path}`);
 const nameOf = (type: ScalarType) => ScalarType[type].toLowerCase() as ScalarName;
 const typeInUrl = (registry: FileRegistry, url: string) =>
   registry.getMessage(url.slice(url.lastIndexOf('/') + 1));
@@ -127,7 +135,7 @@ function reading<T>(path: string, read: () => T): T {
   try {
     return read();
   } catch (cause) {
-    throw new DataError(`${named(path)} is cut off, or is not Protobuf.`, { cause });
+    throw new DataError(`${fieldAt(path)} is cut off, or is not Protobuf.`, { cause });
   }
 }
 
@@ -206,14 +214,14 @@ class Decoder {
     for (const field of [...type.fields, ...extensions]) {
       const [key, pieces] = [keyOf(field), found.get(field)];
       if (pieces === undefined && field.presence === Presence.LEGACY_REQUIRED) {
-        throw new DataError(`The required field ${below(path, key)} is missing.`);
+        throw new DataError(`The required field ${pathTo(path, key)} is missing.`);
       }
       const isSingle = field.fieldKind !== 'list' && field.fieldKind !== 'map';
       if (pieces === undefined && isSingle && field.presence !== Presence.IMPLICIT) continue;
       this.spend(key.length + 4);
-      fields.set(key, this.field(field, pieces ?? [], below(path, key)));
+      fields.set(key, this.field(field, pieces ?? [], pathTo(path, key)));
     }
-    return unknown.length === 0 ? fields : fields.set(UNKNOWN, asBytes(Buffer.concat(unknown)));
+    return unknown.length === 0 ? fields : fields.set(UNKNOWN, bytesAsJson(Buffer.concat(unknown)));
   }
 
   private field(field: Field, pieces: Piece[], path: string): Json {
@@ -227,11 +235,11 @@ class Decoder {
           parts.filter(({ number }) => number === 2),
         ];
         if (keys.length + values.length < parts.length) {
-          throw new DataError(`${named(path)} has an entry with more than a key and a value.`);
+          throw new DataError(`${fieldAt(path)} has an entry with more than a key and a value.`);
         }
         const key = this.value(field.mapKey, keys, path);
         const name = typeof key === 'string' ? key : printJson(key);
-        return [name, this.value(type, values, below(path, name))];
+        return [name, this.value(type, values, pathTo(path, name))];
       });
       return new Map(entries);
     }
@@ -264,14 +272,14 @@ class Decoder {
       return this.scalar(type, new BinaryReader(last ?? ZEROS), path);
     const bytes = Buffer.from(last ?? []);
     this.spend(bytes.length);
-    if (type === ScalarType.BYTES) return asBytes(bytes);
-    if (!isUtf8(bytes)) throw new DataError(`${named(path)} is a string, but is not UTF-8.`);
+    if (type === ScalarType.BYTES) return bytesAsJson(bytes);
+    if (!isUtf8(bytes)) throw new DataError(`${fieldAt(path)} is a string, but is not UTF-8.`);
     return bytes.toString();
   }
 
   private bodyOf(piece: Piece, wireType: WireType, path: string): Uint8Array {
     if (piece.wireType === wireType) return piece.body;
-    throw new DataError(`${named(path)} has another type in the record than in the schema.`);
+    throw new DataError(`${fieldAt(path)} has another type in the record than in the schema.`);
   }
 
   private scalar(type: ScalarType | DescEnum, reader: BinaryReader, path: string): Json {
@@ -285,11 +293,7 @@ class Decoder {
     }
     if (typeof read === 'boolean') return read;
     if (typeof read !== 'number') return new JsonNumber(String(read));
-    if (!Number.isFinite(read)) return String(read);
-    if (Object.is(read, -0)) return new JsonNumber('-0');
-    const number = name === 'float' ? shortestFloat(read) : read;
-    // Bare digits would look like an exact integer.
-    return new JsonNumber(Math.abs(number) < 2 ** 53 ? String(number) : number.toExponential());
+    return floatAsJson(name === 'float' ? shortestFloat(read) : read);
   }
 
   /** Stays as it is if the schema and its imports do not have the type. */
@@ -322,7 +326,7 @@ class Encoder {
     const expanded = type.typeName === ANY ? this.any(value, path) : form?.expand(value);
     const members = expanded === undefined ? value : new Map(Object.entries(expanded));
     if (!isObject(members)) throw misfit(path, form?.expected ?? 'an object', value);
-    const pathOf = (field: Field) => (expanded === undefined ? below(path, keyOf(field)) : path);
+    const pathOf = (field: Field) => (expanded === undefined ? pathTo(path, keyOf(field)) : path);
     const table = fieldTable(this.registry, type);
     const given = new Map<Field, Json>();
     for (const [key, member] of members) {
@@ -330,12 +334,12 @@ class Encoder {
       const field = table.get(key);
       if (field === undefined)
         throw new DataError(
-          `The field ${below(path, key)} is not in the message ${type.typeName}.`,
+          `The field ${pathTo(path, key)} is not in the message ${type.typeName}.`,
         );
       if (member === null && !holdsNull(field)) continue;
       const rival = (field.oneof?.fields ?? [field]).find((other) => given.has(other));
       if (rival === field)
-        throw new DataError(`${named(pathOf(field))} is given under both of its names.`);
+        throw new DataError(`${fieldAt(pathOf(field))} is given under both of its names.`);
       if (rival !== undefined) {
         throw new DataError(
           `Only one of the fields ${pathOf(rival)} and ${pathOf(field)} may be set.`,
@@ -355,9 +359,9 @@ class Encoder {
     }
     const unknown = members.get(UNKNOWN);
     if (unknown === undefined) return writer.finish();
-    const bytes = this.value(ScalarType.BYTES, unknown, below(path, UNKNOWN));
-    if (piecesOf(bytes, below(path, UNKNOWN)).some(({ number }) => table.has(number))) {
-      throw misfit(below(path, UNKNOWN), 'fields that the schema does not have', unknown);
+    const bytes = this.value(ScalarType.BYTES, unknown, pathTo(path, UNKNOWN));
+    if (piecesOf(bytes, pathTo(path, UNKNOWN)).some(({ number }) => table.has(number))) {
+      throw misfit(pathTo(path, UNKNOWN), 'fields that the schema does not have', unknown);
     }
     return writer.raw(bytes).finish();
   }
@@ -372,7 +376,7 @@ class Encoder {
         const key = this.value(field.mapKey, isBoolean ? name === 'true' : name, `${path} (a key)`);
         writer.tag(field.number, WireType.LengthDelimited).fork();
         write(writer, 1, wireTypeOf(field.mapKey), key);
-        write(writer, 2, wireType, this.value(type, item, below(path, name)));
+        write(writer, 2, wireType, this.value(type, item, pathTo(path, name)));
         writer.join();
       }
     } else if (field.fieldKind === 'list') {
@@ -402,11 +406,11 @@ class Encoder {
     if (!isObject(value) || url === undefined) return undefined;
     const type = typeof url === 'string' ? typeInUrl(this.registry, url) : undefined;
     if (type === undefined)
-      throw misfit(below(path, '@type'), 'the URL of a message of the schema or its imports', url);
+      throw misfit(pathTo(path, '@type'), 'the URL of a message of the schema or its imports', url);
     const rest = new Map([...value].filter(([key]) => key !== '@type'));
     const inner = isBoxedInAny(type) ? (rest.size === 1 ? rest.get('value') : undefined) : rest;
     if (inner === undefined) throw misfit(path, 'an object with only "@type" and "value"', value);
-    return { type_url: url, value: asBytes(this.message(type, inner, path)) };
+    return { type_url: url, value: bytesAsJson(this.message(type, inner, path)) };
   }
 }
 
@@ -435,8 +439,8 @@ function encodeEnum(type: DescEnum, value: Json, path: string): Uint8Array {
 function encodeScalar(name: ScalarName, value: Json, path: string): Uint8Array {
   const writer = new BinaryWriter();
   if (name === 'string') {
-    // Half of a surrogate pair has no UTF-8.
-    if (typeof value === 'string' && !/\p{Surrogate}/u.test(value)) return Buffer.from(value);
+    const bytes = typeof value === 'string' ? utf8Of(value) : undefined;
+    if (bytes !== undefined) return bytes;
     throw misfit(path, 'a string', value);
   }
   if (name === 'bytes') {
@@ -448,19 +452,15 @@ function encodeScalar(name: ScalarName, value: Json, path: string): Uint8Array {
     if (typeof value === 'boolean') return writer.bool(value).finish();
     throw misfit(path, 'true or false', value);
   }
-  const text = value instanceof JsonNumber ? value.text : typeof value === 'string' ? value : '';
   if (name === 'float' || name === 'double') {
-    const number = name === 'float' ? Math.fround(Number(text)) : Number(text);
-    const fits =
-      value instanceof JsonNumber ? hasDigitsOf(number, text) : /^(NaN|-?Infinity)$/.test(text);
-    if (fits) return writer[name](number).finish();
+    const number = floatOfJson(value, name);
+    if (number !== undefined) return writer[name](number).finish();
     throw misfit(path, `a number that a ${name} can hold`, value);
   }
   const bits = name.endsWith('32') ? 32n : 64n;
   const min = /^(uint|fixed)/.test(name) ? 0n : -(2n ** (bits - 1n));
   const max = min + 2n ** bits - 1n;
-  const decimal = parseDecimal(text);
-  const integer = decimal && atScale(decimal, 0);
+  const integer = unscaledOf(value, 0);
   if (integer === undefined || integer < min || integer > max) {
     throw misfit(path, `an integer from ${min} to ${max}`, value);
   }

@@ -3,11 +3,9 @@
  * decimal. `Any` is in `data.ts`, because it holds another message.
  */
 import { protoCamelCase, protoSnakeCase } from '@bufbuild/protobuf/reflect';
-import { wallMs } from '../../../base/times';
-import { toDate } from '../../../platform/to-date';
-import { bytesOfDecimal, parseDecimal, shownDecimal } from '../decimal';
+import { bytesOfDecimal, decimalOf, shownDecimal, unscaledOf } from '../decimal';
 import { type Json, JsonNumber, type JsonObject } from '../json';
-import { bytesOfJson } from '../values';
+import { bytesAsJson, bytesOfJson, timeOfJson, timeText } from '../values';
 
 export interface ShortForm {
   readonly expected: string;
@@ -17,14 +15,12 @@ export interface ShortForm {
   expand(value: Json): Record<string, Json> | undefined;
 }
 
+/** A timestamp is in the years 1 to 9999. */
 const MIN_SECONDS = -62_135_596_800;
 const MAX_SECONDS = 253_402_300_799;
-const TIMESTAMP = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(?:\.(\d{1,9}))?(Z|[+-]\d\d:\d\d)$/;
 const DURATION = /^(-?)(\d{1,12})(?:\.(\d{1,9}))?s$/;
 
 const asNumber = (value: number | bigint): JsonNumber => new JsonNumber(String(value));
-export const asBytes = (bytes: Uint8Array): JsonObject =>
-  new Map([['$base64', Buffer.from(bytes).toString('base64')]]);
 const numberIn = (fields: JsonObject, name: string): number => {
   const value = fields.get(name);
   return value instanceof JsonNumber ? Number(value.text) : Number.NaN;
@@ -32,22 +28,21 @@ const numberIn = (fields: JsonObject, name: string): number => {
 /** The mapping asks for 0, 3, 6 or 9 digits. */
 const fractionOf = (nanos: number): string =>
   `.${String(nanos).padStart(9, '0')}`.replace(/\.?(000)+$/, '');
-const nanosOf = (fraction = ''): number => Number(fraction.padEnd(9, '0'));
-const clockAt = (ms: number): string => toDate(wallMs(ms)).toISOString().slice(0, 19);
+const isInRange = (seconds: number): boolean => seconds >= MIN_SECONDS && seconds <= MAX_SECONDS;
 
 const timestamp: ShortForm = {
   expected: 'a time such as "2026-12-27T10:00:00Z"',
   shorten(fields) {
     const [seconds, nanos] = [numberIn(fields, 'seconds'), numberIn(fields, 'nanos')];
-    const isValid = seconds >= MIN_SECONDS && seconds <= MAX_SECONDS && nanos >= 0 && nanos < 1e9;
-    return isValid ? `${clockAt(seconds * 1000)}${fractionOf(nanos)}Z` : undefined;
+    const isValid = isInRange(seconds) && nanos >= 0 && nanos < 1e9;
+    return isValid ? `${timeText(seconds)}${fractionOf(nanos)}Z` : undefined;
   },
   expand(value) {
-    const [, clock, fraction, zone] = (typeof value === 'string' && TIMESTAMP.exec(value)) || [];
-    const ms = Date.parse(`${clock}${zone}`);
-    // Date.parse would turn February 30 into a day in March.
-    if (Number.isNaN(ms) || clockAt(Date.parse(`${clock}Z`)) !== clock) return undefined;
-    return { seconds: asNumber(ms / 1000), nanos: asNumber(nanosOf(fraction)) };
+    const time = timeOfJson(value);
+    if (time === undefined || time.zone === '') return undefined;
+    const nanos = unscaledOf(time.fraction, 9);
+    if (nanos === undefined || !isInRange(time.seconds)) return undefined;
+    return { seconds: asNumber(time.seconds), nanos: asNumber(nanos) };
   },
 };
 
@@ -60,9 +55,10 @@ const duration: ShortForm = {
     return isValid ? `${sign}${Math.abs(seconds)}${fractionOf(Math.abs(nanos))}s` : undefined;
   },
   expand(value) {
-    const [, sign, seconds, fraction] = (typeof value === 'string' && DURATION.exec(value)) || [];
+    const [, sign, seconds, fraction = ''] =
+      (typeof value === 'string' && DURATION.exec(value)) || [];
     if (seconds === undefined) return undefined;
-    return { seconds: `${sign}${seconds}`, nanos: `${sign}${nanosOf(fraction)}` };
+    return { seconds: `${sign}${seconds}`, nanos: `${sign}${fraction.padEnd(9, '0')}` };
   },
 };
 
@@ -90,12 +86,11 @@ const decimal: ShortForm = {
     return shownDecimal(bytes.length === 0 ? Buffer.of(0) : bytes, scale);
   },
   expand(value) {
-    const text = value instanceof JsonNumber ? value.text : value;
-    const number = typeof text === 'string' ? parseDecimal(text) : undefined;
+    const number = decimalOf(value);
     if (number === undefined) return undefined;
     const { unscaled, scale } = number;
     return {
-      value: asBytes(bytesOfDecimal(unscaled)),
+      value: bytesAsJson(bytesOfDecimal(unscaled)),
       precision: asNumber(String(unscaled).replace('-', '').length),
       scale: asNumber(scale),
     };
@@ -120,17 +115,7 @@ const onlyField = (name: string): ShortForm => ({
   expand: (value) => ({ [name]: value }),
 });
 
-const WRAPPERS = [
-  'Double',
-  'Float',
-  'Int64',
-  'UInt64',
-  'Int32',
-  'UInt32',
-  'Bool',
-  'String',
-  'Bytes',
-];
+const WRAPPERS = 'Double Float Int64 UInt64 Int32 UInt32 Bool String Bytes'.split(' ');
 
 export const SHORT_FORMS: ReadonlyMap<string, ShortForm> = new Map([
   ['google.protobuf.Timestamp', timestamp],

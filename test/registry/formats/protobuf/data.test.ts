@@ -84,17 +84,18 @@ describe('records in Protobuf', () => {
     ['int32 a_b = 1;', '{"a_b":1,"aB":2}', 'a_b is given under both of its names'],
     ['oneof o { E a = 1; E b = 2; }', '{"a":0,"b":0}', 'Only one of the fields a and b'],
     ['google.protobuf.Timestamp a = 1;', '{"a":"2026-02-30T00:00:00Z"}', 'a must be a time'],
+    ['google.protobuf.Timestamp a = 1;', '{"a":"0000-01-01T00:00:00Z"}', 'a must be a time'],
     ['int32 a = 1;', '{"$unknown":{"$base64":"CAE="}}', 'fields that the schema does not have'],
   ])('%s refuses %s', (fields, json, message) => {
     expect(() => withFields(fields).encode(parseJson(json))).toThrow(message);
   });
 
   test.each([
-    ['0a0208', 'The record is cut off'],
+    ['0a0208', 'The value is cut off'],
     ['0a01081001', 'The field a is cut off'],
     ['0801', 'The field a has another type in the record'],
     ['1201ff', 'The field s is a string, but is not UTF-8.'],
-    ['00', 'The record is cut off, or is not Protobuf.'],
+    ['00', 'The value is cut off, or is not Protobuf.'],
   ])('the bytes %s are refused', (hex, message) => {
     const decode = () => withFields('N a = 1; string s = 2;').decode(record(hex));
     expect(decode).toThrow(DataError);

@@ -1,0 +1,10 @@
+/** Shows 32-bit floats without the digits that they get as doubles. */
+
+/** The number with the fewest digits that is the same float: 0.1, not 0.10000000149011612. */
+export function shortestFloat(float: number): number {
+  for (let digits = 1; digits < 10 && float !== 0; digits++) {
+    const short = Number(float.toPrecision(digits));
+    if (Math.fround(short) === float) return short;
+  }
+  return float;
+}
