@@ -199,7 +199,9 @@ describeInBrowser('the view Messages', () => {
   });
 
   test('filters, seeks, pages and searches', async () => {
-    await using broker = await startBroker({ console: true, topics: ['numbers:2'] });
+    // The records are old, so retention would delete them during a slow run.
+    const settings = { 'log.retention.ms': -1 };
+    await using broker = await startBroker({ console: true, topics: ['numbers:2'], settings });
     const start = Date.UTC(2024, 0, 1);
     const records = Array.from({ length: 900 }, (_, at) => ({
       value: `number ${at}.`,
