@@ -7,7 +7,7 @@ import { useRead } from './hooks';
 import { info } from './info';
 import { href, type Params } from './route';
 
-export type { SchemaType, Version };
+export type { Version };
 
 interface Answers extends Record<Resource, unknown> {
   subjects: string[];
