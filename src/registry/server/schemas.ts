@@ -206,8 +206,10 @@ function add(
   if (owner !== undefined && !isSame(owner, content, guid)) {
     throw refusal('notPermitted', `The id ${id} belongs to another schema.`);
   }
-  if ((state.find(subject, version)?.id ?? id) !== id) {
-    throw refusal('notPermitted', `Version ${version} of '${subject}' has another id.`);
+  // An import replaces a version, as in Confluent's registry. That must not change other schemas.
+  const former = state.find(subject, version);
+  if (former !== undefined && former.id !== id && isReferenced(state, former)) {
+    throw refusal('referenced', `Other schemas refer to version ${version} of '${subject}'.`);
   }
   if (Math.max(id, version) > MAX_NUMBER || state.length > MAX_STATE_LENGTH) {
     throw refusal('notPermitted', 'The registry has no room for more ids, versions or schemas.');

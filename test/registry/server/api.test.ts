@@ -330,7 +330,10 @@ describe('modes', () => {
     expect(await register('s', { ...AC, id: 50, version: 2 })).toMatchObject({ version: 2 });
     expect(await register('s', { ...A, id: 100, version: 5 })).toMatchObject({ version: 5 });
     expect(await register('t', { ...AB, id: 100 })).toBe(42205);
-    expect(await register('s', { ...AB, id: 101, version: 5 })).toBe(42205);
+    await register('address', { ...A, id: 100, version: 1 });
+    expect(await register('address', { ...ADDRESS, id: 7, version: 1 })).toMatchObject({ id: 7 });
+    await register('user', { ...user(1), id: 8 });
+    expect(await register('address', { ...A, id: 100, version: 1 })).toBe(42206);
     await ask('DELETE /mode');
     expect(await register('s', AB)).toMatchObject({ id: 101, version: 6 });
     expect(await ask('GET /subjects/s/versions')).toEqual([2, 5, 6]);
