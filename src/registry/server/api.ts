@@ -9,6 +9,7 @@ import type { Platform } from '../../platform/platform';
 import { SchemaError } from '../formats/format';
 import { SchemaWork } from '../schema-work';
 import { refusal } from './errors';
+import { bodyOf } from './requests';
 import { ROUTES } from './routes';
 import { Schemas } from './schemas';
 import { Store } from './store';
@@ -25,7 +26,7 @@ export interface ApiOptions {
   readonly client: () => ClusterClient;
   /** `_schemas` by default. */
   readonly topic?: string | undefined;
-  /** One of `LEVELS`, for subjects without a config. BACKWARD by default. */
+  /** One of `COMPATIBILITY_LEVELS`, for subjects without a config. BACKWARD by default. */
   readonly compatibility?: string | undefined;
 }
 
@@ -51,11 +52,14 @@ export class Api {
   }
 
   /** Resolves with the body of a response with status 200. Rejects with an HttpError. */
-  async handle(method: string, path: string, query: URLSearchParams, body: string) {
+  async handle(method: string, path: string, query: URLSearchParams, text: string) {
     const { handle, params } = routeOf(method, path);
     const { clock } = this.options.platform;
-    const call = { clock, schemas: this.#schemas, params, query, body };
-    const result = await this.#run(body.length, async (store) => handle({ ...call, store }));
+    const hasBody = method === 'PUT' || (method === 'POST' && path !== '/');
+    const result = await this.#run(text.length, async (store) => {
+      const body = hasBody ? await inTurns(clock, bodyOf(text)) : {};
+      return handle({ clock, store, schemas: this.#schemas, params, query, body });
+    });
     if (Array.isArray(result) && result.length > 0) return this.#pieces(result);
     return typeof result === 'string' ? result : JSON.stringify(result);
   }

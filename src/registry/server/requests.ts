@@ -1,4 +1,5 @@
 /** Checks the parts of a request. What ottla does not support is refused here. */
+import type { Steps } from '../../base/steps';
 import { errorMessage } from '../../base/system-error';
 import { HttpError } from '../../http/types';
 import { MAX_REFERENCES } from '../client';
@@ -9,6 +10,7 @@ import { type Content, isNumber, isReference, type Scope } from './state';
 const MAX_SUBJECT_LENGTH = 4096;
 /** JSON.parse would hold the event loop with a large body that has only tiny values. */
 const MAX_VALUES = 10 * MAX_REFERENCES;
+const SIGNS_PER_STEP = 4096;
 const RESERVED_SUBJECTS = ['__GLOBAL', '__EMPTY'];
 
 /** Fields of schemas and configs, and what they are for. */
@@ -38,9 +40,10 @@ export interface SchemaRequest extends Content {
   readonly normalize: boolean;
 }
 
-export function bodyOf(text: string): Body {
+export function* bodyOf(text: string): Steps<Body> {
   let [values, isInString] = [0, false];
-  for (let at = 0; at < text.length; at++) {
+  for (let at = 0, steps = 1; at < text.length; at++) {
+    if (steps++ % SIGNS_PER_STEP === 0) yield;
     const sign = text[at];
     if (sign === '\\') at++;
     else if (sign === '"') isInString = !isInString;

@@ -4,7 +4,7 @@ import { HttpError } from '../../http/types';
 import type { Clock } from '../../platform/platform';
 import { type Form, SCHEMA_TYPES, SchemaError } from '../formats/format';
 import { refusal, unsupported } from './errors';
-import { bodyOf, schemaRequestOf, valid, versionOf, withoutContext } from './requests';
+import { type Body, schemaRequestOf, valid, versionOf, withoutContext } from './requests';
 import type { Schemas } from './schemas';
 import {
   guidOf,
@@ -33,8 +33,6 @@ import {
 /** The version of Confluent's registry whose API this is. */
 const API_VERSION = '8.3.1';
 const FORMS: readonly string[] = ['serialized', 'resolved', 'ignore_extensions'];
-/** How long the lookup of a known id waits for the leader of `_schemas`. */
-const PATIENCE_MS = 100;
 
 export interface Call {
   readonly clock: Clock;
@@ -42,7 +40,7 @@ export interface Call {
   readonly schemas: Schemas;
   readonly params: Readonly<Record<string, string | undefined>>;
   readonly query: URLSearchParams;
-  readonly body: string;
+  readonly body: Body;
 }
 
 /** A string is sent as it is, and anything else as JSON. */
@@ -121,7 +119,7 @@ const subjectIn = ({ params }: Call): string => withoutContext(params.subject ??
 const scopeIn = (call: Call): Scope => subjectIn(call) || null;
 const numberIn = ({ params }: Call): number => versionOf(params.version ?? '');
 const guidIn = ({ params }: Call): string => String(params.guid).toLowerCase();
-const requestIn = (call: Call) => schemaRequestOf(bodyOf(call.body), flag(call, 'normalize'));
+const requestIn = (call: Call) => schemaRequestOf(call.body, flag(call, 'normalize'));
 
 function page<Item>({ query }: Call, items: readonly Item[]): Item[] {
   const [offset, limit] = [Number(query.get('offset')), Number(query.get('limit'))];
@@ -142,17 +140,8 @@ async function formatted<Stored extends NewVersion>(call: Call, state: State, st
 }
 
 /** Consumers must be able to look up ids while `_schemas` has no leader. */
-async function findSchema(call: Call, find: (state: State) => Version | undefined) {
-  const { clock, store, params } = call;
-  const current = store.current();
-  if (find(store.known) === undefined) await current;
-  else {
-    await new Promise<void>((resolve) => {
-      const timer = clock.setTimer(PATIENCE_MS, resolve);
-      void Promise.allSettled([current]).then(() => resolve(timer.cancel()));
-    });
-  }
-  const found = find(store.known);
+async function findSchema({ store, params }: Call, find: (state: State) => Version | undefined) {
+  const found = (find(store.known) && find(await store.recent())) ?? find(await store.current());
   if (found !== undefined) return found;
   throw refusal('unknownSchema', `Schema ${params.id ?? params.guid} not found.`);
 }
@@ -302,8 +291,8 @@ async function getConfig(call: Call) {
 }
 
 function putConfig(call: Call) {
-  const [body, scope] = [bodyOf(call.body), valid(scopeIn(call))];
-  return call.store.write((state) => updateConfig(state, scope, body));
+  const scope = valid(scopeIn(call));
+  return call.store.write((state) => updateConfig(state, scope, call.body));
 }
 
 function deleteConfig(call: Call) {
@@ -325,9 +314,9 @@ async function getMode(call: Call) {
 }
 
 function putMode(call: Call) {
-  const [body, scope] = [bodyOf(call.body), valid(scopeIn(call))];
+  const scope = valid(scopeIn(call));
   return call.store.write((state) =>
-    inTurns(call.clock, updateMode(state, scope, body, flag(call, 'force'))),
+    inTurns(call.clock, updateMode(state, scope, call.body, flag(call, 'force'))),
   );
 }
 

@@ -1,12 +1,13 @@
 /** The records of `_schemas` in Confluent's format, and what follows from them. */
 
 import { createHash } from 'node:crypto';
+import { COMPATIBILITY_LEVELS } from '../../base/compatibility-levels';
 import type { Steps } from '../../base/steps';
 import { uuidText } from '../../base/uuid-text';
 import type { Reference } from '../client';
 import type { SchemaType } from '../formats/format';
-import { LEVELS, MODES } from './levels';
 
+export const MODES = ['READWRITE', 'READONLY', 'READONLY_OVERRIDE', 'IMPORT'];
 /** Ids and versions are 32-bit integers. */
 export const MAX_NUMBER = 2 ** 31 - 1;
 
@@ -155,7 +156,8 @@ export class State {
         if (value === null) return void this.configs.delete(scope);
         const { subject: _, ...config } = value;
         const level = config.compatibilityLevel ?? 'NONE';
-        if (!LEVELS.includes(level as string)) throw new BadRecordError('unknown level');
+        if (!COMPATIBILITY_LEVELS.includes(level as string))
+          throw new BadRecordError('unknown level');
         return void this.configs.set(scope, config);
       }
       case 'MODE':

@@ -43,6 +43,7 @@ const MAX_FETCH_BYTES = 256 * 1024;
 const MAX_REPLICAS = 3;
 /** How long a writer that has lost waits until the batch of the winner is replicated. */
 const WINNER_WAIT_MS = 500;
+const PATIENCE_MS = 100;
 const LOST_ERRORS: readonly number[] = [
   Errors.OUT_OF_ORDER_SEQUENCE_NUMBER,
   Errors.DUPLICATE_SEQUENCE_NUMBER,
@@ -106,6 +107,17 @@ export class Store {
   async current(): Promise<State> {
     await this.#retry(() => this.#catchUp());
     return this.known;
+  }
+
+  /** Like `current` if the leader answers at once. Otherwise it is `known`. Never rejects. */
+  recent(): Promise<State> {
+    return new Promise((resolve) => {
+      const timer = this.platform.clock.setTimer(PATIENCE_MS, () => resolve(this.known));
+      void Promise.allSettled([this.#catchUp()]).then(() => {
+        timer.cancel();
+        resolve(this.known);
+      });
+    });
   }
 
   async clusterId(): Promise<string | null> {

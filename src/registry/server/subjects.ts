@@ -1,11 +1,13 @@
 /** Finds and deletes subjects and versions, and changes configs and modes. */
+
+import { COMPATIBILITY_LEVELS as LEVELS } from '../../base/compatibility-levels';
 import type { Steps } from '../../base/steps';
 import { refusal, unsupported } from './errors';
-import { LEVELS, MODES } from './levels';
 import { type Body, textIn } from './requests';
 import {
   type Change,
   type Config,
+  MODES,
   type Scope,
   type State,
   scopeChange,

@@ -125,7 +125,7 @@ describe('schemas and versions', () => {
       ['POST /subjects/t/versions', { ...A, schemaType: 'XML' }, 42201],
       ['POST /subjects/t/versions', { ...A, references: [null] }, 42201],
       ['POST /subjects/t/versions', { ...A, id: 7 }, 42205],
-      ['POST /subjects/t/versions', { ...A, more: Array(40_000).fill(0) }, 413],
+      ['POST /subjects/t/versions', { ...A, more: Array(10_001).fill(0) }, 413],
       ['POST /subjects/t/versions', avro('R'.repeat(1_100_000)), 42209],
       ['POST /subjects/a%00/versions', A, 42208],
       ['POST /subjects/__GLOBAL/versions', A, 42208],
