@@ -273,9 +273,9 @@ export class Store {
     const configs = await describeConfigs(this.client, { type: 'topic', name: this.topic });
     const policy = configs.find(({ name }) => name === 'cleanup.policy')?.value;
     if (partitions === 1 && policy === 'compact') return;
-    const problem = `The topic ${this.topic} has partitions=${partitions}, cleanup.policy=${policy}`;
+    const problem = `${this.topic} has partitions=${partitions} and cleanup.policy=${policy}`;
     const fix = 'It needs one partition and cleanup.policy=compact. Change or delete it';
-    throw refusal('storeFailed', `${problem}. ${fix}.`);
+    throw refusal('storeFailed', `The topic ${problem}. ${fix}.`);
   }
 
   async #readTo(end: Offset, replay: Replay): Promise<void> {

@@ -1,4 +1,4 @@
-/** What the registry writes to its topic, what it reads there, and how several registries share it. */
+/** What a registry writes to its topic and reads there, and how several registries share it. */
 import { type RunningBroker, startBroker } from '../../../src';
 import { alterConfigs } from '../../../src/admin/configs';
 import { consume } from '../../../src/admin/consumer';
