@@ -100,6 +100,7 @@ describe('schemas and versions', () => {
 
   test('what does not exist or is not valid has its code', async () => {
     await register('s', A);
+    const large = JSON.stringify({ type: 'int', note: 'a'.repeat(1_100_000) });
     const cases: [string, object | undefined, number][] = [
       ['GET /subjects/t/versions', undefined, 40401],
       ['GET /subjects/t/versions/1', undefined, 40401],
@@ -126,7 +127,7 @@ describe('schemas and versions', () => {
       ['POST /subjects/t/versions', { ...A, references: [null] }, 42201],
       ['POST /subjects/t/versions', { ...A, id: 7 }, 42205],
       ['POST /subjects/t/versions', { ...A, more: Array(10_001).fill(0) }, 413],
-      ['POST /subjects/t/versions', avro('R'.repeat(1_100_000)), 42209],
+      ['POST /subjects/t/versions', { schema: large }, 42209],
       ['POST /subjects/a%00/versions', A, 42208],
       ['POST /subjects/__GLOBAL/versions', A, 42208],
       ['PUT /config/s', { compatibility: 'SOME' }, 42203],
