@@ -45,16 +45,21 @@ export function aligned(a: Decimal, b: Decimal): [bigint, bigint] {
   return a.scale < b.scale ? [a.unscaled * factor, b.unscaled] : [a.unscaled, b.unscaled * factor];
 }
 
+export const digitsOf = (unscaled: bigint): string => String(unscaled).replace('-', '');
+
+/** Without an exponent. The scale must not be negative. */
+function plainText({ unscaled, scale }: Decimal): string {
+  if (scale === 0) return String(unscaled);
+  const digits = digitsOf(unscaled).padStart(scale + 1, '0');
+  return `${unscaled < 0n ? '-' : ''}${digits.slice(0, -scale)}.${digits.slice(-scale)}`;
+}
+
 /** As Java's BigDecimal prints it: 12.50, 0.000001, 1E-7, 1.2E+3. */
 export function printDecimal({ unscaled, scale }: Decimal): string {
-  const sign = unscaled < 0n ? '-' : '';
-  const digits = String(unscaled).slice(sign.length);
-  const exponent = digits.length - 1 - scale;
-  const pointed = (text: string, at: number) =>
-    at < text.length ? `${sign}${text.slice(0, at)}.${text.slice(at)}` : sign + text;
-  if (scale < 0 || exponent < -6)
-    return `${pointed(digits, 1)}E${exponent > 0 ? '+' : ''}${exponent}`;
-  return pointed(digits.padStart(scale + 1, '0'), Math.max(1, exponent + 1));
+  const afterFirst = digitsOf(unscaled).length - 1;
+  const exponent = afterFirst - scale;
+  if (scale >= 0 && exponent >= -6) return plainText({ unscaled, scale });
+  return `${plainText({ unscaled, scale: afterFirst })}E${exponent > 0 ? '+' : ''}${exponent}`;
 }
 
 export function isMultiple(value: Decimal, divisor: Decimal): boolean {
@@ -66,9 +71,7 @@ export function isMultiple(value: Decimal, divisor: Decimal): boolean {
 export function shownDecimal(bytes: Buffer, scale: number): string | undefined {
   if (bytes.length === 0 || 2 * bytes.length + Math.abs(scale) > MAX_DIGITS) return undefined;
   const unscaled = BigInt.asIntN(8 * bytes.length, BigInt(`0x${bytes.toString('hex')}`));
-  if (scale <= 0) return scale === 0 ? String(unscaled) : `${unscaled}E+${-scale}`;
-  const digits = String(unscaled < 0n ? -unscaled : unscaled).padStart(scale + 1, '0');
-  return `${unscaled < 0n ? '-' : ''}${digits.slice(0, -scale)}.${digits.slice(-scale)}`;
+  return scale < 0 ? `${unscaled}E+${-scale}` : plainText({ unscaled, scale });
 }
 
 export function bytesOfDecimal(unscaled: bigint, size?: number): Buffer {

@@ -11,6 +11,7 @@ const TIME =
 /** The range of a Date. */
 const MAX_TIME_MS = 8.64e15;
 const MAX_SHOWN_LENGTH = 60;
+const MAX_LISTED = 10;
 
 /** A string could be mistaken for text. The control API writes bytes in the same way. */
 export const bytesAsJson = (bytes: Uint8Array): Json =>
@@ -70,6 +71,9 @@ export function pathTo(path: string, step: string | number): string {
 
 /** Starts a sentence. */
 export const fieldAt = (path: string): string => (path === '' ? 'The value' : `The field ${path}`);
+
+export const listed = (words: readonly string[], between = ', '): string =>
+  words.slice(0, MAX_LISTED).join(between) + (words.length > MAX_LISTED ? ' …' : '');
 
 /** `expected` is like `a string`. */
 export function misfit(path: string, expected: string, value: Json | undefined): DataError {

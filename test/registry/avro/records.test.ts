@@ -24,6 +24,7 @@ test.each<[unknown, string, string]>([
   [date, '"1969-12-31"', '01'],
   [logical('int', 'time-millis'), '"00:00:00.001"', '02'],
   [logical('int', 'time-millis'), '-1', '01'],
+  [logical('long', 'time-micros'), '315569520000000000', '8080d3d8ceb390e108'],
   [logical('long', 'timestamp-nanos'), '"1969-12-31T23:59:59.999999999Z"', '01'],
   [logical('long', 'local-timestamp-micros'), '"1970-01-01T00:00:00.000001"', '02'],
   [millis, '9223372036854775807', 'feffffffffffffffff01'],

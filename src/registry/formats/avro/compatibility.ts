@@ -1,10 +1,10 @@
 /** Schema resolution of Avro's specification, with the verdicts of Apache Avro for Java. */
+import { listed } from '../values';
 import { type Incompatibility, type Roles, SchemaError } from '../format';
 import { MAX_DEPTH } from '../json';
 import {
   described,
   isNamed,
-  listed,
   PairMap,
   type RecordType,
   shortName,

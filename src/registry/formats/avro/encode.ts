@@ -4,13 +4,12 @@ import { UUID_TEXT } from '../../../base/uuid-text';
 import { unscaledOf } from '../decimal';
 import { DataError } from '../format';
 import { isObject, type Json, JsonNumber, type JsonObject, MAX_DEPTH } from '../json';
-import { bytesOfJson, floatOfJson, misfit, pathTo, utf8Of } from '../values';
+import { bytesOfJson, floatOfJson, listed, misfit, pathTo, utf8Of } from '../values';
 import { isUuidText, logicalOfBytes, logicalOfInteger } from './logical';
 import { varint } from './numbers';
 import {
   described,
   type Field,
-  listed,
   PairMap,
   type RecordType,
   shortName,
@@ -66,14 +65,16 @@ export function encode(root: Type, given: Json): Buffer {
   function record(type: RecordType, json: JsonObject, place: Place): Result {
     for (const key of json.keys()) {
       if (place.isDefault || type.fields.has(key)) continue;
-      const known = () => `${type.name} has: ${listed([...type.fields.keys()])}`;
-      const error = () =>
-        new DataError(`There is no field ${inside(place, key).path}. ${known()}.`);
+      const error = () => {
+        const known = `${type.name} has: ${listed([...type.fields.keys()])}`;
+        return new DataError(`There is no field ${pathTo(place.path, key)}. ${known}.`);
+      };
       return { error, progress: 1 };
     }
     const parts: Fit[] = [];
     for (const field of type.fields.values()) {
-      const [child, at] = [json.get(field.name), inside(place, field.name)];
+      const child = json.get(field.name);
+      const at = inside(place, field.name);
       const part = child === undefined ? defaultOf(field, at) : value(field.type, child, at);
       if ('error' in part) return { ...part, progress: 2 + parts.length };
       parts.push(part);
@@ -114,10 +115,12 @@ export function encode(root: Type, given: Json): Buffer {
     const fits = attempts.filter((result) => 'bytes' in result);
     const exacts = fits.filter(({ isExact }) => isExact);
     if (place.isDefault) return fits[0] ?? wrong(type, json, place);
-    const [key, inner = null] = (isObject(json) && json.size === 1 && [...json][0]) || [];
-    const named = exacts.length === 0 && key !== undefined ? branchNamed(type, key) : undefined;
-    const wrapped = named && attempt(named, type.branches.indexOf(named), inner);
-    if (wrapped && ('bytes' in wrapped || fits.length === 0)) return wrapped;
+    const [member] = exacts.length === 0 && isObject(json) && json.size === 1 ? json : [];
+    const named = member && branchNamed(type, member[0]);
+    if (member && named) {
+      const wrapped = attempt(named, type.branches.indexOf(named), member[1]);
+      if ('bytes' in wrapped || fits.length === 0) return wrapped;
+    }
     const best = exacts.length > 0 ? exacts : fits;
     // An int and a long mean the same, but two records may be different events.
     const rivals = best.filter(({ isExact, branch }) => !isExact || branch.kind === 'record');

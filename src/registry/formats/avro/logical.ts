@@ -4,7 +4,7 @@
  */
 
 import { UUID_TEXT, uuidText } from '../../../base/uuid-text';
-import { bytesOfDecimal, decimalOf, MAX_DIGITS, shownDecimal, unscaledOf } from '../decimal';
+import { bytesOfDecimal, decimalOf, digitsOf, MAX_DIGITS, shownDecimal, unscaledOf } from '../decimal';
 import { isObject, type Json } from '../json';
 import { timeOfJson, timeText } from '../values';
 import { integerOf, varint, varintAt } from './numbers';
@@ -43,11 +43,13 @@ function timestamp(digits: number, zone: 'Z' | ''): Logical<bigint> {
 }
 
 function timeOfDay(digits: number): Logical<bigint> {
-  const [day, { show, read }] = ['1970-01-01T', timestamp(digits, '')];
+  const day = '1970-01-01T';
+  const local = timestamp(digits, '');
+  const perDay = 86_400n * 10n ** BigInt(digits);
   return {
     expected: `a time of day like "10:00:00.${'0'.repeat(digits)}"`,
-    show: (raw) => String(show(raw)).split(day)[1],
-    read: (value) => (typeof value === 'string' ? read(day + value) : undefined),
+    show: (raw) => (raw >= 0n && raw < perDay ? String(local.show(raw)).slice(day.length) : undefined),
+    read: (value) => (typeof value === 'string' ? local.read(day + value) : undefined),
   };
 }
 
@@ -83,7 +85,7 @@ function decimal({ custom }: Type, size: number | undefined): Logical<Buffer> | 
     read(value) {
       const unscaled = unscaledOf(value, scale);
       if (unscaled === undefined || (size ?? 0) > MAX_DIGITS) return undefined;
-      const fits = String(unscaled).replace('-', '').length <= precision;
+      const fits = digitsOf(unscaled).length <= precision;
       return fits ? bytesOfDecimal(unscaled, size) : undefined;
     },
   };

@@ -1,5 +1,6 @@
 /** A parsed Avro schema. Each use of a name is the object that defines it, so there are cycles. */
 import type { Json, JsonObject } from '../json';
+import { listed } from '../values';
 
 export const PRIMITIVES = 'null boolean int long float double bytes string'.split(' ');
 
@@ -48,10 +49,6 @@ export function described(type: Type): string {
   if (type.kind === 'union') return listed(type.branches.map(described), ' or ') || 'nothing';
   return 'of' in type ? `${type.kind} of ${described(type.of)}` : type.name;
 }
-
-const MAX_LISTED = 10;
-export const listed = (words: readonly string[], between = ', '): string =>
-  words.slice(0, MAX_LISTED).join(between) + (words.length > MAX_LISTED ? ' …' : '');
 
 /** Recursive types would take exponential time without remembering the results for pairs. */
 export class PairMap<First, Second, Value> {

@@ -163,12 +163,10 @@ export function load(documents: Documents): Node {
   const open: [Node, JsonObject, string][] = [];
   const schema: Read<Node> = (json, path) => {
     if (!isObject(json) && typeof json !== 'boolean') invalid(path, 'an object, true or false');
-    const node = nodes.get(json) ?? {
-      json,
-      draft: documents.scopeOf(json).draft,
-      limits: new Map(),
-    };
-    if (isObject(json) && !nodes.has(json)) open.push([node, json, path]);
+    const known = nodes.get(json);
+    if (known !== undefined) return known;
+    const node: Node = { json, draft: documents.scopeOf(json).draft, limits: new Map() };
+    if (isObject(json)) open.push([node, json, path]);
     nodes.set(json, node);
     return node;
   };
@@ -193,10 +191,9 @@ export function load(documents: Documents): Node {
     for (const [key, value] of json) {
       const read = readers.get(key)?.(value, `${path}/${key}`);
       if (read === undefined) continue;
-      if (!(key in LIMITS))
-        Object.assign(node, {
-          [key === 'items' && Array.isArray(read) ? 'prefixItems' : key]: read,
-        });
+      const name = key === 'items' && Array.isArray(read) ? 'prefixItems' : key;
+      if (!(key in LIMITS)) Object.assign(node, { [name]: read });
+      // In draft 4, the exclusive limits are only flags.
       else if (typeof read !== 'boolean') node.limits.set(key as Limit, read as Decimal);
     }
     if (draft < 2019 && json.has('dependencies')) {

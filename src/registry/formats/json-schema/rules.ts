@@ -30,6 +30,8 @@ export interface Finding extends Place {
 
 type Findings = Generator<Finding>;
 
+const IS_REQUIRED = 'is required without a default';
+
 const constantOf = (keyword: string) => keyword.replace(/[A-Z]/g, '_$&').toUpperCase();
 const familyOf = ({ kind }: Shape) => (kind === 'integer' ? 'number' : kind);
 const hasDefault = (node: Node) => written(node, 'default') !== undefined;
@@ -38,19 +40,18 @@ const lacking = (all: Iterable<string>, some: { has(key: string): boolean } | un
   [...all].filter((key) => !some?.has(key));
 
 function described(shape: Shape): string {
-  if (shape.branches === undefined)
-    return { any: 'anything', nothing: 'forbidden' }[shape.kind as string] ?? shape.kind;
+  if (shape.kind === 'any') return 'anything';
+  if (shape.kind === 'nothing') return 'forbidden';
+  if (shape.branches === undefined) return shape.kind;
   const kinds = [...new Set([...shape.branches.values()].map(({ kind }) => kind))];
   return `${shape.kind}(${kinds.join(', ')})`;
 }
 
 /** The schema for what a node does not declare: false if it is closed, true if it is open. */
 function restOf(additional: Node | undefined, unevaluated: Node | undefined): Node | boolean {
-  if (additional !== undefined && additional.json !== true)
-    return additional.json !== false && additional;
-  return (
-    unevaluated === undefined || isAny(unevaluated) || (unevaluated.json !== false && unevaluated)
-  );
+  const unlessClosed = (node: Node) => (node.json === false ? false : node);
+  if (additional !== undefined && additional.json !== true) return unlessClosed(additional);
+  return unevaluated === undefined || isAny(unevaluated) ? true : unlessClosed(unevaluated);
 }
 
 function undeclaredProperty(node: Node, name: string): Node | boolean {
@@ -110,30 +111,22 @@ export class Rules {
   }
 
   private *combinations(reader: Shape, writer: Shape): Findings {
-    const [now = new Map<string, Shape>(), old = new Map<string, Shape>()] = [
-      reader.branches,
-      writer.branches,
-    ];
+    const now = reader.branches ?? new Map<string, Shape>();
+    const old = writer.branches ?? new Map<string, Shape>();
     const isWider =
       reader.kind === 'anyOf' ||
       (old.size === 1 && (now.size === 1 || reader.kind === 'oneOf')) ||
       (now.size === 1 && writer.kind === 'allOf');
     if (reader.kind !== writer.kind && !isWider) {
-      return yield this.differs(
-        'COMBINED_TYPE_CHANGED',
-        `is ${described(reader)}`,
-        described(writer),
-      );
+      const is = `is ${described(reader)}`;
+      return yield this.differs('COMBINED_TYPE_CHANGED', is, described(writer));
     }
     const [more, fewer] = [now.size > old.size, now.size < old.size];
     if ((more && reader.kind === 'allOf') || (fewer && writer.kind !== 'allOf')) {
       const errorType = more ? 'PRODUCT_TYPE_EXTENDED' : 'SUM_TYPE_NARROWED';
       const counted = (shape: Shape) => `${shape.branches?.size} of ${described(shape)}`;
-      yield this.differs(
-        errorType,
-        `has ${more ? 'more conditions' : 'fewer choices'}: ${counted(reader)}`,
-        counted(writer),
-      );
+      const has = `has ${more ? 'more conditions' : 'fewer choices'}: ${counted(reader)}`;
+      yield this.differs(errorType, has, counted(writer));
     }
     const { alone, free } = this.pairUp(now, old);
     const [first] = alone;
@@ -194,29 +187,21 @@ export class Rules {
     const [now, old, kind] = [reader.node, writer.node, familyOf(reader)];
     if (kind === 'string' && now.pattern && now.pattern.text !== old.pattern?.text) {
       const errorType = old.pattern ? 'PATTERN_CHANGED' : 'PATTERN_ADDED';
-      yield this.differs(
-        errorType,
-        `has the pattern ${now.pattern.text}`,
-        old.pattern?.text ?? 'none',
-        { step: 'pattern' },
-      );
+      const has = `has the pattern ${now.pattern.text}`;
+      yield this.differs(errorType, has, old.pattern?.text ?? 'none', { step: 'pattern' });
     }
     const [divisor, before] = [now.multipleOf, old.multipleOf];
     if (kind === 'number' && divisor && !(before && isMultiple(before, divisor))) {
       const change = before ? (isMultiple(divisor, before) ? 'EXPANDED' : 'CHANGED') : 'ADDED';
-      yield this.differs(
-        `MULTIPLE_OF_${change}`,
-        `has multipleOf ${printDecimal(divisor)}`,
-        before ? printDecimal(before) : 'none',
-        { step: 'multipleOf' },
-      );
+      const has = `has multipleOf ${printDecimal(divisor)}`;
+      const had = before ? printDecimal(before) : 'none';
+      yield this.differs(`MULTIPLE_OF_${change}`, has, had, { step: 'multipleOf' });
     }
     if (reader.kind === 'integer' && writer.kind === 'number')
       yield this.differs('TYPE_NARROWED', 'is integer', 'number');
     if (kind === 'const' && now.const !== old.const) {
-      yield this.differs('ENUM_ARRAY_CHANGED', `must be ${now.const}`, `${old.const}`, {
-        step: 'const',
-      });
+      const must = `must be ${now.const}`;
+      yield this.differs('ENUM_ARRAY_CHANGED', must, `${old.const}`, { step: 'const' });
     }
     const [lost] = kind === 'enum' ? lacking(old.enum ?? [], now.enum) : [];
     if (lost !== undefined) {
@@ -224,9 +209,8 @@ export class Rules {
       yield this.differs(`ENUM_ARRAY_${change}`, `cannot be ${lost}`, 'can be', { step: 'enum' });
     }
     if (kind === 'not' && now.not && old.not && this.failure(shapeOf(old.not), shapeOf(now.not))) {
-      yield this.differs('NOT_TYPE_EXTENDED', 'excludes values with "not"', 'allows some of them', {
-        step: 'not',
-      });
+      const excludes = 'excludes values with "not"';
+      yield this.differs('NOT_TYPE_EXTENDED', excludes, 'allows some of them', { step: 'not' });
     }
   }
 
@@ -240,28 +224,20 @@ export class Rules {
       const needsValue = isRequired && child && !hasDefault(child);
       if (child && before) {
         if (needsValue && !old.required?.has(name)) {
-          yield this.differs(
-            'REQUIRED_ATTRIBUTE_ADDED',
-            'is required without a default',
-            'optional',
-            { ...place, step: `required/${name}` },
-          );
+          const where = { ...place, step: `required/${name}` };
+          yield this.differs('REQUIRED_ATTRIBUTE_ADDED', IS_REQUIRED, 'optional', where);
         }
         yield* this.below(child, before, place);
-      } else if (before)
+      } else if (before) {
         yield* this.removed('PROPERTY', undeclaredProperty(now, name), before, place);
-      else if (child) {
+      } else if (child) {
         const rest = undeclaredProperty(old, name);
         const required = needsValue ? 'REQUIRED_PROPERTY' : 'REQUIRED_PROPERTY_WITH_DEFAULT';
         const what = rest !== true ? 'PROPERTY' : isRequired ? required : 'OPTIONAL_PROPERTY';
         yield* this.added(what, child, rest, place);
         if (rest !== true && needsValue) {
-          yield this.differs(
-            'REQUIRED_PROPERTY_ADDED_TO_UNOPEN_CONTENT_MODEL',
-            'is required without a default',
-            'not declared',
-            place,
-          );
+          const errorType = 'REQUIRED_PROPERTY_ADDED_TO_UNOPEN_CONTENT_MODEL';
+          yield this.differs(errorType, IS_REQUIRED, 'not declared', place);
         }
       }
     }
@@ -275,56 +251,40 @@ export class Rules {
       const before = old.dependentRequired?.get(name);
       const added = lacking(names, before);
       if (added.length === 0) continue;
-      const change = before?.size
-        ? lacking(before, names).length > 0
-          ? 'CHANGED'
-          : 'EXTENDED'
-        : 'ADDED';
+      const change = lacking(before ?? [], names).length > 0 ? 'CHANGED' : 'EXTENDED';
+      const errorType = `DEPENDENCY_ARRAY_${before?.size ? change : 'ADDED'}`;
       const place = { step: `dependencies/${name}`, member: `.${name}` };
-      yield this.differs(
-        `DEPENDENCY_ARRAY_${change}`,
-        `requires ${added.join(', ')}`,
-        'not',
-        place,
-      );
+      yield this.differs(errorType, `requires ${added.join(', ')}`, 'not', place);
     }
     for (const [name, child] of now.dependentSchemas ?? []) {
-      const [before, step] = [old.dependentSchemas?.get(name), `dependencies/${name}`];
-      if (before) yield* this.below(child, before, { step });
-      else
-        yield this.differs('DEPENDENCY_SCHEMA_ADDED', 'brings more conditions with it', 'none', {
-          step,
-          member: `.${name}`,
-        });
+      const before = old.dependentSchemas?.get(name);
+      const place = { step: `dependencies/${name}`, member: `.${name}` };
+      if (before) yield* this.below(child, before, { step: place.step });
+      else yield this.differs('DEPENDENCY_SCHEMA_ADDED', 'brings more conditions', 'none', place);
     }
   }
 
   private *arrays(now: Node, old: Node): Findings {
-    if (now.items && old.items)
+    if (now.items && old.items) {
       yield* this.below(now.items, old.items, { step: 'items', member: '[]' });
-    else if (now.items)
+    } else if (now.items) {
       yield this.differs('SCHEMA_ADDED', 'has a schema for its items', 'none', { step: 'items' });
+    }
+    const restNow = restOf(now.additionalItems, now.unevaluatedItems);
+    const restBefore = restOf(old.additionalItems, old.unevaluatedItems);
     const [inReader = [], inWriter = []] = [now.prefixItems, old.prefixItems];
     for (let index = 0; index < Math.max(inReader.length, inWriter.length); index++) {
       const [child, before] = [inReader[index], inWriter[index]];
       const place = { step: `items/${index}`, member: `[${index}]` };
       if (child && before) yield* this.below(child, before, place);
-      else if (before)
-        yield* this.removed(
-          'ITEM',
-          restOf(now.additionalItems, now.unevaluatedItems),
-          before,
-          place,
-        );
-      else if (child)
-        yield* this.added('ITEM', child, restOf(old.additionalItems, old.unevaluatedItems), place);
+      else if (before) yield* this.removed('ITEM', restNow, before, place);
+      else if (child) yield* this.added('ITEM', child, restBefore, place);
     }
     yield* this.rest('additionalItems', now, old);
     yield* this.rest('unevaluatedItems', now, old);
     if (now.uniqueItems && !old.uniqueItems) {
-      yield this.differs('UNIQUE_ITEMS_ADDED', 'must have unique items', 'not', {
-        step: 'uniqueItems',
-      });
+      const place = { step: 'uniqueItems' };
+      yield this.differs('UNIQUE_ITEMS_ADDED', 'must have unique items', 'not', place);
     }
     if (now.contains) yield* this.limits('contains', now, old);
   }
@@ -332,56 +292,40 @@ export class Rules {
   private *added(what: string, child: Node, rest: Node | boolean, place: Place): Findings {
     if (rest === true && !isAny(child)) {
       const closing = what === 'ITEM' ? 'additionalItems' : 'additionalProperties';
-      const open = this.differs(
-        `${what}_ADDED_TO_OPEN_CONTENT_MODEL`,
-        'has a schema',
-        'can have any value',
-        place,
-      );
+      const errorType = `${what}_ADDED_TO_OPEN_CONTENT_MODEL`;
+      const open = this.differs(errorType, 'has a schema', 'can have any value', place);
       yield { ...open, says: `${open.says}, which does not have "${closing}": false` };
     }
     if (typeof rest === 'boolean') return;
     for (const finding of this.below(child, rest, place)) {
       yield finding;
-      yield this.differs(
-        `${what}_ADDED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL`,
-        'is declared',
-        'falls under a schema with other values',
-        place,
-      );
+      const errorType = `${what}_ADDED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL`;
+      yield this.differs(errorType, 'is declared', 'falls under a schema with other values', place);
     }
   }
 
   private *removed(what: string, rest: Node | boolean, before: Node, place: Place): Findings {
     if (rest === false && before.json !== false) {
-      yield this.differs(
-        `${what}_REMOVED_FROM_CLOSED_CONTENT_MODEL`,
-        'is not allowed',
-        'declared',
-        place,
-      );
+      const errorType = `${what}_REMOVED_FROM_CLOSED_CONTENT_MODEL`;
+      yield this.differs(errorType, 'is not allowed', 'declared', place);
     }
     if (typeof rest === 'boolean') return;
     for (const finding of this.below(rest, before, place)) {
       yield finding;
-      yield this.differs(
-        `${what}_REMOVED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL`,
-        'falls under a schema that refuses some of its values',
-        'is declared',
-        place,
-      );
+      const errorType = `${what}_REMOVED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL`;
+      const falls = 'falls under a schema that refuses some of its values';
+      yield this.differs(errorType, falls, 'is declared', place);
     }
   }
 
   private *rest(step: Rest, now: Node, old: Node): Findings {
     const [child, before] = [now[step], old[step]];
     if (child === undefined || child.json === true || before?.json === false) return;
+    const name = constantOf(step);
     if (child.json === false) {
-      yield this.differs(`${constantOf(step)}_REMOVED`, `has "${step}": false`, 'not', { step });
+      yield this.differs(`${name}_REMOVED`, `has "${step}": false`, 'not', { step });
     } else if (before === undefined || before.json === true) {
-      yield this.differs(`${constantOf(step)}_NARROWED`, `has a schema for ${step}`, 'none', {
-        step,
-      });
+      yield this.differs(`${name}_NARROWED`, `has a schema for ${step}`, 'none', { step });
     } else yield* this.below(child, before, { step, member: step.endsWith('Items') ? '[]' : '.*' });
   }
 }

@@ -2,7 +2,7 @@
 import { aligned, atScale, type Decimal, isMultiple, parseDecimal, printDecimal } from '../decimal';
 import { DataError, SchemaError } from '../format';
 import { isObject, type Json, JsonNumber, type JsonObject, MAX_DEPTH } from '../json';
-import { fieldAt, misfit, pathTo } from '../values';
+import { fieldAt, listed, misfit, pathTo } from '../values';
 import { canonical, isUpper, LIMITS, type Node, type Type, written } from './nodes';
 
 /** Most failures are those of branches that nobody sees, so the message is made later. */
@@ -67,9 +67,8 @@ class Validation {
       );
     }
     const evaluated: Evaluated = new Set();
-    let failure: Failure | undefined;
-    for (failure of this.checks(node, value, path, evaluated)) if (failure !== undefined) break;
-    if (failure === undefined && outer !== undefined) for (const key of evaluated) outer.add(key);
+    const failure = firstFailure(this.checks(node, value, path, evaluated));
+    if (failure === undefined) for (const key of evaluated) outer?.add(key);
     this.depth--;
     return failure;
   }
@@ -117,12 +116,11 @@ class Validation {
       if (node.propertyNames && this.check(node.propertyNames, name, at)) {
         yield refusal(at, 'has a name that propertyNames does not allow');
       }
-      const matching = (node.patternProperties ?? []).filter(([pattern]) =>
-        pattern.isFoundIn(name),
-      );
-      const own = [node.properties?.get(name), ...matching.map(([, child]) => child)].filter(
-        (child) => child !== undefined,
-      );
+      const own = (node.patternProperties ?? [])
+        .filter(([pattern]) => pattern.isFoundIn(name))
+        .map(([, child]) => child);
+      const declared = node.properties?.get(name);
+      if (declared) own.unshift(declared);
       const rest =
         node.additionalProperties ?? (evaluated.has(name) ? undefined : node.unevaluatedProperties);
       for (const child of own.length === 0 && rest ? [rest] : own) {
@@ -159,6 +157,11 @@ class Validation {
   }
 }
 
+function firstFailure(checks: Checks): Failure | undefined {
+  for (const failure of checks) if (failure !== undefined) return failure;
+  return undefined;
+}
+
 /** The branch that came furthest is most likely the one that was meant. */
 function noBranch(keyword: string, failures: Failure[], path: string): Failure {
   const summary = refusal(path, `fits no branch of ${keyword}`);
@@ -176,17 +179,9 @@ function* simpleChecks(node: Node, value: Json, path: string): Checks {
   }
   if (node.const !== undefined && node.const !== canonical(value))
     yield mustBe(path, node.const, value);
-  if (node.enum && !node.enum.has(canonical(value))) {
-    const { enum: values } = node;
-    yield {
-      path,
-      error: () =>
-        misfit(
-          path,
-          `one of ${[...values].slice(0, 20).join(', ')}${values.size > 20 ? ', …' : ''}`,
-          value,
-        ),
-    };
+  const { enum: values } = node;
+  if (values && !values.has(canonical(value))) {
+    yield { path, error: () => misfit(path, `one of ${listed([...values])}`, value) };
   }
   if (typeof value === 'string') {
     if (node.limits.size > 0) yield* limitChecks(node, 'string', whole([...value].length), path);
@@ -217,15 +212,9 @@ function* limitChecks(
     const [inclusive, exclusive] = isUpper(keyword)
       ? ['at most', 'less than']
       : ['at least', 'more than'];
-    const [bound, found] = [
-      `${isExclusive ? exclusive : inclusive} ${printDecimal(limit)}`,
-      printDecimal(actual),
-    ];
-    yield refusal(
-      path,
-      kind === 'number'
-        ? `must be ${bound}, but is ${found}`
-        : `must have ${bound} ${UNITS[kind]}, but has ${found}`,
-    );
+    const bound = `${isExclusive ? exclusive : inclusive} ${printDecimal(limit)}`;
+    const found = printDecimal(actual);
+    if (kind === 'number') yield refusal(path, `must be ${bound}, but is ${found}`);
+    else yield refusal(path, `must have ${bound} ${UNITS[kind]}, but has ${found}`);
   }
 }

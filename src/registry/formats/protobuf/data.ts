@@ -2,6 +2,7 @@
  * Records in Protobuf, to JSON and back. The library's `fromBinary` does not look at wire types and
  * reads beyond the end of nested messages, so it would show wrong values for a damaged record.
  */
+import { addTo } from '../../../base/group-by';
 import { isUtf8 } from 'node:buffer';
 import {
   type DescEnum,
@@ -9,6 +10,7 @@ import {
   type DescField,
   type DescFile,
   type DescMessage,
+  type DescOneof,
   type FileRegistry,
   ScalarType,
 } from '@bufbuild/protobuf';
@@ -25,6 +27,7 @@ import {
   fieldAt,
   floatAsJson,
   floatOfJson,
+  listed,
   misfit,
   pathTo,
   utf8Of,
@@ -151,7 +154,10 @@ function piecesOf(bytes: Uint8Array, path: string, onPiece?: () => void): Piece[
     return { number, wireType, body, start, end: reader.pos };
   };
   const pieces: Piece[] = [];
-  for (; reader.pos < reader.len; onPiece?.()) pieces.push(reading(path, next));
+  while (reader.pos < reader.len) {
+    pieces.push(reading(path, next));
+    onPiece?.();
+  }
   return pieces;
 }
 
@@ -196,18 +202,22 @@ class Decoder {
   private fields(type: DescMessage, bytes: Uint8Array, path: string): JsonObject {
     const table = fieldTable(this.registry, type);
     const found = new Map<Field, Piece[]>();
-    const chosen = new Map<object, Field>();
+    /** Of the fields of a oneof, the last one counts. */
+    const chosen = new Map<DescOneof, Field>();
     const unknown: Uint8Array[] = [];
     this.spend(type.fields.length);
     for (const piece of piecesOf(bytes, path, () => this.spend(PIECE_COST))) {
       const field = table.get(piece.number);
-      if (field === undefined) unknown.push(bytes.subarray(piece.start, piece.end));
-      else if (found.has(field)) found.get(field)?.push(piece);
-      else {
-        found.delete(chosen.get(field.oneof ?? field) ?? field);
-        chosen.set(field.oneof ?? field, field);
-        found.set(field, [piece]);
+      if (field === undefined) {
+        unknown.push(bytes.subarray(piece.start, piece.end));
+        continue;
       }
+      if (field.oneof !== undefined) {
+        const rival = chosen.get(field.oneof);
+        if (rival !== undefined && rival !== field) found.delete(rival);
+        chosen.set(field.oneof, field);
+      }
+      addTo(found, field, piece);
     }
     const fields: JsonObject = new Map();
     const extensions = [...found.keys()].filter(({ kind }) => kind === 'extension');
@@ -230,10 +240,8 @@ class Decoder {
       const entries = pieces.map((entry): [string, Json] => {
         const body = this.bodyOf(entry, WireType.LengthDelimited, path);
         const parts = piecesOf(body, path, () => this.spend(PIECE_COST));
-        const [keys, values] = [
-          parts.filter(({ number }) => number === 1),
-          parts.filter(({ number }) => number === 2),
-        ];
+        const keys = parts.filter(({ number }) => number === 1);
+        const values = parts.filter(({ number }) => number === 2);
         if (keys.length + values.length < parts.length) {
           throw new DataError(`${fieldAt(path)} has an entry with more than a key and a value.`);
         }
@@ -247,12 +255,9 @@ class Decoder {
     if (field.fieldKind !== 'list') return this.value(type, pieces, path, wireType);
     const items: Json[] = [];
     for (const piece of pieces) {
-      if (
-        isMessage(type) ||
-        piece.wireType === wireType ||
-        piece.wireType !== WireType.LengthDelimited
-      ) {
-        items.push(this.value(type, [piece], `${path}[${items.length}]`, wireType));
+      const isPacked = piece.wireType !== wireType && piece.wireType === WireType.LengthDelimited;
+      if (isMessage(type) || !isPacked) {
+        items.push(this.value(type, [piece], pathTo(path, items.length), wireType));
         continue;
       }
       const packed = new BinaryReader(piece.body);
@@ -332,18 +337,14 @@ class Encoder {
     for (const [key, member] of members) {
       if (key === UNKNOWN) continue;
       const field = table.get(key);
-      if (field === undefined)
-        throw new DataError(
-          `The field ${pathTo(path, key)} is not in the message ${type.typeName}.`,
-        );
+      const subject = fieldAt(pathTo(path, key));
+      if (!field) throw new DataError(`${subject} is not in the message ${type.typeName}.`);
       if (member === null && !holdsNull(field)) continue;
       const rival = (field.oneof?.fields ?? [field]).find((other) => given.has(other));
-      if (rival === field)
-        throw new DataError(`${fieldAt(pathOf(field))} is given under both of its names.`);
+      if (rival === field) throw new DataError(`${fieldAt(pathOf(field))} is given under both of its names.`);
       if (rival !== undefined) {
-        throw new DataError(
-          `Only one of the fields ${pathOf(rival)} and ${pathOf(field)} may be set.`,
-        );
+        const both = `${pathOf(rival)} and ${pathOf(field)}`;
+        throw new DataError(`Only one of the fields ${both} may be set.`);
       }
       given.set(field, member);
     }
@@ -381,7 +382,7 @@ class Encoder {
       }
     } else if (field.fieldKind === 'list') {
       if (!Array.isArray(value)) throw misfit(path, 'an array', value);
-      const items = value.map((item, index) => this.value(type, item, `${path}[${index}]`));
+      const items = value.map((item, index) => this.value(type, item, pathTo(path, index)));
       if (!field.packed) for (const item of items) write(writer, field.number, wireType, item);
       else if (items.length > 0)
         write(writer, field.number, WireType.LengthDelimited, Buffer.concat(items));
@@ -433,7 +434,7 @@ function encodeEnum(type: DescEnum, value: Json, path: string): Uint8Array {
   );
   if (known !== undefined) return new BinaryWriter().int32(known.number).finish();
   if (type.open && value instanceof JsonNumber) return encodeScalar('int32', value, path);
-  throw misfit(path, `one of ${type.values.map((symbol) => symbol.name).join(', ')}`, value);
+  throw misfit(path, `one of ${listed(type.values.map((symbol) => symbol.name))}`, value);
 }
 
 function encodeScalar(name: ScalarName, value: Json, path: string): Uint8Array {

@@ -3,7 +3,7 @@
  * decimal. `Any` is in `data.ts`, because it holds another message.
  */
 import { protoCamelCase, protoSnakeCase } from '@bufbuild/protobuf/reflect';
-import { bytesOfDecimal, decimalOf, shownDecimal, unscaledOf } from '../decimal';
+import { bytesOfDecimal, decimalOf, digitsOf, shownDecimal, unscaledOf } from '../decimal';
 import { type Json, JsonNumber, type JsonObject } from '../json';
 import { bytesAsJson, bytesOfJson, timeOfJson, timeText } from '../values';
 
@@ -91,7 +91,7 @@ const decimal: ShortForm = {
     const { unscaled, scale } = number;
     return {
       value: bytesAsJson(bytesOfDecimal(unscaled)),
-      precision: asNumber(String(unscaled).replace('-', '').length),
+      precision: asNumber(digitsOf(unscaled).length),
       scale: asNumber(scale),
     };
   },
