@@ -44,16 +44,6 @@ export interface Embedded {
   controls(): ConsoleContext['controls'];
 }
 
-/** The schema registry of a node. */
-export interface RegistryPort {
-  /** For example `http://127.0.0.1:8081`. */
-  readonly url: string;
-  /** In process, so it needs no login and no ACL. */
-  readonly send: Send;
-  deleteSubjects(): Promise<void>;
-  close(): Promise<void>;
-}
-
 export type PortSettings = ReturnType<typeof portSettings>;
 
 /** A longer token cannot be found by trying. */

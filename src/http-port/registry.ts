@@ -1,14 +1,9 @@
 /** Opens the schema registry of a node. What only requests need loads with the first of them. */
-import { openRegistry } from '../registry/server/port';
+import { openRegistry, type RegistryPort } from '../registry/server/port';
 import { REGISTRY_COMPATIBILITY, REGISTRY_HOST, REGISTRY_PORT } from '../settings/http-port';
 import { Settings, staticSetting } from '../settings/settings';
 import type * as Clients from './clients';
-import {
-  type HttpPortOptions,
-  listenError,
-  listenersWithLogin,
-  type RegistryPort,
-} from './options';
+import { type HttpPortOptions, listenError, listenersWithLogin } from './options';
 import type * as Access from './registry-access';
 
 /** Long enough for a failover after a crash, which takes up to 10 s with Kafka's defaults. */

@@ -13,7 +13,6 @@ import { readProperties, writeProperties } from '../command/properties-file';
 import { writeReadyFile } from '../command/ready-file';
 import { exitOnFailure, stopOnSignals } from '../command/signals';
 import { settingsOf } from '../command/values';
-import type { RegistryPort } from '../http-port/options';
 import {
   hasOtherNodes,
   hasTlsListener,
@@ -25,6 +24,7 @@ import { holdingProcess } from '../platform/keep-alive';
 import { localHost } from '../platform/local-host';
 import { nodePlatform } from '../platform/node';
 import type { Logger } from '../platform/platform';
+import type { RegistryPort } from '../registry/server/port';
 import type { Address } from '../settings/listeners';
 import { merge } from '../settings/merge';
 import { warnOfBitnamiPort, warnOfClosedPorts } from './closed-ports';

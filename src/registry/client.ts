@@ -1,15 +1,15 @@
 /** A client of Confluent's REST API. It works with ottla's registry and with any other. */
+
 import { OperatorError } from '../base/operator-error';
 import { errorMessage } from '../base/system-error';
 import { ChannelError, inTime } from '../client/channel';
 import type { Clock, Network } from '../platform/platform';
 import { StatusError } from '../platform/status-error';
-import { SCHEMA_TYPES, type SchemaSource, type SchemaType } from './formats/format';
+import { SCHEMA_TYPES, SchemaError, type SchemaSource } from './formats/format';
+import { type Reference, type SchemaBody, sourceOf } from './references';
 
 const LIMITS = { maxBytes: 16 * 1024 * 1024, timeoutMs: 30_000 };
 const MEDIA_TYPE = 'application/vnd.schemaregistry.v1+json';
-/** Of one schema, with the references of references. */
-export const MAX_REFERENCES = 1000;
 
 /**
  * Sends one request. `path` starts with a slash, and `body` is JSON. Rejects with an OperatorError
@@ -63,19 +63,6 @@ export class RegistryError extends RegistryFailure {
   ) {
     super(message);
   }
-}
-
-export interface Reference {
-  readonly name: string;
-  readonly subject: string;
-  readonly version: number;
-}
-
-/** As in requests and responses. Without `schemaType`, it is Avro. */
-export interface SchemaBody {
-  readonly schema: string;
-  readonly schemaType?: SchemaType | undefined;
-  readonly references?: readonly Reference[] | undefined;
 }
 
 export interface Version extends SchemaBody {
@@ -148,23 +135,14 @@ export class RegistryClient {
 
   /** Fetches the references. */
   async sourceOf(body: SchemaBody): Promise<SchemaSource> {
-    const references: { name: string; text: string }[] = [];
-    const names = new Set<string>();
-    const visit = async (parent: SchemaBody) => {
-      for (const { name, subject, version } of checked(parent).references ?? []) {
-        if (names.has(name)) continue;
-        if (names.add(name).size > MAX_REFERENCES) {
-          throw new RegistryError(42201, `The schema has more than ${MAX_REFERENCES} references.`);
-        }
-        // Records outlive the subjects of their schemas.
-        const path = `${subjectPath(subject)}/versions/${version}?deleted=true`;
-        const child = await this.request<SchemaBody>('GET', path);
-        await visit(child);
-        references.push({ name, text: child.schema });
-      }
+    const find = async ({ subject, version }: Reference) => {
+      // Records outlive the subjects of their schemas.
+      const path = `${subjectPath(subject)}/versions/${version}?deleted=true`;
+      return checked(await this.request<SchemaBody>('GET', path));
     };
-    await visit(body);
-    return { type: body.schemaType ?? 'AVRO', text: body.schema, references };
+    return sourceOf(checked(body), find).catch((error: unknown) => {
+      throw error instanceof SchemaError ? new RegistryError(42201, error.message) : error;
+    });
   }
 }
 

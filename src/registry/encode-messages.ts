@@ -3,7 +3,8 @@ import type { NewMessage } from '../admin/messages';
 import { ArgumentError } from '../base/argument-error';
 import { RegistryFailure } from './client';
 import { SchemaError } from './formats/format';
-import { PARTS, type Part, type SchemaChoices } from './messages';
+import { PARTS, type Part } from './frame';
+import type { SchemaChoices } from './messages';
 import type { RecordCodec } from './records';
 import { MisfitValueError } from './schema-work';
 

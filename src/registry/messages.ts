@@ -4,11 +4,8 @@
  */
 import type { NewMessage } from '../admin/messages';
 import type { Decoded } from './formats/work';
-import { framed } from './frame';
+import { framed, type Part } from './frame';
 import type { RecordCodec, SchemaChoice } from './records';
-
-export const PARTS = ['key', 'value'] as const;
-export type Part = (typeof PARTS)[number];
 
 /** Only a part that seems to have a schema id is in it. */
 export type DecodedParts = { [part in Part]?: Decoded };

@@ -86,6 +86,19 @@ describe('decoding', () => {
     expect(await codec.decode([frame(1, '02 04')])).toEqual([{ json }]);
   });
 
+  test('stops fetching references that are too long together', async () => {
+    const to = (subject: string) => ({ name: subject, subject, version: 1 });
+    const large = { schema: ' '.repeat(5 * 1024 * 1024) };
+    const { codec, paths } = registryWith({
+      '/schemas/ids/1': { schema: '"int"', references: ['a', 'b', 'c'].map(to) },
+      '/subjects/a/versions/1?deleted=true': large,
+      '/subjects/b/versions/1?deleted=true': large,
+    });
+    const problem = expect.stringContaining('with 8388608 characters');
+    expect(await codec.decode([frame(1)])).toMatchObject([{ problem }]);
+    expect(paths).toHaveLength(3);
+  });
+
   test('asks for a limited number of unknown ids, and does not call the rest unknown', async () => {
     const { codec, paths } = registryWith({});
     const results = await codec.decode(Array.from({ length: 500 }, (_, index) => frame(index + 1)));

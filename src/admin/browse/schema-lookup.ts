@@ -2,9 +2,9 @@
 import { OperatorError } from '../../base/operator-error';
 import type { Clock } from '../../platform/platform';
 import { type RegistryClient, RegistryError, type Version } from '../../registry/client';
-import type { Frame } from '../../registry/frame';
+import type { Frame, Part } from '../../registry/frame';
 import { type KnownSchema, type NoSchema, noSchema } from '../../registry/records';
-import type { NeededIds, Part, Schemas } from './formats/schemas';
+import type { NeededIds, Schemas } from './formats/schemas';
 
 /** For each part of a topic. Binary keys that start with a zero can look like a million ids. */
 const MAX_FAILURES = 20;

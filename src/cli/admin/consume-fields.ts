@@ -8,14 +8,8 @@ import { unquoted } from '../../base/json-tokens';
 import { type Condition, parseCondition } from '../../base/record-filter';
 import { ExitError, FAILED, printError, USAGE } from '../../command/output';
 import type { BatchRecord } from '../../protocol/records/record';
-import {
-  type DecodedParts,
-  jsonIn,
-  PARTS,
-  type Part,
-  problemIn,
-  withDecoded,
-} from '../../registry/messages';
+import { PARTS, type Part } from '../../registry/frame';
+import { type DecodedParts, jsonIn, problemIn, withDecoded } from '../../registry/messages';
 import { cell } from './command';
 import { ASK_FOR_REGISTRY, type RegistryArgs, registryOf } from './registry';
 

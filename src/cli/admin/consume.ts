@@ -6,7 +6,8 @@ import { printError } from '../../command/output';
 import { optionalNumber } from '../../command/values';
 import { prepareZstd } from '../../protocol/records/compression/zstd';
 import { NO_BYTES } from '../../protocol/schema';
-import { jsonIn, PARTS } from '../../registry/messages';
+import { PARTS } from '../../registry/frame';
+import { jsonIn } from '../../registry/messages';
 import {
   type AdminCommand,
   cell,

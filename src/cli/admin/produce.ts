@@ -10,7 +10,8 @@ import { linesOf } from '../../command/input';
 import { ExitError, USAGE } from '../../command/output';
 import { optionalNumber, settingsOf } from '../../command/values';
 import { withEncoded } from '../../registry/encode-messages';
-import { PARTS, type SchemaChoices } from '../../registry/messages';
+import { PARTS, schemaHeaderOf } from '../../registry/frame';
+import type { SchemaChoices } from '../../registry/messages';
 import { type AdminCommand, flag, table, text, texts } from './command';
 import { REGISTRY_OPTIONS, type RegistryArgs, requiredRegistry } from './registry';
 
@@ -112,7 +113,7 @@ function forSchemas(message: NewMessage, choices: SchemaChoices, line?: string):
     if (choices[part] === undefined) continue;
     if (line && JSON.parse(line).encoding) throw new Error('it has bytes, which no schema encodes');
     // An id in a header would win over the new one.
-    result.headers = result.headers.filter(({ key }) => key !== `__${part}_schema_id`);
+    result.headers = result.headers.filter(({ key }) => key !== schemaHeaderOf(part));
     const json = line && [...jsonAt(line, [part])].at(-1)?.text;
     const given = result[part]?.toString();
     if (json) result[part] = json === 'null' ? null : Buffer.from(json);

@@ -32,7 +32,8 @@ export interface RegistryOptions extends Lazy.ApiOptions {
   readonly authorize?: (request: HttpRequest, access: 'read' | 'write') => Promise<void>;
 }
 
-export interface OpenRegistry {
+export interface RegistryPort {
+  /** For example `http://127.0.0.1:8081`. */
   readonly url: string;
   /** Within this process, and without `authorize`. */
   readonly send: Send;
@@ -42,7 +43,7 @@ export interface OpenRegistry {
 }
 
 /** Rejects with Node's error if it cannot listen. */
-export async function openRegistry(options: RegistryOptions): Promise<OpenRegistry> {
+export async function openRegistry(options: RegistryOptions): Promise<RegistryPort> {
   const { platform, host, authorize } = options;
   let api: Lazy.Api | undefined;
   let isClosed = false;

@@ -2,8 +2,8 @@
 import type { Steps } from '../../base/steps';
 import { errorMessage } from '../../base/system-error';
 import { HttpError } from '../../http/types';
-import { MAX_REFERENCES } from '../client';
 import { SCHEMA_TYPES, type SchemaType } from '../formats/format';
+import { MAX_REFERENCES } from '../references';
 import { refusal, unsupported } from './errors';
 import { type Content, isNumber, isReference, type Scope } from './state';
 

@@ -1,8 +1,8 @@
 /** The decisions that need parsed schemas: are two the same, and may one follow the other? */
 import { nextTurn } from '../../base/next-turn';
-import { inTurns, type StepClock, type Steps } from '../../base/steps';
-import { MAX_REFERENCES, type Reference } from '../client';
+import type { StepClock } from '../../base/steps';
 import { type Form, SchemaError, type SchemaSource } from '../formats/format';
+import { type Reference, sourceOf } from '../references';
 import type { SchemaWork } from '../schema-work';
 import { refusal } from './errors';
 import { refuseUnsupported, type SchemaRequest, unsupportedIn } from './requests';
@@ -20,12 +20,10 @@ import {
 import type { Decision } from './store';
 import { checkWritable, configOf, modeOf } from './subjects';
 
-const MAX_REFERENCE_DEPTH = 100;
-/** Of a schema with its references, which the event loop copies for the worker thread. */
-const MAX_SOURCE_LENGTH = 8 * 1024 * 1024;
 /** All schemas are in memory. */
 const MAX_STATE_LENGTH = 256 * 1024 * 1024;
 const VERSIONS_PER_TURN = 200;
+const REFERENCES_PER_TURN = 50;
 const MAX_PROBLEMS = 100;
 const MAX_QUOTED_LENGTH = 10_000;
 const [NEW, OLD] = ['the new schema', 'the old schema'];
@@ -162,27 +160,11 @@ export class Schemas {
   }
 
   #sourceOf(state: State, content: Content): Promise<SchemaSource> {
-    const references: { name: string; text: string }[] = [];
-    const names = new Set<string>();
-    let length = 0;
-    function* visit(parent: Content, depth: number): Steps {
-      length += parent.schema.length;
-      const isTooLarge = names.size > MAX_REFERENCES || length > MAX_SOURCE_LENGTH;
-      if (isTooLarge || depth > MAX_REFERENCE_DEPTH) {
-        const limits = `${MAX_REFERENCES} references in ${MAX_REFERENCE_DEPTH} levels`;
-        throw new SchemaError(`It may have ${limits}, with ${MAX_SOURCE_LENGTH} characters.`);
-      }
-      for (const reference of parent.references) {
-        const child = referenced(state, reference);
-        yield;
-        if (names.has(reference.name)) continue;
-        names.add(reference.name);
-        yield* visit(child, depth + 1);
-        references.push({ name: reference.name, text: child.schema });
-      }
-    }
-    const source = { type: content.schemaType, text: content.schema, references };
-    return inTurns(this.clock, visit(content, 0)).then(() => source);
+    let count = 0;
+    return sourceOf(content, async (reference) => {
+      if (++count % REFERENCES_PER_TURN === 0) await nextTurn(this.clock);
+      return referenced(state, reference);
+    });
   }
 }
 

@@ -4,8 +4,8 @@ import { createHash } from 'node:crypto';
 import { COMPATIBILITY_LEVELS } from '../../base/compatibility-levels';
 import type { Steps } from '../../base/steps';
 import { uuidText } from '../../base/uuid-text';
-import type { Reference } from '../client';
 import type { SchemaType } from '../formats/format';
+import type { Reference } from '../references';
 
 export const MODES = ['READWRITE', 'READONLY', 'READONLY_OVERRIDE', 'IMPORT'];
 /** Ids and versions are 32-bit integers. */

@@ -5,7 +5,8 @@
 import { isUtf8 } from 'node:buffer';
 import { types } from 'node:util';
 import { isTypo } from '../../base/closest';
-import { jsonIn, PARTS, type Part, problemIn } from '../../registry/messages';
+import { PARTS, type Part } from '../../registry/frame';
+import { jsonIn, problemIn } from '../../registry/messages';
 import { isObject } from './arguments';
 import { fieldsOf, isDecimal, isNumber, meansTheSame, type ReadMessage } from './decoded';
 import type { Decoding, Message, MessagePattern, MessagesOptions } from './types';

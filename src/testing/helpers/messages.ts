@@ -8,7 +8,8 @@ import { addTo } from '../../base/group-by';
 import { OperatorError } from '../../base/operator-error';
 import { printWarning } from '../../platform/host-process';
 import type { Clock } from '../../platform/platform';
-import { jsonIn, PARTS, type Part, type SchemaChoices } from '../../registry/messages';
+import { PARTS, type Part } from '../../registry/frame';
+import { jsonIn, type SchemaChoices } from '../../registry/messages';
 import {
   check,
   checkFields,

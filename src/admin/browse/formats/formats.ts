@@ -9,11 +9,12 @@ import { jsonTokens, NotJsonError } from '../../../base/json-tokens';
 import { type Field, parseField } from '../../../base/record-filter';
 import { UUID_TEXT, uuidText } from '../../../base/uuid-text';
 import type { BatchRecord } from '../../../protocol/records/record';
+import type { Part } from '../../../registry/frame';
 import { isText } from '../../message-json';
 import { bytesAsJson, doubleText, type Format, floatText, MisfitError } from './format';
 import type * as Internal from './internal-topics';
 import { messagePackAsJson } from './message-pack';
-import type { Part, SchemaDecoder, SchemaName } from './schemas';
+import type { SchemaDecoder, SchemaName } from './schemas';
 
 /** No format decodes more, and more has no fields. */
 export const MAX_DECODED_BYTES = 4 * 1024 * 1024;

@@ -5,10 +5,9 @@
 import type { BatchRecord } from '../../../protocol/records/record';
 import { SchemaError, type SchemaType } from '../../../registry/formats/format';
 import type * as Work from '../../../registry/formats/work';
-import { type Frame, framed } from '../../../registry/frame';
+import { type Frame, framed, type Part, schemaHeaderOf } from '../../../registry/frame';
 import type { KnownSchema, NoSchema } from '../../../registry/records';
 
-export type Part = 'key' | 'value';
 type Id = Frame['id'];
 
 export interface Schemas {
@@ -57,7 +56,7 @@ export class SchemaDecoder {
   }
 
   frameOf(record: BatchRecord, part: Part): Frame | undefined {
-    const name = `__${part}_schema_id`;
+    const name = schemaHeaderOf(part);
     let headers: BatchRecord['headers'] = [];
     // A record can have millions of headers, so they are not kept.
     for (const header of record.eachHeader()) if (header.key === name) headers = [header];

@@ -1,15 +1,9 @@
 /** Schema resolution of Avro's specification, with the verdicts of Apache Avro for Java. */
-import { listed } from '../values';
+
 import { type Incompatibility, type Roles, SchemaError } from '../format';
 import { MAX_DEPTH } from '../json';
-import {
-  described,
-  isNamed,
-  PairMap,
-  type RecordType,
-  shortName,
-  type Type,
-} from './types';
+import { listed } from '../values';
+import { described, isNamed, PairMap, type RecordType, shortName, type Type } from './types';
 
 /** A type that is used again and again would repeat its problems exponentially often. */
 const MAX_PROBLEMS = 50;

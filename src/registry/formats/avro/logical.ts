@@ -4,7 +4,14 @@
  */
 
 import { UUID_TEXT, uuidText } from '../../../base/uuid-text';
-import { bytesOfDecimal, decimalOf, digitsOf, MAX_DIGITS, shownDecimal, unscaledOf } from '../decimal';
+import {
+  bytesOfDecimal,
+  decimalOf,
+  digitsOf,
+  MAX_DIGITS,
+  shownDecimal,
+  unscaledOf,
+} from '../decimal';
 import { isObject, type Json } from '../json';
 import { timeOfJson, timeText } from '../values';
 import { integerOf, varint, varintAt } from './numbers';
@@ -48,7 +55,8 @@ function timeOfDay(digits: number): Logical<bigint> {
   const perDay = 86_400n * 10n ** BigInt(digits);
   return {
     expected: `a time of day like "10:00:00.${'0'.repeat(digits)}"`,
-    show: (raw) => (raw >= 0n && raw < perDay ? String(local.show(raw)).slice(day.length) : undefined),
+    show: (raw) =>
+      raw >= 0n && raw < perDay ? String(local.show(raw)).slice(day.length) : undefined,
     read: (value) => (typeof value === 'string' ? local.read(day + value) : undefined),
   };
 }

@@ -2,7 +2,7 @@
  * Records in Protobuf, to JSON and back. The library's `fromBinary` does not look at wire types and
  * reads beyond the end of nested messages, so it would show wrong values for a damaged record.
  */
-import { addTo } from '../../../base/group-by';
+
 import { isUtf8 } from 'node:buffer';
 import {
   type DescEnum,
@@ -17,6 +17,7 @@ import {
 import { nestedTypes } from '@bufbuild/protobuf/reflect';
 import { BinaryReader, BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
 import { FeatureSet_FieldPresence as Presence } from '@bufbuild/protobuf/wkt';
+import { addTo } from '../../../base/group-by';
 import { shortestFloat } from '../../../base/shortest-float';
 import { unscaledOf } from '../decimal';
 import { DataError, MAX_DECODED_LENGTH } from '../format';
@@ -341,7 +342,8 @@ class Encoder {
       if (!field) throw new DataError(`${subject} is not in the message ${type.typeName}.`);
       if (member === null && !holdsNull(field)) continue;
       const rival = (field.oneof?.fields ?? [field]).find((other) => given.has(other));
-      if (rival === field) throw new DataError(`${fieldAt(pathOf(field))} is given under both of its names.`);
+      if (rival === field)
+        throw new DataError(`${fieldAt(pathOf(field))} is given under both of its names.`);
       if (rival !== undefined) {
         const both = `${pathOf(rival)} and ${pathOf(field)}`;
         throw new DataError(`Only one of the fields ${both} may be set.`);
