@@ -3,7 +3,7 @@ import { addTo } from '../base/group-by';
 import { OperatorError } from '../base/operator-error';
 import type { Offload } from '../platform/platform';
 import { type RegistryClient, RegistryError } from './client';
-import type { SchemaSource } from './formats/format';
+import { SchemaError, type SchemaSource } from './formats/format';
 import type { Decoded } from './formats/work';
 import { type Frame, withSchemaId } from './frame';
 import { SchemaWork } from './schema-work';
@@ -11,6 +11,10 @@ import { SchemaWork } from './schema-work';
 /** Binary keys that only look as if they had an id can name any number of unknown schemas. */
 const MAX_UNKNOWN_IDS = 100;
 const MAX_CACHED_LENGTH = 16 * 1024 * 1024;
+/** A few bytes can decode to megabytes. So the JSON of one call is limited by its payloads. */
+const MAX_GROWTH = 100;
+const MAX_EXTRA_LENGTH = 64 * 1024 * 1024;
+const TOO_LONG = { problem: 'The records decode to too much JSON. Read fewer of them at once.' };
 const UNKNOWN_SCHEMA = 40403;
 
 export interface KnownSchema {
@@ -90,14 +94,29 @@ export class RecordCodec {
     const byId = new Map<Frame['id'], { index: number; payload: Buffer }[]>();
     for (const [index, { id, payload }] of frames.entries()) addTo(byId, id, { index, payload });
     const results = new Array<Decoded | NoSchema>(frames.length);
+    let room = frames.reduce(
+      (sum, { payload }) => sum + MAX_GROWTH * payload.length,
+      MAX_EXTRA_LENGTH,
+    );
+    let stop: NoSchema | undefined;
     for (const [id, schema] of await this.schemasOf(byId.keys())) {
       const members = byId.get(id) ?? [];
       const payloads = members.map(({ payload }) => payload);
-      const decoded =
-        'source' in schema
-          ? await this.#work.decode(schema.source, payloads)
-          : payloads.map(() => schema);
-      for (const [at, { index }] of members.entries()) results[index] = decoded[at] as Decoded;
+      const decoded: Decoded[] = [];
+      while ('source' in schema && stop === undefined && decoded.length < payloads.length) {
+        try {
+          for (const result of await this.#work.decode(schema.source, payloads, decoded.length)) {
+            decoded.push(result);
+            if ('json' in result) room -= result.json.length;
+          }
+          if (room < 0) stop = TOO_LONG;
+        } catch (error) {
+          if (!(error instanceof SchemaError)) throw error;
+          stop = { problem: `ottla gave up at the records with the id ${id}. ${error.message}` };
+        }
+      }
+      const rest = 'source' in schema ? (stop as NoSchema) : schema;
+      for (const [at, { index }] of members.entries()) results[index] = decoded[at] ?? rest;
     }
     return results;
   }

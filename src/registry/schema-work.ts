@@ -1,4 +1,5 @@
 /** Lets the worker thread parse, compare and use schemas. */
+import { systemErrorCode } from '../base/system-error';
 import type { Offload, OffloadTask } from '../platform/platform';
 import {
   DataError,
@@ -23,9 +24,9 @@ export const schemaTask: OffloadTask<
   name: 'schema',
   isSlow: true,
   work({ job, input }) {
-    const { JOBS }: typeof Work = require('./formats/work');
+    const { JOBS, withinTime }: typeof Work = require('./formats/work');
     try {
-      return { output: Reflect.apply(JOBS[job], undefined, input) };
+      return { output: withinTime(() => Reflect.apply(JOBS[job], undefined, input)) };
     } catch (error) {
       // An error loses its class on the way to another thread.
       if (error instanceof SchemaError) return { invalid: error.message };
@@ -44,7 +45,7 @@ export class MisfitValueError extends DataError {
   }
 }
 
-/** All methods except `decode` reject with a SchemaError if a schema is invalid or too complex. */
+/** All methods reject with a SchemaError if a schema is invalid or too complex. */
 export class SchemaWork {
   constructor(private readonly offload: Offload) {}
 
@@ -57,14 +58,11 @@ export class SchemaWork {
     return this.#run('problemsReading', reader, writer, roles) satisfies Promise<Incompatibility[]>;
   }
 
-  async decode(source: SchemaSource, payloads: readonly Buffer[]): Promise<Work.Decoded[]> {
-    const results: Work.Decoded[] = [];
-    while (results.length < payloads.length) {
-      // Without a copy, each job would take along the whole batch that a payload is part of.
-      const copies = nextJob(payloads, results.length).map((payload) => new Uint8Array(payload));
-      results.push(...(await this.#run('decode', source, copies)));
-    }
-    return results;
+  /** Has results for some payloads from `start` on, at least for one. */
+  decode(source: SchemaSource, payloads: readonly Buffer[], start: number) {
+    // Without a copy, each job would take along the whole batch that a payload is part of.
+    const copies = nextJob(payloads, start).map((payload) => new Uint8Array(payload));
+    return this.#run('decode', source, copies);
   }
 
   /** `texts` are JSON. Also rejects with a MisfitValueError. */
@@ -80,7 +78,10 @@ export class SchemaWork {
   }
 
   async #run<Job extends keyof Jobs>(job: Job, ...input: Parameters<Jobs[Job]>) {
-    const result = await this.offload.run(schemaTask, { job, input });
+    const result = await this.offload.run(schemaTask, { job, input }).catch((error: Error) => {
+      if (systemErrorCode(error.cause) !== 'ERR_WORKER_OUT_OF_MEMORY') throw error;
+      return { invalid: 'The schema is too complex: it needs too much memory.' };
+    });
     if ('invalid' in result) throw new SchemaError(result.invalid);
     return result.output as ReturnType<Jobs[Job]>;
   }

@@ -4,6 +4,7 @@ import type { Json } from './json';
 export const SCHEMA_TYPES = ['AVRO', 'JSON', 'PROTOBUF'] as const;
 export type SchemaType = (typeof SCHEMA_TYPES)[number];
 
+const MAX_NAME_LENGTH = 1024;
 /** A few bytes of Avro can stand for any number of items, so `decode` must limit its result. */
 export const MAX_DECODED_LENGTH = 16 * 1024 * 1024;
 
@@ -65,4 +66,10 @@ export class SchemaError extends Error {
 /** A value or bytes do not fit a schema. The message is a sentence that says where and why. */
 export class DataError extends Error {
   override readonly name = 'DataError';
+}
+
+/** Each name inside a namespace or a URI repeats it, so a long one could fill the memory. */
+export function limitedName(name: string): string {
+  if (name.length <= MAX_NAME_LENGTH) return name;
+  throw new SchemaError(`The name ${name.slice(0, 40)}… has over ${MAX_NAME_LENGTH} characters.`);
 }

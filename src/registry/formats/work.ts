@@ -4,7 +4,7 @@
  */
 import { createContext, Script } from 'node:vm';
 import { NotJsonError } from '../../base/json-tokens';
-import { systemErrorCode } from '../../base/system-error';
+import { errorMessage, systemErrorCode } from '../../base/system-error';
 import {
   DataError,
   type Form,
@@ -22,9 +22,12 @@ const TIME_LIMIT_MS = 10_000;
 const MAX_CACHED_LENGTH = 4 * 1024 * 1024;
 /** The event loop must be able to take the result of one job at once. */
 const MAX_RESULT_LENGTH = 1024 * 1024;
+const MAX_PRINTED_LENGTH = 8 * 1024 * 1024;
+const MAX_PROBLEMS = 100;
+const MAX_SENTENCE_LENGTH = 2000;
 
 /** Each format loads with its first schema. */
-const PARSERS: Partial<Record<SchemaType, () => (source: SchemaSource) => Schema>> = {
+const PARSERS: Record<SchemaType, () => (source: SchemaSource) => Schema> = {
   AVRO: () => (require('./avro') as typeof import('./avro')).parseAvro,
   JSON: () => (require('./json-schema') as typeof import('./json-schema')).parseJsonSchema,
   PROTOBUF: () => (require('./protobuf') as typeof import('./protobuf')).parseProtobuf,
@@ -36,18 +39,27 @@ export type Decoded = { readonly json: string } | { readonly problem: string };
 const call = new Script('work()');
 const context = createContext();
 
-/** V8 interrupts the code wherever it is, also inside a regular expression. */
+/**
+ * V8 interrupts the code wherever it is, also inside a regular expression. Throws a SchemaError
+ * then, and if the stack is full or a text gets too long.
+ */
 export function withinTime<Result>(work: () => Result): Result {
   try {
     return call.runInContext(Object.assign(context, { work }), { timeout: TIME_LIMIT_MS });
   } catch (error) {
-    if (systemErrorCode(error) !== 'ERR_SCRIPT_EXECUTION_TIMEOUT') throw error;
+    const isLate = systemErrorCode(error) === 'ERR_SCRIPT_EXECUTION_TIMEOUT';
+    if (!isLate && (error as Error).name !== 'RangeError') throw error;
     // An interrupted schema may be left in any state.
     cache.clear();
     cachedLength = 0;
-    throw new SchemaError(`The schema is too complex: it took ${TIME_LIMIT_MS / 1000} seconds.`);
+    const reason = isLate ? `it took ${TIME_LIMIT_MS / 1000} seconds` : errorMessage(error);
+    throw new SchemaError(`The schema is too complex: ${reason}.`);
   }
 }
+
+/** Sentences and paths quote names, which can have any length. */
+const short = (text: string): string =>
+  text.length > MAX_SENTENCE_LENGTH ? `${text.slice(0, MAX_SENTENCE_LENGTH)}…` : text;
 
 /** By their sources as JSON. The oldest is first. */
 const cache = new Map<string, Schema>();
@@ -57,9 +69,10 @@ function schemaOf(source: SchemaSource): Schema {
   const key = JSON.stringify(source);
   const known = cache.get(key);
   if (known !== undefined) return known;
-  const parse = PARSERS[source.type]?.();
-  if (parse === undefined) throw new SchemaError(`There is no format ${source.type}.`);
-  const schema = withinTime(() => parse(source));
+  // A record of `_schemas` can have any type, also `constructor`.
+  if (!Object.hasOwn(PARSERS, source.type))
+    throw new SchemaError(`There is no format ${source.type}.`);
+  const schema = PARSERS[source.type]()(source);
   for (const oldest of cache.keys()) {
     if (cachedLength + key.length <= MAX_CACHED_LENGTH) break;
     cache.delete(oldest);
@@ -70,10 +83,10 @@ function schemaOf(source: SchemaSource): Schema {
   return schema;
 }
 
-/** Decoding needs no time limit, because its time depends on the length of its result. */
+/** Call it, and its result, inside `withinTime`. */
 export function decoderOf(source: SchemaSource): (payload: Uint8Array) => Decoded {
   const problemOf = (error: unknown) => {
-    if (error instanceof SchemaError || error instanceof DataError) return error.message;
+    if (error instanceof SchemaError || error instanceof DataError) return short(error.message);
     throw error;
   };
   try {
@@ -91,15 +104,19 @@ export function decoderOf(source: SchemaSource): (payload: Uint8Array) => Decode
   }
 }
 
+/** Call them inside `withinTime`. */
 export const JOBS = {
   print(source: SchemaSource, form: Form) {
-    const schema = schemaOf(source);
-    return withinTime(() => schema.print(form));
+    const text = schemaOf(source).print(form);
+    if (text.length <= MAX_PRINTED_LENGTH) return text;
+    throw new SchemaError(`As it is printed, it has over ${MAX_PRINTED_LENGTH} characters.`);
   },
 
-  problemsReading(readerSource: SchemaSource, writerSource: SchemaSource, roles: Roles) {
-    const [reader, writer] = [schemaOf(readerSource), schemaOf(writerSource)];
-    return withinTime(() => reader.problemsReading(writer, roles));
+  problemsReading(reader: SchemaSource, writer: SchemaSource, roles: Roles) {
+    return schemaOf(reader)
+      .problemsReading(schemaOf(writer), roles)
+      .slice(0, MAX_PROBLEMS)
+      .map((problem) => ({ ...problem, path: short(problem.path), reason: short(problem.reason) }));
   },
 
   /** Decodes at least the first payload. */
@@ -121,12 +138,10 @@ export const JOBS = {
     const schema = schemaOf(source);
     const payloads: Uint8Array[] = [];
     try {
-      withinTime(() => {
-        // A small Buffer is part of a pool, which would be copied with it.
-        for (const text of texts) {
-          payloads.push(new Uint8Array(schema.encode(parseJson(text), message)));
-        }
-      });
+      // A small Buffer is part of a pool, which would be copied with it.
+      for (const text of texts) {
+        payloads.push(new Uint8Array(schema.encode(parseJson(text), message)));
+      }
       return { payloads };
     } catch (error) {
       if (error instanceof DataError) return { payloads, problem: error.message };

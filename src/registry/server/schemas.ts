@@ -24,7 +24,6 @@ import { checkWritable, configOf, modeOf } from './subjects';
 const MAX_STATE_LENGTH = 256 * 1024 * 1024;
 const VERSIONS_PER_TURN = 200;
 const REFERENCES_PER_TURN = 50;
-const MAX_PROBLEMS = 100;
 const MAX_QUOTED_LENGTH = 10_000;
 const [NEW, OLD] = ['the new schema', 'the old schema'];
 
@@ -88,7 +87,7 @@ export class Schemas {
       if (messages.length === 0) continue;
       const rest = old.schema.length > MAX_QUOTED_LENGTH ? '…' : '';
       return [
-        ...messages.slice(0, MAX_PROBLEMS),
+        ...messages,
         `{oldSchemaVersion: ${old.version}}`,
         `{oldSchema: '${old.schema.slice(0, MAX_QUOTED_LENGTH)}${rest}'}`,
         `{compatibility: '${level}'}`,

@@ -104,7 +104,7 @@ describe('schemas', () => {
 
   test('cannot multiply a long namespace', () => {
     const type = { ...record('R', { a: record('S', {}) }), namespace: 'n'.repeat(100_000) };
-    expect(() => schemaOf(type)).toThrow('at most 1000 characters');
+    expect(() => schemaOf(type)).toThrow('has over 1024 characters');
   });
 
   test.each(['/*', '"\\', '\\"'])('of only %s are refused', (start) => {

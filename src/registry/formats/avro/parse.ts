@@ -1,6 +1,6 @@
 /** Reads and checks Avro schemas as Apache Avro 1.12 for Java does. */
 
-import { SchemaError } from '../format';
+import { limitedName, SchemaError } from '../format';
 import { isObject, type Json, JsonNumber, type JsonObject, MAX_DEPTH, printJson } from '../json';
 import { parseSchemaJson } from '../schema-json';
 import { integerOf } from './numbers';
@@ -17,8 +17,6 @@ import {
   type Type,
 } from './types';
 
-/** Each type inside a record has a copy of its namespace. */
-const MAX_NAME_LENGTH = 1000;
 const TYPE_KEYS = 'type name namespace doc aliases fields symbols items values size'.split(' ');
 const FIELD_KEYS = 'name type doc default order aliases'.split(' ');
 const STRING_OR_COMMENT = /"[^"\\]*(?:\\.[^"\\]*)*"?|\/\/[^\r\n]*|\/\*.*?(?:\*\/|$)/gs;
@@ -76,9 +74,6 @@ export class Parser {
     const given = textOf(json, 'name');
     if (given === undefined) throw new SchemaError(`Each ${kind} needs a "name".`);
     const name = fullName(given, textOf(json, 'namespace') ?? enclosing).replace(/^\.(?=\w*$)/, '');
-    if (name.length > MAX_NAME_LENGTH) {
-      throw new SchemaError(`A full name may have at most ${MAX_NAME_LENGTH} characters.`);
-    }
     const [space, where] = [namespaceOf(name), `The ${kind} ${name}`];
     if (PRIMITIVES.includes(name)) throw new SchemaError(`${where} has the name of a primitive.`);
     const aliases = aliasesOf(json, where).map((alias) => fullName(alias, space));
@@ -235,7 +230,7 @@ function textOf(json: JsonObject, key: string): string | undefined {
 }
 
 const fullName = (name: string, space: string): string =>
-  space === '' || name.includes('.') ? name : `${space}.${name}`;
+  limitedName(space === '' || name.includes('.') ? name : `${space}.${name}`);
 const isTexts = (json: Json | undefined): json is string[] =>
   Array.isArray(json) && json.every((item) => typeof item === 'string');
 const without = (json: JsonObject, keys: readonly string[]): JsonObject =>

@@ -1,7 +1,7 @@
 /** Finds what a `$ref` points to, in a schema and its references. A URL is only a name. */
 
 import { unescape as decodePercents } from 'node:querystring';
-import type { SchemaSource } from '../format';
+import { limitedName, type SchemaSource } from '../format';
 import { isObject, type Json, type JsonObject, parseJson } from '../json';
 import { parseSchemaJson } from '../schema-json';
 
@@ -22,7 +22,7 @@ const NAMING_KEYWORDS =
 const ANY_SCHEMA = parseJson('{"type":["object","boolean"]}');
 
 const resolved = (uri: string, base: string) =>
-  URL.canParse(uri, base) ? new URL(uri, base).href : uri;
+  limitedName(URL.canParse(uri, base) ? new URL(uri, base).href : uri);
 
 export class Documents {
   readonly root: Json;

@@ -2,7 +2,7 @@
  * Reads the text of proto2 and proto3. Like Confluent's registry, it checks little more than the
  * grammar: it accepts unknown options, names with hyphens, and fields with the same number.
  */
-import { SchemaError } from '../format';
+import { limitedName, SchemaError } from '../format';
 import { plainNumber, quote, unquote } from './literals';
 import {
   addValue,
@@ -18,9 +18,8 @@ import {
   type Value,
 } from './tree';
 
-/** Each level indents all its lines, and each use of a type can repeat its full name. */
+/** Each level indents all its lines. */
 const MAX_NESTING = 100;
-const MAX_NAME_LENGTH = 1024;
 /** The normalized text and the descriptor repeat the options for each range. */
 const MAX_RANGES_WITH_OPTIONS = 16;
 
@@ -42,15 +41,10 @@ function newBlock(kind: Block['kind'], name: string): Block {
   return { kind, name, scope: '', ...parts };
 }
 
-function short(name: string): string {
-  if (name.length <= MAX_NAME_LENGTH) return name;
-  throw new SchemaError(`The name ${name.slice(0, 40)}… has over ${MAX_NAME_LENGTH} characters.`);
-}
-
 /** Runs last, because the package may follow the messages. */
 function setScopes(block: Block, outer: string): void {
   const hasOwnScope = block.kind !== 'oneof' && block.kind !== 'extend' && block.name !== '';
-  block.scope = hasOwnScope ? short(`${outer}.${block.name}`) : outer;
+  block.scope = hasOwnScope ? limitedName(`${outer}.${block.name}`) : outer;
   for (const inner of innerBlocks(block)) setScopes(inner, block.scope);
 }
 
@@ -176,7 +170,7 @@ class Parser {
     let name = '';
     do {
       const opening = this.#any('(');
-      name = short(name + opening + this.#dottedName() + (opening && this.#expect(')')));
+      name = limitedName(name + opening + this.#dottedName() + (opening && this.#expect(')')));
     } while (name.endsWith('.') || this.#token.startsWith('.'));
     const [first, ...rest] = name.match(/\(.*?\)|[^.(]+/g) ?? [];
     if (first === undefined) this.#fail('the name of an option');
@@ -207,7 +201,7 @@ class Parser {
   /** A key in square brackets is an extension, or the type in an `Any`. */
   #key(): string {
     let key = this.#any('[');
-    do key = short(key + this.#dottedName() + this.#any('/'));
+    do key = limitedName(key + this.#dottedName() + this.#any('/'));
     while (key.endsWith('/'));
     if (key.startsWith('[')) key += this.#expect(']');
     if (!/^[[{<]/.test(this.#token)) this.#expect(':');
@@ -229,14 +223,14 @@ class Parser {
   }
 
   #name(): string {
-    return short(this.#take(/^[a-z_][\w-]*$/i, 'a name'));
+    return limitedName(this.#take(/^[a-z_][\w-]*$/i, 'a name'));
   }
 
   /** There may be gaps around the dots. */
   #dottedName(): string {
-    let name = short(this.#take(WORD, 'a name'));
+    let name = limitedName(this.#take(WORD, 'a name'));
     while (this.#token.startsWith('.') || (name.endsWith('.') && WORD.test(this.#token))) {
-      name = short(name + this.#next());
+      name = limitedName(name + this.#next());
     }
     return name;
   }
