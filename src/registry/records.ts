@@ -23,16 +23,14 @@ export interface KnownSchema {
   readonly source: SchemaSource;
 }
 
-/** `isUnknown` means that the registry has no such id, so the bytes may have no schema at all. */
+/** Why there is no schema for an id. */
 export interface NoSchema {
   readonly problem: string;
-  readonly isUnknown?: boolean;
 }
 
 export function noSchema(id: Frame['id'], error: OperatorError): NoSchema {
   const isUnknown = error instanceof RegistryError && error.code === UNKNOWN_SCHEMA;
-  const problem = isUnknown ? `The registry has no schema with the id ${id}.` : error.message;
-  return { problem, isUnknown };
+  return { problem: isUnknown ? `The registry has no schema with the id ${id}.` : error.message };
 }
 
 export interface SchemaChoice {
@@ -57,7 +55,7 @@ export class RecordCodec {
   }
 
   /** Has an entry for each id. It does not reject if the registry fails. */
-  async schemasOf(ids: Iterable<Frame['id']>): Promise<Map<Frame['id'], KnownSchema | NoSchema>> {
+  async #schemasOf(ids: Iterable<Frame['id']>): Promise<Map<Frame['id'], KnownSchema | NoSchema>> {
     const found = new Map<Frame['id'], KnownSchema | NoSchema>();
     let unknownCount = 0;
     let stop: NoSchema | undefined;
@@ -99,7 +97,7 @@ export class RecordCodec {
       MAX_EXTRA_LENGTH,
     );
     let stop: NoSchema | undefined;
-    for (const [id, schema] of await this.schemasOf(byId.keys())) {
+    for (const [id, schema] of await this.#schemasOf(byId.keys())) {
       const members = byId.get(id) ?? [];
       const payloads = members.map(({ payload }) => payload);
       const decoded: Decoded[] = [];

@@ -26,7 +26,7 @@ const SCHEMAS = new Map([
   ['7', ORDER],
   [GUID, ORDER],
   ['8', '"long"'],
-  ['6', `{"type":"array","items":{"type":"enum","name":"E","symbols":["${'A'.repeat(100_000)}"]}}`],
+  ['6', `{"type":"array","items":{"type":"enum","name":"E","symbols":["${'A'.repeat(1000)}"]}}`],
 ]);
 
 const order = (state: number) => withSchemaId(7, Buffer.of(2 * state));
@@ -179,7 +179,8 @@ test('records whose decoding exceeds the time limit are listed as bytes', async 
 });
 
 test('a small record that decodes to more than 4 MiB stays bytes', async () => {
-  const value = withSchemaId(6, Buffer.concat([Buffer.of(2 * 50), Buffer.alloc(50 + 1)]));
+  // An array of 8,192 symbols.
+  const value = withSchemaId(6, Buffer.concat([Buffer.of(0x80, 0x80, 1), Buffer.alloc(8192 + 1)]));
   const { lines } = await setUp().exported([{ value }]);
   expect(JSON.parse(lines).valueSchema.problem).toBe('Its fields have more than 4 MiB.');
 });

@@ -60,7 +60,7 @@ describe('decoding', () => {
     const expected = [
       { json: '1' },
       { json: '"a"' },
-      { problem: 'The registry has no schema with the id 3.', isUnknown: true },
+      { problem: 'The registry has no schema with the id 3.' },
       { json: '2' },
       { problem: expect.any(String) },
     ];
