@@ -7,6 +7,7 @@ import { invariant } from '../base/invariant';
 import { OperatorError } from '../base/operator-error';
 import type { KafkaNode } from '../broker/node';
 import type { HttpPortOptions } from '../http-port/options';
+import type * as Registry from '../http-port/registry';
 import { idOf } from '../plan/node-plan';
 import { keepProcessAlive } from '../platform/keep-alive';
 import type { Platform } from '../platform/platform';
@@ -83,8 +84,8 @@ export class EmbeddedCluster implements TestCluster {
   async openHttpPorts(isWanted: (properties: Properties) => boolean): Promise<void> {
     for (const node of this.nodes) {
       if (node.properties.has(REGISTRY_PORT)) {
-        const loaded: typeof import('../http-port/registry') = require('../http-port/registry');
-        node.registryPort ??= await loaded.openRegistryPort(this.#portOptions(node));
+        const { openRegistryPort }: typeof Registry = require('../http-port/registry');
+        node.registryPort ??= await openRegistryPort(this.#portOptions(node));
       }
       if (node.httpPort !== undefined || !isWanted(node.properties)) continue;
       const { openHttpPort }: typeof import('../http-port/port') = require('../http-port/port');

@@ -19,9 +19,10 @@ export async function openRegistryPort(
   const { platform, properties } = options;
   const settings = new Settings(properties);
   if (!settings.hasRole('broker')) return undefined;
-  const access = (): typeof Access => require('./registry-access');
-  const hasLogins = listenersWithLogin({ settings, listeners: [] }).length > 0;
-  if (hasLogins) access().requirePasswords(settings);
+  if (listenersWithLogin({ settings, listeners: [] }).length > 0) {
+    const { requirePasswords }: typeof Access = require('./registry-access');
+    requirePasswords(settings);
+  }
   const host = staticSetting(properties, REGISTRY_HOST);
   const port = staticSetting(properties, REGISTRY_PORT) ?? 0;
   const closed = new AbortController();
@@ -38,7 +39,8 @@ export async function openRegistryPort(
       return clients.sharedClient();
     },
     authorize(request, operation) {
-      check ??= access().accessCheck(options);
+      const { accessCheck }: typeof Access = require('./registry-access');
+      check ??= accessCheck(options);
       return check(request, operation);
     },
   }).catch((error: unknown) => {

@@ -16,6 +16,7 @@ import { readProperties, writeProperties } from '../../command/properties-file';
 import { stopAtEof } from '../../command/signals';
 import { settingsOf, wholeNumber } from '../../command/values';
 import { freePorts } from '../../embed/free-ports';
+import type * as Relay from '../../http-port/relay';
 import { defaultControllerCount } from '../../plan/complete';
 import { idOf, toSettings } from '../../plan/node-plan';
 import { nodePlatform } from '../../platform/node';
@@ -87,12 +88,12 @@ export async function clusterCommand(options: ClusterOptions): Promise<void> {
   const [registryPort, ...registryPorts] = settings.has(REGISTRY_PORT)
     ? await portsOf('--registry-port', settings.get(REGISTRY_PORT))
     : [];
-  const relays = (): typeof import('../../http-port/relay') => require('../../http-port/relay');
   const registryUrls: string[] = [];
-  const registryUrl =
-    registryPort === undefined
-      ? undefined
-      : await relays().openRegistryRelay(platform, registryPort, registryUrls);
+  let registryUrl: string | undefined;
+  if (registryPort !== undefined) {
+    const { openRegistryRelay }: typeof Relay = require('../../http-port/relay');
+    registryUrl = await openRegistryRelay(platform, registryPort, registryUrls);
+  }
   const withHttpPort = (index: number): Properties =>
     httpPorts.length === 0 ? settings : new Map([...settings, [HTTP_PORT, `${httpPorts[index]}`]]);
   const files: string[] = [];
@@ -116,7 +117,7 @@ export async function clusterCommand(options: ClusterOptions): Promise<void> {
   registryUrls.push(...nodes.flatMap((node) => node.registryUrl ?? []));
   let consoleUrl = nodes[0]?.consoleUrl;
   if (consoleUrl !== undefined) {
-    const { openRelay } = relays();
+    const { openRelay }: typeof Relay = require('../../http-port/relay');
     const links = nodes.flatMap((node) => node.consoleUrl ?? []);
     const relay = openRelay(platform, withHttpPort(nodes.length), links, addressesOf(cluster));
     consoleUrl = (await warnIfClosed(relay, platform.log))?.consoleUrl ?? consoleUrl;

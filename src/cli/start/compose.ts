@@ -1,4 +1,5 @@
 /** Combines the plans of a compose file with the options of the command. */
+
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { ExitError, printError, USAGE } from '../../command/output';
@@ -8,6 +9,7 @@ import { checkNode, explainStart } from '../../compose/mistakes';
 import { formCluster } from '../../compose/quorum';
 import { about, type Compose, inFile, readCompose } from '../../compose/read';
 import { freePorts } from '../../embed/free-ports';
+import type * as Access from '../../http-port/registry-access';
 import { outsideContainer } from '../../image/outside-container';
 import { randomPassword } from '../../plan/client-access';
 import {
@@ -88,9 +90,7 @@ export async function composeSetups(
 function checkRegistry(given: NodePlan, options: StartOptions) {
   const isAskedFor = registryFlags(options).size > 0;
   if (isAskedFor || !given.settings.has(REGISTRY_PORT)) return { plan: given, notes: [] };
-  const {
-    loginsOf,
-  }: typeof import('../../http-port/registry-access') = require('../../http-port/registry-access');
+  const { loginsOf }: typeof Access = require('../../http-port/registry-access');
   const logins = loginsOf({ settings: new Settings(toSettings(given)), listeners: [] });
   if (logins?.length === 0) {
     const note = 'The schema registry is not served, because the logins here have no passwords.';

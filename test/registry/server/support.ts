@@ -30,7 +30,7 @@ export function clientOf(platform: Platform, servers: readonly string[], timeout
 }
 
 /** `request` is like `GET /subjects`. The result is the parsed body, or the code of an error. */
-export const asking = (send: Send) => async (request: string, body?: object) => {
+const asking = (send: Send) => async (request: string, body?: object) => {
   const [method, path = ''] = request.split(' ');
   const response = await send(method as 'GET', path, body && JSON.stringify(body));
   const answer = JSON.parse(response.body);
