@@ -69,11 +69,18 @@ function wireTypeOf(type: Type): WireType {
   return name === 'float' || name.endsWith('fixed32') ? WireType.Bit32 : WireType.Varint;
 }
 
-/** The messages that an index counts. The entries of maps count where the descriptor has them. */
-const childNames = (parent: DescFile | DescMessage): string[] =>
-  (parent.kind === 'file' ? parent.proto.messageType : parent.proto.nestedType).map(
-    ({ name }) => name,
-  );
+/**
+ * The messages that an index counts. The entries of maps count where the descriptor has them. Some
+ * serializers count groups and others do not, and the stored text does not tell where they were.
+ */
+function childNames(parent: DescFile | DescMessage): string[] {
+  const [children, fields, owner] =
+    parent.kind === 'file'
+      ? [parent.proto.messageType, parent.extensions, 'The schema']
+      : [parent.proto.nestedType, [...parent.fields, ...parent.nestedExtensions], parent.typeName];
+  if (children.length < 2 || !fields.some(isGroup)) return children.map(({ name }) => name);
+  throw new DataError(`${owner} has a group, so the indexes of the messages in it are ambiguous.`);
+}
 
 /** `payload` starts with the indexes of its message in `file`. Throws a DataError. */
 export function decodeMessage(registry: FileRegistry, file: DescFile, payload: Buffer): string {

@@ -61,6 +61,13 @@ describe('records in Protobuf', () => {
     expect(() => schema.encode(parseJson('{"g":{}}'))).toThrow('The required field g.b is');
   });
 
+  test('a message beside a group is refused, because serializers give it different indexes', () => {
+    const schema = parse(`message M { optional group G = 1 { optional int32 g = 1; }
+      message A { optional int32 a = 1; } }`);
+    expect(() => schema.decode(Buffer.from('0400020801', 'hex'))).toThrow('M has a group');
+    expect(() => schema.encode(parseJson('{}'), 'M.A')).toThrow('M has a group');
+  });
+
   test('of repeated occurrences, the last one counts and messages are merged', () => {
     const schema = withFields('oneof o { int32 a = 1; M m = 2; } repeated int32 r = 3;');
     expect(schema.decode(record('08011202180112031a0102'))).toBe('{"r":[],"m":{"r":[1,2]}}');
