@@ -41,7 +41,7 @@ export interface SchemaChoice {
   readonly message?: string | undefined;
 }
 
-/** It remembers schemas, because an id never changes its meaning. */
+/** It remembers schemas, because only an import can change the meaning of an id. */
 export class RecordCodec {
   readonly #work: SchemaWork;
   readonly #schemas = new Map<Frame['id'], KnownSchema>();
@@ -52,6 +52,11 @@ export class RecordCodec {
     offload: Offload,
   ) {
     this.#work = new SchemaWork(offload);
+  }
+
+  forget(): void {
+    this.#schemas.clear();
+    this.#cachedLength = 0;
   }
 
   /** Has an entry for each id. It does not reject if the registry fails. */
@@ -78,11 +83,8 @@ export class RecordCodec {
     const schema = await this.client.schemaOf(id);
     const { text, references } = schema.source;
     const length = references.reduce((sum, child) => sum + child.text.length, text.length);
+    if (this.#cachedLength + length > MAX_CACHED_LENGTH) this.forget();
     this.#cachedLength += length;
-    if (this.#cachedLength > MAX_CACHED_LENGTH) {
-      this.#schemas.clear();
-      this.#cachedLength = length;
-    }
     this.#schemas.set(id, schema);
     return schema;
   }

@@ -189,7 +189,9 @@ function doubtAboutDecoded(
   const short = (text: unknown) => String(text).replace(/(?:\.0+|(\.\d*[1-9])0+)(Z?)$/, '$1$2');
   if (kind !== 'string' || fitting.includes(expected as string)) return undefined;
   const similar = fitting.find((value) =>
-    meansTheSame(value, expected) ? isInMatcher : short(value) === short(expected),
+    meansTheSame(value, expected)
+      ? isInMatcher || typeof given === 'string'
+      : short(value) === short(expected),
   );
   return similar === undefined ? undefined : insteadOf(similar);
 }

@@ -89,6 +89,7 @@ export class LocalHelpers implements MessageSource {
     this.#faults.reset();
     this.#turns.clear();
     this.#produced.clear();
+    this.#schemas?.codec.forget();
   }
 
   onStop(): void {

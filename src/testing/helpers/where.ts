@@ -248,7 +248,8 @@ function kindOf(expected: unknown, as?: Decoding): 'bytes' | 'text' | 'json' {
 function compare(path: string, actual: unknown, given: unknown, hasSchema = false): Difference[] {
   const expected = asInJson(given);
   const unless = (isEqual: boolean) => (isEqual ? [] : [{ path, expected, actual }]);
-  if (hasSchema && meansTheSame(actual, expected)) return [];
+  // A text must be equal, because the field may be a string whose form is what the test is about.
+  if (hasSchema && typeof given !== 'string' && meansTheSame(actual, expected)) return [];
   if (isMatcher(expected)) {
     const isForNumber = hasSchema && expected.getExpectedType?.() === 'number';
     const isOtherNumber = isForNumber && (isNumber(actual) || isDecimal(actual));

@@ -79,7 +79,6 @@ describe.each(['local', 'remote'])('%s helpers', (kind) => {
     const matching = [
       order,
       decodedOrder,
-      { at: '2026-12-27T11:00:00.12+01:00' },
       { id: expect.any(Number), total: expect.closeTo(12.501) },
       { id: /993$/ },
       /"total":"12.50"/,
@@ -113,7 +112,7 @@ describe.each(['local', 'remote'])('%s helpers', (kind) => {
     [{ zipCode: '10115' }, "none has value.zipCode, and the schema has 'zip_code'"],
     [{ totl: 12.5 }, "the schema has 'total'"],
     [{ note: null }, 'value.note is missing in a message, not null'],
-    [expect.objectContaining({ at: '2026-12-27T11:00:00.12+01:00' }), "value.at is '2026"],
+    [{ at: '2026-12-27T11:00:00.12+01:00' }, "value.at is '2026"],
     [{ items: ['1'] }, 'value.items[0] is 1'],
   ])('a pattern that can never match is a mistake: %#', async (value, text) => {
     await expect(expect(broker).not.toHaveMessage('orders', { value }, NOW)).rejects.toThrow(text);
@@ -287,4 +286,24 @@ test('a cluster decodes with an external registry, and says when that is gone', 
   await cluster.produce('orders', [{ value: UNKNOWN_ID }]);
   const none = expect(cluster).not.toHaveMessage('orders', { value: { id: 1 } }, NOW);
   await expect(none).rejects.toThrow('Cannot reach the schema registry');
+});
+
+test('after a reset, an imported id is read with its new schema', async () => {
+  const broker = await startBroker({ registry: true });
+  const send = (method: string, path: string, body: object) =>
+    fetch(broker.registryUrl + path, {
+      method,
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify(body),
+    });
+  const read = [];
+  for (const schema of ['"int"', '"boolean"']) {
+    await send('PUT', '/mode', { mode: 'IMPORT' });
+    await send('POST', '/subjects/s/versions', { id: 1, schema });
+    await broker.produce('t', [{ value: Buffer.of(0, 0, 0, 0, 1, 0) }]);
+    read.push((await broker.messages('t', { as: 'json' }))[0]?.value);
+    await broker.reset({ deleteSubjects: true });
+  }
+  await broker.stop();
+  expect(read).toEqual([0, false]);
 });
