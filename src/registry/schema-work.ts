@@ -1,14 +1,7 @@
 /** Lets the worker thread parse, compare and use schemas. */
 import { systemErrorCode } from '../base/system-error';
 import type { Offload, OffloadTask } from '../platform/platform';
-import {
-  DataError,
-  type Form,
-  type Incompatibility,
-  type Roles,
-  SchemaError,
-  type SchemaSource,
-} from './formats/format';
+import { DataError, type Form, type Roles, SchemaError, type SchemaSource } from './formats/format';
 import type * as Work from './formats/work';
 
 type Jobs = typeof Work.JOBS;
@@ -16,6 +9,8 @@ type Jobs = typeof Work.JOBS;
 /** Of the input of one job, which the event loop has to copy. */
 const MAX_JOB_LENGTH = 1024 * 1024;
 const MAX_JOB_ITEMS = 1000;
+/** Larger schemas take turns on one thread, so that the other stays free for ordinary ones. */
+const MAX_SMALL_LENGTH = 32 * 1024;
 
 export const schemaTask: OffloadTask<
   { readonly job: keyof Jobs; readonly input: unknown[] },
@@ -47,15 +42,19 @@ export class MisfitValueError extends DataError {
 
 /** All methods reject with a SchemaError if a schema is invalid or too complex. */
 export class SchemaWork {
+  #lastLarge: Promise<unknown> = Promise.resolve();
+
   constructor(private readonly offload: Offload) {}
 
   print(source: SchemaSource, form: Form): Promise<string> {
-    return this.#run('print', source, form);
+    return this.#bySize([source], () => this.#run('print', source, form));
   }
 
   /** Both schemas must have the same format. */
   problemsReading(reader: SchemaSource, writer: SchemaSource, roles: Roles) {
-    return this.#run('problemsReading', reader, writer, roles) satisfies Promise<Incompatibility[]>;
+    return this.#bySize([reader, writer], () =>
+      this.#run('problemsReading', reader, writer, roles),
+    );
   }
 
   /** Has results for some payloads from `start` on, at least for one. */
@@ -75,6 +74,14 @@ export class SchemaWork {
       if (problem !== undefined) throw new MisfitValueError(results.length, problem);
     }
     return results;
+  }
+
+  #bySize<Result>(sources: SchemaSource[], run: () => Promise<Result>): Promise<Result> {
+    const all = sources.flatMap((source) => [source, ...source.references]);
+    if (all.reduce((sum, { text }) => sum + text.length, 0) <= MAX_SMALL_LENGTH) return run();
+    const result = this.#lastLarge.then(run);
+    this.#lastLarge = Promise.allSettled([result]);
+    return result;
   }
 
   async #run<Job extends keyof Jobs>(job: Job, ...input: Parameters<Jobs[Job]>) {

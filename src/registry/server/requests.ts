@@ -10,6 +10,8 @@ import { type Content, isNumber, isReference, type Scope } from './state';
 const MAX_SUBJECT_LENGTH = 4096;
 /** JSON.parse would hold the event loop with a large body that has only tiny values. */
 const MAX_VALUES = 10 * MAX_REFERENCES;
+/** JSON.stringify would run out of stack. */
+const MAX_LEVELS = 500;
 const SIGNS_PER_STEP = 4096;
 const RESERVED_SUBJECTS = ['__GLOBAL', '__EMPTY'];
 
@@ -40,16 +42,25 @@ export interface SchemaRequest extends Content {
   readonly normalize: boolean;
 }
 
-export function* bodyOf(text: string): Steps<Body> {
-  let [values, isInString] = [0, false];
+/** Whether JSON has too many values or levels for the event loop. */
+export function* isTooComplex(text: string): Steps<boolean> {
+  let [values, depth, isInString] = [0, 0, false];
   for (let at = 0, steps = 1; at < text.length; at++) {
     if (steps++ % SIGNS_PER_STEP === 0) yield;
     const sign = text[at];
     if (sign === '\\') at++;
     else if (sign === '"') isInString = !isInString;
-    else if (!isInString && (sign === ',' || sign === '[' || sign === '{')) values++;
+    else if (isInString) continue;
+    else if (sign === ']' || sign === '}') depth--;
+    else if (sign === ',' || sign === '[' || sign === '{') {
+      if (++values > MAX_VALUES || (sign !== ',' && ++depth > MAX_LEVELS)) return true;
+    }
   }
-  if (values > MAX_VALUES) throw new HttpError(413, 'The body has too many values.');
+  return false;
+}
+
+export function* bodyOf(text: string): Steps<Body> {
+  if (yield* isTooComplex(text)) throw new HttpError(413, 'The body has too many values.');
   let body: unknown;
   try {
     body = JSON.parse(text.trim() || 'null');

@@ -240,9 +240,10 @@ async function listReferrers(call: Call) {
 async function register(call: Call) {
   const [request, subject] = [requestIn(call), valid(subjectIn(call))];
   const { store, schemas } = call;
-  const stored = await store.write<NewVersion>((state) =>
-    schemas.register(state, subject, request),
-  );
+  const decide = (state: State) => schemas.register(state, subject, request);
+  // Changes wait for each other. So a schema that is known, or is refused after 10 s, stays out.
+  const { changes, result } = await decide(await store.current());
+  const stored = changes.length === 0 ? result : await store.write<NewVersion>(decide);
   const { subject: _, ...answer } = await formatted(call, store.known, stored);
   return { guid: guidOf(stored), ...answer };
 }

@@ -28,6 +28,7 @@ import { prepareZstd } from '../../protocol/records/compression/zstd';
 import { CorruptRecordError } from '../../protocol/records/corrupt-record-error';
 import { type BatchRecord, readRecords } from '../../protocol/records/record';
 import { refusal } from './errors';
+import { isTooComplex } from './requests';
 import { BadRecordError, type Change, isNumber, State } from './state';
 
 /** Brokers count their producer ids from 0, and never get this far. */
@@ -336,9 +337,9 @@ export class Store {
 
   /** `isIntact` says that the records before it in its batch were accepted. */
   *#replayRecord(state: State, record: BatchRecord, isIntact: boolean): Steps {
-    const key = fieldsOf(record.key);
+    const key = yield* fieldsOf(record.key);
     // Karapace writes an empty value instead of null.
-    const value = record.value?.length ? fieldsOf(record.value) : null;
+    const value = record.value?.length ? yield* fieldsOf(record.value) : null;
     if (key.keytype === 'NOOP') {
       if (isNumber(value?.maxId)) state.maxId = Math.max(state.maxId, value.maxId);
       if (value?.receipt === this.#pending.receipt) this.#pending.isWritten = isIntact;
@@ -363,8 +364,10 @@ export class Store {
   }
 }
 
-function fieldsOf(bytes: Buffer | null): Record<string, unknown> {
-  const fields = JSON.parse(String(bytes));
+function* fieldsOf(bytes: Buffer | null): Steps<Record<string, unknown>> {
+  const text = String(bytes);
+  if (yield* isTooComplex(text)) throw new BadRecordError('too many values');
+  const fields = JSON.parse(text);
   if (typeof fields === 'object' && fields !== null) return fields;
   throw new BadRecordError('expected a JSON object');
 }

@@ -145,6 +145,8 @@ describe('the replay', () => {
       schemaEntry(':.context:b', 3),
       [{ keytype: 'CONFIG', magic: 0 }, { compatibilityLevel: 7 }],
       [{ keytype: 'DELETE_SUBJECT', subject: 'a', magic: 0 }, {}],
+      schemaEntry('deep', 2, { metadata: JSON.parse('['.repeat(1000) + ']'.repeat(1000)) }),
+      schemaEntry('wide', 2, { metadata: Array(20_000).fill({}) }),
       schemaEntry('invalid', 4, { schema: '{' }),
       schemaEntry('thrift', 5, { schemaType: 'THRIFT' }),
       schemaEntry('z', 6),
@@ -153,7 +155,9 @@ describe('the replay', () => {
     expect(await first.ask('GET /schemas/ids/1')).toMatchObject(avro('R1'));
     expect(await first.ask('GET /schemas/ids/5?format=resolved')).toBe(42201);
     expect(await first.ask('POST /subjects/invalid/versions', A)).toBe(42201);
-    expect(first.lines.map(({ offset }) => offset)).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9, 10]);
+    expect(first.lines.map(({ offset }) => offset)).toEqual([
+      1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12,
+    ]);
   });
 
   test('limits chains of references, and ends in a circle of them', async () => {
@@ -230,4 +234,24 @@ describe('several registries', () => {
     await first.close();
     expect(await waiting).toBe(503);
   });
+});
+
+test('large schemas take one thread, and delay no other change', async () => {
+  const [started, mayEnd] = [deferred<void>(), deferred<void>()];
+  const { offload } = first.platform;
+  const run = offload.run.bind(offload);
+  let largeJobs = 0;
+  jest.spyOn(offload, 'run').mockImplementation(async (task, input) => {
+    if (JSON.stringify(input).length < 100_000) return run(task, input);
+    largeJobs += 1;
+    started.resolve();
+    return mayEnd.promise.then(() => run(task, input));
+  });
+  const schema = '{'.padEnd(100_000);
+  const large = [1, 2].map(() => first.ask('POST /subjects/large/versions', { schema }));
+  await started.promise;
+  expect(await first.ask('POST /subjects/a/versions', A)).toMatchObject({ id: 1 });
+  expect(largeJobs).toBe(1);
+  mayEnd.resolve();
+  expect(await Promise.all(large)).toEqual([42201, 42201]);
 });

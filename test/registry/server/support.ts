@@ -50,7 +50,7 @@ export async function registryOn(servers: string, options: Partial<RegistryOptio
   const defaults = { platform, host: '127.0.0.1', port: 0, client: () => client };
   const registry = await openRegistry({ ...defaults, ...options });
   const close = () => registry.close().then(() => client.close());
-  return { ...registry, ask: asking(registry.send), client, lines, close };
+  return { ...registry, ask: asking(registry.send), client, platform, lines, close };
 }
 
 export type TestRegistry = Awaited<ReturnType<typeof registryOn>>;
