@@ -1,6 +1,7 @@
 /** A client of Confluent's REST API. It works with ottla's registry and with any other. */
 
 import { OperatorError } from '../base/operator-error';
+import { reasonsIn } from '../base/schema-reasons';
 import { errorMessage } from '../base/system-error';
 import { ChannelError, inTime } from '../client/channel';
 import type { Clock, Network } from '../platform/platform';
@@ -91,7 +92,7 @@ export class RegistryClient {
     }
     if (status === 200) return answer as Result;
     const message = answer?.message ?? `The schema registry responded with status ${status}.`;
-    throw new RegistryError(answer?.error_code ?? status, message);
+    throw new RegistryError(answer?.error_code ?? status, inSentences(`${message}`));
   }
 
   /**
@@ -144,6 +145,13 @@ export class RegistryClient {
       throw error instanceof SchemaError ? new RegistryError(42201, error.message) : error;
     });
   }
+}
+
+/** The error for an incompatible schema ends with a list that has the whole old schema in it. */
+function inSentences(message: string): string {
+  const [, problem, details] = /^(.*?), details: \[(.*)\]$/s.exec(message) ?? [];
+  if (details === undefined) return message;
+  return [`${problem}.`, ...reasonsIn(details.split(/, (?=\{[a-zA-Z]+:)/))].join(' ');
 }
 
 function checked(body: SchemaBody): SchemaBody {

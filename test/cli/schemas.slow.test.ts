@@ -100,9 +100,11 @@ test('an incompatible change fails with the field and the version', async () => 
   const file = avroFile([...FIELDS, { name: 'tax', type: 'int' }]);
   expect(await run(SCHEMAS.check, { subject, file })).toMatchObject({
     exitCode: 1,
-    output: expect.stringMatching(/not compatible.*tax.*version\W+1/is),
+    output: expect.stringMatching(/not compatible.*\n\nVersion 1: The field tax [^{]*$/),
   });
-  expect(await run(SCHEMAS.register, { subject, file })).toMatchObject(failure(1, /tax/));
+  expect(await run(SCHEMAS.register, { subject, file })).toMatchObject(
+    failure(1, /'orders-value'\. Version 1: The field tax [^{]*$/),
+  );
   avroFile([...FIELDS, { name: 'tax', type: 'int', default: 0 }]);
   expect(await run(SCHEMAS.check, { subject, file })).toEqual(
     printed(`${file} is compatible with orders-value (level BACKWARD).\n`),
@@ -184,7 +186,8 @@ test('produce names the line and the field that do not fit', async () => {
     failure(2, /value of line 2 does not fit the schema of orders-value.* id /),
   );
   expect(await run(PRODUCE, { topic: 'orders', values })).toMatchObject(failure(2, /--schema/));
-  const mistyped = await run(PRODUCE, { topic: 'orders', values, subject: 'order' });
-  expect(mistyped).toMatchObject(failure(1, /schema of order\./));
+  const mistyped = await run(PRODUCE, { topic: 'order', values, schema: true });
+  expect(mistyped).toMatchObject(failure(1, /schema of order-value\./));
+  await expect(broker.messages('order')).rejects.toThrow('does not exist');
   expect(await broker.messages('orders')).toHaveLength(2);
 });

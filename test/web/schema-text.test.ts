@@ -1,5 +1,6 @@
+import { reasonsIn } from '../../src/base/schema-reasons';
 import { messagesOf, pathIn } from '../../web/views/messages/protobuf';
-import { difference, linesOf, reasonsIn } from '../../web/views/schemas/text';
+import { difference, linesOf } from '../../web/views/schemas/text';
 
 test('a schema in JSON gets one line for each field, and keeps its digits', () => {
   const fields = '[{"name":"a","type":["null","long"]},{"name":"b","default":9223372036854775807}]';

@@ -56,6 +56,8 @@ export const PRODUCE: AdminCommand<ProduceArgs> = {
     const parse = parser(args, choices);
     const encode = encoder(args, choices);
     const only = optionalNumber('--partition', args.partition);
+    // Opening can create the topic, so a wrong subject must fail before that.
+    await encode([]);
     const producer = await Producer.open(client, topic, { only });
     const report = (): Promise<void> => {
       const rows = producer.written.map((row) => ({ topic, ...row }));

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { extname } from 'node:path';
 import { closest } from '../../base/closest';
+import { reasonsIn } from '../../base/schema-reasons';
 import { errorMessage } from '../../base/system-error';
 import { ExitError, FAILED, USAGE } from '../../command/output';
 import { optionalNumber } from '../../command/values';
@@ -112,10 +113,7 @@ const check: AdminCommand<FileArgs & { allowNew?: boolean }> = {
     await print(
       { subject, isCompatible, compatibility, isNewSubject, messages },
       `${verdict} (${isNewSubject ? 'a new subject' : `level ${compatibility}`}).`,
-      messages
-        .filter((line) => !line.startsWith('{oldSchema:'))
-        .map(cell)
-        .join('\n'),
+      reasonsIn(messages).map(cell).join('\n'),
     );
     if (!isCompatible) throw new ExitError(FAILED, `ottla: ${verdict}.`);
   },

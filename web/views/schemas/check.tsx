@@ -1,11 +1,12 @@
 /** The form that asks the registry whether a subject would take a schema. It registers nothing. */
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { reasonsIn } from '../../../src/base/schema-reasons';
 import type { checkSchema } from '../../../src/console/schemas';
 import { type Answer, post } from '../../lib/api';
 import { visible } from '../../lib/format';
 import { TYPE_TITLES, typeOf, type Version } from '../../lib/registry';
 import { Button, Form, Notice, Select, TextField } from '../../ui';
-import { linesOf, reasonsIn } from './text';
+import { linesOf } from './text';
 
 const MAX_REASONS = 100;
 const MAX_REASON_LENGTH = 2000;
