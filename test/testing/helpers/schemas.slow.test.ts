@@ -222,18 +222,27 @@ describe.each(['local', 'remote'])('%s helpers', (kind) => {
     await expect(broker.registerSchema('other', money)).rejects.toThrow('the option type');
   });
 
-  test('a Date stands for a date and for a local time', async () => {
+  test('a Date stands for a date and a local time, and large numbers are exact', async () => {
     const topic = `days-${kind}`;
     const fields = [
       { name: 'day', type: { type: 'int', logicalType: 'date' } },
       { name: 'local', type: { type: 'long', logicalType: 'local-timestamp-millis' } },
       { name: 'mass', type: 'double' },
+      { name: 'count', type: 'long' },
     ];
     await broker.registerSchema(`${topic}-value`, { type: 'record', name: 'Day', fields });
     const dates = { day: new Date('2026-12-27'), local: AT };
-    await broker.produce(topic, [{ value: { ...dates, mass: 1e20 } }], { schema: true });
+    const value = { ...dates, mass: 2 ** 62, count: 2 ** 60 };
+    await broker.produce(topic, [{ value }], { schema: true });
     expect(await broker.messages(topic, { as: 'json', where: { value: dates } })).toMatchObject([
-      { value: { day: '2026-12-27', local: '2026-12-27T10:00:00.120', mass: 1e20 } },
+      {
+        value: {
+          day: '2026-12-27',
+          local: '2026-12-27T10:00:00.120',
+          mass: 2 ** 62,
+          count: 2n ** 60n,
+        },
+      },
     ]);
   });
 
