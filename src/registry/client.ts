@@ -11,6 +11,12 @@ import { type Reference, type SchemaBody, sourceOf } from './references';
 
 const LIMITS = { maxBytes: 16 * 1024 * 1024, timeoutMs: 30_000 };
 const MEDIA_TYPE = 'application/vnd.schemaregistry.v1+json';
+/** By error code. A subject or an id that does not exist has a longer code than these. */
+const HINTS = new Map([
+  [401, ' Put the login into the URL of the registry, as in http://user:password@host:8081.'],
+  [404, ' Check the URL of the registry.'],
+  [405, ' Check the URL of the registry.'],
+]);
 
 /**
  * Sends one request. `path` starts with a slash, and `body` is JSON. Rejects with an OperatorError
@@ -92,7 +98,8 @@ export class RegistryClient {
     }
     if (status === 200) return answer as Result;
     const message = answer?.message ?? `The schema registry responded with status ${status}.`;
-    throw new RegistryError(answer?.error_code ?? status, inSentences(`${message}`));
+    const code = answer?.error_code ?? status;
+    throw new RegistryError(code, inSentences(`${message}`) + (HINTS.get(code) ?? ''));
   }
 
   /**

@@ -52,7 +52,7 @@ test.each([
 ])('status %i of the registry with code %i becomes status %i', async (status, code, expected) => {
   const { read } = setUp(status, JSON.stringify({ error_code: code, message: 'Why.' }));
   const error = await read({ resource: 'subjects' }).catch(httpErrorOf);
-  expect(error).toMatchObject({ status: expected, message: 'Why.' });
+  expect(error).toMatchObject({ status: expected, message: expect.stringMatching(/^Why\./) });
 });
 
 test('without a registry, the console loads none of its code', () => {

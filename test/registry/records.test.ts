@@ -149,6 +149,17 @@ describe('a registry over HTTP', () => {
     await expect(failing(page).version('s', 1)).rejects.toThrow('status 401, but not with JSON');
   });
 
+  test.each([
+    [401, 'No. Put the login into the URL'],
+    [405, 'No. Check the URL'],
+  ])('gets a hint at its URL after status %d', async (status, message) => {
+    const refusal = new StatusError(
+      status,
+      Buffer.from(`{"error_code":${status},"message":"No."}`),
+    );
+    await expect(failing(refusal).version('s', 1)).rejects.toThrow(message);
+  });
+
   test('is named without its password if it cannot be reached', async () => {
     await expect(failing(new Error('refused')).version('s', 1)).rejects.toThrow(
       'Cannot reach the schema registry at http://r:1: refused.',
