@@ -30,12 +30,12 @@ const tasks: readonly OffloadTask<never, unknown>[] = [
 ];
 
 /** The code of share groups, streams groups and schemas loads with the first task of theirs. */
-function rareTasks(): OffloadTask<never, unknown>[] {
+function rareTasks(name: string): OffloadTask<never, unknown>[] {
+  if (name === 'schema') return [(require('../registry/schema-work') as typeof Schemas).schemaTask];
   const { assignSharesTask }: typeof Shares = require('../group/share/assignor');
   const { assignTasksTask }: typeof Tasks = require('../group/streams/sticky');
   const { buildLettersTask }: typeof Letters = require('../share/dead-letters');
-  const { schemaTask }: typeof Schemas = require('../registry/schema-work');
-  return [assignSharesTask, assignTasksTask, buildLettersTask, schemaTask];
+  return [assignSharesTask, assignTasksTask, buildLettersTask];
 }
 
 // Tasks wait in the thread's queue until it has loaded zstd.

@@ -14,7 +14,7 @@ type Tasks = readonly OffloadTask<never, unknown>[];
 
 interface Options {
   /** Called only if a request names none of the other tasks, so it may load code. */
-  rareTasks?(): Tasks;
+  rareTasks?(name: string): Tasks;
   /** Called after each task. */
   cleanUp?(): void;
 }
@@ -27,7 +27,7 @@ export function serveOffload(tasks: Tasks, { rareTasks, cleanUp }: Options = {})
   port.on('message', ({ task, input }: OffloadRequest) => {
     let reply: OffloadReply;
     try {
-      const work = byName.get(task) ?? rareTasks?.().find(({ name }) => name === task)?.work;
+      const work = byName.get(task) ?? rareTasks?.(task).find(({ name }) => name === task)?.work;
       invariant(work !== undefined, `the worker serves the task ${task}`);
       reply = { output: work(input as never) };
     } catch (error) {
