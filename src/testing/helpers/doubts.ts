@@ -5,6 +5,7 @@
 import { isUtf8 } from 'node:buffer';
 import { types } from 'node:util';
 import { isTypo } from '../../base/closest';
+import { shortestFloat } from '../../base/shortest-float';
 import { PARTS, type Part } from '../../registry/frame';
 import { jsonIn, problemIn } from '../../registry/messages';
 import { isObject } from './arguments';
@@ -184,6 +185,11 @@ function doubtAboutDecoded(
       }
       return inner(`.${name}`, field, fields);
     });
+  }
+  // Deserializers return a float with the digits of a double: 0.10000000149011612 for 0.1.
+  if (typeof expected === 'number' && !Number.isInteger(expected) && !fitting.includes(expected)) {
+    const float = shortestFloat(expected);
+    return fitting.includes(float) ? insteadOf(float) : undefined;
   }
   // '12.5' may be meant for the decimal '12.50', or it may be another version than '12.50'.
   const short = (text: unknown) => String(text).replace(/(?:\.0+|(\.\d*[1-9])0+)(Z?)$/, '$1$2');

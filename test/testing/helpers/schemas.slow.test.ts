@@ -316,3 +316,15 @@ test('after a reset, an imported id is read with its new schema', async () => {
   await broker.stop();
   expect(read).toEqual([0, false]);
 });
+
+test('a large number keeps its digits, and a float with those of a double is a mistake', async () => {
+  const fields = [
+    { name: 'id', type: 'long' },
+    { name: 'rate', type: 'float' },
+  ];
+  await local.registerSchema('rates-value', { type: 'record', name: 'Rate', fields });
+  await local.produce('rates', [{ value: { id: 2 ** 62, rate: 0.1 } }], { schema: true });
+  const find = (value: object) => local.messages('rates', { where: { value } });
+  expect(await find({ id: 2n ** 62n })).toHaveLength(1);
+  await expect(find({ rate: Math.fround(0.1) })).rejects.toThrow('value.rate is 0.1 in');
+});
