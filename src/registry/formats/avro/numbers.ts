@@ -1,4 +1,4 @@
-/** Reads Avro's numbers from JSON without rounding them. */
+/** Avro's ints and longs, in JSON and as bytes. */
 import { type Json, JsonNumber } from '../json';
 
 /** Undefined unless the value is written as an integer, and fits into that many bits. */
