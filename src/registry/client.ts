@@ -37,6 +37,10 @@ export function httpSend(network: Pick<Network, 'download'>, url: string): Send 
   if (parsed === undefined || !/^https?:$/.test(parsed.protocol)) {
     throw new OperatorError('The URL of a schema registry must be like http://localhost:8081.');
   }
+  // Otherwise a part of the password would count as the host, and appear in messages.
+  if (`${parsed.pathname}${parsed.search}${parsed.hash}`.includes('@')) {
+    throw new OperatorError('Escape /, ? and # in the password of the schema registry: %2F for /.');
+  }
   const base = parsed.href.replace(/\/*([?#].*)?$/, '');
   const headers = { accept: `${MEDIA_TYPE}, application/json`, 'content-type': MEDIA_TYPE };
   return async (method, path, body = '') => {

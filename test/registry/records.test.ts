@@ -160,6 +160,13 @@ describe('a registry over HTTP', () => {
     await expect(failing(refusal).version('s', 1)).rejects.toThrow(message);
   });
 
+  test.each(['http://u:p@ss/w@r', 'http://u:1/w@r', 'http://u:1#w@r', 'http://u:1?w@r'])(
+    'is refused as %s, because a part of the password would be taken for the host',
+    (url) => {
+      expect(() => httpSend({ download: jest.fn() }, url)).toThrow('Escape');
+    },
+  );
+
   test('is named without its password if it cannot be reached', async () => {
     await expect(failing(new Error('refused')).version('s', 1)).rejects.toThrow(
       'Cannot reach the schema registry at http://r:1: refused.',
