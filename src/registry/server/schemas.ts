@@ -47,7 +47,11 @@ export class Schemas {
     if (request.schema.trim() === '') throw new SchemaError('The schema is empty.');
     const normalizes = request.normalize || configOf(state, subject).normalize === true;
     const form = normalizes ? 'normalized' : 'stored';
-    const schema = await this.print(state, request, form);
+    // Serializers must find their schema, also if only an older registry would have accepted it.
+    const guid = guidOf(request);
+    const isKnown =
+      !normalizes && state.versions(subject).some((old) => isSame(old, request, guid));
+    const schema = isKnown ? request.schema : await this.print(state, request, form);
     let references = request.references.map((reference) => ({
       ...reference,
       version: referenced(state, reference).version,

@@ -131,6 +131,16 @@ describe('the replay', () => {
     expect(first.lines).toEqual([]);
   });
 
+  test('finds a schema with a bad default that an older registry has accepted', async () => {
+    await create();
+    const fields = [{ name: 'a', type: 'string', default: null }];
+    const old = { schema: JSON.stringify({ type: 'record', name: 'R', fields }) };
+    await append(schemaEntry('s', 1, old));
+    expect(await first.ask('POST /subjects/s', old)).toMatchObject({ id: 1 });
+    expect(await first.ask('POST /subjects/s/versions', old)).toMatchObject({ id: 1 });
+    expect(await first.ask('POST /subjects/t/versions', old)).toBe(42201);
+  });
+
   test('skips bad records, and names them in the log', async () => {
     await create();
     await append(
