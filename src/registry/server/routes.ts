@@ -326,7 +326,9 @@ function deleteMode(call: Call) {
   return call.store.write((state) => {
     const mode = state.modes.get(scope);
     if (scope !== null && mode === undefined) throw unknownSubject(scope);
-    const changes = mode === undefined ? [] : [scopeChange('MODE', scope, null)];
+    const isAll = scope === null && flag(call, 'recursive');
+    const removed = [...state.modes.keys()].filter((name) => isAll || name === scope);
+    const changes = removed.map((name) => scopeChange('MODE', name, null));
     return { changes, result: { mode: mode ?? 'READWRITE' } };
   });
 }

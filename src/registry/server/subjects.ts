@@ -138,6 +138,9 @@ export function updateConfig(state: State, scope: Scope, body: Body) {
   if ((textIn(body, 'compatibilityPolicy')?.toUpperCase() ?? 'STRICT') !== 'STRICT') {
     throw unsupported('other compatibility policies than STRICT');
   }
+  if (textIn(body, 'validateNewSchemas')?.toLowerCase() === 'false') {
+    throw unsupported("turning 'validateNewSchemas' off");
+  }
   checkWritable(state, scope);
   const normalize = textIn(body, 'normalize');
   const config: Config = {

@@ -162,6 +162,7 @@ describe('schemas and versions', () => {
     expect(await messageOf('/contexts/.c/subjects/s', A)).toMatch(/not support contexts/);
     expect(await messageOf('/dek-registry/v1/keks', {})).toMatch(/not support encryption/);
     expect(await ask('PUT /config/s', { alias: 't' })).toBe(42205);
+    expect(await ask('PUT /config', { validateNewSchemas: false })).toBe(42205);
     expect(await ask('PUT /config', { defaultRuleSet: rules })).toBe(42205);
     const empty = { metadata: { tags: {}, properties: null }, ruleSet: { domainRules: [] } };
     expect(await register('s', { ...A, ...empty, references: null })).toMatchObject({ id: 1 });
@@ -318,6 +319,14 @@ describe('modes', () => {
     expect(await register('s', AB)).toMatchObject({ id: 2 });
     expect(await ask('DELETE /mode/s')).toEqual({ mode: 'READWRITE' });
     expect(await ask('GET /mode/s?defaultToGlobal=true')).toEqual({ mode: 'READONLY' });
+  });
+
+  test('a recursive delete of the global mode also removes the modes of subjects', async () => {
+    await ask('PUT /mode/s', { mode: 'READONLY' });
+    await ask('DELETE /mode');
+    expect(await ask('GET /mode/s')).toEqual({ mode: 'READONLY' });
+    await ask('DELETE /mode?recursive=true');
+    expect(await ask('GET /mode/s')).toBe(40409);
   });
 
   test('IMPORT takes ids and versions without a check, but gives no id to two schemas', async () => {
