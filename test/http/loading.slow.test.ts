@@ -38,7 +38,7 @@ test.each([false, true])('the helpers load the registry only if it is on: %j', (
   expect(printed).not.toContain('bufbuild');
 });
 
-test.each(['src/index.ts', 'src/cli/main.ts'])(
+test.each(['src/index.ts', 'src/cli/main.ts', 'src/cli/commands/index.ts'])(
   'a start from %s loads nothing of the port, the console, the metrics or the registry',
   async (entry) => {
     const { metafile } = await build({

@@ -3,7 +3,7 @@
 import { type CommonArgs, clientOf, explain } from '../../command/connect';
 import { ExitError, FAILED } from '../../command/output';
 import { keepProcessAlive } from '../../platform/keep-alive';
-import { RegistryFailure } from '../../registry/client';
+import type * as Registry from '../../registry/client';
 import { type AdminCommand, type AdminContext, cell, flag, text } from './command';
 
 export const COMMON_OPTIONS = {
@@ -30,6 +30,8 @@ export async function runAdmin<Args>(
   try {
     await keepProcessAlive(() => command.run(args, { ...terminal, client, isJson, print }));
   } catch (error) {
+    // `ottla cluster` loads this file too, and needs no code of the registry.
+    const { RegistryFailure }: typeof Registry = require('../../registry/client');
     if (error instanceof RegistryFailure)
       throw new ExitError(FAILED, `ottla: ${cell(error.message)}`);
     const sentence = explain(error, client, args);
