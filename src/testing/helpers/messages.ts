@@ -171,10 +171,6 @@ function forSchema(method: string, path: string, given: unknown, depth = 0): unk
   if (given instanceof JsonText || typeof given === 'bigint') return given;
   if (types.isUint8Array(given)) return { $base64: Buffer.from(given).toString('base64') };
   check(method, path, given, NESTED_PAYLOAD);
-  // JavaScript prints 2 ** 62 with zeros in place of its last digits.
-  const isLong =
-    method === 'produce' && Number.isInteger(given) && Math.abs(Number(given)) < 2 ** 64;
-  if (isLong && !Number.isSafeInteger(given)) return BigInt(Number(given));
   const value = asInJson(given);
   // JSON has 2^60 as 1152921504606847000, which is another 64-bit number.
   const size = typeof value === 'number' ? Math.abs(value) : 0;
