@@ -11,6 +11,7 @@ import {
   storageFormat,
   storageInfoOf,
 } from '../../kafka-tools/folders';
+import type * as Admin from '../admin';
 import { CLUSTER_OPTIONS, type ClusterOptions, clusterCommand } from './cluster';
 import { EXEC_OPTIONS } from './exec';
 import { logCommands } from './log';
@@ -44,9 +45,6 @@ const COMMANDS: readonly Command[] = [
   ['storage', 'format and inspect log folders', storage],
 ];
 
-/** A cluster does not load these commands, which bring the code for schemas along. */
-const admin = (): typeof import('../admin') => require('../admin');
-
 export type ImportYargs = () => Promise<{ readonly default: (args: readonly string[]) => Argv }>;
 
 export async function runWithYargs(
@@ -61,7 +59,11 @@ export async function runWithYargs(
   for (const [usage, describe, options, run] of COMMANDS) {
     parser.command(usage, describe, options, run);
   }
-  if (args[0] !== 'cluster') admin().addAdminCommands(parser, args);
+  // A cluster does not load these commands, which bring the code for schemas along.
+  if (args[0] !== 'cluster') {
+    const { addAdminCommands }: typeof Admin = require('../admin');
+    addAdminCommands(parser, args);
+  }
   const typed = commandOf(args).replaceAll('%', '%%');
   await parser
     .recommendCommands()
@@ -91,7 +93,8 @@ export async function runWithYargs(
 }
 
 function helpFor(command: string | undefined): string {
-  const usages = [...COMMANDS.map(([usage]) => usage), ...admin().ADMIN_USAGES];
+  const { ADMIN_USAGES }: typeof Admin = require('../admin');
+  const usages = [...COMMANDS.map(([usage]) => usage), ...ADMIN_USAGES];
   const exists = usages.some((usage) => usage.split(' ')[0] === command);
   return exists ? `ottla ${command} --help` : 'ottla --help';
 }

@@ -59,7 +59,7 @@ export function registryService(variables: Variables): RegistryService {
   if (protecting !== undefined) {
     throw new OperatorError(
       `${PREFIX}${protecting} protects the registry, and ottla cannot follow it. Remove it, or ` +
-        "set OTTLA_REGISTRY=true on a broker with logins, whose registry asks for its users.",
+        'set OTTLA_REGISTRY=true on a broker with logins, whose registry asks for its users.',
     );
   }
   const all = itemsOf(given.get('LISTENERS') || `http://0.0.0.0:${DEFAULT_REGISTRY_PORT}`).map(
