@@ -131,7 +131,7 @@ const typesIn = (header: RequestHeaders[string]): string[] =>
 
 function acceptedType({ accept }: RequestHeaders): string | undefined {
   const accepted = typesIn(accept);
-  const takesAny = accepted.includes('*/*') || accepted.includes('application/*');
+  const takesAny = accepted.some((type) => type.startsWith('*') || type === 'application/*');
   return (
     MEDIA_TYPES.find((type) => accepted.includes(type)) ?? (takesAny ? MEDIA_TYPES[0] : undefined)
   );

@@ -48,6 +48,7 @@ test('takes the media types of all clients, and answers in one that the client a
   });
   expect(await codeOf('POST /', { 'content-type': 'text/plain' }, BODY)).toBe(415);
   expect(await codeOf('GET /', { accept: 'text/html' })).toBe(406);
+  expect(await codeOf('GET /', { accept: 'text/html, *; q=.2' })).toBe(200);
 });
 
 test('each error has the body of Confluent', async () => {
