@@ -57,9 +57,9 @@ function* checkUnreferenced(state: State, target: Version, isHard: boolean, exce
   for (const { subject, version, deleted } of state.referrers.get(targetOf(target)) ?? []) {
     yield;
     if (subject === except || (deleted && !isHard)) continue;
-    const problem = `Version ${version} of '${subject}' refers to version ${target.version}`;
+    const problem = `Version ${version} of '${subject}' has a reference to version`;
     const fix = `Delete it ${isHard ? 'permanently ' : ''}first`;
-    throw refusal('referenced', `${problem} of '${target.subject}'. ${fix}.`);
+    throw refusal('referenced', `${problem} ${target.version} of '${target.subject}'. ${fix}.`);
   }
 }
 

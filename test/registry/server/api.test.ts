@@ -234,6 +234,8 @@ describe('references', () => {
     expect(await register('user', user(-1))).toMatchObject({ id: 2, ...user(1) });
     expect(await ask('GET /subjects/address/versions/latest/referencedby')).toEqual([2]);
     expect(await ask('DELETE /subjects/address')).toBe(42206);
+    const { body } = await registry.send('DELETE', '/subjects/address');
+    expect(body).toMatch(/has a reference to version 1 of 'address'/);
     expect(await ask('DELETE /subjects/address/versions/1')).toBe(42206);
     await ask('DELETE /subjects/user');
     expect(await ask('GET /subjects/address/versions/1/referencedby')).toEqual([]);
