@@ -16,7 +16,7 @@ import { openTransaction, send } from './cluster-support';
 const queryFor = (name: string) =>
   new URLSearchParams({
     ...{ topic: name, group: name, clientId: name },
-    ...{ node: '2', partition: '0', offset: '0', to: 'earliest' },
+    ...{ node: '2', partition: '0', offset: '0', to: 'earliest', resource: 'subjects' },
   });
 
 /** Returns the paths that have refused their arguments or failed. */
