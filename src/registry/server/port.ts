@@ -37,7 +37,7 @@ export interface RegistryPort {
   readonly url: string;
   /** Within this process, and without `authorize`. */
   readonly send: Send;
-  /** Soft-deletes all subjects, and removes all configs and modes. Rejects with an HttpError. */
+  /** Removes all subjects, configs and modes. Ids stay readable. Rejects with an HttpError. */
   deleteSubjects(): Promise<void>;
   close(): Promise<void>;
 }

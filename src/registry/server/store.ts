@@ -38,8 +38,9 @@ const FIRST_PRODUCER_ID = 2 ** 52;
  * records from replacing it when the log is compacted.
  */
 const RECEIPT_KEY = '{"keytype":"NOOP", "magic":0}';
-/** A decision with more keys is written in several batches. */
+/** A decision with more is written in several batches. */
 const MAX_KEYS_LENGTH = 32 * 1024;
+const MAX_VALUES_LENGTH = 256 * 1024;
 const MAX_FETCH_BYTES = 256 * 1024;
 const MAX_REPLICAS = 3;
 /** How long a writer that has lost waits until the batch of the winner is replicated. */
@@ -135,11 +136,7 @@ export class Store {
         await this.current();
         const { state, turn, topicId } = this.#replay;
         const decision = await decide(state);
-        let length = 0;
-        const changes = decision.changes.filter(({ key }, at) => {
-          length += key.length;
-          return at === 0 || length <= MAX_KEYS_LENGTH;
-        });
+        const changes = firstBatchOf(decision.changes);
         if (changes.length > 0 && this.#replay.isShared) await this.#checkOwner();
         if (changes.length > 0 && topicId === undefined) await this.#retry(() => this.#create());
         else if (changes.length === 0 || (await this.#append(changes, state, turn))) {
@@ -362,6 +359,17 @@ export class Store {
       throw refusal(isTemporary(error) ? 'timedOut' : 'storeFailed', message);
     }
   }
+}
+
+/** It has at least the first change. Tombstones can follow a schema of any size. */
+function firstBatchOf(changes: readonly Change[]): readonly Change[] {
+  let [keys, values] = [0, 0];
+  const end = changes.findIndex(({ key, value }, at) => {
+    keys += key.length;
+    if (value !== null) values += JSON.stringify(value).length;
+    return at > 0 && (keys > MAX_KEYS_LENGTH || (value !== null && values > MAX_VALUES_LENGTH));
+  });
+  return end === -1 ? changes : changes.slice(0, end);
 }
 
 function* fieldsOf(bytes: Buffer | null): Steps<Record<string, unknown>> {

@@ -105,29 +105,47 @@ export function* deleteSubject(
     if (isHard) tombstones.push(tombstoneOf(stored));
     yield;
   }
+  // Compaction keeps only the last soft delete, so it must cover what earlier ones deleted.
+  const last = state.subjects.get(subject)?.at(-1)?.version;
   const changes = isHard
     ? settingsRemoved(state, subject).concat(tombstones.reverse())
-    : [softDeletion(state, subject)];
+    : [scopeChange('DELETE_SUBJECT', subject, { version: last })];
   return { changes, result: versions.map(({ version }) => version) };
 }
 
-/** Soft-deletes all subjects, whatever their modes and references. Removes configs and modes. */
+/** Keeps an id readable after `deleteAll`. It has one version, which is soft-deleted. */
+const keeperOf = ({ id }: Version) => ({ subject: `__reset-${id}`, version: 1 });
+
+/**
+ * Removes all subjects, configs and modes. After a soft delete, the next test would get other
+ * version numbers. So each schema moves to a subject of its own, and its references follow.
+ */
 export function* deleteAll(state: State): Steps<Decision<void>> {
   const changes: Change[] = [];
   for (const scope of new Set([...state.modes.keys(), ...state.configs.keys()])) {
     changes.push(...settingsRemoved(state, scope));
     yield;
   }
-  for (const subject of state.subjects.keys()) {
-    if (state.find(subject, -1) !== undefined) changes.push(softDeletion(state, subject));
-    yield;
+  const tombstones: Change[] = [];
+  for (const versions of state.byId.values()) {
+    const [first] = versions;
+    if (first === undefined) continue;
+    const keeper = keeperOf(first);
+    if (!state.subjects.has(keeper.subject)) {
+      const references = first.references.map((reference) => {
+        const target = state.find(reference.subject, reference.version);
+        return { ...reference, ...(target && keeperOf(target)) };
+      });
+      changes.push(versionChange({ ...first, ...keeper, references }, true));
+    }
+    for (const stored of versions) {
+      if (stored.subject !== keeper.subject) tombstones.push(tombstoneOf(stored));
+      yield;
+    }
   }
-  return { changes, result: undefined };
+  // This can take several batches, and no id may be missing between them.
+  return { changes: changes.concat(tombstones), result: undefined };
 }
-
-/** Compaction keeps only the last such record, so it must cover what earlier ones deleted. */
-const softDeletion = ({ subjects }: State, subject: string): Change =>
-  scopeChange('DELETE_SUBJECT', subject, { version: subjects.get(subject)?.at(-1)?.version });
 
 /** A field that is missing stays as it is, and null removes it. */
 export function updateConfig(state: State, scope: Scope, body: Body) {

@@ -32,8 +32,8 @@ export interface ResetOptions {
   /** Deletes the topics that are not in the option `topics`, unless a running client reads them. */
   readonly deleteTopics?: boolean | undefined;
   /**
-   * Soft-deletes all subjects of the broker's own schema registry, and removes all configs and
-   * modes. Ids stay readable. Without it, the registry stays as it is.
+   * Removes all subjects, configs and modes of the broker's own schema registry, so that versions
+   * start at 1 again. Ids stay readable. Without it, the registry stays as it is.
    */
   readonly deleteSubjects?: boolean | undefined;
 }

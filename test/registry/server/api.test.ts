@@ -1,5 +1,7 @@
 /** The REST API answers as Confluent Schema Registry 8.3.1 does. */
+
 import { type RunningBroker, startBroker } from '../../../src';
+import { RegistryClient } from '../../../src/registry/client';
 import { avro, registryOn, type TestRegistry } from './support';
 
 let broker: RunningBroker;
@@ -304,7 +306,30 @@ describe('deletes', () => {
     expect(await ask('GET /subjects')).toEqual([]);
     expect(await ask('GET /config/empty')).toBe(40408);
     expect(await ask('GET /mode')).toEqual({ mode: 'READWRITE' });
-    expect(await ask('GET /schemas/ids/2')).toMatchObject(user(1));
+    expect(await ask('GET /schemas/ids/2')).toMatchObject({ schema: user(1).schema });
+  });
+
+  test('after deleteSubjects(), versions start at 1 and old ids keep their meaning', async () => {
+    const client = new RegistryClient(registry.send);
+    const meanings = new Map<number, unknown>();
+    for (const field of ['zip', 'town', 'zip']) {
+      expect(await register('address', avro('Address', field))).toMatchObject({ version: 1 });
+      const { id, version } = await register('user', user(1));
+      expect([version, meanings.has(id)]).toEqual([1, false]);
+      meanings.set(id, (await client.schemaOf(id)).source);
+      await registry.deleteSubjects();
+      for (const [old, source] of meanings) {
+        expect((await client.schemaOf(old)).source).toEqual(source);
+      }
+    }
+  });
+
+  test('deleteSubjects() keeps more schemas than fit into one batch', async () => {
+    const large = (id: number) => ({ schema: `{"type":"int","note":"${id}${'x'.repeat(4e5)}"}` });
+    for (const id of [1, 2, 3]) await register(`s${id}`, large(id));
+    await registry.deleteSubjects();
+    for (const id of [1, 2, 3])
+      expect(await ask(`GET /schemas/ids/${id}`)).toMatchObject(large(id));
   });
 });
 
