@@ -90,7 +90,7 @@ test.each([new TypeError('x is undefined'), new RangeError('x'), new Error('x')]
 );
 
 test('no method counts a wrong argument or a stopped node as a bug', async () => {
-  const own = await startBroker({ control: true, topics: ['a'] });
+  const own = await startBroker({ control: true, registry: true, topics: ['a'] });
   const call = async (name: string, fields: object) => {
     const response = await fetch(`${own.controlUrl}/${name}`, {
       method: 'POST',
@@ -101,7 +101,7 @@ test('no method counts a wrong argument or a stopped node as a bug', async () =>
   };
   const valid: Record<string, unknown> = {
     ...{ topic: 'a', topics: ['b'], messages: [{ value: 'a' }], count: 1, group: 'g' },
-    ...{ duration: 1, snapshot: await own.snapshot(), id: 1 },
+    ...{ duration: 1, snapshot: await own.snapshot(), id: 1, subject: 's' },
   };
   const fieldsOf = (names: string[]) => Object.fromEntries(names.map((one) => [one, valid[one]]));
   for (const [name, names] of Object.entries<string[]>(METHODS)) {
