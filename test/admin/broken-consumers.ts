@@ -8,6 +8,7 @@ import {
   Partitioners,
 } from 'kafkajs';
 import { type RunningBroker, type RunningCluster, startBroker, startCluster } from '../../src';
+import '../support/mend-kafkajs';
 
 export const PATIENT = { timeout: 60_000 };
 const USERS = { admin: 'admin-secret', bob: 'bob-secret' };

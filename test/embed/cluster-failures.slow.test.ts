@@ -3,6 +3,7 @@ import { Kafka, logLevel } from 'kafkajs';
 import { startCluster } from '../../src/embed/start-cluster';
 import { eventually } from '../support/eventually';
 import { inSync, liveBrokers, others } from './cluster-requests';
+import '../support/mend-kafkajs';
 
 describe('a cluster in this process', () => {
   test('fences a frozen or disconnected broker until it is back', async () => {

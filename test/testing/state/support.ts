@@ -16,6 +16,7 @@ import {
   startBroker,
   startCluster,
 } from '../../../src';
+import '../../support/mend-kafkajs';
 
 export type Target = RunningBroker | RunningCluster;
 type Options = Pick<StartClusterOptions, 'topics' | 'settings' | 'dataFolder' | 'strict'>;
