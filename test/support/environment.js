@@ -4,8 +4,14 @@
  * Each test file gets a new instance of every module, and Jest also compiles the module again for
  * that. A `Script` belongs to no context, so here a worker compiles each module only once.
  */
+const inspector = require('node:inspector');
 const vm = require('node:vm');
 const { TestEnvironment } = require('jest-environment-node');
+const { testTimeout } = require('../../jest.config');
+const { killWhenBlocked } = require('./watchdog');
+
+// A breakpoint blocks the thread too.
+if (inspector.url() === undefined) killWhenBlocked(testTimeout);
 
 const { compileFunction } = vm;
 const compiled = new Map();
