@@ -61,7 +61,7 @@ export async function openRegistry(options: RegistryOptions): Promise<RegistryPo
     const type = acceptedType(headers);
     if (type === undefined) throw new HttpError(406, `Accept ${MEDIA_TYPES.join(' or ')}.`);
     if (method === 'POST' || method === 'PUT') checkContentType(headers);
-    const answered = await load().handle(method, path, query, body.toString());
+    const answered = await load().handle(method, path, query, textOf(body));
     return { status: 200, headers: { 'content-type': type }, body: answered };
   }
 
@@ -123,6 +123,10 @@ const refuseWebPages =
       throw new HttpError(403, `Use localhost or 127.0.0.1 instead of the name '${host}'.`);
     }
   };
+
+/** Tools of Windows start a file with a byte order mark, and Confluent's registry follows it. */
+const textOf = (body: Buffer): string =>
+  new TextDecoder(body[0] === 0xff ? 'utf-16le' : 'utf-8').decode(body);
 
 const typesIn = (header: RequestHeaders[string]): string[] =>
   String(header || '*/*')

@@ -103,6 +103,7 @@ export const ROUTES: Readonly<Record<string, Handler>> = {
     return { scope: { path: [], clusters }, id: '' };
   },
   'GET /v1/metadata/version': () => ({ version: API_VERSION, commitId: 'ottla' }),
+  'GET /v1/metadata/deployment': () => ({ attributes: [] }),
   'GET /associations/resources/*': () => [],
   'GET /associations/subjects/*': () => [],
   '* /associations/*': refuse('associations'),

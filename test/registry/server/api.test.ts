@@ -153,6 +153,7 @@ describe('schemas and versions', () => {
     expect(await ask('GET /associations/resources/-/orders')).toEqual([]);
     const { clusterId } = await registry.client.metadata([]);
     expect((await ask('GET /v1/metadata/id')).scope.clusters['kafka-cluster']).toBe(clusterId);
+    expect(await ask('GET /v1/metadata/deployment')).toEqual({ attributes: [] });
   });
 
   test('what ottla cannot do is refused by name, unless it is empty', async () => {

@@ -18,7 +18,7 @@ beforeAll(async () => {
 });
 afterAll(() => registry.close());
 
-function request(line: string, headers = {}, body?: string) {
+function request(line: string, headers = {}, body?: string | Buffer) {
   const [method, path] = line.split(' ');
   return new Promise<{ status: unknown; headers: object; json: Record<string, unknown> }>(
     (resolve, reject) => {
@@ -49,6 +49,11 @@ test('takes the media types of all clients, and answers in one that the client a
   expect(await codeOf('POST /', { 'content-type': 'text/plain' }, BODY)).toBe(415);
   expect(await codeOf('GET /', { accept: 'text/html' })).toBe(406);
   expect(await codeOf('GET /', { accept: 'text/html, *; q=.2' })).toBe(200);
+});
+
+test('reads a body in UTF-16 that has a byte order mark', async () => {
+  const body = Buffer.from('\ufeff{"schemaType":"XML"}', 'utf16le');
+  expect(await codeOf('POST /subjects/s/versions', {}, body)).toBe(42201);
 });
 
 test('each error has the body of Confluent', async () => {
