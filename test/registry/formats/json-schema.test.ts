@@ -96,6 +96,29 @@ describe('incompatible changes', () => {
     ],
     [{ anyOf: [INTEGER, NUMBER] }, { anyOf: [{}, { ...INTEGER, title: 't' }] }, ''],
     [object({}, { ...MODERN, unevaluatedProperties: false }), object({ a: STRING }, MODERN), ''],
+    // The rest are oddities of Confluent's registry, with its verdicts.
+    [tuple([]), { ...tuple([]), minContains: 2 }, 'MIN_CONTAINS_ADDED #/minContains'],
+    [{ items: STRING }, { items: STRING, additionalItems: false }, ''],
+    [
+      object({}, MODERN),
+      object({}, { ...MODERN, unevaluatedProperties: true }),
+      'UNEVALUATED_PROPERTIES_NARROWED #/unevaluatedProperties',
+    ],
+    [
+      object({}, { ...MODERN, unevaluatedProperties: false, $defs: { s: STRING } }),
+      object({ a: STRING }, MODERN),
+      'OPTIONAL_PROPERTY_ADDED_TO_OPEN_CONTENT_MODEL #/properties/a',
+    ],
+    [
+      { ...MODERN, type: ['string', 'null'], maxLength: 9 },
+      { ...MODERN, type: ['string', 'null'], maxLength: 9, format: 'date' },
+      'COMBINED_TYPE_CHANGED #/',
+    ],
+    [
+      { ...MODERN, anyOf: [{ ...STRING, enum: ['a'] }, INTEGER] },
+      { ...MODERN, anyOf: [STRING, INTEGER] },
+      'SUM_TYPE_NARROWED #/',
+    ],
   ])('%j to %j gives %s', (old, now, expected) => {
     expect(
       problems(old, now)

@@ -204,6 +204,8 @@ export function load(documents: Documents): Node {
       node.dependentRequired = mapOf(names)(only(true), at);
       node.dependentSchemas = mapOf(schema)(only(false), at);
     }
+    // It says nothing beside one schema for all items.
+    if (node.items && node.additionalItems?.json === false) delete node.additionalItems;
     if (draft < 2019) continue;
     if (node.contains && !node.limits.has('minContains'))
       node.limits.set('minContains', { unscaled: 1n, scale: 0 });

@@ -6,7 +6,7 @@
 import { aligned, isMultiple, printDecimal } from '../decimal';
 import type { Roles } from '../format';
 import { isUpper, LIMITS, type Node, type Rest, written } from './nodes';
-import { type Shape, shapeOf } from './shapes';
+import { familyOf, type Shape, shapeOf } from './shapes';
 
 export interface Pair {
   readonly reader: Shape;
@@ -33,7 +33,6 @@ type Findings = Generator<Finding>;
 const IS_REQUIRED = 'is required without a default';
 
 const constantOf = (keyword: string) => keyword.replace(/[A-Z]/g, '_$&').toUpperCase();
-const familyOf = ({ kind }: Shape) => (kind === 'integer' ? 'number' : kind);
 const hasDefault = (node: Node) => written(node, 'default') !== undefined;
 const isAny = (node: Node) => shapeOf(node).kind === 'any';
 const lacking = (all: Iterable<string>, some: { has(key: string): boolean } | undefined) =>
@@ -286,7 +285,7 @@ export class Rules {
       const place = { step: 'uniqueItems' };
       yield this.differs('UNIQUE_ITEMS_ADDED', 'must have unique items', 'not', place);
     }
-    if (now.contains) yield* this.limits('contains', now, old);
+    if (now.contains || now.draft < 2019) yield* this.limits('contains', now, old);
   }
 
   private *added(what: string, child: Node, rest: Node | boolean, place: Place): Findings {
@@ -320,7 +319,9 @@ export class Rules {
 
   private *rest(step: Rest, now: Node, old: Node): Findings {
     const [child, before] = [now[step], old[step]];
-    if (child === undefined || child.json === true || before?.json === false) return;
+    if (child === undefined || before?.json === false) return;
+    // Confluent's registry takes a new `unevaluated…` as a restriction, even if it is `true`.
+    if (child.json === true && (before !== undefined || step.startsWith('additional'))) return;
     const name = constantOf(step);
     if (child.json === false) {
       yield this.differs(`${name}_REMOVED`, `has "${step}": false`, 'not', { step });

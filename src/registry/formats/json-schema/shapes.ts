@@ -2,8 +2,9 @@
  * Confluent's registry compares only schemas of the same kind. It takes a schema with keywords of
  * several kinds, such as `type` and `enum`, as an `allOf`, and a list of types as an `anyOf`.
  */
-import { printJson } from '../json';
-import { COMBINED, LIMITS, type Node, type Type } from './nodes';
+import { parseDecimal } from '../decimal';
+import { isObject, JsonNumber, printJson } from '../json';
+import { COMBINED, LIMITS, type Node, type Type, written } from './nodes';
 
 export interface Shape {
   readonly kind:
@@ -19,6 +20,8 @@ export interface Shape {
   readonly node: Node;
   /** Of a combination, each one once, by a text that is the same for equal branches. */
   readonly branches?: ReadonlyMap<string, Shape>;
+  /** An `allOf` that stands for keywords of several kinds. */
+  readonly isImplied?: boolean;
 }
 
 /** The keywords that imply a kind, also without `type`. */
@@ -50,32 +53,111 @@ function counts(node: Node, key: keyof Node): boolean {
   return key in node && key !== 'format' && key !== 'then' && key !== 'else';
 }
 
-const shapes = new WeakMap<Node, Shape>();
+const IMPLIED = Object.keys(IMPLYING) as (keyof typeof IMPLYING)[];
+const KINDS = new Map<string, string>([
+  ...Object.entries(LIMITS),
+  ...IMPLIED.flatMap((kind) => IMPLYING[kind].map((key) => [key, kind] as const)),
+]);
 
-export function shapeOf(node: Node): Shape {
-  const known = shapes.get(node);
-  if (known !== undefined) return known;
-  const byKind = (parts: Shape[]) => new Map(parts.map((part) => [part.kind, part]));
-  const types = [node.type ?? []].flat();
-  const typed = types.map((kind): Shape => ({ kind, node }));
-  const parts = Array.isArray(node.type)
-    ? [{ kind: 'anyOf', node, branches: byKind(typed) } as Shape]
+/** The order in which Confluent's registry reads keywords from draft 2019 on. */
+const READING_ORDER =
+  `exclusiveMaximum multipleOf minItems dependentRequired writeOnly allOf maxItems
+  not oneOf contains const dependentSchemas propertyNames minLength prefixItems uniqueItems format
+  pattern anyOf maximum readOnly additionalProperties maxProperties type exclusiveMinimum if $ref
+  minimum items enum maxLength required minProperties properties patternProperties unevaluatedItems
+  unevaluatedProperties`.split(/\s+/);
+const KNOWN = new Set([
+  ...READING_ORDER,
+  ...'$id $schema $anchor $dynamicRef $dynamicAnchor $vocabulary'.split(' '),
+  ...'title description default deprecated then else minContains maxContains'.split(' '),
+]);
+
+export const familyOf = ({ kind }: Pick<Shape, 'kind'>) => (kind === 'integer' ? 'number' : kind);
+
+/**
+ * From draft 2019 on, a list of types takes in only the keywords that are read next to it. Once
+ * anything else has come between, the kinds that follow are conditions of their own.
+ */
+function kindsBesideList(node: Node, listed: readonly string[]): string[] {
+  if (node.draft < 2019 || !Array.isArray(node.type)) return [];
+  const kinds = READING_ORDER.filter((key) => written(node, key) !== undefined).map((key) =>
+    key === 'format' ? key : (KINDS.get(key) ?? key),
+  );
+  const at = kinds.indexOf('type');
+  const end = kinds.findIndex(
+    (kind, index) => index !== at && (!listed.includes(kind) || (index < at && kind !== kinds[0])),
+  );
+  return end === -1 ? [] : kinds.slice(end < at ? 0 : end);
+}
+
+/** The same for equal parts of two schemas, such as `"type": "string"` beside different enums. */
+function textOf({ kind, node, branches }: Shape): string {
+  if (branches !== undefined) return `${kind}(${[...branches.values()].map(textOf)})`;
+  const own = [...(isObject(node.json) ? node.json : [])].filter(
+    ([key]) => key !== 'format' && KINDS.get(key) === familyOf({ kind }),
+  );
+  return kind + printJson(new Map(own));
+}
+
+/** From draft 2019 on, each part of a branch counts as a branch, also in `anyOf` and `oneOf`. */
+function branchesOf(node: Node): [string, Shape][] {
+  const shape = shapeOf(node);
+  if (node.draft < 2019 || !shape.isImplied) return [[printJson(node.json), shape]];
+  return [...(shape.branches?.values() ?? [])].map((part) => [textOf(part), part]);
+}
+
+function partsOf(node: Node): Shape[] {
+  const typed = [node.type ?? []].flat().map((kind): Shape => ({ kind, node }));
+  const parts: Shape[] = Array.isArray(node.type)
+    ? [{ kind: 'anyOf', node, branches: new Map(typed.map((part) => [part.kind, part])) }]
     : typed;
-  for (const kind of Object.keys(IMPLYING) as (keyof typeof IMPLYING)[]) {
-    if (types.some((type) => (type === 'integer' ? 'number' : type) === kind)) continue;
+  const listed = typed.map(familyOf);
+  const beside = kindsBesideList(node, listed);
+  for (const kind of IMPLIED) {
+    if (listed.includes(kind) && !beside.includes(kind)) continue;
     const isImplied = IMPLYING[kind].some((key) => counts(node, key));
     const hasLimit = [...node.limits.keys()].some((limit) => LIMITS[limit] === kind);
     if (isImplied || hasLimit) parts.push({ kind, node });
   }
   for (const kind of COMBINED) {
-    const branches = node[kind]?.map(
-      (branch) => [printJson(branch.json), shapeOf(branch)] as const,
-    );
+    const branches = node[kind]?.flatMap(branchesOf);
     if (branches !== undefined) parts.push({ kind, node, branches: new Map(branches) });
   }
+  return parts;
+}
+
+/**
+ * Confluent's registry keeps `unevaluated…` and the limits of `contains` with the keywords that it
+ * does not know. So it sees those limits even in the older drafts. In the newer ones, `$defs` or an
+ * unknown keyword takes the place of them all.
+ */
+function asCompared(node: Node): Node {
+  const keys = isObject(node.json) ? [...node.json.keys()] : [];
+  const isOld = node.draft < 2019;
+  if (!isOld && keys.every((key) => KNOWN.has(key))) return node;
+  const { unevaluatedItems, unevaluatedProperties, ...rest } = node;
+  const limits = new Map(node.limits);
+  for (const key of ['minContains', 'maxContains'] as const) {
+    const json = written(node, key);
+    const limit = isOld && json instanceof JsonNumber && parseDecimal(json.text);
+    if (limit) limits.set(key, limit);
+    else limits.delete(key);
+  }
+  return { ...rest, limits };
+}
+
+const shapes = new WeakMap<Node, Shape>();
+
+export function shapeOf(node: Node): Shape {
+  const known = shapes.get(node);
+  if (known !== undefined) return known;
+  const parts = partsOf(node);
   const [first = { kind: node.json === false ? 'nothing' : 'any', node }] = parts;
   const branches = new Map(parts.map((part, index) => [`${part.kind} ${index}`, part]));
-  const shape: Shape = parts.length > 1 ? { kind: 'allOf', node, branches } : first;
+  const shape: Shape =
+    parts.length > 1
+      ? { kind: 'allOf', node, branches, isImplied: true }
+      : { ...first, node: asCompared(node) };
   shapes.set(node, shape);
   return shape;
 }
