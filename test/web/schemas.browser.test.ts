@@ -109,7 +109,16 @@ describeInBrowser('the console with a schema registry', () => {
     );
     await screenshots(page, 'schemas-produce-protobuf');
     await submit();
-    await rowOf(page, '{"parcel":6}').waitFor();
+
+    // Without the schema, the form does not know the name of the record's message.
+    const down = { status: 409, json: { error: 'The registry is down.' } };
+    await page.route('**/schemas/read?*', (route) => route.fulfill(down));
+    await rowOf(page, '{"parcel":6}').getByText('parcel').click();
+    await button(page, 'Produce again').click();
+    await field(page, 'Value').fill('{"parcel":7}');
+    await submit();
+    expect(await page.getByRole('alert').textContent()).toContain('The registry is down.');
+    expect(await button(page, 'Copy as command').count()).toBe(0);
   });
 
   test('lists, compares and checks the schemas of an external registry, also if it is read-only', async () => {

@@ -34,7 +34,7 @@ export const useRegistry = <Name extends Resource>(resource: Name, query: Params
 export const getRegistry = <Name extends Resource>(
   resource: Name,
   query: Params,
-  abort: AbortSignal,
+  abort?: AbortSignal,
 ) => get<Answers[Name]>('/schemas/read', { resource, ...query }, abort);
 
 export const schemaHref = (subject: string, version?: number): string =>

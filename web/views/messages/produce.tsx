@@ -122,8 +122,9 @@ function usePart(source: 'key' | 'value', topic: string, like: RecordDetail | un
   ];
   async function encoded(): Promise<Draft> {
     if (!needsEncoding(draft)) return draft;
-    if (chosen.isUnclear) throw new Error(`Choose the message of the ${source}.`);
-    const body = { ...choice, message: chosen.message, json: draft.text };
+    const { message, isUnclear } = chosen.isUnclear ? await chosen.load() : chosen;
+    if (isUnclear) throw new Error(`Choose the message of the ${source}.`);
+    const body = { ...choice, message, json: draft.text };
     const { base64 } = await post<Answer<typeof encodeJson>>('/schemas/encode', body).catch(
       (cause: Error) => {
         throw new Error(`The ${source} cannot be encoded. ${cause.message}`, { cause });
@@ -150,7 +151,7 @@ function usePart(source: 'key' | 'value', topic: string, like: RecordDetail | un
       )}
     </>
   );
-  return { source, draft, flags, encoded, fields };
+  return { source, draft, flags, encoded, fields, isUnclear: chosen.isUnclear };
 }
 
 function base64Of(name: string, { format, text, original }: Draft): string | null {
@@ -200,6 +201,8 @@ function ProduceForm(props: { topic: string; partition: string; like?: RecordDet
     return rest === '{}' ? `{${parts}}` : `{${parts},${rest.slice(1)}`;
   };
   const command = (): string | undefined => {
+    // Without its flag, the command would write the first message of the schema.
+    if (encodedParts.some(({ isUnclear }) => isUnclear)) return undefined;
     const words = [
       'produce',
       target.topic,

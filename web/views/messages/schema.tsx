@@ -1,7 +1,7 @@
 /** The schema of a key or a value: its name in a record, and its choice in the form. */
 import { useId } from 'preact/hooks';
 import { visible } from '../../lib/format';
-import { TYPE_TITLES, typeOf, useRegistry } from '../../lib/registry';
+import { getRegistry, TYPE_TITLES, typeOf, useRegistry, type Version } from '../../lib/registry';
 import { href } from '../../lib/route';
 import { Badge, Field, Notice, Select, SubjectLink } from '../../ui';
 import { fromBase64 } from './bytes';
@@ -31,7 +31,7 @@ export function SchemaLine({ schema: { id, type, subject, version } }: { schema:
 }
 
 /** The bytes that would start with the id of a schema: a header, or the part itself. */
-function withId(detail: RecordDetail, source: Source): Uint8Array {
+function bytesWithId(detail: RecordDetail, source: Source): Uint8Array {
   const header = detail.headers.findLast(({ key }) => key === schemaHeader(source))?.value;
   return fromBase64((header ?? detail[source])?.base64.slice(0, 400) ?? '');
 }
@@ -39,7 +39,7 @@ function withId(detail: RecordDetail, source: Source): Uint8Array {
 /** For a console without a registry. */
 export function RegistryHint({ detail }: { detail: RecordDetail }) {
   const namesSchema = (source: Source) => {
-    const start = withId(detail, source);
+    const start = bytesWithId(detail, source);
     if (detail[source] === null || detail[source].format !== undefined) return false;
     if (detail.headers.some(({ key }) => key === schemaHeader(source))) return true;
     return (
@@ -72,23 +72,32 @@ export function choiceOf(detail: RecordDetail, source: Source): Choice | undefin
   if (schema?.subject === undefined || decoded === undefined) return undefined;
   const prefix = typeof schema.id === 'number' ? ID_PREFIX_BYTES : GUID_PREFIX_BYTES;
   const message =
-    schema.type === 'PROTOBUF' ? pathIn(withId(detail, source).subarray(prefix)) : undefined;
+    schema.type === 'PROTOBUF' ? pathIn(bytesWithId(detail, source).subarray(prefix)) : undefined;
   return { subject: schema.subject, version: schema.version?.toString(), message };
 }
 
-/** The version that a choice means, and the names of its messages. */
-export function useChoice(choice: Choice | undefined) {
-  const { subject = '', version } = choice ?? {};
-  // A record can have a version that is deleted, but the latest one must not be.
-  const query = { subject, version, deleted: version !== undefined };
-  const { data: found } = useRegistry('version', subject !== '' && query);
+/** `isUnclear` says that the choice has a message whose name is not known. */
+function messagesFor(choice: Choice | undefined, found: Version | undefined) {
   const messages = found && typeOf(found) === 'PROTOBUF' ? messagesOf(found.schema) : [];
   const wanted = choice?.message;
   const message =
     typeof wanted === 'object'
       ? messages.find(({ path }) => `${path}` === `${wanted}`)?.name
       : wanted;
-  return { found, messages, message, isUnclear: wanted !== undefined && message === undefined };
+  return { messages, message, isUnclear: wanted !== undefined && message === undefined };
+}
+
+/** The names of the messages in the version that a choice means. */
+export function useChoice(choice: Choice | undefined) {
+  const { subject = '', version } = choice ?? {};
+  // A record can have a version that is deleted, but the latest one must not be.
+  const query = { subject, version, deleted: version !== undefined };
+  const { data: found } = useRegistry('version', subject !== '' && query);
+  return {
+    ...messagesFor(choice, found),
+    /** Waits for the schema, or rejects with the reason why there is none. */
+    load: async () => messagesFor(choice, found ?? (await getRegistry('version', query))),
+  };
 }
 
 interface SchemaFieldsProps {
@@ -108,7 +117,8 @@ export function SchemaFields({ source, choice, chosen, onChange }: SchemaFieldsP
   );
   const suggestions = subjects.filter((name) => name.includes(subject) && name !== subject);
   const numbers = version === undefined ? versions : [...versions, version];
-  const names = chosen.messages.map(({ name }) => [name, visible(name)]);
+  const names = chosen.messages.map(({ name }) => name);
+  const message = chosen.isUnclear ? '' : (chosen.message ?? names[0] ?? '');
   return (
     <div class="row schema-fields">
       <Field label={`Subject of the ${source}`}>
@@ -143,13 +153,13 @@ export function SchemaFields({ source, choice, chosen, onChange }: SchemaFieldsP
           }
         />
       </Field>
-      {(names.length > 1 || (chosen.found && chosen.isUnclear)) && (
+      {names.some((name) => name !== message) && (
         <Field label="Message">
           <Select<string>
             label={`Message of the ${source}`}
-            value={chosen.isUnclear ? '' : (chosen.message ?? names[0]?.[0] ?? '')}
-            options={Object.fromEntries(names)}
-            onChange={(message) => onChange({ ...choice, message })}
+            value={message}
+            options={Object.fromEntries(names.map((name) => [name, visible(name)]))}
+            onChange={(name) => onChange({ ...choice, message: name })}
           />
         </Field>
       )}
