@@ -39,6 +39,13 @@ test('only the users of PLAIN get in, and the others are told how to log in', as
   }
 });
 
+test('a wrong password waits for its refusal, and delays no other client', async () => {
+  const settings = { 'connection.failed.authentication.delay.ms': 3_600_000 };
+  const { read } = await start({ users: { alice: 'a' }, settings });
+  const wrong = read(basic('alice:b'));
+  expect((await Promise.race([wrong, read(basic('alice:a'))])).status).toBe(200);
+});
+
 test('a password of SCRAM is hashed once, and stops working when it is changed or deleted', async () => {
   const settings = { 'sasl.enabled.mechanisms': 'SCRAM-SHA-512' };
   const { admin, read } = await start({ users: ['admin'], settings });

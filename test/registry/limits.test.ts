@@ -6,6 +6,7 @@ import { RegistryClient } from '../../src/registry/client';
 import type { SchemaType } from '../../src/registry/formats/format';
 import { withinTime } from '../../src/registry/formats/work';
 import { RecordCodec } from '../../src/registry/records';
+import { MAX_REFERENCES, sourceOf } from '../../src/registry/references';
 import { SchemaWork } from '../../src/registry/schema-work';
 
 const offload = inlineOffload(nodeClock());
@@ -40,6 +41,16 @@ test('a worker without memory refuses the schema, and ends the decoding', async 
   const refused = { problem: expect.stringContaining('too much memory') };
   expect(await codecOf('int', { ...offload, run }).decode(frames)).toEqual([refused, refused]);
   expect(run).toHaveBeenCalledTimes(1);
+});
+
+test('a schema with too many references is refused', async () => {
+  const references = times(MAX_REFERENCES + 1, (at) => ({
+    name: `${at}`,
+    subject: 's',
+    version: 1,
+  }));
+  const found = sourceOf({ schema: '', references }, async () => ({ schema: '' }));
+  await expect(found).rejects.toThrow('may have 1000 references');
 });
 
 test('a URI that all names inside it repeat must be short', async () => {

@@ -39,6 +39,11 @@ describe('the schema of a key or value', () => {
     expect(framed(hex('02'), header('__key_schema_id', '00 00000007'), 'key')).toEqual(frame(7));
   });
 
+  test('is that of the last header, if there are several', () => {
+    const headers = [...withGuid, ...header('__value_schema_id', '00 00000007')];
+    expect(framed(hex('02'), headers, 'value')).toEqual(frame(7));
+  });
+
   test.each([
     ['a tombstone', null],
     ['a small Long', hex('00000000 00000007')],

@@ -104,6 +104,7 @@ test.each<[unknown, string, string]>([
   [order, '0000', 'The value ends after 1 of 2 bytes.'],
   ['int', 'ffffffff1f', 'lacks a valid number'],
   ['string', '01', 'needs -1 bytes'],
+  ['string', '0461', 'needs 2 bytes, but 1 are left'],
   ['string', '02ff', 'is not valid UTF-8'],
   ['boolean', '02', 'is neither true nor false'],
 ])('%j refuses the bytes %s', (type, hex, message) => {

@@ -72,6 +72,7 @@ describe('incompatible changes', () => {
       { exclusiveMaximum: 4 },
       'EXCLUSIVE_MAXIMUM_DECREASED #/exclusiveMaximum',
     ],
+    [{ minimum: 1, maximum: 5 }, { minimum: 1, maximum: 5, title: 't' }, ''],
     [{ multipleOf: 0.1 }, { multipleOf: 0.3 }, 'MULTIPLE_OF_EXPANDED #/multipleOf'],
     ['{"minimum":9007199254740992}', '{"minimum":9007199254740993}', 'MINIMUM_INCREASED #/minimum'],
     [

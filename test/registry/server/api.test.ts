@@ -61,6 +61,12 @@ describe('schemas and versions', () => {
     ]);
   });
 
+  test('the same text in another format is another schema', async () => {
+    const schema = '{"type":"string","title":"t"}';
+    expect(await register('avro', { schema })).toMatchObject({ id: 1, schema });
+    expect(await register('json', { schema, schemaType: 'JSON' })).toMatchObject({ id: 2, schema });
+  });
+
   test('a subject can be a long path, also over HTTP', async () => {
     const subject = `${'folder/'.repeat(100)}ü.proto`;
     await register(subject, A);
@@ -131,6 +137,7 @@ describe('schemas and versions', () => {
       ['POST /subjects/t/versions', { ...A, more: Array(10_001).fill(0) }, 413],
       ['POST /subjects/t/versions', { schema: large }, 42209],
       ['POST /subjects/a%00/versions', A, 42208],
+      [`POST /subjects/${'a'.repeat(4097)}/versions`, A, 42208],
       ['POST /subjects/__GLOBAL/versions', A, 42208],
       ['PUT /config/s', { compatibility: 'SOME' }, 42203],
       ['PUT /mode/s', { mode: 'SOME' }, 42204],
@@ -217,6 +224,15 @@ describe('compatibility', () => {
     });
   });
 
+  test('a soft-deleted version does not count', async () => {
+    await register('s', A);
+    await ask('DELETE /subjects/s');
+    expect(await ask('POST /compatibility/subjects/s/versions', AC)).toEqual({
+      is_compatible: true,
+    });
+    expect(await register('s', AC)).toMatchObject({ version: 2 });
+  });
+
   test('a config is merged, inherited and deleted', async () => {
     expect(await ask('GET /config')).toEqual({ compatibilityLevel: 'BACKWARD' });
     await ask('PUT /config', { compatibility: 'FULL' });
@@ -245,6 +261,30 @@ describe('references', () => {
     expect(await ask('DELETE /subjects/address')).toEqual([1]);
     expect(await register('other', user(1))).toBe(42201);
     expect(await ask('DELETE /subjects/address?permanent=true')).toBe(42206);
+  });
+
+  test('what a soft-deleted schema refers to outlasts a new registration and an import', async () => {
+    await register('address', ADDRESS);
+    await register('user', user(1));
+    await ask('DELETE /subjects/user');
+    await ask('DELETE /subjects/address');
+    expect(await ask('PUT /mode/address', { mode: 'IMPORT' })).toBe(42206);
+    await register('address', ADDRESS);
+    expect(await ask('GET /subjects/address/versions?deleted=true')).toEqual([1, 2]);
+  });
+
+  test('a reference within a subject does not keep that subject from being deleted', async () => {
+    await ask('PUT /config', { compatibility: 'NONE' });
+    await register('address', ADDRESS);
+    await register('address', user(1));
+    expect(await ask('DELETE /subjects/address')).toEqual([1, 2]);
+  });
+
+  test('normalize sorts the references, and removes those that repeat', async () => {
+    const to = (subject: string) => ({ name: subject, subject, version: 1 });
+    for (const subject of ['a', 'b']) await register(subject, avro(subject));
+    const body = { ...A, references: ['b', 'a', 'b'].map(to) };
+    expect((await register('s', body, '?normalize=true')).references).toEqual([to('a'), to('b')]);
   });
 
   test('compatibility is checked through references', async () => {
@@ -278,6 +318,7 @@ describe('deletes', () => {
     expect(await ask('GET /subjects/s/versions?deletedOnly=true')).toEqual([2]);
     expect(await ask('GET /subjects/s/versions?deletedAsNegative=true')).toEqual([1, -2]);
     expect(await ask('GET /schemas/ids/2')).toMatchObject(AB);
+    expect(await ask('GET /schemas/ids/2/subjects')).toEqual([]);
     expect(await ask('POST /subjects/s', AB)).toBe(40403);
     expect(await ask('POST /subjects/s?deleted=true', AB)).toMatchObject({ version: 2 });
     expect(await ask('DELETE /subjects/s/versions/2?permanent=true')).toBe(2);
@@ -295,6 +336,14 @@ describe('deletes', () => {
     await ask('DELETE /subjects/s');
     expect(await ask('DELETE /subjects/s?permanent=true')).toEqual([2, 3]);
     expect(await ask('DELETE /subjects/s')).toBe(40401);
+    expect(await ask('GET /config/s')).toBe(40408);
+  });
+
+  test('the config of a subject goes with the hard delete of its last version', async () => {
+    await register('s', A);
+    await ask('PUT /config/s', { compatibility: 'FULL' });
+    await ask('DELETE /subjects/s/versions/1');
+    await ask('DELETE /subjects/s/versions/1?permanent=true');
     expect(await ask('GET /config/s')).toBe(40408);
   });
 
@@ -343,10 +392,23 @@ describe('modes', () => {
     expect(await ask('DELETE /subjects/s')).toBe(42205);
     expect(await ask('DELETE /subjects/s/versions/1')).toBe(42205);
     expect(await ask('PUT /config/s', { compatibility: 'NONE' })).toBe(42205);
+    expect(await ask('DELETE /config')).toBe(42205);
     await ask('PUT /mode/s', { mode: 'READWRITE' });
     expect(await register('s', AB)).toMatchObject({ id: 2 });
     expect(await ask('DELETE /mode/s')).toEqual({ mode: 'READWRITE' });
     expect(await ask('GET /mode/s?defaultToGlobal=true')).toEqual({ mode: 'READONLY' });
+  });
+
+  test('READONLY_OVERRIDE overrules the mode of a subject', async () => {
+    await ask('PUT /mode/s', { mode: 'READWRITE' });
+    await ask('PUT /mode', { mode: 'READONLY_OVERRIDE' });
+    expect(await register('s', A)).toBe(42205);
+  });
+
+  test('after the import of the highest id, a new schema is refused', async () => {
+    await ask('PUT /mode/s', { mode: 'IMPORT' });
+    await register('s', { ...A, id: 2 ** 31 - 1 });
+    expect(await register('t', AB)).toBe(42205);
   });
 
   test('a recursive delete of the global mode also removes the modes of subjects', async () => {

@@ -131,6 +131,18 @@ describe('the replay', () => {
     expect(first.lines).toEqual([]);
   });
 
+  test('ends a soft delete at its version, and writes one that covers all earlier ones', async () => {
+    await create();
+    const numbers = [1, 2, 3];
+    const key = { keytype: 'DELETE_SUBJECT', subject: 's', magic: 0 };
+    await append(...numbers.map((version) => schemaEntry('s', version, {}, { version })));
+    await append([key, { version: 1 }]);
+    await first.ask('DELETE /subjects/s/versions/3');
+    expect(await first.ask('DELETE /subjects/s')).toEqual([2]);
+    const deletes = await broker.messages(topic, { as: 'json', where: { key } });
+    expect(deletes.at(-1)?.value).toMatchObject({ version: 3 });
+  });
+
   test('finds a schema with a bad default that an older registry has accepted', async () => {
     await create();
     const fields = [{ name: 'a', type: 'string', default: null }];
@@ -237,13 +249,23 @@ describe('several registries', () => {
   test('a known id is served while the topic cannot be read', async () => {
     await first.ask('POST /subjects/s/versions', A);
     jest.spyOn(first.client, 'metadata').mockReturnValue(new Promise(() => {}));
-    const waiting = first.ask('GET /subjects');
     expect(await first.ask('GET /schemas/ids/1')).toMatchObject(A);
-    const more = Array.from({ length: 2000 }, () => first.send('GET', '/subjects'));
-    expect((await more.at(-1))?.status).toBe(429);
-    await first.close();
-    expect(await waiting).toBe(503);
   });
+});
+
+test.each([
+  [2000, 0],
+  [33, 2 * 1024 * 1024],
+])('at most %i requests with %i bytes wait, and they fail at the end', async (count, length) => {
+  // The body of a GET counts, but takes no time to parse.
+  const body = ' '.repeat(length);
+  const statusOf = async (path: string) => (await first.send('GET', path, body)).status;
+  expect(await statusOf('/')).toBe(200);
+  jest.spyOn(first.client, 'metadata').mockReturnValue(new Promise(() => {}));
+  const waiting = Array.from({ length: count }, () => statusOf('/subjects'));
+  expect(await statusOf('/')).toBe(429);
+  await first.close();
+  expect(new Set(await Promise.all(waiting))).toEqual(new Set([503]));
 });
 
 test('large schemas take one thread, and delay no other change', async () => {
