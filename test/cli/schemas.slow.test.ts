@@ -150,6 +150,24 @@ test('consume shows and searches the fields', async () => {
   expect(await consume({ where: ['id'] })).toMatchObject(failure(2, /value\.id/));
 });
 
+test('consume compares by the types of the schema, and fails for what they forbid', async () => {
+  const fields = [
+    { name: 'version', type: 'string' },
+    { name: 'at', type: { type: 'long', logicalType: 'timestamp-millis' } },
+    { name: 'state', type: { type: 'enum', name: 'State', symbols: ['NEW', 'PAID'] } },
+  ];
+  await broker.registerSchema('typed-value', { type: 'record', name: 'Typed', fields });
+  const value = { version: '1.10', at: '1970-01-01T00:00:00.000Z', state: 'NEW' };
+  await broker.produce('typed', [{ value }], { schema: true });
+  const find = (...where: string[]) => run(CONSUME, { topic: 'typed', where });
+  const found = await find('value.version = 1.10', 'value.at = 1970-01-01T01:00:00+01:00');
+  expect(found).toEqual(printed(`${JSON.stringify(value)}\n`));
+  expect(await find('value.version = 1.1')).toEqual(printed(''));
+  expect(await find('value.state = PAID')).toEqual(printed(''));
+  expect(await find('value.state = PAYED')).toMatchObject(failure(1, /"PAID".*never PAYED/));
+  expect(await find('value.status = NEW')).toMatchObject(failure(1, /no value.status/));
+});
+
 test('without a registry, consume says once how to get the fields, and a search fails', async () => {
   const args = { topic: 'orders', ...NO_REGISTRY };
   expect(await run(CONSUME, args)).toMatchObject(failure(0, /^[^\n]*--registry-url[^\n]*\n$/));

@@ -69,8 +69,8 @@ describe('decoding', () => {
       { json: '2' },
       { problem: expect.any(String) },
     ];
-    expect(await codec.decode(frames)).toEqual(expected);
-    expect(await codec.decode(frames)).toEqual(expected);
+    expect(await codec.decode(frames)).toMatchObject(expected);
+    expect(await codec.decode(frames)).toMatchObject(expected);
     expect(paths.filter((path) => !path.endsWith('3'))).toHaveLength(2);
   });
 
@@ -88,7 +88,7 @@ describe('decoding', () => {
       },
     });
     const json = '{"b":{"c":{"n":1}},"c":{"n":2}}';
-    expect(await codec.decode([frame(1, '02 04')])).toEqual([{ json }]);
+    expect(await codec.decode([frame(1, '02 04')])).toMatchObject([{ json }]);
   });
 
   test('stops fetching references that are too long together', async () => {

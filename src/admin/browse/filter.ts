@@ -10,6 +10,7 @@ import {
   unquoted,
 } from '../../base/json-tokens';
 import type { Condition, Field } from '../../base/record-filter';
+import { kindOfStrings, type LogicalKind, numberOf, typesAtPath } from '../../base/value-types';
 import type { BatchRecord } from '../../protocol/records/record';
 import { type Content, MAX_DECODED_BYTES, type Place, type TopicFormats } from './formats/formats';
 
@@ -35,6 +36,8 @@ interface Value {
   readonly encoding: Content['encoding'];
   readonly text: string;
   readonly at: number;
+  /** What a string at this place is, if a schema says so. */
+  readonly kind?: ReturnType<typeof kindOfStrings>;
 }
 
 const MAX_MARKS = 200;
@@ -111,7 +114,8 @@ export class Matcher {
         marks.push(...inside.map(([from, to]): Mark => [value.at + from, value.at + to]));
       }
     }
-    return { ...content, size: bytes.length, marks: merged(marks) };
+    const { type: _, ...shown } = content;
+    return { ...shown, size: bytes.length, marks: merged(marks) };
   }
 
   markedName(text: string): Marked {
@@ -178,8 +182,9 @@ export class Matcher {
   }
 }
 
-function* valuesIn({ encoding, text, isDecoded }: Content, path: JsonPath): Generator<Value> {
-  if (path.length === 0) return yield { encoding, text, at: 0 };
+function* valuesIn({ encoding, text, isDecoded, type }: Content, path: JsonPath): Generator<Value> {
+  const kind = type && kindOfStrings(typesAtPath([type], path));
+  if (path.length === 0) return yield { encoding, text, at: 0, kind };
   const isReadable = isDecoded || (encoding === 'text' && text.length <= MAX_DECODED_BYTES);
   if (!isReadable || !/^\s*[[{]/.test(text)) return;
   // Only the end of the text shows whether it is JSON, so the values have to wait until then.
@@ -193,7 +198,7 @@ function* valuesIn({ encoding, text, isDecoded }: Content, path: JsonPath): Gene
   }
   for (let index = 0; index < bounds.length; index += 2) {
     const at = bounds[index] as number;
-    yield { encoding: 'json', text: text.slice(at, bounds[index + 1]), at };
+    yield { encoding: 'json', text: text.slice(at, bounds[index + 1]), at, kind };
   }
 }
 
@@ -212,10 +217,15 @@ function satisfies(value: Value, condition: Condition): boolean {
  * NaN if the two cannot be compared. A number also compares with a text that is a number, because
  * headers are texts, and many programs write 64-bit numbers in quotes.
  */
-function compare(value: Value, { operand, isQuoted }: Condition): number {
+function compare(value: Value, { operator, operand, isQuoted }: Condition): number {
   const isString = value.encoding !== 'json' || value.text.startsWith('"');
   const text = plainText(value);
-  if (!isQuoted && isJsonNumber(operand)) return compareNumbers(text, operand);
+  const kind = isString ? value.kind : undefined;
+  const meant = kind === undefined || kind === 'string' ? '' : numberOf(kind, operand);
+  if (meant !== '') return compareNumbers(numberOf(kind as LogicalKind, text), meant);
+  // The strings 1.1 and 1.10 are not equal.
+  const isForText = kind === 'string' && (operator === '=' || operator === '!=');
+  if (!isQuoted && !isForText && isJsonNumber(operand)) return compareNumbers(text, operand);
   if (!isString) return !isQuoted && text === operand ? 0 : Number.NaN;
   if (!isQuoted && operand === 'null') return Number.NaN;
   const other = spelled(operand, value);

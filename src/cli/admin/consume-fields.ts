@@ -1,11 +1,20 @@
 /** Decodes and filters messages for `ottla consume`. */
 import { Matcher } from '../../admin/browse/filter';
-import { TopicFormats } from '../../admin/browse/formats/formats';
+import { type Content, type Place, TopicFormats } from '../../admin/browse/formats/formats';
 import { isText } from '../../admin/message-json';
 import type { Message } from '../../admin/messages';
 import { ArgumentError } from '../../base/argument-error';
-import { unquoted } from '../../base/json-tokens';
-import { type Condition, parseCondition } from '../../base/record-filter';
+import { isJsonNumber } from '../../base/json-tokens';
+import { type Condition, fieldText, parseCondition } from '../../base/record-filter';
+import {
+  describedTypes,
+  type Form,
+  formsOf,
+  isLogical,
+  numberOf,
+  typesAtPath,
+  type ValueType,
+} from '../../base/value-types';
 import { ExitError, FAILED, printError, USAGE } from '../../command/output';
 import type { BatchRecord } from '../../protocol/records/record';
 import { PARTS, type Part } from '../../registry/frame';
@@ -28,6 +37,8 @@ export class FieldReader {
   /** The first problem of each part. */
   readonly #problems = new Map<Part, string>();
   #hasTextKeys = false;
+  /** Why no message so far can fit a condition. Undefined if one can. */
+  readonly #misfits = new Map<Condition, string | undefined>();
 
   constructor(private readonly args: FieldArgs) {
     this.#codec = registryOf(args)?.codec ?? `It seems to have a schema id. ${ASK_FOR_REGISTRY}`;
@@ -49,10 +60,24 @@ export class FieldReader {
     const all = await withDecoded(this.#codec, given);
     for (const message of all) this.#noteProblems(message);
     if (!isFiltering) return all;
-    const formats = new TopicFormats(topic, []);
-    return all.filter((message) =>
-      new Matcher(filter, message.partition, formats).matches(recordOf(message)),
-    );
+    return all.filter((message) => {
+      this.#noteMisfits(message);
+      const formats = new DecodedFormats(topic, message);
+      return new Matcher(filter, message.partition, formats).matches(recordOf(message));
+    });
+  }
+
+  #noteMisfits(message: DecodedMessage): void {
+    for (const condition of this.#conditions) {
+      const part = PARTS.find((name) => name === condition.field.source);
+      if (part === undefined || message[part] === null) continue;
+      if (this.#misfits.has(condition) && this.#misfits.get(condition) === undefined) continue;
+      const found = message.decoded?.[part];
+      this.#misfits.set(
+        condition,
+        found && 'type' in found ? misfitOf(condition, found.type) : undefined,
+      );
+    }
   }
 
   #noteProblems(message: DecodedMessage): void {
@@ -78,17 +103,58 @@ export class FieldReader {
     if (this.#problems.has('key') && isSearched('key') && !this.#hasTextKeys) {
       throw new ExitError(FAILED, `ottla: ${this.#problems.get('key')}`);
     }
+    const misfit = [...this.#misfits.values()].find(Boolean);
+    if (misfit !== undefined) throw new ExitError(FAILED, `ottla: ${cell(misfit)}`);
   }
 }
 
-/** What the console's search reads of a record, with JSON in the place of decoded bytes. */
-function recordOf(message: DecodedMessage): BatchRecord {
-  const { offset, timestamp, headers } = message;
-  const [key, value] = PARTS.map((part) => {
-    const json = jsonIn(message, part);
-    // A string is compared without its quotes, like any other text.
-    return json === undefined ? message[part] : Buffer.from(unquoted(json));
-  });
+/** Says why, if the schema does not have the field, or does not allow what it is compared with. */
+function misfitOf({ field, operator, operand, isQuoted }: Condition, type: ValueType) {
+  const typesOf = (length: number) => typesAtPath([type], field.path.slice(0, length));
+  const sentence = (length: number, end: string) => {
+    const name = fieldText({ ...field, path: field.path.slice(0, length) });
+    return `${name} is ${describedTypes(typesOf(length))} in the schema, ${end}.`;
+  };
+  const known = field.path.findIndex((_, at) => typesOf(at + 1).length === 0);
+  if (known >= 0) return sentence(known, `so there is no ${fieldText(field)}`);
+  const isTombstone = field.path.length === 0 && operand === 'null';
+  if ((operator !== '=' && operator !== '!=') || isTombstone) return undefined;
+  const fits = (form: Form) => {
+    if (form.kind === 'enum') return form.values.map(String).includes(operand);
+    if (isLogical(form.kind)) return numberOf(form.kind, operand) !== '';
+    if (form.kind === 'null') return !isQuoted && operand === 'null';
+    if (form.kind === 'boolean') return !isQuoted && /^(true|false)$/.test(operand);
+    if (!['integer', 'float', 'number'].includes(form.kind)) {
+      return form.kind === 'any' || form.kind === 'string' || /^[[{]/.test(operand);
+    }
+    return (!isQuoted && isJsonNumber(operand)) || /^(NaN|-?Infinity)$/.test(operand);
+  };
+  if (typesOf(field.path.length).flatMap(formsOf).some(fits)) return undefined;
+  return sentence(field.path.length, `and never ${isQuoted ? JSON.stringify(operand) : operand}`);
+}
+
+/** Gives the console's search the fields of one message, in the place of its bytes. */
+class DecodedFormats extends TopicFormats {
+  constructor(
+    topic: string,
+    private readonly message: DecodedMessage,
+  ) {
+    super(topic, []);
+  }
+
+  override formatOf(place: Place, bytes: Buffer, record: BatchRecord) {
+    const hasFields = jsonIn(this.message, place.source as Part) !== undefined;
+    return hasFields ? 'schema' : super.formatOf(place, bytes, record);
+  }
+
+  override read(place: Place, bytes: Buffer, record: BatchRecord): Content {
+    const found = this.message.decoded?.[place.source as Part];
+    if (found === undefined || 'problem' in found) return super.read(place, bytes, record);
+    return { encoding: 'json', text: found.json, type: found.type, isDecoded: true };
+  }
+}
+
+function recordOf({ key, value, offset, timestamp, headers }: DecodedMessage): BatchRecord {
   const eachHeader: BatchRecord['eachHeader'] = () => headers;
   return { key, value, offset, exactTimestamp: BigInt(timestamp), eachHeader } as BatchRecord;
 }

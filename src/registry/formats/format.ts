@@ -1,4 +1,5 @@
 /** The one interface of Avro, Protobuf and JSON Schema. `work.ts` is its only caller. */
+import type { ValueType } from '../../base/value-types';
 import type { Json } from './json';
 
 export const SCHEMA_TYPES = ['AVRO', 'JSON', 'PROTOBUF'] as const;
@@ -51,6 +52,8 @@ export interface Schema {
    * schema, so for Protobuf it starts with the path to the message. Throws a DataError.
    */
   decode(payload: Buffer): string;
+  /** Of a payload that `decode` takes. All results have the same table. */
+  typeOf(payload: Buffer): ValueType;
   /**
    * The opposite of `decode`. `message` names a message of Protobuf, by default the first one.
    * Throws a DataError that names the field.

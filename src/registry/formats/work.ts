@@ -5,6 +5,7 @@
 import { createContext, Script } from 'node:vm';
 import { NotJsonError } from '../../base/json-tokens';
 import { errorMessage, systemErrorCode } from '../../base/system-error';
+import type { ValueType } from '../../base/value-types';
 import {
   DataError,
   type Form,
@@ -34,7 +35,9 @@ const PARSERS: Record<SchemaType, () => (source: SchemaSource) => Schema> = {
 };
 
 /** The fields of a record as JSON, or a sentence that says why it has none. */
-export type Decoded = { readonly json: string } | { readonly problem: string };
+export type Decoded =
+  | { readonly json: string; readonly type: ValueType }
+  | { readonly problem: string };
 
 const call = new Script('work()');
 const context = createContext();
@@ -93,7 +96,8 @@ export function decoderOf(source: SchemaSource): (payload: Uint8Array) => Decode
     const schema = schemaOf(source);
     return ({ buffer, byteOffset, byteLength }) => {
       try {
-        return { json: schema.decode(Buffer.from(buffer, byteOffset, byteLength)) };
+        const payload = Buffer.from(buffer, byteOffset, byteLength);
+        return { json: schema.decode(payload), type: schema.typeOf(payload) };
       } catch (error) {
         return { problem: problemOf(error) };
       }

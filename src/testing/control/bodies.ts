@@ -3,6 +3,7 @@ import { isUtf8 } from 'node:buffer';
 import { ArgumentError } from '../../base/argument-error';
 import { jsonAt } from '../../base/json-tokens';
 import { errorMessage } from '../../base/system-error';
+import type { Decoded } from '../../registry/formats/work';
 import { jsonIn } from '../../registry/messages';
 import { BOOLEAN, check, isObject, OBJECT, oneOf, rule } from '../helpers/arguments';
 import type { ReadMessage } from '../helpers/decoded';
@@ -58,6 +59,15 @@ export function jsonOf(name: MethodName, fields: Fields, result: unknown): strin
     if (as === 'base64') return bytes.toString('base64');
     return isUtf8(bytes) ? bytes.toString() : { $base64: bytes.toString('base64') };
   };
+  // A table of types can be long. So it is sent once, and then named by its number.
+  const tables = new Map<unknown, number>();
+  const compact = ([part, found]: [string, Decoded]) => {
+    if (!('type' in found)) return [part, found];
+    const { table, row } = found.type;
+    const number = tables.get(table);
+    if (number === undefined) tables.set(table, tables.size);
+    return [part, { ...found, type: { table: number ?? table, row } }];
+  };
   const messages = (result as ReadMessage[]).map((read) => {
     const { decoded, ...message } = read;
     const [key, value = message.value?.toString()] = [jsonIn(read, 'key'), jsonIn(read, 'value')];
@@ -66,7 +76,8 @@ export function jsonOf(name: MethodName, fields: Fields, result: unknown): strin
       ...mapContents(message, encode),
       ...(as === 'json' && key !== undefined && { key: new JsonText(key) }),
       ...(as === 'json' && value !== undefined && { value: new JsonText(value) }),
-      ...(fields[WITH_DECODED] === true && decoded && { decoded }),
+      ...(fields[WITH_DECODED] === true &&
+        decoded && { decoded: Object.fromEntries(Object.entries(decoded).map(compact)) }),
     };
   });
   return stringifyExactly(messages);

@@ -109,6 +109,13 @@ export async function connect(
   ): Promise<ReadMessage[]> => {
     const options = { ...others, as: 'base64', decoded: true } as const;
     const messages = await plain.messages(topic, options);
+    const tables: unknown[] = [];
+    for (const { decoded = {} } of messages as { decoded?: object }[]) {
+      for (const { type } of Object.values(decoded)) {
+        if (typeof type?.table === 'number') type.table = tables[type.table];
+        else if (type !== undefined) tables.push(type.table);
+      }
+    }
     const toBytes = (text: string) => Buffer.from(text, 'base64');
     return messages.map((message) => ({ ...message, ...mapContents(message, toBytes) }));
   };

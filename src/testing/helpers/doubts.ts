@@ -6,12 +6,21 @@ import { isUtf8 } from 'node:buffer';
 import { types } from 'node:util';
 import { isTypo } from '../../base/closest';
 import { shortestFloat } from '../../base/shortest-float';
+import {
+  describedTypes,
+  type Form,
+  formsOf,
+  isLogical,
+  numberOf,
+  typesAt,
+  type ValueType,
+} from '../../base/value-types';
 import { PARTS, type Part } from '../../registry/frame';
 import { jsonIn, problemIn } from '../../registry/messages';
 import { isObject } from './arguments';
-import { fieldsOf, isDecimal, isNumber, meansTheSame, type ReadMessage } from './decoded';
+import { isNumber, meansTheSame, type ReadMessage } from './decoded';
 import type { Decoding, Message, MessagePattern, MessagesOptions } from './types';
-import { asInJson, differences, isMatcher, notDecoded, positionOf, shown } from './where';
+import { asInJson, compare, differences, isMatcher, notDecoded, positionOf, shown } from './where';
 
 type Decode = (message: ReadMessage, as: Decoding | undefined) => Message<Decoding>;
 type Suspect = (suspicion: string) => void;
@@ -19,6 +28,8 @@ type Predicate = (message: Message<Decoding>) => unknown;
 
 /** The source of a function with `return`, or of an arrow function without braces. */
 const RETURNS_A_VALUE = /\breturn\b|^[^{]*=>\s*[^\s{]|^\([^)]*\)\s*=>\s*[^\s{]/;
+
+const TIMES = ['timestamp', 'local timestamp', 'date'] as const;
 
 /** Says why, if a message might match `where` but cannot be decoded. */
 export function whyUndecided(
@@ -71,16 +82,14 @@ function doubtAboutFields(
     Object.entries(headers).flatMap(([name, all]) =>
       [all].flat().map((value) => ({ [name]: seen(value) })),
     );
-  const doubt = firstOf(as === 'base64' ? [] : Object.entries(where), ([name, expected]) => {
+  const doubt = firstOf(Object.entries(where), ([name, expected]) => {
     const field = (message: Message) => message[name as keyof Message];
     const values = messages.flatMap<unknown>(name === 'headers' ? headersOf : field);
-    const fields = messages.flatMap((message) => jsonIn(message, name as Part) ?? []).map(fieldsOf);
-    if (fields.length === 0) return doubtAbout(name, expected, values, suspect);
-    // A text for the whole is also compared with the JSON, and a Buffer with the bytes.
-    const isForWhole = typeof expected === 'string' || types.isUint8Array(expected);
-    return isForWhole && !fields.some(isDecimal)
-      ? undefined
-      : doubtAboutDecoded(name, expected, fields);
+    if (messages.some((message) => jsonIn(message, name as Part) !== undefined)) {
+      const isForBytes = as === 'base64' && typeof expected === 'string';
+      return isForBytes ? undefined : doubtAboutPart(name as Part, expected, messages, suspect);
+    }
+    return as === 'base64' ? undefined : doubtAbout(name, expected, values, suspect);
   });
   if (doubt !== undefined) return doubt;
   // One broken message among JSON is no reason for doubt. Tests write those on purpose.
@@ -108,6 +117,7 @@ function doubtAbout(
   const expected = partsOf(given);
   const values = all.filter((value) => value !== undefined && value !== null);
   const type = typeof expected;
+  if (types.isDate(expected)) return doubtAboutDate(path, expected, values);
   const isScalar = ['string', 'number', 'boolean'].includes(type);
   const isNested = isObject(expected) || Array.isArray(expected);
   if (values.length === 0 || !(isScalar || isNested)) return undefined;
@@ -146,68 +156,125 @@ function doubtAbout(
   return `${path} is ${shown(found)} in a message, not the ${type} ${shown(expected)}`;
 }
 
-/** A schema fixes the type of a field, so a pattern of another type is a mistake. */
-function doubtAboutDecoded(
-  path: string,
-  given: unknown,
-  all: readonly unknown[],
-  isInMatcher = false,
-): string | undefined {
-  const expected = asInJson(partsOf(given));
-  const values = all.filter((value) => value !== undefined && value !== null);
-  const kind = kindOf(expected);
-  if (values.length === 0 || kind === undefined) return undefined;
-  const fitting = values.filter((value) => kindOf(value) === kind);
-  const inner = (step: string, part: unknown, parts: readonly unknown[]) =>
-    doubtAboutDecoded(path + step, part, parts, isInMatcher || isMatcher(given));
-  const insteadOf = (found: unknown) =>
-    `${path} is ${shown(found)} in a message, not ${shown(partsOf(given))}`;
-  if (fitting.length === 0) {
-    const isComparable =
-      (kind === 'number' && values.some(isDecimal) && !isInMatcher) ||
-      (kind === 'bytes' && values.some((value) => typeof value === 'string'));
-    return isComparable ? undefined : insteadOf(values[0]);
-  }
-  if (Array.isArray(expected)) {
-    return firstOf(expected, (item, at) => inner(`[${at}]`, item, fitting.flat()));
-  }
-  if (isObject(expected)) {
-    const objects = fitting.filter(isObject);
-    const names = [...new Set(objects.flatMap((object) => Object.keys(object)))];
-    const others = names.filter((name) => !Object.hasOwn(expected, name));
-    return firstOf(Object.entries(expected), ([name, field]) => {
-      const fields = objects.map((object) => object[name]);
-      // The generated code of Protobuf has `orderId` for `order_id`, and null for what is not set.
-      const meant = names.includes(name) ? undefined : similarName(name, others);
-      if (meant !== undefined) return `none has ${path}.${name}, and the schema has '${meant}'`;
-      if (field === null && !fields.includes(null) && fields.includes(undefined)) {
-        return `${path}.${name} is missing in a message, not null`;
-      }
-      return inner(`.${name}`, field, fields);
-    });
-  }
-  // Deserializers return a float with the digits of a double: 0.10000000149011612 for 0.1.
-  if (typeof expected === 'number' && !Number.isInteger(expected) && !fitting.includes(expected)) {
-    const float = shortestFloat(expected);
-    return fitting.includes(float) ? insteadOf(float) : undefined;
-  }
-  // '12.5' may be meant for the decimal '12.50', or it may be another version than '12.50'.
-  const short = (text: unknown) => String(text).replace(/(?:\.0+|(\.\d*[1-9])0+)(Z?)$/, '$1$2');
-  if (kind !== 'string' || fitting.includes(expected as string)) return undefined;
-  const similar = fitting.find((value) =>
-    meansTheSame(value, expected)
-      ? isInMatcher || typeof given === 'string'
-      : short(value) === short(expected),
-  );
-  return similar === undefined ? undefined : insteadOf(similar);
+/** Without a schema that says it is a time, a Date only stands for its text in JSON. */
+function doubtAboutDate(path: string, date: Date, values: readonly unknown[]) {
+  const wanted = numberOf('timestamp', String(date.toJSON()));
+  const isMeant = (value: unknown) =>
+    value === date.getTime() || TIMES.some((kind) => numberOf(kind, String(value)) === wanted);
+  const found = values.includes(date.toJSON()) ? undefined : values.find(isMeant);
+  return found === undefined ? undefined : insteadOf(path, found, date.toJSON());
 }
 
-/** Undefined for null, a RegExp and the like. */
-function kindOf(value: unknown): string | undefined {
-  if (isNumber(value)) return 'number';
-  if (types.isUint8Array(value)) return 'bytes';
-  if (Array.isArray(value)) return 'array';
-  return isObject(value) || ['string', 'boolean'].includes(typeof value) ? typeof value : undefined;
+const insteadOf = (path: string, found: unknown, expected: unknown): string =>
+  `${path} is ${shown(found)} in a message, not ${shown(expected)}`;
+
+/** For a key or a value that has a schema in some messages. */
+function doubtAboutPart(
+  part: Part,
+  given: unknown,
+  messages: readonly ReadMessage[],
+  suspect: Suspect,
+) {
+  const all = messages.flatMap(({ decoded }) => {
+    const found = decoded?.[part];
+    return found !== undefined && 'json' in found ? found : [];
+  });
+  const schemas = [...new Set(all.map(({ type }) => type))];
+  const forms = schemas.flatMap(formsOf);
+  // These are also compared with the bytes, or with the text of the JSON.
+  const isForText = types.isRegExp(given) || (isMatcher(given) && !partsOf(given));
+  if (given === null || isForText || types.isUint8Array(given)) return undefined;
+  const isJsonText = typeof given === 'string' && !forms.some((form) => fits(form, given));
+  const scalar = isJsonText ? parsed(given) : undefined;
+  const expected = typeof scalar === 'number' || typeof scalar === 'boolean' ? scalar : given;
+  const values = all.map(({ json }) => JSON.parse(json));
+  const mistake = doubtBySchema(part, expected, schemas, values, suspect);
+  // The pattern may be meant for messages without a schema.
+  const isRival = ({ decoded, [part]: bytes }: ReadMessage) =>
+    bytes !== null && !decoded?.[part] && (typeof given === 'string' || Boolean(parsed(bytes)));
+  if (mistake === undefined || !messages.some(isRival)) return mistake;
+  suspect(mistake);
+  return undefined;
+}
+
+/** A pattern that the schemas do not allow can never match. `all` is as for `doubtAbout`. */
+function doubtBySchema(
+  path: string,
+  given: unknown,
+  schemas: readonly ValueType[],
+  all: readonly unknown[],
+  suspect: Suspect,
+  isInMatcher = false,
+): string | undefined {
+  const forms = schemas.flatMap(formsOf);
+  if (forms.some(({ kind }) => kind === 'any')) return doubtAbout(path, given, all, suspect);
+  const expected = asInJson(partsOf(given) ?? given);
+  if (!forms.some((form) => fits(form, expected))) {
+    return `${path} is ${describedTypes(schemas)} in the schema, and never ${shown(expected)}`;
+  }
+  const inner = (step: string | number, part: unknown, parts: readonly unknown[]) => {
+    const at = typeof step === 'number' ? `${path}[${step}]` : `${path}.${step}`;
+    const isInside = isInMatcher || isMatcher(given);
+    return doubtBySchema(at, part, typesAt(schemas, step), parts, suspect, isInside);
+  };
+  if (Array.isArray(expected)) {
+    return firstOf(expected, (item, at) => inner(at, item, all.filter(Array.isArray).flat()));
+  }
+  if (isObject(expected) && !isMatcher(expected)) {
+    const objects = all.filter(isObject);
+    const declared = forms.flatMap((form) => ('fields' in form ? form.fields.map(([n]) => n) : []));
+    const present = objects.flatMap((object) => Object.keys(object));
+    const others = (names: string[]) => names.filter((name) => !Object.hasOwn(expected, name));
+    return firstOf(Object.entries(expected), ([name, field]) => {
+      const isKnown = declared.includes(name) || present.includes(name);
+      const meant = isKnown ? undefined : similarName(name, others(declared));
+      if (meant !== undefined) return `none has ${path}.${name}, and the schema has '${meant}'`;
+      if (typesAt(schemas, name).length === 0) {
+        return `none has ${path}.${name}: ${path} is ${describedTypes(schemas)} in the schema`;
+      }
+      if (!isKnown) checkName(`${path}.${name}`, name, others(present), suspect);
+      const fields = objects.map((object) => object[name]);
+      return inner(name, field, fields);
+    });
+  }
+  if (all.includes(expected)) return undefined;
+  // The matcher of a test runner does not know other spellings. Nor does a union with a string.
+  const isOtherSpelling = (value: unknown) =>
+    meansTheSame(schemas, value, expected) ? isInMatcher : isNumber(expected) && isSame(value);
+  const isSame = (value: unknown) => typeof value === 'string' && parsed(value) === expected;
+  const found = all.find(isOtherSpelling);
+  if (found !== undefined) return insteadOf(path, found, expected);
+  const isText =
+    types.isDate(given) && !all.some((value) => meansTheSame(schemas, value, expected));
+  return isText ? doubtAboutDate(path, given, all) : undefined;
+}
+
+/** Whether a value of this form can match. It does not look into objects and arrays. */
+function fits(form: Form, expected: unknown): boolean {
+  const { kind } = form;
+  if (form.kind === 'enum') {
+    return form.values.some((value) => compare('', value, expected).length === 0);
+  }
+  const isNumeric = kind === 'integer' || kind === 'float' || kind === 'number';
+  const isText = kind === 'string' || isLogical(kind);
+  if (isMatcher(expected)) {
+    const type = expected.getExpectedType?.();
+    if (type === 'number') return isNumeric || kind === 'decimal';
+    return type === 'string' ? isText : type !== 'boolean' || kind === type;
+  }
+  if (types.isRegExp(expected)) return isText || isNumeric;
+  if (types.isUint8Array(expected)) return kind === 'bytes' || kind === 'string';
+  if (Array.isArray(expected)) return kind === 'array';
+  if (isObject(expected)) return kind === 'record' || kind === 'map';
+  if (isLogical(kind)) return numberOf(kind, String(expected)) !== '';
+  if (typeof expected === 'bigint') return isNumeric;
+  if (typeof expected === 'number') {
+    // Deserializers return a float with the digits of a double: 0.10000000149011612 for 0.1.
+    if (kind === 'float') return shortestFloat(Math.fround(expected)) === expected;
+    return kind === 'number' || (kind === 'integer' && Number.isInteger(expected));
+  }
+  if (isNumeric) return kind !== 'integer' && /^(NaN|-?Infinity)$/.test(String(expected));
+  return kind === (expected === null ? 'null' : typeof expected);
 }
 
 /** A field that no message has can be what the test expects. So only a similar name counts. */

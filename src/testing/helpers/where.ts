@@ -7,6 +7,7 @@
 import { isUtf8 } from 'node:buffer';
 import { inspect, types } from 'node:util';
 import { ArgumentError } from '../../base/argument-error';
+import { kindOfStrings, typesAt, type ValueType } from '../../base/value-types';
 import {
   check,
   checkFields,
@@ -17,7 +18,7 @@ import {
   type Rule,
   rule,
 } from './arguments';
-import { fieldsOf, isDecimal, isNumber, meansTheSame, type ReadMessage } from './decoded';
+import { fieldsOf, isNumber, meansTheSame, type ReadMessage } from './decoded';
 import { parseWithBigInts } from './exact-json';
 import type { Decoding, Message, MessagePattern, MessagePosition } from './types';
 
@@ -168,7 +169,8 @@ function comparePart(path: 'key' | 'value', message: ReadMessage, given: unknown
     return isInside ? [] : compareBytes(path, bytes, given, as);
   }
   const isForText = kind === 'text' && typeof fields !== 'string' && !isForAnyText(expected);
-  return compare(path, isForText ? decoded.json : fields, expected, true);
+  if (isForText) return compare(path, decoded.json, expected);
+  return compare(path, fields, expected, [decoded.type]);
 }
 
 /** A header with several values matches if one of them does. An array stands for all of them. */
@@ -245,14 +247,19 @@ function kindOf(expected: unknown, as?: Decoding): 'bytes' | 'text' | 'json' {
 }
 
 /** Objects may have more fields than expected. Arrays must have the same length. */
-function compare(path: string, actual: unknown, given: unknown, hasSchema = false): Difference[] {
+export function compare(
+  path: string,
+  actual: unknown,
+  given: unknown,
+  schema: readonly ValueType[] = [],
+): Difference[] {
   const expected = asInJson(given);
   const unless = (isEqual: boolean) => (isEqual ? [] : [{ path, expected, actual }]);
-  // A text must be equal, because the field may be a string whose form is what the test is about.
-  if (hasSchema && typeof given !== 'string' && meansTheSame(actual, expected)) return [];
+  if (meansTheSame(schema, actual, expected)) return [];
   if (isMatcher(expected)) {
-    const isForNumber = hasSchema && expected.getExpectedType?.() === 'number';
-    const isOtherNumber = isForNumber && (isNumber(actual) || isDecimal(actual));
+    const isDecimal = typeof actual === 'string' && kindOfStrings(schema) === 'decimal';
+    const isOtherNumber =
+      expected.getExpectedType?.() === 'number' && (isNumber(actual) || isDecimal);
     return unless(expected.asymmetricMatch(isOtherNumber ? Number(actual) : actual));
   }
   if (types.isRegExp(expected)) {
@@ -268,7 +275,7 @@ function compare(path: string, actual: unknown, given: unknown, hasSchema = fals
   }
   if (Array.isArray(expected) && Array.isArray(actual) && actual.length === expected.length) {
     return expected.flatMap((item, index) =>
-      compare(`${path}[${index}]`, actual[index], item, hasSchema),
+      compare(`${path}[${index}]`, actual[index], item, typesAt(schema, index)),
     );
   }
   if (!isObject(expected) || !isObject(actual)) return unless(actual === expected);
@@ -277,7 +284,7 @@ function compare(path: string, actual: unknown, given: unknown, hasSchema = fals
       `${path}.${name}`,
       Object.hasOwn(actual, name) ? actual[name] : undefined,
       field,
-      hasSchema,
+      typesAt(schema, name),
     ),
   );
 }

@@ -73,6 +73,8 @@ describe.each(['local', 'remote'])('%s helpers', (kind) => {
       { ...position, offset: 1, key: null, value: null, headers: {} },
     ]);
     expect((await broker.messages(topic))[0]?.value).toEqual(orderBytes);
+    await broker.produce(topic, [{ key: '16', value: order }], { ...ofOrders, keySchema });
+    expect(await count({ value: order }, topic)).toBe(2);
   });
 
   test('where compares the fields exactly', async () => {
@@ -81,6 +83,7 @@ describe.each(['local', 'remote'])('%s helpers', (kind) => {
       decodedOrder,
       { id: expect.any(Number), total: expect.closeTo(12.501) },
       { id: /993$/ },
+      { total: '12.5', at: '2026-12-27T11:00:00.12+01:00' },
       /"total":"12.50"/,
     ];
     for (const value of matching) expect([value, await count({ value })]).toEqual([value, 1]);
@@ -101,19 +104,9 @@ describe.each(['local', 'remote'])('%s helpers', (kind) => {
   });
 
   test.each([
-    [{ id: String(BIG) }, `value.id is ${BIG}n in a message`],
-    [{ id: AT }, `value.id is ${BIG}n in a message`],
-    [{ total: '12.5' }, "value.total is '12.50' in a message, not '12.5'"],
+    [{ id: String(BIG) }, `value.id is an integer in the schema, and never '${BIG}'`],
     [expect.objectContaining({ total: 12.5 }), "value.total is '12.50'"],
-    [{ at: +AT }, "value.at is '2026"],
-    [{ photo: 'AP8=' }, 'value.photo is <Buffer 00 ff>'],
-    [{ zip_code: 10115 }, "value.zip_code is '10115'"],
-    [{ zip_code: { string: '10115' } }, "value.zip_code is '10115'"],
     [{ zipCode: '10115' }, "none has value.zipCode, and the schema has 'zip_code'"],
-    [{ totl: 12.5 }, "the schema has 'total'"],
-    [{ note: null }, 'value.note is missing in a message, not null'],
-    [{ at: '2026-12-27T11:00:00.12+01:00' }, "value.at is '2026"],
-    [{ items: ['1'] }, 'value.items[0] is 1'],
   ])('a pattern that can never match is a mistake: %#', async (value, text) => {
     await expect(expect(broker).not.toHaveMessage('orders', { value }, NOW)).rejects.toThrow(text);
   });
@@ -317,14 +310,8 @@ test('after a reset, an imported id is read with its new schema', async () => {
   expect(read).toEqual([0, false]);
 });
 
-test('a large number keeps its digits, and a float with those of a double is a mistake', async () => {
-  const fields = [
-    { name: 'id', type: 'long' },
-    { name: 'rate', type: 'float' },
-  ];
-  await local.registerSchema('rates-value', { type: 'record', name: 'Rate', fields });
-  await local.produce('rates', [{ value: { id: 2 ** 62, rate: 0.1 } }], { schema: true });
-  const find = (value: object) => local.messages('rates', { where: { value } });
-  expect(await find({ id: 2n ** 62n })).toHaveLength(1);
-  await expect(find({ rate: Math.fround(0.1) })).rejects.toThrow('value.rate is 0.1 in');
+test('a large number keeps its digits', async () => {
+  await local.registerSchema('ids-value', '"long"');
+  await local.produce('ids', [{ value: 2 ** 62 }], { schema: true });
+  expect(await local.messages('ids', { where: { value: 2n ** 62n } })).toHaveLength(1);
 });

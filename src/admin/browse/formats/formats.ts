@@ -8,6 +8,7 @@ import { ArgumentError } from '../../../base/argument-error';
 import { jsonTokens, NotJsonError } from '../../../base/json-tokens';
 import { type Field, parseField } from '../../../base/record-filter';
 import { UUID_TEXT, uuidText } from '../../../base/uuid-text';
+import type { ValueType } from '../../../base/value-types';
 import type { BatchRecord } from '../../../protocol/records/record';
 import type { Part } from '../../../registry/frame';
 import { isText } from '../../message-json';
@@ -104,6 +105,8 @@ export interface Content {
   readonly misfit?: string;
   /** The schema that the bytes name. With it, `misfit` is a whole sentence. */
   readonly schema?: SchemaName;
+  /** What that schema says about the fields. Only for filters. */
+  readonly type?: ValueType;
 }
 
 /** Reads a text such as `orders:key=long`. Throws an ArgumentError. */
@@ -177,7 +180,14 @@ export class TopicFormats {
       const misfit = 'problem' in result ? result.problem : 'Its fields have more than 4 MiB.';
       return { ...plain(bytes), format, schema, misfit };
     }
-    return { encoding: 'json', text: result.json, format, schema, isDecoded: true };
+    return {
+      encoding: 'json',
+      text: result.json,
+      type: result.type,
+      format,
+      schema,
+      isDecoded: true,
+    };
   }
 }
 

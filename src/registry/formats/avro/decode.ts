@@ -1,6 +1,7 @@
 /** Turns Avro's binary encoding into JSON. The time that it takes depends on the JSON's length. */
 import { isUtf8 } from 'node:buffer';
 import { shortestFloat } from '../../../base/shortest-float';
+import type { Form } from '../../../base/value-types';
 import { DataError, MAX_DECODED_LENGTH } from '../format';
 import { MAX_DEPTH, printJson } from '../json';
 import { bytesAsJson, fieldAt, floatAsJson, pathTo } from '../values';
@@ -12,6 +13,21 @@ import type { Type } from './types';
 const MAX_LENGTH_PER_BYTE = 1024;
 const MAX_LENGTH_WITHOUT_BYTES = 128 * 1024;
 const MAX_PIECES = 4096;
+
+const KINDS = { int: 'integer', long: 'integer', double: 'number', fixed: 'bytes' } as const;
+
+/** What `decode` gives for a type. */
+export function formOf(type: Type, rowOf: (inner: Type) => number): Form {
+  if (type.kind === 'union') return { kind: 'union', of: type.branches.map(rowOf) };
+  if (type.kind === 'enum') return { kind: 'enum', values: type.symbols };
+  if ('of' in type) return { kind: type.kind, of: rowOf(type.of) };
+  if (type.kind === 'record') {
+    const fields = [...type.fields].map(([name, field]) => [name, rowOf(field.type)] as const);
+    return { kind: 'record', fields };
+  }
+  const logical = logicalOfInteger(type) ?? logicalOfBytes(type);
+  return { kind: logical?.kind ?? Reflect.get(KINDS, type.kind) ?? type.kind };
+}
 
 export function decode(root: Type, payload: Buffer): string {
   const earned = MAX_LENGTH_WITHOUT_BYTES + MAX_LENGTH_PER_BYTE * payload.length;

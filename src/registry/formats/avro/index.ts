@@ -1,8 +1,9 @@
 /** The format Avro. */
+import { tableOf, type ValueType } from '../../../base/value-types';
 import { type Form, type Roles, type Schema, SchemaError, type SchemaSource } from '../format';
 import type { Json } from '../json';
 import { problemsReading } from './compatibility';
-import { decode } from './decode';
+import { decode, formOf } from './decode';
 import { encode } from './encode';
 import { Parser } from './parse';
 import { print } from './print';
@@ -19,6 +20,7 @@ class AvroSchema implements Schema {
   readonly #type: Type;
   readonly #referenced: readonly string[];
   readonly #flaw: string | undefined;
+  #valueType: ValueType | undefined;
 
   constructor(source: SchemaSource) {
     const parser = new Parser();
@@ -45,6 +47,11 @@ class AvroSchema implements Schema {
 
   decode(payload: Buffer): string {
     return decode(this.#type, payload);
+  }
+
+  typeOf(): ValueType {
+    this.#valueType ??= { table: tableOf([this.#type], formOf), row: 0 };
+    return this.#valueType;
   }
 
   encode(value: Json): Buffer {

@@ -4,6 +4,7 @@
  */
 
 import { UUID_TEXT, uuidText } from '../../../base/uuid-text';
+import type { LogicalKind } from '../../../base/value-types';
 import {
   bytesOfDecimal,
   decimalOf,
@@ -18,6 +19,7 @@ import { integerOf, varint, varintAt } from './numbers';
 import type { Type } from './types';
 
 interface Logical<Raw> {
+  readonly kind: LogicalKind | 'any';
   /** Completes the sentence "The field must be". */
   readonly expected: string;
   /** Returns a string, or an object for JSON. */
@@ -31,6 +33,7 @@ const DURATION_PARTS = ['months', 'days', 'milliseconds'];
 function timestamp(digits: number, zone: 'Z' | ''): Logical<bigint> {
   const perSecond = 10n ** BigInt(digits);
   return {
+    kind: zone === '' ? 'local timestamp' : 'timestamp',
     expected: `a time like "2026-12-27T10:00:00.${'0'.repeat(digits)}${zone}"`,
     show(raw) {
       const fraction = ((raw % perSecond) + perSecond) % perSecond;
@@ -54,6 +57,7 @@ function timeOfDay(digits: number): Logical<bigint> {
   const local = timestamp(digits, '');
   const perDay = 86_400n * 10n ** BigInt(digits);
   return {
+    kind: 'time of day',
     expected: `a time of day like "10:00:00.${'0'.repeat(digits)}"`,
     show: (raw) =>
       raw >= 0n && raw < perDay ? String(local.show(raw)).slice(day.length) : undefined,
@@ -63,6 +67,7 @@ function timeOfDay(digits: number): Logical<bigint> {
 
 const SECONDS = timestamp(0, '');
 const date: Logical<bigint> = {
+  kind: 'date',
   expected: 'a date like "2026-12-27"',
   show: (raw) => timeText(Number(raw) * 86_400)?.split('T')[0],
   read(value) {
@@ -88,6 +93,7 @@ function decimal({ custom }: Type, size: number | undefined): Logical<Buffer> | 
   const room = Math.log10(2) * (8 * (size ?? Infinity) - 1);
   if (!(precision > 0 && precision <= room && scale >= 0 && scale <= precision)) return undefined;
   return {
+    kind: 'decimal',
     expected: `a decimal with at most ${precision} digits, ${scale} of them after the point`,
     show: (raw) => shownDecimal(raw, scale),
     read(value) {
@@ -101,6 +107,7 @@ function decimal({ custom }: Type, size: number | undefined): Logical<Buffer> | 
 
 /** Its bytes hold Avro again: the bytes of a decimal, and the scale as an int. */
 const bigDecimal: Logical<Buffer> = {
+  kind: 'decimal',
   expected: 'a decimal like "12.50"',
   show(raw) {
     const length = varintAt(raw, 0, 32);
@@ -119,6 +126,7 @@ const bigDecimal: Logical<Buffer> = {
 };
 
 const uuid: Logical<Buffer> = {
+  kind: 'UUID',
   expected: 'a UUID',
   show: uuidText,
   read: (value) =>
@@ -128,6 +136,7 @@ const uuid: Logical<Buffer> = {
 };
 
 const duration: Logical<Buffer> = {
+  kind: 'any',
   expected: 'a duration like {"months":0,"days":1,"milliseconds":0}',
   show: (raw) => Object.fromEntries(DURATION_PARTS.map((key, i) => [key, raw.readUInt32LE(4 * i)])),
   read(value) {

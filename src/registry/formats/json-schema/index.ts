@@ -1,14 +1,23 @@
 /** JSON Schema, drafts 4 to 2020-12. A record is plain JSON. */
 import { isUtf8 } from 'node:buffer';
 import { compactJson, NotJsonError } from '../../../base/json-tokens';
+import { ANY_TYPE, type ValueType } from '../../../base/value-types';
 import { parseDecimal, printDecimal } from '../decimal';
-import { DataError, type Form, type Roles, type Schema, type SchemaSource } from '../format';
+import {
+  DataError,
+  type Form,
+  type Roles,
+  type Schema,
+  SchemaError,
+  type SchemaSource,
+} from '../format';
 import { type Json, JsonNumber, printJson } from '../json';
 import { printSchemaJson, rewritten } from '../schema-json';
 import { incompatibilities } from './compatibility';
 import { Documents } from './documents';
 import { load, type Node } from './nodes';
 import { validate } from './validate';
+import { valueTypeOf } from './value-type';
 
 /** Confluent's registry reads numbers as Java's BigDecimal, so it keeps 1e-2 as 0.01. */
 function asStored(json: JsonNumber): Json {
@@ -18,6 +27,7 @@ function asStored(json: JsonNumber): Json {
 
 class JsonSchema implements Schema {
   private loaded: Node | undefined;
+  private valueType: ValueType | undefined;
 
   constructor(private readonly documents: Documents) {}
 
@@ -45,12 +55,22 @@ class JsonSchema implements Schema {
     }
   }
 
+  typeOf(): ValueType {
+    try {
+      this.valueType ??= valueTypeOf(this.root());
+    } catch (error) {
+      if (!(error instanceof SchemaError)) throw error;
+      this.valueType = ANY_TYPE;
+    }
+    return this.valueType;
+  }
+
   encode(value: Json): Buffer {
     validate(this.root(), value);
     return Buffer.from(printJson(value));
   }
 }
 
-/** Only checks that the texts are JSON. All methods but `decode` check the rest. */
+/** Only checks that the texts are JSON. All methods but `decode` and `typeOf` check the rest. */
 export const parseJsonSchema = (source: SchemaSource): Schema =>
   new JsonSchema(new Documents(source));

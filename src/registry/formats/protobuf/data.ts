@@ -19,6 +19,7 @@ import { BinaryReader, BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
 import { FeatureSet_FieldPresence as Presence } from '@bufbuild/protobuf/wkt';
 import { addTo } from '../../../base/group-by';
 import { shortestFloat } from '../../../base/shortest-float';
+import { type Form, tableOf, type ValueType } from '../../../base/value-types';
 import { unscaledOf } from '../decimal';
 import { DataError, MAX_DECODED_LENGTH } from '../format';
 import { isObject, type Json, JsonNumber, type JsonObject, MAX_DEPTH, printJson } from '../json';
@@ -51,6 +52,8 @@ const MAX_MESSAGE_DEPTH = MAX_DEPTH / 2 - 2;
 const PIECE_COST = 16;
 /** Reads as the default of every type of number. */
 const ZEROS = new Uint8Array(8);
+const SCALAR_KINDS: { [name in ScalarName]?: 'number' | 'float' | 'boolean' | 'string' | 'bytes' } =
+  { double: 'number', float: 'float', bool: 'boolean', string: 'string', bytes: 'bytes' };
 
 const typeOf = (field: Field): Type => field.message ?? field.enum ?? field.scalar;
 const isMessage = (type: Type): type is DescMessage =>
@@ -84,18 +87,46 @@ function childNames(parent: DescFile | DescMessage): string[] {
 
 /** `payload` starts with the indexes of its message in `file`. Throws a DataError. */
 export function decodeMessage(registry: FileRegistry, file: DescFile, payload: Buffer): string {
+  return printJson(new Decoder(registry).message(...messageIn(file, payload), ''));
+}
+
+function messageIn(file: DescFile, payload: Buffer): [DescMessage, body: Buffer] {
   const reader = new BinaryReader(payload);
-  let message: DescMessage;
   try {
-    message = indexedMessage(file, reader);
+    return [indexedMessage(file, reader), payload.subarray(reader.pos)];
   } catch (error) {
     // @kafkajs/confluent-schema-registry writes no indexes, but starts with a field's tag.
     const [first] = file.messages;
     const number = reading('', () => new BinaryReader(payload).uint32()) >>> 3;
     if (!first?.fields.some((field) => field.number === number)) throw error;
-    [message, reader.pos] = [first, 0];
+    return [first, payload];
   }
-  return printJson(new Decoder(registry).message(message, payload.subarray(reader.pos), ''));
+}
+
+/** Returns the function that tells what `decodeMessage` gives for a payload. */
+export function typeReader(registry: FileRegistry, file: DescFile): (payload: Buffer) => ValueType {
+  const formOf = (type: Type | Field, rowOf: (inner: Type | Field) => number): Form => {
+    if (typeof type === 'number') return { kind: SCALAR_KINDS[nameOf(type)] ?? 'integer' };
+    if (type.kind === 'field' || type.kind === 'extension') {
+      if (type.fieldKind !== 'list' && type.fieldKind !== 'map') return formOf(typeOf(type), rowOf);
+      return { kind: type.fieldKind === 'list' ? 'array' : 'map', of: rowOf(typeOf(type)) };
+    }
+    if (type.typeName === NULL_VALUE) return { kind: 'null' };
+    if (type.kind === 'enum') {
+      // Of several names for a number, only one is shown.
+      return { kind: 'enum', values: Object.values(type.value).map(({ name }) => name) };
+    }
+    const short = type.typeName === ANY ? { kind: 'any' as const } : SHORT_FORMS.get(type.typeName);
+    if (short?.kind !== undefined) return { kind: short.kind };
+    if (short !== undefined) return { kind: 'union', of: type.fields.map(rowOf) };
+    const all = [...new Set(fieldTable(registry, type).values())];
+    const fields = all.map((field) => [keyOf(field), rowOf(field)] as const);
+    return { kind: 'record', fields: [...fields, [UNKNOWN, rowOf(ScalarType.BYTES)]] };
+  };
+  const messages = [...nestedTypes(file)].filter((type) => type.kind === 'message');
+  const table = tableOf(messages, formOf);
+  const types = new Map(messages.map((message, row) => [message, { table, row }]));
+  return (payload) => types.get(messageIn(file, payload)[0]) as ValueType;
 }
 
 function indexedMessage(file: DescFile, reader: BinaryReader): DescMessage {

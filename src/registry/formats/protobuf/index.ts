@@ -1,6 +1,7 @@
 /** Protobuf schemas, given as the text of a .proto file or as a descriptor in base64. */
 import { type DescFile, type FileRegistry, fromBinary, toBinary } from '@bufbuild/protobuf';
 import { FileDescriptorProtoSchema } from '@bufbuild/protobuf/wkt';
+import type { ValueType } from '../../../base/value-types';
 import {
   DataError,
   type Form,
@@ -12,7 +13,7 @@ import {
 import type { Json } from '../json';
 import { builtInNames } from './built-in';
 import { problemsReading } from './compare';
-import { decodeMessage, encodeMessage } from './data';
+import { decodeMessage, encodeMessage, typeReader } from './data';
 import { textOfDescriptor } from './from-descriptor';
 import { Names } from './names';
 import { normalize } from './normalize';
@@ -64,6 +65,7 @@ class ProtobufSchema implements Schema {
   readonly names: Names;
   readonly #normalized: File;
   #registry: FileRegistry | undefined;
+  #typeReader: Schema['typeOf'] | undefined;
 
   constructor(
     readonly file: File,
@@ -96,6 +98,11 @@ class ProtobufSchema implements Schema {
 
   decode(payload: Buffer): string {
     return decodeMessage(...this.#descriptors(), payload);
+  }
+
+  typeOf(payload: Buffer): ValueType {
+    this.#typeReader ??= typeReader(...this.#descriptors());
+    return this.#typeReader(payload);
   }
 
   encode(value: Json, message?: string): Buffer {

@@ -3,11 +3,14 @@
  * decimal. `Any` is in `data.ts`, because it holds another message.
  */
 import { protoCamelCase, protoSnakeCase } from '@bufbuild/protobuf/reflect';
+import type { LogicalKind } from '../../../base/value-types';
 import { bytesOfDecimal, decimalOf, digitsOf, shownDecimal, unscaledOf } from '../decimal';
 import { type Json, JsonNumber, type JsonObject } from '../json';
 import { bytesAsJson, bytesOfJson, timeOfJson, timeText } from '../values';
 
 export interface ShortForm {
+  /** Without it, the form is that of the only field. */
+  readonly kind?: LogicalKind | 'string' | 'any';
   readonly expected: string;
   /** Undefined if the fields have no short form. They are then shown as they are. */
   shorten(fields: JsonObject): Json | undefined;
@@ -31,6 +34,7 @@ const fractionOf = (nanos: number): string =>
 const isInRange = (seconds: number): boolean => seconds >= MIN_SECONDS && seconds <= MAX_SECONDS;
 
 const timestamp: ShortForm = {
+  kind: 'timestamp',
   expected: 'a time such as "2026-12-27T10:00:00Z"',
   shorten(fields) {
     const [seconds, nanos] = [numberIn(fields, 'seconds'), numberIn(fields, 'nanos')];
@@ -47,6 +51,7 @@ const timestamp: ShortForm = {
 };
 
 const duration: ShortForm = {
+  kind: 'duration',
   expected: 'a duration such as "1.5s"',
   shorten(fields) {
     const [seconds, nanos] = [numberIn(fields, 'seconds'), numberIn(fields, 'nanos')];
@@ -63,6 +68,7 @@ const duration: ShortForm = {
 };
 
 const fieldMask: ShortForm = {
+  kind: 'string',
   expected: 'paths such as "user.displayName,photo"',
   shorten(fields) {
     const paths = [fields.get('paths')].flat().map(String);
@@ -78,6 +84,7 @@ const fieldMask: ShortForm = {
 
 /** `value` is the unscaled number in two's complement. */
 const decimal: ShortForm = {
+  kind: 'decimal',
   expected: 'a decimal number such as "12.50"',
   shorten(fields) {
     const bytes = bytesOfJson(fields.get('value') ?? null);
@@ -98,6 +105,7 @@ const decimal: ShortForm = {
 };
 
 const anyValue: ShortForm = {
+  kind: 'any',
   expected: 'any value',
   shorten: (fields) => [...fields.values()][0] ?? null,
   expand(value) {

@@ -1,0 +1,133 @@
+/**
+ * What a schema says about the JSON of its records. The JSON alone does not tell whether "1.10" is
+ * a decimal or a text, or which other names an enum has. Searches need both.
+ */
+import { isJsonNumber, type JsonPath } from './json-tokens';
+import { UUID_TEXT } from './uuid-text';
+
+/** The forms of a type name other types by their rows in the table. */
+export type Form =
+  | { readonly kind: PlainKind | LogicalKind }
+  | { readonly kind: 'enum'; readonly values: readonly unknown[] }
+  | { readonly kind: 'union'; readonly of: readonly number[] }
+  | { readonly kind: 'array' | 'map'; readonly of: number }
+  | {
+      readonly kind: 'record';
+      readonly fields: readonly (readonly [name: string, row: number])[];
+      /** It can have other fields too. */
+      readonly isOpen?: boolean;
+    };
+type PlainKind = 'any' | 'null' | 'boolean' | 'integer' | 'float' | 'number' | 'string' | 'bytes';
+export type LogicalKind = keyof typeof LOGICAL;
+
+/** It has no cycles, so it can go to other threads and processes. */
+export interface ValueType {
+  readonly table: readonly Form[];
+  readonly row: number;
+}
+
+export const ANY_TYPE: ValueType = { table: [{ kind: 'any' }], row: 0 };
+
+/** The roots get the first rows. */
+export function tableOf<Type>(
+  roots: readonly Type[],
+  formOf: (type: Type, rowOf: (inner: Type) => number) => Form,
+): Form[] {
+  const rows = new Map(roots.map((root, row) => [root, row]));
+  const rowOf = (type: Type) => rows.get(type) ?? rows.set(type, rows.size).size - 1;
+  return Array.from(rows.keys(), (type) => formOf(type, rowOf));
+}
+
+/** With the branches in the place of each union. */
+export function formsOf({ table, row }: ValueType): Form[] {
+  const rows = new Set([row]);
+  return Array.from(rows, (at) => {
+    const form = table[at] as Form;
+    if (form.kind === 'union') for (const branch of form.of) rows.add(branch);
+    return form;
+  }).filter(({ kind }) => kind !== 'union');
+}
+
+/** The types of a field, of any item of an array (a number), or of any member (null). */
+export function typesAt(types: readonly ValueType[], step: string | number | null): ValueType[] {
+  const inner = types.flatMap((type) => {
+    const rows = formsOf(type).flatMap((form) => {
+      if (form.kind === 'array') return typeof step === 'string' ? [] : form.of;
+      if (form.kind === 'map') return typeof step === 'number' ? [] : form.of;
+      if (form.kind !== 'record') return [];
+      return form.fields.filter(([name]) => step === null || name === step).map(([, row]) => row);
+    });
+    const found = [...new Set(rows)].map((row) => ({ table: type.table, row }));
+    return formsOf(type).some(({ kind }) => kind === 'any') ? [ANY_TYPE, ...found] : found;
+  });
+  const isOpen = (form: Form) => form.kind === 'record' && form.isOpen && typeof step !== 'number';
+  return inner.length === 0 && types.flatMap(formsOf).some(isOpen) ? [ANY_TYPE] : inner;
+}
+
+/** For the path of a filter, in which digits can be an index or a name. */
+export const typesAtPath = (types: readonly ValueType[], path: JsonPath): readonly ValueType[] =>
+  path.reduce((outer, step) => {
+    const items = /^\d+$/.test(step ?? '') ? typesAt(outer, Number(step)) : [];
+    return [...typesAt(outer, step), ...items];
+  }, types);
+
+const DAY = '(?<day>\\d{4}-\\d\\d-\\d\\d)';
+const TIME = '(?<time>\\d\\d:\\d\\d(?::\\d\\d)?)(?:(?<=:..:..)\\.(?<fraction>\\d{1,9}))?';
+
+/** Reads nanoseconds since 1970. As in Avro's bytes, a date or a local time counts as UTC. */
+const moment = (source: string) => {
+  const pattern = new RegExp(`^${source}$`);
+  return (text: string) => {
+    const parts = pattern.exec(text)?.groups;
+    const { day = '1970-01-01', time = '00:00', fraction = '', zone = 'Z' } = parts ?? {};
+    const ms = Date.parse(`${day}T${time}${zone}`);
+    if (parts === undefined || Number.isNaN(ms)) return undefined;
+    return String(BigInt(ms) * 1_000_000n + BigInt(fraction.padEnd(9, '0')));
+  };
+};
+
+/** Strings that stand for numbers, and so have several spellings. A Date always has a Z. */
+const LOGICAL = {
+  decimal: ['12.50', (text) => (isJsonNumber(text) ? text : undefined)],
+  timestamp: ['2026-12-27T10:00:00Z', moment(`${DAY}T${TIME}(?<zone>Z|[+-]\\d\\d:\\d\\d)`)],
+  'local timestamp': ['2026-12-27T10:00:00', moment(`${DAY}T${TIME}Z?`)],
+  date: ['2026-12-27', moment(`${DAY}(?:T00:00:00\\.000Z)?`)],
+  'time of day': ['10:00:00', moment(TIME)],
+  duration: ['1.5s', (text) => /^(-?\d+(?:\.\d+)?)s$/.exec(text)?.[1]],
+  UUID: [
+    '123e4567-e89b-12d3-a456-426614174000',
+    (text) => (UUID_TEXT.test(text) ? String(BigInt(`0x${text.replaceAll('-', '')}`)) : undefined),
+  ],
+} satisfies Record<string, [example: string, read: (text: string) => string | undefined]>;
+
+export const isLogical = (kind: string): kind is LogicalKind => Object.hasOwn(LOGICAL, kind);
+
+/** The number that a text stands for, for `compareNumbers`. Empty if it is not of this kind. */
+export const numberOf = (kind: LogicalKind, text: string): string => LOGICAL[kind][1](text) ?? '';
+
+/** What a string of these types is. Undefined if it can be several things, or anything. */
+export function kindOfStrings(types: readonly ValueType[]): LogicalKind | 'string' | undefined {
+  const all = types.flatMap(formsOf).map(({ kind }) => (kind === 'enum' ? 'string' : kind));
+  const [kind, other] = new Set(all.filter((next) => next === 'string' || isLogical(next)));
+  return other === undefined && !all.includes('any') ? kind : undefined;
+}
+
+const MAX_LISTED = 20;
+
+export function listOf(names: readonly string[], between = ', '): string {
+  const all = [...new Set(names)];
+  return all.slice(0, MAX_LISTED).join(between) + (all.length > MAX_LISTED ? ' …' : '');
+}
+
+/** Completes the sentence "The field is". */
+export function describedTypes(types: readonly ValueType[]): string {
+  const described = (form: Form): string => {
+    const { kind } = form;
+    if (form.kind === 'enum') return `one of ${listOf(form.values.map((v) => JSON.stringify(v)))}`;
+    if (form.kind === 'record') return `a record with ${listOf(form.fields.map(([name]) => name))}`;
+    if (isLogical(kind)) return `a ${kind} like "${LOGICAL[kind][0]}"`;
+    if (kind === 'null' || kind === 'bytes') return kind;
+    return `${/^[ai]/.test(kind) ? 'an' : 'a'} ${kind}`;
+  };
+  return listOf(types.flatMap(formsOf).map(described), ' or ') || 'nothing';
+}
