@@ -10,6 +10,11 @@ test.each([
   [['topics', 'lisst'], 'Unknown argument: topics lisst. Did you mean list?', 'ottla topics'],
   [['storage', 'random-uuid', '--storage'], 'Unknown argument: storage', 'ottla storage'],
   [['consume', 'orders', '--consumer'], 'Unknown argument: consumer', 'ottla consume'],
+  [
+    ['start', '--registry'],
+    'Unknown argument: registry. Did you mean --registry-port?',
+    'ottla start',
+  ],
   [['unheard-of', '--bogus'], 'Unknown arguments: bogus, unheard-of', 'ottla'],
 ])('an error points to the help of a command that exists: %j', async (args, error, command) => {
   const { stderr } = await place.run(...args);

@@ -2,6 +2,7 @@
  * The subcommands and options for yargs. It also prints the help and the errors of `start`.
  */
 import type { Argv } from 'yargs';
+import { isTypo } from '../../base/closest';
 import { ExitError, FAILED, printLine, USAGE } from '../../command/output';
 import { readProperties } from '../../command/properties-file';
 import {
@@ -87,9 +88,22 @@ export async function runWithYargs(
     .fail((message, error) => {
       // yargs reports some mistakes in options as errors of its own.
       if (error && error.name !== 'YError') throw error;
-      throw new ExitError(USAGE, `${message}\nSee \`${helpFor(args[0])}\`.`);
+      throw new ExitError(
+        USAGE,
+        `${message}${hintFor(message, parser)}\nSee \`${helpFor(args[0])}\`.`,
+      );
     })
     .parseAsync();
+}
+
+/** yargs suggests commands, but no options. */
+function hintFor(message: string, parser: Argv): string {
+  const unknown = /^Unknown arguments?: (.*)/.exec(message)?.[1]?.split(', ') ?? [];
+  const { key } = (parser as Argv & { getOptions(): { key: object } }).getOptions();
+  const meant = Object.keys(key).filter((option) =>
+    unknown.some((name) => option.startsWith(`${name}-`) || isTypo(name, option)),
+  );
+  return meant.length === 0 ? '' : `. Did you mean --${meant.join(' or --')}?`;
 }
 
 function helpFor(command: string | undefined): string {
