@@ -2,6 +2,7 @@
  * What a schema says about the JSON of its records. The JSON alone does not tell whether "1.10" is
  * a decimal or a text, or which other names an enum has. Searches need both.
  */
+import { addTo } from './group-by';
 import { isJsonNumber, type JsonPath } from './json-tokens';
 import { UUID_TEXT } from './uuid-text';
 
@@ -50,18 +51,22 @@ export function formsOf({ table, row }: ValueType): Form[] {
 
 /** The types of a field, of any item of an array (a number), or of any member (null). */
 export function typesAt(types: readonly ValueType[], step: string | number | null): ValueType[] {
-  const inner = types.flatMap((type) => {
-    const rows = formsOf(type).flatMap((form) => {
-      if (form.kind === 'array') return typeof step === 'string' ? [] : form.of;
-      if (form.kind === 'map') return typeof step === 'number' ? [] : form.of;
-      if (form.kind !== 'record') return [];
-      return form.fields.filter(([name]) => step === null || name === step).map(([, row]) => row);
-    });
-    const found = [...new Set(rows)].map((row) => ({ table: type.table, row }));
-    return formsOf(type).some(({ kind }) => kind === 'any') ? [ANY_TYPE, ...found] : found;
-  });
+  const rowsIn = (form: Form) => {
+    if (form.kind === 'array') return typeof step === 'string' ? [] : form.of;
+    if (form.kind === 'map') return typeof step === 'number' ? [] : form.of;
+    if (form.kind !== 'record') return [];
+    return form.fields.filter(([name]) => step === null || name === step).map(([, row]) => row);
+  };
+  // With repeated rows, a recursive type would multiply with each step.
+  const byTable = new Map<ValueType['table'], Form[]>();
+  for (const type of types) for (const form of formsOf(type)) addTo(byTable, type.table, form);
+  const inner = [...byTable].flatMap(([table, forms]) =>
+    [...new Set(forms.flatMap(rowsIn))].map((row) => ({ table, row })),
+  );
+  const forms = [...byTable.values()].flat();
+  if (forms.some(({ kind }) => kind === 'any')) return [ANY_TYPE];
   const isOpen = (form: Form) => form.kind === 'record' && form.isOpen && typeof step !== 'number';
-  return inner.length === 0 && types.flatMap(formsOf).some(isOpen) ? [ANY_TYPE] : inner;
+  return inner.length === 0 && forms.some(isOpen) ? [ANY_TYPE] : inner;
 }
 
 /** For the path of a filter, in which digits can be an index or a name. */
