@@ -73,16 +73,33 @@ function wireTypeOf(type: Type): WireType {
 }
 
 /**
- * The messages that an index counts. The entries of maps count where the descriptor has them. Some
- * serializers count groups and others do not, and the stored text does not tell where they were.
+ * The names of the messages that an index counts, and how many groups are beside them. The entries
+ * of maps count where the descriptor has them.
  */
-function childNames(parent: DescFile | DescMessage): string[] {
-  const [children, fields, owner] =
+function childrenIn(parent: DescFile | DescMessage) {
+  const [children, fields] =
     parent.kind === 'file'
-      ? [parent.proto.messageType, parent.extensions, 'The schema']
-      : [parent.proto.nestedType, [...parent.fields, ...parent.nestedExtensions], parent.typeName];
-  if (children.length < 2 || !fields.some(isGroup)) return children.map(({ name }) => name);
-  throw new DataError(`${owner} has a group, so the indexes of the messages in it are ambiguous.`);
+      ? [parent.proto.messageType, parent.extensions]
+      : [parent.proto.nestedType, [...parent.fields, ...parent.nestedExtensions]];
+  const groups = new Set(fields.filter(isGroup).map(({ message }) => message?.name));
+  const names = children.map(({ name }) => name).filter((name) => !groups.has(name));
+  return { names, groupCount: groups.size };
+}
+
+/** Some serializers count groups and others do not, and the stored text lacks their places. */
+function childOf(parent: DescFile | DescMessage, index: number): DescMessage {
+  const { names, groupCount } = childrenIn(parent);
+  const meant = index < 0 ? [] : names.slice(Math.max(0, index - groupCount), index + 1);
+  const children = parent.kind === 'file' ? parent.messages : parent.nestedMessages;
+  const [child, other] = children.filter(({ name }) => meant.includes(name));
+  if (child !== undefined && other === undefined) return child;
+  const owner = parent.kind === 'file' ? 'the schema' : parent.typeName;
+  const problem = child
+    ? `can be ${child.name} or ${other?.name} because of a group`
+    : 'does not exist';
+  throw new DataError(
+    `The record names the message at index ${index} of ${owner}, which ${problem}.`,
+  );
 }
 
 /** `payload` starts with the indexes of its message in `file`. Throws a DataError. */
@@ -131,16 +148,6 @@ export function typeReader(registry: FileRegistry, file: DescFile): (payload: Bu
 
 function indexedMessage(file: DescFile, reader: BinaryReader): DescMessage {
   const nextIndex = () => reading('', () => reader.sint32());
-  const childOf = (parent: DescFile | DescMessage, index: number) => {
-    const name = childNames(parent)[index];
-    const children = parent.kind === 'file' ? parent.messages : parent.nestedMessages;
-    const child = children.find((message) => message.name === name);
-    if (child !== undefined) return child;
-    const owner = parent.kind === 'file' ? 'the schema' : parent.typeName;
-    throw new DataError(
-      `The record names the message at index ${index} of ${owner}, which does not exist.`,
-    );
-  };
   const count = nextIndex();
   if (count < 0) throw new DataError('The record does not start with the indexes of its message.');
   let message = childOf(file, count === 0 ? 0 : nextIndex());
@@ -164,7 +171,11 @@ export function encodeMessage(
   }
   const indexes: number[] = [];
   for (let child: DescMessage | undefined = type; child !== undefined; child = child.parent) {
-    indexes.unshift(childNames(child.parent ?? file).indexOf(child.name));
+    const index = childrenIn(child.parent ?? file).names.indexOf(child.name);
+    if (index < 0) throw new DataError(`${child.typeName} is a group, so it has no index.`);
+    // This throws if readers could take the index for another message.
+    childOf(child.parent ?? file, index);
+    indexes.unshift(index);
   }
   const writer = new BinaryWriter();
   for (const number of indexes.join() === '0' ? [0] : [indexes.length, ...indexes])
@@ -216,6 +227,11 @@ function fieldTable(registry: FileRegistry, type: DescMessage): Map<number | str
   return table;
 }
 
+function refuseMessageSet({ proto, typeName }: DescMessage): void {
+  if (proto.options?.messageSetWireFormat !== true) return;
+  throw new DataError(`${typeName} has message_set_wire_format, which ottla does not support.`);
+}
+
 class Decoder {
   private depth = 0;
   private spent = 0;
@@ -226,6 +242,7 @@ class Decoder {
     if (++this.depth > MAX_MESSAGE_DEPTH) {
       throw new DataError(`The record has more than ${MAX_MESSAGE_DEPTH} levels of messages.`);
     }
+    refuseMessageSet(type);
     const fields = this.fields(type, bytes, path);
     let short: Json | undefined;
     if (!fields.has(UNKNOWN)) {
@@ -366,6 +383,7 @@ class Encoder {
   constructor(private readonly registry: FileRegistry) {}
 
   message(type: DescMessage, value: Json, path: string): Uint8Array {
+    refuseMessageSet(type);
     const form = SHORT_FORMS.get(type.typeName);
     const expanded = type.typeName === ANY ? this.any(value, path) : form?.expand(value);
     const members = expanded === undefined ? value : new Map(Object.entries(expanded));

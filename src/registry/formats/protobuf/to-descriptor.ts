@@ -24,6 +24,7 @@ import {
   type Field,
   type File,
   MAX_FIELD_NUMBER,
+  MAX_INT32,
   type Option,
   optionOf,
 } from './tree';
@@ -81,7 +82,8 @@ export function descriptorOf(
     );
     for (const option of normalizeOptions(wanted, user, names)) {
       const [first, ...rest] = option.path.map((name) => keyOf(name, user, names));
-      const text = `${first}: ${printValue(nested(rest, option.value))}`;
+      const value = option.value === '-nan' ? 'nan' : option.value;
+      const text = `${first}: ${printValue(nested(rest, value))}`;
       try {
         const bytes = toBinary(schema, fromText(schema, text, { registry }));
         options = mergeFromBinary(schema, options ?? create(schema), bytes);
@@ -151,6 +153,8 @@ export function descriptorOf(
 
   function messageOf(block: Block): wkt.DescriptorProto {
     const taken = checkFields(block);
+    // In such a message, `max` is higher.
+    const isSet = optionOf(block.options, 'message_set_wire_format') === 'true';
     const { messages, ...definitions } = definitionsOf(block);
     const proto = create(wkt.DescriptorProtoSchema, {
       name: block.name,
@@ -160,7 +164,9 @@ export function descriptorOf(
       ...reservedOf(block, 1),
       extensionRange: block.extensions.flatMap((statement) => {
         const options = optionsOf(wkt.ExtensionRangeOptionsSchema, block, statement.options);
-        return statement.ranges.map(({ start, end = start }) => ({ start, end: end + 1, options }));
+        return statement.ranges.map(({ start, end = start }) => {
+          return { start, end: isSet && end === MAX_FIELD_NUMBER ? MAX_INT32 : end + 1, options };
+        });
       }),
       options: optionsOf(wkt.MessageOptionsSchema, block),
     });

@@ -61,11 +61,21 @@ describe('records in Protobuf', () => {
     expect(() => schema.encode(parseJson('{"g":{}}'))).toThrow('The required field g.b is');
   });
 
-  test('a message beside a group is refused, because serializers give it different indexes', () => {
+  test('a message beside a group is refused only if its index can mean two messages', () => {
     const schema = parse(`message M { optional group G = 1 { optional int32 g = 1; }
-      message A { optional int32 a = 1; } }`);
-    expect(() => schema.decode(Buffer.from('0400020801', 'hex'))).toThrow('M has a group');
-    expect(() => schema.encode(parseJson('{}'), 'M.A')).toThrow('M has a group');
+      message A { optional int32 a = 1; } message B { optional int32 b = 1; } }`);
+    const decode = (indexes: string) => schema.decode(Buffer.from(`${indexes}0801`, 'hex'));
+    expect([decode('040000'), decode('040004')]).toEqual(['{"a":1}', '{"b":1}']);
+    expect(schema.encode(parseJson('{}'), 'M.A').toString('hex')).toBe('040000');
+    expect(() => decode('040002')).toThrow('can be A or B because of a group');
+    expect(() => schema.encode(parseJson('{}'), 'M.B')).toThrow('can be A or B');
+    expect(() => schema.encode(parseJson('{}'), 'M.G')).toThrow('M.G is a group');
+  });
+
+  test('the records of a message set are refused, because they have another encoding', () => {
+    const schema = parse('message M { option message_set_wire_format = true; extensions 4; }');
+    expect(() => schema.decode(record('0b10040c'))).toThrow('message_set_wire_format');
+    expect(() => schema.encode(parseJson('{}'))).toThrow('message_set_wire_format');
   });
 
   test('of repeated occurrences, the last one counts and messages are merged', () => {

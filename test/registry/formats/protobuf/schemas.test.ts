@@ -163,3 +163,14 @@ test('a change in an imported message breaks all fields that lead to it, also in
     'The field B.id (number 2) is string in the new schema, but int32 in the old schema.',
   );
 });
+
+test('a descriptor has the end of a message set and a negative NaN as protoc has them', () => {
+  const text = `import "google/protobuf/descriptor.proto";
+    extend google.protobuf.MessageOptions { optional float f = 5000; }
+    message M { option message_set_wire_format = true; option (f) = -nan; extensions 4 to max; }`;
+  const parse = (source: string) =>
+    parseProtobuf({ type: 'PROTOBUF', text: source, references: [] });
+  const again = parse(parse(text).print('serialized')).print('stored');
+  expect(again).toContain('extensions 4 to 2147483646;');
+  expect(again).toContain('option (f) = nan;');
+});
