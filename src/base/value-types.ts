@@ -119,7 +119,7 @@ export function kindOfStrings(types: readonly ValueType[]): LogicalKind | 'strin
 
 const MAX_LISTED = 20;
 
-export function listOf(names: readonly string[], between = ', '): string {
+function listOf(names: readonly string[], between = ', '): string {
   const all = [...new Set(names)];
   return all.slice(0, MAX_LISTED).join(between) + (all.length > MAX_LISTED ? ' …' : '');
 }
