@@ -70,8 +70,11 @@ export interface ToolOptions extends RunOptions {
   readonly toleratesWarnings?: boolean;
 }
 
-/** As with Kafka, the request with which a producer creates a topic gets this error. */
-const CREATES_TOPIC = /\[Producer .* correlation id [12] : \{[\w.-]+=UNKNOWN_TOPIC_OR_PARTITION\}$/;
+/**
+ * As with Kafka, the one request with which a producer creates a topic gets this error. Its
+ * correlation id depends on how far the producer's network thread has come before the first record.
+ */
+const CREATES_TOPIC = /\[Producer .* correlation id \d+ : \{[\w.-]+=UNKNOWN_TOPIC_OR_PARTITION\}$/;
 
 /** Runs a class of Kafka and returns its output. Rejects if it fails. */
 export async function kafkaTool(
@@ -82,9 +85,9 @@ export async function kafkaTool(
   const finished = await tools.run(className, args, options);
   const { stdout, stderr } = wellFinished(finished, className, args);
   if (toleratesWarnings) return stdout;
-  const complaints = stderr
-    .split('\n')
-    .filter((line) => / (WARN|ERROR|FATAL) /.test(line) && !CREATES_TOPIC.test(line));
+  const warnings = stderr.split('\n').filter((line) => / (WARN|ERROR|FATAL) /.test(line));
+  const expected = warnings.findIndex((line) => CREATES_TOPIC.test(line));
+  const complaints = warnings.filter((_, at) => at !== expected);
   if (complaints.length > 0) throw new Error(`${className} warned:\n${complaints.join('\n')}`);
   return stdout;
 }
