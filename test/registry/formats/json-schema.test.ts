@@ -66,6 +66,11 @@ describe('incompatible changes', () => {
       object({ a: {} }, { required: ['a'] }),
       'REQUIRED_ATTRIBUTE_ADDED #/required/a',
     ],
+    [
+      object({ a: {} }),
+      object({ a: { $ref: '#/x', default: 1 } }, { required: ['a'], x: {} }),
+      'REQUIRED_ATTRIBUTE_ADDED #/required/a',
+    ],
     [object({}), object({}, CLOSED), 'ADDITIONAL_PROPERTIES_REMOVED #/additionalProperties'],
     [
       { exclusiveMaximum: 5 },

@@ -33,7 +33,9 @@ type Findings = Generator<Finding>;
 const IS_REQUIRED = 'is required without a default';
 
 const constantOf = (keyword: string) => keyword.replace(/[A-Z]/g, '_$&').toUpperCase();
-const hasDefault = (node: Node) => written(node, 'default') !== undefined;
+/** In the older drafts, the keywords beside `$ref` do not count. */
+const hasDefault = (node: Node) =>
+  written(node, 'default') !== undefined && (node.draft >= 2019 || node.$ref === undefined);
 const isAny = (node: Node) => shapeOf(node).kind === 'any';
 const lacking = (all: Iterable<string>, some: { has(key: string): boolean } | undefined) =>
   [...all].filter((key) => !some?.has(key));
