@@ -15,6 +15,8 @@ export interface EvidenceQuery {
 
 /** The lists start with the latest entry, and cover at most the last ten minutes. */
 export interface Evidence {
+  /** The time from which all ages count, in milliseconds since 1970. */
+  readonly nowMs: number;
   /** Those about the group or the topics, and those about neither a group nor a topic. */
   readonly failures: readonly Failure[];
   readonly departures: readonly Departure[];

@@ -1,9 +1,11 @@
 /** What real clients have done in `compat-tests/diagnoses/`, as single requests. */
 import type { Explanation } from '../../src';
+import { Connections, isOpen } from '../../src/admin/explain/connections';
 import type { Facts } from '../../src/admin/explain/facts';
 import { unassigned } from '../../src/admin/explain/members';
 import { CreatePartitions } from '../../src/protocol/apis/create-partitions';
 import { FindCoordinator } from '../../src/protocol/apis/find-coordinator';
+import { JoinGroup } from '../../src/protocol/apis/join-group';
 import { OffsetFetch } from '../../src/protocol/apis/offset-fetch';
 import { eventually } from '../support/eventually';
 import { startScene } from './explain-support';
@@ -206,6 +208,29 @@ test('a member that has left and connects again is not taken for one with assign
   member.client.close();
   await scene.client('shop').client.toAny(FindCoordinator, { key: 'billing' });
   await expectCause(scene, 'no-members', false);
+});
+
+test('a client that could not join is named, however long the brokers take to tell', async () => {
+  await using scene = await startScene();
+  const { client } = scene.client('shop');
+  const join = { groupId: 'billing', sessionTimeoutMs: 1, memberId: '', protocolType: 'consumer' };
+  const protocols = [{ name: 'range', metadata: Buffer.alloc(0) }];
+  await client.toCoordinator('group', 'billing', JoinGroup, { ...join, protocols });
+  client.close();
+  const ask = Connections.ask;
+  let isClosed = false;
+  const slowly = jest.spyOn(Connections, 'ask').mockImplementation(async (...args) => {
+    const connections = await ask(...args);
+    isClosed = !connections.all.some(isOpen);
+    scene.pass(100);
+    return connections;
+  });
+  try {
+    await eventually(() => scene.broker.explain('billing').then(() => isClosed));
+    await expectCause(scene, 'cannot-join', true, /INVALID_SESSION_TIMEOUT/);
+  } finally {
+    slowly.mockRestore();
+  }
 });
 
 test('too few brokers for the offsets are named with their setting', async () => {

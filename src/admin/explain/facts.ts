@@ -30,9 +30,14 @@ const MAX_READ_OFFSETS = 1000;
 export const MAX_READ_PARTITIONS = 50;
 
 /** What all brokers know about their clients. It is empty with Apache Kafka. */
-export interface ClientFacts extends Omit<Evidence, 'arrivals' | 'writes'> {
+export interface ClientFacts extends Omit<Evidence, 'nowMs' | 'arrivals' | 'writes'> {
   readonly client: ClusterClient;
   readonly connections: Connections;
+  /**
+   * The brokers told about `connections` this much earlier than about the rest. Add it to an age
+   * from there before you compare that with another age.
+   */
+  readonly sinceConnectionsMs: number;
   readonly arrivals: ReadonlyMap<NodeId, readonly string[]>;
   /** By topic. */
   readonly writes: ReadonlyMap<string, Writes>;
@@ -102,6 +107,7 @@ export async function clientFacts(
   return {
     client,
     connections: some.length < clientIds.length ? connections.withGap() : connections,
+    sinceConnectionsMs: Math.max(0, (answers[0]?.answer.nowMs ?? 0) - connections.nowMs),
     failures: joined(({ failures }) => failures),
     departures: joined(({ departures }) => departures),
     refusals: joined(({ refusals }) => refusals),

@@ -115,11 +115,14 @@ export function fault({ description, connections, all }: Facts): Finding | undef
 }
 
 /** The client has gone, and a later one with its id has joined, or the group went on without it. */
-function isReplaced({ connections, description }: Facts, failure: Failure): boolean {
+function isReplaced(facts: Facts, failure: Failure): boolean {
   if (failure.isOpen) return false;
+  const { connections, description, sinceConnectionsMs } = facts;
   const { group, members } = description;
   const isLater = (trace: Trace) =>
-    trace.group === group && trace.ageMs < failure.lastAgoMs && trace.clientId === failure.clientId;
+    trace.group === group &&
+    trace.ageMs + sinceConnectionsMs < failure.lastAgoMs &&
+    trace.clientId === failure.clientId;
   return connections.all.some(isLater) || (members.length > 0 && failure.lastAgoMs > RECENT_MS);
 }
 
@@ -223,7 +226,7 @@ export async function sessionTimeout(facts: Facts): Promise<Finding | undefined>
   const all = recentRebalances(facts).filter(({ kind }) => kind === 'member_timed_out');
   const { causedBy: member, startMs = 0, reason = '' } = all.at(-1) ?? {};
   if (!member) return undefined;
-  const agoMs = connections.nowMs - startMs;
+  const agoMs = connections.nowMs + facts.sinceConnectionsMs - startMs;
   const own = connections.of(member);
   const isAlive =
     (own !== undefined && isOpen(own)) ||

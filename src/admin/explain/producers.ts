@@ -142,7 +142,8 @@ async function failingClient(facts: Facts): Promise<Finding | undefined> {
       trace.group === null &&
       trace.partitions.length === 0 &&
       refusals.isRecent(trace) &&
-      (isOpen(trace) ? trace.ageMs : (trace.closedAgoMs ?? 0)) < lastAgoMs,
+      (isOpen(trace) ? trace.ageMs : (trace.closedAgoMs ?? 0)) + facts.sinceConnectionsMs <
+        lastAgoMs,
   );
   const lost = facts.directions.filter(
     (to) => refusals.isStillTrying(to) && isMeant(to.topic ?? ''),

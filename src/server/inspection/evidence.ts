@@ -50,6 +50,7 @@ export const evidence: Inspector<'evidence'> = (query, { session }, services) =>
       .map(({ clientHost, clientId }) => `${clientHost} ${shortened(clientId)}`),
   );
   return {
+    nowMs: clock.wallMs(),
     failures,
     departures: recent(departures, nowMs).map((entry) => ({ ...entry, ...sequelOf(entry, true) })),
     refusals: seesAll ? refusalsOf(services) : [],
