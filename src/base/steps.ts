@@ -35,13 +35,35 @@ export const eachInTurns = <Item, Result>(
   each: (item: Item) => Result,
 ): Promise<Result[]> => inTurns(clock, mapping(items, each));
 
-function* mapping<Item, Result>(items: Iterable<Item>, each: (item: Item) => Result) {
+export function* mapping<Item, Result>(items: Iterable<Item>, each: (item: Item) => Result) {
   const results: Result[] = [];
   for (const item of items) {
     results.push(each(item));
     yield;
   }
   return results;
+}
+
+/** Like `flatMap`, with one step for each item. */
+export function* flatMapping<Item, Result>(
+  items: Iterable<Item>,
+  each: (item: Item) => Iterable<Result>,
+): Steps<Result[]> {
+  const results: Result[] = [];
+  for (const item of items) {
+    for (const result of each(item)) results.push(result);
+    yield;
+  }
+  return results;
+}
+
+/** Like `find`, with one step for each item. */
+export function* finding<Item>(items: Iterable<Item>, test: (item: Item) => unknown) {
+  for (const item of items) {
+    if (test(item)) return item;
+    yield;
+  }
+  return undefined;
 }
 
 type Order<Item> = (one: Item, other: Item) => number;

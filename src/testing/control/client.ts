@@ -1,4 +1,5 @@
 /** The client of the control port, behind `connectBroker`. */
+import { inTurns } from '../../base/steps';
 import { errorMessage } from '../../base/system-error';
 import { environmentVariable } from '../../platform/host-process';
 import { keepProcessAlive } from '../../platform/keep-alive';
@@ -132,7 +133,7 @@ export async function connect(
     async messages(topic: string, options: MessagesOptions = {}) {
       checkMessagesOptions('messages', topic, options);
       const messages = await read(topic, { ...options, ...readOptions(options) });
-      return selectMessages(topic, messages, options);
+      return await inTurns(source.clock, selectMessages(topic, messages, options));
     },
     waitForMessages: (topic: string, count: number, options?: MessagesOptions) =>
       keepProcessAlive(() => waitForMessages(source, topic, count, options)),

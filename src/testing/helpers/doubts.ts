@@ -1,11 +1,13 @@
 /**
  * Finds out why `where` itself may be the reason that no message matches. A test that expects
  * nothing must not pass because of such a mistake, but it must pass if there are other messages.
+ * The broker may run on this thread, so whatever parses or compares all messages does it in steps.
  */
 import { isUtf8 } from 'node:buffer';
 import { types } from 'node:util';
 import { isTypo } from '../../base/closest';
 import { shortestFloat } from '../../base/shortest-float';
+import { finding, flatMapping, mapping, type Steps } from '../../base/steps';
 import {
   describedTypes,
   type Form,
@@ -23,6 +25,7 @@ import type { Decoding, Message, MessagePattern, MessagesOptions } from './types
 import { asInJson, compare, differences, isMatcher, notDecoded, positionOf, shown } from './where';
 
 type Decode = (message: ReadMessage, as: Decoding | undefined) => Message<Decoding>;
+type Doubt = Steps<string | undefined>;
 type Suspect = (suspicion: string) => void;
 type Predicate = (message: Message<Decoding>) => unknown;
 
@@ -32,15 +35,16 @@ const RETURNS_A_VALUE = /\breturn\b|^[^{]*=>\s*[^\s{]|^\([^)]*\)\s*=>\s*[^\s{]/;
 const TIMES = ['timestamp', 'local timestamp', 'date'] as const;
 
 /** Says why, if a message might match `where` but cannot be decoded. */
-export function whyUndecided(
+export function* whyUndecided(
   topic: string,
   messages: readonly ReadMessage[],
   { as, where = {} }: MessagesOptions,
-): string | undefined {
+): Doubt {
   if (typeof where === 'function') return undefined;
   const candidates = messages.filter((message) => PARTS.some((part) => problemIn(message, part)));
   const ignoresKeys = candidates.length > 0 && hasTextKeys(messages);
   for (const message of candidates) {
+    yield;
     const all = differences(message, where, as);
     if (all.some(({ path, problem }) => !problem || (path === 'key' && ignoresKeys))) continue;
     if (all[0]?.problem) return `the ${notDecoded(topic, message, all[0].path, all[0].problem)}`;
@@ -56,20 +60,20 @@ const hasTextKeys = (messages: readonly ReadMessage[]): boolean =>
  * For `messages` of which none matches. Returns a mistake in `where`, or undefined. Calls `suspect`
  * with what only looks like a mistake, and so must not fail a test.
  */
-export function doubtAboutWhere(
+export function* doubtAboutWhere(
   topic: string,
   messages: readonly ReadMessage[],
   { as, where = {} }: MessagesOptions,
   decode: Decode,
   suspect: Suspect,
-): string | undefined {
+): Doubt {
   if (messages.length === 0) return undefined;
-  return typeof where === 'function'
+  return yield* typeof where === 'function'
     ? doubtAboutFunction(topic, messages, where, as, decode, suspect)
     : doubtAboutFields(topic, messages, where, as, suspect);
 }
 
-function doubtAboutFields(
+function* doubtAboutFields(
   topic: string,
   messages: readonly ReadMessage[],
   where: MessagePattern,
@@ -82,19 +86,22 @@ function doubtAboutFields(
     Object.entries(headers).flatMap(([name, all]) =>
       [all].flat().map((value) => ({ [name]: seen(value) })),
     );
-  const doubt = firstOf(Object.entries(where), ([name, expected]) => {
-    const field = (message: Message) => message[name as keyof Message];
-    const values = messages.flatMap<unknown>(name === 'headers' ? headersOf : field);
+  const doubt = yield* firstOf(Object.entries(where), function* ([name, expected]) {
+    const field = (message: Message): unknown[] => [message[name as keyof Message]];
+    const values = yield* flatMapping(messages, name === 'headers' ? headersOf : field);
     if (messages.some((message) => jsonIn(message, name as Part) !== undefined)) {
       const isForBytes = as === 'base64' && typeof expected === 'string';
-      return isForBytes ? undefined : doubtAboutPart(name as Part, expected, messages, suspect);
+      return isForBytes
+        ? undefined
+        : yield* doubtAboutPart(name as Part, expected, messages, suspect);
     }
-    return as === 'base64' ? undefined : doubtAbout(name, expected, values, suspect);
+    return as === 'base64' ? undefined : yield* doubtAbout(name, expected, values, suspect);
   });
   if (doubt !== undefined) return doubt;
   // One broken message among JSON is no reason for doubt. Tests write those on purpose.
-  const hasJson = messages.some(({ value, decoded }) => decoded?.value || Boolean(parsed(value)));
+  const hasJson = yield* finding(messages, ({ value, decoded }) => decoded?.value || parsed(value));
   for (const message of messages) {
+    yield;
     const all = differences(message, where, as);
     if (!all.every(({ isNotJson, path }) => isNotJson && !(hasJson && path === 'value'))) continue;
     const problem = `the ${all[0]?.path} at ${positionOf(topic, message)} is not JSON`;
@@ -104,44 +111,50 @@ function doubtAboutFields(
   // A custom matcher does not tell that it is for JSON.
   const other = as === undefined ? 'json' : 'string';
   const matches = (one: Message) => attempt(() => differences(one, where, other).length === 0);
-  return messages.some(matches) ? wouldMatch(other, as ? undefined : 'string') : undefined;
+  return (yield* finding(messages, matches))
+    ? wouldMatch(other, as ? undefined : 'string')
+    : undefined;
 }
 
 /** `all` has what the messages have at `path`: bytes, or parts of their JSON. */
-function doubtAbout(
+function* doubtAbout(
   path: string,
   given: unknown,
   all: readonly unknown[],
   suspect: Suspect,
-): string | undefined {
+): Doubt {
   const expected = partsOf(given);
   const values = all.filter((value) => value !== undefined && value !== null);
   const type = typeof expected;
-  if (types.isDate(expected)) return doubtAboutDate(path, expected, values);
+  if (types.isDate(expected)) return yield* doubtAboutDate(path, expected, values);
   const isScalar = ['string', 'number', 'boolean'].includes(type);
   const isNested = isObject(expected) || Array.isArray(expected);
   if (values.length === 0 || !(isScalar || isNested)) return undefined;
   if (values.every((value) => Buffer.isBuffer(value))) {
-    if (isScalar && !isBinary(Buffer.from(String(expected))) && values.every(isBinary)) {
+    const hasText = yield* finding(values, (value) => !isBinary(value));
+    if (isScalar && !isBinary(Buffer.from(String(expected))) && !hasText) {
       return `each ${path} is binary, for example ${shown(values[0])}. Compare it with a Buffer`;
     }
-    if (type !== 'string') return doubtAbout(path, expected, values.map(parsed), suspect);
-    const [texts, quoted] = [values.map(String), JSON.stringify(expected)];
+    if (type !== 'string') {
+      return yield* doubtAbout(path, expected, yield* mapping(values, parsed), suspect);
+    }
+    const [texts, quoted] = [yield* mapping(values, String), JSON.stringify(expected)];
     const isQuoted = texts.includes(quoted) && !texts.includes(String(expected));
     return isQuoted ? `a ${path} is ${quoted}, with the quotes` : undefined;
   }
   const arrays = values.filter(Array.isArray);
   if (Array.isArray(expected)) {
-    return firstOf(expected, (item, at) =>
-      doubtAbout(`${path}[${at}]`, item, arrays.flat(), suspect),
+    const items = yield* flatMapping(arrays, (array) => array);
+    return yield* firstOf(expected, (item, at) =>
+      doubtAbout(`${path}[${at}]`, item, items, suspect),
     );
   }
   if (arrays.length === values.length) return `${path} is an array in each message`;
   if (isObject(expected)) {
     const objects = values.filter(isObject);
-    const names = objects.flatMap((object) => Object.keys(object));
+    const names = yield* namesIn(objects);
     const others = names.filter((name) => !Object.hasOwn(expected, name));
-    return firstOf(Object.entries(expected), ([name, field]) => {
+    return yield* firstOf(Object.entries(expected), ([name, field]) => {
       if (!names.includes(name)) checkName(`${path}.${name}`, name, others, suspect);
       const fields = objects.map((object) => object[name]);
       return doubtAbout(`${path}.${name}`, field, fields, suspect);
@@ -151,17 +164,17 @@ function doubtAbout(
   // '15' is meant for a number, but 'unknown' may be a value that no message has so far.
   const isMeant = (value: unknown) =>
     type === 'string' ? typeof parsed(expected) === typeof value : typeof parsed(value) === type;
-  const found = values.find((value) => typeof value !== 'object' && isMeant(value));
+  const found = yield* finding(values, (value) => typeof value !== 'object' && isMeant(value));
   if (found === undefined) return undefined;
   return `${path} is ${shown(found)} in a message, not the ${type} ${shown(expected)}`;
 }
 
 /** Without a schema that says it is a time, a Date only stands for its text in JSON. */
-function doubtAboutDate(path: string, date: Date, values: readonly unknown[]) {
+function* doubtAboutDate(path: string, date: Date, values: readonly unknown[]) {
   const wanted = numberOf('timestamp', String(date.toJSON()));
   const isMeant = (value: unknown) =>
     value === date.getTime() || TIMES.some((kind) => numberOf(kind, String(value)) === wanted);
-  const found = values.includes(date.toJSON()) ? undefined : values.find(isMeant);
+  const found = values.includes(date.toJSON()) ? undefined : yield* finding(values, isMeant);
   return found === undefined ? undefined : insteadOf(path, found, date.toJSON());
 }
 
@@ -169,45 +182,45 @@ const insteadOf = (path: string, found: unknown, expected: unknown): string =>
   `${path} is ${shown(found)} in a message, not ${shown(expected)}`;
 
 /** For a key or a value that has a schema in some messages. */
-function doubtAboutPart(
+function* doubtAboutPart(
   part: Part,
   given: unknown,
   messages: readonly ReadMessage[],
   suspect: Suspect,
 ) {
-  const all = messages.flatMap(({ decoded }) => {
+  const all = yield* flatMapping(messages, ({ decoded }) => {
     const found = decoded?.[part];
-    return found !== undefined && 'json' in found ? found : [];
+    return found !== undefined && 'json' in found ? [found] : [];
   });
   const schemas = [...new Set(all.map(({ type }) => type))];
-  const forms = schemas.flatMap(formsOf);
+  const forms = yield* flatMapping(schemas, formsOf);
   // These are also compared with the bytes, or with the text of the JSON.
   const isForText = types.isRegExp(given) || (isMatcher(given) && !partsOf(given));
   if (given === null || isForText || types.isUint8Array(given)) return undefined;
   const isJsonText = typeof given === 'string' && !forms.some((form) => fits(form, given));
   const scalar = isJsonText ? parsed(given) : undefined;
   const expected = typeof scalar === 'number' || typeof scalar === 'boolean' ? scalar : given;
-  const values = all.map(({ json }) => JSON.parse(json));
-  const mistake = doubtBySchema(part, expected, schemas, values, suspect);
+  const values = yield* mapping(all, ({ json }) => JSON.parse(json));
+  const mistake = yield* doubtBySchema(part, expected, schemas, values, suspect);
   // The pattern may be meant for messages without a schema.
   const isRival = ({ decoded, [part]: bytes }: ReadMessage) =>
     bytes !== null && !decoded?.[part] && (typeof given === 'string' || Boolean(parsed(bytes)));
-  if (mistake === undefined || !messages.some(isRival)) return mistake;
+  if (mistake === undefined || !(yield* finding(messages, isRival))) return mistake;
   suspect(mistake);
   return undefined;
 }
 
 /** A pattern that the schemas do not allow can never match. `all` is as for `doubtAbout`. */
-function doubtBySchema(
+function* doubtBySchema(
   path: string,
   given: unknown,
   schemas: readonly ValueType[],
   all: readonly unknown[],
   suspect: Suspect,
   isInMatcher = false,
-): string | undefined {
+): Doubt {
   const forms = schemas.flatMap(formsOf);
-  if (forms.some(({ kind }) => kind === 'any')) return doubtAbout(path, given, all, suspect);
+  if (forms.some(({ kind }) => kind === 'any')) return yield* doubtAbout(path, given, all, suspect);
   const expected = asInJson(partsOf(given) ?? given);
   if (!forms.some((form) => fits(form, expected))) {
     return `${path} is ${describedTypes(schemas)} in the schema, and never ${shown(expected)}`;
@@ -218,14 +231,15 @@ function doubtBySchema(
     return doubtBySchema(at, part, typesAt(schemas, step), parts, suspect, isInside);
   };
   if (Array.isArray(expected)) {
-    return firstOf(expected, (item, at) => inner(at, item, all.filter(Array.isArray).flat()));
+    const items = yield* flatMapping(all, (value) => (Array.isArray(value) ? value : []));
+    return yield* firstOf(expected, (item, at) => inner(at, item, items));
   }
   if (isObject(expected) && !isMatcher(expected)) {
     const objects = all.filter(isObject);
     const declared = forms.flatMap((form) => ('fields' in form ? form.fields.map(([n]) => n) : []));
-    const present = objects.flatMap((object) => Object.keys(object));
+    const present = yield* namesIn(objects);
     const others = (names: string[]) => names.filter((name) => !Object.hasOwn(expected, name));
-    return firstOf(Object.entries(expected), ([name, field]) => {
+    return yield* firstOf(Object.entries(expected), function* ([name, field]) {
       const isKnown = declared.includes(name) || present.includes(name);
       const meant = isKnown ? undefined : similarName(name, others(declared));
       if (meant !== undefined) return `none has ${path}.${name}, and the schema has '${meant}'`;
@@ -234,7 +248,7 @@ function doubtBySchema(
       }
       if (!isKnown) checkName(`${path}.${name}`, name, others(present), suspect);
       const fields = objects.map((object) => object[name]);
-      return inner(name, field, fields);
+      return yield* inner(name, field, fields);
     });
   }
   if (all.includes(expected)) return undefined;
@@ -242,11 +256,12 @@ function doubtBySchema(
   const isOtherSpelling = (value: unknown) =>
     meansTheSame(schemas, value, expected) ? isInMatcher : isNumber(expected) && isSame(value);
   const isSame = (value: unknown) => typeof value === 'string' && parsed(value) === expected;
-  const found = all.find(isOtherSpelling);
+  const found = yield* finding(all, isOtherSpelling);
   if (found !== undefined) return insteadOf(path, found, expected);
   const isText =
-    types.isDate(given) && !all.some((value) => meansTheSame(schemas, value, expected));
-  return isText ? doubtAboutDate(path, given, all) : undefined;
+    types.isDate(given) &&
+    !(yield* finding(all, (value) => meansTheSame(schemas, value, expected)));
+  return isText ? yield* doubtAboutDate(path, given, all) : undefined;
 }
 
 /** Whether a value of this form can match. It does not look into objects and arrays. */
@@ -301,12 +316,29 @@ function partsOf(pattern: unknown): unknown {
 export const isBinary = (bytes: Buffer): boolean =>
   !isUtf8(bytes) || bytes.some((byte) => byte < 9);
 
-const firstOf = <T>(items: T[], doubt: (item: T, at: number) => string | undefined) =>
-  items.map(doubt).find((found) => found !== undefined);
+/** It also looks at the items after a doubt, because they can have suspicions. */
+function* firstOf<T>(items: T[], doubt: (item: T, at: number) => Doubt): Doubt {
+  let first: string | undefined;
+  for (const [at, item] of items.entries()) {
+    const found = yield* doubt(item, at);
+    first ??= found;
+    yield;
+  }
+  return first;
+}
+
+function* namesIn(objects: readonly object[]): Steps<string[]> {
+  const names = new Set<string>();
+  for (const object of objects) {
+    for (const name of Object.keys(object)) names.add(name);
+    yield;
+  }
+  return [...names];
+}
 
 const parsed = (text: unknown): unknown => attempt(() => JSON.parse(String(text)));
 
-function doubtAboutFunction(
+function* doubtAboutFunction(
   topic: string,
   messages: readonly ReadMessage[],
   where: Predicate,
@@ -325,7 +357,7 @@ function doubtAboutFunction(
         return isObject(value) ? watched(value, `${path}.`) : value;
       },
     });
-  const results = messages.map((message) => where(watched(decode(message, as), '')));
+  const results = yield* mapping(messages, (message) => where(watched(decode(message, as), '')));
   for (const part of PARTS) {
     const message = messages.find((candidate) => problemIn(candidate, part) !== undefined);
     if (message === undefined || (part === 'key' && hasTextKeys(messages))) continue;
@@ -340,7 +372,7 @@ function doubtAboutFunction(
     if (!present.has(path)) checkName(path, name, names, suspect);
   }
   for (const other of as === undefined || isSilent ? (['string', 'json'] as const) : []) {
-    if (messages.some((one) => attempt(() => where(withoutText(decode(one, other)))))) {
+    if (yield* finding(messages, (one) => attempt(() => where(withoutText(decode(one, other)))))) {
       return wouldMatch(other, as ? undefined : 'buffer');
     }
   }

@@ -4,6 +4,7 @@ import { explainAll, explainGroup, linesOf, withoutParts } from '../../admin/exp
 import { ArgumentError } from '../../base/argument-error';
 import { isTypo } from '../../base/closest';
 import { OperatorError } from '../../base/operator-error';
+import { inTurns } from '../../base/steps';
 import { inTime } from '../../client/channel';
 import { printWarning } from '../../platform/host-process';
 import type { Clock } from '../../platform/platform';
@@ -136,7 +137,7 @@ export class LocalHelpers implements MessageSource {
         throw error instanceof MissingTopic ? new OperatorError(error.message) : error;
       }),
     );
-    return selectMessages(topic, messages, options);
+    return await inTurns(this.clock, selectMessages(topic, messages, options));
   }
 
   waitForMessages(topic: string, count: number, options?: MessagesOptions) {

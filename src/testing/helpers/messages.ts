@@ -6,6 +6,7 @@ import type { Header } from '../../admin/messages';
 import { ArgumentError } from '../../base/argument-error';
 import { addTo } from '../../base/group-by';
 import { OperatorError } from '../../base/operator-error';
+import { flatMapping, inTurns, mapping, type Steps } from '../../base/steps';
 import { printWarning } from '../../platform/host-process';
 import type { Clock } from '../../platform/platform';
 import { PARTS, type Part } from '../../registry/frame';
@@ -235,16 +236,16 @@ export function readOptions({ where, from, isolation = 'read_committed' }: Messa
  * nothing because of a mistake in `where`, since a test may expect nothing. A name that only looks
  * mistyped gets a warning.
  */
-export function selectMessages(
+export function* selectMessages(
   topic: string,
   messages: readonly ReadMessage[],
   options: MessagesOptions,
-): Message<Decoding>[] {
-  const undecided = whyUndecided(topic, messages, options);
+): Steps<Message<Decoding>[]> {
+  const undecided = yield* whyUndecided(topic, messages, options);
   if (undecided !== undefined) throw new OperatorError(`Cannot search ${topic}: ${undecided}.`);
-  const found = matching(topic, messages, options);
+  const found = yield* matching(topic, messages, options);
   if (found.length > 0) return found;
-  const { mistake, suspicions } = doubtsAbout(topic, messages, options);
+  const { mistake, suspicions } = yield* doubtsAbout(topic, messages, options);
   const start = `No message of ${topic} matches, but`;
   if (mistake !== undefined) throw new ArgumentError(`${start} ${mistake}.`);
   for (const suspicion of suspicions) printWarning(`ottla: ${start} ${suspicion}.`);
@@ -261,20 +262,21 @@ function matching(topic: string, messages: readonly ReadMessage[], options: Mess
     const result = decoded(topic, message, as);
     return KEEP_BYTES in options ? message : result;
   };
-  if (typeof where !== 'function') {
-    return messages.filter((one) => differences(one, where, as).length === 0).map(decode);
-  }
-  return messages.map(decode).filter((message) => {
+  return flatMapping(messages, (read) => {
+    if (typeof where !== 'function') {
+      return differences(read, where, as).length === 0 ? [decode(read)] : [];
+    }
+    const message = decode(read);
     const result = where(message);
     if (typeof (result as PromiseLike<unknown> | null)?.then === 'function') throw notAtOnce();
-    return result;
+    return result ? [message] : [];
   });
 }
 
-function doubtsAbout(topic: string, messages: readonly ReadMessage[], options: MessagesOptions) {
+function* doubtsAbout(topic: string, messages: readonly ReadMessage[], options: MessagesOptions) {
   const suspicions: string[] = [];
   const decode = (message: ReadMessage, as: Decoding | undefined) => decoded(topic, message, as);
-  const mistake = doubtAboutWhere(topic, messages, options, decode, (text) =>
+  const mistake = yield* doubtAboutWhere(topic, messages, options, decode, (text) =>
     suspicions.push(text),
   );
   return { mistake, suspicions };
@@ -329,31 +331,31 @@ function printedAsFields(bytes: Buffer | null, json: string | undefined): void {
 }
 
 /** Shows the messages that differ least from `where`. In a tie, the later message wins. */
-function closestMessages(topic: string, others: readonly ReadMessage[], options: MessagesOptions) {
+function* closestMessages(topic: string, others: readonly ReadMessage[], options: MessagesOptions) {
   const { as, where = {} } = options;
   const describe = ({ path, expected, actual, isNotJson }: Difference) => [
     `    - ${path}: ${shown(expected)}`,
     `    + ${path}: ${shown(actual)}${isNotJson ? ' (not JSON)' : ''}`,
   ];
-  const lines = others
-    .map((message) => {
-      const all = typeof where === 'function' ? [] : differences(message, where, as);
-      // A tombstone differs in only one place, but is further away than a value with wrong fields.
-      const distance = all.reduce((sum, { path }) => sum + (path === 'value' ? 10 : 1), 0);
-      return { message, all, distance };
-    })
-    .reverse()
-    .sort((one, other) => one.distance - other.distance)
-    .slice(0, CLOSEST_COUNT)
-    .flatMap(({ message, all }) => {
-      const plain = mapContents(message, readable);
-      const [key, value] = PARTS.map((part) => {
-        const json = jsonIn(message, part);
-        return json === undefined ? plain[part] : fieldsOf(json);
-      });
-      const title = `  ${positionOf(topic, message)}: key ${shown(key)}, value ${shown(value)}`;
-      return [title, ...all.slice(0, SHOWN_DIFFERENCES).flatMap(describe)];
+  let closest: { message: ReadMessage; all: Difference[]; distance: number }[] = [];
+  for (const message of others) {
+    const all = typeof where === 'function' ? [] : differences(message, where, as);
+    // A tombstone differs in only one place, but is further away than a value with wrong fields.
+    const distance = all.reduce((sum, { path }) => sum + (path === 'value' ? 10 : 1), 0);
+    closest = [{ message, all, distance }, ...closest]
+      .sort((one, other) => one.distance - other.distance)
+      .slice(0, CLOSEST_COUNT);
+    yield;
+  }
+  const lines = closest.flatMap(({ message, all }) => {
+    const plain = mapContents(message, readable);
+    const [key, value] = PARTS.map((part) => {
+      const json = jsonIn(message, part);
+      return json === undefined ? plain[part] : fieldsOf(json);
     });
+    const title = `  ${positionOf(topic, message)}: key ${shown(key)}, value ${shown(value)}`;
+    return [title, ...all.slice(0, SHOWN_DIFFERENCES).flatMap(describe)];
+  });
   const title = typeof where === 'function' ? 'the latest' : 'the closest (- expected, + received)';
   return [`${others.length} more did not match 'where'; ${title}:`, ...lines].join('\n');
 }
@@ -386,6 +388,7 @@ export async function waitForMessages(
   let found: Message<Decoding>[] = [];
   let read: ReadMessage[] = [];
   const progress = () => `${found.length} of ${counted(count, 'message')}`;
+  const run = <Result>(steps: Steps<Result>) => inTurns(source.clock, steps);
   const explain = async () => {
     const [hidden, groups, explanations] = await Promise.all([
       source
@@ -394,13 +397,18 @@ export async function waitForMessages(
       source.groups({ timeout: 0 }).catch(noneIfUnavailable),
       source.explain(undefined, { timeout: 0 }).catch(noneIfUnavailable),
     ]);
-    const matched = new Set(found.map((message) => positionOf(topic, message)));
-    const others = read.filter((message) => !matched.has(positionOf(topic, message)));
-    const { mistake = '', suspicions } = doubtsAbout(topic, found.length > 0 ? [] : read, options);
+    const matched = new Set<string>();
+    await run(mapping(found, (message) => matched.add(positionOf(topic, message))));
+    const others = await run(
+      flatMapping(read, (one) => (matched.has(positionOf(topic, one)) ? [] : [one])),
+    );
+    const { mistake = '', suspicions } = await run(
+      doubtsAbout(topic, found.length > 0 ? [] : read, options),
+    );
     return [
       listed(groups.map(groupSummary), '; '),
       hidden.length > 0 ? `${hidden.length} more in or behind an open or aborted transaction` : '',
-      whyUndecided(topic, others, options) ?? mistake,
+      (await run(whyUndecided(topic, others, options))) ?? mistake,
       ...suspicions,
       ...explanations
         .filter(({ cause }) => !isOnlyState(cause))
@@ -408,7 +416,7 @@ export async function waitForMessages(
         .slice(0, SHOWN_EXPLANATIONS)
         .flatMap((main) => [main, ...main.others].map(({ sentence }) => `\n${sentence}`)),
       ...(await faultSummary(source)),
-      others.length > 0 ? closestMessages(topic, others, options) : '',
+      others.length > 0 ? await run(closestMessages(topic, others, options)) : '',
     ].filter((fact) => fact !== '');
   };
   const call = `waitForMessages('${topic}', ${count})`;
@@ -420,7 +428,7 @@ export async function waitForMessages(
     if (hasRestarted) [found, read] = [[], []];
     if (added.length > 0) {
       read = read.concat(added);
-      found = found.concat(matching(topic, added, options));
+      found = found.concat(await run(matching(topic, added, options)));
     }
     if (found.length < count) throw new NotYet(progress());
     return found.sort((one, other) => one.partition - other.partition);

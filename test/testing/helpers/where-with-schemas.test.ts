@@ -71,8 +71,13 @@ const MESSAGES = {
 };
 type Format = keyof typeof MESSAGES;
 
-const count = (messages: ReadMessage[], value: unknown, options: MessagesOptions = {}) =>
-  selectMessages('t', messages, { ...options, where: { value } as MessagePattern }).length;
+function count(messages: ReadMessage[], value: unknown, options: MessagesOptions = {}): number {
+  const steps = selectMessages('t', messages, { ...options, where: { value } as MessagePattern });
+  for (;;) {
+    const step = steps.next();
+    if (step.done) return step.value.length;
+  }
+}
 
 describe.each(Object.entries(MESSAGES))('%s', (_, only) => {
   test('a string is only its text', () => {

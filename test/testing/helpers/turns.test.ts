@@ -1,0 +1,53 @@
+/** The helpers run on the broker's thread, so no turn of theirs may look into all messages. */
+import { type MessagesOptions, type RunningBroker, startBroker } from '../../../src';
+import { ONCE, PATIENT } from './support';
+
+/** More than fit into a turn, whatever the clock says. */
+const COUNT = 4500;
+const SCHEMA = {
+  type: 'record',
+  name: 'Order',
+  fields: [
+    { name: 'note', type: 'string' },
+    { name: 'tags', type: { type: 'array', items: 'string' } },
+  ],
+};
+const MESSAGES = Array.from({ length: COUNT }, () => ({ value: { note: 'tea', tags: ['a'] } }));
+
+let broker: RunningBroker;
+
+beforeAll(async () => {
+  broker = await startBroker({ registry: true, control: true, waitTimeout: PATIENT.timeout });
+  await broker.registerSchema('avro-value', SCHEMA);
+  await broker.produce('avro', MESSAGES, { schema: true });
+  await broker.produce('json', MESSAGES);
+}, PATIENT.timeout);
+
+afterAll(() => broker.stop());
+
+/** The most calls of `JSON.parse` in one turn of the event loop. */
+async function mostInOneTurn(work: () => Promise<unknown>): Promise<number> {
+  const { parse } = JSON;
+  let [count, most] = [0, 0];
+  JSON.parse = (...values) => {
+    if (count === 0) setImmediate(() => (count = 0));
+    most = Math.max(most, ++count);
+    return parse(...values);
+  };
+  await work().finally(() => (JSON.parse = parse));
+  return most;
+}
+
+describe.each(['avro', 'json'])('%s', (topic) => {
+  test.each<[string, MessagesOptions]>([
+    ['fields', { where: { value: { note: 'coffee', tags: ['b'] } } }],
+    ['a function', { as: 'json', where: () => false }],
+  ])('a search with %s that finds nothing takes turns', async (_, options) => {
+    const search = async () => {
+      expect(await broker.messages(topic, options)).toEqual([]);
+      const wait = broker.waitForMessages(topic, 1, { ...options, ...ONCE });
+      await expect(wait).rejects.toThrow(`${COUNT} more did not match`);
+    };
+    expect(await mostInOneTurn(search)).toBeLessThan(COUNT);
+  });
+});
