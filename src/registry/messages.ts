@@ -1,8 +1,9 @@
 /**
  * Decodes the keys and values of messages, for the test helpers and the commands. A broker without
- * a registry also uses it, to say that it lacks one. So it loads nothing but `frame.ts`.
+ * a registry also uses it, to say that it lacks one. So it loads no other part but `frame.ts`.
  */
 import type { NewMessage } from '../admin/messages';
+import { eachInTurns, flatMapping, inTurns, type StepClock } from '../base/steps';
 import type { Decoded } from './formats/work';
 import { framed, type Part } from './frame';
 import type { RecordCodec, SchemaChoice } from './records';
@@ -30,25 +31,27 @@ export function problemIn({ decoded }: { readonly decoded?: DecodedParts }, part
 
 /** Adds `decoded` to the messages with a schema id. Without a codec, pass the reason for that. */
 export async function withDecoded<Message extends Contents>(
+  clock: StepClock,
   codec: RecordCodec | string,
   messages: readonly Message[],
 ): Promise<(Message & { decoded?: DecodedParts })[]> {
   const all: (Message & { decoded?: DecodedParts })[] = [...messages];
   // Keys come last, because binary ones can use up the codec's patience with unknown ids.
   for (const part of ['value', 'key'] as const) {
-    const frames = all.flatMap((message, index) => {
+    const finding = flatMapping(all.entries(), ([index, message]) => {
       const frame = framed(message[part], message.headers, part);
-      return frame === undefined ? [] : { ...frame, index, message };
+      return frame === undefined ? [] : [{ ...frame, index, message }];
     });
+    const frames = await inTurns(clock, finding);
     const results =
       typeof codec === 'string'
         ? frames.map(() => ({ problem: codec }))
         : await codec.decode(frames);
-    for (const [at, { index, message }] of frames.entries()) {
+    await eachInTurns(clock, frames.entries(), ([at, { index, message }]) => {
       const result = results[at] as Decoded;
-      if ('problem' in result && isJsonObject(message[part])) continue;
+      if ('problem' in result && isJsonObject(message[part])) return;
       all[index] = { ...message, decoded: { ...message.decoded, [part]: result } };
-    }
+    });
   }
   return all;
 }

@@ -1,6 +1,7 @@
 /** Decodes and encodes keys and values with the schemas of a registry. */
 import { addTo } from '../base/group-by';
 import { OperatorError } from '../base/operator-error';
+import type { ValueType } from '../base/value-types';
 import type { Offload } from '../platform/platform';
 import { type RegistryClient, RegistryError } from './client';
 import { SchemaError, type SchemaSource } from './formats/format';
@@ -39,6 +40,17 @@ export interface SchemaChoice {
   readonly version?: number | 'latest' | undefined;
   /** A message of Protobuf. By default the first in the file. */
   readonly message?: string | undefined;
+}
+
+/** Each job returns its own copy of a schema's types, and a search would look at each copy. */
+function typeSharer(): (type: ValueType) => ValueType {
+  const byRow: ValueType[] = [];
+  let table: ValueType['table'] | undefined;
+  return ({ row, ...copy }) => {
+    table ??= copy.table;
+    byRow[row] ??= { table, row };
+    return byRow[row];
+  };
 }
 
 /** It remembers schemas, because only an import can change the meaning of an id. */
@@ -103,10 +115,11 @@ export class RecordCodec {
       const members = byId.get(id) ?? [];
       const payloads = members.map(({ payload }) => payload);
       const decoded: Decoded[] = [];
+      const shared = typeSharer();
       while ('source' in schema && stop === undefined && decoded.length < payloads.length) {
         try {
           for (const result of await this.#work.decode(schema.source, payloads, decoded.length)) {
-            decoded.push(result);
+            decoded.push('type' in result ? { ...result, type: shared(result.type) } : result);
             if ('json' in result) room -= result.json.length;
           }
           if (room < 0) stop = TOO_LONG;

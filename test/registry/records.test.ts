@@ -15,8 +15,15 @@ const record = (name: string, fields: object) =>
     fields: Object.entries(fields).map(([field, type]) => ({ name: field, type })),
   });
 
+const inline = inlineOffload(nodeClock());
+/** Like a worker thread, it returns copies. */
+const copyingOffload: typeof inline = {
+  ...inline,
+  run: async (...job) => structuredClone(await inline.run(...job)),
+};
+
 /** Another product's registry, which has these responses and counts its requests. */
-function registryWith(responses: Record<string, unknown>) {
+function registryWith(responses: Record<string, unknown>, offload = inline) {
   const paths: string[] = [];
   const send: Send = async (_method, path) => {
     paths.push(path);
@@ -25,7 +32,7 @@ function registryWith(responses: Record<string, unknown>) {
     if (found !== undefined) return { status: 200, body: JSON.stringify(found) };
     return { status: 404, body: '{"error_code":40403,"message":"Schema not found"}' };
   };
-  return { paths, codec: new RecordCodec(new RegistryClient(send), inlineOffload(nodeClock())) };
+  return { paths, codec: new RecordCodec(new RegistryClient(send), offload) };
 }
 
 describe('the schema of a key or value', () => {
@@ -56,6 +63,13 @@ describe('the schema of a key or value', () => {
 });
 
 describe('decoding', () => {
+  test('gives all records of a schema one type, so that a search looks at it once', async () => {
+    const { codec } = registryWith({ '/schemas/ids/1': { schema: '"long"' } }, copyingOffload);
+    const decoded = await codec.decode(Array.from({ length: 2500 }, () => frame(1)));
+    const types = new Set(decoded.map((result) => 'type' in result && result.type));
+    expect([...types]).toMatchObject([{ row: 0 }]);
+  });
+
   test('keeps the order of records with different schemas, and fetches each schema once', async () => {
     const { codec, paths } = registryWith({
       '/schemas/ids/1': { schema: '"long"' },

@@ -6,6 +6,7 @@ import type { Message } from '../../admin/messages';
 import { ArgumentError } from '../../base/argument-error';
 import { isJsonNumber } from '../../base/json-tokens';
 import { type Condition, fieldText, parseCondition } from '../../base/record-filter';
+import type { StepClock } from '../../base/steps';
 import {
   describedTypes,
   type Form,
@@ -40,7 +41,10 @@ export class FieldReader {
   /** Why no message so far can fit a condition. Undefined if one can. */
   readonly #misfits = new Map<Condition, string | undefined>();
 
-  constructor(private readonly args: FieldArgs) {
+  constructor(
+    private readonly args: FieldArgs,
+    private readonly clock: StepClock,
+  ) {
     this.#codec = registryOf(args)?.codec ?? `It seems to have a schema id. ${ASK_FOR_REGISTRY}`;
     try {
       this.#conditions = (args.where ?? []).map(parseCondition);
@@ -57,7 +61,7 @@ export class FieldReader {
     const filter = { text: search, conditions: this.#conditions };
     const isFiltering = Boolean(search) || filter.conditions.length > 0;
     if (encoding !== undefined && !isFiltering) return given;
-    const all = await withDecoded(this.#codec, given);
+    const all = await withDecoded(this.clock, this.#codec, given);
     for (const message of all) this.#noteProblems(message);
     if (!isFiltering) return all;
     return all.filter((message) => {

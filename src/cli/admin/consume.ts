@@ -66,7 +66,7 @@ export const CONSUME: AdminCommand<ConsumeArgs> = {
     let remaining = optionalNumber('--max', args.max, 1) ?? Number.POSITIVE_INFINITY;
     const partition = optionalNumber('--partition', args.partition);
     const from = positionOf('--from', args.from ?? 'earliest');
-    const fields = new FieldReader(args);
+    const fields = new FieldReader(args, client.platform.clock);
     const print = (messages: readonly Printed[]) =>
       write(Buffer.concat(messages.flatMap((one) => [lineOf(one, args, isJson), NEWLINE])));
     await prepareZstd();

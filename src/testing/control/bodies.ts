@@ -2,6 +2,7 @@
 import { isUtf8 } from 'node:buffer';
 import { ArgumentError } from '../../base/argument-error';
 import { jsonAt } from '../../base/json-tokens';
+import { mapping, type Steps } from '../../base/steps';
 import { errorMessage } from '../../base/system-error';
 import type { Decoded } from '../../registry/formats/work';
 import { jsonIn } from '../../registry/messages';
@@ -52,7 +53,7 @@ export function fieldsOf(name: MethodName, body: Buffer): Fields {
   return { ...others, as, where: withBytes(where), [KEEP_BYTES]: true, [WITH_DECODED]: decoded };
 }
 
-export function jsonOf(name: MethodName, fields: Fields, result: unknown): string {
+export function* jsonOf(name: MethodName, fields: Fields, result: unknown): Steps<string> {
   const { as } = fields;
   if (!returnsMessages(name)) return JSON.stringify(result ?? null);
   const encode = (bytes: Buffer) => {
@@ -68,19 +69,19 @@ export function jsonOf(name: MethodName, fields: Fields, result: unknown): strin
     if (number === undefined) tables.set(table, tables.size);
     return [part, { ...found, type: { table: number ?? table, row } }];
   };
-  const messages = (result as ReadMessage[]).map((read) => {
+  const messages = yield* mapping(result as ReadMessage[], (read) => {
     const { decoded, ...message } = read;
     const [key, value = message.value?.toString()] = [jsonIn(read, 'key'), jsonIn(read, 'value')];
-    return {
+    return stringifyExactly({
       ...message,
       ...mapContents(message, encode),
       ...(as === 'json' && key !== undefined && { key: new JsonText(key) }),
       ...(as === 'json' && value !== undefined && { value: new JsonText(value) }),
       ...(fields[WITH_DECODED] === true &&
         decoded && { decoded: Object.fromEntries(Object.entries(decoded).map(compact)) }),
-    };
+    });
   });
-  return stringifyExactly(messages);
+  return `[${messages.join()}]`;
 }
 
 const returnsMessages = (name: MethodName): boolean =>

@@ -1,5 +1,6 @@
 /** The control port: the test helpers as JSON over HTTP, for other processes and languages. */
 import { ArgumentError } from '../../base/argument-error';
+import { inTurns } from '../../base/steps';
 import { errorMessage } from '../../base/system-error';
 import { refuseWebPages, requireToken } from '../../http/guards';
 import { startHttpServer } from '../../http/server';
@@ -23,13 +24,14 @@ export interface ControlPort {
 
 /** Serves the methods of `broker`, which is what `startBroker` or `startCluster` returns. */
 export async function openControlPort(cluster: TestCluster, broker: object): Promise<ControlPort> {
-  const { random, log } = cluster.platform;
+  const { clock, random, log } = cluster.platform;
   const token = random.bytes(24).toString('hex');
   const guards = [refuseWebPages, requireToken(token, 'OTTLA_TOKEN or broker.controlToken')];
   const answer = async (name: MethodName, body: Buffer): Promise<string> => {
     try {
       const fields = fieldsOf(name, body);
-      return jsonOf(name, fields, await call(cluster, broker as Fields, name, fields));
+      const result = await call(cluster, broker as Fields, name, fields);
+      return await inTurns(clock, jsonOf(name, fields, result));
     } catch (error) {
       throw withStatus(error);
     }

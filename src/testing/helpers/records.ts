@@ -7,6 +7,7 @@ import { partitionsOf } from '../../admin/partitions';
 import { Producer } from '../../admin/producer';
 import { createTopics } from '../../admin/topics';
 import { OperatorError } from '../../base/operator-error';
+import { eachInTurns } from '../../base/steps';
 import { errorMessage } from '../../base/system-error';
 import { withDecoded } from '../../registry/messages';
 import type { RecordCodec } from '../../registry/records';
@@ -50,8 +51,9 @@ export function readMessages(
       for (const message of batch) messages.push(message);
     }
     messages.sort((one, other) => one.partition - other.partition);
-    const all = await withDecoded(codec, messages);
-    return all.map((message) => ({ ...message, headers: headersByName(message.headers) }));
+    const { clock } = client.platform;
+    const all = await withDecoded(clock, codec, messages);
+    return eachInTurns(clock, all, (one) => ({ ...one, headers: headersByName(one.headers) }));
   });
 }
 

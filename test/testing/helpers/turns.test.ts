@@ -25,16 +25,22 @@ beforeAll(async () => {
 
 afterAll(() => broker.stop());
 
-/** The most calls of `JSON.parse` in one turn of the event loop. */
-async function mostInOneTurn(work: () => Promise<unknown>): Promise<number> {
-  const { parse } = JSON;
+/** The most calls of a method of `JSON` in one turn of the event loop. */
+async function mostInOneTurn(
+  method: 'parse' | 'stringify',
+  work: () => Promise<unknown>,
+  isCounted = (_: unknown) => true,
+) {
+  const original = JSON[method];
   let [count, most] = [0, 0];
-  JSON.parse = (...values) => {
-    if (count === 0) setImmediate(() => (count = 0));
-    most = Math.max(most, ++count);
-    return parse(...values);
-  };
-  await work().finally(() => (JSON.parse = parse));
+  Reflect.set(JSON, method, (...values: unknown[]) => {
+    if (isCounted(values[0])) {
+      if (count === 0) setImmediate(() => (count = 0));
+      most = Math.max(most, ++count);
+    }
+    return Reflect.apply(original, JSON, values);
+  });
+  await work().finally(() => Reflect.set(JSON, method, original));
   return most;
 }
 
@@ -48,6 +54,20 @@ describe.each(['avro', 'json'])('%s', (topic) => {
       const wait = broker.waitForMessages(topic, 1, { ...options, ...ONCE });
       await expect(wait).rejects.toThrow(`${COUNT} more did not match`);
     };
-    expect(await mostInOneTurn(search)).toBeLessThan(COUNT);
+    expect(await mostInOneTurn('parse', search)).toBeLessThan(COUNT);
+  });
+
+  test('the control port writes its answer in turns', async () => {
+    const read = async () => {
+      const response = await fetch(`${broker.controlUrl}/messages`, {
+        method: 'POST',
+        headers: { authorization: `Bearer ${broker.controlToken}` },
+        body: JSON.stringify({ topic }),
+      });
+      expect(await response.json()).toHaveLength(COUNT);
+    };
+    // Each message has one offset.
+    const isCounted = (value: unknown) => value === 'offset';
+    expect(await mostInOneTurn('stringify', read, isCounted)).toBeLessThan(COUNT);
   });
 });
