@@ -159,6 +159,12 @@ export function compareNumbers(first: string, second: string): number {
   return left === right ? 0 : left < right ? -a.sign : a.sign;
 }
 
+/** The digits after the point that a number needs: 1 for 12.50, and -2 for 300. */
+export function scaleOf(text: string): number {
+  const { digits = '', exponent = 0 } = decimalOf(text) ?? {};
+  return digits === '' ? -Infinity : digits.search(/[1-9]0*$/) + 1 - exponent;
+}
+
 /** The number is `sign` times 0.`digits` times ten to the `exponent`. */
 function decimalOf(text: string) {
   const [, minus, whole, fraction = '', exponent = '0'] = NUMBER.exec(text) ?? [];

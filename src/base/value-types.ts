@@ -3,12 +3,12 @@
  * a decimal or a text, or which other names an enum has. Searches need both.
  */
 import { addTo } from './group-by';
-import { isJsonNumber, type JsonPath } from './json-tokens';
+import { compareNumbers, isJsonNumber, type JsonPath, scaleOf } from './json-tokens';
 import { UUID_TEXT } from './uuid-text';
 
 /** The forms of a type name other types by their rows in the table. */
 export type Form =
-  | { readonly kind: PlainKind | LogicalKind }
+  | ScalarForm
   | { readonly kind: 'enum'; readonly values: readonly unknown[] }
   | { readonly kind: 'union'; readonly of: readonly number[] }
   | { readonly kind: 'array' | 'map'; readonly of: number }
@@ -18,6 +18,16 @@ export type Form =
       /** It can have other fields too. */
       readonly isOpen?: boolean;
     };
+export interface ScalarForm {
+  readonly kind: PlainKind | LogicalKind;
+  /** The most digits after the point. For a time, they are those of the seconds. */
+  readonly scale?: number;
+  /** The most digits before the point. */
+  readonly wholeDigits?: number;
+  readonly range?: readonly [min: string, max: string];
+  /** The schema says what the string means, but allows any other text too. */
+  readonly isHint?: boolean;
+}
 type PlainKind = 'any' | 'null' | 'boolean' | 'integer' | 'float' | 'number' | 'string' | 'bytes';
 export type LogicalKind = keyof typeof LOGICAL;
 
@@ -28,6 +38,11 @@ export interface ValueType {
 }
 
 export const ANY_TYPE: ValueType = { table: [{ kind: 'any' }], row: 0 };
+
+export function integerForm(bits: number, isSigned = true): ScalarForm {
+  const min = isSigned ? -(2n ** BigInt(bits - 1)) : 0n;
+  return { kind: 'integer', scale: 0, range: [`${min}`, `${min + 2n ** BigInt(bits) - 1n}`] };
+}
 
 /** The roots get the first rows. */
 export function tableOf<Type>(
@@ -65,7 +80,10 @@ export function typesAt(types: readonly ValueType[], step: string | number | nul
   );
   const forms = [...byTable.values()].flat();
   if (forms.some(({ kind }) => kind === 'any')) return [ANY_TYPE];
-  const isOpen = (form: Form) => form.kind === 'record' && form.isOpen && typeof step !== 'number';
+  const isOpen = (form: Form) =>
+    form.kind === 'record'
+      ? form.isOpen && typeof step !== 'number'
+      : form.kind === 'bytes' && step === '$base64';
   return inner.length === 0 && forms.some(isOpen) ? [ANY_TYPE] : inner;
 }
 
@@ -76,10 +94,10 @@ export const typesAtPath = (types: readonly ValueType[], path: JsonPath): readon
     return [...typesAt(outer, step), ...items];
   }, types);
 
-const DAY = '(?<day>\\d{4}-\\d\\d-\\d\\d)';
-const TIME = '(?<time>\\d\\d:\\d\\d(?::\\d\\d)?)(?:(?<=:..:..)\\.(?<fraction>\\d{1,9}))?';
+const DAY = '(?<day>(?:\\d{4}|[+-]\\d{6})-\\d\\d-\\d\\d)';
+const TIME = '(?<time>(?!24)\\d\\d:\\d\\d(?::\\d\\d)?)(?:(?<=:..:..)\\.(?<fraction>\\d{1,9}))?';
 
-/** Reads nanoseconds since 1970. As in Avro's bytes, a date or a local time counts as UTC. */
+/** Reads seconds since 1970. As in Avro's bytes, a date or a local time counts as UTC. */
 const moment = (source: string) => {
   const pattern = new RegExp(`^${source}$`);
   return (text: string) => {
@@ -87,7 +105,10 @@ const moment = (source: string) => {
     const { day = '1970-01-01', time = '00:00', fraction = '', zone = 'Z' } = parts ?? {};
     const ms = Date.parse(`${day}T${time}${zone}`);
     if (parts === undefined || Number.isNaN(ms)) return undefined;
-    return String(BigInt(ms) * 1_000_000n + BigInt(fraction.padEnd(9, '0')));
+    // Date.parse takes February 30 for a day in March.
+    const nextMonth = String(Number(day.slice(-5, -3)) + 1).padStart(2, '0');
+    if (Date.parse(day) >= Date.parse(`${day.slice(0, -5)}${nextMonth}-01`)) return undefined;
+    return `${BigInt(ms) * 1_000_000n + BigInt(fraction.padEnd(9, '0'))}e-9`;
   };
 };
 
@@ -110,6 +131,27 @@ export const isLogical = (kind: string): kind is LogicalKind => Object.hasOwn(LO
 /** The number that a text stands for, for `compareNumbers`. Empty if it is not of this kind. */
 export const numberOf = (kind: LogicalKind, text: string): string => LOGICAL[kind][1](text) ?? '';
 
+/** For a form of numbers or of a logical kind: whether one of its values is the one in `text`. */
+export function canBe(form: ScalarForm, text: string): boolean {
+  const number = numberIn(form, text);
+  return form.isHint || (isJsonNumber(number) && limitAgainst(form, number) === '');
+}
+
+const numberIn = ({ kind }: ScalarForm, text: string) =>
+  isLogical(kind) ? numberOf(kind, text) : text;
+
+/** The words for the limit that excludes a number, or none. */
+function limitAgainst(form: ScalarForm, number: string): string {
+  const { scale = Infinity, wholeDigits, range } = form;
+  if (compareNumbers(number.replace(/^-/, ''), `1e${wholeDigits}`) >= 0) {
+    return ` with at most ${wholeDigits} digits before the point`;
+  }
+  if (scaleOf(number) > scale) return ` with at most ${scale} digits after the point`;
+  const isOutside =
+    range && (compareNumbers(number, range[0]) < 0 || compareNumbers(number, range[1]) > 0);
+  return isOutside ? ` from ${range.join(' to ')}` : '';
+}
+
 /** What a string of these types is. Undefined if it can be several things, or anything. */
 export function kindOfStrings(types: readonly ValueType[]): LogicalKind | 'string' | undefined {
   const all = types.flatMap(formsOf).map(({ kind }) => (kind === 'enum' ? 'string' : kind));
@@ -124,15 +166,16 @@ function listOf(names: readonly string[], between = ', '): string {
   return all.slice(0, MAX_LISTED).join(between) + (all.length > MAX_LISTED ? ' …' : '');
 }
 
-/** Completes the sentence "The field is". */
-export function describedTypes(types: readonly ValueType[]): string {
+/** Completes the sentence "The field is". It names only the limits that exclude `misfit`. */
+export function describedTypes(types: readonly ValueType[], misfit = ''): string {
   const described = (form: Form): string => {
     const { kind } = form;
     if (form.kind === 'enum') return `one of ${listOf(form.values.map((v) => JSON.stringify(v)))}`;
     if (form.kind === 'record') return `a record with ${listOf(form.fields.map(([name]) => name))}`;
-    if (isLogical(kind)) return `a ${kind} like "${LOGICAL[kind][0]}"`;
+    const limit = 'of' in form ? '' : limitAgainst(form, numberIn(form, misfit));
+    if (isLogical(kind)) return `a ${kind}${limit || ` like "${LOGICAL[kind][0]}"`}`;
     if (kind === 'null' || kind === 'bytes') return kind;
-    return `${/^[ai]/.test(kind) ? 'an' : 'a'} ${kind}`;
+    return `${/^[ai]/.test(kind) ? 'an' : 'a'} ${kind}${limit}`;
   };
   return listOf(types.flatMap(formsOf).map(described), ' or ') || 'nothing';
 }

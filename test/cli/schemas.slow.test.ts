@@ -155,9 +155,15 @@ test('consume compares by the types of the schema, and fails for what they forbi
     { name: 'version', type: 'string' },
     { name: 'at', type: { type: 'long', logicalType: 'timestamp-millis' } },
     { name: 'state', type: { type: 'enum', name: 'State', symbols: ['NEW', 'PAID'] } },
+    { name: 'photo', type: 'bytes' },
   ];
   await broker.registerSchema('typed-value', { type: 'record', name: 'Typed', fields });
-  const value = { version: '1.10', at: '1970-01-01T00:00:00.000Z', state: 'NEW' };
+  const value = {
+    version: '1.10',
+    at: '1970-01-01T00:00:00.000Z',
+    state: 'NEW',
+    photo: { $base64: 'AP8=' },
+  };
   await broker.produce('typed', [{ value }], { schema: true });
   const find = (...where: string[]) => run(CONSUME, { topic: 'typed', where });
   const found = await find('value.version = 1.10', 'value.at = 1970-01-01T01:00:00+01:00');
@@ -166,6 +172,20 @@ test('consume compares by the types of the schema, and fails for what they forbi
   expect(await find('value.state = PAID')).toEqual(printed(''));
   expect(await find('value.state = PAYED')).toMatchObject(failure(1, /"PAID".*never PAYED/));
   expect(await find('value.status = NEW')).toMatchObject(failure(1, /no value.status/));
+  expect(await find('value.version = null')).toMatchObject(failure(1, /never null/));
+  expect(await find('value.at = 1970-01-01T00:00:00.0001Z')).toMatchObject(failure(1, /3 digits/));
+  expect(await find('value.photo.$base64 = AAAA')).toEqual(printed(''));
+});
+
+test('consume warns of an impossible condition before the end, unless a record meets it', async () => {
+  const schema = 'syntax = "proto3"; enum State { NEW = 0; } message M { State state = 1; }';
+  await broker.registerSchema('states-value', schema, { type: 'PROTOBUF' });
+  await broker.produce('states', [{ value: { state: 7 } }], { schema: true });
+  const find = (where: string) => run(CONSUME, { topic: 'states', where: [where] });
+  expect(await find('value.state = 7')).toEqual(printed('{"state":7}\n'));
+  // With --max, the command returns before it reaches the end of the topic.
+  const early = await run(CONSUME, { topic: 'states', where: ['value.state != OLD'], max: '1' });
+  expect(early).toMatchObject(failure(0, /so far, value.state is one of "NEW"/));
 });
 
 test('without a registry, consume says once how to get the fields, and a search fails', async () => {

@@ -10,7 +10,7 @@ import {
   unquoted,
 } from '../../base/json-tokens';
 import type { Condition, Field } from '../../base/record-filter';
-import { kindOfStrings, type LogicalKind, numberOf, typesAtPath } from '../../base/value-types';
+import { kindOfStrings, numberOf, typesAtPath } from '../../base/value-types';
 import type { BatchRecord } from '../../protocol/records/record';
 import { type Content, MAX_DECODED_BYTES, type Place, type TopicFormats } from './formats/formats';
 
@@ -221,8 +221,10 @@ function compare(value: Value, { operator, operand, isQuoted }: Condition): numb
   const isString = value.encoding !== 'json' || value.text.startsWith('"');
   const text = plainText(value);
   const kind = isString ? value.kind : undefined;
-  const meant = kind === undefined || kind === 'string' ? '' : numberOf(kind, operand);
-  if (meant !== '') return compareNumbers(numberOf(kind as LogicalKind, text), meant);
+  if (kind !== undefined && kind !== 'string') {
+    const order = compareNumbers(numberOf(kind, text), numberOf(kind, operand));
+    if (!Number.isNaN(order)) return order;
+  }
   // The strings 1.1 and 1.10 are not equal.
   const isForText = kind === 'string' && (operator === '=' || operator === '!=');
   if (!isQuoted && !isForText && isJsonNumber(operand)) return compareNumbers(text, operand);

@@ -1,18 +1,17 @@
 /** Decodes and filters messages for `ottla consume`. */
-import { Matcher } from '../../admin/browse/filter';
+import { type Filter, Matcher } from '../../admin/browse/filter';
 import { type Content, type Place, TopicFormats } from '../../admin/browse/formats/formats';
 import { isText } from '../../admin/message-json';
 import type { Message } from '../../admin/messages';
 import { ArgumentError } from '../../base/argument-error';
-import { isJsonNumber } from '../../base/json-tokens';
-import { type Condition, fieldText, parseCondition } from '../../base/record-filter';
+import { type Condition, fieldText, type Operator, parseCondition } from '../../base/record-filter';
 import type { StepClock } from '../../base/steps';
 import {
+  canBe,
   describedTypes,
   type Form,
   formsOf,
   isLogical,
-  numberOf,
   typesAtPath,
   type ValueType,
 } from '../../base/value-types';
@@ -32,6 +31,8 @@ export interface FieldArgs extends RegistryArgs {
 
 export type DecodedMessage = Message & { readonly decoded?: DecodedParts };
 
+const OPPOSITES: { [operator in Operator]?: Operator } = { '!=': '=', missing: 'exists' };
+
 export class FieldReader {
   readonly #codec;
   readonly #conditions: Condition[];
@@ -40,6 +41,7 @@ export class FieldReader {
   #hasTextKeys = false;
   /** Why no message so far can fit a condition. Undefined if one can. */
   readonly #misfits = new Map<Condition, string | undefined>();
+  readonly #reported = new Set<Condition>();
 
   constructor(
     private readonly args: FieldArgs,
@@ -57,18 +59,29 @@ export class FieldReader {
 
   /** The messages that match. With `--encoding`, they are printed as bytes. */
   async select<Given extends Message>(given: readonly Given[]): Promise<readonly Given[]> {
-    const { topic, search, encoding } = this.args;
+    const { search, encoding } = this.args;
     const filter = { text: search, conditions: this.#conditions };
     const isFiltering = Boolean(search) || filter.conditions.length > 0;
     if (encoding !== undefined && !isFiltering) return given;
     const all = await withDecoded(this.clock, this.#codec, given);
     for (const message of all) this.#noteProblems(message);
     if (!isFiltering) return all;
-    return all.filter((message) => {
+    const found = all.filter((message) => {
       this.#noteMisfits(message);
-      const formats = new DecodedFormats(topic, message);
-      return new Matcher(filter, message.partition, formats).matches(recordOf(message));
+      return this.#matches(message, filter);
     });
+    // With --follow there is no end, at which `checkComplete` could say it.
+    for (const [condition, misfit] of this.#misfits) {
+      if (misfit === undefined || this.#reported.has(condition)) continue;
+      this.#reported.add(condition);
+      printError(`ottla: in the messages so far, ${cell(misfit)}`);
+    }
+    return found;
+  }
+
+  #matches(message: DecodedMessage, filter: Filter): boolean {
+    const formats = new DecodedFormats(this.args.topic, message);
+    return new Matcher(filter, message.partition, formats).matches(recordOf(message));
   }
 
   #noteMisfits(message: DecodedMessage): void {
@@ -77,10 +90,12 @@ export class FieldReader {
       if (part === undefined || message[part] === null) continue;
       if (this.#misfits.has(condition) && this.#misfits.get(condition) === undefined) continue;
       const found = message.decoded?.[part];
-      this.#misfits.set(
-        condition,
-        found && 'type' in found ? misfitOf(condition, found.type) : undefined,
-      );
+      const misfit = found && 'type' in found ? misfitOf(condition, found.type) : undefined;
+      // A record can have what its schema does not name, such as a new number of an enum.
+      const operator = OPPOSITES[condition.operator] ?? condition.operator;
+      const isReal =
+        misfit && !this.#matches(message, { conditions: [{ ...condition, operator }] });
+      this.#misfits.set(condition, isReal ? misfit : undefined);
     }
   }
 
@@ -107,8 +122,10 @@ export class FieldReader {
     if (this.#problems.has('key') && isSearched('key') && !this.#hasTextKeys) {
       throw new ExitError(FAILED, `ottla: ${this.#problems.get('key')}`);
     }
-    const misfit = [...this.#misfits.values()].find(Boolean);
-    if (misfit !== undefined) throw new ExitError(FAILED, `ottla: ${cell(misfit)}`);
+    const [impossible] = [...this.#misfits].find(([, misfit]) => misfit) ?? [];
+    if (impossible === undefined) return;
+    const field = cell(fieldText(impossible.field));
+    throw new ExitError(FAILED, `ottla: the condition on ${field} fits no schema of the messages.`);
   }
 }
 
@@ -117,7 +134,7 @@ function misfitOf({ field, operator, operand, isQuoted }: Condition, type: Value
   const typesOf = (length: number) => typesAtPath([type], field.path.slice(0, length));
   const sentence = (length: number, end: string) => {
     const name = fieldText({ ...field, path: field.path.slice(0, length) });
-    return `${name} is ${describedTypes(typesOf(length))} in the schema, ${end}.`;
+    return `${name} is ${describedTypes(typesOf(length), operand)} in the schema, ${end}.`;
   };
   const known = field.path.findIndex((_, at) => typesOf(at + 1).length === 0);
   if (known >= 0) return sentence(known, `so there is no ${fieldText(field)}`);
@@ -125,13 +142,13 @@ function misfitOf({ field, operator, operand, isQuoted }: Condition, type: Value
   if ((operator !== '=' && operator !== '!=') || isTombstone) return undefined;
   const fits = (form: Form) => {
     if (form.kind === 'enum') return form.values.map(String).includes(operand);
-    if (isLogical(form.kind)) return numberOf(form.kind, operand) !== '';
-    if (form.kind === 'null') return !isQuoted && operand === 'null';
+    if (form.kind === 'any') return true;
+    if (!isQuoted && operand === 'null') return form.kind === 'null';
+    if ('of' in form || 'fields' in form || form.kind === 'bytes') return /^[[{]/.test(operand);
+    if (form.kind === 'string' || form.kind === 'null') return form.kind === 'string';
+    if (isLogical(form.kind)) return canBe(form, operand);
     if (form.kind === 'boolean') return !isQuoted && /^(true|false)$/.test(operand);
-    if (!['integer', 'float', 'number'].includes(form.kind)) {
-      return form.kind === 'any' || form.kind === 'string' || /^[[{]/.test(operand);
-    }
-    return (!isQuoted && isJsonNumber(operand)) || /^(NaN|-?Infinity)$/.test(operand);
+    return (!isQuoted && canBe(form, operand)) || /^(NaN|-?Infinity)$/.test(operand);
   };
   if (typesOf(field.path.length).flatMap(formsOf).some(fits)) return undefined;
   return sentence(field.path.length, `and never ${isQuoted ? JSON.stringify(operand) : operand}`);

@@ -3,7 +3,7 @@
  * decimals are strings (docs/schema-registry.md).
  */
 import { compareNumbers } from '../../base/json-tokens';
-import { kindOfStrings, numberOf, type ValueType } from '../../base/value-types';
+import { isLogical, numberOf } from '../../base/value-types';
 import type { DecodedParts } from '../../registry/messages';
 import { isObject } from './arguments';
 import { parseWithBigInts } from './exact-json';
@@ -27,12 +27,11 @@ export function fieldsOf(json: string): unknown {
   return json.includes('$base64') ? withBytes(value) : value;
 }
 
-/** Whether the schema says that `actual` is a decimal or a time, and `expected` is the same one. */
-export function meansTheSame(types: readonly ValueType[], actual: unknown, expected: unknown) {
-  const kind = typeof actual === 'string' ? kindOfStrings(types) : undefined;
-  if (kind === undefined || kind === 'string') return false;
+/** Whether `kind` is that of a decimal or a time, and both are the same one. */
+export function meansTheSame(kind: string | undefined, actual: unknown, expected: unknown) {
+  if (kind === undefined || !isLogical(kind) || typeof actual !== 'string') return false;
   if (typeof expected !== 'string' && !isNumber(expected)) return false;
-  return compareNumbers(numberOf(kind, String(actual)), numberOf(kind, String(expected))) === 0;
+  return compareNumbers(numberOf(kind, actual), numberOf(kind, String(expected))) === 0;
 }
 
 export const isNumber = (value: unknown): value is number | bigint =>

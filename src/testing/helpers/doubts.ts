@@ -6,13 +6,16 @@
 import { isUtf8 } from 'node:buffer';
 import { types } from 'node:util';
 import { isTypo } from '../../base/closest';
+import { groupBy } from '../../base/group-by';
 import { shortestFloat } from '../../base/shortest-float';
 import { finding, flatMapping, mapping, type Steps } from '../../base/steps';
 import {
+  canBe,
   describedTypes,
   type Form,
   formsOf,
   isLogical,
+  kindOfStrings,
   numberOf,
   typesAt,
   type ValueType,
@@ -20,9 +23,19 @@ import {
 import { PARTS, type Part } from '../../registry/frame';
 import { jsonIn, problemIn } from '../../registry/messages';
 import { isObject } from './arguments';
-import { isNumber, meansTheSame, type ReadMessage } from './decoded';
+import { fieldsOf, isNumber, meansTheSame, type ReadMessage } from './decoded';
 import type { Decoding, Message, MessagePattern, MessagesOptions } from './types';
-import { asInJson, compare, differences, isMatcher, notDecoded, positionOf, shown } from './where';
+import {
+  asInJson,
+  differences,
+  isForAnyText,
+  isMatch,
+  isMatcher,
+  kindOf,
+  notDecoded,
+  positionOf,
+  shown,
+} from './where';
 
 type Decode = (message: ReadMessage, as: Decoding | undefined) => Message<Decoding>;
 type Doubt = Steps<string | undefined>;
@@ -126,7 +139,10 @@ function* doubtAbout(
   const expected = partsOf(given);
   const values = all.filter((value) => value !== undefined && value !== null);
   const type = typeof expected;
-  if (types.isDate(expected)) return yield* doubtAboutDate(path, expected, values);
+  if (types.isDate(expected)) {
+    const doubt = yield* doubtAboutDate(path, expected, values);
+    return doubt ?? (yield* doubtAbout(path, expected.toJSON(), values, suspect));
+  }
   const isScalar = ['string', 'number', 'boolean'].includes(type);
   const isNested = isObject(expected) || Array.isArray(expected);
   if (values.length === 0 || !(isScalar || isNested)) return undefined;
@@ -172,9 +188,12 @@ function* doubtAbout(
 /** Without a schema that says it is a time, a Date only stands for its text in JSON. */
 function* doubtAboutDate(path: string, date: Date, values: readonly unknown[]) {
   const wanted = numberOf('timestamp', String(date.toJSON()));
+  const textOf = (value: unknown) =>
+    typeof value === 'string' || Buffer.isBuffer(value) ? String(value) : '';
   const isMeant = (value: unknown) =>
-    value === date.getTime() || TIMES.some((kind) => numberOf(kind, String(value)) === wanted);
-  const found = values.includes(date.toJSON()) ? undefined : yield* finding(values, isMeant);
+    value === date.getTime() || TIMES.some((kind) => numberOf(kind, textOf(value)) === wanted);
+  if (yield* finding(values, (value) => textOf(value) === date.toJSON())) return undefined;
+  const found = yield* finding(values, isMeant);
   return found === undefined ? undefined : insteadOf(path, found, date.toJSON());
 }
 
@@ -188,26 +207,41 @@ function* doubtAboutPart(
   messages: readonly ReadMessage[],
   suspect: Suspect,
 ) {
+  // These are also compared with the bytes, or with the text of the JSON.
+  const isText = typeof given === 'string';
+  const kind = kindOf(given);
+  if (kind === 'bytes' || (kind === 'text' && !isText && !isForAnyText(given))) return undefined;
   const all = yield* flatMapping(messages, ({ decoded }) => {
     const found = decoded?.[part];
     return found !== undefined && 'json' in found ? [found] : [];
   });
   const schemas = [...new Set(all.map(({ type }) => type))];
   const forms = yield* flatMapping(schemas, formsOf);
-  // These are also compared with the bytes, or with the text of the JSON.
-  const isForText = types.isRegExp(given) || (isMatcher(given) && !partsOf(given));
-  if (given === null || isForText || types.isUint8Array(given)) return undefined;
-  const isJsonText = typeof given === 'string' && !forms.some((form) => fits(form, given));
-  const scalar = isJsonText ? parsed(given) : undefined;
-  const expected = typeof scalar === 'number' || typeof scalar === 'boolean' ? scalar : given;
+  const isJsonText = isText && !forms.some((form) => fits(form, given));
+  const fields = isJsonText ? attempt(() => fieldsOf(given)) : undefined;
+  const expected = typeof fields === 'string' ? given : (fields ?? given);
+  if (expected !== given && !all.some(({ json }) => json === given)) {
+    // The text must also have all fields, in their order, and no spaces.
+    const meant = yield* finding(all, ({ json, type }) =>
+      isMatch(fieldsOf(json), expected, [type]),
+    );
+    if (meant !== undefined) return insteadOf(part, meant.json, given);
+  }
   const values = yield* mapping(all, ({ json }) => JSON.parse(json));
   const mistake = yield* doubtBySchema(part, expected, schemas, values, suspect);
-  // The pattern may be meant for messages without a schema.
-  const isRival = ({ decoded, [part]: bytes }: ReadMessage) =>
-    bytes !== null && !decoded?.[part] && (typeof given === 'string' || Boolean(parsed(bytes)));
-  if (mistake === undefined || !(yield* finding(messages, isRival))) return mistake;
-  suspect(mistake);
-  return undefined;
+  if (mistake === undefined) return undefined;
+  // The pattern may be meant for messages without a schema, unless only a schema has its fields.
+  const rivals = yield* flatMapping(messages, ({ decoded, [part]: bytes }) =>
+    bytes !== null && !decoded?.[part] && (isText || parsed(bytes)) ? [bytes] : [],
+  );
+  const names = yield* namesIn((yield* mapping(rivals, parsed)).filter(isObject));
+  const isOfSchema = (name: string) => !names.includes(name) && typesAt(schemas, name).length > 0;
+  const pattern = partsOf(given);
+  if (rivals.length === 0 || (isObject(pattern) && Object.keys(pattern).some(isOfSchema)))
+    return mistake;
+  const doubt = yield* doubtAbout(part, given, rivals, suspect);
+  if (doubt === undefined) suspect(mistake);
+  return doubt;
 }
 
 /** A pattern that the schemas do not allow can never match. `all` is as for `doubtAbout`. */
@@ -217,18 +251,19 @@ function* doubtBySchema(
   schemas: readonly ValueType[],
   all: readonly unknown[],
   suspect: Suspect,
-  isInMatcher = false,
 ): Doubt {
   const forms = schemas.flatMap(formsOf);
   if (forms.some(({ kind }) => kind === 'any')) return yield* doubtAbout(path, given, all, suspect);
   const expected = asInJson(partsOf(given) ?? given);
   if (!forms.some((form) => fits(form, expected))) {
-    return `${path} is ${describedTypes(schemas)} in the schema, and never ${shown(expected)}`;
+    // A record can have what its schema does not name, such as a new number of an enum.
+    if ((yield* finding(all, (value) => isMatch(value, given))) !== undefined) return undefined;
+    const described = describedTypes(schemas, typeof expected === 'object' ? '' : String(expected));
+    return `${path} is ${described} in the schema, and never ${shown(expected)}`;
   }
   const inner = (step: string | number, part: unknown, parts: readonly unknown[]) => {
     const at = typeof step === 'number' ? `${path}[${step}]` : `${path}.${step}`;
-    const isInside = isInMatcher || isMatcher(given);
-    return doubtBySchema(at, part, typesAt(schemas, step), parts, suspect, isInside);
+    return doubtBySchema(at, part, typesAt(schemas, step), parts, suspect);
   };
   if (Array.isArray(expected)) {
     const items = yield* flatMapping(all, (value) => (Array.isArray(value) ? value : []));
@@ -243,7 +278,7 @@ function* doubtBySchema(
       const isKnown = declared.includes(name) || present.includes(name);
       const meant = isKnown ? undefined : similarName(name, others(declared));
       if (meant !== undefined) return `none has ${path}.${name}, and the schema has '${meant}'`;
-      if (typesAt(schemas, name).length === 0) {
+      if (!isKnown && typesAt(schemas, name).length === 0) {
         return `none has ${path}.${name}: ${path} is ${describedTypes(schemas)} in the schema`;
       }
       if (!isKnown) checkName(`${path}.${name}`, name, others(present), suspect);
@@ -251,43 +286,47 @@ function* doubtBySchema(
       return yield* inner(name, field, fields);
     });
   }
-  if (all.includes(expected)) return undefined;
-  // The matcher of a test runner does not know other spellings. Nor does a union with a string.
-  const isOtherSpelling = (value: unknown) =>
-    meansTheSame(schemas, value, expected) ? isInMatcher : isNumber(expected) && isSame(value);
-  const isSame = (value: unknown) => typeof value === 'string' && parsed(value) === expected;
-  const found = yield* finding(all, isOtherSpelling);
+  const isSameAs = (kinds: (string | undefined)[], value: unknown) =>
+    kinds.some((kind) => meansTheSame(kind, value, expected));
+  // Each version of a schema counts by itself, but in a union with a string only the text does.
+  const versions = groupBy(schemas, ({ table }) => table).values();
+  const known = [...new Set(Array.from(versions, kindOfStrings))];
+  const possible = [...new Set(forms.map(({ kind }) => kind))];
+  if (all.includes(expected) || (yield* finding(all, (value) => isSameAs(known, value))))
+    return undefined;
+  const found = yield* finding(
+    all,
+    (value) =>
+      isSameAs(possible, value) ||
+      (isNumber(expected) && typeof value === 'string' && parsed(value) === expected),
+  );
   if (found !== undefined) return insteadOf(path, found, expected);
-  const isText =
-    types.isDate(given) &&
-    !(yield* finding(all, (value) => meansTheSame(schemas, value, expected)));
-  return isText ? yield* doubtAboutDate(path, given, all) : undefined;
+  return types.isDate(given) ? yield* doubtAboutDate(path, given, all) : undefined;
 }
 
 /** Whether a value of this form can match. It does not look into objects and arrays. */
 function fits(form: Form, expected: unknown): boolean {
   const { kind } = form;
-  if (form.kind === 'enum') {
-    return form.values.some((value) => compare('', value, expected).length === 0);
-  }
+  if (form.kind === 'enum') return form.values.some((value) => isMatch(value, expected));
   const isNumeric = kind === 'integer' || kind === 'float' || kind === 'number';
   const isText = kind === 'string' || isLogical(kind);
   if (isMatcher(expected)) {
-    const type = expected.getExpectedType?.();
+    const type = expected.inverse ? undefined : expected.getExpectedType?.().toLowerCase();
     if (type === 'number') return isNumeric || kind === 'decimal';
-    return type === 'string' ? isText : type !== 'boolean' || kind === type;
+    if (type === 'object') return !isNumeric && !isText && kind !== 'boolean';
+    return type === 'string' ? isText : (type !== 'boolean' && type !== 'array') || kind === type;
   }
   if (types.isRegExp(expected)) return isText || isNumeric;
   if (types.isUint8Array(expected)) return kind === 'bytes' || kind === 'string';
   if (Array.isArray(expected)) return kind === 'array';
   if (isObject(expected)) return kind === 'record' || kind === 'map';
-  if (isLogical(kind)) return numberOf(kind, String(expected)) !== '';
-  if (typeof expected === 'bigint') return isNumeric;
-  if (typeof expected === 'number') {
+  if ('of' in form || 'fields' in form) return false;
+  if (isNumber(expected)) {
     // Deserializers return a float with the digits of a double: 0.10000000149011612 for 0.1.
-    if (kind === 'float') return shortestFloat(Math.fround(expected)) === expected;
-    return kind === 'number' || (kind === 'integer' && Number.isInteger(expected));
+    if (kind === 'float') return shortestFloat(Math.fround(Number(expected))) === Number(expected);
+    return (isNumeric || kind === 'decimal') && canBe(form, String(expected));
   }
+  if (isLogical(kind)) return typeof expected === 'string' && canBe(form, expected);
   if (isNumeric) return kind !== 'integer' && /^(NaN|-?Infinity)$/.test(String(expected));
   return kind === (expected === null ? 'null' : typeof expected);
 }

@@ -27,6 +27,7 @@ interface AsymmetricMatcher {
   asymmetricMatch(actual: unknown): boolean;
   getExpectedType?(): string;
   readonly sample?: unknown;
+  readonly inverse?: boolean;
 }
 
 export interface Difference {
@@ -47,6 +48,8 @@ const JSON_TYPES = ['object', 'array', 'number', 'boolean'];
 
 export const isMatcher = (value: unknown): value is AsymmetricMatcher =>
   typeof (value as Partial<AsymmetricMatcher> | null)?.asymmetricMatch === 'function';
+const hasParts = (matcher: AsymmetricMatcher) =>
+  /^(Object|Array)(Not)?Containing$/.test(String(matcher));
 const isText = (value: unknown): value is string | Uint8Array =>
   typeof value === 'string' || types.isUint8Array(value);
 
@@ -73,6 +76,8 @@ const EXACT_NUMBER = rule(
   'a number below 2^53, a bigint, or a string or a RegExp for the whole text',
   (value) => typeof value === 'number' && Math.abs(value) <= Number.MAX_SAFE_INTEGER,
 );
+/** JSON has null for an invalid one. */
+const VALID_DATE = rule('a valid Date', (date) => asInJson(date) !== null);
 const FIELDS_OF_JSON = rule(
   'a string, a Buffer, a value for JSON, a RegExp or a matcher like expect.any(String)',
   // An instance of a class may keep all its fields private. It would then match every object.
@@ -114,11 +119,12 @@ export function checkPattern(method: string, pattern: MessagePattern): void {
       const [kind, { sample }] = [String(given), given];
       const isInJson = isInMatcher || /^where\.(key|value)[.[]/.test(path);
       if (kind === 'Any') check(method, path, sample, isInJson ? JSON_CLASS : CONTENT_CLASS);
-      if (/^(Object|Array)(Not)?Containing$/.test(kind)) checkPart(path, sample, depth + 1, true);
+      if (hasParts(given)) checkPart(path, sample, depth + 1, true);
       return;
     }
     if (isInMatcher) check(method, path, given, IN_MATCHER);
     if (types.isRegExp(given)) return;
+    if (types.isDate(given)) check(method, path, given, VALID_DATE);
     const part = asInJson(given);
     check(method, path, part, DEFINED);
     if (part === null || typeof part === 'boolean' || typeof part === 'bigint') return;
@@ -165,7 +171,7 @@ function comparePart(path: 'key' | 'value', message: ReadMessage, given: unknown
   const fields = fieldsOf(decoded.json);
   if (isForBytes) {
     // The schema can be just `bytes`.
-    const isInside = isText(fields) && compare(path, fields, expected).length === 0;
+    const isInside = isText(fields) && isMatch(fields, expected);
     return isInside ? [] : compareBytes(path, bytes, given, as);
   }
   const isForText = kind === 'text' && typeof fields !== 'string' && !isForAnyText(expected);
@@ -210,7 +216,7 @@ function compareBytes(path: string, bytes: Content, given: unknown, as?: Decodin
   const text = textOf(bytes, as);
   if (as !== 'base64' && !isUtf8(bytes)) {
     // A RegExp may still find a text among the bytes.
-    if (kind === 'text' && compare(path, text, expected).length === 0) return [];
+    if (kind === 'text' && isMatch(text, expected)) return [];
     return [{ path, expected, actual: bytes, ...(kind === 'json' && { isNotJson: true }) }];
   }
   if (kind === 'text' && as !== 'json') return compare(path, text, expected);
@@ -227,14 +233,15 @@ function compareBytes(path: string, bytes: Content, given: unknown, as?: Decodin
 }
 
 /** Such a matcher asks for the type of the parsed value. */
-const isForAnyText = (value: unknown): boolean => isMatcher(value) && String(value) === 'Any';
+export const isForAnyText = (value: unknown): boolean =>
+  isMatcher(value) && String(value) === 'Any';
 
 const hasBigInt = (value: unknown): boolean =>
   typeof value === 'object' && value !== null && !isMatcher(value)
     ? Object.values(value).some(hasBigInt)
     : typeof value === 'bigint';
 
-function kindOf(expected: unknown, as?: Decoding): 'bytes' | 'text' | 'json' {
+export function kindOf(expected: unknown, as?: Decoding): 'bytes' | 'text' | 'json' {
   if (types.isUint8Array(expected)) return 'bytes';
   // Null is a tombstone, and never the JSON text `null`.
   if (expected === null || typeof expected === 'string' || types.isRegExp(expected)) return 'text';
@@ -246,8 +253,11 @@ function kindOf(expected: unknown, as?: Decoding): 'bytes' | 'text' | 'json' {
   return as === 'json' ? 'json' : 'text';
 }
 
+export const isMatch = (value: unknown, pattern: unknown, schema?: readonly ValueType[]): boolean =>
+  compare('', value, pattern, schema).length === 0;
+
 /** Objects may have more fields than expected. Arrays must have the same length. */
-export function compare(
+function compare(
   path: string,
   actual: unknown,
   given: unknown,
@@ -255,11 +265,15 @@ export function compare(
 ): Difference[] {
   const expected = asInJson(given);
   const unless = (isEqual: boolean) => (isEqual ? [] : [{ path, expected, actual }]);
-  if (meansTheSame(schema, actual, expected)) return [];
+  const kind = typeof actual === 'string' ? kindOfStrings(schema) : undefined;
+  if (meansTheSame(kind, actual, expected)) return [];
   if (isMatcher(expected)) {
-    const isDecimal = typeof actual === 'string' && kindOfStrings(schema) === 'decimal';
+    if (schema.length > 0 && hasParts(expected)) {
+      const sample = { value: bySchema(expected.sample, schema) };
+      return unless(Object.create(expected, { sample }).asymmetricMatch(actual));
+    }
     const isOtherNumber =
-      expected.getExpectedType?.() === 'number' && (isNumber(actual) || isDecimal);
+      expected.getExpectedType?.() === 'number' && (isNumber(actual) || kind === 'decimal');
     return unless(expected.asymmetricMatch(isOtherNumber ? Number(actual) : actual));
   }
   if (types.isRegExp(expected)) {
@@ -286,6 +300,20 @@ export function compare(
       field,
       typesAt(schema, name),
     ),
+  );
+}
+
+/**
+ * For a matcher with parts. Its test runner still compares objects and arrays, but it would not
+ * know that 12.5 is the decimal '12.50'. So each plain value becomes a matcher that asks `compare`.
+ */
+function bySchema(part: unknown, schema: readonly ValueType[]): unknown {
+  if (Array.isArray(part)) return part.map((item, at) => bySchema(item, typesAt(schema, at)));
+  if (isMatcher(part) || !isObject(part)) {
+    return { asymmetricMatch: (actual: unknown) => isMatch(actual, part, schema) };
+  }
+  return Object.fromEntries(
+    Object.entries(part).map(([name, field]) => [name, bySchema(field, typesAt(schema, name))]),
   );
 }
 

@@ -3,7 +3,7 @@ import type { MessagePattern, MessagesOptions } from '../../../src';
 import type { SchemaType } from '../../../src/registry/formats/format';
 import { decoderOf, JOBS } from '../../../src/registry/formats/work';
 import type { ReadMessage } from '../../../src/testing/helpers/decoded';
-import { selectMessages } from '../../../src/testing/helpers/messages';
+import { checkMessagesOptions, selectMessages } from '../../../src/testing/helpers/messages';
 
 const PLAIN = { key: null, headers: {}, partition: 0, offset: 0, timestamp: 0 };
 
@@ -39,11 +39,13 @@ const MESSAGES = {
       count: ['null', 'int'],
       states: { type: 'array', items: 'State' },
       photo: 'bytes',
+      id: 'long',
+      parts: { type: 'array', items: { ...record({ price: decimal, n: 'int' }), name: 'Part' } },
     }),
     {
       ...TEXTS,
       ...{ total: 12.5, either: '1.10', at: AT, due: '2026-12-27', rate: 0.1, count: null },
-      ...{ states: [], photo: { $base64: 'AP8=' } },
+      ...{ states: [], photo: { $base64: 'AP8=' }, id: 2 ** 53, parts: [{ price: 1, n: 2 }] },
     },
   ),
   protobuf: message(
@@ -51,28 +53,40 @@ const MESSAGES = {
     `syntax = "proto3"; enum State { NEW = 0; PAID = 1; } message M { string version = 1;
       string day = 2; State state = 3; google.protobuf.Timestamp at = 4; M next_order = 5;
       google.protobuf.Duration wait = 6; map<string, State> by_shop = 7;
-      google.protobuf.Int32Value count = 8; google.protobuf.Struct extra = 9; }`,
-    { ...TEXTS, at: AT, wait: '1.5s', extra: { n: 15 } },
+      google.protobuf.Int32Value count = 8; google.protobuf.Struct extra = 9;
+      uint32 size = 10; State later = 11; google.protobuf.Any detail = 12; }`,
+    {
+      ...TEXTS,
+      at: AT,
+      wait: '1.5s',
+      extra: { n: 15 },
+      later: 7,
+      detail: { '@type': 'x/M', at: AT },
+    },
   ),
   json: message(
     'JSON',
     {
       properties: {
         version: { type: 'string' },
-        day: { type: 'string', format: 'date' },
+        day: { type: 'string' },
+        at: { type: 'string', format: 'date-time' },
+        code: { enum: [200, 404] },
         state: { $ref: '#/definitions/State' },
         order_id: { oneOf: [{ type: 'null' }, { type: 'integer' }] },
         closed: { type: 'object', additionalProperties: false },
       },
       definitions: { State: { type: 'string', enum: ['NEW', 'PAID'] } },
     },
-    { ...TEXTS, more: 15 },
+    { ...TEXTS, at: AT, more: 15 },
   ),
 };
 type Format = keyof typeof MESSAGES;
 
+const plain = (value: unknown) => ({ ...PLAIN, value: Buffer.from(JSON.stringify(value)) });
+
 function count(messages: ReadMessage[], value: unknown, options: MessagesOptions = {}): number {
-  const steps = selectMessages('t', messages, { ...options, where: { value } as MessagePattern });
+  const steps = selectMessages('t', messages, { where: { value } as MessagePattern, ...options });
   for (;;) {
     const step = steps.next();
     if (step.done) return step.value.length;
@@ -110,7 +124,24 @@ test.each<[Format, object, number | string]>([
   ['avro', { at: '2026-12-27' }, 'a timestamp like'],
   ['avro', { at: '2026-12-27T10:00:00' }, 'a timestamp like'],
   ['avro', { at: Date.parse(AT) }, 'a timestamp like'],
-  ['avro', expect.objectContaining({ at: AT }), "value.at is '2026-12-27T10:00:00.000000Z'"],
+  ['avro', { either: '1.1' }, "value.either is '1.10' in a message"],
+  ['avro', expect.objectContaining({ at: AT, total: 12.5, id: expect.any(Number) }), 1],
+  ['avro', expect.not.objectContaining({ total: 12.5 }), 0],
+  ['avro', { parts: expect.arrayContaining([{ price: 1, n: 2 }]) }, 1],
+  ['avro', { parts: expect.arrayContaining([{ price: 1 }]) }, 0],
+  ['avro', { parts: expect.arrayContaining([expect.objectContaining({ price: 1 })]) }, 1],
+  ['avro', { total: 9999999.99, count: -(2 ** 31), at: '2026-12-27T10:00:00.000001Z' }, 0],
+  ['avro', { total: 0.1 + 0.2 }, 'a decimal with at most 2 digits after the point'],
+  ['avro', { total: -1e7 }, 'a decimal with at most 7 digits before the point'],
+  ['avro', { count: 2 ** 31 }, 'an integer from -2147483648 to 2147483647'],
+  ['avro', { id: 2n ** 63n }, 'to 9223372036854775807'],
+  ['avro', { at: '2026-12-27T10:00:00.0000001Z' }, 'at most 6 digits'],
+  ['avro', { due: '2026-11-31' }, 'a date like'],
+  ['avro', { at: '2026-02-30T10:00:00Z' }, 'a timestamp like'],
+  ['avro', { version: expect.any(Array) }, 'a string'],
+  ['avro', { version: expect.any(Object) }, 'a string'],
+  ['avro', { count: expect.not.stringContaining('a'), total: 13 }, 0],
+  ['avro', expect.any(Number), 'value is a record'],
   ['avro', { due: new Date(AT) }, 'a date like'],
   ['avro', { rate: Math.fround(0.1) }, 'a float'],
   ['avro', { count: '5' }, 'null or an integer'],
@@ -128,6 +159,14 @@ test.each<[Format, object, number | string]>([
   ['protobuf', { at: { seconds: 5 } }, 'a timestamp like'],
   ['protobuf', { count: { value: 1 } }, 'an integer'],
   ['protobuf', { extra: { n: '15' } }, 'value.extra.n is 15'],
+  ['protobuf', { size: -1 }, 'from 0 to 4294967295'],
+  ['protobuf', { later: 7, version: '2' }, 0],
+  ['protobuf', { detail: { '@type': 'x/M', at: new Date(AT) } }, 1],
+  ['protobuf', { detail: { state: 'PAYED' } }, 'value.detail.state is one of'],
+  ['json', { at: new Date(AT) }, 1],
+  ['json', { at: '2026-12-27T11:00:00+01:00' }, 1],
+  ['json', { at: '2026-12-27 11:00' }, 0],
+  ['json', { code: 500 }, 'one of 200, 404'],
   ['json', { order_id: 1, note: 'a', more: 16 }, 0],
   ['json', { orderId: 1 }, "the schema has 'order_id'"],
   ['json', { order_id: '1' }, 'null or an integer'],
@@ -146,10 +185,50 @@ test('a pattern may be for any of the messages in a topic', () => {
   expect(count([message('AVRO', '"long"', 15)], '16')).toBe(0);
 });
 
-test('also in plain JSON, a Date for another form of its moment is a mistake', () => {
-  for (const at of [AT, Date.parse(AT)]) {
-    const plain = { ...PLAIN, value: Buffer.from(JSON.stringify({ at })) };
-    expect(() => count([plain], { at: new Date(AT) })).toThrow('in a message, not');
-    expect(count([plain], { at: new Date(0) })).toBe(0);
+test('each version of a schema compares by its own types', () => {
+  const versions = [
+    message('AVRO', record({ id: 'int', total: 'string' }), { id: 1, total: 'a' }),
+    message('AVRO', record({ id: 'int', total: decimal }), { id: 1, total: 12.5 }),
+  ];
+  expect(count(versions, { id: 1, total: 12.5 })).toBe(1);
+  expect(count(versions, { id: 2, total: 12.5 })).toBe(0);
+});
+
+test('a text can stand for the whole JSON of a record', () => {
+  const only = [message('AVRO', record({ id: 'int', n: 'int' }), { id: 1, n: 2 })];
+  expect(count(only, '{"id":1,"n":2}')).toBe(1);
+  expect(count(only, '{"id":2,"n":2}')).toBe(0);
+  expect(() => count(only, '{"id":"2","n":2}')).toThrow('value.id is an integer');
+  for (const text of ['{"id": 1, "n": 2}', '{"n":2,"id":1}', '{"id":1}']) {
+    expect(() => count(only, text)).toThrow(`value is '{"id":1,"n":2}' in a message`);
   }
+});
+
+test('plain JSON among the records does not hide a mistake', () => {
+  const mixed = [MESSAGES.avro, plain({ id: 15 })];
+  expect(() => count(mixed, { state: 'PAYED' })).toThrow('one of "NEW"');
+  expect(() => count(mixed, { id: '15' })).toThrow('value.id is 15 in a message');
+  expect(count([MESSAGES.avro, plain({ id: 'a' })], { id: 'b' })).toBe(0);
+});
+
+describe('without a schema', () => {
+  const date = new Date(AT);
+
+  test.each([AT, Date.parse(AT)])('a Date for its moment as %j is a mistake', (at) => {
+    expect(() => count([plain({ at })], { at: date })).toThrow('in a message, not');
+    expect(count([plain({ at })], { at: new Date(0) })).toBe(0);
+  });
+
+  test('a Date is no mistake if a header has its text, but it is if that has quotes', () => {
+    const where = { key: 'other', headers: { at: date } };
+    const find = (text: string) =>
+      count([{ ...plain(1), headers: { at: Buffer.from(text) } }], null, { where });
+    expect(find(date.toJSON())).toBe(0);
+    expect(() => find(JSON.stringify(date))).toThrow('with the quotes');
+  });
+
+  test('an invalid Date does not stand for null', () => {
+    const where = { value: { at: new Date(Number.NaN) } };
+    expect(() => checkMessagesOptions('messages', 't', { where })).toThrow('a valid Date');
+  });
 });

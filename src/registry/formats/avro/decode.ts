@@ -1,7 +1,7 @@
 /** Turns Avro's binary encoding into JSON. The time that it takes depends on the JSON's length. */
 import { isUtf8 } from 'node:buffer';
 import { shortestFloat } from '../../../base/shortest-float';
-import type { Form } from '../../../base/value-types';
+import { type Form, integerForm } from '../../../base/value-types';
 import { DataError, MAX_DECODED_LENGTH } from '../format';
 import { MAX_DEPTH, printJson } from '../json';
 import { bytesAsJson, fieldAt, floatAsJson, pathTo } from '../values';
@@ -14,7 +14,12 @@ const MAX_LENGTH_PER_BYTE = 1024;
 const MAX_LENGTH_WITHOUT_BYTES = 128 * 1024;
 const MAX_PIECES = 4096;
 
-const KINDS = { int: 'integer', long: 'integer', double: 'number', fixed: 'bytes' } as const;
+const FORMS = {
+  int: integerForm(32),
+  long: integerForm(64),
+  double: { kind: 'number' },
+  fixed: { kind: 'bytes' },
+};
 
 /** What `decode` gives for a type. */
 export function formOf(type: Type, rowOf: (inner: Type) => number): Form {
@@ -26,7 +31,7 @@ export function formOf(type: Type, rowOf: (inner: Type) => number): Form {
     return { kind: 'record', fields };
   }
   const logical = logicalOfInteger(type) ?? logicalOfBytes(type);
-  return { kind: logical?.kind ?? Reflect.get(KINDS, type.kind) ?? type.kind };
+  return logical?.form ?? Reflect.get(FORMS, type.kind) ?? { kind: type.kind };
 }
 
 export function decode(root: Type, payload: Buffer): string {

@@ -4,7 +4,7 @@
  */
 
 import { UUID_TEXT, uuidText } from '../../../base/uuid-text';
-import type { LogicalKind } from '../../../base/value-types';
+import type { ScalarForm } from '../../../base/value-types';
 import {
   bytesOfDecimal,
   decimalOf,
@@ -19,7 +19,7 @@ import { integerOf, varint, varintAt } from './numbers';
 import type { Type } from './types';
 
 interface Logical<Raw> {
-  readonly kind: LogicalKind | 'any';
+  readonly form: ScalarForm;
   /** Completes the sentence "The field must be". */
   readonly expected: string;
   /** Returns a string, or an object for JSON. */
@@ -33,7 +33,7 @@ const DURATION_PARTS = ['months', 'days', 'milliseconds'];
 function timestamp(digits: number, zone: 'Z' | ''): Logical<bigint> {
   const perSecond = 10n ** BigInt(digits);
   return {
-    kind: zone === '' ? 'local timestamp' : 'timestamp',
+    form: { kind: zone === '' ? 'local timestamp' : 'timestamp', scale: digits },
     expected: `a time like "2026-12-27T10:00:00.${'0'.repeat(digits)}${zone}"`,
     show(raw) {
       const fraction = ((raw % perSecond) + perSecond) % perSecond;
@@ -57,7 +57,7 @@ function timeOfDay(digits: number): Logical<bigint> {
   const local = timestamp(digits, '');
   const perDay = 86_400n * 10n ** BigInt(digits);
   return {
-    kind: 'time of day',
+    form: { kind: 'time of day', scale: digits },
     expected: `a time of day like "10:00:00.${'0'.repeat(digits)}"`,
     show: (raw) =>
       raw >= 0n && raw < perDay ? String(local.show(raw)).slice(day.length) : undefined,
@@ -67,7 +67,7 @@ function timeOfDay(digits: number): Logical<bigint> {
 
 const SECONDS = timestamp(0, '');
 const date: Logical<bigint> = {
-  kind: 'date',
+  form: { kind: 'date' },
   expected: 'a date like "2026-12-27"',
   show: (raw) => timeText(Number(raw) * 86_400)?.split('T')[0],
   read(value) {
@@ -93,7 +93,7 @@ function decimal({ custom }: Type, size: number | undefined): Logical<Buffer> | 
   const room = Math.log10(2) * (8 * (size ?? Infinity) - 1);
   if (!(precision > 0 && precision <= room && scale >= 0 && scale <= precision)) return undefined;
   return {
-    kind: 'decimal',
+    form: { kind: 'decimal', scale, wholeDigits: precision - scale },
     expected: `a decimal with at most ${precision} digits, ${scale} of them after the point`,
     show: (raw) => shownDecimal(raw, scale),
     read(value) {
@@ -107,7 +107,7 @@ function decimal({ custom }: Type, size: number | undefined): Logical<Buffer> | 
 
 /** Its bytes hold Avro again: the bytes of a decimal, and the scale as an int. */
 const bigDecimal: Logical<Buffer> = {
-  kind: 'decimal',
+  form: { kind: 'decimal' },
   expected: 'a decimal like "12.50"',
   show(raw) {
     const length = varintAt(raw, 0, 32);
@@ -126,7 +126,7 @@ const bigDecimal: Logical<Buffer> = {
 };
 
 const uuid: Logical<Buffer> = {
-  kind: 'UUID',
+  form: { kind: 'UUID' },
   expected: 'a UUID',
   show: uuidText,
   read: (value) =>
@@ -136,7 +136,7 @@ const uuid: Logical<Buffer> = {
 };
 
 const duration: Logical<Buffer> = {
-  kind: 'any',
+  form: { kind: 'any' },
   expected: 'a duration like {"months":0,"days":1,"milliseconds":0}',
   show: (raw) => Object.fromEntries(DURATION_PARTS.map((key, i) => [key, raw.readUInt32LE(4 * i)])),
   read(value) {

@@ -19,7 +19,7 @@ function formOf(part: Part, rowOf: (inner: Part) => number): Form {
   if (part === undefined) return { kind: 'any' };
   if ('only' in part) return formOfType(part.node, part.only, rowOf);
   const texts = part.const === undefined ? [...(part.enum ?? [])] : [part.const];
-  if (texts.length > 0 && texts.every((text) => /^("|null$)/.test(text))) {
+  if (texts.length > 0 && texts.every((text) => /^("|[a-z]|-?\d{1,15}$)/.test(text))) {
     return { kind: 'enum', values: texts.map((text) => JSON.parse(text)) };
   }
   const own = [part.type ?? (part.properties ? 'object' : [])].flat();
@@ -37,7 +37,9 @@ function formOf(part: Part, rowOf: (inner: Part) => number): Form {
 
 function formOfType(node: Node, kind: Type, rowOf: (inner: Part) => number): Form {
   if (kind === 'array') return { kind, of: rowOf(node.items) };
-  if (kind !== 'object') return { kind };
+  if (kind === 'string' && node.format === 'date-time') return { kind: 'timestamp', isHint: true };
+  if (kind === 'string' && node.format === 'date') return { kind: 'date', isHint: true };
+  if (kind !== 'object') return kind === 'integer' ? { kind, scale: 0 } : { kind };
   const rest = node.patternProperties ? undefined : node.additionalProperties;
   if (rest && rest.json !== false && !node.properties) return { kind: 'map', of: rowOf(rest) };
   const fields = [...(node.properties ?? [])].map(([name, field]) => [name, rowOf(field)] as const);

@@ -19,7 +19,7 @@ import { BinaryReader, BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
 import { FeatureSet_FieldPresence as Presence } from '@bufbuild/protobuf/wkt';
 import { addTo } from '../../../base/group-by';
 import { shortestFloat } from '../../../base/shortest-float';
-import { type Form, tableOf, type ValueType } from '../../../base/value-types';
+import { type Form, integerForm, tableOf, type ValueType } from '../../../base/value-types';
 import { unscaledOf } from '../decimal';
 import { DataError, MAX_DECODED_LENGTH } from '../format';
 import { isObject, type Json, JsonNumber, type JsonObject, MAX_DEPTH, printJson } from '../json';
@@ -122,8 +122,18 @@ function messageIn(file: DescFile, payload: Buffer): [DescMessage, body: Buffer]
 
 /** Returns the function that tells what `decodeMessage` gives for a payload. */
 export function typeReader(registry: FileRegistry, file: DescFile): (payload: Buffer) => ValueType {
-  const formOf = (type: Type | Field, rowOf: (inner: Type | Field) => number): Form => {
-    if (typeof type === 'number') return { kind: SCALAR_KINDS[nameOf(type)] ?? 'integer' };
+  type Part = Type | Field | typeof ANY | undefined;
+  const formOf = (type: Part, rowOf: (inner: Part) => number): Form => {
+    if (type === undefined) return { kind: 'any' };
+    // What an Any has beside the fields of its message, or in their place.
+    if (type === ANY) {
+      const names = ['@type', 'type_url', 'value'];
+      return { kind: 'record', fields: names.map((name) => [name, rowOf(undefined)]) };
+    }
+    if (typeof type === 'number') {
+      const [name, kind] = [nameOf(type), SCALAR_KINDS[nameOf(type)]];
+      return kind ? { kind } : integerForm(Number(name.slice(-2)), !/^(uint|fixed)/.test(name));
+    }
     if (type.kind === 'field' || type.kind === 'extension') {
       if (type.fieldKind !== 'list' && type.fieldKind !== 'map') return formOf(typeOf(type), rowOf);
       return { kind: type.fieldKind === 'list' ? 'array' : 'map', of: rowOf(typeOf(type)) };
@@ -133,7 +143,11 @@ export function typeReader(registry: FileRegistry, file: DescFile): (payload: Bu
       // Of several names for a number, only one is shown.
       return { kind: 'enum', values: Object.values(type.value).map(({ name }) => name) };
     }
-    const short = type.typeName === ANY ? { kind: 'any' as const } : SHORT_FORMS.get(type.typeName);
+    if (type.typeName === ANY) {
+      const inline = [...registry].filter((one) => one.kind === 'message' && !isBoxedInAny(one));
+      return { kind: 'union', of: [rowOf(ANY), ...(inline as DescMessage[]).map(rowOf)] };
+    }
+    const short = SHORT_FORMS.get(type.typeName);
     if (short?.kind !== undefined) return { kind: short.kind };
     if (short !== undefined) return { kind: 'union', of: type.fields.map(rowOf) };
     const all = [...new Set(fieldTable(registry, type).values())];
@@ -141,7 +155,7 @@ export function typeReader(registry: FileRegistry, file: DescFile): (payload: Bu
     return { kind: 'record', fields: [...fields, [UNKNOWN, rowOf(ScalarType.BYTES)]] };
   };
   const messages = [...nestedTypes(file)].filter((type) => type.kind === 'message');
-  const table = tableOf(messages, formOf);
+  const table = tableOf<Part>(messages, formOf);
   const types = new Map(messages.map((message, row) => [message, { table, row }]));
   return (payload) => types.get(messageIn(file, payload)[0]) as ValueType;
 }
