@@ -170,6 +170,10 @@ describeInBrowser('the console with a schema registry', () => {
     await page.getByText('1 of 5 subjects').waitFor();
     await page.keyboard.press('Enter');
     await subject.getByText('only one version').waitFor();
+
+    await other.stop();
+    const later = await openPage(broker.consoleUrl, '#/topics?topic=orders');
+    await link(later, 'Cannot read the registry').waitFor();
   });
 
   test('says how to connect a registry if there is none', async () => {

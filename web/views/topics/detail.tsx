@@ -45,9 +45,8 @@ interface Props {
 export function TopicDetail({ topic, listed, onClose }: Props) {
   const read = useRead<Data>('/topics/detail', { topic });
   const readers = useReaders(topic);
-  const subjects = useRegistry('subjects', { subject: `${topic}-` }).data?.filter(
-    (subject) => topicOf(subject) === topic,
-  );
+  const registry = useRegistry('subjects', { subject: `${topic}-` });
+  const subjects = registry.data?.filter((subject) => topicOf(subject) === topic);
   const tab =
     (Object.keys(TABS) as (keyof typeof TABS)[]).find((one) => one === param('tab')) ??
     'partitions';
@@ -116,8 +115,10 @@ export function TopicDetail({ topic, listed, onClose }: Props) {
                 Read: listed?.traffic ? (
                   <Rate value={listed.rates.bytesOut} format={formatBytes} />
                 ) : undefined,
-                Schemas: subjects?.[0] !== undefined && (
-                  <Subjects topic={topic} subjects={subjects} />
+                Schemas: registry.error ? (
+                  <a href={href('schemas')}>Cannot read the registry</a>
+                ) : (
+                  subjects?.[0] !== undefined && <Subjects topic={topic} subjects={subjects} />
                 ),
               }}
             />
