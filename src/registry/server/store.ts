@@ -42,6 +42,10 @@ const RECEIPT_KEY = '{"keytype":"NOOP", "magic":0}';
 const MAX_KEYS_LENGTH = 32 * 1024;
 const MAX_VALUES_LENGTH = 256 * 1024;
 const MAX_FETCH_BYTES = 256 * 1024;
+/** The event loop parses a key or a value at once, and decompresses a batch at once. */
+const MAX_RECORD_BYTES = 4 * 1024 * 1024;
+const MAX_BATCH_BYTES = 32 * 1024 * 1024;
+const SEARCH_STEP_BYTES = 64 * 1024;
 const MAX_REPLICAS = 3;
 /** How long a writer that has lost waits until the batch of the winner is replicated. */
 const WINNER_WAIT_MS = 500;
@@ -181,6 +185,8 @@ export class Store {
       })),
       { producerId: FIRST_PRODUCER_ID + turn, producerEpoch: 0, baseSequence: 0 },
     );
+    // The replay would skip it, also if the topic takes it.
+    if (records.length > MAX_RECORD_BYTES) throw tooLarge(records, '');
     const isOpen = () => this.known === state && this.#replay.turn === turn;
     if (!isOpen()) return false;
     // After a failure, the same batch is sent again. Only the log tells whose batch it took.
@@ -205,8 +211,7 @@ export class Store {
     const { responses } = await client.toBroker(this.#leader, Produce, request);
     const result = responses[0]?.partitionResponses[0];
     if (SIZE_ERRORS.includes(result?.errorCode ?? 0)) {
-      const fix = `Split it with references, or raise max.message.bytes of the topic ${topic}`;
-      throw refusal('tooLarge', `The schema takes ${records.length} bytes, too many. ${fix}.`);
+      throw tooLarge(records, `, or raise max.message.bytes of the topic ${topic}`);
     }
     checked(result, `topic ${topic}`);
   }
@@ -315,11 +320,13 @@ export class Store {
         this.platform.log.warnOncePerMinute('the schema registry skips a record', fields);
       };
       try {
-        for (const record of batch.isControl(bytes, at) ? [] : readRecords(bytes, at)) {
+        const records = batch.isControl(bytes, at) ? [] : readRecords(bytes, at, MAX_BATCH_BYTES);
+        for (const record of records) {
           try {
             yield* this.#replayRecord(replay.state, record, isIntact);
           } catch (error) {
             skip(record.offset, error);
+            if (record.value !== null) yield* reserveIds(replay.state, record.value);
           }
           yield;
         }
@@ -372,7 +379,30 @@ function firstBatchOf(changes: readonly Change[]): readonly Change[] {
   return end === -1 ? changes : changes.slice(0, end);
 }
 
+function tooLarge({ length }: Buffer, otherFix: string) {
+  const fix = `Split it with references${otherFix}`;
+  return refusal('tooLarge', `The schema takes ${length} bytes, too many. ${fix}.`);
+}
+
+/**
+ * The registry that wrote a skipped record may have given out its id. This finds the id without
+ * parsing. The text of a schema does not match, because its quotes are escaped.
+ */
+function* reserveIds(state: State, value: Buffer): Steps {
+  for (let at = 0; at < value.length; at += SEARCH_STEP_BYTES) {
+    // The pieces overlap, so that each id is whole in one of them.
+    const text = value.toString('latin1', at, at + SEARCH_STEP_BYTES + 100);
+    for (const [, id] of text.matchAll(/"id"\s*:\s*(\d+)\D/g)) {
+      if (isNumber(Number(id))) state.maxId = Math.max(state.maxId, Number(id));
+    }
+    yield;
+  }
+}
+
 function* fieldsOf(bytes: Buffer | null): Steps<Record<string, unknown>> {
+  if (bytes !== null && bytes.length > MAX_RECORD_BYTES) {
+    throw new BadRecordError(`more than ${MAX_RECORD_BYTES} bytes`);
+  }
   const text = String(bytes);
   if (yield* isTooComplex(text)) throw new BadRecordError('too many values');
   const fields = JSON.parse(text);

@@ -5,6 +5,8 @@ import { consume } from '../../../src/admin/consumer';
 import { createTopics, deleteTopic } from '../../../src/admin/topics';
 import { deferred } from '../../../src/base/deferred';
 import { ChannelError } from '../../../src/client/channel';
+import { Produce } from '../../../src/protocol/apis/produce';
+import { buildBatch } from '../../../src/protocol/records/builder';
 import { avro, registryOn, type TestRegistry } from './support';
 
 let broker: RunningBroker;
@@ -25,6 +27,8 @@ afterAll(() => broker.stop());
 
 const [A, B] = [avro('A'), avro('B')];
 const COMPACT = new Map([['cleanup.policy', 'compact']]);
+const LARGE = new Map([...COMPACT, ['max.message.bytes', '9000000']]);
+const MIB = 1024 * 1024;
 const create = (partitions = 1, settings = COMPACT) =>
   createTopics(first.client, [{ topic, partitions, settings }]);
 
@@ -180,6 +184,40 @@ describe('the replay', () => {
     expect(first.lines.map(({ offset }) => offset)).toEqual([
       1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12,
     ]);
+  });
+
+  async function appendCompressed([key, value]: Entry) {
+    const record = { key: textOf(key), value: textOf(value), timestamp: 1 };
+    const records = buildBatch([record], { compression: 'gzip' });
+    const topicData = [{ name: topic, partitionData: [{ index: 0, records }] }];
+    const sent = await first.client.toAny(Produce, { acks: -1, timeoutMs: 30_000, topicData });
+    expect(sent.responses[0]?.partitionResponses[0]).toMatchObject({ errorCode: 0 });
+  }
+
+  test.each([
+    ['is too large', () => `{"schema":"\\"id\\":99,${' '.repeat(4 * MIB)}","id": 41}`],
+    ['has too many values', () => `{"id":41,"schema":"","metadata":[${Array(20_000).fill(0)}]}`],
+    ['has its id between two pieces', () => `${'{'.padEnd(64 * 1024 - 6)}"id":41,`],
+  ])('skips a record that %s, and does not give out its id', async (_, value) => {
+    await create();
+    await appendCompressed([schemaEntry('skipped', 41)[0], value()]);
+    expect(await first.ask('GET /subjects')).toEqual([]);
+    expect(await first.ask('POST /subjects/s/versions', A)).toMatchObject({ id: 42 });
+    expect(first.lines).toMatchObject([{ offset: 0 }]);
+  });
+
+  test('does not decompress a huge batch', async () => {
+    await create(1, LARGE);
+    await appendCompressed(['{}', ' '.repeat(32 * MIB)]);
+    expect(await first.ask('GET /subjects')).toEqual([]);
+    expect(first.lines).toMatchObject([{ reason: expect.stringContaining('decompress to more') }]);
+  });
+
+  test('never meets a record of its own that is too large', async () => {
+    await create(1, LARGE);
+    jest.spyOn(first.platform.offload, 'run').mockResolvedValue({ output: 'x'.repeat(4 * MIB) });
+    expect(await first.ask('POST /subjects/s/versions', A)).toBe(42209);
+    expect(await broker.messages(topic)).toEqual([]);
   });
 
   test('limits chains of references, and ends in a circle of them', async () => {
