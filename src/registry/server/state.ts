@@ -115,7 +115,7 @@ class Index<Key> extends Map<Key, Set<Version>> {
 
 type Fields = Record<string, unknown>;
 
-/** All lists and indexes include the soft-deleted versions. */
+/** All public lists and indexes include the soft-deleted versions. */
 export class State {
   /** Sorted by version, and never empty. */
   readonly subjects = new Map<string, Version[]>();
@@ -124,6 +124,9 @@ export class State {
   readonly referrers = new Index<string>();
   readonly configs = new Map<Scope, Config>();
   readonly modes = new Map<Scope, string>();
+  /** By subject. With these two, a delete visits only the versions that it changes. */
+  readonly #live = new Map<string, Version[]>();
+  readonly #deleted = new Index<string>();
   /** The characters of all schemas. */
   length = 0;
 
@@ -131,12 +134,12 @@ export class State {
   constructor(public maxId: number) {}
 
   versions(subject: string, withDeleted = false): Version[] {
-    return (this.subjects.get(subject) ?? []).filter(({ deleted }) => withDeleted || !deleted);
+    return (withDeleted ? this.subjects : this.#live).get(subject)?.slice() ?? [];
   }
 
   /** Version -1 is the latest one that is not deleted. */
   find(subject: string, number: number): Version | undefined {
-    if (number === -1) return this.versions(subject).at(-1);
+    if (number === -1) return this.#live.get(subject)?.at(-1);
     const versions = this.subjects.get(subject) ?? [];
     const found = versions[positionOf(versions, number)];
     return found?.version === number ? found : undefined;
@@ -164,16 +167,22 @@ export class State {
         if (value === null) return void this.modes.delete(scope);
         if (!MODES.includes(value.mode as string)) throw new BadRecordError('unknown mode');
         return void this.modes.set(scope, value.mode as string);
-      case 'DELETE_SUBJECT':
+      case 'DELETE_SUBJECT': {
         if (value === null) return;
         if (scope === null || !isNumber(value.version, 0)) throw new BadRecordError('bad version');
-        for (const stored of this.versions(scope)) stored.deleted = stored.version <= value.version;
+        const live = this.#live.get(scope) ?? [];
+        for (const stored of live.splice(0, positionOf(live, value.version + 1))) {
+          stored.deleted = true;
+          this.#deleted.add(scope, stored);
+          yield;
+        }
         return;
+      }
       case 'CLEAR_SUBJECT':
         if (value === null) return;
-        for (const subject of scope === null ? this.subjects.keys() : [scope]) {
-          for (const { version, deleted } of this.versions(subject, true).reverse()) {
-            if (deleted) this.#put(subject, version, null);
+        for (const subject of scope === null ? this.#deleted.keys() : [scope]) {
+          for (const { version } of [...(this.#deleted.get(subject) ?? [])].reverse()) {
+            this.#put(subject, version, null);
             yield;
           }
         }
@@ -201,24 +210,35 @@ export class State {
   }
 
   #put(subject: string, number: number, added: Version | null): void {
-    const versions = this.subjects.get(subject) ?? [];
-    const at = positionOf(versions, number);
-    const [removed] = versions[at]?.version === number ? versions.splice(at, 1) : [];
+    const removed = replace(this.subjects, subject, number, added);
+    replace(this.#live, subject, number, added?.deleted ? null : added);
     if (removed !== undefined) this.#index('remove', removed);
-    if (added !== null) {
-      versions.splice(at, 0, added);
-      this.#index('add', added);
-    }
+    if (added !== null) this.#index('add', added);
     this.length += (added?.schema.length ?? 0) - (removed?.schema.length ?? 0);
-    if (versions.length === 0) this.subjects.delete(subject);
-    else this.subjects.set(subject, versions);
   }
 
   #index(action: 'add' | 'remove', stored: Version): void {
     this.byId[action](stored.id, stored);
     this.byGuid[action](stored.guid, stored);
+    if (stored.deleted) this.#deleted[action](stored.subject, stored);
     for (const reference of stored.references) this.referrers[action](targetOf(reference), stored);
   }
+}
+
+/** Returns the version that had the number. */
+function replace(
+  lists: Map<string, Version[]>,
+  subject: string,
+  number: number,
+  added: Version | null,
+): Version | undefined {
+  const versions = lists.get(subject) ?? [];
+  const at = positionOf(versions, number);
+  const count = versions[at]?.version === number ? 1 : 0;
+  const [removed] = versions.splice(at, count, ...(added === null ? [] : [added]));
+  if (versions.length === 0) lists.delete(subject);
+  else lists.set(subject, versions);
+  return removed;
 }
 
 /** Where a version is or belongs. */
