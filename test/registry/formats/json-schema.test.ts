@@ -1,6 +1,7 @@
 import { DataError } from '../../../src/registry/formats/format';
 import { parseJson } from '../../../src/registry/formats/json';
 import { parseJsonSchema } from '../../../src/registry/formats/json-schema';
+import { Pattern } from '../../../src/registry/formats/json-schema/pattern';
 
 const ROLES = { reader: 'the new schema', writer: 'the old schema' };
 
@@ -146,6 +147,17 @@ describe('incompatible changes', () => {
     expect(now.problemsReading(old, ROLES)).toMatchObject([{ errorType: 'TYPE_NARROWED' }]);
   });
 
+  const choices = (value: (index: number) => number, title = '') => ({
+    oneOf: Array.from({ length: 1000 }, (_, index) => ({ const: value(index), title })),
+  });
+
+  test('a change of all branches of a large combination gets a verdict', () => {
+    const old = choices((index) => index);
+    const [renamed, other] = [choices((index) => index, 'new'), choices((index) => -1 - index)];
+    expect(problems(old, renamed)).toEqual([]);
+    expect(problems(old, other)).toMatchObject([{ errorType: 'COMBINED_TYPE_SUBSCHEMAS_CHANGED' }]);
+  });
+
   test('a chain of references does not fill the stack', () => {
     const links = Array.from({ length: 3000 }, (_, index) => ({ $ref: `#/links/${index + 1}` }));
     const chain = (last: object) => ({ $ref: '#/links/0', links: [...links, last] });
@@ -211,6 +223,35 @@ describe('records', () => {
     [{ ...MODERN, $dynamicRef: '#' }, 'cannot be checked against $dynamicRef'],
   ])('%j cannot check a value, and says so', (schema, message) => {
     expect(() => parse(schema).encode('a')).toThrow(message);
+  });
+
+  /** Each level refers twice to the next one, so there are 2^60 ways to the last. */
+  const doubling = (keyword: string) => {
+    const links = Array.from({ length: 60 }, (_, index) => ({
+      [keyword]: [0, 1].map(() => ({ $ref: `#/links/${index + 1}` })),
+    }));
+    return { $ref: '#/links/0', links: [...links, { pattern: '^a' }] };
+  };
+
+  test.each(['allOf', 'anyOf'])(
+    'a schema with many ways through %s is not tried on each',
+    (key) => {
+      const { isFoundIn } = Pattern.prototype;
+      let count = 0;
+      jest.spyOn(Pattern.prototype, 'isFoundIn').mockImplementation(function (this: Pattern, text) {
+        if (++count > 1000) throw new Error('too many checks');
+        return isFoundIn.call(this, text);
+      });
+      expect(parse(doubling(key)).encode('a').toString()).toBe('"a"');
+      expect(() => parse(doubling(key)).encode('b')).toThrow(DataError);
+      jest.restoreAllMocks();
+    },
+  );
+
+  test('a remembered failure names its own field, also if another has the same value', () => {
+    const all = { $ref: '#/links/56' };
+    const schema = object({ a: { not: all }, b: all }, { links: doubling('anyOf').links });
+    expect(() => parse(schema).encode(parseJson('{"a":"x","b":"x"}'))).toThrow(/^The field b/);
   });
 
   test('decoding keeps the digits, needs no valid schema, and refuses what is not JSON', () => {

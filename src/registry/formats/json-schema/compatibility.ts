@@ -4,7 +4,7 @@
  * Each pair counts as compatible until a rule finds something. Then the pairs that relied on it are
  * judged again. So recursive schemas end, and no pair is judged once for each way that leads to it.
  */
-import type { Incompatibility, Roles } from '../format';
+import { type Incompatibility, type Roles, SchemaError } from '../format';
 import type { Node } from './nodes';
 import { type Finding, type Pair, Rules } from './rules';
 import { type Shape, shapeOf } from './shapes';
@@ -17,11 +17,19 @@ interface Judged extends Pair {
 /** Deeper pairs wait in a list, so that a long chain of references does not fill the stack. */
 const MAX_NESTED_PAIRS = 100;
 const MAX_PROBLEMS = 100;
+/**
+ * Each branch of a combination may have to be tried against each branch of the other one. The limit
+ * on that grows with the parts of the schemas, so that size alone never reaches it.
+ */
+const FREE_STEPS = 300_000;
+const STEPS_PER_PART = 20;
 
 export function incompatibilities(reader: Node, writer: Node, roles: Roles): Incompatibility[] {
   const pairs = new Map<Shape, Map<Shape, Judged>>();
   const waiting = new Set<Judged>();
   const judging: Judged[] = [];
+  const writers = new Set<Shape>();
+  let steps = 0;
 
   const judge = (pair: Judged) => {
     judging.push(pair);
@@ -30,6 +38,9 @@ export function incompatibilities(reader: Node, writer: Node, roles: Roles): Inc
     if (pair.findings.length > 0) for (const other of pair.reliedOnBy) waiting.add(other);
   };
   const rules = new Rules(roles, (reader, writer) => {
+    if (++steps > FREE_STEPS + STEPS_PER_PART * (pairs.size + writers.add(writer).size)) {
+      throw new SchemaError(`The schemas are too complex to compare: it took ${steps} steps.`);
+    }
     const ofReader = pairs.get(reader) ?? new Map<Shape, Judged>();
     let pair = ofReader.get(writer);
     if (pair === undefined) {

@@ -129,8 +129,7 @@ export class Rules {
       const has = `has ${more ? 'more conditions' : 'fewer choices'}: ${counted(reader)}`;
       yield this.differs(errorType, has, counted(writer));
     }
-    const { alone, free } = this.pairUp(now, old);
-    const [first] = alone;
+    const { first, free } = this.pairUp(now, old);
     if (first === undefined || free.size === 0) return;
     const similar = [...free].find((branch) => familyOf(branch) === familyOf(first));
     const { reader: here, writer: there } = this.roles;
@@ -141,7 +140,7 @@ export class Rules {
     };
   }
 
-  /** Gives as many old branches as possible a new one of their own (Kuhn's algorithm). */
+  /** Gives each old branch a new one of its own (Kuhn's algorithm). `first` has got none. */
   private pairUp(now: ReadonlyMap<string, Shape>, old: ReadonlyMap<string, Shape>) {
     const partners = new Map<Shape, Shape>();
     const free = new Set(now.values());
@@ -162,11 +161,13 @@ export class Rules {
     };
     // Most branches have not changed, so a large combination needs few comparisons.
     const changed = [...old].filter(([text, branch]) => !take(now.get(text), branch));
-    const branches = changed.map(([, branch]) => branch);
-    return {
-      alone: branches.filter((branch) => free.size === 0 || !place(branch, new Set())),
-      free,
-    };
+    let first: Shape | undefined;
+    for (const [at, [, branch]] of changed.entries()) {
+      // The rest cannot change the verdict if it is too few to take all free branches.
+      if (free.size === 0 || (first && free.size > changed.length - at)) break;
+      if (!place(branch, new Set())) first ??= branch;
+    }
+    return { first, free };
   }
 
   private *limits(family: string, now: Node, old: Node): Findings {

@@ -12,10 +12,13 @@ interface Failure {
 }
 /** The names or indexes that a schema has looked at, for the keywords `unevaluated…`. */
 type Evaluated = Set<string | number>;
+type Result = { path: string; failure: Failure | undefined; evaluated: Evaluated };
 type Checks = Generator<Failure | undefined>;
 
 /** Each level of a value can pass through a few references and combinations. */
 const MAX_NESTED_CHECKS = 4 * MAX_DEPTH;
+/** A result that took fewer checks is not worth its memory. */
+const MIN_REMEMBERED_CHECKS = 32;
 const UNITS = {
   string: 'characters',
   object: 'fields',
@@ -57,20 +60,36 @@ export function validate(root: Node, value: Json): void {
 
 class Validation {
   private depth = 0;
+  private count = 0;
+  /** References can lead to a schema in many ways, whose number doubles with each level. */
+  private readonly results = new Map<Node, Map<Json, Result>>();
 
   /** If the value fits, this adds what was evaluated to `outer`. */
   check(node: Node, value: Json, path: string, outer?: Evaluated): Failure | undefined {
     if (node.json === false) return refusal(path, 'is not allowed by the schema');
+    this.count++;
+    const known = this.results.get(node)?.get(value);
+    // Equal strings are the same key, but a failure must name the right field.
+    const { failure, evaluated } = known?.path === path ? known : this.resultOf(node, value, path);
+    if (failure === undefined) for (const key of evaluated) outer?.add(key);
+    return failure;
+  }
+
+  private resultOf(node: Node, value: Json, path: string): Result {
     if (++this.depth > MAX_NESTED_CHECKS) {
       throw new SchemaError(
         `The schema refers to itself more than ${MAX_NESTED_CHECKS} times for one value.`,
       );
     }
     const evaluated: Evaluated = new Set();
+    const before = this.count;
     const failure = firstFailure(this.checks(node, value, path, evaluated));
-    if (failure === undefined) for (const key of evaluated) outer?.add(key);
+    const result = { path, failure, evaluated };
+    if (this.count - before >= MIN_REMEMBERED_CHECKS) {
+      this.results.set(node, (this.results.get(node) ?? new Map()).set(value, result));
+    }
     this.depth--;
-    return failure;
+    return result;
   }
 
   private *checks(node: Node, value: Json, path: string, evaluated: Evaluated): Checks {
@@ -169,7 +188,9 @@ function noBranch(keyword: string, failures: Failure[], path: string): Failure {
   if (furthest !== summary) return furthest;
   const reasons = () =>
     [summary, ...failures.slice(0, 3)].map((failure) => failure.error().message);
-  return { path, error: () => new DataError(reasons().join(' ').slice(0, 1000)) };
+  // Many branches can share this failure, so its message is made only once.
+  let error: DataError | undefined;
+  return { path, error: () => (error ??= new DataError(reasons().join(' ').slice(0, 1000))) };
 }
 
 function* simpleChecks(node: Node, value: Json, path: string): Checks {
