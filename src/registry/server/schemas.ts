@@ -66,9 +66,10 @@ export class Schemas {
   /** The last of `versions` that has this schema. */
   async match(state: State, versions: readonly Version[], content: Content) {
     const guid = guidOf(content);
-    const same = versions.filter((stored) => isSame(stored, content, guid)).at(-1);
+    const newestFirst = [...versions].reverse();
+    const same = newestFirst.find((stored) => isSame(stored, content, guid));
     if (same !== undefined) return same;
-    for (const [at, stored] of [...versions].reverse().entries()) {
+    for (const [at, stored] of newestFirst.entries()) {
       if (at % VERSIONS_PER_TURN === VERSIONS_PER_TURN - 1) await nextTurn(this.clock);
       if (stored.schemaType !== content.schemaType || unsupportedIn(stored)) continue;
       // Avro's serializers send a schema with the types of its references in it.

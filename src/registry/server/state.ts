@@ -127,7 +127,7 @@ export class State {
   /** By subject. With these two, a delete visits only the versions that it changes. */
   readonly #live = new Map<string, Version[]>();
   readonly #deleted = new Index<string>();
-  /** The characters of all schemas. */
+  /** The characters of all schemas, with their subjects and the names in their references. */
   length = 0;
 
   /** `maxId` is the highest id that has ever been in use. */
@@ -214,7 +214,7 @@ export class State {
     replace(this.#live, subject, number, added?.deleted ? null : added);
     if (removed !== undefined) this.#index('remove', removed);
     if (added !== null) this.#index('add', added);
-    this.length += (added?.schema.length ?? 0) - (removed?.schema.length ?? 0);
+    this.length += (added ? lengthOf(added) : 0) - (removed ? lengthOf(removed) : 0);
   }
 
   #index(action: 'add' | 'remove', stored: Version): void {
@@ -224,6 +224,12 @@ export class State {
     for (const reference of stored.references) this.referrers[action](targetOf(reference), stored);
   }
 }
+
+const lengthOf = ({ subject, schema, references }: Version): number =>
+  references.reduce(
+    (sum, reference) => sum + reference.name.length + reference.subject.length,
+    subject.length + schema.length,
+  );
 
 /** Returns the version that had the number. */
 function replace(

@@ -1,5 +1,8 @@
-/** The work for a record of `_schemas` must not grow with the versions that it does not change. */
-import { State } from '../../../src/registry/server/state';
+/** What the state of a registry costs in work and in memory. */
+import { nodeClock } from '../../../src/platform/node-clock';
+import type { SchemaWork } from '../../../src/registry/schema-work';
+import { Schemas } from '../../../src/registry/server/schemas';
+import { State, type Version } from '../../../src/registry/server/state';
 
 test.each(['DELETE_SUBJECT', 'CLEAR_SUBJECT'])('a repeated %s visits few versions', (keytype) => {
   const state = new State(0);
@@ -25,4 +28,26 @@ test.each(['DELETE_SUBJECT', 'CLEAR_SUBJECT'])('a repeated %s visits few version
   expect(reads).toBeLessThan(100);
   expect(state.versions('s')).toHaveLength(500);
   expect(state.versions('s', true)).toHaveLength(keytype === 'CLEAR_SUBJECT' ? 500 : 1000);
+});
+
+const keyOf = (version: number) => ({ keytype: 'SCHEMA', subject: 's', version });
+
+test('the names of references count for the limit on memory, until they are removed', () => {
+  const state = new State(0);
+  const references = [{ name: 'n'.repeat(1000), subject: 't', version: 1 }];
+  Array.from(state.replay(keyOf(1), { id: 1, schema: '"int"', references }, 0));
+  expect(state.length).toBeGreaterThan(1000);
+  Array.from(state.replay(keyOf(1), null, 0));
+  expect(state.length).toBe(0);
+});
+
+test('a lookup ends at the newest version that has the schema', async () => {
+  const state = new State(0);
+  for (const at of [1, 2]) Array.from(state.replay(keyOf(at), { id: 1, schema: '"int"' }, 0));
+  const [older, newer] = state.versions('s') as [Version, Version];
+  const get = jest.fn();
+  Object.defineProperty(older, 'guid', { get });
+  const schemas = new Schemas(nodeClock(), {} as SchemaWork, 'NONE');
+  expect(await schemas.match(state, [older, newer], newer)).toBe(newer);
+  expect(get).not.toHaveBeenCalled();
 });
