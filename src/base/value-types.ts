@@ -131,7 +131,7 @@ export const isLogical = (kind: string): kind is LogicalKind => Object.hasOwn(LO
 /** The number that a text stands for, for `compareNumbers`. Empty if it is not of this kind. */
 export const numberOf = (kind: LogicalKind, text: string): string => LOGICAL[kind][1](text) ?? '';
 
-/** For a form of numbers or of a logical kind: whether one of its values is the one in `text`. */
+/** Whether a field of this form can hold the number, decimal or time in `text`. */
 export function canBe(form: ScalarForm, text: string): boolean {
   const number = numberIn(form, text);
   return form.isHint || (isJsonNumber(number) && limitAgainst(form, number) === '');
@@ -140,10 +140,11 @@ export function canBe(form: ScalarForm, text: string): boolean {
 const numberIn = ({ kind }: ScalarForm, text: string) =>
   isLogical(kind) ? numberOf(kind, text) : text;
 
-/** The words for the limit that excludes a number, or none. */
+/** Names the limit that the number breaks, as the end of a sentence. Empty if it breaks none. */
 function limitAgainst(form: ScalarForm, number: string): string {
   const { scale = Infinity, wholeDigits, range } = form;
-  if (compareNumbers(number.replace(/^-/, ''), `1e${wholeDigits}`) >= 0) {
+  const magnitude = number.replace(/^-/, '');
+  if (wholeDigits !== undefined && compareNumbers(magnitude, `1e${wholeDigits}`) >= 0) {
     return ` with at most ${wholeDigits} digits before the point`;
   }
   if (scaleOf(number) > scale) return ` with at most ${scale} digits after the point`;

@@ -1,6 +1,6 @@
 /**
  * Decodes the keys and values of messages, for the test helpers and the commands. A broker without
- * a registry also uses it, to say that it lacks one. So it loads no other part but `frame.ts`.
+ * a registry also uses it, to say that it lacks one. So of this module it loads only `frame.ts`.
  */
 import type { NewMessage } from '../admin/messages';
 import { eachInTurns, flatMapping, inTurns, type StepClock } from '../base/steps';
@@ -38,11 +38,11 @@ export async function withDecoded<Message extends Contents>(
   const all: (Message & { decoded?: DecodedParts })[] = [...messages];
   // Keys come last, because binary ones can use up the codec's patience with unknown ids.
   for (const part of ['value', 'key'] as const) {
-    const finding = flatMapping(all.entries(), ([index, message]) => {
+    const framing = flatMapping(all.entries(), ([index, message]) => {
       const frame = framed(message[part], message.headers, part);
       return frame === undefined ? [] : [{ ...frame, index, message }];
     });
-    const frames = await inTurns(clock, finding);
+    const frames = await inTurns(clock, framing);
     const results =
       typeof codec === 'string'
         ? frames.map(() => ({ problem: codec }))

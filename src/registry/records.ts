@@ -42,12 +42,15 @@ export interface SchemaChoice {
   readonly message?: string | undefined;
 }
 
-/** Each job returns its own copy of a schema's types, and a search would look at each copy. */
+/**
+ * Each job of the worker returns its own copy of a schema's types, and a search would look at each
+ * copy. The returned function replaces later copies with the first one.
+ */
 function typeSharer(): (type: ValueType) => ValueType {
   const byRow: ValueType[] = [];
   let table: ValueType['table'] | undefined;
-  return ({ row, ...copy }) => {
-    table ??= copy.table;
+  return ({ table: copy, row }) => {
+    table ??= copy;
     byRow[row] ??= { table, row };
     return byRow[row];
   };

@@ -210,7 +210,7 @@ test('a member that has left and connects again is not taken for one with assign
   await expectCause(scene, 'no-members', false);
 });
 
-test('a client that could not join is named, however long the brokers take to tell', async () => {
+test('a client that could not join is named, even if the brokers answer slowly', async () => {
   await using scene = await startScene();
   const { client } = scene.client('shop');
   const join = { groupId: 'billing', sessionTimeoutMs: 1, memberId: '', protocolType: 'consumer' };

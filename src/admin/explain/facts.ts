@@ -34,8 +34,8 @@ export interface ClientFacts extends Omit<Evidence, 'nowMs' | 'arrivals' | 'writ
   readonly client: ClusterClient;
   readonly connections: Connections;
   /**
-   * The brokers told about `connections` this much earlier than about the rest. Add it to an age
-   * from there before you compare that with another age.
+   * `connections` comes from an earlier request, so its ages are too low by this many milliseconds.
+   * Add it to such an age before you compare it with the age of a failure, a write or a commit.
    */
   readonly sinceConnectionsMs: number;
   readonly arrivals: ReadonlyMap<NodeId, readonly string[]>;

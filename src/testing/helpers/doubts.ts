@@ -147,8 +147,8 @@ function* doubtAbout(
   const isNested = isObject(expected) || Array.isArray(expected);
   if (values.length === 0 || !(isScalar || isNested)) return undefined;
   if (values.every((value) => Buffer.isBuffer(value))) {
-    const hasText = yield* finding(values, (value) => !isBinary(value));
-    if (isScalar && !isBinary(Buffer.from(String(expected))) && !hasText) {
+    const wantsText = isScalar && !isBinary(Buffer.from(String(expected)));
+    if (wantsText && !(yield* finding(values, (value) => !isBinary(value)))) {
       return `each ${path} is binary, for example ${shown(values[0])}. Compare it with a Buffer`;
     }
     if (type !== 'string') {
@@ -207,9 +207,9 @@ function* doubtAboutPart(
   messages: readonly ReadMessage[],
   suspect: Suspect,
 ) {
-  // These are also compared with the bytes, or with the text of the JSON.
   const isText = typeof given === 'string';
   const kind = kindOf(given);
+  // A Buffer or a RegExp is also compared with the bytes or the JSON, so no schema rules it out.
   if (kind === 'bytes' || (kind === 'text' && !isText && !isForAnyText(given))) return undefined;
   const all = yield* flatMapping(messages, ({ decoded }) => {
     const found = decoded?.[part];
@@ -221,7 +221,7 @@ function* doubtAboutPart(
   const fields = isJsonText ? attempt(() => fieldsOf(given)) : undefined;
   const expected = typeof fields === 'string' ? given : (fields ?? given);
   if (expected !== given && !all.some(({ json }) => json === given)) {
-    // The text must also have all fields, in their order, and no spaces.
+    // A text matches only the exact JSON. Show that JSON if a record has the same fields.
     const meant = yield* finding(all, ({ json, type }) =>
       isMatch(fieldsOf(json), expected, [type]),
     );

@@ -397,8 +397,7 @@ export async function waitForMessages(
       source.groups({ timeout: 0 }).catch(noneIfUnavailable),
       source.explain(undefined, { timeout: 0 }).catch(noneIfUnavailable),
     ]);
-    const matched = new Set<string>();
-    await run(mapping(found, (message) => matched.add(positionOf(topic, message))));
+    const matched = new Set(await run(mapping(found, (message) => positionOf(topic, message))));
     const others = await run(
       flatMapping(read, (one) => (matched.has(positionOf(topic, one)) ? [] : [one])),
     );

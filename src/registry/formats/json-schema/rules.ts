@@ -140,7 +140,10 @@ export class Rules {
     };
   }
 
-  /** Gives each old branch a new one of its own (Kuhn's algorithm). `first` has got none. */
+  /**
+   * Pairs each old branch with a different new one (Kuhn's algorithm). `first` is the first old
+   * branch without a partner, and `free` has the new branches without one.
+   */
   private pairUp(now: ReadonlyMap<string, Shape>, old: ReadonlyMap<string, Shape>) {
     const partners = new Map<Shape, Shape>();
     const free = new Set(now.values());
@@ -163,7 +166,7 @@ export class Rules {
     const changed = [...old].filter(([text, branch]) => !take(now.get(text), branch));
     let first: Shape | undefined;
     for (const [at, [, branch]] of changed.entries()) {
-      // The rest cannot change the verdict if it is too few to take all free branches.
+      // If too few old branches remain to take all free ones, the verdict cannot change.
       if (free.size === 0 || (first && free.size > changed.length - at)) break;
       if (!place(branch, new Set())) first ??= branch;
     }
