@@ -27,6 +27,7 @@ function nameOfCache(): string | undefined {
   // What follows `--` belongs to another program.
   const own = args.includes('--') ? args.slice(0, args.indexOf('--')) : args;
   if (own.some((arg) => /^(-h|-v|--help|--version)$/.test(arg))) return undefined;
+  if (command === 'start' && own.includes('--test')) return 'exec';
   if (/^(start|exec|container)$/.test(command)) return command;
   return /^(kafka-.*|z.*|[cd]?ub|rpk)$/.test(command) ? 'tools' : undefined;
 }

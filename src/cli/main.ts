@@ -19,6 +19,11 @@ export async function main(args: readonly string[], importYargs: ImportYargs): P
 
 /** Loading yargs takes longer than the start of a broker, so `start` and `exec` do not use it. */
 async function run(args: readonly string[], importYargs: ImportYargs): Promise<void> {
+  if (args[0] === 'start' && args.includes('--test')) {
+    if (args.some((arg) => /^(-h|--help)$/.test(arg))) return withYargs(args, importYargs);
+    const tests: typeof import('./commands/start-test') = require('./commands/start-test');
+    return tests.startTestCommand(args.slice(1));
+  }
   const options = args[0] === 'start' ? parseStart(args.slice(1)) : undefined;
   if (options !== undefined) {
     await startCommand(options);

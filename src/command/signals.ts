@@ -3,6 +3,7 @@
  * stops the command cleanly, and the second one ends the process (docs/decisions/signals.md).
  */
 import { constants } from 'node:os';
+import { systemErrorCode } from '../base/system-error';
 import type { KafkaNode } from '../broker/node';
 import { printError, reportCrash } from './output';
 
@@ -14,6 +15,7 @@ const PROGRESS_MS = 1_000;
 const START_MS = 1_000;
 /** Under npm, ottla receives Ctrl-C from the terminal, and within this time again from npm. */
 const ECHO_MS = 500;
+const PARENT_CHECK_MS = 200;
 
 /** On Windows they come only from the console: Ctrl-C, Ctrl-Break, and closing its window. */
 const STOP_SIGNALS: readonly NodeJS.Signals[] =
@@ -104,6 +106,25 @@ export function stopAtEof(running: Pick<Signals, 'stop'>): void {
   stdin.on('end', () => running.stop()).resume();
   // An open standard input must not keep the process alive after a failed start.
   if ('unref' in stdin) stdin.unref();
+}
+
+/**
+ * Calls `end` when the process that started this one has ended, also by SIGKILL. The end of a pipe
+ * does not always show that, because forked children of the parent keep it open.
+ * This keeps the process alive.
+ */
+export function onEndOfParent(end: () => void): void {
+  const parent = process.ppid;
+  const isGone = (): boolean => {
+    // Windows keeps the old id. Other systems give an orphan a new parent.
+    if (process.platform !== 'win32') return process.ppid !== parent;
+    try {
+      return !process.kill(parent, 0);
+    } catch (error) {
+      return systemErrorCode(error) === 'ESRCH';
+    }
+  };
+  setInterval(() => isGone() && end(), PARENT_CHECK_MS);
 }
 
 async function stop(broker: Pick<KafkaNode, 'stop'>): Promise<void> {

@@ -8,13 +8,10 @@ import { errorMessage, systemErrorCode } from '../../base/system-error';
 import { workerFile } from '../../broker/worker-file';
 import { ExitError, FAILED, printError, reportCrash, USAGE } from '../../command/output';
 import { onStop, onStopSignal } from '../../command/signals';
-import { wholeNumber } from '../../command/values';
 import { clientProperties } from '../../plan/client-access';
-import { keepProcessAlive } from '../../platform/keep-alive';
 import { nodePlatform } from '../../platform/node';
-import { writeClientFiles } from '../client-files';
-import { startForCommand } from '../exec/broker';
-import { checkExports, commandVariables, firstUser } from '../exec/variables';
+import { startForTests } from '../exec/broker';
+import { firstUser } from '../exec/variables';
 import { endWithChildren, spawnOnWindows } from '../windows-command';
 import { logLevelOf, START_OPTIONS } from './start-options';
 
@@ -37,6 +34,7 @@ export const EXEC_OPTIONS = {
   console: { type: 'boolean', describe: 'offer the web console, and print its link' },
   registry: { type: 'boolean', describe: 'also run a schema registry: SCHEMA_REGISTRY_URL' },
   'registry-port': { type: 'string', describe: 'the same on this port' },
+  'registry-url': { type: 'string', describe: 'let the helpers use this schema registry instead' },
   export: {
     type: 'string',
     multiple: true,
@@ -46,7 +44,6 @@ export const EXEC_OPTIONS = {
   'log-file': { type: 'string', describe: 'also append the whole log to this file' },
 } as const;
 
-const MOST_NODES = 100;
 /** No command has such a name, so it needs no `--file`. */
 const SETTINGS_FILE = /\.(ya?ml|properties)$/i;
 /** Only the end of the log is kept. */
@@ -60,9 +57,6 @@ const NOT_FOUND = 127;
 /** `args` follow the word `exec`. Sets the exit code of the process to that of the command. */
 export async function execCommand(args: readonly string[]): Promise<void> {
   const { options, command } = parseExec(args);
-  const nodes =
-    options.nodes === undefined ? undefined : wholeNumber('--nodes', options.nodes, MOST_NODES, 1);
-  checkExports(options);
   let log: string[] = [];
   const appendToFile = logFileWriter(options['log-file']);
   const platform = nodePlatform({
@@ -74,12 +68,8 @@ export async function execCommand(args: readonly string[]): Promise<void> {
     workerFile,
     keepsProcessAlive: false,
   });
-  const { broker, failed, access } = await keepProcessAlive(() =>
-    startForCommand(options, nodes, platform),
-  );
+  const { broker, failed, access, files, variables } = await startForTests(options, platform);
   if (broker.consoleUrl !== undefined) printError(`ottla: the console is at ${broker.consoleUrl}`);
-  const files = access && writeClientFiles(options, access, broker.bootstrapServers);
-  const variables = commandVariables(options, broker, access, files);
   // How the quorum elected its leader does not explain why a test failed.
   log = log.filter((line) => /"level":"(warn|error)"/.test(line));
   const ready = { level: 'info', event: 'broker is ready', address: broker.bootstrapServers };
@@ -107,7 +97,7 @@ export async function execCommand(args: readonly string[]): Promise<void> {
 }
 
 /** Throws ExitError if the file cannot be written. A later failure does not stop the broker. */
-function logFileWriter(path: string | undefined): ((line: string) => void) | undefined {
+export function logFileWriter(path: string | undefined): ((line: string) => void) | undefined {
   if (path === undefined) return undefined;
   const problem = (error: unknown) => `ottla: cannot use --log-file: ${errorMessage(error)}.`;
   try {

@@ -19,11 +19,12 @@ import { logCommands } from './log';
 import { READY_OPTIONS, type ReadyOptions, readyCommand } from './ready';
 import { startCommand } from './start';
 import { START_OPTIONS, type StartOptions } from './start-options';
+import { TEST_OPTIONS } from './start-test';
 
 type Command = readonly [
   usage: string,
   describe: string,
-  options: (yargs: Argv) => Argv,
+  options: (yargs: Argv, args: readonly string[]) => Argv,
   run?: (argv: unknown) => Promise<void>,
 ];
 
@@ -58,7 +59,7 @@ export async function runWithYargs(
     .scriptName('ottla')
     .usage('$0 <command>\n\nA broker that speaks Kafka’s wire protocol.');
   for (const [usage, describe, options, run] of COMMANDS) {
-    parser.command(usage, describe, options, run);
+    parser.command(usage, describe, (inner) => options(inner, args), run);
   }
   // A cluster does not load these commands, which bring the code for schemas along.
   if (args[0] !== 'cluster') {
@@ -119,8 +120,11 @@ function commandOf(args: readonly string[]): string {
   return args.slice(0, end < 0 ? undefined : end).join(' ');
 }
 
-function startFlags(yargs: Argv): Argv {
+function startFlags(yargs: Argv, args: readonly string[]): Argv {
   yargs.positional('file', { type: 'string', describe: 'server.properties or docker-compose.yml' });
+  // Only for the help: `main.ts` runs `start --test`.
+  if (args.includes('--test')) return yargs.options(TEST_OPTIONS);
+  yargs.option('test', TEST_OPTIONS.test);
   for (const [name, option] of Object.entries(START_OPTIONS)) {
     const { type, describe } = option;
     yargs.option(name, { type, describe, array: 'multiple' in option });

@@ -11,6 +11,7 @@ import {
   NO_HTTP_PORT,
   REGISTRY_HOST,
   REGISTRY_PORT,
+  REGISTRY_URL,
 } from '../../settings/http-port';
 
 type Value<Option> = Option extends { type: 'boolean' }
@@ -24,6 +25,7 @@ export type OptionsOf<Table> = { readonly [Name in keyof Table]?: Value<Table[Na
 export type StartOptions = OptionsOf<typeof START_OPTIONS> & {
   readonly file?: string;
   readonly registry?: boolean;
+  readonly 'registry-url'?: string;
 };
 
 /** Used by `parseArgs` and by yargs. */
@@ -93,10 +95,14 @@ export function httpFlags(options: StartOptions): Map<string, string> {
   throw new ExitError(USAGE, 'ottla: --no-http cannot be used with --http-port or --console.');
 }
 
-/** The settings for `--registry-port`, and for `--registry` of `ottla exec`. Throws ExitError. */
+/** The settings that `--registry`, `--registry-port` and `--registry-url` stand for. */
 export function registryFlags(options: StartOptions): Map<string, string> {
   const { registry, 'registry-port': port = registry === true ? '0' : undefined, host } = options;
-  if (port === undefined) return new Map();
+  const url = options['registry-url'];
+  if (port === undefined) return new Map(url === undefined ? [] : [[REGISTRY_URL, url]]);
+  if (url !== undefined) {
+    throw new ExitError(USAGE, 'ottla: use either --registry-url or a registry of its own.');
+  }
   const properties = new Map([[REGISTRY_PORT, `${wholeNumber('--registry-port', port, 65_535)}`]]);
   return host === undefined ? properties : properties.set(REGISTRY_HOST, host);
 }

@@ -1,23 +1,23 @@
-/** Starts the broker or cluster of `ottla exec`, from the same sources as `ottla start`. */
+/** Starts the broker or cluster of `ottla exec` and `ottla start --test`. */
 import { invariant } from '../../base/invariant';
 import { ExitError, USAGE } from '../../command/output';
 import { settingsOf, wholeNumber } from '../../command/values';
 import { startNodes } from '../../embed/start-cluster';
 import { checkSettingNames } from '../../embed/topics';
 import { clientListeners, planOf, protocolOf } from '../../plan/node-plan';
+import { keepProcessAlive } from '../../platform/keep-alive';
 import type { Platform } from '../../platform/platform';
 import { withFastDefaults } from '../../settings/differences';
 import { merge } from '../../settings/merge';
-import { clientAccess } from '../client-files';
+import { clientAccess, writeClientFiles } from '../client-files';
 import { isComposeFile, type StartOptions } from '../commands/start-options';
 import { run } from '../start/run';
 import type { Running } from '../start/run-embedded';
 import { type Defaults, flagProperties, nodePlan, readSources, type Sources } from '../start/setup';
-
-export type CommandBroker = NonNullable<Running['helpers']>;
+import { checkExports, commandVariables } from './variables';
 
 interface Started extends Pick<Running, 'failed' | 'access'> {
-  readonly broker: CommandBroker;
+  readonly broker: NonNullable<Running['helpers']>;
 }
 
 /** Like the lists of a plan, these settings describe one node. */
@@ -26,17 +26,29 @@ const OF_ONE_NODE = [
   /listener|^security\.inter\.broker\.protocol$/,
 ];
 const DEFAULTS: Defaults = { use: 'tests with one broker in memory', port: '0' };
+const MOST_NODES = 100;
 
-/**
- * `nodes` is undefined without `--nodes`. Rejects with an ExitError or OperatorError that says
- * which option or setting is wrong.
- */
-export async function startForCommand(
+/** Rejects with an ExitError or OperatorError that says which option or setting is wrong. */
+export async function startForTests(
+  options: StartOptions & { readonly nodes?: string },
+  platform: Platform,
+) {
+  const nodes =
+    options.nodes === undefined ? undefined : wholeNumber('--nodes', options.nodes, MOST_NODES, 1);
+  checkExports(options);
+  const { broker, failed, access } = await keepProcessAlive(() => start(options, nodes, platform));
+  const files = access && writeClientFiles(options, access, broker.bootstrapServers);
+  const variables = commandVariables(options, broker, access, files);
+  return { broker, failed, access, files, variables };
+}
+
+/** `nodes` is undefined without `--nodes`. */
+async function start(
   given: StartOptions,
   nodes: number | undefined,
   platform: Platform,
 ): Promise<Started> {
-  // A warning would go unnoticed, because the log is printed only if the command fails.
+  // A warning would go unnoticed, because the log is usually shown only if a test fails.
   checkSettingNames([...settingsOf(given.set ?? []).keys()]);
   const options = { ...given, memory: true };
   const { log, variables } = platform;

@@ -4,7 +4,7 @@ import { ExitError, USAGE } from '../../command/output';
 import { type ClientAccess, protocolFor } from '../../plan/client-access';
 import type { ClientFiles } from '../client-files';
 import { registryFlags, type StartOptions } from '../commands/start-options';
-import type { CommandBroker } from './broker';
+import type { Running } from '../start/run-embedded';
 
 type Options = StartOptions & { readonly export?: readonly string[] };
 
@@ -66,7 +66,7 @@ export const firstUser = (options: Options, { passwords }: ClientAccess): string
 /** `{host}` and `{port}` are those of the first broker, and `{user}` is the first user. */
 export function commandVariables(
   options: Options,
-  { env, bootstrapServers, registryUrl }: CommandBroker,
+  { env, bootstrapServers, registryUrl }: NonNullable<Running['helpers']>,
   access: ClientAccess | undefined,
   files: ClientFiles | undefined,
 ): Record<string, string> {

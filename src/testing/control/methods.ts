@@ -40,3 +40,16 @@ export type MethodName = keyof typeof METHODS;
 
 /** The status of a response if the method has rejected. */
 export const STATUS = { wrongArgument: 400, failed: 409, timedOut: 504 } as const;
+
+/** Grows only with a change that can break a client. New methods and fields do not change it. */
+export const API_VERSION = 1;
+
+const INFO =
+  'brokers bootstrapServers clusterId security env consoleUrl registryUrl waitTimeout'.split(' ');
+
+/** The result of `info`. `broker` is what `startBroker` or `startCluster` returns. */
+export function infoOf(broker: object): object {
+  const { version } = require('../../../package.json') as { readonly version: string };
+  const fields = INFO.map((field) => [field, Reflect.get(broker, field)]);
+  return { apiVersion: API_VERSION, version, ...Object.fromEntries(fields) };
+}

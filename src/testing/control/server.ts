@@ -10,11 +10,9 @@ import { check, integer } from '../helpers/arguments';
 import { isClusterFailure, isWrongArgument } from '../helpers/failures';
 import { TimeoutError } from '../helpers/wait';
 import { type Fields, fieldsOf, jsonOf } from './bodies';
-import { METHODS, type MethodName, OPTIONS, STATUS } from './methods';
+import { infoOf, METHODS, type MethodName, OPTIONS, STATUS } from './methods';
 
 const MAX_BODY_BYTES = 64 * 1024 * 1024;
-const INFO =
-  'brokers bootstrapServers clusterId security env consoleUrl registryUrl waitTimeout'.split(' ');
 
 export interface ControlPort {
   readonly url: string;
@@ -71,9 +69,8 @@ function withStatus(error: unknown): unknown {
 function call(cluster: TestCluster, broker: Fields, name: MethodName, fields: Fields): unknown {
   const values = argumentsOf(name, fields);
   switch (name) {
-    case 'info': {
-      return Object.fromEntries(INFO.map((field) => [field, broker[field]]));
-    }
+    case 'info':
+      return infoOf(broker);
     case 'kill':
     case 'restart':
     case 'pause':

@@ -1,0 +1,97 @@
+/**
+ * `ottla start --test`: the broker of `ottla exec`, for a test process that starts it as its child.
+ * The packages for Python and Java use it, and so can any other language.
+ */
+import { fstatSync } from 'node:fs';
+import { parseArgs } from 'node:util';
+import { errorMessage } from '../../base/system-error';
+import { workerFile } from '../../broker/worker-file';
+import {
+  ExitError,
+  FAILED,
+  printError,
+  printLine,
+  reportFailure,
+  USAGE,
+} from '../../command/output';
+import { exitOnFailure, onEndOfParent, onStopSignal } from '../../command/signals';
+import { nodePlatform } from '../../platform/node';
+import { infoOf } from '../../testing/control/methods';
+import type { TestHelpers } from '../../testing/helpers/types';
+import { startForTests } from '../exec/broker';
+import { EXEC_OPTIONS, logFileWriter } from './exec';
+import { logLevelOf, START_OPTIONS } from './start-options';
+
+export const TEST_OPTIONS = {
+  test: { type: 'boolean', describe: 'a broker for the tests that start it; see --test --help' },
+  ...EXEC_OPTIONS,
+  'log-level': START_OPTIONS['log-level'],
+} as const;
+
+/** `--test` does what these flags do, so they are no mistake. */
+const IMPLIED = /^--(memory|control|json|stop-at-eof)$/;
+
+/** `args` follow the word `start`. */
+export async function startTestCommand(args: readonly string[]): Promise<void> {
+  const options = parseOptions(args);
+  const appendToFile = logFileWriter(options['log-file']);
+  // The parent may be gone, or may have closed its end of a pipe.
+  for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
+  const platform = nodePlatform({
+    level: logLevelOf(options['log-level'] ?? 'warn'),
+    onLog: (line) => {
+      process.stderr.write(line);
+      appendToFile?.(line);
+    },
+    workerFile,
+  });
+  let running: TestHelpers | undefined;
+  onEnd(() => void end(running));
+  const { broker, failed, variables } = await startForTests(options, platform).catch((error) =>
+    process.exit(reportFailure(error)),
+  );
+  running = broker;
+  exitOnFailure({ failed });
+  Object.assign(broker.env, variables);
+  const { controlUrl, controlToken } = broker;
+  const { pid } = process;
+  printLine(JSON.stringify({ ready: true, ...infoOf(broker), controlUrl, controlToken, pid }));
+}
+
+function parseOptions(args: readonly string[]) {
+  try {
+    const own = args.filter((arg) => !IMPLIED.test(arg));
+    const parsed = parseArgs({ args: own, options: TEST_OPTIONS, allowPositionals: true });
+    const [file, other] = [parsed.values.file ?? [], parsed.positionals].flat();
+    if (other !== undefined) throw new Error(`there can be only one file, but '${other}' follows`);
+    return { ...parsed.values, ...(file !== undefined && { file }) };
+  } catch (error) {
+    const [problem] = errorMessage(error).split(/\.(?:\s|$)/);
+    throw new ExitError(USAGE, `ottla: ${problem}. See \`ottla start --test --help\`.`);
+  }
+}
+
+/** Calls `listener` when the parent ends, closes its pipe to this process, or sends a signal. */
+function onEnd(listener: () => void): void {
+  const input = fstatSync(0);
+  // Many languages give a child an empty file by default. Its end is no request to stop.
+  const hasPipe = !input.isCharacterDevice() && !input.isFile();
+  if (hasPipe) process.stdin.on('end', listener).on('error', listener).resume();
+  onEndOfParent(listener);
+  onStopSignal((signal) => {
+    // Ctrl-C reaches all processes of a terminal, but the parent may need its broker to clean up.
+    if (!hasPipe || signal !== 'SIGINT') listener();
+  });
+}
+
+/** The data is in memory, so the broker needs no clean stop. */
+async function end(broker: TestHelpers | undefined): Promise<void> {
+  if (broker === undefined) process.exit(FAILED);
+  try {
+    await broker.checkFaults();
+  } catch (error) {
+    printError(`ottla: ${errorMessage(error)}`);
+    process.exit(FAILED);
+  }
+  process.exit(0);
+}
