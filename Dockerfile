@@ -1,5 +1,5 @@
 # The image of ottla: `docker build -t ottla .`
-# image/README.md explains the steps, and docs/containers.md how to use the result.
+# image/README.md explains the steps, and docs/guides/containers.md how to use the result.
 
 # Any image of Debian or Ubuntu that has node and npm. The folder lock needs glibc.
 ARG BASE_IMAGE=docker.io/library/node:26-trixie-slim

@@ -1,4 +1,4 @@
-# docs/containers.md has an example.
+# docs/guides/containers.md has an example.
 name: ottla
 description: Starts a broker that speaks Kafka's protocol for the following steps of the job.
 branding:

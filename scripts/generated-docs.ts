@@ -1,4 +1,4 @@
-/** The texts of docs/apis.md and docs/settings.md, and the examples in other documents. */
+/** The texts of docs/reference/apis.md and docs/reference/settings.md, and the examples in other documents. */
 
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -30,19 +30,21 @@ function withExamples(document: string): string {
 export function generatedDocs(): ReadonlyMap<string, string> {
   return new Map([
     ['../README.md', withExamples('README.md')],
-    ['testing.md', withExamples('docs/testing.md')],
-    ['apis.md', apisText()],
-    ['authorization.md', authorizationText()],
-    ['differences.md', differencesText()],
-    ['monitoring.md', monitoringText()],
-    ['settings.md', settingsText()],
+    ['guides/node.md', withExamples('docs/guides/node.md')],
+    ['reference/apis.md', apisText()],
+    ['reference/authorization.md', authorizationText()],
+    ['reference/differences.md', differencesText()],
+    ['guides/monitoring.md', monitoringText()],
+    ['reference/settings.md', settingsText()],
   ]);
 }
 
 /** The part before the heading is written by hand. */
 function monitoringText(): string {
   const heading = '## All metrics';
-  const [text] = readFileSync(join(__dirname, '../docs/monitoring.md'), 'utf8').split(heading);
+  const [text] = readFileSync(join(__dirname, '../docs/guides/monitoring.md'), 'utf8').split(
+    heading,
+  );
   const tables = Object.entries(REPORTERS).flatMap(([reporter, metrics]) => [
     reporter,
     '',
@@ -125,7 +127,7 @@ function authorizationText(): string {
     '# Authorization',
     '',
     'Derived from the code by `npm run docs`. If `authorizer.class.name` is set, each API checks these',
-    'ACLs, as Apache Kafka 4.4 does. [security.md](security.md#authorization) explains the rules.',
+    'ACLs, as Apache Kafka 4.4 does. [security.md](../guides/security.md#authorization) explains the rules.',
     'Create ACLs with [`ottla acls`](commands.md#acls), for example',
     '`ottla acls allow alice write --topic orders`.',
     '',
@@ -181,7 +183,7 @@ function settingsText(): string {
   lines.push('', '## Ignored settings', '');
   lines.push(
     'Those that affect security, such as `principal.builder.class`, prevent the start unless their value',
-    'says what ottla does anyway ([why](decisions/ignored-settings.md)).',
+    'says what ottla does anyway ([why](../decisions/ignored-settings.md)).',
     '',
   );
   for (const [title, { definitions }] of [

@@ -232,7 +232,9 @@ test('the README has at most 120 lines', () => {
 });
 
 test('the index of the documentation names every page', () => {
-  const pages = readdirSync(join(ROOT, 'docs')).filter((name) => /^(?!README).*\.md$/.test(name));
+  const pages = ['docs/guides', 'docs/reference']
+    .flatMap(filesBelow)
+    .map((path) => relative('docs', path));
   expect(pages.filter((name) => !read('docs/README.md').includes(`](${name})`))).toEqual([]);
 });
 

@@ -1,4 +1,6 @@
-/** All claims of docs/differences.md. A test in `test/settings/` finds rows without any. */
+/**
+ * All claims of docs/reference/differences.md. A test in `test/settings/` finds rows without any.
+ */
 import { BROKER_CLAIMS } from './broker';
 import { CLUSTER_CLAIMS } from './cluster';
 import { FETCH_CLAIMS } from './fetch';

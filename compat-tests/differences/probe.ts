@@ -1,4 +1,4 @@
-/** What the suite knows about one claim of docs/differences.md. */
+/** What the suite knows about one claim of docs/reference/differences.md. */
 import type { Forgiven, Kept } from '../../src/settings/differences';
 import type { Subject } from './subject';
 

@@ -1,6 +1,6 @@
 /**
- * Checks docs/differences.md: each probe runs against Apache Kafka, ottla and a strict ottla. A
- * claim without a probe counts as skipped, and its line says why.
+ * Checks docs/reference/differences.md: each probe runs against Apache Kafka, ottla and a strict
+ * ottla. A claim without a probe counts as skipped, and its line says why.
  */
 import { inspect, isDeepStrictEqual } from 'node:util';
 import { KEPT } from '../../src/settings/differences';

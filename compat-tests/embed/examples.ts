@@ -175,10 +175,10 @@ export const suites: readonly OwnBrokersSuite[] = [
       result: /✓ (?<test>[^:\n]+):.* \((?<ms>\d+) ms\)/g,
     }),
     {
-      name: 'the examples in docs/test-helpers.md work',
+      name: 'the examples in docs/reference/test-helpers.md work',
       run: () =>
         inExamples(async (folder) => {
-          const page = readFileSync(join(ROOT, 'docs', 'test-helpers.md'), 'utf8');
+          const page = readFileSync(join(ROOT, 'docs/reference/test-helpers.md'), 'utf8');
           const blocks = page.match(/(?<=^```js\n).*?(?=^```)/gms) ?? [];
           writeFileSync(join(folder, 'jest', 'page.test.js'), blocks.join('\n'));
           const script = { script: 'jest', args: ['--testTimeout=60000', 'page'] };

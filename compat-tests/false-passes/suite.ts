@@ -45,7 +45,7 @@ const CLIENTS: Record<string, (servers: string) => Server> = {
 };
 /**
  * This client commits records when it fetches them, before the handler sees them. So no broker can
- * tell that its handler hangs. docs/test-helpers.md warns of that.
+ * tell that its handler hangs. docs/reference/test-helpers.md warns of that.
  */
 const COMMITS_AHEAD = '@platformatic/kafka';
 const TARGETS = { 'one node': startBroker, 'three nodes': startCluster };

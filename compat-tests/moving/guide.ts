@@ -1,4 +1,4 @@
-/** Runs the commands of docs/moving-to-kafka.md, exactly as a reader would copy them. */
+/** Runs the commands of docs/guides/moving-to-kafka.md, exactly as a reader would copy them. */
 import { ok } from 'node:assert';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, join, resolve } from 'node:path';
@@ -37,7 +37,7 @@ export class Guide {
     private readonly folder: string,
     ports: Readonly<Record<string, number>> = {},
   ) {
-    const page = readFileSync(resolve(__dirname, '../../docs/moving-to-kafka.md'), 'utf8');
+    const page = readFileSync(resolve(__dirname, '../../docs/guides/moving-to-kafka.md'), 'utf8');
     this.#blocks = [...page.matchAll(/^```sh\n(.*?)\n```$/gms)].map(([, block = '']) =>
       block.replace(/\b909\d\b/g, (port) => `${ports[port] ?? port}`),
     );

@@ -1,4 +1,7 @@
-/** Follows docs/moving-to-kafka.md while Load.java writes, and reads with all kinds of groups. */
+/**
+ * Follows docs/guides/moving-to-kafka.md while Load.java writes, and reads with all kinds of
+ * groups.
+ */
 import { match, strictEqual } from 'node:assert';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

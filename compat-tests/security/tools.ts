@@ -1,4 +1,6 @@
-/** Kafka's command line tools with a node that has TLS, users and ACLs (docs/security.md). */
+/**
+ * Kafka's command line tools with a node that has TLS, users and ACLs (docs/guides/security.md).
+ */
 import { doesNotMatch, match, rejects } from 'node:assert';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -51,7 +51,7 @@ export interface SuiteOptions {
   readonly rounds: number;
   /** False if the run has to be short. A suite may then leave out its longest tests. */
   readonly includesLong: boolean;
-  /** Whether to write the results into docs/compatibility.md. */
+  /** Whether to write the results into docs/reference/compatibility.md. */
   readonly writesDocs: boolean;
 }
 

@@ -91,7 +91,7 @@ export async function readCompose(
   if (left.length > 0) {
     notes.push(
       `${left.join(', ')} cannot reach a broker outside Docker. ` +
-        "For other containers, use ottla's image in the file: see docs/containers.md.",
+        "For other containers, use ottla's image in the file: see docs/guides/containers.md.",
     );
   }
   return { file, isSingleNode: nodes.length === 1, clusters: [first, ...others], notes };

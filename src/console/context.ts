@@ -22,8 +22,8 @@ export interface ConsoleContext {
   /** The schema registry of this node, or an external one. Undefined if there is none. */
   registry(): Send | undefined;
   /**
-   * Calls a method of docs/control-api.md, except `info`, which has passwords. Rejects with an
-   * HttpError. Undefined unless the test controls are on.
+   * Calls a method of docs/reference/control-api.md, except `info`, which has passwords. Rejects
+   * with an HttpError. Undefined unless the test controls are on.
    */
   readonly controls: ((method: string, args: object) => Promise<unknown>) | undefined;
 }

@@ -1,6 +1,7 @@
 /**
  * Every metric: its name, type, labels and meaning. Names that start with `kafka_` are those of
- * Strimzi's dashboards and of kafka_exporter. `npm run docs` copies this to docs/monitoring.md.
+ * Strimzi's dashboards and of kafka_exporter. `npm run docs` copies this to
+ * docs/guides/monitoring.md.
  */
 
 export interface Metric<Labels extends readonly string[] = readonly string[]> {

@@ -1,4 +1,4 @@
-/** The matchers for Jest and Vitest. docs/test-helpers.md explains them with examples. */
+/** The matchers for Jest and Vitest. docs/reference/test-helpers.md explains them with examples. */
 import { isUtf8 } from 'node:buffer';
 import { inspect } from 'node:util';
 import type { Message, MessagePattern, MessagesOptions, TestHelpers } from '../index';

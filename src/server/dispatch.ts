@@ -208,7 +208,7 @@ function insteadOf({ listeners }: AnyApi, listener: ApiListener): string {
   if (!listeners.includes(listener)) {
     return `connect to the port for ${listener === 'broker' ? 'controllers' : 'clients'}`;
   }
-  return 'use only the APIs in docs/apis.md';
+  return 'use only the APIs in docs/reference/apis.md';
 }
 
 /** Runs the handler of a request. A promise may still be rejected; see `errorResponse`. */

@@ -1098,7 +1098,7 @@ const ROWS = [
     { valid: atLeast(0), update: 'cluster-wide', isInternal: true }),
   bool('ottla.advertised.listeners.auto', 'false', 'medium',
     'Without `advertised.listeners`, each client gets the address at which it reaches this ' +
-    'broker. It is `true` in the [image](containers.md#addresses).'),
+    'broker. It is `true` in the [image](../guides/containers.md#addresses).'),
   list('ottla.published.ports', '', 'medium',
     'With `ottla.advertised.listeners.auto`, the ports that a container publishes under other ' +
     'numbers, like `19092:9092`. In the image, the variable is `OTTLA_PUBLISHED_PORT`.'),
@@ -1110,8 +1110,8 @@ const ROWS = [
     'clients. `2.4` is the only one; see [compatibility](compatibility.md).',
     { valid: oneOf('2.4') }),
   bool('ottla.console.enable', null, 'medium',
-    'Whether the HTTP port has the [console](console.md). By default it has, unless the broker ' +
-    'has logins or ACLs, or runs in the image. `true` also opens the port.'),
+    'Whether the HTTP port has the [console](../guides/console.md). By default it has, unless ' +
+    'the broker has logins or ACLs, or runs in the image. `true` also opens the port.'),
   bool('ottla.console.read.only', 'false', 'medium',
     'Whether the console refuses everything that changes the cluster.'),
   password('ottla.console.token', null, 'medium',
@@ -1137,9 +1137,9 @@ const ROWS = [
   string('ottla.http.host', '127.0.0.1', 'medium',
     'The address on which the HTTP port listens. It is empty in the image, for all interfaces.'),
   int('ottla.http.port', null, 'medium',
-    'The port for the [console](console.md), metrics and health. 0 chooses a free port, and -1 ' +
-    'keeps it closed. By default it is a free port on a terminal, 8080 in the image, and ' +
-    'otherwise closed.', { valid: between(-1, 65_535) }),
+    'The port for the [console](../guides/console.md), metrics and health. 0 chooses a free ' +
+    'port, and -1 keeps it closed. By default it is a free port on a terminal, 8080 in the ' +
+    'image, and otherwise closed.', { valid: between(-1, 65_535) }),
   bool('ottla.internal.topics.fit.cluster', 'false', 'low',
     'Whether a new internal topic gets fewer than three replicas if fewer brokers are ' +
     'registered. This applies only if its replication factor is not set.'),
@@ -1151,9 +1151,9 @@ const ROWS = [
     'How many segment files stay open; at most half of `ulimit -n`. The others are opened when ' +
     'they are needed.', { valid: atLeast(1) }),
   string('ottla.background.writes', 'auto', 'low',
-    'Whether [other threads](decisions/background-writes.md) write the batches of clients. With ' +
-    '`auto`, they write large ones while the broker is busy. The others are `always` and `never`.',
-    { valid: oneOf('auto', 'always', 'never') }),
+    'Whether [other threads](../decisions/background-writes.md) write the batches of clients. ' +
+    'With `auto`, they write large ones while the broker is busy. The others are `always` and ' +
+    '`never`.', { valid: oneOf('auto', 'always', 'never') }),
   int('ottla.zero.copy.min.bytes', '131072', 'low',
     'If a response has at least this many bytes of a partition, they are sent without a copy; ' +
     '-1 turns that off. See [performance](performance.md#zero-copy).', { valid: atLeast(-1) }),
@@ -1166,8 +1166,8 @@ const ROWS = [
   string('ottla.registry.host', '127.0.0.1', 'medium',
     'The address on which the schema registry listens. Empty means all interfaces.'),
   int('ottla.registry.port', null, 'medium',
-    'The port of the [schema registry](schema-registry.md); 0 chooses a free port. By default, ' +
-    'the registry is off.', { valid: between(0, 65_535) }),
+    'The port of the [schema registry](../guides/schema-registry.md); 0 chooses a free port. ' +
+    'By default, the registry is off.', { valid: between(0, 65_535) }),
   password('ottla.registry.url', null, 'low',
     'Another schema registry, with which the console and the test helpers decode records if this ' +
     'node has none: `http://user:password@host:8081`.', { valid: validHttpUrl }),
@@ -1186,8 +1186,8 @@ const ROWS = [
     'A token that can only read `/metrics`; by default `OTTLA_METRICS_TOKEN`. Metrics need it if ' +
     'it is set, or if the node has logins or ACLs.'),
   bool('ottla.metrics.per.partition', 'true', 'low',
-    'Whether the [metrics](monitoring.md) include the series of each partition. Without them, a ' +
-    'scrape of a large cluster is much smaller.', { update: 'cluster-wide' }),
+    'Whether the [metrics](../guides/monitoring.md) include the series of each partition. ' +
+    'Without them, a scrape of a large cluster is much smaller.', { update: 'cluster-wide' }),
   bool('ottla.strict', 'false', 'medium',
     'Turns off the [differences](differences.md) that could let a test pass with ottla and fail ' +
     'with Kafka.'),

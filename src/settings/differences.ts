@@ -1,7 +1,7 @@
 /**
  * Where ottla is more forgiving than Apache Kafka 4.4. `npm run docs` writes these rows to
- * docs/differences.md. Whoever adds such a behaviour adds a row here, a test of both modes, and a
- * probe in compat-tests/differences that asks Kafka.
+ * docs/reference/differences.md. Whoever adds such a behaviour adds a row here, a test of both
+ * modes, and a probe in compat-tests/differences that asks Kafka.
  */
 import type { BrokerSettingName } from './broker-settings';
 
@@ -108,7 +108,7 @@ export function withFastDefaults(properties: Texts, use: Use): Texts {
 export const FORGIVEN = {
   'new-topic-at-once': {
     kafka: 'The Metadata request that creates a topic gets UNKNOWN_TOPIC_OR_PARTITION for it.',
-    ottla: '[kafkajs gets the topic](decisions/new-topics.md), because it would give up.',
+    ottla: '[kafkajs gets the topic](../decisions/new-topics.md), because it would give up.',
   },
   'coordinator-at-once': {
     kafka: 'The FindCoordinator that creates an internal topic gets COORDINATOR_NOT_AVAILABLE.',
@@ -228,7 +228,7 @@ export const KEPT = {
   },
   'faster-elections': {
     kafka: 'Controllers need seconds to elect a leader.',
-    ottla: 'They [notice a crash](decisions/crash-detection.md) and vote sooner.',
+    ottla: 'They [notice a crash](../decisions/crash-detection.md) and vote sooner.',
     reason: 'Clients see only that an admin request takes less time.',
   },
   'transactions-wait': {
@@ -241,8 +241,8 @@ export const KEPT = {
   'earlier-background-work': {
     kafka: 'Followers, retention and the compaction of internal topics start later.',
     ottla:
-      '[Followers](decisions/replication-differences.md) and [compaction](compaction.md) start ' +
-      'sooner. So does retention, if `log.retention.check.interval.ms` is below 30 s.',
+      '[Followers](../decisions/replication-differences.md) and [compaction](compaction.md) ' +
+      'start sooner. So does retention, if `log.retention.check.interval.ms` is below 30 s.',
     reason: 'Kafka promises no time for them.',
   },
   'rare-sequences': {

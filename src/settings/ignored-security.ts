@@ -176,7 +176,7 @@ const isClose = (typed: string, known: string): boolean =>
 function nameFix(name: string, meant: string | undefined): string | undefined {
   if (meant !== undefined) return `write ${meant}, or listener.name.<listener>.${meant}`;
   return OTHER_PROTECTIONS.test(name)
-    ? "use Kafka's settings (docs/security.md) instead"
+    ? "use Kafka's settings (docs/guides/security.md) instead"
     : undefined;
 }
 

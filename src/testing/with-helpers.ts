@@ -32,7 +32,7 @@ export interface HelperOptions {
   readonly seed?: number;
   /**
    * Turns off the differences that could let a test pass with ottla and fail with Apache Kafka
-   * (docs/differences.md). Groups then form as slowly as in Kafka.
+   * (docs/reference/differences.md). Groups then form as slowly as in Kafka.
    */
   readonly strict?: boolean;
 }

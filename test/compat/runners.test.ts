@@ -158,7 +158,7 @@ describe("kafkajs's tests", () => {
     ]);
     const settings = neededSettings('compat-tests/kafkajs/cluster.properties');
     expect(settings).toContain('ottla.compatibility.level=2.4');
-    const docs = readFileSync('docs/compatibility.md', 'utf8');
+    const docs = readFileSync('docs/reference/compatibility.md', 'utf8');
     expect(docs).toContain(settings.map((setting) => `\`${setting}\``).join(', '));
   });
 });

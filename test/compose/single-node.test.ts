@@ -347,7 +347,9 @@ test('one line names the services that cannot reach the broker', async () => {
   const { notes, isSingleNode } = await place.read(withKafka({ image: 'ottla' }, others));
   expect(isSingleNode).toBe(true);
   expect(notes).toEqual([
-    expect.stringMatching(/^ui, app cannot reach a broker outside Docker.*docs\/containers\.md\.$/),
+    expect.stringMatching(
+      /^ui, app cannot reach a broker outside Docker.*docs\/guides\/containers\.md\.$/,
+    ),
   ]);
 });
 

@@ -5,7 +5,7 @@ import { shellCommand } from '../../base/shell-command';
 /** These only name the state of a group for which the facts prove no cause. */
 const STATES = ['self-assigned', 'empty-topic', 'all-consumed', 'backlog', 'unknown'] as const;
 
-/** docs/diagnoses.md has the evidence for each. */
+/** docs/reference/diagnoses.md has the evidence for each. */
 export type Cause =
   | 'unreachable-address'
   | 'failed-login'

@@ -1,4 +1,7 @@
-/** The environment variables that `ottla exec` gives its command. docs/commands.md lists them. */
+/**
+ * The environment variables that `ottla exec` gives its command. docs/reference/commands.md lists
+ * them.
+ */
 
 import { ExitError, USAGE } from '../../command/output';
 import { type ClientAccess, protocolFor } from '../../plan/client-access';

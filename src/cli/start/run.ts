@@ -99,6 +99,6 @@ function whyOnlySingleNodes(options: StartOptions): string | undefined {
   if ((options.user ?? options['users-file'] ?? options.tls) === undefined) return undefined;
   return (
     '--user, --users-file and --tls are only for single nodes, because other nodes would not ' +
-    'know the generated secrets. Set the security in the properties: see docs/security.md.'
+    'know the generated secrets. Set the security in the properties: see docs/guides/security.md.'
   );
 }

@@ -22,6 +22,7 @@ export function linesToDelete(file: string): string {
     `ottla: ${file} is for a broker with ZooKeeper, which ottla does not need. Delete these lines:`,
     ...lines,
     'Then the file runs a single node. Give it an empty folder (log.dirs or --data), because the',
-    'topics of the old folder are described in ZooKeeper. For several nodes see docs/clusters.md.',
+    'topics of the old folder are described in ZooKeeper. For several nodes see',
+    'docs/guides/clusters.md.',
   ].join('\n');
 }

@@ -48,8 +48,8 @@ export interface Schema {
   /** Why this schema cannot read all data of `writer`, which has the same format. */
   problemsReading(writer: this, roles: Roles): Incompatibility[];
   /**
-   * Returns JSON, as docs/schema-registry.md describes it. `payload` is what follows the id of the
-   * schema, so for Protobuf it starts with the path to the message. Throws a DataError.
+   * Returns JSON, as docs/guides/schema-registry.md describes it. `payload` is what follows the id
+   * of the schema, so for Protobuf it starts with the path to the message. Throws a DataError.
    */
   decode(payload: Buffer): string;
   /** Of a payload that `decode` takes. All results have the same table. */

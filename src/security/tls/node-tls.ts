@@ -30,7 +30,8 @@ export class NodeTls {
     if (tls === undefined || tls.server.cert !== undefined) return tls;
     throw new OperatorError(
       `The listener ${listener.name} uses ${listener.protocol}, but has no certificate: set ` +
-        'ssl.keystore.location and ssl.keystore.password, or use PEM files (docs/security.md).',
+        'ssl.keystore.location and ssl.keystore.password, or use PEM files ' +
+        '(docs/guides/security.md).',
     );
   }
 

@@ -459,7 +459,9 @@ export class Connection implements LinkOwner, RequestConnection {
     if (isExpected && error.cause === undefined) {
       const isLoggingIn = this.session.authenticator?.isLoggingIn === true;
       const setting = isLoggingIn ? 'sasl.server.max.receive.size' : 'socket.request.max.bytes';
-      const first = this.#hasHandledRequest ? 'use the APIs in docs/apis.md' : this.#howToConnect();
+      const first = this.#hasHandledRequest
+        ? 'use the APIs in docs/reference/apis.md'
+        : this.#howToConnect();
       const fields = { fix: `${first}, and at most ${setting} per request` };
       this.closeWithReason(error.message, 'fields' in error ? error.fields : fields);
       return;

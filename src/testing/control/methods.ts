@@ -1,4 +1,4 @@
-/** The methods of the control port. docs/control-api.md describes them. */
+/** The methods of the control port. docs/reference/control-api.md describes them. */
 
 /**
  * The names of each method's arguments. A request has them as fields of one JSON object. `OPTIONS`

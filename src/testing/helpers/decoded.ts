@@ -1,6 +1,6 @@
 /**
  * The fields of keys and values that have a schema. They travel as JSON, in which times and
- * decimals are strings (docs/schema-registry.md).
+ * decimals are strings (docs/guides/schema-registry.md).
  */
 import { compareNumbers } from '../../base/json-tokens';
 import { isLogical, numberOf } from '../../base/value-types';

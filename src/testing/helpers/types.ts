@@ -1,6 +1,6 @@
 /**
  * The test helpers that `startBroker()`, `startCluster()` and `connectBroker()` share.
- * docs/test-helpers.md explains them with examples.
+ * docs/reference/test-helpers.md explains them with examples.
  */
 import type { PlainExplanation as Explanation } from '../../admin/explain/explain';
 import type { ApiName, KafkaErrorName } from '../../protocol/names';

@@ -1,4 +1,4 @@
-/** The test helpers that change the whole broker or cluster. See docs/test-helpers.md. */
+/** The test helpers that change the whole broker or cluster. See docs/reference/test-helpers.md. */
 
 /** Calls run one after another. They reject with a TypeError if an argument is wrong. */
 export interface StateHelpers {

@@ -1,4 +1,7 @@
-/** Responses for clients from the time when Kafka behaved differently (docs/compatibility.md). */
+/**
+ * Responses for clients from the time when Kafka behaved differently
+ * (docs/reference/compatibility.md).
+ */
 import { ApiVersions } from '../../../src/protocol/apis/api-versions';
 import { DescribeConfigs } from '../../../src/protocol/apis/describe-configs';
 import { FindCoordinator } from '../../../src/protocol/apis/find-coordinator';

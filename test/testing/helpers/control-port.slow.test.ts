@@ -210,7 +210,10 @@ test('only POST is allowed', async () => {
 });
 
 test('the reference has each method with its arguments', () => {
-  const lines = readFileSync(join(__dirname, '../../../docs/control-api.md'), 'utf8').split('\n');
+  const lines = readFileSync(
+    join(__dirname, '../../../docs/reference/control-api.md'),
+    'utf8',
+  ).split('\n');
   for (const [name, fields] of Object.entries(METHODS)) {
     const row = lines.find((line) => line.split('|')[1]?.includes(`\`/${name}\``));
     for (const field of [name, ...fields]) if (field !== OPTIONS) expect(row).toContain(field);

@@ -10,7 +10,7 @@ export const saslHandshake = serve({
     if (authenticator !== undefined) return authenticator.handshake(mechanism, context);
     const fix =
       `set security.protocol=${securityProtocol} in the client and remove its SASL settings, ` +
-      'or give the broker users (docs/security.md)';
+      'or give the broker users (docs/guides/security.md)';
     const fields = { ...logFields, clientId: context.clientId, mechanism, fix };
     logger.warnOncePerMinute('client uses SASL, but this listener does not', fields, listener);
     return { errorCode: Errors.ILLEGAL_SASL_STATE, mechanisms: [] };
