@@ -23,11 +23,13 @@ const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
 
 /** Folders that builds, brokers and package managers create. */
 const NO_SOURCES = new Set(['node_modules', 'dist', 'coverage', 'ottla-data', '.git']);
+/** What `npm run package` writes. */
+const OUTPUT = new Set(['build', 'release']);
 
 /** Returns the paths of all files in a folder of the project. */
 function filesBelow(folder: string): string[] {
   return readdirSync(join(ROOT, folder), { withFileTypes: true }).flatMap((entry) => {
-    if (NO_SOURCES.has(entry.name)) return [];
+    if (NO_SOURCES.has(entry.name) || OUTPUT.has(join(folder, entry.name))) return [];
     const path = join(folder, entry.name);
     return entry.isDirectory() ? filesBelow(path) : [path];
   });

@@ -1,0 +1,75 @@
+/** Collects the licenses of other people's code, from the packages that it comes from. */
+const { readdirSync, readFileSync } = require('node:fs');
+const { join } = require('node:path');
+
+const RULE = '='.repeat(100);
+
+/** The part of `text` from the first match of `start` on. */
+function from(start, text) {
+  const index = text.search(start);
+  if (index < 0) throw new Error(`A license has moved: nothing matches ${start}.`);
+  return text.slice(index);
+}
+
+const firstComment = (code) => code.match(/(^\/\/.*\n)+/m)[0].replace(/^\/\/ ?/gm, '');
+
+/**
+ * The licenses of packages that have no file for it. `read` takes a path in node_modules. If a
+ * package only names a standard license, the terms come from another package that has them.
+ */
+const WITHOUT_FILE = {
+  '@bokuweb/zstd-wasm': (read) => [
+    from(/^## License/m, read('@bokuweb/zstd-wasm/README.md')),
+    'The glue code: Copyright (c) bokuweb',
+    from(/Permission is hereby granted/, read('jose/LICENSE.md')),
+    'Zstandard: Copyright (c) Meta Platforms, Inc. and affiliates. All rights reserved.',
+    from(/Redistribution and use/, read('secure-json-parse/LICENSE')),
+  ],
+  '@bufbuild/protobuf': (read) => [
+    firstComment(read('@bufbuild/protobuf/dist/esm/index.js')),
+    'The full text of the Apache License is in the file LICENSE.',
+    firstComment(read('@bufbuild/protobuf/dist/esm/wire/varint.js')),
+  ],
+  'node-rsa': (read) => [from(/^## License/m, read('node-rsa/README.md'))],
+};
+
+/**
+ * Returns the text of THIRD-PARTY-LICENSES.txt for the files in `paths`, which are relative to
+ * `root`, and for the packages that are bundled into dist/. Throws if a package has no license.
+ */
+function thirdPartyLicenses(root, paths) {
+  const read = (...path) => readFileSync(join(root, ...path), 'utf8').replaceAll('\r\n', '\n');
+  const manifestOf = (folder) => JSON.parse(read(folder, 'package.json'));
+  const packagesOfFiles = paths.flatMap(
+    (path) => path.match(/.*node_modules\/(@[^/]+\/)?[^/]+/)?.[0] ?? [],
+  );
+  const folders = [...new Set([...packagesOfFiles, 'node_modules/jose'])];
+
+  function textsOf(folder) {
+    const { name, os } = manifestOf(folder);
+    const files = readdirSync(join(root, folder)).sort();
+    const licenses = files.filter((file) => /^(licen[sc]e|copying)/i.test(file));
+    const notices = files.filter((file) => /^notice/i.test(file));
+    if (licenses.length > 0) return [...licenses, ...notices].map((file) => read(folder, file));
+    if (name in WITHOUT_FILE) return WITHOUT_FILE[name]((path) => read('node_modules', path));
+    // The build of an add-on for one system has the license of the package that loads it.
+    const loader = folders.find((other) => manifestOf(other).optionalDependencies?.[name]);
+    if (os !== undefined && loader !== undefined) return textsOf(loader);
+    throw new Error(`${folder} has no license file. Add it to scripts/package-licenses.js.`);
+  }
+
+  const section = (title, texts) =>
+    [`${RULE}\n${title}\n${RULE}`, ...texts.map((text) => text.trim())].join('\n\n');
+  const sections = folders.map((folder) => {
+    const { name, version } = manifestOf(folder);
+    return section(`${name} ${version}`, textsOf(folder));
+  });
+  const all = [
+    'ottla contains the following software, in node_modules/ or bundled into dist/.',
+    ...[...new Set(sections)].sort(),
+    section("The packages in the console's page", [read('dist/console/licenses.txt')]),
+  ];
+  return `${all.join('\n\n')}\n`;
+}
+
+module.exports = { thirdPartyLicenses };

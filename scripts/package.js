@@ -1,0 +1,105 @@
+/**
+ * `npm run package [-- TARGET…]` builds what a release publishes into release/, with the version of
+ * package.json and a file of checksums. The target `files` only writes build/ottla/.
+ */
+const { spawnSync } = require('node:child_process');
+const { createHash } = require('node:crypto');
+const fs = require('node:fs');
+const { join, resolve } = require('node:path');
+const { version } = require('../package.json');
+const { writeFiles } = require('./package-files');
+
+const root = resolve(__dirname, '..');
+const release = join(root, 'release');
+const CHECKSUMS = 'SHA256SUMS';
+
+/**
+ * `tool` is a command that succeeds if the target can be built here. `files` are the names that
+ * `build` must write into release/. dist/ and build/ottla/ are up to date when it runs.
+ */
+const TARGETS = {
+  npm: {
+    tool: ['npm', '--version'],
+    files: [`ottla-${version}.tgz`],
+    build() {
+      run(process.execPath, ['scripts/build-types.js']);
+      run('npm', ['pack', '--ignore-scripts', '--silent', '--pack-destination', 'release']);
+    },
+  },
+};
+
+/** On Windows, npm and mvn are scripts, which `child_process` cannot start without a shell. */
+const start = process.platform === 'win32' ? require('cross-spawn').sync : spawnSync;
+
+/** Runs a command in the root of the project, and shows its output. Throws if it fails. */
+function run(command, args, options = {}) {
+  const { error, status, signal } = start(command, args, {
+    cwd: root,
+    stdio: 'inherit',
+    ...options,
+  });
+  if (status === 0) return;
+  const reason = error?.message ?? signal ?? `exit code ${status}`;
+  throw new Error(`\`${[command, ...args].join(' ')}\` failed: ${reason}`);
+}
+
+function hasTool({ tool: [command, ...args] }) {
+  return start(command, args, { cwd: root, stdio: 'ignore' }).status === 0;
+}
+
+/** Removes all but `kept`, so that nobody publishes or tests a file of an earlier version. */
+function clearRelease(kept) {
+  fs.mkdirSync(release, { recursive: true });
+  for (const name of fs.readdirSync(release)) {
+    if (!kept.includes(name)) fs.rmSync(join(release, name), { recursive: true });
+  }
+}
+
+/** In the format of `sha256sum --check`. */
+function writeChecksums() {
+  const lines = fs
+    .readdirSync(release)
+    .sort()
+    .map((name) => {
+      const hash = createHash('sha256').update(fs.readFileSync(join(release, name)));
+      return `${hash.digest('hex')}  ${name}\n`;
+    });
+  fs.writeFileSync(join(release, CHECKSUMS), lines.join(''));
+}
+
+async function main(named) {
+  const known = [...Object.keys(TARGETS), 'files'];
+  const unknown = named.find((name) => !known.includes(name));
+  if (unknown !== undefined) {
+    throw new Error(`There is no target "${unknown}". Choose from: ${known.join(', ')}.`);
+  }
+  const isWanted = (name) => named.length === 0 || named.includes(name);
+  const wanted = Object.keys(TARGETS).filter(isWanted);
+  const possible = wanted.filter((name) => {
+    if (hasTool(TARGETS[name])) return true;
+    const reason = `it needs \`${TARGETS[name].tool.join(' ')}\` to work`;
+    if (named.includes(name)) throw new Error(`Cannot build ${name}: ${reason}.`);
+    console.log(`Skipped ${name}: ${reason}.`);
+    return false;
+  });
+
+  run(process.execPath, ['scripts/build.js']);
+  writeFiles(join(root, 'build/ottla'), { hasAddOns: false });
+  if (wanted.length === 0) return;
+
+  const others = Object.keys(TARGETS).filter((name) => !isWanted(name));
+  clearRelease(others.flatMap((name) => TARGETS[name].files));
+  for (const name of possible) {
+    await TARGETS[name].build();
+    for (const file of TARGETS[name].files) {
+      const { size } = fs.statSync(join(release, file));
+      console.log(`Built release/${file} (${(size / 1e6).toFixed(1)} MB)`);
+    }
+  }
+  writeChecksums();
+}
+
+main(process.argv.slice(2)).catch((error) => {
+  console.error(error.message);
+  process.exitCode = 1;
+});
