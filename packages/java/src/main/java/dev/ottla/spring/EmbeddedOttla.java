@@ -1,0 +1,91 @@
+package dev.ottla.spring;
+
+import java.lang.annotation.Documented;
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Inherited;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.core.annotation.AliasFor;
+
+/**
+ * Starts a broker for the Spring context of a test class. It replaces {@code @EmbeddedKafka}, and has all of its
+ * attributes.
+ *
+ * <p>The broker starts before the first bean, and stops after the last one. Its address is in the properties
+ * {@code spring.kafka.bootstrap-servers} and {@code spring.embedded.kafka.brokers}, which are also system properties.
+ * The context gets an {@link dev.ottla.Ottla} and, if spring-kafka-test is on the class path, an
+ * {@code EmbeddedKafkaBroker} with the name {@code embeddedKafka}. Test classes that share a context share its broker.
+ *
+ * <p>A JUnit 5 class without a Spring context gets a broker of its own, and can take both objects as parameters.
+ *
+ * <p>A test fails if it has injected a fault that never hit a request.
+ */
+@Target(ElementType.TYPE)
+@Retention(RetentionPolicy.RUNTIME)
+@Documented
+@Inherited
+@ExtendWith(WithoutContext.class)
+public @interface EmbeddedOttla {
+    /** The same as {@link #count}. */
+    @AliasFor("count")
+    int value() default 1;
+
+    /** The number of brokers, which is also the default replication factor. Their ids start at 1, not at 0. */
+    @AliasFor("value")
+    int count() default 1;
+
+    /** The number of partitions of {@link #topics}, and of topics that clients create by using them. */
+    int partitions() default 2;
+
+    /** The names of the topics to create. They can contain placeholders like {@code ${app.topic}}. */
+    String[] topics() default {};
+
+    /**
+     * Settings of the broker like {@code "auto.create.topics.enable=false"}, which can contain placeholders. An unknown
+     * name causes a warning. Settings for folders, ZooKeeper and the controller have no effect: the data is in memory,
+     * and ottla lays out its own controller.
+     */
+    String[] brokerProperties() default {};
+
+    /** A file with more settings, like {@code "classpath:broker.properties"}. {@link #brokerProperties} override them. */
+    String brokerPropertiesLocation() default "";
+
+    /**
+     * The port of the first broker, or 0 for a free one. Further brokers take the ports after it. The setting
+     * {@code listeners} overrides it. If the broker of another cached context has the port, this one logs a warning and
+     * takes a free port. If another program has it, the start fails.
+     */
+    int[] ports() default {0};
+
+    /** One more property that gets the address of the broker. */
+    String bootstrapServersProperty() default "spring.kafka.bootstrap-servers";
+
+    /** How many seconds {@code EmbeddedKafkaBroker.addTopics} waits. */
+    int adminTimeout() default 10;
+
+    /** Also starts a schema registry, and puts its URL into {@code spring.kafka.properties.schema.registry.url}. */
+    boolean registry() default false;
+
+    /** Turns off the defaults that make tests fast, and all else in which ottla is more forgiving than Kafka. */
+    boolean strict() default false;
+
+    /** Empties all topics before each test. Listeners keep running, and get what is written afterwards. */
+    boolean resetBeforeEach() default false;
+
+    /** Has no effect, because all brokers stop together and keep no data. */
+    boolean controlledShutdown() default false;
+
+    /** Has no effect, because ottla always uses KRaft. Fixed ports work anyway. */
+    boolean kraft() default false;
+
+    /** Has no effect, because there is no ZooKeeper. */
+    int zookeeperPort() default 0;
+
+    /** Has no effect, because there is no ZooKeeper. */
+    int zkConnectionTimeout() default 18_000;
+
+    /** Has no effect, because there is no ZooKeeper. */
+    int zkSessionTimeout() default 18_000;
+}

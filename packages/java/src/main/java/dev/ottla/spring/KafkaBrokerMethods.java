@@ -1,0 +1,173 @@
+package dev.ottla.spring;
+
+import dev.ottla.Ottla;
+import java.lang.reflect.Method;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.apache.kafka.clients.admin.AdminClient;
+import org.apache.kafka.clients.admin.CreateTopicsOptions;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.kafka.test.core.BrokerAddress;
+import org.springframework.util.Assert;
+import org.springframework.util.ReflectionUtils;
+
+/**
+ * The methods of EmbeddedKafkaBroker. That is a class up to spring-kafka 3.0 and an interface afterwards, so no class
+ * can implement it for all versions. A proxy calls the method here that has the same name and parameters.
+ */
+record KafkaBrokerMethods(TestBroker broker) {
+    Object proxy(Class<?> type) {
+        var factory = new ProxyFactory();
+        if (type.isInterface()) factory.addInterface(type);
+        else factory.setTargetClass(type);
+        factory.addAdvice((MethodInterceptor) call -> {
+            Method wanted = call.getMethod();
+            Method own = ReflectionUtils.findMethod(getClass(), wanted.getName(), wanted.getParameterTypes());
+            if (own != null) return AopUtils.invokeJoinpointUsingReflection(this, own, call.getArguments());
+            throw new UnsupportedOperationException("@EmbeddedOttla does not support " + wanted.getName() + "(). Configure "
+                    + "the broker with the attributes of the annotation, and control it with " + Ottla.class.getName() + ".");
+        });
+        return factory.getProxy(type.getClassLoader());
+    }
+
+    String getBrokersAsString() {
+        return broker.ottla.bootstrapServers();
+    }
+
+    BrokerAddress[] getBrokerAddresses() {
+        return Arrays.stream(getBrokersAsString().split(",")).map(BrokerAddress::fromAddress).toArray(BrokerAddress[]::new);
+    }
+
+    BrokerAddress getBrokerAddress(int index) {
+        return getBrokerAddresses()[index];
+    }
+
+    int getPartitionsPerTopic() {
+        return broker.options.partitions();
+    }
+
+    Set<String> getTopics() {
+        return new HashSet<>(broker.topics);
+    }
+
+    /** The broker has already started. */
+    void afterPropertiesSet() {}
+
+    void destroy() {
+        broker.close();
+    }
+
+    void doWithAdmin(java.util.function.Consumer<AdminClient> action) {
+        try (AdminClient admin = admin()) {
+            action.accept(admin);
+        }
+    }
+
+    <T> T doWithAdminFunction(Function<AdminClient, T> action) {
+        try (AdminClient admin = admin()) {
+            return action.apply(admin);
+        }
+    }
+
+    private AdminClient admin() {
+        return AdminClient.create(Map.<String, Object>of("bootstrap.servers", getBrokersAsString()));
+    }
+
+    void addTopics(String... names) throws InterruptedException {
+        addTopics(newTopics(names));
+    }
+
+    void addTopics(NewTopic... topics) throws InterruptedException {
+        for (Exception failure : addTopicsWithResults(topics).values()) {
+            if (failure != null) throw new KafkaException(failure);
+        }
+    }
+
+    Map<String, Exception> addTopicsWithResults(String... names) throws InterruptedException {
+        return addTopicsWithResults(newTopics(names));
+    }
+
+    /** The result has null for each topic that was created. */
+    Map<String, Exception> addTopicsWithResults(NewTopic... topics) throws InterruptedException {
+        var failures = new HashMap<String, Exception>();
+        var timeout = new CreateTopicsOptions().timeoutMs(broker.options.adminTimeout() * 1000);
+        try (AdminClient admin = admin()) {
+            for (var topic : admin.createTopics(List.of(topics), timeout).values().entrySet()) {
+                broker.topics.add(topic.getKey());
+                try {
+                    topic.getValue().get();
+                    failures.put(topic.getKey(), null);
+                } catch (ExecutionException failure) {
+                    failures.put(topic.getKey(), failure);
+                }
+            }
+        }
+        return failures;
+    }
+
+    private NewTopic[] newTopics(String... names) {
+        return Arrays.stream(names)
+                .distinct()
+                .map(name -> new NewTopic(name, getPartitionsPerTopic(), (short) broker.options.count()))
+                .toArray(NewTopic[]::new);
+    }
+
+    void consumeFromAllEmbeddedTopics(Consumer<?, ?> consumer) {
+        consumeFromAllEmbeddedTopics(consumer, false);
+    }
+
+    void consumeFromAllEmbeddedTopics(Consumer<?, ?> consumer, boolean seekToEnd) {
+        consumeFromEmbeddedTopics(consumer, seekToEnd, broker.topics.toArray(String[]::new));
+    }
+
+    void consumeFromAnEmbeddedTopic(Consumer<?, ?> consumer, String topic) {
+        consumeFromEmbeddedTopics(consumer, false, topic);
+    }
+
+    void consumeFromAnEmbeddedTopic(Consumer<?, ?> consumer, boolean seekToEnd, String topic) {
+        consumeFromEmbeddedTopics(consumer, seekToEnd, topic);
+    }
+
+    void consumeFromEmbeddedTopics(Consumer<?, ?> consumer, String... topics) {
+        consumeFromEmbeddedTopics(consumer, false, topics);
+    }
+
+    void consumeFromEmbeddedTopics(Consumer<?, ?> consumer, boolean seekToEnd, String... topics) {
+        List<String> names = List.of(topics);
+        Assert.state(broker.topics.containsAll(names), "Not all of " + names + " are embedded topics: " + broker.topics);
+        var assigned = new AtomicBoolean();
+        consumer.subscribe(names, new ConsumerRebalanceListener() {
+            @Override
+            public void onPartitionsRevoked(Collection<TopicPartition> partitions) {}
+
+            @Override
+            public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
+                assigned.set(true);
+            }
+        });
+        for (int polls = 0; !assigned.get(); polls++) {
+            Assert.state(polls < 600, "The consumer got no assignment for " + names + " within 60 seconds.");
+            consumer.poll(Duration.ofMillis(100));
+        }
+        if (seekToEnd) consumer.seekToEnd(consumer.assignment());
+        else consumer.seekToBeginning(consumer.assignment());
+        // A seek takes effect only when the position is needed, which would skip what the test sends until then.
+        consumer.assignment().forEach(consumer::position);
+    }
+}

@@ -1,0 +1,160 @@
+package dev.ottla.spring;
+
+import dev.ottla.Ottla;
+import java.io.IOException;
+import java.io.StringReader;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Properties;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.apache.commons.logging.LogFactory;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.core.io.ResourceLoader;
+import org.springframework.core.io.support.PropertiesLoaderUtils;
+import org.springframework.test.context.TestContextAnnotationUtils;
+import org.springframework.test.util.ReflectionTestUtils;
+import org.springframework.util.ClassUtils;
+
+/** The broker that an {@link EmbeddedOttla} describes. */
+final class TestBroker {
+    private static final String KAFKA_TEST = "org.springframework.kafka.test.";
+    private static final String EMBEDDED_BROKERS = "spring.embedded.kafka.brokers";
+    /** The settings for folders, ZooKeeper and the controller, and the old `port`, which Kafka ignores too. */
+    private static final String WITHOUT_EFFECT =
+            "port|(broker|node)\\.id|process\\.roles|(metadata\\.)?log\\.dirs?|(zookeeper|controller)\\..*";
+    private static final Pattern PORT = Pattern.compile(":(\\d+)");
+    private static final Set<TestBroker> RUNNING = ConcurrentHashMap.newKeySet();
+
+    /** EmbeddedKafkaBroker and then its implementations, as far as the class path has them. */
+    static final List<Class<?>> KAFKA_TYPES = Stream.of("Broker", "KraftBroker", "ZKBroker")
+            .map(name -> KAFKA_TEST + "EmbeddedKafka" + name)
+            .filter(name -> ClassUtils.isPresent(name, null))
+            .<Class<?>>map(name -> ClassUtils.resolveClassName(name, null))
+            // The classes, unlike the interface, cannot work without Kafka's server.
+            .filter(type -> type.isInterface() || ClassUtils.isPresent("kafka.server.KafkaConfig", null))
+            .toList();
+
+    final EmbeddedOttla options;
+    final Ottla ottla;
+    final Set<String> topics = ConcurrentHashMap.newKeySet();
+    /** What Spring's environment gets. */
+    final Map<String, Object> properties = new HashMap<>();
+    private final Map<String, String> systemProperties = new HashMap<>();
+    private ThreadLocal<Object> kafkaCondition = new ThreadLocal<>();
+
+    /** Returns null if the class has none. */
+    static EmbeddedOttla annotationOf(Class<?> testClass) {
+        // Before Spring 5.3, nested classes inherit nothing from the enclosing class.
+        return ClassUtils.isPresent("org.springframework.test.context.TestContextAnnotationUtils", null)
+                ? TestContextAnnotationUtils.findMergedAnnotation(testClass, EmbeddedOttla.class)
+                : AnnotatedElementUtils.findMergedAnnotation(testClass, EmbeddedOttla.class);
+    }
+
+    /** Starts the broker. `resolve` replaces placeholders. */
+    TestBroker(EmbeddedOttla options, UnaryOperator<String> resolve, ResourceLoader files) {
+        this.options = options;
+        Arrays.stream(options.topics()).map(resolve).forEach(topics::add);
+        try {
+            ottla = start(settings(resolve, files));
+        } catch (IOException cause) {
+            throw new UncheckedIOException("@EmbeddedOttla cannot prepare the broker's settings: " + cause, cause);
+        }
+        RUNNING.add(this);
+        String ownName = options.bootstrapServersProperty();
+        String globalName = System.getProperty(EMBEDDED_BROKERS + ".property", "");
+        Stream.of(EMBEDDED_BROKERS, "spring.kafka.bootstrap-servers", ownName, globalName)
+                .filter(name -> !name.isBlank())
+                .forEach(name -> systemProperties.put(name, ottla.bootstrapServers()));
+        System.getProperties().putAll(systemProperties);
+        properties.putAll(systemProperties);
+        if (options.registry()) properties.put("spring.kafka.properties.schema.registry.url", ottla.registryUrl());
+    }
+
+    private Properties settings(UnaryOperator<String> resolve, ResourceLoader files) throws IOException {
+        var settings = new Properties();
+        settings.setProperty("num.partitions", String.valueOf(options.partitions()));
+        settings.setProperty("default.replication.factor", String.valueOf(options.count()));
+        if (!options.brokerPropertiesLocation().isBlank()) {
+            var file = files.getResource(resolve.apply(options.brokerPropertiesLocation()));
+            PropertiesLoaderUtils.loadProperties(file).forEach((name, text) -> settings.put(name, resolve.apply((String) text)));
+        }
+        for (String line : options.brokerProperties()) settings.load(new StringReader(resolve.apply(line)));
+        settings.keySet().removeIf(name -> name.toString().matches(WITHOUT_EFFECT));
+        // @EmbeddedKafka with KRaft wants a listener CONTROLLER, and knows the protocol of EXTERNAL.
+        for (String name : List.of("listeners", "advertised.listeners")) {
+            settings.computeIfPresent(name, (key, list) -> list.toString().replaceAll(",\\s*CONTROLLER:[^,]*|^CONTROLLER:[^,]*,", ""));
+        }
+        if (settings.getProperty("listeners", "").contains("EXTERNAL:")) {
+            settings.putIfAbsent("listener.security.protocol.map", "EXTERNAL:PLAINTEXT,PLAINTEXT:PLAINTEXT");
+        }
+        return settings;
+    }
+
+    private Ottla start(Properties settings) throws IOException {
+        var builder = Ottla.builder().nodes(options.count()).registry(options.registry()).strict(options.strict());
+        topics.forEach(topic -> builder.topics(topic + ":" + options.partitions()));
+        var listener = PORT.matcher(settings.getProperty("listeners", ""));
+        int port = listener.find() ? Integer.parseInt(listener.group(1)) : Arrays.stream(options.ports()).findFirst().orElse(0);
+        // @EmbeddedKafka with KRaft ignores fixed ports, so there several cached contexts can ask for the same one.
+        if (RUNNING.stream().anyMatch(other -> (other.ottla.bootstrapServers() + ",").contains(":" + port + ","))) {
+            LogFactory.getLog(EmbeddedOttla.class).warn("The broker of another test context has the port " + port
+                    + ", so this one takes a free port. Use ${" + EMBEDDED_BROKERS + "} for its address, or add @DirtiesContext.");
+            settings.keySet().removeAll(Set.of("listeners", "advertised.listeners", "inter.broker.listener.name"));
+        } else if (options.count() > 1 || !settings.containsKey("listeners")) builder.port(port);
+        // As in Kafka, an unknown setting in a file causes only a warning.
+        Path file = Files.createTempFile("ottla-", ".properties");
+        try {
+            try (var out = Files.newOutputStream(file)) {
+                settings.store(out, null);
+            }
+            return builder.arguments("--file", file.toString()).start();
+        } finally {
+            Files.delete(file);
+        }
+    }
+
+    /** `type` is Ottla or one of KAFKA_TYPES. */
+    Object as(Class<?> type) {
+        return type == Ottla.class ? ottla : new KafkaBrokerMethods(this).proxy(type);
+    }
+
+    /** Tests without a context often get their broker from EmbeddedKafkaCondition.getBroker(), which has no setter. */
+    @SuppressWarnings("unchecked")
+    void offerToKafkaCondition() {
+        if (KAFKA_TYPES.isEmpty()) return;
+        Class<?> condition = ClassUtils.resolveClassName(KAFKA_TEST + "condition.EmbeddedKafkaCondition", null);
+        kafkaCondition = (ThreadLocal<Object>) ReflectionTestUtils.getField(condition, "BROKERS");
+        kafkaCondition.set(as(KAFKA_TYPES.get(0)));
+    }
+
+    void beforeTest() {
+        if (!RUNNING.contains(this)) return;
+        // Another context may have started its broker since this one was last used.
+        System.getProperties().putAll(systemProperties);
+        if (options.resetBeforeEach()) ottla.reset();
+        else ottla.startTest();
+    }
+
+    void afterTest() {
+        if (RUNNING.contains(this)) ottla.checkFaults();
+    }
+
+    void close() {
+        if (!RUNNING.remove(this)) return;
+        kafkaCondition.remove();
+        // EMBEDDED_BROKERS stays, as with @EmbeddedKafka: later contexts without a broker may have it as a placeholder.
+        systemProperties.forEach((name, address) -> {
+            if (!name.equals(EMBEDDED_BROKERS)) System.getProperties().remove(name, address);
+        });
+        ottla.close();
+    }
+}

@@ -1,0 +1,61 @@
+package dev.ottla.spring;
+
+import java.util.List;
+import org.springframework.beans.factory.ObjectFactory;
+import org.springframework.beans.factory.support.DefaultListableBeanFactory;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.core.env.MapPropertySource;
+import org.springframework.core.env.StandardEnvironment;
+import org.springframework.test.context.ContextConfigurationAttributes;
+import org.springframework.test.context.ContextCustomizer;
+import org.springframework.test.context.ContextCustomizerFactory;
+import org.springframework.test.context.MergedContextConfiguration;
+import org.springframework.test.context.TestContext;
+import org.springframework.test.context.TestExecutionListener;
+
+/** Gives a Spring context its broker. Spring finds this class in spring.factories, with JUnit 4 and TestNG too. */
+final class WithContext implements ContextCustomizerFactory, TestExecutionListener {
+    private static final String BEAN = TestBroker.class.getName();
+
+    @Override
+    public ContextCustomizer createContextCustomizer(Class<?> testClass, List<ContextConfigurationAttributes> unused) {
+        EmbeddedOttla options = TestBroker.annotationOf(testClass);
+        return options == null ? null : new Customizer(options);
+    }
+
+    @Override
+    public void beforeTestMethod(TestContext test) {
+        if (TestBroker.annotationOf(test.getTestClass()) == null) return;
+        TestBroker broker = test.getApplicationContext().getBean(BEAN, TestBroker.class);
+        broker.beforeTest();
+        test.setAttribute(BEAN, broker);
+    }
+
+    @Override
+    public void afterTestMethod(TestContext test) {
+        if (test.removeAttribute(BEAN) instanceof TestBroker broker) broker.afterTest();
+    }
+
+    /** Spring shares a context between classes whose customizers are equal. */
+    private record Customizer(EmbeddedOttla options) implements ContextCustomizer {
+        @Override
+        public void customizeContext(ConfigurableApplicationContext context, MergedContextConfiguration unused) {
+            var broker = new TestBroker(options, context.getEnvironment()::resolvePlaceholders, context);
+            // The system properties may name the broker of another context. Properties of the test itself still win.
+            var source = new MapPropertySource("ottla", broker.properties);
+            context.getEnvironment().getPropertySources()
+                    .addBefore(StandardEnvironment.SYSTEM_PROPERTIES_PROPERTY_SOURCE_NAME, source);
+
+            var beans = (DefaultListableBeanFactory) context.getBeanFactory();
+            // Spring destroys beans in reverse order, so all clients can still say goodbye.
+            beans.registerDisposableBean(BEAN, broker::close);
+            beans.registerSingleton(BEAN, broker);
+            beans.registerSingleton("ottla", broker.ottla);
+            for (Class<?> type : TestBroker.KAFKA_TYPES) {
+                if (type == TestBroker.KAFKA_TYPES.get(0)) beans.registerSingleton("embeddedKafka", broker.as(type));
+                // The implementations load much of Kafka's server, so they wait until a test asks for one.
+                else beans.registerResolvableDependency(type, (ObjectFactory<?>) () -> broker.as(type));
+            }
+        }
+    }
+}
