@@ -1,0 +1,113 @@
+package dev.ottla;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
+import com.google.gson.JsonParser;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.stream.Stream;
+
+/**
+ * {@code ottla start --test} as a child process. It ends when its standard input is closed, which
+ * the system does even if this JVM is killed. So it needs no shutdown hook, and is still there for
+ * the hooks that stop its clients.
+ */
+final class BrokerProcess {
+    private static final int KEPT_LINES = 100;
+    private static List<String> command;
+
+    final Process process;
+    private final ConcurrentLinkedDeque<String> log = new ConcurrentLinkedDeque<>();
+    /** Null if the output ends without that line. */
+    private final CompletableFuture<String> readyLine = new CompletableFuture<>();
+    private final CompletableFuture<Void> endOfOutput = new CompletableFuture<>();
+    private volatile boolean isStopped;
+
+    private BrokerProcess(List<String> flags) throws IOException {
+        var arguments = new ArrayList<>(command());
+        arguments.addAll(flags);
+        process = NodeJs.launch(arguments);
+        var reader = new Thread(this::readOutput, "ottla-" + process.pid());
+        reader.setDaemon(true);
+        reader.start();
+    }
+
+    static Control start(List<String> flags) {
+        try {
+            var broker = new BrokerProcess(flags);
+            // This prepares Gson while Node.js starts.
+            Json.RESULTS.getAdapter(Results.Info.class);
+            String line = broker.readyLine.completeOnTimeout(null, 120, SECONDS).join();
+            if (line == null) {
+                String state = broker.describe();
+                broker.stop();
+                throw new IllegalStateException("ottla has not become ready. " + state);
+            }
+            var ready = JsonParser.parseString(line).getAsJsonObject();
+            return new Control(ready.get("controlUrl").getAsString(), ready.get("controlToken").getAsString(), broker, ready);
+        } catch (IOException error) {
+            throw new IllegalStateException("ottla cannot start. " + error.getMessage(), error);
+        }
+    }
+
+    private static synchronized List<String> command() throws IOException {
+        if (command == null) {
+            var cache = new Cache(BrokerProcess::setting);
+            Path files = cache.ottla();
+            String node = new NodeJs(BrokerProcess::setting, cache, files).find();
+            command = List.of(node, files.resolve("dist/ottla.js").toString(), "start", "--test");
+        }
+        return command;
+    }
+
+    /** The system property with this name, or else its variable: OTTLA_NODE for ottla.node. Empty means null. */
+    private static String setting(String name) {
+        String variable = name.toUpperCase(Locale.ROOT).replace('.', '_');
+        return Stream.of(System.getProperty(name), System.getenv(name), System.getenv(variable))
+                .filter(value -> value != null && !value.isEmpty()).findFirst().orElse(null);
+    }
+
+    /** The log goes through System.err, because Surefire uses the JVM's own output as its channel. */
+    private void readOutput() {
+        try (var lines = process.inputReader(UTF_8)) {
+            for (String line; (line = lines.readLine()) != null; ) {
+                if (line.startsWith("{\"ready\":true") && readyLine.complete(line)) continue;
+                log.add(line);
+                if (log.size() > KEPT_LINES) log.remove();
+                System.err.println("[ottla] " + line);
+            }
+        } catch (IOException error) {
+            log.add("The rest of the log cannot be read: " + error);
+        } finally {
+            readyLine.complete(null);
+            endOfOutput.complete(null);
+        }
+    }
+
+    /** For an error. A process that is ending needs a moment until its exit code and its log are there. */
+    String describe() {
+        if (isStopped) return "It has been closed.";
+        CompletableFuture.allOf(process.onExit(), endOfOutput).completeOnTimeout(null, 2, SECONDS).join();
+        String state = process.isAlive() ? "Its process is running." : "It has ended with exit code " + process.exitValue() + ".";
+        return state + (log.isEmpty() ? " Its log is empty." : " Its log ends with:\n" + String.join("\n", log));
+    }
+
+    void stop() {
+        isStopped = true;
+        try {
+            process.getOutputStream().close();
+            process.onExit().completeOnTimeout(process, 10, SECONDS).join();
+        } catch (IOException error) {
+            throw new UncheckedIOException(error);
+        } finally {
+            if (process.isAlive()) process.destroyForcibly().onExit().join();
+        }
+    }
+}

@@ -1,0 +1,350 @@
+package dev.ottla;
+
+import com.google.gson.JsonObject;
+import com.google.gson.reflect.TypeToken;
+import dev.ottla.Results.Explanation;
+import dev.ottla.Results.FaultEvent;
+import dev.ottla.Results.Group;
+import dev.ottla.Results.Info;
+import dev.ottla.Results.Position;
+import dev.ottla.Results.Request;
+import dev.ottla.Results.SchemaVersion;
+import dev.ottla.Results.Snapshot;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * A Kafka-compatible broker for tests, with its helpers. Get one from {@link OttlaTest}, {@link
+ * #builder()} or {@link #connect(String, String)}. Several threads can use it at once.
+ *
+ * <p>A helper throws an {@link AssertionError} with the broker's explanation if it fails or times
+ * out, an {@link IllegalArgumentException} if an argument is wrong, and an {@link
+ * IllegalStateException} if the broker does not answer.
+ */
+public final class Ottla implements AutoCloseable {
+    private final Control control;
+    /** Null stands for the broker's default. */
+    private final Duration timeout;
+
+    private Ottla(Control control, Duration timeout) {
+        this.control = control;
+        this.timeout = timeout;
+    }
+
+    /** Collects the options of a new broker. They are those of {@code ottla exec}. */
+    public static final class Builder {
+        final List<String> flags = new ArrayList<>();
+
+        private Builder() {}
+
+        /** Topics that always exist, as {@code "orders"}, or {@code "orders:6"} for 6 partitions. */
+        public Builder topics(String... topics) {
+            return topics.length == 0 ? this : arguments("--topics", String.join(",", topics));
+        }
+
+        /** A setting of Kafka's brokers, such as {@code num.partitions}. */
+        public Builder setting(String name, Object value) { return arguments("--set", name + "=" + value); }
+
+        /** The number of brokers, whose ids start at 1. By default there is one. */
+        public Builder nodes(int count) { return arguments("--nodes=" + count); }
+
+        /** The port of the first broker. By default it takes a free one. */
+        public Builder port(int port) { return arguments("--port=" + port); }
+
+        /** Whether a schema registry runs too. */
+        public Builder registry(boolean isOn) { return isOn ? arguments("--registry") : this; }
+
+        /** Whether the broker is no more forgiving, and no faster to rebalance, than Apache Kafka. */
+        public Builder strict(boolean isOn) { return isOn ? arguments("--strict") : this; }
+
+        /** Further options of the command, such as {@code "--user", "alice"}. */
+        public Builder arguments(String... arguments) {
+            flags.addAll(List.of(arguments));
+            return this;
+        }
+
+        /**
+         * Starts the broker as a child process, which ends with {@link Ottla#close()} or with this JVM.
+         *
+         * @throws IllegalStateException with the broker's own message, or if there is no Node.js
+         */
+        public Ottla start() {
+            return new Ottla(BrokerProcess.start(flags), null);
+        }
+    }
+
+    /** The options for a new broker: {@code Ottla.builder().topics("orders").start()}. */
+    public static Builder builder() {
+        return new Builder();
+    }
+
+    /** Uses the control port of a running broker. {@link #close()} leaves that broker running. */
+    public static Ottla connect(String url, String token) {
+        return new Ottla(new Control(url, token, null, null), null);
+    }
+
+    /** The same with the variables OTTLA_URL and OTTLA_TOKEN, which {@code ottla exec} sets. */
+    public static Ottla connect() {
+        return connect(System.getenv("OTTLA_URL"), System.getenv("OTTLA_TOKEN"));
+    }
+
+    /**
+     * The same broker with another timeout: {@code kafka.withTimeout(ofSeconds(10)).waitForLag("billing")}.
+     * The default is 4 seconds, 20 for a strict broker, or the milliseconds in OTTLA_WAIT_TIMEOUT.
+     */
+    public Ottla withTimeout(Duration timeout) {
+        return new Ottla(control, timeout);
+    }
+
+    /** The addresses, the version and the credentials of the broker. */
+    public Info info() { return control.info; }
+
+    /** The value for a client's {@code bootstrap.servers}. */
+    public String bootstrapServers() { return info().bootstrapServers(); }
+
+    /** The URL of the schema registry, or null if there is none. */
+    public String registryUrl() { return info().registryUrl(); }
+
+    /** Variables for a child process, such as KAFKA_BOOTSTRAP_SERVERS. */
+    public Map<String, String> env() { return info().env(); }
+
+    /** Creates topics, given as {@code "orders"} or {@code "orders:6"}. Fails if one exists. */
+    public void createTopics(String... topics) {
+        control.call("createTopics", Json.object("topics", topics));
+    }
+
+    /** Creates topics with settings. */
+    public void createTopics(List<Topic> topics) {
+        control.call("createTopics", Json.object("topics", topics));
+    }
+
+    /** Writes messages with {@code acks=all}, and creates the topic if it is missing. */
+    public List<Position> produce(String topic, NewMessage... messages) {
+        return produce(topic, List.of(messages), null, null);
+    }
+
+    /** The same, but encodes the values with a schema. If one does not fit, nothing is written. */
+    public List<Position> produce(String topic, SchemaChoice schema, NewMessage... messages) {
+        return produce(topic, List.of(messages), schema, null);
+    }
+
+    /** The same with a schema for the values and one for the keys. Each of them can be null. */
+    public List<Position> produce(String topic, List<NewMessage> messages, SchemaChoice schema, SchemaChoice keySchema) {
+        var arguments = timed("topic", topic, "messages", messages, "schema", schema, "keySchema", keySchema);
+        return list(Position.class, "produce", arguments);
+    }
+
+    /** The language of a schema. */
+    public enum SchemaType { AVRO, PROTOBUF, JSON }
+
+    /**
+     * Another schema that a schema uses.
+     *
+     * @param name the full name of a type (Avro), an import path (Protobuf) or a $ref (JSON Schema)
+     * @param subject where it is registered
+     * @param version null for the latest
+     */
+    public record Reference(String name, String subject, Integer version) {}
+
+    /** Adds a schema to the registry, or finds it there. Fails if it is not compatible with the subject. */
+    public SchemaVersion registerSchema(String subject, SchemaType type, String schema, Reference... references) {
+        var arguments = Json.object("subject", subject, "type", type, "schema", schema, "references", references);
+        return one(SchemaVersion.class, "registerSchema", arguments);
+    }
+
+    /** The messages that the topic has now, sorted by partition and offset. Fails if it does not exist. */
+    public List<Message> messages(String topic) {
+        return messages(topic, new Where());
+    }
+
+    /** The same for the messages that match. */
+    public List<Message> messages(String topic, Where where) {
+        return read("messages", where, "topic", topic);
+    }
+
+    /** Waits for at least {@code count} messages, which must be 1 or more, and returns all that are there. */
+    public List<Message> waitForMessages(String topic, int count) {
+        return waitForMessages(topic, count, new Where());
+    }
+
+    /** The same for the messages that match. After a timeout, the error shows the closest ones. */
+    public List<Message> waitForMessages(String topic, int count, Where where) {
+        return read("waitForMessages", where, "topic", topic, "count", count);
+    }
+
+    /**
+     * Waits for exactly {@code count} messages, and fails if more arrive within the next 500 ms. No
+     * wait can prove that a slow service sends nothing, so call {@link #waitForLag} before you expect 0.
+     */
+    public List<Message> expectMessages(String topic, int count) {
+        return expectMessages(topic, count, new Where());
+    }
+
+    /** The same for the messages that match. {@link Where#during} replaces the 500 ms. */
+    public List<Message> expectMessages(String topic, int count, Where where) {
+        return read("expectMessages", where, "topic", topic, "count", count);
+    }
+
+    /** All groups with their members and lag, sorted by id. */
+    public List<Group> groups() {
+        return list(Group.class, "groups", timed());
+    }
+
+    /** Waits until the group is stable, has a member, and its members have fetched. */
+    public Group waitForGroup(String group) {
+        return one(Group.class, "waitForGroup", timed("group", group));
+    }
+
+    /** The same for exactly this number of members. */
+    public Group waitForGroup(String group, int members) {
+        return one(Group.class, "waitForGroup", timed("group", group, "members", members));
+    }
+
+    /** Waits until the group has processed and committed all messages of its topics. */
+    public Group waitForLag(String group) {
+        return waitForLag(group, new Lag());
+    }
+
+    /** The same with options. */
+    public Group waitForLag(String group, Lag lag) {
+        return one(Group.class, "waitForLag", lag.addTo(timed("group", group)));
+    }
+
+    /** Says why the consumers of a group get nothing, as far as facts prove it. Null means all groups. */
+    public List<Explanation> explain(String group) {
+        return list(Explanation.class, "explain", timed("group", group));
+    }
+
+    /** What clients have sent, oldest first. {@code new Requests()} matches everything. */
+    public List<Request> requests(Requests filter) {
+        return list(Request.class, "requests", filter.fields);
+    }
+
+    /** Makes requests of clients fail, and returns the id of the fault. */
+    public int inject(Fault fault) {
+        return control.call("inject", fault.fields).getAsJsonObject().get("id").getAsInt();
+    }
+
+    /** How many requests this fault has hit. */
+    public int faultHits(int id) { return one(Integer.class, "faultHits", Json.object("id", id)); }
+
+    /** What the faults have done, oldest first. */
+    public List<FaultEvent> faults() { return list(FaultEvent.class, "faults", Json.object()); }
+
+    /** Fails if a fault that is not optional has hit no request, and removes that fault. */
+    public void checkFaults() { control.call("checkFaults", Json.object()); }
+
+    /** The same for one fault. */
+    public void checkFault(int id) { control.call("checkFaults", Json.object("id", id)); }
+
+    /** Ends all faults. */
+    public void removeFaults() { control.call("removeFaults", Json.object()); }
+
+    /** Ends one fault. */
+    public void removeFault(int id) { control.call("removeFaults", Json.object("id", id)); }
+
+    /**
+     * Gives a partition another leader, and returns its node id. A single broker stays the leader,
+     * but sends each open connection the error that a move causes.
+     */
+    public int moveLeader(String topic, int partition) {
+        return one(Integer.class, "moveLeader", timed("topic", topic, "partition", partition));
+    }
+
+    /** The same to the node with this id. */
+    public int moveLeader(String topic, int partition, int to) {
+        return one(Integer.class, "moveLeader", timed("topic", topic, "partition", partition, "to", to));
+    }
+
+    /** The same for a coordinator: {@code moveCoordinator(Coordinator.ofGroup("billing"))}. */
+    public int moveCoordinator(Coordinator coordinator) {
+        return one(Integer.class, "moveCoordinator", coordinator.addTo(timed()));
+    }
+
+    /** What {@link #reset} can delete as well. */
+    public enum Delete {
+        /** The topics that are not in the broker's options, unless a running consumer reads them. */
+        TOPICS,
+        /** The subjects of the schema registry. */
+        SUBJECTS
+    }
+
+    /** Empties all topics, and undoes faults, outages and changed settings. Clients can keep running. */
+    public void reset(Delete... delete) {
+        control.call("reset", Json.object(
+                "deleteTopics", List.of(delete).contains(Delete.TOPICS),
+                "deleteSubjects", List.of(delete).contains(Delete.SUBJECTS)));
+    }
+
+    /** Keeps all data, but lets {@link #waitForLag} forget what earlier tests have produced. */
+    public void startTest() { control.call("startTest", Json.object()); }
+
+    /** Saves the messages, offsets and topics for {@link #restore}. */
+    public Snapshot snapshot() { return one(Snapshot.class, "snapshot", Json.object()); }
+
+    /** Goes back to a snapshot of this broker. Running members continue at the restored offsets. */
+    public void restore(Snapshot snapshot) { control.call("restore", Json.object("snapshot", snapshot)); }
+
+    /** Moves the broker's clock, and returns when retention, compaction and expiry have run. */
+    public void advanceTime(Duration duration) { advanceTime(duration, false); }
+
+    /** The same. With {@code sessions}, members and idle connections time out too. */
+    public void advanceTime(Duration duration, boolean sessions) {
+        control.call("advanceTime", Json.object("duration", duration, "sessions", sessions));
+    }
+
+    /** Breaks the connections of a single broker, and refuses new ones. */
+    public void kill() { control.call("kill", Json.object()); }
+
+    /** The same for one node of a cluster. */
+    public void kill(int node) { control.call("kill", Json.object("node", node)); }
+
+    /** Brings a single broker back, with the same port and data. */
+    public void restart() { control.call("restart", Json.object()); }
+
+    /** The same for one node of a cluster. */
+    public void restart(int node) { control.call("restart", Json.object("node", node)); }
+
+    /** Keeps the connections of a single broker open, but sends no responses. */
+    public void pause() { control.call("pause", Json.object()); }
+
+    /** The same for one node of a cluster. */
+    public void pause(int node) { control.call("pause", Json.object("node", node)); }
+
+    /** Ends the pause of a single broker. */
+    public void resume() { control.call("resume", Json.object()); }
+
+    /** The same for one node of a cluster. */
+    public void resume(int node) { control.call("resume", Json.object("node", node)); }
+
+    /** Ends a broker that this JVM has started, and waits for that. You can call it twice. */
+    @Override
+    public void close() {
+        if (control.process != null) control.process.stop();
+    }
+
+    BrokerProcess process() { return control.process; }
+
+    private JsonObject timed(Object... namesAndValues) {
+        var arguments = Json.object(namesAndValues);
+        arguments.add("timeout", Json.tree(timeout));
+        return arguments;
+    }
+
+    private <T> T one(Class<T> type, String method, JsonObject arguments) {
+        return Json.RESULTS.fromJson(control.call(method, arguments), type);
+    }
+
+    private <T> List<T> list(Class<T> type, String method, JsonObject arguments) {
+        var listType = TypeToken.getParameterized(List.class, type).getType();
+        return Json.RESULTS.fromJson(control.call(method, arguments), listType);
+    }
+
+    private List<Message> read(String method, Where where, Object... namesAndValues) {
+        var arguments = where.addTo(timed(namesAndValues));
+        arguments.addProperty("decoded", true);
+        return list(JsonObject.class, method, arguments).stream().map(Message::new).toList();
+    }
+}
