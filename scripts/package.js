@@ -26,6 +26,19 @@ const TARGETS = {
       run('npm', ['pack', '--ignore-scripts', '--silent', '--pack-destination', 'release']);
     },
   },
+  jar: {
+    tool: ['mvn', '--version'],
+    files: [`ottla-${version}.jar`, `ottla-${version}.pom`],
+    build() {
+      const cwd = join(root, 'packages/java');
+      // Classes of an earlier build would get into the jar.
+      fs.rmSync(join(cwd, 'target'), { recursive: true, force: true });
+      run('mvn', ['-B', '-q', `-Drevision=${version}`, '-Dmaven.test.skip', 'package'], { cwd });
+      const [jar, pom] = this.files;
+      fs.copyFileSync(join(cwd, 'target', jar), join(release, jar));
+      fs.copyFileSync(join(cwd, 'target/ottla.pom'), join(release, pom));
+    },
+  },
 };
 
 /** On Windows, npm and mvn are scripts, which `child_process` cannot start without a shell. */
