@@ -1,4 +1,4 @@
-/** The texts of docs/reference/apis.md and docs/reference/settings.md, and the examples in other documents. */
+/** The generated pages of docs/reference/, and the examples in other documents. */
 
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -131,16 +131,23 @@ function authorizationText(): string {
     'Create ACLs with [`ottla acls`](commands.md#acls), for example',
     '`ottla acls allow alice write --topic orders`.',
     '',
-    '| API | ACL | without it |',
-    '|---|---|---|',
+    'Without an ACL, a request gets the error for that kind of resource, such as TOPIC_AUTHORIZATION_FAILED for a topic.',
+    'The table says where something else happens, or only a part of the request fails.',
+    '',
+    '| API | ACLs |',
+    '|---|---|',
   ];
   const sorted = [...handlers].sort((one, other) => one.api.key - other.api.key);
   for (const handler of sorted) {
     const { api, listeners } = handler;
     const where = listeners === undefined ? '' : ` (${listeners.join(', ')} listener)`;
     const checks = [...requiredAcls(handler), ...Object.entries(handler.checks ?? {})];
-    if (checks.length === 0) checks.push(['none', '']);
-    for (const [acl, denied] of checks) lines.push(`| ${api.name}${where} | ${acl} | ${denied} |`);
+    const acls = checks.map(([acl, denied]) =>
+      /^(CLUSTER|TOPIC|GROUP|TRANSACTIONAL_ID)_AUTHORIZATION_FAILED$/.test(denied)
+        ? acl
+        : `${acl} (otherwise ${denied})`,
+    );
+    lines.push(`| ${api.name}${where} | ${acls.join('; ') || 'none'} |`);
   }
   return `${lines.join('\n')}\n`;
 }
@@ -158,33 +165,57 @@ function requiredAcls({ requires = {} }: AnyHandler): [string, string][] {
   ];
 }
 
+/** Kafka's settings whose description says something that is true only of ottla. */
+const WORK_DIFFERENTLY = [
+  'group.share.persister.class.name',
+  'log.cleaner.threads',
+  'queued.max.request.bytes',
+  'socket.listen.backlog.size',
+];
+
 function settingsText(): string {
+  const supported = ({ isIgnored }: SettingDefinition): boolean => isIgnored !== true;
+  const isOwn = ({ name }: SettingDefinition): boolean => name.startsWith('ottla.');
+  const broker = BROKER_SETTINGS.definitions.filter(supported);
+  const kafkas = broker.filter((setting) => !isOwn(setting));
   const lines = [
     '# Settings',
     '',
-    'Derived from the code by `npm run docs`. Names, types and defaults are those of Apache Kafka 4.4.',
-    'Settings that begin with `ottla.` exist only in ottla. ottla accepts all settings of Kafka, but',
-    'ignores those that it does not support yet.',
+    'Derived from the code by `npm run docs`. Put broker settings into `server.properties`, or give them with `--set`.',
+    'ottla accepts all settings of Apache Kafka 4.4, with the same types and defaults, but [ignores some](#ignored-settings).',
+    "[Kafka's documentation](https://kafka.apache.org/documentation/#configuration) and the [console](../guides/console.md) explain them.",
+    '[differences.md](differences.md) has the faster defaults for development and tests.',
+    '',
+    '## Settings that only ottla has',
+    '',
+    'A change needs a restart, unless the description says otherwise.',
+    '',
+    ...describedTable(broker.filter(isOwn)),
+    '',
+    "## Kafka's broker settings",
+    '',
+    'These work differently in ottla:',
+    '',
+    ...describedTable(kafkas.filter(({ name }) => WORK_DIFFERENTLY.includes(name))),
   ];
-  const brokerSettings = BROKER_SETTINGS.definitions;
-  lines.push('', '## Broker settings', '');
-  lines.push('These are in `server.properties`, or in the option `--set` of `ottla start`.', '');
-  lines.push(
-    '| name | type | default | a change takes effect | description |',
-    '|---|---|---|---|---|',
-  );
-  for (const setting of brokerSettings.filter(({ isIgnored }) => isIgnored !== true)) {
-    const { name, type, documentation } = setting;
-    const effect = setting.update === undefined ? 'after a restart' : 'at once';
-    lines.push(`| \`${name}\` | ${type} | ${defaultOf(setting)} | ${effect} | ${documentation} |`);
+  const others = kafkas.filter(({ name }) => !WORK_DIFFERENTLY.includes(name));
+  for (const [title, settings] of [
+    ['### A change takes effect at once', others.filter(({ update }) => update !== undefined)],
+    ['### A change needs a restart', others.filter(({ update }) => update === undefined)],
+    [
+      '## Topic settings\n\nA change takes effect at once.',
+      TOPIC_SETTINGS.definitions.filter(supported),
+    ],
+  ] as const) {
+    lines.push('', title, '', '| name | default |', '|---|---|');
+    lines.push(...settings.map((setting) => `| \`${setting.name}\` | ${defaultOf(setting)} |`));
   }
-  lines.push('', '## Topic settings', '', 'Changes take effect at once.', '');
-  lines.push(...settingsTable(TOPIC_SETTINGS.definitions.filter(({ isIgnored }) => !isIgnored)));
-  lines.push('', '## Ignored settings', '');
   lines.push(
+    '',
+    '## Ignored settings',
+    '',
     'Those that affect security, such as `principal.builder.class`, prevent the start unless their value',
     'says what ottla does anyway ([why](../decisions/ignored-settings.md)).',
-    '',
   );
   for (const [title, { definitions }] of [
     ['Broker', BROKER_SETTINGS],
@@ -192,19 +223,19 @@ function settingsText(): string {
     ['Group', GROUP_SETTINGS],
     ['Client metrics', CLIENT_METRICS_SETTINGS],
   ] as const) {
-    const ignored = definitions.filter(({ isIgnored }) => isIgnored);
-    lines.push(`### ${title}`, '', ...settingsTable(ignored), '');
+    const names = definitions.filter(({ isIgnored }) => isIgnored).map(({ name }) => `\`${name}\``);
+    if (names.length > 0) lines.push('', `### ${title}`, '', names.join(',\n'));
   }
-  return `${lines.join('\n').trimEnd()}\n`;
+  return `${lines.join('\n')}\n`;
 }
 
-const settingsTable = (settings: readonly SettingDefinition[]): string[] => [
-  '| name | type | default | description |',
-  '|---|---|---|---|',
-  ...settings.map(
-    (setting) =>
-      `| \`${setting.name}\` | ${setting.type} | ${defaultOf(setting)} | ${setting.documentation} |`,
-  ),
+const describedTable = (settings: readonly SettingDefinition[]): string[] => [
+  '| name | default | description |',
+  '|---|---|---|',
+  ...settings.map((setting) => {
+    const effect = setting.update === undefined ? '' : ' A change takes effect at once.';
+    return `| \`${setting.name}\` | ${defaultOf(setting)} | ${setting.documentation}${effect} |`;
+  }),
 ];
 
 const defaultOf = ({ default: text }: SettingDefinition): string =>
