@@ -183,7 +183,7 @@ function settingsText(): string {
     '',
     'Derived from the code by `npm run docs`. Put broker settings into `server.properties`, or give them with `--set`.',
     'ottla accepts all settings of Apache Kafka 4.4, with the same types and defaults, but [ignores some](#ignored-settings).',
-    "[Kafka's documentation](https://kafka.apache.org/documentation/#configuration) and the [console](../guides/console.md) explain them.",
+    "[Kafka's documentation](https://kafka.apache.org/documentation/#configuration) explains them.",
     '[differences.md](differences.md) has the faster defaults for development and tests.',
     '',
     '## Settings that only ottla has',
