@@ -36,6 +36,7 @@ import { checkLongTests, isLongTest, testsOf } from './long-tests';
 import { suite as mixed } from './mixed/suite';
 import { suites as moving } from './moving/suite';
 import { suite as oldClients } from './old-clients/suite';
+import { suites as packages } from './packages/suite';
 import { suite as prometheus } from './prometheus/suite';
 import { suite as registryAvro } from './registry/avro';
 import { suite as registryProtoc } from './registry/protobuf';
@@ -73,6 +74,7 @@ const PARTS: Readonly<Record<string, readonly AnySuite[]>> = {
     oldClients,
     ...serializers,
     ...fire,
+    ...packages,
     ...image,
   ],
   // These mostly start JVMs, compilers and test runners.

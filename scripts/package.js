@@ -7,6 +7,7 @@ const { createHash } = require('node:crypto');
 const fs = require('node:fs');
 const { join, resolve } = require('node:path');
 const { version } = require('../package.json');
+const { ARCHIVE, buildArchive, TAR } = require('./package-archive');
 const { writeFiles } = require('./package-files');
 
 const root = resolve(__dirname, '..');
@@ -39,6 +40,7 @@ const TARGETS = {
       fs.copyFileSync(join(cwd, 'target/ottla.pom'), join(release, pom));
     },
   },
+  archive: { tool: [TAR, '--version'], files: [ARCHIVE], build: () => buildArchive(run) },
 };
 
 /** On Windows, npm and mvn are scripts, which `child_process` cannot start without a shell. */

@@ -12,7 +12,8 @@ export interface RunOptions {
   readonly input?: string | Buffer;
   /** After this time, the process is killed and the promise rejects. The default is 120 s. */
   readonly timeoutMs?: number;
-  readonly env?: Readonly<Record<string, string>>;
+  /** Changes to the variables of this process. `undefined` removes a variable. */
+  readonly env?: Readonly<Record<string, string | undefined>>;
   readonly cwd?: string;
 }
 
@@ -93,7 +94,7 @@ export class Server {
   constructor(
     program: string,
     args: readonly string[],
-    env: Readonly<Record<string, string>> = {},
+    env: RunOptions['env'] = {},
     cwd?: string,
     stdin?: number | 'pipe',
   ) {

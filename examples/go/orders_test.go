@@ -2,20 +2,34 @@ package shop
 
 import (
 	"context"
-	"os"
+	"log"
 	"testing"
 
 	"github.com/segmentio/kafka-go"
 )
 
-func TestAnOrderReachesKafka(t *testing.T) {
-	ottla(t, "reset", `{}`)
-	writer := kafka.Writer{Addr: kafka.TCP(os.Getenv("KAFKA_BROKERS")), Topic: "orders", BatchSize: 1}
+var broker *Broker
+
+func TestMain(m *testing.M) {
+	var err error
+	if broker, err = StartBroker("--topics", "orders"); err != nil {
+		log.Fatal(err)
+	}
+	m.Run()
+	if err := broker.Stop(); err != nil {
+		log.Fatal("ottla: ", err)
+	}
+}
+
+func TestAnOrderArrivesOnceAfterARetry(t *testing.T) {
+	broker.Use(t)
+	broker.Call(t, "inject", Args{"api": "Produce", "error": "NOT_ENOUGH_REPLICAS", "times": 1})
+	writer := kafka.Writer{Addr: kafka.TCP(broker.Brokers...), Topic: "orders", BatchSize: 1, RequiredAcks: kafka.RequireAll}
 	defer writer.Close()
 
 	if err := writer.WriteMessages(context.Background(), kafka.Message{Value: []byte("tea")}); err != nil {
 		t.Fatal(err)
 	}
 
-	ottla(t, "waitForMessages", `{"topic": "orders", "count": 1, "where": {"value": "tea"}}`)
+	broker.Call(t, "expectMessages", Args{"topic": "orders", "count": 1, "where": Args{"value": "tea"}})
 }

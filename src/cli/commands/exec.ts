@@ -156,6 +156,12 @@ function parseExec(args: readonly string[]) {
   }
 }
 
+/** A launcher that brings its own Node.js keeps NODE_OPTIONS from the broker under another name. */
+function userVariables(): NodeJS.ProcessEnv {
+  const { OTTLA_EXEC_NODE_OPTIONS: NODE_OPTIONS, ...others } = process.env;
+  return NODE_OPTIONS === undefined ? others : { ...others, NODE_OPTIONS };
+}
+
 /** Resolves with the exit code; 128 + the number of the signal if one ended the command. */
 function run([program = '', ...args]: readonly string[], env: NodeJS.ProcessEnv): Promise<number> {
   const isWindows = process.platform === 'win32';
@@ -170,7 +176,7 @@ function run([program = '', ...args]: readonly string[], env: NodeJS.ProcessEnv)
   });
   if (!isWindows) for (const signal of FORWARDED) process.on(signal, forward);
   const start = isWindows ? spawnOnWindows : spawn;
-  const child = start(program, args, { stdio: 'inherit', env: { ...process.env, ...env } });
+  const child = start(program, args, { stdio: 'inherit', env: { ...userVariables(), ...env } });
   return new Promise<number>((resolve, reject) => {
     child.on('error', (error) => {
       const isMissing = systemErrorCode(error) === 'ENOENT';

@@ -1,0 +1,7 @@
+/** Installs the files of release/ into fresh projects that have no Node.js, and uses them there. */
+import type { OwnBrokersSuite } from '../support/suite';
+import { parts as archive } from './archive';
+
+export const suites: readonly OwnBrokersSuite[] = [
+  ...archive,
+];

@@ -1,0 +1,165 @@
+/** Builds the files of a release, and uses them as somebody without Node.js would. */
+import { equal } from 'node:assert';
+import * as fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import { basename, delimiter, join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
+import { systemErrorCode } from '../../src/base/system-error';
+import { ROOT } from '../embed/project';
+import { type Finished, isInstalled, type RunOptions, run, runWell } from '../support/process';
+import type { OwnBrokersSuite } from '../support/suite';
+
+export { ROOT };
+export type Case = OwnBrokersSuite['cases'][number];
+
+export const { version: VERSION } = require('../../package.json') as { readonly version: string };
+export const ARCHIVE = `ottla-${VERSION}-${process.platform}-${process.arch}`;
+
+/** The main file of each target of scripts/package.js. */
+const FILES = {
+  npm: `ottla-${VERSION}.tgz`,
+  wheel: `ottla-${VERSION}-py3-none-any.whl`,
+  jar: `ottla-${VERSION}.jar`,
+  archive: `${ARCHIVE}.tar.gz`,
+};
+export type Target = keyof typeof FILES;
+
+const builds = new Map<Target, Promise<unknown>>();
+
+/**
+ * Builds a target once, and returns the path of its file in release/. Call it in a case, not in
+ * `missing`: a broken build must fail, and not be skipped. dist/ is up to date when a suite runs,
+ * so this does not change the code that other suites use at the same time.
+ */
+export async function built(target: Target): Promise<string> {
+  if (!builds.has(target)) {
+    const options = { cwd: ROOT, timeoutMs: 900_000 };
+    builds.set(target, runWell(process.execPath, ['scripts/package.js', target], options));
+  }
+  await builds.get(target);
+  return join(ROOT, 'release', FILES[target]);
+}
+
+/** A part of the suite. If `missing` returns a reason, only these cases are skipped. */
+export const part = (missing: OwnBrokersSuite['missing'], ...cases: Case[]): OwnBrokersSuite => ({
+  name: 'packages',
+  broker: 'own',
+  missing,
+  cases,
+});
+
+/** A `missing` for a part that needs these programs on the PATH. */
+export const needs =
+  (...programs: string[]): OwnBrokersSuite['missing'] =>
+  async () => {
+    for (const program of programs) {
+      if (!(await isInstalled(program))) return `${program} is not installed`;
+    }
+    return undefined;
+  };
+
+/** A new folder that lasts as long as this process. */
+export function folderForAllCases(prefix: string): string {
+  const folder = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), prefix)));
+  process.on('exit', () => fs.rmSync(folder, { recursive: true, force: true }));
+  return folder;
+}
+
+const HIDDEN_PROGRAMS = ['node', 'nodejs', 'npm', 'npx', 'ottla'];
+
+/** Node.js is often in /usr/bin. So a folder of links to all other programs takes its place. */
+function withoutHiddenPrograms(folder: string): string {
+  if (!HIDDEN_PROGRAMS.some((name) => fs.existsSync(join(folder, name)))) return folder;
+  const links = folderForAllCases('ottla-path-');
+  for (const name of fs.readdirSync(folder)) {
+    if (!HIDDEN_PROGRAMS.includes(name)) fs.symlinkSync(join(folder, name), join(links, name));
+  }
+  return links;
+}
+
+let pathWithoutNode: string | undefined;
+
+/** Changes to the variables of this process. `undefined` removes a variable. */
+type Variables = NonNullable<RunOptions['env']>;
+
+function variablesWithoutNode(): Variables {
+  const folders = new Set(process.env.PATH?.split(delimiter));
+  pathWithoutNode ??= [...folders].map(withoutHiddenPrograms).join(delimiter);
+  const hints = Object.keys(process.env).filter((name) =>
+    /^(NODE|NODE_OPTIONS|NODE_PATH|npm_node_execpath|OTTLA(_.*)?|KAFKA_.*)$/.test(name),
+  );
+  return { ...Object.fromEntries(hints.map((name) => [name, undefined])), PATH: pathWithoutNode };
+}
+
+type Run = (program: string, args: readonly string[], options?: RunOptions) => Promise<Finished>;
+
+export interface Project {
+  /** Its name has a space, because that breaks careless scripts. */
+  readonly folder: string;
+  /** For `Server` and other ways to start a program. The PATH has no `node` and no `ottla`. */
+  readonly env: Variables;
+  /** Runs a program in the folder with `env`, for at most ten minutes. `options` add to that. */
+  readonly run: Run;
+  /** The same, but rejects with the output if the exit code is not 0. */
+  readonly runWell: Run;
+}
+
+/** What tools leave in a project that somebody has run by hand. */
+const LEFTOVERS = ['target', 'build', '.gradle', '.venv', '__pycache__', '.pytest_cache'];
+
+/**
+ * Calls `use` with a temporary copy of `source`, a folder of the repository such as `examples/go`.
+ * Without a source, the project is empty.
+ */
+export async function inProject<T>(
+  source: string | undefined,
+  use: (project: Project) => Promise<T>,
+): Promise<T> {
+  const folder = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), 'ottla project-')));
+  const env = variablesWithoutNode();
+  const here =
+    (start: Run): Run =>
+    (program, args, options = {}) =>
+      start(program, args, {
+        cwd: folder,
+        timeoutMs: 600_000,
+        ...options,
+        env: { ...env, ...options.env },
+      });
+  try {
+    if (source !== undefined) {
+      const filter = (path: string): boolean => !LEFTOVERS.includes(basename(path));
+      fs.cpSync(join(ROOT, source), folder, { recursive: true, filter });
+    }
+    const project = { folder, env, run: here(run), runWell: here(runWell) };
+    const { stdout } = await project.run('sh', ['-c', 'command -v node; command -v nodejs']);
+    equal(stdout, '', `A project must not find Node.js, but it finds ${stdout}`);
+    return await use(project);
+  } finally {
+    fs.rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+/** Resolves when a process has ended. After a minute, it kills the process and rejects. */
+export async function untilEnded(pid: number): Promise<void> {
+  const deadline = Date.now() + 60_000;
+  while (await isRunning(pid)) {
+    if (Date.now() > deadline) {
+      process.kill(pid, 'SIGKILL');
+      throw new Error(`The process ${pid} has not ended.`);
+    }
+    await setTimeout(50);
+  }
+}
+
+async function isRunning(pid: number): Promise<boolean> {
+  try {
+    process.kill(pid, 0);
+  } catch (error) {
+    if (systemErrorCode(error) === 'ESRCH') return false;
+    throw error;
+  }
+  // In a container, perhaps nobody collects an orphan that has ended. Its state is then Z.
+  const { stdout } = await run('ps', ['-o', 'stat=', '-p', `${pid}`]);
+  return !stdout.trim().startsWith('Z');
+}

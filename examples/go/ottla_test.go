@@ -1,0 +1,97 @@
+package shop
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"os/exec"
+	"testing"
+)
+
+// Broker has the fields of ottla's ready line.
+type Broker struct {
+	APIVersion   int
+	Brokers      []string
+	ControlURL   string
+	ControlToken string
+	input        io.Closer
+	process      *exec.Cmd
+}
+
+// Args are the arguments of a helper.
+type Args = map[string]any
+
+// StartBroker runs `ottla start --test`. The broker also ends if this process is killed.
+func StartBroker(options ...string) (*Broker, error) {
+	program := cmp.Or(os.Getenv("OTTLA"), "ottla")
+	process := exec.Command(program, append([]string{"start", "--test"}, options...)...)
+	process.Stderr = os.Stderr
+	input, err := process.StdinPipe()
+	if err != nil {
+		return nil, err
+	}
+	output, err := process.StdoutPipe()
+	if err != nil {
+		return nil, err
+	}
+	if err := process.Start(); err != nil {
+		return nil, fmt.Errorf("put ottla on the PATH, or set OTTLA to its path: %w", err)
+	}
+	broker := &Broker{input: input, process: process}
+	if err := json.NewDecoder(output).Decode(broker); err != nil {
+		return nil, fmt.Errorf("ottla printed no ready line (%w): %v", err, broker.Stop())
+	}
+	if broker.APIVersion != 1 {
+		broker.Stop()
+		return nil, fmt.Errorf("ottla has API version %d, not 1", broker.APIVersion)
+	}
+	return broker, nil
+}
+
+// Stop ends the broker. It returns an error if the broker has crashed.
+func (b *Broker) Stop() error {
+	b.input.Close()
+	return b.process.Wait()
+}
+
+// Use empties the broker, and fails the test at its end if an injected fault never hit.
+func (b *Broker) Use(t *testing.T) {
+	t.Helper()
+	b.Call(t, "reset", Args{})
+	t.Cleanup(func() {
+		defer b.Call(t, "removeFaults", Args{})
+		b.Call(t, "checkFaults", Args{})
+	})
+}
+
+// Call runs a helper and returns its result as JSON. If the helper fails, so does the test.
+func (b *Broker) Call(t *testing.T, helper string, args Args) []byte {
+	t.Helper()
+	check := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatalf("%s: %v", helper, err)
+		}
+	}
+	body, err := json.Marshal(args)
+	check(err)
+	request, err := http.NewRequest("POST", b.ControlURL+"/"+helper, bytes.NewReader(body))
+	check(err)
+	request.Header.Set("Authorization", "Bearer "+b.ControlToken)
+	// The default transport is not used, because tests often replace it with a mock.
+	response, err := (&http.Transport{DisableKeepAlives: true}).RoundTrip(request)
+	check(err)
+	defer response.Body.Close()
+	result, err := io.ReadAll(response.Body)
+	check(err)
+	if response.StatusCode != http.StatusOK {
+		var failure struct{ Error string }
+		check(json.Unmarshal(result, &failure))
+		t.Fatalf("%s: %s", helper, failure.Error)
+	}
+	return result
+}
