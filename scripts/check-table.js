@@ -86,6 +86,7 @@ module.exports = {
   'compat-tests/mixed/': 'mixed',
   'compat-tests/moving/': 'moving moving-clusters',
   'compat-tests/old-clients/': 'old-clients',
+  'compat-tests/packages/': 'packages',
   'compat-tests/prometheus/': 'prometheus',
   'compat-tests/registry/':
     'registry-avro registry-protoc registry-serializers registry-serializers-go',
@@ -98,9 +99,12 @@ module.exports = {
   'compat-tests/torture/': 'torture',
   'compat-tests/windows/': 'windows',
   'examples/': 'examples',
+  'examples/go/': 'packages',
+  'packages/': 'packages',
 
   'bench/': 'tests',
   'scripts/': 'package test/compat test/embed embed install',
+  'scripts/package': 'packages',
   '.ci/': 'test/compat',
   '.github/': 'install',
   'action.yml': 'install',

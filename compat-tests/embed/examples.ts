@@ -232,10 +232,5 @@ export const suites: readonly OwnBrokersSuite[] = [
     name: "the recipe 'avro' works, and its tests fail if the service is broken",
     run: () => inExamples(checkAvro, AVRO, avroPackages),
   }),
-  // Without optimization, Go compiles its libraries faster.
-  needing(
-    () => missingProgram('go'),
-    recipe('go', /--- PASS/, '-v', '-vet=off', '-gcflags=all=-N -l'),
-  ),
   needing(() => missingProgram('mvn'), recipe('junit', /Tests run: 2, Failures: 0/)),
 ];

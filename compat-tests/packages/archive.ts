@@ -57,7 +57,8 @@ const archive = part(
     "exec of the archive keeps NODE_OPTIONS from the broker, and gives the user's variables to the command",
     async ({ run }, ottla) => {
       const env = { NODE_OPTIONS: '--require "no such file"', file: 'mine' };
-      const script = 'echo "$NODE_OPTIONS,$file,$OTTLA_EXEC_NODE_OPTIONS"; "$0" topics list; exit 7';
+      const script =
+        'echo "$NODE_OPTIONS,$file,$OTTLA_EXEC_NODE_OPTIONS"; "$0" topics list; exit 7';
       const args = ['exec', '--topics', 'orders', '--', 'sh', '-c', script, ottla];
       const { stdout, exitCode } = await run(ottla, args, { env });
       match(stdout, /^--require "no such file",mine,\n.*orders/s);
@@ -104,9 +105,9 @@ const go = part(
       const broken = readFileSync(file, 'utf8')
         .replace('[]byte("tea")', '[]byte("coffee")')
         .replace('"count": 1', '"count": 1, "timeout": 100')
-        .replace('"api": "Produce"', '"api": "Produce", "nth": 99');
+        .replace('"api": "Produce"', '"api": "DeleteTopics"');
       writeFileSync(file, broken);
-      match(await failure(ottla), /expectMessages: .*coffee.*checkFaults: /s);
+      match(await failure(ottla), /waitForMessages: .*coffee.*checkFaults: /s);
       match(await failure(undefined), /set OTTLA/);
     },
     'examples/go',

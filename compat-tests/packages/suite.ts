@@ -2,6 +2,4 @@
 import type { OwnBrokersSuite } from '../support/suite';
 import { parts as archive } from './archive';
 
-export const suites: readonly OwnBrokersSuite[] = [
-  ...archive,
-];
+export const suites: readonly OwnBrokersSuite[] = [...archive];
