@@ -104,7 +104,10 @@ module.exports = {
 
   'bench/': 'tests',
   'scripts/': 'package test/compat test/embed embed install',
-  'scripts/package': 'packages',
+  'scripts/package.js': 'packages',
+  'scripts/package-archive.js': 'packages',
+  'scripts/package-files.js': 'packages',
+  'scripts/package-licenses.js': 'packages',
   '.ci/': 'test/compat',
   '.github/': 'install',
   'action.yml': 'install',
