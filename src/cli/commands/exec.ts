@@ -56,7 +56,7 @@ const NOT_FOUND = 127;
 
 /** `args` follow the word `exec`. Sets the exit code of the process to that of the command. */
 export async function execCommand(args: readonly string[]): Promise<void> {
-  const { options, command } = parseExec(args);
+  const { options, optionWords, command } = parseExec(args);
   let log: string[] = [];
   const appendToFile = logFileWriter(options['log-file']);
   const platform = nodePlatform({
@@ -78,7 +78,9 @@ export async function execCommand(args: readonly string[]): Promise<void> {
   failed.catch((error: unknown) => {
     crashCode = reportCrash(error);
   });
-  const exitCode = await run(command, variables);
+  // With these, each worker of a test runner can start a broker like this one.
+  const OTTLA_EXEC_OPTIONS = JSON.stringify(optionWords);
+  const exitCode = await run(command, { ...variables, OTTLA_EXEC_OPTIONS });
   process.exitCode = exitCode || crashCode;
   // The broker needs no stop: its data is in memory, and it does not keep the process alive.
   if (exitCode === 0) {
@@ -150,7 +152,11 @@ function parseExec(args: readonly string[]) {
     const { values } = parseArgs({ ...config, args: args.slice(0, start), allowPositionals: true });
     if (isFile && values.file !== undefined) throw new Error('there can be only one file');
     const options = isFile ? { ...values, file: first.value } : values;
-    return { options, command: args.slice(start) };
+    return {
+      options,
+      optionWords: args.slice(0, Math.min(start, end)),
+      command: args.slice(start),
+    };
   } catch (error) {
     throw new ExitError(USAGE, `ottla: ${errorMessage(error)}. ${usage}`);
   }

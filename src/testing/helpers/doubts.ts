@@ -139,10 +139,9 @@ function* doubtAbout(
   const expected = partsOf(given);
   const values = all.filter((value) => value !== undefined && value !== null);
   const type = typeof expected;
-  if (types.isDate(expected)) {
-    const doubt = yield* doubtAboutDate(path, expected, values);
-    return doubt ?? (yield* doubtAbout(path, expected.toJSON(), values, suspect));
-  }
+  if (types.isDate(expected)) return yield* doubtAbout(path, expected.toJSON(), values, suspect);
+  const aboutTime = type === 'string' && (yield* doubtAboutTime(path, String(expected), values));
+  if (aboutTime) return aboutTime;
   const isScalar = ['string', 'number', 'boolean'].includes(type);
   const isNested = isObject(expected) || Array.isArray(expected);
   if (values.length === 0 || !(isScalar || isNested)) return undefined;
@@ -185,16 +184,20 @@ function* doubtAbout(
   return `${path} is ${shown(found)} in a message, not the ${type} ${shown(expected)}`;
 }
 
-/** Without a schema that says it is a time, a Date only stands for its text in JSON. */
-function* doubtAboutDate(path: string, date: Date, values: readonly unknown[]) {
-  const wanted = numberOf('timestamp', String(date.toJSON()));
+/**
+ * Without a schema that says it is a time, a Date only stands for its text in JSON. Other languages
+ * send their times as such a text.
+ */
+function* doubtAboutTime(path: string, text: string, values: readonly unknown[]) {
+  const wanted = numberOf('timestamp', text);
+  if (wanted === '') return undefined;
   const textOf = (value: unknown) =>
     typeof value === 'string' || Buffer.isBuffer(value) ? String(value) : '';
   const isMeant = (value: unknown) =>
-    value === date.getTime() || TIMES.some((kind) => numberOf(kind, textOf(value)) === wanted);
-  if (yield* finding(values, (value) => textOf(value) === date.toJSON())) return undefined;
+    value === Date.parse(text) || TIMES.some((kind) => numberOf(kind, textOf(value)) === wanted);
+  if (yield* finding(values, (value) => textOf(value) === text)) return undefined;
   const found = yield* finding(values, isMeant);
-  return found === undefined ? undefined : insteadOf(path, found, date.toJSON());
+  return found === undefined ? undefined : insteadOf(path, found, text);
 }
 
 const insteadOf = (path: string, found: unknown, expected: unknown): string =>
@@ -301,7 +304,7 @@ function* doubtBySchema(
       (isNumber(expected) && typeof value === 'string' && parsed(value) === expected),
   );
   if (found !== undefined) return insteadOf(path, found, expected);
-  return types.isDate(given) ? yield* doubtAboutDate(path, given, all) : undefined;
+  return types.isDate(given) ? yield* doubtAboutTime(path, given.toJSON(), all) : undefined;
 }
 
 /** Whether a value of this form can match. It does not look into objects and arrays. */

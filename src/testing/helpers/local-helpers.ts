@@ -99,7 +99,11 @@ export class LocalHelpers implements MessageSource {
 
   async startTest() {
     this.#produced.clear();
-    this.cluster.traffic.writtenTopics.clear();
+    const { traffic, running } = this.cluster;
+    traffic.writtenTopics.clear();
+    // During an outage, nobody can tell which topics exist.
+    if (running.length === 0) return;
+    traffic.topicsBeforeTest = new Set(Array.from(this.#nodes.image.topics(), ({ name }) => name));
   }
 
   async produce(topic: string, messages: readonly NewMessage[], options: ProduceOptions = {}) {

@@ -9,10 +9,10 @@ import { nextTurn } from '../../base/next-turn';
 import { OperatorError } from '../../base/operator-error';
 import { keepProcessAlive } from '../../platform/keep-alive';
 import type { TestCluster } from '../cluster';
-import { BOOLEAN, checkFields } from '../helpers/arguments';
+import { BOOLEAN, checkFields, rule } from '../helpers/arguments';
 import { advanceTime, parseDuration } from './advance-time';
 import { groupsOf, removeAwaitedAtJoin } from './coordinated-groups';
-import { changeAll, obstacleOf, type StatePart } from './part';
+import { changeAll, type KeepsTopic, obstacleOf, type StatePart } from './part';
 import { createParts } from './parts';
 import { Recall } from './recall';
 import { type Obstacle, RunningNodes } from './running-nodes';
@@ -24,6 +24,10 @@ const MAX_SNAPSHOT_BYTES = 2 ** 30;
 const TURNS_TO_CLOSE = 4;
 /** By default, librdkafka lets a Fetch wait for 500 ms. Brokers for tests shorten that to 50. */
 const MAX_FETCH_WAIT_MS = 600;
+const RESET_OPTIONS = {
+  deleteTopics: rule("true, false or 'new'", (value) => value === 'new' || !BOOLEAN(value)),
+  deleteSubjects: BOOLEAN,
+};
 
 interface SavedState {
   readonly byPart: ReadonlyMap<StatePart, unknown>;
@@ -44,15 +48,18 @@ export class ClusterState implements StateHelpers {
   }
 
   async reset(options: ResetOptions = {}): Promise<void> {
-    checkFields('reset', 'options', options, { deleteTopics: BOOLEAN, deleteSubjects: BOOLEAN });
-    const { ownRegistry, registryUrl } = this.cluster;
+    checkFields('reset', 'options', options, RESET_OPTIONS);
+    const { ownRegistry, registryUrl, traffic } = this.cluster;
     if (options.deleteSubjects && ownRegistry === undefined && registryUrl !== undefined) {
       throw new ArgumentError(
         'reset: deleteSubjects does not change an external registry, because others may use it.',
       );
     }
+    const { deleteTopics } = options;
+    const keepsTopic: KeepsTopic = (name) =>
+      deleteTopics === 'new' ? traffic.topicsBeforeTest.has(name) : !deleteTopics;
     await this.#inOrder(async () => {
-      await this.#restore(undefined, options.deleteTopics !== true);
+      await this.#restore(undefined, keepsTopic);
       // A registry that nobody has used has no topic, and has not loaded its code.
       const isUsed = this.#nodes.image.topicByName(SCHEMAS_TOPIC) !== undefined;
       if (options.deleteSubjects && isUsed) await ownRegistry?.deleteSubjects();
@@ -75,7 +82,7 @@ export class ClusterState implements StateHelpers {
       );
     }
     this.#keep(snapshot.id, saved);
-    await this.#inOrder(() => this.#restore(saved, false));
+    await this.#inOrder(() => this.#restore(saved, () => false));
   }
 
   async advanceTime(duration: number | string, options: AdvanceTimeOptions = {}): Promise<void> {
@@ -86,7 +93,7 @@ export class ClusterState implements StateHelpers {
   }
 
   /** Without a snapshot, this is a reset. */
-  async #restore(snapshot: SavedState | undefined, keepsTopics: boolean): Promise<void> {
+  async #restore(snapshot: SavedState | undefined, keepsTopic: KeepsTopic): Promise<void> {
     const { clients, traffic, platform } = this.cluster;
     await this.#untilClosesAreSeen();
     clients.returning = traffic.readers.topicsOfAwaited;
@@ -104,7 +111,7 @@ export class ClusterState implements StateHelpers {
     const recall = new Recall(recalled, platform.clock, traffic.reads);
     if (recalled.length > 0) clients.handleMember = (call) => recall.handle(call);
     try {
-      await recall.run(() => this.#replaceState(snapshot, keepsTopics));
+      await recall.run(() => this.#replaceState(snapshot, keepsTopic));
     } finally {
       clients.handleMember = undefined;
     }
@@ -128,11 +135,11 @@ export class ClusterState implements StateHelpers {
     await readSockets();
   }
 
-  async #replaceState(snapshot: SavedState | undefined, keepsTopics: boolean): Promise<void> {
+  async #replaceState(snapshot: SavedState | undefined, keepsTopic: KeepsTopic): Promise<void> {
     const nodes = this.#nodes;
     const parts = this.#parts;
     const savedOf = (part: StatePart) => (snapshot ? snapshot.byPart.get(part) : part.initial);
-    for (const part of parts) await part.prepare?.(savedOf(part), keepsTopics);
+    for (const part of parts) await part.prepare?.(savedOf(part), keepsTopic);
     await nodes.when(
       () => obstacleOf(parts, true) ?? laggingReplica(nodes),
       () => changeAll(parts, (part) => part.restore(savedOf(part))),

@@ -1,6 +1,9 @@
 /** What each kind of state must implement for `reset`, `snapshot`, `restore` and `advanceTime`. */
 import type { Obstacle } from './running-nodes';
 
+/** Whether a topic stays although the saved state does not have it. */
+export type KeepsTopic = (name: string) => boolean;
+
 /**
  * One kind of state on all nodes, such as the groups. `parts/index.ts` lists the parts.
  *
@@ -16,7 +19,7 @@ export interface StatePart<Saved = unknown> {
   obstacleToRestore?(): Obstacle;
   save(): Saved;
   /** Runs before any part is restored, and may take several turns. See `ResetOptions`. */
-  prepare?(saved: Saved, keepsTopics: boolean): Promise<void>;
+  prepare?(saved: Saved, keepsTopic: KeepsTopic): Promise<void>;
   restore(saved: Saved): void | Promise<void>;
   /** Lets the whole time pass before the first step, for timeouts that must happen only once. */
   advanceOnce?(durationMs: number): Promise<void>;

@@ -29,8 +29,11 @@ export interface StateHelpers {
 }
 
 export interface ResetOptions {
-  /** Deletes the topics that are not in the option `topics`, unless a running client reads them. */
-  readonly deleteTopics?: boolean | undefined;
+  /**
+   * Deletes the topics that are not in the option `topics`, unless a running client reads them.
+   * With `'new'`, the topics that existed at the last `startTest()` stay too.
+   */
+  readonly deleteTopics?: boolean | 'new' | undefined;
   /**
    * Removes all subjects, configs and modes of the broker's own schema registry, so that versions
    * start at 1 again. Ids stay readable. Without it, the registry stays as it is.

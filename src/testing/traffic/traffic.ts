@@ -42,6 +42,8 @@ export class Traffic implements RequestInterceptor {
   readonly readers: Readers;
   /** The topics to which clients have sent records in this test. A failed write may have some. */
   readonly writtenTopics = new Set<string>();
+  /** The topics that existed at the last `startTest()`. A reset does not change this. */
+  topicsBeforeTest: ReadonlySet<string> = new Set();
   /** Handles each request that no fault has stopped. `embed` sets it to `LiveClients.handle`. */
   inner: (call: ClientRequest) => unknown = runHandler;
   /** For the console. */

@@ -219,6 +219,12 @@ describe('without a schema', () => {
     expect(count([plain({ at })], { at: new Date(0) })).toBe(0);
   });
 
+  test('a time as a text is a mistake if a message has that moment in another spelling', () => {
+    const messages = [plain({ at: '2026-01-02T03:04:05Z' })];
+    expect(() => count(messages, { at: '2026-01-02T03:04:05+00:00' })).toThrow('in a message, not');
+    expect(count(messages, { at: '2026-01-02T03:04:06+00:00' })).toBe(0);
+  });
+
   test('a Date is no mistake if a header has its text, but it is if that has quotes', () => {
     const where = { key: 'other', headers: { at: date } };
     const find = (text: string) =>

@@ -222,6 +222,18 @@ test('reset and restore take back topics, settings, ACLs, quotas and users', asy
   expect(await contents(broker, 'new')).toEqual(['0:a']);
 });
 
+test("deleteTopics: 'new' keeps the topics from before startTest, also after another reset", async () => {
+  const broker = await oneBroker();
+  await broker.produce('old', messages('a'));
+  await broker.startTest();
+  await broker.produce('new', messages('b'));
+  await broker.reset();
+  await broker.reset({ deleteTopics: 'new' });
+  expect(await contents(broker, 'old')).toEqual([]);
+  await expect(contents(broker, 'new')).rejects.toThrow('does not exist');
+  await expect(broker.reset({ deleteTopics: 'old' } as never)).rejects.toThrow("or 'new'");
+});
+
 describe('a snapshot', () => {
   test('keeps the start offset and the outcome of transactions, also after a crash', async () => {
     const broker = await oneBroker(withFolder());

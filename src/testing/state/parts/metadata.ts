@@ -40,13 +40,14 @@ export const metadataPart = (
     return { image, topics: [...image.topics()].filter(({ name }) => !isSystemTopic(name)) };
   },
 
-  async prepare(wanted, keepsTopics) {
+  async prepare(wanted, keepsTopic) {
     const inUse = topicsInUse(nodes, cluster);
     const savedByName = new Map(wanted.topics.map((topic) => [topic.name, topic]));
     // A topic in use is not created again, because clients take minutes to notice that.
     const staying = [...nodes.image.topics()].filter(({ name, id }) => {
       const savedId = savedByName.get(name)?.id;
-      if (savedId === undefined) return !isSystemTopic(name) && (keepsTopics || inUse.has(name));
+      if (savedId === undefined)
+        return !isSystemTopic(name) && (keepsTopic(name) || inUse.has(name));
       // The records of a snapshot belong to the id of their topic.
       return inUse.has(name) && (id === savedId || wanted === this.initial);
     });
