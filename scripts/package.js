@@ -13,6 +13,9 @@ const { writeFiles } = require('./package-files');
 const root = resolve(__dirname, '..');
 const release = join(root, 'release');
 const CHECKSUMS = 'SHA256SUMS';
+const PYTHON = process.platform === 'win32' ? 'python' : 'python3';
+/** Python writes 1.0.0-rc.1 as 1.0.0rc1, and 1.0.0-beta.1 as 1.0.0b1. */
+const pythonVersion = version.replace(/-(?:(a)lpha|(b)eta|(rc))\./, '$1$2$3');
 
 /**
  * `tool` is a command that succeeds if the target can be built here. `files` are the names that
@@ -25,6 +28,19 @@ const TARGETS = {
     build() {
       run(process.execPath, ['scripts/build-types.js']);
       run('npm', ['pack', '--ignore-scripts', '--silent', '--pack-destination', 'release']);
+    },
+  },
+  wheel: {
+    tool: [PYTHON, '-m', 'pip', '--version'],
+    files: [`ottla-${pythonVersion}-py3-none-any.whl`],
+    build() {
+      const options = [
+        '--quiet',
+        '--disable-pip-version-check',
+        '--no-deps',
+        '--wheel-dir=release',
+      ];
+      run(PYTHON, ['-m', 'pip', 'wheel', ...options, './packages/python']);
     },
   },
   jar: {

@@ -1,0 +1,39 @@
+"""A Kafka-compatible broker for tests. Use pytest's fixture `kafka`, or `Broker.start()`."""
+
+from ._broker import AsyncHelpers, Broker, Fault
+from ._errors import ArgumentError, FailedError, NotRunningError, OttlaError, WaitTimeoutError
+from ._types import (
+    Diagnosis,
+    Explanation,
+    FaultEvent,
+    Group,
+    Member,
+    Message,
+    NewMessage,
+    PartitionLag,
+    Position,
+    Request,
+    SchemaVersion,
+)
+
+__all__ = [
+    "ArgumentError",
+    "AsyncHelpers",
+    "Broker",
+    "Diagnosis",
+    "Explanation",
+    "FailedError",
+    "Fault",
+    "FaultEvent",
+    "Group",
+    "Member",
+    "Message",
+    "NewMessage",
+    "NotRunningError",
+    "OttlaError",
+    "PartitionLag",
+    "Position",
+    "Request",
+    "SchemaVersion",
+    "WaitTimeoutError",
+]

@@ -1,0 +1,600 @@
+"""The test helpers. Each one is a request to the control port of the broker."""
+
+from __future__ import annotations
+
+import asyncio
+import functools
+import json
+import math
+import os
+import threading
+from concurrent.futures import Future
+from contextlib import closing, suppress
+from datetime import timedelta
+from http.client import HTTPConnection, HTTPException
+from typing import TYPE_CHECKING, Any, Callable, Coroutine, Iterable, Literal, Mapping, Union
+from urllib.parse import urlsplit
+
+from ._arguments import milliseconds, new_message, selector, to_json, with_timestamp
+from ._errors import ArgumentError, FailedError, NotRunningError, OttlaError, WaitTimeoutError
+from ._process import Process
+from ._types import (
+    Explanation,
+    FaultEvent,
+    Group,
+    Message,
+    NewMessage,
+    Position,
+    Request,
+    RequestFilter,
+    SchemaVersion,
+    T,
+    camel_case,
+    message,
+    result,
+)
+
+if TYPE_CHECKING:
+    from typing_extensions import Concatenate, ParamSpec, Unpack
+
+    P = ParamSpec("P")
+
+__tracebackhide__ = True
+Seconds = Union[float, timedelta, None]
+Where = Union[Mapping[str, object], Callable[[Message], object], None]
+Isolation = Literal["read_committed", "read_uncommitted"]
+_API_VERSION = 1
+_ERRORS = {400: ArgumentError, 409: FailedError, 413: ArgumentError, 504: WaitTimeoutError}
+
+
+class Broker:
+    """A broker or cluster with its test helpers. Threads can share it.
+
+    Durations are seconds or a timedelta, and `timeout` is `wait_timeout` by default. The helpers
+    raise ArgumentError, FailedError or WaitTimeoutError, and NotRunningError without a broker.
+    """
+
+    def __init__(self, url: str, token: str, *, _process: Process | None = None) -> None:
+        """Use `Broker.start()` or `Broker.connect()`."""
+        self.control_url, self.control_token, self._process = url, token, _process
+        info = _process.ready if _process else self._call("info")
+        if info.get("apiVersion") != _API_VERSION:
+            versions = f"version {info.get('apiVersion')} of the control API, not {_API_VERSION}"
+            raise OttlaError(f"The broker at {url} has {versions}. Use the same version of ottla.")
+        self.bootstrap_servers: str = info["bootstrapServers"]
+        self.brokers: list[str] = info["brokers"]
+        self.cluster_id: str = info["clusterId"]
+        self.env: dict[str, str] = info["env"]
+        self.users: dict[str, str] = info["security"]["users"]
+        self.ca: str | None = info["security"].get("ca")
+        self.registry_url: str | None = info.get("registryUrl")
+        self.console_url: str | None = info.get("consoleUrl")
+        self.pid: int | None = info.get("pid")
+        self.wait_timeout: float | timedelta = timedelta(milliseconds=info["waitTimeout"])
+        self.aio = AsyncHelpers(self)
+
+    @classmethod
+    def start(
+        cls,
+        *,
+        topics: Iterable[str] = (),
+        settings: Mapping[str, str | float] | None = None,
+        nodes: int | None = None,
+        port: int | None = None,
+        registry: bool | str = False,
+        strict: bool = False,
+        users: Iterable[str] = (),
+        tls: bool = False,
+        console: bool = False,
+        export: Iterable[str] = (),
+        file: str | os.PathLike[str] | None = None,
+        log_level: Literal["debug", "info", "warn", "error"] | None = None,
+        wait_timeout: Seconds = None,
+        args: Iterable[str] = (),
+    ) -> Broker:
+        """Starts a broker in memory. Use it in `with`, or call `stop()`. Raises NotRunningError.
+
+        The options are those of `ottla exec --help`, and `args` takes any of them as words.
+        `topics` are texts like "orders:6". `registry` can be the URL of another schema registry.
+        `users` are names, which get passwords. `export` names more variables for `env`.
+        """
+        timeout = milliseconds("wait_timeout", wait_timeout)
+        if isinstance(users, Mapping):
+            raise ArgumentError("users must be names. Read their passwords from broker.users.")
+        flags = {"registry": registry is True, "strict": strict, "tls": tls, "console": console}
+        values: list[tuple[str, object]] = [
+            ("topics", ",".join(_listed(topics)) or None),
+            ("nodes", nodes),
+            ("port", port),
+            ("registry-url", registry if isinstance(registry, str) else None),
+            ("file", file),
+            ("log-level", log_level),
+            *(("user", name) for name in _listed(users)),
+            *(("export", name) for name in _listed(export)),
+        ]
+        for name, value in (settings or {}).items():
+            text = value if isinstance(value, str) else to_json(value, name)
+            values.append(("set", f"{name}={text}"))
+        words = [*_listed(args), *(f"--{name}" for name, is_on in flags.items() if is_on)]
+        process = Process(words + [f"--{name}={one}" for name, one in values if one is not None])
+        broker = cls(process.ready["controlUrl"], process.ready["controlToken"], _process=process)
+        if timeout is not None:
+            broker.wait_timeout = timedelta(milliseconds=timeout)
+        return broker
+
+    @classmethod
+    def connect(cls, url: str | None = None, token: str | None = None) -> Broker:
+        """Connects to a running control port, by default with OTTLA_URL and OTTLA_TOKEN."""
+        url, token = url or os.environ.get("OTTLA_URL"), token or os.environ.get("OTTLA_TOKEN")
+        if not (url and token and url.startswith("http://")):
+            wanted = "a url like http://127.0.0.1:4000 and a token, or OTTLA_URL and OTTLA_TOKEN"
+            raise ArgumentError(f"connect() needs {wanted}. Broker.start() starts a new broker.")
+        return cls(url, token)
+
+    def stop(self) -> None:
+        """Ends a broker that this process has started. Then raises as `check_faults()` does."""
+        if self._process and self._process.is_mine:
+            try:
+                with suppress(NotRunningError):  # A broker that has died has no faults.
+                    self.check_faults()
+            finally:
+                self._process.stop()
+
+    def __enter__(self) -> Broker:
+        return self
+
+    def __exit__(self, error: object, *_: object) -> None:
+        if error and self._process:
+            self._process.stop()  # An unused fault must not hide that error.
+        self.stop()
+
+    def __repr__(self) -> str:
+        return f"<ottla.Broker {self.bootstrap_servers}>"
+
+    def get_bootstrap_server(self) -> str:
+        """Returns `bootstrap_servers`, for tests that were written for Testcontainers."""
+        return self.bootstrap_servers
+
+    def log(self) -> str:
+        """What the broker has logged, by default its warnings. It is empty after `connect()`."""
+        return self._process.log() if self._process else ""
+
+    def create_topics(
+        self,
+        topics: Iterable[str],
+        *,
+        partitions: int | None = None,
+        replication_factor: int | None = None,
+        settings: Mapping[str, str | float] | None = None,
+        if_not_exists: bool = False,
+    ) -> None:
+        """Creates topics like "orders", or "orders:6" with six partitions."""
+        shared = _fields(replication_factor=replication_factor, settings=settings)
+        each = []
+        for text in _listed(topics):
+            name, _, count = str(text).rpartition(":")
+            if not (name and count.isdecimal()):
+                name, count = text, ""
+            size = int(count) if count else partitions
+            each.append(_fields(topic=name, partitions=size, if_not_exists=if_not_exists, **shared))
+        self._call("createTopics", topics=each)
+
+    def produce(
+        self,
+        topic: str,
+        messages: Iterable[NewMessage] | None = None,
+        *,
+        schema: bool | Mapping[str, object] = False,
+        key_schema: bool | Mapping[str, object] = False,
+        timeout: Seconds = None,
+        **single: Unpack[NewMessage],
+    ) -> list[Position]:
+        """Writes `messages`, or a single one: `produce("orders", key="a", value={"id": 1})`.
+
+        Bytes stay as they are, a str becomes UTF-8, None is a tombstone, and the rest becomes JSON.
+        Times and UUIDs count as their text, and a Decimal as a number with all its digits.
+        `schema=True` encodes values with the latest schema of the subject `<topic>-value`, and a
+        dict chooses its "subject", "version" and "message". `key_schema` is for keys.
+        """
+        if (messages is None) != bool(single) or isinstance(messages, (str, bytes, Mapping)):
+            raise ArgumentError("produce() needs either value=... or a list like [{'value': 'a'}].")
+        each = [
+            new_message(one, f"messages[{at}]", {"key": key_schema, "value": schema})
+            for at, one in enumerate([single] if messages is None else messages)
+        ]
+        options = {"schema": schema, "key_schema": key_schema, "timeout": timeout}
+        positions = self._call("produce", topic=topic, messages=each, **options)
+        return [result(Position, one) for one in positions]
+
+    def register_schema(
+        self,
+        subject: str,
+        schema: str | Mapping[str, object],
+        *,
+        type: Literal["AVRO", "PROTOBUF", "JSON"] = "AVRO",
+        references: Iterable[Mapping[str, object]] = (),
+    ) -> SchemaVersion:
+        """Adds a schema, or finds it. A reference has a "name", "subject" and maybe "version"."""
+        fields = {"subject": subject, "schema": schema, "references": list(references)}
+        return result(SchemaVersion, self._call("registerSchema", type=type, **fields))
+
+    def messages(
+        self,
+        topic: str,
+        *,
+        where: Where = None,
+        isolation: Isolation = "read_committed",
+        from_offsets: Mapping[int, int] | None = None,
+        timeout: Seconds = None,
+    ) -> list[Message]:
+        """The messages that are there now, by partition and offset. The topic must exist.
+
+        `where` is a function that returns True or False for a Message, or fields that must match:
+        `{"key": "a", "value": {"paid": True}}`. A dict matches JSON that may have more fields, and
+        `{"value": None}` matches tombstones. `from_offsets` has the first offset by partition.
+        """
+        read = self._reader(topic, where, isolation, from_offsets)
+        return read("messages", timeout=timeout)
+
+    def wait_for_messages(
+        self,
+        topic: str,
+        count: int = 1,
+        *,
+        where: Where = None,
+        isolation: Isolation = "read_committed",
+        from_offsets: Mapping[int, int] | None = None,
+        timeout: Seconds = None,
+    ) -> list[Message]:
+        """Waits for at least `count` messages that match as in `messages()`. Returns them all."""
+        _must_not_block("wait_for_messages")
+        read = self._reader(topic, where, isolation, from_offsets)
+        if not callable(where) or type(count) is not int or count < 1:
+            return read("waitForMessages", count=count, timeout=timeout)
+        # Tests often freeze or mock the module `time`. That does not affect a Timer.
+        limit, is_over = self._timeout(timeout), threading.Event()
+        timer = threading.Timer(limit / 1000, is_over.set)
+        timer.start()
+        try:
+            while True:
+                is_last = is_over.is_set()
+                found = read("waitForMessages", count=1, timeout=timeout)
+                if len(found) >= count:
+                    return found
+                if is_last:
+                    break
+                is_over.wait(0.02)
+        finally:
+            timer.cancel()
+        every = self.messages(topic, isolation=isolation, from_offsets=from_offsets)
+        lines = [f"{len(found)} of {count} messages match 'where'. The last of all {len(every)}:"]
+        lines += [f"  {one!r:.500}" for one in every[-3:]]
+        lines += [one.sentence for one in self.explain() if one.is_problem]
+        call = f"wait_for_messages({topic!r}, {count})"
+        raise WaitTimeoutError(f"{call} timed out after {limit} ms: " + "\n".join(lines))
+
+    def expect_messages(
+        self,
+        topic: str,
+        count: int,
+        *,
+        where: Where = None,
+        during: float | timedelta = 0.5,
+        isolation: Isolation = "read_committed",
+        from_offsets: Mapping[int, int] | None = None,
+        timeout: Seconds = None,
+    ) -> list[Message]:
+        """Waits for exactly `count` matching messages, and fails if more come within `during`.
+
+        `count` can be 0. No pause proves that a slow service sends nothing, so call
+        `wait_for_lag()` first. Then `during=0` is enough.
+        """
+        _must_not_block("expect_messages")
+        pause = milliseconds("during", during, most=60)
+        read = self._reader(topic, where, isolation, from_offsets)
+        if not callable(where) or type(count) is not int or count < 0:
+            return read("expectMessages", count=count, during=pause, timeout=timeout)
+        if count > 0:
+            options: Any = {"isolation": isolation, "from_offsets": from_offsets}
+            self.wait_for_messages(topic, count, where=where, timeout=timeout, **options)
+        threading.Event().wait(0.5 if pause is None else pause / 1000)
+        found = read("messages", timeout=timeout)
+        if len(found) != count:
+            lines = "".join(f"\n  {one!r:.500}" for one in found[:10])
+            raise FailedError(f"{len(found)} messages of {topic} match, not {count}:{lines}")
+        return found
+
+    def groups(self, *, timeout: Seconds = None) -> list[Group]:
+        """All groups with their members and lag, sorted by id."""
+        return [result(Group, one) for one in self._call("groups", timeout=timeout)]
+
+    def wait_for_group(
+        self, group: str, *, members: int | None = None, timeout: Seconds = None
+    ) -> Group:
+        """Waits until the group is stable and has fetched, with exactly `members` if given."""
+        _must_not_block("wait_for_group")
+        found = self._call("waitForGroup", group=group, members=members, timeout=timeout)
+        return result(Group, found)
+
+    def wait_for_lag(
+        self, group: str, *, max_lag: int = 0, allow_idle: bool = False, timeout: Seconds = None
+    ) -> Group:
+        """Waits until the group has committed all but `max_lag` messages of its topics.
+
+        It fails if the test's messages have not reached these topics, unless `allow_idle` is set.
+        """
+        _must_not_block("wait_for_lag")
+        options = {"max_lag": max_lag, "allow_idle": allow_idle, "timeout": timeout}
+        return result(Group, self._call("waitForLag", group=group, **options))
+
+    def explain(self, group: str | None = None, *, timeout: Seconds = None) -> list[Explanation]:
+        """Says why the consumers of a group, or of all groups, get nothing, if facts prove it."""
+        found = self._call("explain", group=group, timeout=timeout)
+        return [result(Explanation, one) for one in found]
+
+    def requests(self, **match: Unpack[RequestFilter]) -> list[Request]:
+        """The requests of clients that have all the given fields, oldest first."""
+        return [result(Request, one) for one in self._call("requests", **match)]
+
+    def inject(
+        self,
+        *,
+        error: str | None = None,
+        latency: Seconds = None,
+        throttle: Seconds = None,
+        lose_response: bool = False,
+        truncate_response: bool = False,
+        reset_connection: bool = False,
+        stale_metadata: bool = False,
+        nth: int | None = None,
+        times: int | None = None,
+        probability: float | None = None,
+        seed: int | None = None,
+        optional: bool = False,
+        **match: Unpack[RequestFilter],
+    ) -> Fault:
+        """Disturbs the matching requests of clients: `inject(api="Produce", latency=0.2)`.
+
+        Give exactly one of the first seven arguments. The fault starts with the `nth` match, and
+        hits `times` requests: by default one with `nth`, and otherwise all. A fault that never
+        hits fails the test, unless it is `optional`.
+        """
+        fault = self._call(
+            "inject",
+            error=error,
+            latency=milliseconds("latency", latency, most=30),
+            throttle=milliseconds("throttle", throttle, most=30),
+            lose_response=lose_response or None,
+            truncate_response=truncate_response or None,
+            reset_connection=reset_connection or None,
+            stale_metadata=stale_metadata or None,
+            **_fields(nth=nth, times=times, probability=probability, seed=seed),
+            optional=optional or None,
+            **match,
+        )
+        return Fault(self, fault["id"])
+
+    def check_faults(self) -> None:
+        """Raises FailedError once for faults that never hit, and for a missing `await` of `aio`."""
+        forgotten = self.aio._forgotten()
+        self._call("checkFaults")
+        if forgotten:
+            raise FailedError(f"The test has not waited for {forgotten}. Is an 'await' missing?")
+
+    def remove_faults(self) -> None:
+        """Ends all faults."""
+        self._call("removeFaults")
+
+    def faults(self) -> list[FaultEvent]:
+        """What the faults have done, oldest first."""
+        return [result(FaultEvent, one) for one in self._call("faults")]
+
+    def move_leader(
+        self, topic: str, partition: int = 0, *, to: int | None = None, timeout: Seconds = None
+    ) -> int:
+        """Returns the id of the new leader. A single broker only sends the error of a move."""
+        options = {"partition": partition, "to": to, "timeout": timeout}
+        return int(self._call("moveLeader", topic=topic, **options))
+
+    def move_coordinator(
+        self,
+        *,
+        group: str | None = None,
+        transactional_id: str | None = None,
+        to: int | None = None,
+        timeout: Seconds = None,
+    ) -> int:
+        """The same as `move_leader()` for the coordinator of a group or a transactional id."""
+        options = {"transactional_id": transactional_id, "to": to, "timeout": timeout}
+        return int(self._call("moveCoordinator", group=group, **options))
+
+    def reset(
+        self, *, delete_topics: bool | Literal["new"] = False, delete_subjects: bool = False
+    ) -> None:
+        """Empties all topics, and restores settings, nodes and the clock. Clients can keep running.
+
+        `delete_topics` spares the topics of the start and those that a consumer reads. With "new"
+        it also spares those from before `start_test()`. `delete_subjects` empties the registry.
+        """
+        self._call("reset", delete_topics=delete_topics, delete_subjects=delete_subjects)
+
+    def start_test(self) -> None:
+        """Lets `wait_for_lag()` forget what earlier tests have produced."""
+        self._call("startTest")
+
+    def snapshot(self) -> str:
+        """Saves topics, messages, offsets and settings, and returns an id for `restore()`."""
+        return str(self._call("snapshot")["id"])
+
+    def restore(self, snapshot: str) -> None:
+        """Returns to a snapshot, and waits until running consumers have joined again."""
+        _must_not_block("restore")
+        self._call("restore", snapshot={"id": snapshot})
+
+    def advance_time(self, duration: float | timedelta | str, *, sessions: bool = False) -> None:
+        """Moves the broker's clock by seconds, or by a text like "8d", so that old data expires.
+
+        With `sessions`, the members of groups time out too.
+        """
+        ms = duration if isinstance(duration, str) else milliseconds("duration", duration, math.inf)
+        self._call("advanceTime", duration=ms, sessions=sessions)
+
+    def kill(self, node: int | None = None) -> None:
+        """Breaks all connections until `restart()`. In a cluster, give the id of a node."""
+        self._call("kill", node=node)
+
+    def restart(self, node: int | None = None) -> None:
+        """Starts the node again, with the same port and data."""
+        self._call("restart", node=node)
+
+    def pause(self, node: int | None = None) -> None:
+        """Keeps connections open, but sends no responses until `resume()`."""
+        self._call("pause", node=node)
+
+    def resume(self, node: int | None = None) -> None:
+        """Continues a paused node."""
+        self._call("resume", node=node)
+
+    def _reader(
+        self, topic: str, where: Where, isolation: str, offsets: Mapping[int, int] | None
+    ) -> Callable[..., list[Message]]:
+        matches = selector(where) if callable(where) else lambda _: True
+        fields: dict[str, Any] = {"topic": topic, "isolation": isolation, "decoded": True}
+        fields["where"] = None if callable(where) else with_timestamp(where)
+        is_dict = isinstance(offsets, Mapping)
+        fields["from"] = {str(k): v for k, v in offsets.items()} if offsets and is_dict else offsets
+
+        def read(method: str, **more: object) -> list[Message]:
+            return [message(one) for one in self._call(method, **fields, **more) if matches(one)]
+
+        return read
+
+    def _timeout(self, timeout: Seconds) -> int:
+        return milliseconds("timeout", self.wait_timeout if timeout is None else timeout) or 0
+
+    def _call(self, method: str, /, **fields: Any) -> Any:
+        if "timeout" in fields:
+            fields["timeout"] = self._timeout(fields["timeout"])
+        body = to_json(_fields(**fields), "").encode()
+        # The broker ends each wait itself. This limit is only for one that hangs.
+        limit = (fields.get("timeout", 0) + (fields.get("during") or 0)) / 1000 + 120
+        url, headers = urlsplit(self.control_url), {"Authorization": f"Bearer {self.control_token}"}
+        try:
+            # Unlike urllib, http.client never uses a proxy.
+            with closing(HTTPConnection(url.netloc, timeout=limit)) as connection:
+                connection.request("POST", f"{url.path.rstrip('/')}/{method}", body, headers)
+                response = connection.getresponse()
+                answer = json.load(response)
+        except (OSError, HTTPException, ValueError) as error:
+            ending = self._process and self._process.ending(wait=1)
+            problem = f"No control port of ottla answers at {self.control_url}: {error}"
+            raise NotRunningError(ending or problem) from None
+        if response.status != 200:
+            raise _ERRORS.get(response.status, OttlaError)(answer.get("error", answer))
+        return answer
+
+
+class Fault:
+    """The end of a `with` block removes it, and raises FailedError if it has never hit."""
+
+    def __init__(self, broker: Broker, id: int) -> None:
+        self._broker, self.id = broker, id
+
+    def hits(self) -> int:
+        """How many requests the fault has hit."""
+        return int(self._broker._call("faultHits", id=self.id))
+
+    def check(self) -> None:
+        """Raises FailedError if the fault has never hit and is not optional."""
+        self._broker._call("checkFaults", id=self.id)
+
+    def remove(self) -> None:
+        """Ends the fault, and sends the responses that it delays."""
+        self._broker._call("removeFaults", id=self.id)
+
+    def __enter__(self) -> Fault:
+        return self
+
+    def __exit__(self, error: object, *_: object) -> None:
+        self.remove()
+        if error is None:
+            self.check()
+
+
+def _listed(items: Iterable[str]) -> list[str]:
+    return [items] if isinstance(items, str) else list(items)
+
+
+def _fields(**given: object) -> dict[str, Any]:
+    return {camel_case(name): value for name, value in given.items() if value is not None}
+
+
+def _must_not_block(name: str) -> None:
+    if asyncio._get_running_loop() is not None and asyncio.current_task() is not None:
+        problem = "would block the event loop, so your asyncio code could not run"
+        raise ArgumentError(f"{name}() {problem}. Write `await kafka.aio.{name}(...)`.")
+
+
+def _awaitable(
+    helper: Callable[Concatenate[Broker, P], T],
+) -> Callable[Concatenate[AsyncHelpers, P], Coroutine[Any, Any, T]]:
+    @functools.wraps(helper)
+    def start(self: AsyncHelpers, /, *args: P.args, **kwargs: P.kwargs) -> Coroutine[Any, Any, T]:
+        future: Future[T] = Future()
+
+        def work() -> None:
+            try:
+                future.set_result(helper(self._broker, *args, **kwargs))
+            except BaseException as error:
+                future.set_exception(error)
+
+        async def wait() -> T:
+            self._unawaited.pop(future, None)
+            future.set_running_or_notify_cancel()
+            # In the loop's own small pool of threads, waits could hold up the service.
+            threading.Thread(target=work, daemon=True).start()
+            return await asyncio.wrap_future(future)
+
+        self._unawaited[future] = f"aio.{helper.__name__}()"
+        return wait()
+
+    return start
+
+
+class AsyncHelpers:
+    """`broker.aio` has the helpers for `await`. They let the event loop run while they wait."""
+
+    def __init__(self, broker: Broker) -> None:
+        self._broker = broker
+        self._unawaited: dict[object, str] = {}
+
+    def _forgotten(self) -> str:
+        calls, self._unawaited = self._unawaited, {}
+        return ", ".join(calls.values())
+
+    create_topics = _awaitable(Broker.create_topics)
+    produce = _awaitable(Broker.produce)
+    register_schema = _awaitable(Broker.register_schema)
+    messages = _awaitable(Broker.messages)
+    wait_for_messages = _awaitable(Broker.wait_for_messages)
+    expect_messages = _awaitable(Broker.expect_messages)
+    groups = _awaitable(Broker.groups)
+    wait_for_group = _awaitable(Broker.wait_for_group)
+    wait_for_lag = _awaitable(Broker.wait_for_lag)
+    explain = _awaitable(Broker.explain)
+    requests = _awaitable(Broker.requests)
+    inject = _awaitable(Broker.inject)
+    check_faults = _awaitable(Broker.check_faults)
+    remove_faults = _awaitable(Broker.remove_faults)
+    faults = _awaitable(Broker.faults)
+    move_leader = _awaitable(Broker.move_leader)
+    move_coordinator = _awaitable(Broker.move_coordinator)
+    reset = _awaitable(Broker.reset)
+    start_test = _awaitable(Broker.start_test)
+    snapshot = _awaitable(Broker.snapshot)
+    restore = _awaitable(Broker.restore)
+    advance_time = _awaitable(Broker.advance_time)
+    kill = _awaitable(Broker.kill)
+    restart = _awaitable(Broker.restart)
+    pause = _awaitable(Broker.pause)
+    resume = _awaitable(Broker.resume)

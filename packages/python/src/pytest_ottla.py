@@ -1,0 +1,144 @@
+"""The plugin for pytest. It imports ottla and starts a broker only if something asks for one."""
+
+from __future__ import annotations
+
+import json
+import os
+from contextlib import ExitStack, contextmanager, suppress
+from typing import TYPE_CHECKING, Any, Iterator
+
+import pytest
+
+if TYPE_CHECKING:
+    from ottla import Broker
+
+__tracebackhide__ = True
+_EARLY = pytest.StashKey["Broker"]()
+_RUNNING = pytest.StashKey["Broker"]()
+_LOG_START = pytest.StashKey[int]()
+
+
+def pytest_addoption(parser: pytest.Parser) -> None:
+    parser.addini("ottla_args", "options of the broker, as for `ottla exec`", "args")
+    parser.addini("ottla_wait_timeout", "seconds after which the waits of the helpers fail")
+    parser.addini("ottla_clean", "what `kafka` removes: topics (default), messages or nothing")
+    parser.addini("ottla_early", "start the broker before conftest.py is imported", "bool", False)
+
+
+@contextmanager
+def _broker(config: pytest.Config, options: dict[str, Any]) -> Iterator[Broker]:
+    from ottla import Broker
+
+    args = config.getini("ottla_args")
+    of_exec = os.environ.get("OTTLA_EXEC_OPTIONS")
+    timeout = config.getini("ottla_wait_timeout")
+    if of_exec and not _needs_own_broker(config) and not options:
+        broker = Broker.connect()
+    else:
+        # The broker of `ottla exec` already has the ports that its options may name.
+        inherited = json.loads(of_exec or "[]")
+        for port in ("--port", "--registry-port", "--http-port"):
+            if of_exec and (port == "--port" or any(word.startswith(port) for word in inherited)):
+                inherited.append(f"{port}=0")
+        broker = Broker.start(**{**options, "args": [*inherited, *args, *options.get("args", ())]})
+    with broker, pytest.MonkeyPatch.context() as patch:
+        if timeout and "wait_timeout" not in options:
+            broker.wait_timeout = float(timeout)
+        for name, value in broker.env.items():
+            patch.setenv(name, value)
+        config.stash[_RUNNING], config.stash[_LOG_START] = broker, 0
+        yield broker
+
+
+def _needs_own_broker(config: pytest.Config) -> bool:
+    """If workers shared a broker, one would empty the topics of the other."""
+    return "PYTEST_XDIST_WORKER" in os.environ or bool(config.getini("ottla_args"))
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_load_initial_conftests(early_config: pytest.Config) -> None:
+    # Under `ottla exec`, the application may read the variables as soon as it is imported.
+    replaces_exec = "OTTLA_EXEC_OPTIONS" in os.environ and _needs_own_broker(early_config)
+    if replaces_exec or early_config.getini("ottla_early"):
+        from ottla import OttlaError
+
+        stack = ExitStack()
+        early_config.add_cleanup(stack.close)
+        try:
+            early_config.stash[_EARLY] = stack.enter_context(_broker(early_config, {}))
+        except OttlaError as error:
+            raise pytest.UsageError(error) from None
+
+
+@pytest.fixture(scope="session")
+def ottla_options() -> dict[str, Any]:
+    """The arguments of `ottla.Broker.start()`. Override this fixture in your top conftest.py."""
+    return {}
+
+
+@pytest.fixture(scope="session")
+def kafka_session(pytestconfig: pytest.Config, ottla_options: dict[str, Any]) -> Iterator[Broker]:
+    """The broker of this process, never cleaned. Sets KAFKA_BOOTSTRAP_SERVERS and the like."""
+    early = pytestconfig.stash.get(_EARLY, None)
+    if early and not ottla_options:
+        yield early
+        early.check_faults()
+    elif pytestconfig.getini("ottla_early"):
+        raise pytest.UsageError("ottla_early comes before ottla_options. Use ottla_args instead.")
+    else:
+        with _broker(pytestconfig, ottla_options) as broker:
+            yield broker
+
+
+@pytest.fixture
+def kafka(kafka_session: Broker, _ottla_clean: None) -> Broker:
+    """The broker, without the messages, groups, faults and topics of earlier tests.
+
+    The topics of fixtures with a wider scope stay, but are empty. Their clients can keep running.
+    """
+    return kafka_session
+
+
+@pytest.fixture
+def _ottla_clean(kafka_session: Broker, pytestconfig: pytest.Config) -> Iterator[None]:
+    from ottla import FailedError
+
+    clean = pytestconfig.getini("ottla_clean") or "topics"
+    if clean not in ("topics", "messages", "nothing"):
+        raise pytest.UsageError(f"ottla_clean must be topics, messages or nothing, not {clean}.")
+    if clean != "nothing":
+        kafka_session.reset()
+    kafka_session.start_test()
+    yield
+    # A test that has failed or was skipped must not pass its unused faults on to the next one.
+    with suppress(FailedError):
+        kafka_session.check_faults()
+    kafka_session.remove_faults()
+    # Fixtures with a wider scope run before the next `kafka`, and must find a clean broker too.
+    if clean != "nothing":
+        kafka_session.reset(delete_topics="new" if clean == "topics" else False)
+
+
+@pytest.fixture(autouse=True)
+def _ottla_clean_first(request: pytest.FixtureRequest) -> None:
+    """Otherwise `test(seeded, kafka)` would lose what the fixture `seeded` has produced."""
+    if "_ottla_clean" in request.fixturenames:
+        request.getfixturevalue("_ottla_clean")
+
+
+@pytest.hookimpl(trylast=True)
+def pytest_runtest_call(item: pytest.Item) -> None:
+    """Runs after a test that has passed. In a fixture, this would count as an error."""
+    values = getattr(item, "funcargs", {})
+    if "_ottla_clean" in values:
+        values["kafka_session"].check_faults()
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) -> None:
+    """pytest shows this section if the test has failed."""
+    stash = item.config.stash
+    if _RUNNING in stash:
+        log = stash[_RUNNING].log()
+        item.add_report_section(call.when, "log of ottla", log[stash[_LOG_START] :])
+        stash[_LOG_START] = len(log)

@@ -1,0 +1,157 @@
+"""The fixtures and the base class, each in a project of its own."""
+
+import os
+import sys
+
+import pytest
+
+
+@pytest.fixture(autouse=True)
+def without_the_outer_broker(monkeypatch):
+    for name in list(os.environ):
+        if name.startswith(("KAFKA_", "OTTLA_", "PYTEST_XDIST")) and name != "OTTLA_NODE":
+            monkeypatch.delenv(name)
+    monkeypatch.setenv("OTTLA_WAIT_TIMEOUT", "60000")
+
+
+def test_other_tests_neither_import_ottla_nor_lose_their_own_fixture_kafka(pytester):
+    pytester.makepyfile("""
+        import sys, pytest
+
+        @pytest.fixture
+        def kafka():
+            return "mine"
+
+        def test(kafka):
+            assert kafka == "mine" and "ottla" not in sys.modules
+    """)
+    pytester.runpytest_subprocess().assert_outcomes(passed=1)
+
+
+def test_each_test_starts_clean_and_wider_fixtures_keep_working(pytester):
+    pytester.makepyfile("""
+        import os, pytest
+        from confluent_kafka import Consumer, Producer
+
+        @pytest.fixture(scope="module")
+        def clients(kafka_session):
+            kafka_session.create_topics(["wide:3", "read"])
+            config = {"bootstrap.servers": os.environ["KAFKA_BOOTSTRAP_SERVERS"]}
+            consumer = Consumer({**config, "group.id": "g", "auto.offset.reset": "earliest"})
+            consumer.subscribe(["read"])
+            yield Producer({**config, "enable.idempotence": True}), consumer
+            consumer.close()
+
+        @pytest.fixture
+        def seeded(kafka_session):
+            kafka_session.produce("wide", value="seed", partition=2)
+
+        @pytest.mark.parametrize("value", [b"a", b"b", b"c"])
+        def test(clients, seeded, kafka, value):
+            producer, consumer = clients
+            kafka.create_topics(["own"])
+            assert [one.text for one in kafka.messages("wide")] == ["seed"]
+            for topic in ("read", "own", "automatic"):
+                producer.produce(topic, value)
+                assert producer.flush(60) == 0
+                assert [one.value for one in kafka.messages(topic)] == [value]
+            assert consumer.poll(60).value() == value
+    """)
+    pytester.runpytest().assert_outcomes(passed=3)
+
+
+@pytest.mark.parametrize("clean, count", [("messages", 0), ("nothing", 1)])
+def test_ottla_clean_keeps_more(pytester, clean, count):
+    pytester.makepyfile(f"""
+        def test_first(kafka):
+            kafka.produce("t", value="a")
+
+        def test_second(kafka):
+            assert len(kafka.messages("t")) == {count}
+    """)
+    pytester.runpytest("-o", f"ottla_clean={clean}").assert_outcomes(passed=2)
+
+
+def test_a_failure_is_short_has_the_log_and_spares_the_next_test(pytester):
+    pytester.makepyfile("""
+        import asyncio
+
+        def test_unused_fault(kafka):
+            kafka.inject(api="Produce", latency=1)
+
+        def test_timeout(kafka):
+            kafka.inject(api="Fetch", latency=1)
+            kafka.produce("t", value={"orderId": 1})
+            kafka.messages("t", where={"value": {"order_id": 1}})
+            kafka.wait_for_messages("t", 2)
+
+        def test_timeout_in_a_loop(kafka):
+            asyncio.run(kafka.aio.wait_for_group("g"))
+
+        def test_next(kafka):
+            pass
+    """)
+    result = pytester.runpytest("-o", "ottla_wait_timeout=0.05")
+    result.assert_outcomes(failed=3, passed=1)
+    result.stdout.fnmatch_lines(
+        ["E*Produce*never hit*", "E*after 50 ms: 1 of 2*", "*log of ottla*", "*orderId*"]
+    )
+    result.stdout.no_fnmatch_line("*_broker.py*")
+
+
+def test_wrong_options_show_the_message_of_the_broker(pytester):
+    pytester.makepyfile("def test(kafka): pass")
+    result = pytester.runpytest("-o", "ottla_args=--nodes many")
+    result.assert_outcomes(errors=1)
+    result.stdout.fnmatch_lines(["E*--nodes*many*"])
+
+
+READS_AT_IMPORT = """
+    import os, pathlib
+    AT_IMPORT = os.environ["KAFKA_BOOTSTRAP_SERVERS"]
+
+    def test(kafka):
+        assert kafka.bootstrap_servers == AT_IMPORT
+        kafka.produce("orders", value="a", partition=5)
+        pathlib.Path(f"broker-{kafka.brokers[0].split(':')[1]}").touch()
+"""
+TWO_WORKERS = ["-n", "2", "--dist", "each"]
+
+
+def test_each_worker_has_its_own_broker_before_the_imports(pytester):
+    pytester.makeini("[pytest]\nottla_early = true\nottla_args = --topics orders:6")
+    pytester.makeconftest("import os; os.environ['KAFKA_BOOTSTRAP_SERVERS']")
+    pytester.makepyfile(READS_AT_IMPORT)
+    pytester.runpytest_subprocess(*TWO_WORKERS).assert_outcomes(passed=2)
+    assert len(list(pytester.path.glob("broker-*"))) == 2
+
+
+@pytest.mark.parametrize("workers, count", [([], 1), (TWO_WORKERS, 2)])
+def test_the_options_of_ottla_exec_apply(pytester, workers, count):
+    pytester.makepyfile(READS_AT_IMPORT)
+    ottla = [sys.executable, "-m", "ottla", "exec", "--topics", "orders:6", "--"]
+    pytester.run(*ottla, sys.executable, "-m", "pytest", *workers).assert_outcomes(passed=count)
+    assert len(list(pytester.path.glob("broker-*"))) == count
+
+
+def test_the_base_class_cleans_and_checks_also_with_asyncio(pytester):
+    pytester.makepyfile("""
+        import os, unittest
+        from ottla.unittest import KafkaTestCase
+
+        class Tests(KafkaTestCase, unittest.IsolatedAsyncioTestCase):
+            kafka_options = {"topics": ["orders"]}
+
+            async def test_first(self):
+                self.assertEqual(os.environ["KAFKA_BROKERS"], self.kafka.bootstrap_servers)
+                self.kafka.create_topics(["own"])
+                self.kafka.produce("orders", value="a")
+                await self.kafka.aio.expect_messages("orders", 1, during=0)
+
+            test_second = test_first
+
+            def test_unused_fault(self):
+                self.kafka.inject(latency=1)
+    """)
+    result = pytester.run(sys.executable, "-m", "unittest")
+    result.stderr.fnmatch_lines(["FAIL: test_unused_fault*", "Ran 3 tests*", "FAILED (failures=1)"])
