@@ -100,6 +100,8 @@ public final class Message {
         try {
             // Gson would return null, which stands for a tombstone.
             if (json != null && json.isBlank()) throw new JsonParseException("It is empty.");
+            // It would also take a list of pairs, or an empty list, for a map.
+            if (json != null && type == Map.class && json.strip().startsWith("[")) throw new JsonParseException("It is a list.");
             return Json.VALUES.fromJson(json, type);
         } catch (RuntimeException error) {
             throw new AssertionError("Cannot read the " + part + " as " + type.getName() + " in " + this + ": " + error.getMessage(), error);

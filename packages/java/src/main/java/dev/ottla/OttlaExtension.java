@@ -1,0 +1,160 @@
+package dev.ottla;
+
+import static org.junit.platform.commons.support.AnnotationSupport.findAnnotation;
+import static org.junit.platform.commons.support.HierarchyTraversalMode.TOP_DOWN;
+import static org.junit.platform.commons.support.ReflectionSupport.findFields;
+
+import dev.ottla.Ottla.Delete;
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Semaphore;
+import org.junit.jupiter.api.extension.AfterAllCallback;
+import org.junit.jupiter.api.extension.AfterEachCallback;
+import org.junit.jupiter.api.extension.BeforeAllCallback;
+import org.junit.jupiter.api.extension.BeforeEachCallback;
+import org.junit.jupiter.api.extension.ExtensionConfigurationException;
+import org.junit.jupiter.api.extension.ExtensionContext;
+import org.junit.jupiter.api.extension.ExtensionContext.Namespace;
+import org.junit.jupiter.api.extension.ExtensionContext.Store;
+import org.junit.jupiter.api.extension.ParameterContext;
+import org.junit.jupiter.api.extension.ParameterResolver;
+
+/** Implements {@link OttlaTest}. The class or test that first needs a broker borrows it until its own end. */
+@SuppressWarnings("deprecation")
+final class OttlaExtension
+        implements BeforeAllCallback, BeforeEachCallback, AfterEachCallback, AfterAllCallback, ParameterResolver {
+    private static final Namespace NAMESPACE = Namespace.create(OttlaExtension.class);
+    /** The brokers that nobody has borrowed, by their options. */
+    private static final Map<List<String>, Queue<Ottla>> IDLE = new ConcurrentHashMap<>();
+    private static final Map<Field, Ottla> FILLED_STATIC_FIELDS = new ConcurrentHashMap<>();
+
+    /** JUnit closes only the first of these types before version 5.13, and prefers the second since then. */
+    private interface Cleanup extends Store.CloseableResource, AutoCloseable {
+        @Override
+        void close() throws Exception;
+    }
+
+    /** Only the test that has the turn may use the broker. */
+    private record Loan(Ottla broker, Semaphore turn) {}
+
+    @Override
+    public void beforeAll(ExtensionContext context) throws Exception {
+        if (!options(context).resetBeforeEach()) loan(context);
+        fill(context, context.getRequiredTestClass(), null);
+        fillInstances(context);
+    }
+
+    @Override
+    public void beforeEach(ExtensionContext context) throws Exception {
+        boolean isShared = existingLoan(context) != null;
+        var loan = loan(context);
+        loan.turn.acquire();
+        atEnd(context, loan.turn::release);
+        if (isShared && options(context).resetBeforeEach()) {
+            // The reset would silently remove a fault from @BeforeAll.
+            loan.broker.checkFaults();
+            loan.broker.reset();
+        } else if (isShared) {
+            loan.broker.startTest();
+        }
+        fillInstances(context);
+    }
+
+    @Override
+    public void afterEach(ExtensionContext context) {
+        var loan = existingLoan(context);
+        try {
+            if (loan != null) loan.broker.checkFaults();
+        } catch (AssertionError unused) {
+            // A test that was aborted by an assumption must stay aborted.
+            context.getExecutionException().orElseThrow(() -> unused).addSuppressed(unused);
+        }
+    }
+
+    @Override
+    public void afterAll(ExtensionContext context) {
+        // Other tests of an outer class may still be running, so only the borrower checks.
+        if (context.getParent().map(parent -> parent.getStore(NAMESPACE).get(flags(context))).isEmpty()) afterEach(context);
+    }
+
+    @Override
+    public boolean supportsParameter(ParameterContext parameter, ExtensionContext context) {
+        return parameter.getParameter().getType() == Ottla.class;
+    }
+
+    @Override
+    public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
+        return loan(context).broker;
+    }
+
+    /** The nearest annotation counts: that of the method, of its class, or of an outer class. */
+    private static OttlaTest options(ExtensionContext context) {
+        return findAnnotation(context.getElement(), OttlaTest.class).orElseGet(() -> options(context.getParent().orElseThrow()));
+    }
+
+    private static List<String> flags(ExtensionContext context) {
+        var options = options(context);
+        var builder = Ottla.builder().topics(options.topics()).registry(options.registry()).strict(options.strict());
+        if (options.nodes() != 1) builder.nodes(options.nodes());
+        for (String setting : options.settings()) builder.arguments("--set", setting);
+        return builder.arguments(options.arguments()).flags;
+    }
+
+    /** A store also finds what the stores of the classes around it have. */
+    private static Loan existingLoan(ExtensionContext context) {
+        return context.getStore(NAMESPACE).get(flags(context), Loan.class);
+    }
+
+    private static Loan loan(ExtensionContext context) {
+        return context.getStore(NAMESPACE).getOrComputeIfAbsent(flags(context), flags -> borrow(context, flags), Loan.class);
+    }
+
+    private static Loan borrow(ExtensionContext context, List<String> flags) {
+        var idle = IDLE.computeIfAbsent(flags, key -> new ConcurrentLinkedQueue<>());
+        Ottla found = idle.poll();
+        boolean isReused = found != null && found.process().process.isAlive();
+        Ottla broker = isReused ? found : Ottla.builder().arguments(flags.toArray(String[]::new)).start();
+        if (isReused) broker.reset(Delete.TOPICS, Delete.SUBJECTS);
+        else atEnd(context.getRoot(), broker::close);
+        // An idle broker must not keep a fixed port from a broker with other options.
+        boolean hasPort = flags.stream().anyMatch(flag -> flag.matches("--(.*-)?port(=.*)?|--file.*|listeners=.*"));
+        atEnd(context, hasPort ? broker::close : () -> idle.add(broker));
+        return new Loan(broker, new Semaphore(1));
+    }
+
+    private static void fillInstances(ExtensionContext context) throws IllegalAccessException {
+        for (Object instance : context.getTestInstances().map(all -> all.getAllInstances()).orElse(List.of())) {
+            fill(context, instance.getClass(), instance);
+        }
+    }
+
+    /** Without an instance, it fills the static fields. */
+    private static void fill(ExtensionContext context, Class<?> type, Object instance) throws IllegalAccessException {
+        for (Field field : findFields(type, each -> each.getType() == Ottla.class, TOP_DOWN)) {
+            if (Modifier.isStatic(field.getModifiers()) != (instance == null)) continue;
+            field.setAccessible(true);
+            if (field.get(instance) != null && !FILLED_STATIC_FIELDS.containsKey(field)) continue;
+            Ottla broker = loan(context).broker;
+            Ottla earlier = instance == null ? FILLED_STATIC_FIELDS.putIfAbsent(field, broker) : null;
+            if (earlier == broker) continue;
+            if (earlier != null) {
+                throw new ExtensionConfigurationException("Two test classes that run at the same time need different brokers in "
+                        + field + ". Use a parameter, or a field that is not static.");
+            }
+            field.set(instance, broker);
+            atEnd(context, () -> {
+                field.set(instance, null);
+                FILLED_STATIC_FIELDS.remove(field);
+            });
+        }
+    }
+
+    private static void atEnd(ExtensionContext context, Cleanup cleanup) {
+        context.getStore(NAMESPACE).put(new Object(), cleanup);
+    }
+}

@@ -1,0 +1,153 @@
+package dev.ottla;
+
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static org.junit.jupiter.api.Assertions.*;
+
+import java.util.*;
+import java.util.concurrent.*;
+import org.junit.jupiter.api.*;
+import org.junit.platform.engine.discovery.DiscoverySelectors;
+import org.junit.platform.launcher.core.*;
+import org.junit.platform.launcher.listeners.*;
+
+/** Runs the static classes below with a JUnit of their own. Surefire does not run them itself. */
+class ExtensionTest {
+    private static final Set<String> SEEN = ConcurrentHashMap.newKeySet();
+
+    /** Returns the messages of the failures. */
+    private static List<String> run(boolean isParallel, int passing, Class<?>... classes) {
+        SEEN.clear();
+        var listener = new SummaryGeneratingListener();
+        LauncherFactory.create().execute(LauncherDiscoveryRequestBuilder.request()
+                .selectors(Arrays.stream(classes).map(DiscoverySelectors::selectClass).toList())
+                .configurationParameters(Map.of(
+                        "junit.jupiter.execution.parallel.enabled", "" + isParallel,
+                        "junit.jupiter.execution.parallel.mode.default", "concurrent",
+                        "junit.jupiter.execution.parallel.config.strategy", "fixed",
+                        "junit.jupiter.execution.parallel.config.fixed.parallelism", "4"))
+                .build(), listener);
+        var failures = listener.getSummary().getFailures().stream().map(each -> each.getException().toString()).toList();
+        assertEquals(passing, listener.getSummary().getTestsSucceededCount(), failures.toString());
+        return failures;
+    }
+
+    private static void writesTheOnlyMessage(Ottla kafka) {
+        SEEN.add(kafka.bootstrapServers());
+        String value = UUID.randomUUID().toString();
+        kafka.produce("orders", NewMessage.of(value));
+        assertEquals(List.of(value), kafka.messages("orders").stream().map(Message::valueText).toList());
+    }
+
+    @OttlaTest(topics = "orders")
+    static class OwnBrokers {
+        Ottla field;
+
+        @RepeatedTest(2)
+        void test(Ottla kafka) {
+            assertSame(field, kafka);
+            kafka.createTopics("new");
+            writesTheOnlyMessage(kafka);
+        }
+    }
+
+    @OttlaTest(topics = "orders")
+    static class Shared {
+        static Ottla field;
+
+        @BeforeAll
+        static void prepare(Ottla kafka) {
+            assertSame(field, kafka);
+            kafka.createTopics("new");
+        }
+
+        @RepeatedTest(8)
+        void test(Ottla kafka) {
+            assertSame(field, kafka);
+            assertEquals(List.of(), kafka.messages("new"));
+            writesTheOnlyMessage(kafka);
+        }
+
+        @Nested
+        class Inner {
+            @Test
+            void test(Ottla kafka) {
+                assertSame(field, kafka);
+                writesTheOnlyMessage(kafka);
+            }
+        }
+    }
+
+    @Test
+    void classesWithEqualOptionsReuseOneBrokerAndEachTestStartsClean() {
+        assertEquals(List.of(), run(false, 11, OwnBrokers.class, Shared.class));
+        assertEquals(1, SEEN.size());
+        assertNull(Shared.field);
+    }
+
+    @OttlaTest(topics = "orders")
+    static class Meeting {
+        static final CyclicBarrier BOTH = new CyclicBarrier(2);
+
+        @RepeatedTest(2)
+        void test(Ottla kafka) throws Exception {
+            BOTH.await(60, SECONDS);
+            writesTheOnlyMessage(kafka);
+        }
+    }
+
+    @Test
+    void testsThatRunAtTheSameTimeHaveDifferentBrokers() {
+        assertEquals(List.of(), run(true, 2, Meeting.class));
+        assertEquals(2, SEEN.size());
+    }
+
+    @Test
+    void parallelTestsThatShareABrokerTakeTurns() {
+        assertEquals(List.of(), run(true, 9, Shared.class));
+    }
+
+    @OttlaTest(resetBeforeEach = false)
+    @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+    static class Keeping {
+        Ottla kafka;
+
+        @BeforeAll
+        void prepare() {
+            kafka.produce("catalog", NewMessage.of("tea"));
+        }
+
+        @RepeatedTest(2)
+        void test() {
+            assertEquals(1, kafka.messages("catalog").size());
+        }
+    }
+
+    @Test
+    void withoutAResetTheMessagesOfBeforeAllStay() {
+        assertEquals(List.of(), run(false, 2, Keeping.class));
+    }
+
+    @OttlaTest
+    static class UnusedFaults {
+        @Test
+        void fails(Ottla kafka) {
+            kafka.inject(new Fault().api("Produce").loseResponse());
+        }
+
+        @Test
+        void isAborted(Ottla kafka) {
+            fails(kafka);
+            Assumptions.abort();
+        }
+
+        @Test
+        void passes(Ottla kafka) {
+            kafka.inject(new Fault().api("Produce").loseResponse().optional());
+        }
+    }
+
+    @Test
+    void aFaultThatNeverHitsFailsOnlyItsOwnTest() {
+        assertLinesMatch(List.of("(?s)java.lang.AssertionError: .*Produce.*"), run(false, 1, UnusedFaults.class));
+    }
+}

@@ -1,0 +1,77 @@
+package dev.ottla;
+
+import static org.junit.jupiter.api.Assertions.*;
+
+import java.io.IOException;
+import java.net.*;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.*;
+import org.junit.jupiter.api.function.Executable;
+
+@Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+class ProcessTest {
+    static void assertSays(Class<? extends Throwable> type, Executable action, String... parts) {
+        String message = assertThrows(type, action).getMessage();
+        for (String part : parts) assertTrue(message.contains(part), message);
+    }
+
+    /** The JVM that the next test kills. */
+    public static void main(String[] arguments) throws IOException {
+        System.out.println(Ottla.builder().start().env().get("OTTLA_URL"));
+        System.in.read();
+    }
+
+    @Test
+    void aBrokerEndsWhenItsJvmIsKilled() throws Exception {
+        String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+        var builder = new ProcessBuilder(java, "-cp", System.getProperty("java.class.path"), getClass().getName());
+        // The broker would not start with it.
+        builder.environment().put("NODE_OPTIONS", "--require=missing");
+        var jvm = builder.start();
+        try {
+            var url = URI.create(jvm.inputReader().readLine());
+            try (var socket = new Socket(url.getHost(), url.getPort())) {
+                jvm.destroyForcibly();
+                socket.getInputStream().readAllBytes();
+            } catch (SocketException reset) {
+                assertTrue(reset.getMessage().contains("reset"), reset.toString());
+            }
+            assertThrows(ConnectException.class, () -> {
+                while (!Thread.interrupted()) new Socket(url.getHost(), url.getPort()).close();
+            });
+        } finally {
+            jvm.destroyForcibly();
+        }
+    }
+
+    @Test
+    void aFailedStartShowsTheMessageOfTheBroker() {
+        assertSays(IllegalStateException.class, Ottla.builder().setting("num.partitions", "many")::start,
+                "exit code", "num.partitions", "many");
+    }
+
+    @Test
+    void aDeadBrokerIsNamedWithItsExitCodeAndItsLog() {
+        try (var kafka = Ottla.builder().arguments("--log-level", "info").start()) {
+            kafka.process().process.toHandle().destroyForcibly();
+            kafka.process().process.onExit().join();
+            assertSays(IllegalStateException.class, kafka::reset, "has ended with exit code", "Its log ends with");
+        }
+    }
+
+    @Test
+    void closeEndsOnlyABrokerThatItHasStarted() {
+        var kafka = Ottla.builder().start();
+        String url = kafka.env().get("OTTLA_URL");
+        try (kafka) {
+            assertSays(IllegalArgumentException.class, () -> Ottla.connect(url, "wrong"), "refused the token");
+            try (var connected = Ottla.connect(url, kafka.env().get("OTTLA_TOKEN"))) {
+                connected.createTopics("orders");
+            }
+            assertEquals(List.of(), kafka.messages("orders"));
+        }
+        assertEquals(0, kafka.process().process.exitValue());
+        assertSays(IllegalStateException.class, kafka::reset, "has been closed");
+    }
+}

@@ -1,0 +1,263 @@
+package dev.ottla;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.*;
+
+import com.google.gson.*;
+import java.io.IOException;
+import java.lang.reflect.InvocationTargetException;
+import java.nio.file.*;
+import java.time.*;
+import java.util.*;
+import java.util.concurrent.*;
+import java.util.stream.*;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.*;
+import org.apache.kafka.common.serialization.*;
+import org.junit.jupiter.api.*;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Runs packages/scenarios.json with the public helpers. packages/README.md describes that file. */
+@OttlaTest(registry = true)
+class ScenariosTest {
+    /** Reads the file and writes results without the package's own conversions, which are under test. */
+    private static final Gson GSON = new GsonBuilder().serializeNulls()
+            .setObjectToNumberStrategy(ToNumberPolicy.LONG_OR_DOUBLE)
+            .registerTypeAdapter(Instant.class, (JsonSerializer<Instant>) (time, type, context) -> new JsonPrimitive(time.toEpochMilli()))
+            .create();
+
+    record Step(String call, Map<String, Object> with, JsonElement returns, String fails, String says) {}
+
+    record Scenario(String name, List<Step> steps) {}
+
+    Ottla broker;
+    private final List<Future<?>> consumers = new ArrayList<>();
+    private volatile boolean isOver;
+    private int fault;
+    private Results.Snapshot snapshot;
+
+    static Stream<Named<Scenario>> scenarios() throws IOException {
+        var all = GSON.fromJson(Files.readString(Path.of("../scenarios.json")), Scenario[].class);
+        return Stream.of(all).map(scenario -> Named.of(scenario.name, scenario));
+    }
+
+    @AfterEach
+    void stopConsumers() throws Exception {
+        isOver = true;
+        for (var consumer : consumers) consumer.get();
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @MethodSource("scenarios")
+    void theHelpersDoWhatTheScenarioSays(Scenario scenario) throws Exception {
+        for (Step step : scenario.steps) {
+            var with = new HashMap<>(step.with == null ? Map.of() : step.with);
+            if (step.fails == null) {
+                var result = GSON.toJsonTree(call(step.call, with));
+                if (step.returns != null) assertTrue(matches(step.returns, result), step + " has returned " + result);
+                assertEquals(Map.of(), with, "The runner has not used these arguments of " + step.call);
+            } else {
+                var type = step.fails.equals("argument") ? IllegalArgumentException.class : AssertionError.class;
+                String message = assertThrowsExactly(type, () -> call(step.call, with), step.toString()).getMessage();
+                if (step.says != null) assertTrue(message.contains(step.says), message);
+            }
+        }
+    }
+
+    /** Removes each argument that it uses. */
+    private Object call(String method, Map<String, Object> with) throws Exception {
+        Ottla kafka = broker.withTimeout(with.containsKey("timeout") ? millis(with.remove("timeout")) : Duration.ofMinutes(1));
+        Integer node = method.matches("kill|restart|pause|resume") ? number(with.remove("node")) : null;
+        switch (method) {
+            case "produce":
+                var messages = ((List<?>) with.remove("messages")).stream().map(ScenariosTest::message).toList();
+                return kafka.produce(text(with, "topic"), messages, schema(with.remove("schema")), schema(with.remove("keySchema")));
+            case "registerSchema":
+                var type = Ottla.SchemaType.valueOf(Objects.requireNonNullElse(text(with, "type"), "AVRO"));
+                return kafka.registerSchema(text(with, "subject"), type, text(with, "schema"));
+            case "messages", "waitForMessages", "expectMessages":
+                return read(kafka, method, with);
+            case "groups":
+                return kafka.groups();
+            case "waitForGroup":
+                String group = text(with, "group");
+                return with.isEmpty() ? kafka.waitForGroup(group) : kafka.waitForGroup(group, number(with.remove("members")));
+            case "waitForLag":
+                var lag = with.containsKey("maxLag") ? new Lag().max(number(with.remove("maxLag"))) : new Lag();
+                return kafka.waitForLag(text(with, "group"), set(lag, with));
+            case "explain":
+                return kafka.explain(text(with, "group"));
+            case "requests":
+                return kafka.requests(set(new Requests(), with));
+            case "inject":
+                return Map.of("id", fault = kafka.inject(set(new Fault(), with)));
+            case "faultHits":
+                return kafka.faultHits(fault);
+            case "faults":
+                return kafka.faults();
+            case "moveLeader":
+                return kafka.moveLeader(text(with, "topic"), number(with.remove("partition")));
+            case "moveCoordinator":
+                return kafka.moveCoordinator(set(Coordinator.ofGroup(text(with, "group")), with));
+            case "snapshot":
+                return snapshot = kafka.snapshot();
+            default:
+                act(kafka, method, with, node);
+                return null;
+        }
+    }
+
+    private void act(Ottla kafka, String method, Map<String, Object> with, Integer node) throws Exception {
+        switch (method) {
+            case "createTopics" -> {
+                for (Object topic : (List<?>) with.remove("topics")) {
+                    if (topic instanceof String text) kafka.createTopics(text);
+                    else kafka.createTopics(List.of(topic(fields(topic))));
+                }
+            }
+            case "reset" -> kafka.reset(Stream.of(Ottla.Delete.values())
+                    .filter(what -> Boolean.TRUE.equals(with.remove(what == Ottla.Delete.TOPICS ? "deleteTopics" : "deleteSubjects")))
+                    .toArray(Ottla.Delete[]::new));
+            case "restore" -> kafka.restore(snapshot);
+            case "advanceTime" -> kafka.advanceTime(millis(with.remove("duration")), Boolean.TRUE.equals(with.remove("sessions")));
+            case "consumer" -> consume(text(with, "topic"), text(with, "group"));
+            case "send" -> {
+                Map<String, Object> settings = Map.of("bootstrap.servers", kafka.bootstrapServers());
+                try (var producer = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
+                    producer.send(new ProducerRecord<>(text(with, "topic"), text(with, "value"))).get();
+                }
+            }
+            default -> {
+                try {
+                    if (node == null) Ottla.class.getMethod(method).invoke(kafka);
+                    else Ottla.class.getMethod(method, int.class).invoke(kafka, node);
+                } catch (InvocationTargetException wrapper) {
+                    if (wrapper.getCause() instanceof Error error) throw error;
+                    throw (Exception) wrapper.getCause();
+                }
+            }
+        }
+    }
+
+    private void consume(String topic, String group) {
+        Map<String, Object> settings = Map.of(
+                "bootstrap.servers", broker.bootstrapServers(), "group.id", group, "auto.offset.reset", "earliest");
+        consumers.add(CompletableFuture.runAsync(() -> {
+            try (var consumer = new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
+                consumer.subscribe(List.of(topic));
+                while (!isOver) if (!consumer.poll(Duration.ofMillis(50)).isEmpty()) consumer.commitSync();
+            }
+        }, task -> new Thread(task).start()));
+    }
+
+    private static List<?> read(Ottla kafka, String method, Map<String, Object> with) throws Exception {
+        boolean isJson = "json".equals(with.remove("as"));
+        String topic = text(with, "topic");
+        Integer count = number(with.remove("count"));
+        var pattern = fields(with.remove("where"));
+        var where = "read_uncommitted".equals(with.remove("isolation")) ? new Where().readUncommitted() : new Where();
+        for (var header : fields(pattern.remove("headers")).entrySet()) where = where.header(header.getKey(), content(header.getValue()));
+        for (var from : fields(with.remove("from")).entrySet()) where = where.from(Integer.parseInt(from.getKey()), (Long) from.getValue());
+        where = set(set(where, pattern), with);
+        var messages = switch (method) {
+            case "messages" -> kafka.messages(topic, where);
+            case "waitForMessages" -> kafka.waitForMessages(topic, count, where);
+            default -> kafka.expectMessages(topic, count, where);
+        };
+        return messages.stream().map(message -> plain(message, isJson)).toList();
+    }
+
+    private static Map<String, Object> plain(Message message, boolean isJson) {
+        var headers = new HashMap<String, Object>();
+        message.headers().forEach((name, values) ->
+                headers.put(name, values.size() == 1 ? plain(values.get(0)) : values.stream().map(ScenariosTest::plain).toList()));
+        var plain = new HashMap<String, Object>(Map.of(
+                "headers", headers, "partition", message.partition(), "offset", message.offset(), "timestamp", message.timestamp()));
+        plain.put("key", plain(message.key()));
+        plain.put("value", isJson ? message.valueAs(Object.class) : plain(message.value()));
+        return plain;
+    }
+
+    private static Object plain(byte[] bytes) {
+        if (bytes == null) return null;
+        String text = new String(bytes, UTF_8);
+        return text.contains("\uFFFD") ? Map.of("$base64", Base64.getEncoder().encodeToString(bytes)) : text;
+    }
+
+    private static NewMessage message(Object given) {
+        var fields = fields(given);
+        var message = NewMessage.of(content(fields.remove("key")), content(fields.remove("value")));
+        for (var header : fields(fields.remove("headers")).entrySet()) message = message.header(header.getKey(), content(header.getValue()));
+        return set(message, fields);
+    }
+
+    private static Topic topic(Map<String, Object> fields) {
+        var topic = Topic.named(text(fields, "topic"));
+        for (var setting : fields(fields.remove("settings")).entrySet()) topic = topic.setting(setting.getKey(), setting.getValue());
+        return set(topic, fields);
+    }
+
+    private static SchemaChoice schema(Object given) {
+        return given == null ? null : set(new SchemaChoice(), fields(given instanceof Map ? given : null));
+    }
+
+    /** Calls the public method of each name, with the value in the type that it takes. */
+    @SuppressWarnings("unchecked")
+    private static <T> T set(T options, Map<String, Object> values) {
+        for (String name : List.copyOf(values.keySet())) {
+            Object value = values.remove(name);
+            var method = Stream.of(options.getClass().getMethods()).filter(each -> each.getName().equals(name)).findFirst().orElseThrow();
+            Object[] arguments = Stream.of(method.getParameterTypes()).map(type -> switch (type.getSimpleName()) {
+                case "int" -> number(value);
+                case "Duration" -> millis(value);
+                case "Instant" -> Instant.ofEpochMilli((Long) value);
+                default -> content(value);
+            }).toArray();
+            try {
+                options = (T) method.invoke(options, arguments);
+            } catch (ReflectiveOperationException error) {
+                throw new IllegalStateException(error);
+            }
+        }
+        return options;
+    }
+
+    /** Turns each {"$base64": …} into a byte[]. */
+    private static Object content(Object value) {
+        if (value instanceof List<?> list) return list.stream().map(ScenariosTest::content).toList();
+        if (!(value instanceof Map)) return value;
+        var fields = fields(value);
+        if (fields.containsKey("$base64")) return Base64.getDecoder().decode(text(fields, "$base64"));
+        fields.replaceAll((name, field) -> content(field));
+        return fields;
+    }
+
+    @SuppressWarnings("unchecked")
+    private static Map<String, Object> fields(Object map) {
+        return new LinkedHashMap<>(map == null ? Map.of() : (Map<String, Object>) map);
+    }
+
+    private static String text(Map<String, Object> with, String name) {
+        return (String) with.remove(name);
+    }
+
+    private static Integer number(Object value) {
+        return value == null ? null : Math.toIntExact((Long) value);
+    }
+
+    private static Duration millis(Object value) {
+        return Duration.ofMillis((Long) value);
+    }
+
+    private static boolean matches(JsonElement expected, JsonElement actual) {
+        if (expected instanceof JsonObject fields && actual instanceof JsonObject found) {
+            return fields.keySet().stream().allMatch(name -> found.has(name) && matches(fields.get(name), found.get(name)));
+        }
+        if (expected instanceof JsonArray items && actual instanceof JsonArray found && items.size() == found.size()) {
+            return IntStream.range(0, items.size()).allMatch(at -> matches(items.get(at), found.get(at)));
+        }
+        // Gson would compare numbers as doubles.
+        return expected.toString().equals(actual.toString());
+    }
+}
