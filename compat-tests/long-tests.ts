@@ -23,7 +23,7 @@ const LONG_TESTS: Readonly<Record<string, readonly RegExp[]>> = {
     /moduleResolution (bundler|node10)$/,
   ],
   examples: [
-    /^the recipe '(nestjs|avro|junit|bun|deno|mocha-shared|playwright.*)'/,
+    /^the recipe '(nestjs|avro|bun|deno|mocha-shared|playwright.*)'/,
     /work in deno$/,
   ],
   fire: [/^java /],

@@ -232,5 +232,4 @@ export const suites: readonly OwnBrokersSuite[] = [
     name: "the recipe 'avro' works, and its tests fail if the service is broken",
     run: () => inExamples(checkAvro, AVRO, avroPackages),
   }),
-  needing(() => missingProgram('mvn'), recipe('junit', /Tests run: 2, Failures: 0/)),
 ];

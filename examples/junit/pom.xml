@@ -6,6 +6,8 @@
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
+    <junit.version>6.0.3</junit.version>
+    <ottla.version>0.1.0</ottla.version>
   </properties>
   <dependencies>
     <dependency>
@@ -16,7 +18,13 @@
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
-      <version>5.13.4</version>
+      <version>${junit.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.ottla</groupId>
+      <artifactId>ottla</artifactId>
+      <version>${ottla.version}</version>
       <scope>test</scope>
     </dependency>
   </dependencies>

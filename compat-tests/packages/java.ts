@@ -1,0 +1,80 @@
+/** Runs the tests of packages/java, and examples/junit with the jar of release/. */
+import { match } from 'node:assert';
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { runWell } from '../support/process';
+import { built, type Case, inProject, needs, type Project, part, ROOT, VERSION } from './support';
+
+const EXAMPLE = 'examples/junit';
+/** In Maven's local repository, the real version would hide the one of Maven Central. */
+const TEST_VERSION = `${VERSION}-compat`;
+const WITH_JAR = `-Dottla.version=${TEST_VERSION}`;
+const BATCH = ['-B', '-ntp'];
+/** The JVMs end too soon to gain from the second compiler. The long timeout is for busy machines. */
+const QUICK = { JAVA_TOOL_OPTIONS: '-XX:TieredStopAtLevel=1', OTTLA_WAIT_TIMEOUT: '60000' };
+const WITH_NODE = { ...QUICK, OTTLA_NODE: process.execPath };
+const passed = (count: string): RegExp =>
+  new RegExp(`Tests run: ${count}, Failures: 0, Errors: 0, Skipped: 0$`, 'm');
+
+/** As docs/guides/junit.md says. */
+async function installJar(project: Project): Promise<void> {
+  const jar = await built('jar');
+  const text = fs.readFileSync(jar.replace(/jar$/, 'pom'), 'utf8');
+  const pom = join(project.folder, 'ottla.pom');
+  fs.writeFileSync(pom, text.replace(`<version>${VERSION}<`, `<version>${TEST_VERSION}<`));
+  const files = [`-Dfile=${jar}`, `-DpomFile=${pom}`];
+  await project.runWell('mvn', [...BATCH, 'install:install-file', ...files], { env: QUICK });
+}
+
+const ownTests: Case = {
+  name: 'the Java package passes its own tests and the shared scenarios',
+  run: () =>
+    inProject(undefined, async (project) => {
+      await built('jar');
+      const env = { ...WITH_NODE, OTTLA_CACHE: join(project.folder, 'cache') };
+      const cwd = join(ROOT, 'packages/java');
+      const { stdout } = await project.runWell('mvn', [...BATCH, 'test'], { cwd, env });
+      match(stdout, passed('[1-9]\\d+'));
+    }),
+};
+
+const withDownload: Case = {
+  name: 'the example for JUnit 6 downloads Node.js, and passes with Maven',
+  run: () =>
+    inProject(EXAMPLE, async (project) => {
+      await installJar(project);
+      const registry = await runWell('npm', ['config', 'get', 'registry'], { cwd: ROOT });
+      const OTTLA_CACHE = join(project.folder, 'cache');
+      const env = { ...QUICK, OTTLA_CACHE, OTTLA_MIRROR: registry.stdout.trim() };
+      const { stdout } = await project.runWell('mvn', [...BATCH, WITH_JAR, 'test'], { env });
+      match(stdout, passed('3'));
+      match(fs.readdirSync(OTTLA_CACHE).sort().join(' '), /^node-[\w.-]+ ottla-[0-9a-f]{16}$/);
+    }),
+};
+
+const withOldJUnit: Case = {
+  name: 'the example for JUnit also passes with JUnit 5.8',
+  run: () =>
+    inProject(EXAMPLE, async (project) => {
+      await installJar(project);
+      const args = [...BATCH, WITH_JAR, '-Djunit.version=5.8.2', 'test'];
+      match((await project.runWell('mvn', args, { env: WITH_NODE })).stdout, passed('3'));
+    }),
+};
+
+const withGradle: Case = {
+  name: 'the example for JUnit also passes with Gradle',
+  run: () =>
+    inProject(EXAMPLE, async (project) => {
+      await installJar(project);
+      const args = ['--no-daemon', `-Pottla.version=${TEST_VERSION}`, 'test'];
+      await project.runWell('gradle', args, { env: WITH_NODE });
+      const report = join(project.folder, 'build/test-results/test/TEST-shop.BillingTest.xml');
+      match(fs.readFileSync(report, 'utf8'), /tests="3" skipped="0" failures="0" errors="0"/);
+    }),
+};
+
+export const parts = [
+  part(needs('mvn'), ownTests, withDownload, withOldJUnit),
+  part(needs('mvn', 'gradle'), withGradle),
+];
