@@ -100,6 +100,7 @@ module.exports = {
   'compat-tests/windows/': 'windows',
   'examples/': 'examples',
   'examples/go/': 'packages',
+  'examples/junit/': 'packages',
   'packages/': 'packages',
 
   'bench/': 'tests',

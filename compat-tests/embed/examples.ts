@@ -5,7 +5,7 @@ import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { cacheFolder, installOnce } from '../support/cache';
 import { confluentPython, missingConfluentKafka } from '../support/confluent-kafka';
-import { isInstalled, runWell } from '../support/process';
+import { runWell } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';
 import { missingNode, nodeProgram } from './node-versions';
 import { inCopyOf, inProject, manifestIn, QUIET_ENV, ROOT } from './project';
@@ -35,9 +35,6 @@ export function missingDownloads(packages = downloads): Promise<string | undefin
     await runWell('npm', ['install', '--no-audit', '--no-fund'], { cwd, timeoutMs: 600_000 });
   });
 }
-
-const missingProgram = async (program: string): Promise<string | undefined> =>
-  (await isInstalled(program)) ? undefined : `${program} is not installed`;
 
 function inExamples(
   use: (folder: string) => Promise<void>,
