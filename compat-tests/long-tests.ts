@@ -22,10 +22,7 @@ const LONG_TESTS: Readonly<Record<string, readonly RegExp[]>> = {
     /^Vitest in happy-dom/,
     /moduleResolution (bundler|node10)$/,
   ],
-  examples: [
-    /^the recipe '(nestjs|avro|bun|deno|mocha-shared|playwright.*)'/,
-    /work in deno$/,
-  ],
+  examples: [/^the recipe '(nestjs|avro|bun|deno|mocha-shared|playwright.*)'/, /work in deno$/],
   fire: [/^java /],
   'http-mocks': [
     /jest works with (?!nock14)/,

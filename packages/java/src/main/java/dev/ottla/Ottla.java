@@ -267,15 +267,17 @@ public final class Ottla implements AutoCloseable {
     public enum Delete {
         /** The topics that are not in the broker's options, unless a running consumer reads them. */
         TOPICS,
+        /** Only those of them that were created since {@link Ottla#startTest()}. */
+        NEW_TOPICS,
         /** The subjects of the schema registry. */
         SUBJECTS
     }
 
     /** Empties all topics, and undoes faults, outages and changed settings. Clients can keep running. */
     public void reset(Delete... delete) {
-        control.call("reset", Json.object(
-                "deleteTopics", List.of(delete).contains(Delete.TOPICS),
-                "deleteSubjects", List.of(delete).contains(Delete.SUBJECTS)));
+        var parts = List.of(delete);
+        Object topics = parts.contains(Delete.TOPICS) ? true : parts.contains(Delete.NEW_TOPICS) ? "new" : false;
+        control.call("reset", Json.object("deleteTopics", topics, "deleteSubjects", parts.contains(Delete.SUBJECTS)));
     }
 
     /** Keeps all data, but lets {@link #waitForLag} forget what earlier tests have produced. */

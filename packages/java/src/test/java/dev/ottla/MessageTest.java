@@ -48,6 +48,16 @@ class MessageTest {
     }
 
     @Test
+    void aResetCanDeleteOnlyTheNewTopics() {
+        kafka.createTopics("old");
+        kafka.startTest();
+        kafka.createTopics("new");
+        kafka.reset(Ottla.Delete.NEW_TOPICS);
+        assertEquals(List.of(), kafka.messages("old"));
+        assertSays(AssertionError.class, () -> kafka.messages("new"), "does not exist");
+    }
+
+    @Test
     void extendingAFilterLeavesItUnchanged() {
         written("tea");
         var tea = new Where().value("tea");

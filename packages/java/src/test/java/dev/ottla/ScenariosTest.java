@@ -116,7 +116,7 @@ class ScenariosTest {
                     else kafka.createTopics(List.of(topic(fields(topic))));
                 }
             }
-            case "reset" -> kafka.reset(Stream.of(Ottla.Delete.values())
+            case "reset" -> kafka.reset(Stream.of(Ottla.Delete.TOPICS, Ottla.Delete.SUBJECTS)
                     .filter(what -> Boolean.TRUE.equals(with.remove(what == Ottla.Delete.TOPICS ? "deleteTopics" : "deleteSubjects")))
                     .toArray(Ottla.Delete[]::new));
             case "restore" -> kafka.restore(snapshot);
