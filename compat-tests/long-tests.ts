@@ -42,7 +42,6 @@ const LONG_TESTS: Readonly<Record<string, readonly RegExp[]>> = {
     /^the tools for share groups/,
   ],
   node: [/Node (22|26)$/],
-  packages: [/^the example for JUnit also/],
   reset: [/^the Java client/],
   'reset-random': [/\((cooperative|eager, committed|KIP-848)\)/],
   share: [/on Apache Kafka$/, /each of three nodes is killed$/],

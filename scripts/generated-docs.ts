@@ -30,6 +30,7 @@ function withExamples(document: string): string {
 export function generatedDocs(): ReadonlyMap<string, string> {
   return new Map([
     ['../README.md', withExamples('README.md')],
+    ['guides/junit.md', withExamples('docs/guides/junit.md')],
     ['guides/node.md', withExamples('docs/guides/node.md')],
     ['reference/apis.md', apisText()],
     ['reference/authorization.md', authorizationText()],

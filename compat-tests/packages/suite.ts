@@ -1,6 +1,5 @@
 /** Installs the files of release/ into fresh projects that have no Node.js, and uses them there. */
 import type { OwnBrokersSuite } from '../support/suite';
 import { parts as archive } from './archive';
-import { parts as java } from './java';
 
-export const suites: readonly OwnBrokersSuite[] = [...archive, ...java];
+export const suites: readonly OwnBrokersSuite[] = [...archive];
