@@ -31,6 +31,7 @@ export function generatedDocs(): ReadonlyMap<string, string> {
   return new Map([
     ['../README.md', withExamples('README.md')],
     ['guides/junit.md', withExamples('docs/guides/junit.md')],
+    ['guides/go.md', withExamples('docs/guides/go.md')],
     ['guides/node.md', withExamples('docs/guides/node.md')],
     ['reference/apis.md', apisText()],
     ['reference/authorization.md', authorizationText()],

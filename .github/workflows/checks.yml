@@ -59,6 +59,10 @@ jobs:
       - uses: actions/setup-node@v5
         with:
           node-version: 24
+      - uses: actions/setup-go@v6
+        with:
+          go-version: stable
+          cache: false
       - uses: mamba-org/setup-micromamba@v2
       - run: sudo bash .ci/install
       - run: npm ci

@@ -1,4 +1,5 @@
-# Publishes the npm package and the image for a tag such as v1.2.3. See CONTRIBUTING.md.
+# Publishes the packages for npm, PyPI and Maven Central, the image and the archives for a tag such
+# as v1.2.3. See CONTRIBUTING.md.
 name: release
 
 on:
@@ -44,6 +45,7 @@ jobs:
       contents: read
     uses: ./.github/workflows/checks.yml
 
+  # It also builds the archives, and keeps those that it has tested as artifacts.
   package-tests:
     needs: names
     permissions:
@@ -89,7 +91,7 @@ jobs:
         env:
           TOKEN: ${{ github.token }}
 
-  # The development packages run only in this job, which has no right to publish.
+  # The development packages run only in jobs that have no right to publish.
   pack:
     needs: names
     runs-on: ubuntu-latest
@@ -107,18 +109,72 @@ jobs:
       - run: npm ci --ignore-scripts
       - name: Name the repository, which npm compares with the provenance
         run: npm pkg set repository.type=git "repository.url=git+$GITHUB_SERVER_URL/$GITHUB_REPOSITORY.git"
-      - run: npm pack
+      - run: npm run package -- npm wheel
       - uses: actions/upload-artifact@v4
         with:
           name: package
-          path: ottla-*.tgz
+          path: release/ottla-*
+          if-no-files-found: error
+      - uses: actions/upload-artifact@v4
+        with:
+          name: files
+          path: build/ottla
           if-no-files-found: error
 
-  # A version on npm cannot be replaced, so it is published after all that can fail in a build.
-  npm:
-    needs: [pack, image]
+  # No registry lets a version be replaced, so they come after all else that can fail in a build.
+  # Maven Central is the first, because it builds and signs the jar, and has the most rules.
+  maven:
+    needs: [names, pack, image]
+    runs-on: ubuntu-latest
+    timeout-minutes: 45
+    environment: release
+    permissions:
+      contents: read
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/download-artifact@v5
+        with:
+          name: files
+          path: build/ottla
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 17
+          server-id: central
+          server-username: CENTRAL_USERNAME
+          server-password: CENTRAL_PASSWORD
+      - run: >-
+          mvn --batch-mode -Prelease -Dmaven.test.skip "-Drevision=$VERSION"
+          "-Drepository.url=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" deploy
+        working-directory: packages/java
+        env:
+          VERSION: ${{ needs.names.outputs.version }}
+          CENTRAL_USERNAME: ${{ secrets.CENTRAL_USERNAME }}
+          CENTRAL_PASSWORD: ${{ secrets.CENTRAL_PASSWORD }}
+          MAVEN_GPG_KEY: ${{ secrets.MAVEN_GPG_KEY }}
+          MAVEN_GPG_PASSPHRASE: ${{ secrets.MAVEN_GPG_PASSPHRASE }}
+
+  pypi:
+    needs: maven
     runs-on: ubuntu-latest
     timeout-minutes: 10
+    environment: release
+    permissions:
+      id-token: write
+    steps:
+      - uses: actions/download-artifact@v5
+        with:
+          name: package
+      - run: mkdir dist && mv ottla-*.whl dist
+      - uses: pypa/gh-action-pypi-publish@release/v1
+
+  npm:
+    needs: maven
+    runs-on: ubuntu-latest
+    timeout-minutes: 10
+    environment: release
     permissions:
       id-token: write
     steps:
@@ -152,3 +208,21 @@ jobs:
           IMAGE: ${{ needs.names.outputs.image }}
           VERSION: ${{ needs.names.outputs.version }}
           TOKEN: ${{ github.token }}
+
+  archives:
+    needs: [npm, pypi]
+    runs-on: ubuntu-latest
+    timeout-minutes: 10
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/download-artifact@v5
+        with:
+          pattern: archive-*
+          merge-multiple: true
+      - run: sha256sum ottla-* > SHA256SUMS
+      - run: >-
+          gh release create "$GITHUB_REF_NAME" ottla-* SHA256SUMS --repo "$GITHUB_REPOSITORY" --verify-tag
+          --notes "See $GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME/CHANGELOG.md"
+        env:
+          GH_TOKEN: ${{ github.token }}

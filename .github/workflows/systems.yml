@@ -1,5 +1,5 @@
-# Installs the packed package on Linux, macOS and Windows and uses it there. `npm test` sends
-# signals and reads /proc, so it runs only on Linux. checks.yml has the other checks.
+# Installs the packed package and the archive on Linux, macOS and Windows and uses them there.
+# `npm test` sends signals and reads /proc, so it runs only on Linux. checks.yml has the other checks.
 name: systems
 
 on:
@@ -41,6 +41,49 @@ jobs:
       - name: Memory, disk, compaction, topic deletion, a cluster and exec
         run: npm test
         working-directory: ${{ runner.temp }}/project
+
+  # One runner for each system in packages/node.properties. release.yml publishes the artifacts.
+  archive:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [ubuntu-24.04, ubuntu-24.04-arm, macos-15-intel, macos-15, windows-2025]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 20
+    defaults:
+      run:
+        shell: bash
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+          package-manager-cache: false
+      - uses: actions/setup-go@v6
+        with:
+          go-version: stable
+          cache: false
+      - run: npm ci --ignore-scripts
+      - run: npm run package -- archive
+      - name: Unpack the archive outside the repository
+        run: |
+          cd "$RUNNER_TEMP"
+          if [ "$RUNNER_OS" = Windows ]; then
+            7z x "$(cygpath "$GITHUB_WORKSPACE")"/release/ottla-*.zip
+            cygpath -w "$PWD"/ottla-*/ >> "$GITHUB_PATH"
+          else
+            tar -xzf "$GITHUB_WORKSPACE"/release/ottla-*.tar.gz
+            echo "$PWD"/ottla-*/ >> "$GITHUB_PATH"
+          fi
+      - run: go test -v
+        working-directory: examples/go
+      - uses: actions/upload-artifact@v4
+        with:
+          name: archive-${{ matrix.os }}
+          path: release/ottla-*
+          if-no-files-found: error
 
   action:
     strategy:
