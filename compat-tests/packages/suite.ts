@@ -1,5 +1,6 @@
 /** Installs the files of release/ into fresh projects that have no Node.js, and uses them there. */
 import type { OwnBrokersSuite } from '../support/suite';
 import { parts as archive } from './archive';
+import { parts as contents } from './contents';
 
-export const suites: readonly OwnBrokersSuite[] = [...archive];
+export const suites: readonly OwnBrokersSuite[] = [...contents, ...archive];

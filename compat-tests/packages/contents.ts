@@ -1,0 +1,166 @@
+/** What the files of a release contain: one version, all licenses, and all that ottla loads. */
+import { deepEqual, doesNotMatch, equal, match, ok } from 'node:assert';
+import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { runWell, Server } from '../support/process';
+import { launcher } from './archive';
+import { built, type Case, inProject, needs, part, ROOT, type Target, VERSION } from './support';
+
+const read = (...path: string[]): string => readFileSync(join(...path), 'utf8');
+const filesIn = (folder: string): string[] =>
+  readdirSync(folder, { recursive: true, encoding: 'utf8' });
+const FILES = join(ROOT, 'build/ottla');
+
+/** Checks a folder with ottla's files. */
+function checkVersionAndLicenses(folder: string): void {
+  equal(JSON.parse(read(folder, 'package.json')).version, VERSION);
+  equal(read(folder, 'LICENSE'), read(ROOT, 'LICENSE'));
+  const licenses = read(folder, 'THIRD-PARTY-LICENSES.txt');
+  const installed = filesIn(folder).flatMap(
+    (path) => path.match(/node_modules\/((?:@[^/]+\/)?[^@/]+)$/)?.[1] ?? [],
+  );
+  ok(installed.includes('yargs'), `${folder} has no packages`);
+  const missing = [...installed, 'jose', 'preact'].filter(
+    (name) => !RegExp(`^${name}( \\d.*)?$`, 'm').test(licenses),
+  );
+  deepEqual(missing, []);
+  const unwanted = filesIn(folder).filter((path) => /\.(map|cache)$/.test(path));
+  deepEqual(unwanted, []);
+}
+
+const unpacked = (target: Target, name: string, check: (folder: string) => unknown): Case => ({
+  name,
+  run: () =>
+    inProject(undefined, async ({ folder, runWell }) => {
+      const file = await built(target);
+      if (/gz$/.test(file)) await runWell('tar', ['-xzf', file, '--strip-components=1']);
+      else await runWell('unzip', ['-q', file]);
+      await runWell('sh', ['-c', `grep -F ${basename(file)} SHA256SUMS | shasum -a 256 -c`], {
+        cwd: dirname(file),
+      });
+      await check(folder);
+    }),
+});
+
+const SCHEMAS = {
+  AVRO: '{"type":"record","name":"Order","fields":[{"name":"item","type":"string"}]}',
+  PROTOBUF: 'syntax = "proto3"; message Order { string item = 1; }',
+  JSON: '{"type":"object","properties":{"item":{"type":"string","pattern":"^t"}}}',
+};
+const COMPOSE = `services:
+  kafka:
+    image: apache/kafka:4.0.0
+    ports: ["9092:9092"]
+`;
+
+/** Uses each part of ottla that loads a package or a file of its own. */
+function useEverything(node: string, files: string): Promise<void> {
+  return inProject(undefined, async ({ folder, env, run, runWell }) => {
+    // The copy cannot find the packages of the repository.
+    cpSync(files, join(folder, 'app'), { recursive: true });
+    const command = (line: string): string[] => ['app/dist/ottla.js', ...line.split(' ')];
+    const start = 'start --data data --port 0 --control --json --http-port 0 --console';
+    const broker = new Server(node, command(`${start} --registry-port 0`), env, folder);
+    try {
+      const ready = JSON.parse((await broker.until(/^\{"ready".*\n/m))[0]);
+      const call = async (method: string, body: object): Promise<string> => {
+        const response = await fetch(`${ready.controlUrl}/${method}`, {
+          method: 'POST',
+          headers: { authorization: `Bearer ${ready.controlToken}` },
+          body: JSON.stringify(body),
+        });
+        const text = await response.text();
+        equal(response.status, 200, text);
+        return text;
+      };
+      // The worker thread compresses a batch of this size.
+      const value = 'tea '.repeat(200_000);
+      for (const topic of ['gzip', 'snappy', 'lz4', 'zstd']) {
+        await call('createTopics', {
+          topics: [{ topic, settings: { 'compression.type': topic } }],
+        });
+        await call('produce', { topic, messages: [{ value }] });
+        ok((await call('messages', { topic })).includes(value), topic);
+        const stored = read(folder, `data/${topic}-0/00000000000000000000.log`);
+        ok(!stored.includes(value), `${topic} has not compressed the batch`);
+      }
+      for (const [type, schema] of Object.entries(SCHEMAS)) {
+        await call('createTopics', { topics: [type] });
+        await call('registerSchema', { subject: `${type}-value`, type, schema });
+        await call('produce', {
+          topic: type,
+          schema: true,
+          messages: [{ value: { item: 'tea' } }],
+        });
+        match(await call('messages', { topic: type, as: 'json' }), /\{"item":"tea"\}/);
+      }
+      match(await (await fetch(ready.consoleUrl)).text(), /main\.js/);
+      match(
+        (await runWell(node, command(`topics list -b ${ready.bootstrapServers}`))).stdout,
+        /zstd/,
+      );
+      match((await run(node, command(start))).stderr, /is in use by another process/);
+      equal(broker.stderr, '');
+    } finally {
+      await broker.stop();
+    }
+    writeFileSync(join(folder, 'compose.yml'), COMPOSE);
+    for (const options of ['--tls --user ada', '--file compose.yml --port 0']) {
+      doesNotMatch((await runWell(node, command(`exec ${options} -- true`))).stderr, /warn/i);
+    }
+  });
+}
+
+export const parts = [
+  part(
+    needs('tar', 'npm', 'shasum'),
+    unpacked('npm', 'the npm package has the version and licenses, and no other package', (at) => {
+      equal(JSON.parse(read(at, 'package.json')).version, VERSION);
+      match(read(at, 'LICENSE'), /Apache License/);
+      match(read(at, 'dist/jose-license.txt'), /MIT/);
+      match(read(at, 'dist/console/licenses.txt'), /^preact$/m);
+      const folders = readdirSync(at, { withFileTypes: true }).filter((one) => one.isDirectory());
+      deepEqual(folders.map(({ name }) => name).sort(), ['dist', 'docs']);
+    }),
+    unpacked('archive', 'the archive has the version, all licenses and add-ons', async (cwd) => {
+      checkVersionAndLicenses(cwd);
+      match(read(cwd, 'runtime/LICENSE'), /^Node\.js is licensed.*OpenSSL/s);
+      // ottla would silently use JavaScript instead of an add-on that does not load.
+      const script =
+        "['@node-rs/crc32', 'lz4-napi', 'snappy', 'ffi-rs'].map(require); process.version";
+      const { stdout } = await runWell(join(cwd, 'runtime/node'), ['-p', script], { cwd });
+      ok(read(ROOT, 'packages/node.properties').includes(`\nversion=${stdout.slice(1)}`), stdout);
+    }),
+    {
+      name: 'codecs, schemas, the console, the lock, TLS and compose files work without add-ons',
+      async run() {
+        const node = join(dirname(await launcher()), 'runtime/node');
+        await useEverything(node, FILES);
+      },
+    },
+    {
+      // Node.js 20 has no zstd, so it needs one more package.
+      name: "ottla's files also work with the Node.js that runs this suite",
+      async run() {
+        await built('archive');
+        await useEverything(process.execPath, FILES);
+      },
+    },
+  ),
+  part(
+    needs('unzip', 'shasum', 'mvn'),
+    unpacked('jar', 'the jar has the version and all licenses', async (cwd) => {
+      const properties = read(cwd, 'META-INF/maven/dev.ottla/ottla/pom.properties');
+      ok(properties.split('\n').includes(`version=${VERSION}`), properties);
+      await runWell('unzip', ['-q', 'dev/ottla/ottla.zip', '-d', 'app'], { cwd });
+      checkVersionAndLicenses(join(cwd, 'app'));
+    }),
+  ),
+  part(
+    needs('unzip', 'shasum', 'python3'),
+    unpacked('wheel', 'the wheel has the version and all licenses', (at) => {
+      ok(read(at, `ottla-${VERSION}.dist-info/METADATA`).includes(`\nVersion: ${VERSION}\n`));
+      checkVersionAndLicenses(join(at, 'ottla/_app'));
+    }),
+  ),
+];
