@@ -211,6 +211,8 @@
             <version>3.11.2</version>
             <configuration>
               <doclint>all,-missing</doclint>
+              <!-- Some jars of Kafka cannot be modules. -->
+              <legacyMode>true</legacyMode>
             </configuration>
             <executions>
               <execution><goals><goal>jar</goal></goals></execution>
