@@ -35,6 +35,7 @@ const LONG_TESTS: Readonly<Record<string, readonly RegExp[]>> = {
     /prints the figures/,
   ],
   install: [/^a git URL/, /without optional packages$/],
+  packages: [/^the plugin for pytest|mypy --strict$/],
   java: [/^we go on where Apache/, /^neither broker starts/, /from us to Apache Kafka/],
   'kafka-tools': [
     /^kafka-(consumer-groups|configs|acls|storage|console-)/,

@@ -75,7 +75,7 @@ const recipe = (script: string, passed: RegExp, ...args: string[]): Case => ({
 
 interface ShopTests extends Script {
   readonly file: string;
-  /** Matches a passed test in the output, with the groups `test`, and `ms` or `seconds`. */
+  /** Matches a passed test in the output, with the groups `test` and `ms`. */
   readonly result: RegExp;
 }
 
@@ -97,8 +97,8 @@ const shop = (tests: ShopTests): Case => ({
 
 function printTimes(results: readonly RegExpMatchArray[]): void {
   const times = new Map<string, number[]>();
-  for (const { groups: { test = '', ms, seconds } = {} } of results) {
-    const durationMs = Math.round(Number(ms ?? Number(seconds) * 1000));
+  for (const { groups: { test = '', ms } = {} } of results) {
+    const durationMs = Number(ms);
     times.set(test, [...(times.get(test) ?? []), durationMs]);
   }
   for (const [test, all] of times) {
@@ -203,24 +203,14 @@ export const suites: readonly OwnBrokersSuite[] = [
       result: /✓ .* > (?<test>[^:\n]+):.* (?<ms>\d+)ms/g,
     }),
   ),
-  needing(
-    missingConfluentKafka,
-    {
-      name: "the recipe 'first-exec' works",
-      run: () =>
-        inExamples(async (folder) => {
-          const script = { script: 'first-exec', program: confluentPython };
-          match(await runScript(folder, script), /1 passed/);
-        }),
-    },
-    shop({
-      script: 'pytest',
-      args: ['--durations=0', '--durations-min=0'],
-      program: confluentPython,
-      file: 'test_shop.py',
-      result: /(?<seconds>[\d.]+)s call +test_shop.*::(?<test>\w+)/g,
-    }),
-  ),
+  needing(missingConfluentKafka, {
+    name: "the recipe 'first-exec' works",
+    run: () =>
+      inExamples(async (folder) => {
+        const script = { script: 'first-exec', program: confluentPython };
+        match(await runScript(folder, script), /1 passed/);
+      }),
+  }),
   needing(() => missingDownloads(nestPackages), {
     name: "the recipe 'nestjs' works, and its tests fail if the service is broken",
     run: () => inExamples(checkNestjs, NESTJS, nestPackages),

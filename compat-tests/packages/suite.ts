@@ -2,5 +2,6 @@
 import type { OwnBrokersSuite } from '../support/suite';
 import { parts as archive } from './archive';
 import { parts as contents } from './contents';
+import { parts as python } from './python';
 
-export const suites: readonly OwnBrokersSuite[] = [...contents, ...archive];
+export const suites: readonly OwnBrokersSuite[] = [...contents, ...archive, ...python];

@@ -1,9 +1,10 @@
-import os
 from confluent_kafka import Producer
 
-def test_an_order_reaches_kafka(broker):
-    producer = Producer({"bootstrap.servers": os.environ["KAFKA_BOOTSTRAP_SERVERS"]})
-    producer.produce("orders", '{"item": "tea"}')
+
+def test_an_order_reaches_kafka(kafka):
+    producer = Producer({"bootstrap.servers": kafka.bootstrap_servers})
+    producer.produce("orders", '{"item": "tea"}', key="alice")
     producer.flush()
-    [order] = broker.waitForMessages(topic="orders", count=1, as_="json")
-    assert order["value"] == {"item": "tea"}
+
+    [order] = kafka.wait_for_messages("orders", where={"key": "alice"})
+    assert order.json() == {"item": "tea"}
