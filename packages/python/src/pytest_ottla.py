@@ -130,8 +130,14 @@ def _ottla_clean_first(request: pytest.FixtureRequest) -> None:
 def pytest_runtest_call(item: pytest.Item) -> None:
     """Runs after a test that has passed. In a fixture, this would count as an error."""
     values = getattr(item, "funcargs", {})
-    if "_ottla_clean" in values:
+    if "_ottla_clean" not in values:
+        return
+    from ottla import FailedError
+
+    try:
         values["kafka_session"].check_faults()
+    except FailedError as error:
+        raise pytest.fail.Exception(str(error), pytrace=False) from None
 
 
 @pytest.hookimpl(tryfirst=True)

@@ -94,7 +94,7 @@ def test_a_failure_is_short_has_the_log_and_spares_the_next_test(pytester):
     result = pytester.runpytest("-o", "ottla_wait_timeout=0.05")
     result.assert_outcomes(failed=3, passed=1)
     result.stdout.fnmatch_lines(
-        ["E*Produce*never hit*", "E*after 50 ms: 1 of 2*", "*log of ottla*", "*orderId*"]
+        ["The fault*Produce*never hit*", "E*after 50 ms: 1 of 2*", "*log of ottla*", "*orderId*"]
     )
     result.stdout.no_fnmatch_line("*_broker.py*")
 
