@@ -26,6 +26,7 @@ import { type Row, replicatedRows, rows, tlsRows } from './rows';
 import { measureScrape, SCRAPE_ROW } from './scrape';
 import { measureSearch } from './search';
 import { measureFirstRecord, shareRows } from './share-rows';
+import { measureSpring } from './spring';
 import { startAndMeasure } from './start';
 import { measureStorage } from './storage';
 import { KAFKA, OTTLA, type Target, type TargetKind } from './targets';
@@ -62,6 +63,8 @@ async function main(): Promise<void> {
     case 'starts':
       await measureFirstStarts(command.repetitions);
       return measureTestFiles(command.repetitions);
+    case 'spring':
+      return measureSpring(command.repetitions);
     case 'failover':
       return measureFailover(command);
     case 'floor':

@@ -15,6 +15,7 @@ npm run bench -- --groups [--against kafka] [--repetitions 5] [--only TEXT …] 
 npm run bench -- --embedded [--repetitions 20]
 npm run bench -- --registry [--repetitions 20]
 npm run bench -- --starts [--repetitions 5]
+npm run bench -- --spring [--repetitions 5]
 npm run bench -- --search [--mebibytes 1024] [--only TEXT …]
 npm run bench -- --storage [--partitions 10000] [--only partitions|large|durable]
 
@@ -33,6 +34,7 @@ npm run bench -- --storage [--partitions 10000] [--only partitions|large|durable
   --embedded     how long one embedded node and three take to start and to stop
   --registry     what the schema registry adds to a start, and how fast it is with 10,000 schemas
   --starts       the first start next to that of Node.js, and its cost for each file in Jest and Vitest
+  --spring       a Spring Boot test with @EmbeddedOttla and with @EmbeddedKafka: time and memory
   --search       the console's search through that many mebibytes, and its live list
   --storage      restart and stop with many partitions and with a log of 100 GiB; the cost of --durable
   --groups       how consumer groups scale with their members and partitions
@@ -105,7 +107,7 @@ export interface CurvesCommand {
 }
 
 export interface StartsCommand {
-  readonly measures: 'starts';
+  readonly measures: 'starts' | 'spring';
   readonly repetitions: number;
 }
 
@@ -150,7 +152,7 @@ export function parseOptions(args: readonly string[]): Command | undefined {
   if (args.includes('--console')) return consoleCommand(args);
   if (args.includes('--curves')) return curvesCommand(args);
   if (args.includes('--search')) return searchCommand(args);
-  if (args.includes('--starts')) return startsCommand(args);
+  if (args.includes('--starts') || args.includes('--spring')) return startsCommand(args);
   if (args.includes('--embedded') || args.includes('--registry')) return embeddedCommand(args);
   return args.includes('--failover') ? failoverCommand(args) : rowsCommand(args);
 }
@@ -214,9 +216,14 @@ function embeddedCommand(args: readonly string[]): EmbeddedCommand {
 function startsCommand(args: readonly string[]): StartsCommand {
   const { values } = parseArgs({
     args: [...args],
-    options: { starts: { type: 'boolean' }, repetitions: { type: 'string', default: '5' } },
+    options: {
+      starts: { type: 'boolean' },
+      spring: { type: 'boolean' },
+      repetitions: { type: 'string', default: '5' },
+    },
   });
-  return { measures: 'starts', repetitions: numberOf('repetitions', values.repetitions) };
+  const measures = values.spring ? 'spring' : 'starts';
+  return { measures, repetitions: numberOf('repetitions', values.repetitions) };
 }
 
 function searchCommand(args: readonly string[]): SearchCommand {

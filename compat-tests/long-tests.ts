@@ -35,7 +35,10 @@ const LONG_TESTS: Readonly<Record<string, readonly RegExp[]>> = {
     /prints the figures/,
   ],
   install: [/^a git URL/, /without optional packages$/],
-  packages: [/^the plugin for pytest|mypy --strict$/],
+  packages: [
+    /^the plugin for pytest|mypy --strict$/,
+    /^@EmbeddedOttla works (?!with Spring Boot 4)/,
+  ],
   java: [/^we go on where Apache/, /^neither broker starts/, /from us to Apache Kafka/],
   'kafka-tools': [
     /^kafka-(consumer-groups|configs|acls|storage|console-)/,

@@ -101,6 +101,7 @@ module.exports = {
   'examples/': 'examples',
   'examples/go/': 'packages',
   'examples/junit/': 'packages',
+  'examples/spring-boot/': 'packages',
   'examples/pytest/': 'packages',
   'packages/': 'packages',
 

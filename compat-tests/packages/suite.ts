@@ -3,5 +3,6 @@ import type { OwnBrokersSuite } from '../support/suite';
 import { parts as archive } from './archive';
 import { parts as contents } from './contents';
 import { parts as python } from './python';
+import { parts as spring } from './spring';
 
-export const suites: readonly OwnBrokersSuite[] = [...contents, ...archive, ...python];
+export const suites: readonly OwnBrokersSuite[] = [...contents, ...archive, ...python, ...spring];

@@ -49,7 +49,7 @@ public @interface EmbeddedOttla {
      */
     String[] brokerProperties() default {};
 
-    /** A file with more settings, like {@code "classpath:broker.properties"}. {@link #brokerProperties} override them. */
+    /** A file with settings, like {@code "classpath:broker.properties"}. {@link #brokerProperties} override them. */
     String brokerPropertiesLocation() default "";
 
     /**

@@ -1,6 +1,5 @@
 package dev.ottla.spring;
 
-import dev.ottla.Ottla;
 import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.Arrays;
@@ -40,8 +39,8 @@ record KafkaBrokerMethods(TestBroker broker) {
             Method wanted = call.getMethod();
             Method own = ReflectionUtils.findMethod(getClass(), wanted.getName(), wanted.getParameterTypes());
             if (own != null) return AopUtils.invokeJoinpointUsingReflection(this, own, call.getArguments());
-            throw new UnsupportedOperationException("@EmbeddedOttla does not support " + wanted.getName() + "(). Configure "
-                    + "the broker with the attributes of the annotation, and control it with " + Ottla.class.getName() + ".");
+            throw new UnsupportedOperationException("@EmbeddedOttla does not support " + wanted.getName() + "(). "
+                    + "Configure the broker with the annotation, and control it with dev.ottla.Ottla.");
         });
         return factory.getProxy(type.getClassLoader());
     }
@@ -51,7 +50,8 @@ record KafkaBrokerMethods(TestBroker broker) {
     }
 
     BrokerAddress[] getBrokerAddresses() {
-        return Arrays.stream(getBrokersAsString().split(",")).map(BrokerAddress::fromAddress).toArray(BrokerAddress[]::new);
+        String[] addresses = getBrokersAsString().split(",");
+        return Arrays.stream(addresses).map(BrokerAddress::fromAddress).toArray(BrokerAddress[]::new);
     }
 
     BrokerAddress getBrokerAddress(int index) {
@@ -150,7 +150,8 @@ record KafkaBrokerMethods(TestBroker broker) {
 
     void consumeFromEmbeddedTopics(Consumer<?, ?> consumer, boolean seekToEnd, String... topics) {
         List<String> names = List.of(topics);
-        Assert.state(broker.topics.containsAll(names), "Not all of " + names + " are embedded topics: " + broker.topics);
+        Assert.state(broker.topics.containsAll(names),
+                "Not all of " + names + " are among the embedded topics " + broker.topics + ".");
         var assigned = new AtomicBoolean();
         consumer.subscribe(names, new ConsumerRebalanceListener() {
             @Override
@@ -165,9 +166,14 @@ record KafkaBrokerMethods(TestBroker broker) {
             Assert.state(polls < 600, "The consumer got no assignment for " + names + " within 60 seconds.");
             consumer.poll(Duration.ofMillis(100));
         }
-        if (seekToEnd) consumer.seekToEnd(consumer.assignment());
-        else consumer.seekToBeginning(consumer.assignment());
-        // A seek takes effect only when the position is needed, which would skip what the test sends until then.
-        consumer.assignment().forEach(consumer::position);
+        if (seekToEnd) {
+            consumer.seekToEnd(consumer.assignment());
+            // A seek takes effect only when the position is needed, so it would skip what the test sends until then.
+            consumer.assignment().forEach(consumer::position);
+        } else {
+            // This seek must stay open. Then the consumer drops the Fetch that is under way, which ends at the first
+            // record, and its next poll returns all that is there. Some tests rely on that.
+            consumer.seekToBeginning(consumer.assignment());
+        }
     }
 }

@@ -31,6 +31,7 @@ final class TestBroker {
     /** The settings for folders, ZooKeeper and the controller, and the old `port`, which Kafka ignores too. */
     private static final String WITHOUT_EFFECT =
             "port|(broker|node)\\.id|process\\.roles|(metadata\\.)?log\\.dirs?|(zookeeper|controller)\\..*";
+    private static final String CONTROLLER_LISTENER = ",\\s*CONTROLLER:[^,]*|^CONTROLLER:[^,]*,";
     private static final Pattern PORT = Pattern.compile(":(\\d+)");
     private static final Set<TestBroker> RUNNING = ConcurrentHashMap.newKeySet();
 
@@ -85,13 +86,14 @@ final class TestBroker {
         settings.setProperty("default.replication.factor", String.valueOf(options.count()));
         if (!options.brokerPropertiesLocation().isBlank()) {
             var file = files.getResource(resolve.apply(options.brokerPropertiesLocation()));
-            PropertiesLoaderUtils.loadProperties(file).forEach((name, text) -> settings.put(name, resolve.apply((String) text)));
+            PropertiesLoaderUtils.loadProperties(file)
+                    .forEach((name, text) -> settings.put(name, resolve.apply((String) text)));
         }
         for (String line : options.brokerProperties()) settings.load(new StringReader(resolve.apply(line)));
         settings.keySet().removeIf(name -> name.toString().matches(WITHOUT_EFFECT));
         // @EmbeddedKafka with KRaft wants a listener CONTROLLER, and knows the protocol of EXTERNAL.
         for (String name : List.of("listeners", "advertised.listeners")) {
-            settings.computeIfPresent(name, (key, list) -> list.toString().replaceAll(",\\s*CONTROLLER:[^,]*|^CONTROLLER:[^,]*,", ""));
+            settings.computeIfPresent(name, (key, list) -> list.toString().replaceAll(CONTROLLER_LISTENER, ""));
         }
         if (settings.getProperty("listeners", "").contains("EXTERNAL:")) {
             settings.putIfAbsent("listener.security.protocol.map", "EXTERNAL:PLAINTEXT,PLAINTEXT:PLAINTEXT");
@@ -103,11 +105,11 @@ final class TestBroker {
         var builder = Ottla.builder().nodes(options.count()).registry(options.registry()).strict(options.strict());
         topics.forEach(topic -> builder.topics(topic + ":" + options.partitions()));
         var listener = PORT.matcher(settings.getProperty("listeners", ""));
-        int port = listener.find() ? Integer.parseInt(listener.group(1)) : Arrays.stream(options.ports()).findFirst().orElse(0);
+        int port = listener.find() ? Integer.parseInt(listener.group(1)) : options.ports()[0];
         // @EmbeddedKafka with KRaft ignores fixed ports, so there several cached contexts can ask for the same one.
         if (RUNNING.stream().anyMatch(other -> (other.ottla.bootstrapServers() + ",").contains(":" + port + ","))) {
             LogFactory.getLog(EmbeddedOttla.class).warn("The broker of another test context has the port " + port
-                    + ", so this one takes a free port. Use ${" + EMBEDDED_BROKERS + "} for its address, or add @DirtiesContext.");
+                    + ", so this one takes a free port. Use ${" + EMBEDDED_BROKERS + "}, or add @DirtiesContext.");
             settings.keySet().removeAll(Set.of("listeners", "advertised.listeners", "inter.broker.listener.name"));
         } else if (options.count() > 1 || !settings.containsKey("listeners")) builder.port(port);
         // As in Kafka, an unknown setting in a file causes only a warning.
@@ -140,8 +142,13 @@ final class TestBroker {
         if (!RUNNING.contains(this)) return;
         // Another context may have started its broker since this one was last used.
         System.getProperties().putAll(systemProperties);
-        if (options.resetBeforeEach()) ottla.reset();
-        else ottla.startTest();
+        if (options.resetBeforeEach()) {
+            // The reset would silently remove a fault that was injected before the test.
+            ottla.checkFaults();
+            ottla.reset();
+        } else {
+            ottla.startTest();
+        }
     }
 
     void afterTest() {

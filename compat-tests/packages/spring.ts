@@ -1,0 +1,109 @@
+/** Runs examples/spring-boot and the tests in spring/ with several versions of Spring Boot. */
+import { equal, match, ok } from 'node:assert';
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { built, type Case, inProject, needs, type Project, part } from './support';
+
+export const EXAMPLE = 'examples/spring-boot';
+const CHECKS = 'src/test/java/checks';
+const MOVED_TEST = 'src/test/java/com/example/billing/MovedTest.java';
+/** java.ts tests how the jar finds Node.js. The long timeout is for busy machines. */
+const env = { OTTLA_NODE: process.execPath, OTTLA_WAIT_TIMEOUT: '60000' };
+
+/** Throws if the text is missing, so that no variant can become the original unnoticed. */
+export function replaceIn(file: string, old: string | RegExp, text: string): void {
+  const before = fs.readFileSync(file, 'utf8');
+  const after = before.replace(old, text);
+  ok(after !== before, `${file} does not contain ${old}`);
+  fs.writeFileSync(file, after);
+}
+
+/** Maven's own repository would keep an older build of the same version. */
+export async function useBuiltJar(folder: string): Promise<void> {
+  const path = `<scope>system</scope><systemPath>${await built('jar')}</systemPath>`;
+  const pom = join(folder, 'pom.xml');
+  replaceIn(pom, /(<artifactId>ottla<.*?)<scope>test<\/scope>/s, `$1${path}`);
+}
+
+const dependency = (group: string, name: string): string =>
+  `<groupId>${group}</groupId><artifactId>${name}</artifactId>`;
+
+function useOlderBoot({ folder }: Project, version: string): void {
+  const pom = join(folder, 'pom.xml');
+  replaceIn(pom, /<version>4[^<]*/, `<version>${version}`);
+  const kafka = dependency('org.springframework.kafka', 'spring-kafka');
+  const starter = /-kafka<\/artifactId>/;
+  replaceIn(pom, starter, `</artifactId></dependency><dependency>${kafka}`);
+  if (version >= '3.2') return;
+  replaceIn(join(folder, CHECKS, 'KafkaBrokerClassTest.java'), /KraftBroker/g, 'Broker');
+}
+
+function withoutServer({ folder }: Project): void {
+  const groups = ['org.apache.kafka', 'org.scala-lang'];
+  const all = groups.map((group) => `<exclusion>${dependency(group, '*')}</exclusion>`).join('');
+  const name = '<artifactId>spring-kafka-test</artifactId>';
+  replaceIn(join(folder, 'pom.xml'), name, `${name}<exclusions>${all}</exclusions>`);
+  fs.rmSync(join(folder, CHECKS, 'KafkaBrokerClassTest.java'));
+}
+
+function withoutKafkaTest({ folder }: Project): void {
+  replaceIn(join(folder, 'pom.xml'), /<!-- Only MovedTest.*?<\/dependency>/s, '');
+  const checks = ['KafkaBrokerTest', 'KafkaBrokerClassTest'].map(
+    (name) => `${CHECKS}/${name}.java`,
+  );
+  for (const file of [MOVED_TEST, ...checks]) fs.rmSync(join(folder, file));
+}
+
+function withJUnit4(project: Project): void {
+  useOlderBoot(project, '2.7.18');
+  const engine = dependency('org.junit.vintage', 'junit-vintage-engine');
+  const pom = join(project.folder, 'pom.xml');
+  replaceIn(pom, '</dependencies>', `<dependency>${engine}</dependency></dependencies>`);
+  const test = join(project.folder, MOVED_TEST);
+  const runner = 'org.springframework.test.context.junit4.SpringRunner.class';
+  replaceIn(test, 'org.junit.jupiter.api.Test', 'org.junit.Test');
+  replaceIn(test, 'class MovedTest', `@org.junit.runner.RunWith(${runner}) public class MovedTest`);
+  replaceIn(test, 'void ', 'public void ');
+}
+
+const withMaven = (name: string, tests: number, change?: (project: Project) => void): Case => ({
+  name: `@EmbeddedOttla works ${name}`,
+  run: () =>
+    inProject(EXAMPLE, async (project) => {
+      const { folder } = project;
+      fs.cpSync(join(__dirname, 'spring'), join(folder, CHECKS), { recursive: true });
+      const resources = join(folder, 'src/test/resources');
+      fs.cpSync(join(folder, CHECKS, 'broker.properties'), join(resources, 'broker.properties'));
+      await useBuiltJar(folder);
+      change?.(project);
+      // The JVMs end too soon to gain from the second compiler.
+      const quick = { ...env, JAVA_TOOL_OPTIONS: '-XX:TieredStopAtLevel=1' };
+      const { stdout } = await project.runWell('mvn', ['-B', '-ntp', 'test'], { env: quick });
+      match(stdout, new RegExp(`Tests run: ${tests}, Failures: 0, Errors: 0, Skipped: 0$`, 'm'));
+    }),
+});
+
+const withGradle: Case = {
+  name: '@EmbeddedOttla works with Gradle',
+  run: () =>
+    inProject(EXAMPLE, async ({ folder, runWell }) => {
+      const jar = JSON.stringify(await built('jar'));
+      replaceIn(join(folder, 'build.gradle'), /'dev\.ottla:ottla:[^']+'/, `files(${jar})`);
+      await runWell('gradle', ['--no-daemon', 'test'], { env });
+      const results = fs.readdirSync(join(folder, 'build/test-results/test'));
+      equal(results.filter((name) => name.endsWith('.xml')).length, 2);
+    }),
+};
+
+export const parts = [
+  part(
+    needs('mvn'),
+    withMaven('with Spring Boot 4', 20),
+    withMaven('with Spring Boot 3.5', 20, (project) => useOlderBoot(project, '3.5.16')),
+    withMaven('with Spring Boot 3.1', 20, (project) => useOlderBoot(project, '3.1.12')),
+    withMaven('with Spring Boot 2.7 and JUnit 4', 20, withJUnit4),
+    withMaven("without Kafka's server and Scala", 19, withoutServer),
+    withMaven('without spring-kafka-test', 11, withoutKafkaTest),
+  ),
+  part(needs('gradle'), withGradle),
+];

@@ -1,0 +1,206 @@
+package checks;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.ottla.Fault;
+import dev.ottla.NewMessage;
+import dev.ottla.Ottla;
+import dev.ottla.spring.EmbeddedOttla;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Test;
+import org.springframework.beans.factory.DisposableBean;
+import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.context.annotation.Bean;
+import org.springframework.core.env.Environment;
+import org.springframework.test.context.ContextConfiguration;
+import org.springframework.test.context.DynamicPropertyRegistry;
+import org.springframework.test.context.DynamicPropertySource;
+import org.springframework.test.context.TestContextManager;
+import org.springframework.test.context.TestPropertySource;
+import org.springframework.test.context.junit.jupiter.SpringJUnitConfig;
+
+/** Drives Spring's test support as a test runner does. It needs no spring-kafka-test. */
+class ContextsTest {
+    private static final String SERVERS = "spring.kafka.bootstrap-servers";
+    private static final String EMBEDDED = "spring.embedded.kafka.brokers";
+    private static final List<String> STOPPED = new ArrayList<>();
+    private final List<Run> runs = new ArrayList<>();
+
+    static class Beans {
+        /** It does not depend on the broker, as little as a listener does. */
+        @Bean
+        @ConditionalOnProperty(EMBEDDED)
+        DisposableBean client(Environment environment) {
+            return () -> {
+                String[] address = environment.getProperty(EMBEDDED).split("[:,]");
+                new Socket(address[0], Integer.parseInt(address[1])).close();
+                STOPPED.add(environment.getProperty(EMBEDDED));
+            };
+        }
+    }
+
+    @ContextConfiguration(classes = Beans.class)
+    abstract static class Base {}
+
+    private class Run {
+        final TestContextManager manager;
+        final Ottla kafka;
+
+        Run(Class<?> testClass) {
+            manager = new TestContextManager(testClass);
+            kafka = manager.getTestContext().getApplicationContext().getBean(Ottla.class);
+            runs.add(this);
+        }
+
+        String property(String name) {
+            return manager.getTestContext().getApplicationContext().getEnvironment().getProperty(name);
+        }
+
+        void test(Runnable body) throws Exception {
+            var method = Object.class.getMethod("toString");
+            manager.beforeTestMethod(this, method);
+            body.run();
+            manager.afterTestMethod(this, method, null);
+        }
+
+        void close() {
+            manager.getTestContext().markApplicationContextDirty(null);
+        }
+    }
+
+    @AfterEach
+    void closeContexts() {
+        runs.forEach(Run::close);
+    }
+
+    @EmbeddedOttla(topics = "a")
+    static class Plain extends Base {}
+
+    static class Inherits extends Plain {}
+
+    @Retention(RetentionPolicy.RUNTIME)
+    @EmbeddedOttla(topics = "a", resetBeforeEach = true, bootstrapServersProperty = "app.kafka")
+    @interface Composed {}
+
+    @Composed
+    static class Resets extends Base {}
+
+    @Test
+    void eachContextHasItsOwnBrokerAndAddress() throws Exception {
+        Run first = new Run(Plain.class);
+        Run second = new Run(Resets.class);
+        assertThat(new Run(Inherits.class).kafka).isSameAs(first.kafka);
+        assertThat(first.property(SERVERS)).isEqualTo(first.kafka.bootstrapServers())
+                .isNotEqualTo(second.property(SERVERS));
+        assertThat(second.property("app.kafka")).isEqualTo(second.kafka.bootstrapServers());
+        assertThat(System.getProperty(EMBEDDED)).isEqualTo(second.kafka.bootstrapServers());
+        first.test(() -> assertThat(System.getProperty(EMBEDDED)).isEqualTo(first.kafka.bootstrapServers()));
+    }
+
+    @Test
+    void theBrokerIsThereForConditionsAndStopsAfterTheBeans() {
+        Run run = new Run(Plain.class);
+        run.close();
+        assertThat(STOPPED).contains(run.kafka.bootstrapServers());
+        assertThatThrownBy(run.kafka::groups).hasMessageContaining("closed");
+        assertThat(System.getProperty(SERVERS)).isNull();
+    }
+
+    @Test
+    void messagesStayUnlessTheAnnotationAsksForAReset() throws Exception {
+        Run keeps = new Run(Plain.class);
+        Run resets = new Run(Resets.class);
+        for (Run run : runs) run.test(() -> run.kafka.produce("a", NewMessage.of("old")));
+        keeps.test(() -> assertThat(keeps.kafka.messages("a")).hasSize(1));
+        resets.test(() -> assertThat(resets.kafka.messages("a")).isEmpty());
+    }
+
+    @Test
+    void aFaultThatNeverHitsFailsItsTestAndNoOther() throws Exception {
+        Run run = new Run(Plain.class);
+        assertThatThrownBy(() -> run.test(() -> run.kafka.inject(new Fault().api("Produce").loseResponse())))
+                .isInstanceOf(AssertionError.class).hasMessageContaining("Produce");
+        run.test(() -> {});
+        Run resets = new Run(Resets.class);
+        resets.kafka.inject(new Fault().api("Produce").loseResponse());
+        assertThatThrownBy(() -> resets.test(() -> {})).hasMessageContaining("Produce");
+    }
+
+    @EmbeddedOttla(brokerProperties = {"listeners=PLAINTEXT://localhost:${fixed}", "port=${fixed}", "log.dir=/no/such"})
+    static class Listens extends Base {}
+
+    @EmbeddedOttla(kraft = true, brokerProperties = {
+        "listeners=EXTERNAL://localhost:${fixed},CONTROLLER://localhost:0", "controller.listener.names=CONTROLLER"})
+    static class ListensWithKraft extends Base {}
+
+    @Test
+    void aFixedPortIsUsedUnlessAnotherContextHasIt() throws Exception {
+        String address;
+        try (var other = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            System.setProperty("fixed", String.valueOf(other.getLocalPort()));
+            address = "localhost:" + other.getLocalPort();
+            assertThatThrownBy(() -> new Run(Busy.class)).hasStackTraceContaining("in use");
+        }
+        Run first = new Run(Listens.class);
+        Run second = new Run(ListensWithKraft.class);
+        assertThat(first.property(SERVERS)).isEqualTo(address).isNotEqualTo(second.property(SERVERS));
+        runs.forEach(Run::close);
+        assertThat(new Run(ListensWithKraft.class).property(SERVERS)).isEqualTo(address);
+    }
+
+    /** Spring does not load a context again after a failure, so this class has its own. */
+    @EmbeddedOttla(brokerProperties = "listeners=PLAINTEXT://localhost:${fixed}")
+    static class Busy extends Base {}
+
+    @EmbeddedOttla(topics = "${topic}", registry = true)
+    @TestPropertySource(properties = {"topic=named", SERVERS + "=elsewhere:1", "copy=${" + EMBEDDED + "}"})
+    static class WithProperties extends Base {
+        @DynamicPropertySource
+        static void add(DynamicPropertyRegistry registry) {
+            registry.add("dynamic", () -> System.getProperty(EMBEDDED));
+        }
+    }
+
+    @Test
+    void propertiesOfTheTestWinAndCanReferToTheBroker() {
+        Run run = new Run(WithProperties.class);
+        assertThat(run.kafka.messages("named")).isEmpty();
+        assertThat(run.property(SERVERS)).isEqualTo("elsewhere:1");
+        assertThat(List.of(run.property("copy"), run.property("dynamic"))).containsOnly(run.kafka.bootstrapServers());
+        assertThat(run.property("spring.kafka.properties.schema.registry.url")).startsWith("http://");
+    }
+
+    @EmbeddedOttla(brokerProperties = "num.partitions=many")
+    static class WrongSetting extends Base {}
+
+    @Test
+    void aFailedStartShowsTheMessageOfTheBroker() {
+        assertThatThrownBy(() -> new Run(WrongSetting.class)).hasStackTraceContaining("num.partitions");
+    }
+
+    @Nested
+    @SpringJUnitConfig(Beans.class)
+    @EmbeddedOttla(topics = "outer")
+    class WithJUnit {
+        @Autowired Ottla outer;
+
+        @Nested
+        class Inner {
+            @Test
+            void aNestedClassSharesTheBrokerAndStartsNoOther(@Autowired Ottla inner) {
+                assertThat(inner).isSameAs(outer);
+                assertThat(System.getProperty(EMBEDDED)).isEqualTo(outer.bootstrapServers());
+            }
+        }
+    }
+}
