@@ -15,6 +15,7 @@ export { connectBroker } from './testing/connect-broker';
 export type { RemoteBroker } from './testing/control/client';
 export type {
   ApiName,
+  ExpectOptions,
   Explanation,
   Fault,
   FaultEvent,

@@ -1,7 +1,12 @@
 /** The matchers for Jest and Vitest. docs/reference/test-helpers.md explains them with examples. */
-import { isUtf8 } from 'node:buffer';
 import { inspect } from 'node:util';
-import type { Message, MessagePattern, MessagesOptions, TestHelpers } from '../index';
+import type {
+  ExpectOptions,
+  Message,
+  MessagePattern,
+  MessagesOptions,
+  TestHelpers,
+} from '../index';
 
 type Decoding = NonNullable<MessagesOptions['as']>;
 type Where<As extends Decoding> = MessagePattern | ((message: Message<As>) => unknown);
@@ -50,13 +55,9 @@ interface MatcherState {
   readonly currentConcurrentTestName?: () => string | undefined;
 }
 
-type Broker = Pick<TestHelpers, 'messages' | 'waitForMessages'>;
+type Broker = Pick<TestHelpers, 'expectMessages' | 'waitForMessages'>;
 type WhereAndOptions = [where?: Where<Decoding>, options?: MatcherOptions];
 type Result = { readonly pass: boolean; message(): string };
-
-const DURING_MS = 500;
-const MIN_DURING_MS = 10;
-const MAX_SHOWN = 5;
 
 /** The calls of matchers that have not finished. */
 const running = new Set<{ readonly text: string; readonly test: string | undefined }>();
@@ -66,12 +67,10 @@ export const matchers = {
   toHaveMessage(this: MatcherState, broker: unknown, topic: string, ...rest: WhereAndOptions) {
     const text = `expect(broker).${this.isNot ? 'not.' : ''}toHaveMessage(${inspect(topic)})`;
     checkBroker(text, broker);
-    const { during, ...options } = optionsOf(text, rest, this.isNot);
-    return track(this, text, () =>
-      this.isNot
-        ? whyNotExactly(broker, topic, 0, options, during)
-        : whyNotAtLeast(broker, topic, 1, options),
-    );
+    const options = optionsOf(text, rest, this.isNot);
+    if (this.isNot) return track(this, text, () => broker.expectMessages(topic, 0, options));
+    const { during: _, ...others } = options;
+    return track(this, text, () => broker.waitForMessages(topic, 1, others));
   },
 
   toHaveMessageCount(
@@ -86,11 +85,8 @@ export const matchers = {
     if (this.isNot) {
       throw new TypeError(`${text}: with .not it would pass too early. Give the right count.`);
     }
-    const { during, ...options } = optionsOf(text, rest);
-    return track(this, text, async () => {
-      const tooFew = count === 0 ? undefined : await whyNotAtLeast(broker, topic, count, options);
-      return tooFew ?? (await whyNotExactly(broker, topic, count, options, during));
-    });
+    const options = optionsOf(text, rest);
+    return track(this, text, () => broker.expectMessages(topic, count, options));
   },
 };
 
@@ -110,15 +106,15 @@ export function checkAllAwaited(state?: MatcherState, hasFailed = false): void {
   throw new Error(`The test has ended before ${texts}. ${advice}`);
 }
 
-/** `findProblem` returns why the expectation fails. It has already taken `.not` into account. */
+/** `wait` rejects if the expectation fails. It has already taken `.not` into account. */
 async function track(
   state: MatcherState,
   text: string,
-  findProblem: () => Promise<string | undefined>,
+  wait: () => Promise<unknown>,
 ): Promise<Result> {
   const call = { text, test: state.currentConcurrentTestName?.() };
   running.add(call);
-  const [outcome] = await Promise.allSettled([findProblem()]);
+  const [outcome] = await Promise.allSettled([whyNot(wait())]);
   // If the call is gone, its test has already failed. A second failure would hit the next test.
   const isAwaited = running.delete(call);
   if (isAwaited && outcome.status === 'rejected') throw outcome.reason;
@@ -132,11 +128,7 @@ function checkBroker(text: string, broker: unknown): asserts broker is Broker {
   throw new TypeError(`${text}: expect() needs a broker, not ${inspect(broker, { depth: 0 })}.`);
 }
 
-function optionsOf(
-  text: string,
-  given: WhereAndOptions,
-  isNot = false,
-): MessagesOptions & { readonly during: number } {
+function optionsOf(text: string, given: WhereAndOptions, isNot = false): ExpectOptions {
   const [where = {}, options = {}] = given;
   // A variable that is undefined by mistake would match every message.
   if (given.length > 0 && given[0] === undefined) {
@@ -145,58 +137,19 @@ function optionsOf(
   if (typeof options !== 'object' || options === null || 'where' in options) {
     throw new TypeError(`${text}: give the fields, and then options like { timeout: 1000 }.`);
   }
-  const { during = (isNot ? options.timeout : undefined) ?? DURING_MS } = options;
-  // Someone who means seconds would watch for too short a time, and the test would always pass.
-  if (!Number.isSafeInteger(during) || (during !== 0 && during < MIN_DURING_MS)) {
-    throw new TypeError(
-      `${text}: the time to watch is in milliseconds. ` +
-        `It must be 0 or at least ${MIN_DURING_MS}, not ${inspect(during)}.`,
-    );
-  }
-  return { ...options, where, during };
+  const { during = isNot ? options.timeout : undefined } = options;
+  return { ...options, where, ...(during !== undefined && { during }) };
 }
 
-async function whyNotAtLeast(
-  broker: Broker,
-  topic: string,
-  count: number,
-  options: MessagesOptions,
-) {
+/** Undefined if the wait succeeds. Other errors than those about the count stay errors. */
+async function whyNot(wait: Promise<unknown>): Promise<string | undefined> {
   try {
-    await broker.waitForMessages(topic, count, options);
+    await wait;
     return undefined;
   } catch (error) {
     const { name, message } = error as Error;
+    if (name === 'WrongCountError') return message;
     if (name !== 'TimeoutError') throw error;
-    return message.replace(/^waitForMessages\(.*?\) timed out/, 'Timed out');
+    return message.replace(/^\w+Messages\(.*?\) timed out/, 'Timed out');
   }
 }
-
-async function whyNotExactly(
-  broker: Broker,
-  topic: string,
-  count: number,
-  options: MessagesOptions,
-  duringMs: number,
-) {
-  const hasMore =
-    (await whyNotAtLeast(broker, topic, count + 1, { ...options, timeout: duringMs })) ===
-    undefined;
-  // The wait also times out if the topic is mistyped or the broker is down. This read rejects then.
-  const found = await broker.messages(topic, options);
-  if (!hasMore && found.length === count) return undefined;
-  const lines = found.slice(0, MAX_SHOWN).map(({ partition, offset, key, value }) => {
-    return `  offset ${offset} of ${topic}-${partition}: key ${shown(key)}, value ${shown(value)}`;
-  });
-  return [`Expected ${count} matching messages, but found ${found.length}:`, ...lines].join('\n');
-}
-
-/** A Buffer with a schema id prints its own fields. */
-const isText = (content: unknown): boolean =>
-  Buffer.isBuffer(content) && isUtf8(content) && !Object.hasOwn(content, inspect.custom);
-
-const shown = (content: unknown): string =>
-  inspect(isText(content) ? String(content) : content, {
-    maxStringLength: 200,
-    breakLength: Infinity,
-  });

@@ -41,7 +41,7 @@ export const currentBroker = (): RemoteBroker | undefined => globals[CURRENT];
 
 /** Makes the broker known to the tests, and through `process.env` to the application. */
 export function makeCurrent<Broker extends RemoteBroker>(broker: Broker): Broker {
-  for (const name of ['waitForMessages', 'waitForGroup', 'waitForLag'] as const) {
+  for (const name of ['waitForMessages', 'expectMessages', 'waitForGroup', 'waitForLag'] as const) {
     const wait = broker[name] as (...values: unknown[]) => Promise<never>;
     broker[name] = (...values: unknown[]) =>
       mustBeAwaited(`${name}('${values[0]}')`, wait(...values));

@@ -123,6 +123,7 @@ export async function withHelpers<Broker extends { readonly bootstrapServers: st
     registerSchema: helper('registerSchema'),
     messages: helper('messages'),
     waitForMessages: helper('waitForMessages'),
+    expectMessages: helper('expectMessages'),
     groups: helper('groups'),
     waitForGroup: helper('waitForGroup'),
     waitForLag: helper('waitForLag'),

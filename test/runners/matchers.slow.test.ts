@@ -70,7 +70,7 @@ test.each<[unknown[], string]>([
   [['empty', 'tea'], 'where must be a function or fields'],
   [['empty', { timeout: 5 }], "'timeout' is unknown in where"],
   [['empty', {}, { where: {} }], 'give the fields, and then options'],
-  [['empty', {}, { during: '1s' }], 'is in milliseconds'],
+  [['empty', {}, { during: '1s' }], 'must be in milliseconds'],
   [['orders', ({ key }: { key: unknown }) => key === 'a', NOW], "with { as: 'string' }"],
 ])('.not.toHaveMessage does not pass because of the mistake in %j', async (values, message) => {
   const negated = async () => expect(broker).not.toHaveMessage(...(values as [string]));

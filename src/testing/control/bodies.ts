@@ -85,7 +85,7 @@ export function* jsonOf(name: MethodName, fields: Fields, result: unknown): Step
 }
 
 const returnsMessages = (name: MethodName): boolean =>
-  name === 'messages' || name === 'waitForMessages';
+  name === 'messages' || name === 'waitForMessages' || name === 'expectMessages';
 
 function parse(name: MethodName, parseBody: () => unknown): Fields {
   let body: unknown;

@@ -22,6 +22,7 @@ import { checkFilter, lagOptions } from '../helpers/filters';
 import {
   checkMessagesOptions,
   encodeMessages,
+  expectMessages,
   type MessageSource,
   mapContents,
   readOptions,
@@ -30,7 +31,7 @@ import {
   selectMessages,
   waitForMessages,
 } from '../helpers/messages';
-import type { MessagesOptions, TestHelpers } from '../helpers/types';
+import type { ExpectOptions, MessagesOptions, TestHelpers } from '../helpers/types';
 import { NotYet, TimeoutError } from '../helpers/wait';
 import type { StateHelpers } from '../state/types';
 import type { ClientSecurity, TopicOptions } from '../types';
@@ -123,6 +124,11 @@ export async function connect(
   const source: MessageSource = {
     ...plain,
     clock: nodeClock(),
+    async messages(topic, options = {}) {
+      checkMessagesOptions('messages', topic, options);
+      const messages = await read(topic, { ...options, ...readOptions(options) });
+      return await inTurns(source.clock, selectMessages(topic, messages, options));
+    },
     read: (topic, options) =>
       read(topic, { ...options, timeout: 0 }).catch((error: unknown) => {
         const isTemporary = error instanceof RemoteFailure || error instanceof TimeoutError;
@@ -130,14 +136,12 @@ export async function connect(
       }),
   };
   const readers = {
-    async messages(topic: string, options: MessagesOptions = {}) {
-      checkMessagesOptions('messages', topic, options);
-      const messages = await read(topic, { ...options, ...readOptions(options) });
-      return await inTurns(source.clock, selectMessages(topic, messages, options));
-    },
+    messages: source.messages,
     waitForMessages: (topic: string, count: number, options?: MessagesOptions) =>
       keepProcessAlive(() => waitForMessages(source, topic, count, options)),
-  } as Pick<TestHelpers, 'messages' | 'waitForMessages'>;
+    expectMessages: (topic: string, count: number, options?: ExpectOptions) =>
+      keepProcessAlive(() => expectMessages(source, topic, count, options)),
+  } as Pick<TestHelpers, 'messages' | 'waitForMessages' | 'expectMessages'>;
   return {
     ...plain,
     ...readers,

@@ -13,6 +13,7 @@ export const METHODS = {
   registerSchema: ['subject', 'schema', OPTIONS],
   messages: ['topic', OPTIONS],
   waitForMessages: ['topic', 'count', OPTIONS],
+  expectMessages: ['topic', 'count', OPTIONS],
   groups: [OPTIONS],
   waitForGroup: ['group', OPTIONS],
   waitForLag: ['group', 'lag', OPTIONS],

@@ -118,7 +118,7 @@ function* doubtAboutFields(
     const all = differences(message, where, as);
     if (!all.every(({ isNotJson, path }) => isNotJson && !(hasJson && path === 'value'))) continue;
     const problem = `the ${all[0]?.path} at ${positionOf(topic, message)} is not JSON`;
-    return `${problem}. Compare it with a string, a RegExp or a Buffer`;
+    return `${problem}. Compare it with a text or with bytes`;
   }
   if (as !== undefined && as !== 'base64') return undefined;
   // A custom matcher does not tell that it is for JSON.
@@ -148,7 +148,7 @@ function* doubtAbout(
   if (values.every((value) => Buffer.isBuffer(value))) {
     const wantsText = isScalar && !isBinary(Buffer.from(String(expected)));
     if (wantsText && !(yield* finding(values, (value) => !isBinary(value)))) {
-      return `each ${path} is binary, for example ${shown(values[0])}. Compare it with a Buffer`;
+      return `each ${path} is binary, for example ${shown(values[0])}. Compare it with bytes`;
     }
     if (type !== 'string') {
       return yield* doubtAbout(path, expected, yield* mapping(values, parsed), suspect);

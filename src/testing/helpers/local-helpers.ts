@@ -20,6 +20,7 @@ import { GroupReader } from './groups';
 import {
   checkMessagesOptions,
   encodeMessages,
+  expectMessages,
   faultSummary,
   type MessageSource,
   noneIfUnavailable,
@@ -34,6 +35,7 @@ import { MissingTopic, Nodes, RESPONSE_TIMEOUT_MS } from './nodes';
 import { readMessages, writeMessages } from './records';
 import type { Schemas } from './schemas';
 import type {
+  ExpectOptions,
   Fault,
   Group,
   MessagesOptions,
@@ -51,8 +53,7 @@ const RIVAL_MS = 1000;
 const METADATA = rule('Metadata', (value) => value === 'Metadata');
 const MOVE_OPTIONS = { to: integer(0), ...WAIT_OPTIONS };
 const NO_REGISTRY =
-  'The broker has no schema registry. Give it the option registry: true or registry: { url }, ' +
-  'or give ottla exec the flag --registry.';
+  'The broker has no schema registry. Start it with the option registry, or the flag --registry.';
 
 export class LocalHelpers implements MessageSource {
   readonly clock: Clock;
@@ -146,6 +147,10 @@ export class LocalHelpers implements MessageSource {
 
   waitForMessages(topic: string, count: number, options?: MessagesOptions) {
     return waitForMessages(this, topic, count, options);
+  }
+
+  expectMessages(topic: string, count: number, options?: ExpectOptions) {
+    return expectMessages(this, topic, count, options);
   }
 
   async groups(options: WaitOptions = {}) {

@@ -28,6 +28,7 @@ import { doubtAboutWhere, isBinary, whyUndecided } from './doubts';
 import { JsonText, stringifyExactly } from './exact-json';
 import type {
   Decoding,
+  ExpectOptions,
   Message,
   MessagesOptions,
   NewMessage,
@@ -52,6 +53,9 @@ const CLOSEST_COUNT = 3;
 const MAX_SHOWN_LENGTH = 500;
 const SHOWN_DIFFERENCES = 10;
 const SHOWN_EXPLANATIONS = 5;
+const SHOWN_MESSAGES = 5;
+const DURING_MS = 500;
+const MIN_DURING_MS = 10;
 
 interface Contents<T> {
   readonly key: T | null;
@@ -347,22 +351,30 @@ function* closestMessages(topic: string, others: readonly ReadMessage[], options
       .slice(0, CLOSEST_COUNT);
     yield;
   }
-  const lines = closest.flatMap(({ message, all }) => {
-    const plain = mapContents(message, readable);
-    const [key, value] = PARTS.map((part) => {
-      const json = jsonIn(message, part);
-      return json === undefined ? plain[part] : fieldsOf(json);
-    });
-    const title = `  ${positionOf(topic, message)}: key ${shown(key)}, value ${shown(value)}`;
-    return [title, ...all.slice(0, SHOWN_DIFFERENCES).flatMap(describe)];
-  });
+  const lines = closest.flatMap(({ message, all }) => [
+    lineOf(topic, message),
+    ...all.slice(0, SHOWN_DIFFERENCES).flatMap(describe),
+  ]);
   const title = typeof where === 'function' ? 'the latest' : 'the closest (- expected, + received)';
   return [`${others.length} more did not match 'where'; ${title}:`, ...lines].join('\n');
+}
+
+/** `message` is as it was read, or in the form that the option `as` has given it. */
+function lineOf(topic: string, message: Message<Decoding> & Pick<ReadMessage, 'decoded'>): string {
+  const [key, value] = PARTS.map((part) => {
+    const [json, content] = [jsonIn(message, part), message[part]];
+    if (json !== undefined) return fieldsOf(json);
+    // A Buffer with a schema id prints its own fields.
+    const isPlain = Buffer.isBuffer(content) && !Object.hasOwn(content, inspect.custom);
+    return isPlain ? readable(content) : content;
+  });
+  return `  ${positionOf(topic, message)}: key ${shown(key)}, value ${shown(value)}`;
 }
 
 export type ReadOptions = Pick<MessagesOptions, 'isolation' | 'from'>;
 
 export interface MessageSource extends Pick<TestHelpers, 'groups' | 'explain' | 'faults'> {
+  messages(topic: string, options: MessagesOptions): Promise<Message<Decoding>[]>;
   readonly clock: Clock;
   readonly waitTimeout: number;
   /** Throws NotYet if the topic cannot be read now. */
@@ -374,15 +386,16 @@ export async function waitForMessages(
   topic: string,
   count: number,
   options: MessagesOptions = {},
+  method = 'waitForMessages',
 ): Promise<Message<Decoding>[]> {
   if (count === 0) {
     throw new ArgumentError(
       'waitForMessages: a count of 0 is always reached. ' +
-        'To show that nothing was sent, call waitForLag() and then messages().',
+        'To show that nothing was sent, call waitForLag() and then expectMessages().',
     );
   }
-  check('waitForMessages', 'count', count, integer(1));
-  checkMessagesOptions('waitForMessages', topic, options);
+  check(method, 'count', count, integer(1));
+  checkMessagesOptions(method, topic, options);
   const { isolation, from } = readOptions(options);
   const reader = new TopicReader(source, topic, from);
   let found: Message<Decoding>[] = [];
@@ -418,7 +431,7 @@ export async function waitForMessages(
       others.length > 0 ? await run(closestMessages(topic, others, options)) : '',
     ].filter((fact) => fact !== '');
   };
-  const call = `waitForMessages('${topic}', ${count})`;
+  const call = `${method}('${topic}', ${count})`;
   const { timeout = source.waitTimeout } = options;
   return await waitFor({ timeout, clock: source.clock, call, explain }, async () => {
     const { added, hasRestarted } = await reader.readNew(isolation).catch((error: unknown) => {
@@ -432,6 +445,39 @@ export async function waitForMessages(
     if (found.length < count) throw new NotYet(progress());
     return found.sort((one, other) => one.partition - other.partition);
   });
+}
+
+/** Someone who means seconds would watch for too short a time, and the test would always pass. */
+const DURING = rule(
+  `in milliseconds: 0, or at least ${MIN_DURING_MS}`,
+  (value) => value === 0 || integer(MIN_DURING_MS)(value) === undefined,
+);
+
+class WrongCountError extends OperatorError {
+  override readonly name = 'WrongCountError';
+}
+
+export async function expectMessages(
+  source: MessageSource,
+  topic: string,
+  count: number,
+  given: ExpectOptions = {},
+): Promise<Message<Decoding>[]> {
+  const method = 'expectMessages';
+  check(method, 'count', count, integer(0));
+  checkFields(method, 'options', given, { ...OPTIONS, during: DURING });
+  const { during = DURING_MS, ...options } = given;
+  if (count > 0) await waitForMessages(source, topic, count, options, method);
+  const watching = { ...options, timeout: during };
+  const tooMany = await waitForMessages(source, topic, count + 1, watching, method).catch(
+    (error: unknown) => (error instanceof TimeoutError ? undefined : Promise.reject(error)),
+  );
+  // The wait also times out if the topic is mistyped or the broker is down. This read rejects then.
+  const found = tooMany ?? (await source.messages(topic, options));
+  if (found.length === count) return found;
+  const lines = found.slice(0, SHOWN_MESSAGES).map((message) => lineOf(topic, message));
+  const title = `Expected ${count} matching messages, but found ${found.length}:`;
+  throw new WrongCountError([title, ...lines].join('\n'));
 }
 
 /** Reads what was added to a topic since the last time. */

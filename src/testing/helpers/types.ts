@@ -52,6 +52,15 @@ export interface TestHelpers {
     count: number,
     options: JsonOptions<Value>,
   ): Promise<Message<'json', Value>[]>;
+  /**
+   * Waits for exactly `count` matching messages, which can be 0, and returns them. Rejects if more
+   * are there or arrive within `during`, or if the topic does not exist.
+   */
+  expectMessages<As extends Decoding = 'buffer'>(
+    topic: string,
+    count: number,
+    options?: ExpectOptions<As>,
+  ): Promise<Message<As>[]>;
   /** All groups with their members and lag, sorted by id. */
   groups(options?: WaitOptions): Promise<Group[]>;
   /** Waits until the group is stable and has exactly `members` members; by default at least one. */
@@ -205,6 +214,11 @@ export interface MessagesOptions<As extends Decoding = Decoding, Value = AnyJson
   readonly where?: ((message: Message<As, Value>) => unknown) | MessagePattern;
   /** The first offset to read, by partition: `{ 0: 17 }`. Other partitions are read completely. */
   readonly from?: Readonly<Record<number, number>>;
+}
+
+export interface ExpectOptions<As extends Decoding = Decoding> extends MessagesOptions<As> {
+  /** For how many milliseconds no further message may arrive: 0, or at least 10. By default 500. */
+  readonly during?: number;
 }
 
 export interface Group {

@@ -1,0 +1,105 @@
+/** Runs packages/scenarios.json, as the packages for Python and Java do. */
+import { isUtf8 } from 'node:buffer';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { type Consumer, Kafka, logLevel } from 'kafkajs';
+import { connectBroker, type RemoteBroker, type RunningBroker, startBroker } from '../../../src';
+import { METHODS, type MethodName, OPTIONS } from '../../../src/testing/control/methods';
+import { isObject } from '../../../src/testing/helpers/arguments';
+import { parseWithBigInts } from '../../../src/testing/helpers/exact-json';
+
+interface Step {
+  readonly call: MethodName | 'consumer' | 'send';
+  readonly with?: Record<string, unknown>;
+  readonly returns?: unknown;
+  readonly fails?: 'argument' | 'failed' | 'timeout';
+  readonly says?: string;
+}
+
+const file = readFileSync(join(__dirname, '../../../packages/scenarios.json'), 'utf8');
+const scenarios = parseWithBigInts(file) as { name: string; steps: Step[] }[];
+
+let running: RunningBroker;
+let broker: RemoteBroker;
+let kafka: Kafka;
+let consumer: Consumer | undefined;
+/** The last result of each method. */
+const results = new Map<string, unknown>();
+
+beforeAll(async () => {
+  running = await startBroker({ control: true, registry: true, waitTimeout: 60_000 });
+  broker = await connectBroker(running.controlUrl, { token: running.controlToken });
+  kafka = new Kafka({ brokers: broker.brokers, logLevel: logLevel.NOTHING });
+});
+afterEach(() => consumer?.disconnect());
+afterAll(() => running.stop());
+
+test.each(scenarios)('$name', async ({ steps }) => {
+  await broker.reset({ deleteTopics: true, deleteSubjects: true });
+  for (const step of steps) {
+    const { call, returns, fails, says = '' } = step;
+    if (fails === undefined) results.set(call, await perform(step));
+    // With the step on both sides, a failure shows it.
+    if (returns !== undefined) {
+      expect([step, converted(results.get(call), toWire)]).toMatchObject([step, returns]);
+    } else if (fails !== undefined) {
+      const error = await perform(step).then(
+        () => undefined,
+        (error: Error) => [kindOf(error), error.message],
+      );
+      expect([step, error]).toEqual([step, [fails, expect.stringContaining(says)]]);
+    }
+  }
+});
+
+test('the scenarios use every helper', () => {
+  const used = scenarios.flatMap(({ steps }) => steps.map(({ call }) => call as string));
+  expect(Object.keys(METHODS).filter((name) => !used.includes(name))).toEqual(['info']);
+});
+
+async function perform({ call, with: given = {} }: Step): Promise<unknown> {
+  const fields = converted(given, fromWire) as Record<string, string>;
+  const { topic = '', group = '', value = '' } = fields;
+  switch (call) {
+    case 'consumer':
+      consumer = kafka.consumer({ groupId: group, maxWaitTimeInMs: 100 });
+      await consumer.subscribe({ topic, fromBeginning: true });
+      return await consumer.run({ eachMessage: async () => undefined });
+    case 'send': {
+      const producer = kafka.producer({ createPartitioner: () => () => 0 });
+      await producer.connect();
+      await producer.send({ topic, messages: [{ value }] });
+      return await producer.disconnect();
+    }
+    case 'faultHits':
+      return await broker.faultHits((results.get('inject') as { id: number }).id);
+    case 'restore':
+      return await broker.restore(results.get('snapshot') as { id: string });
+  }
+  const names: readonly string[] = METHODS[call].filter((name) => name !== 'lag');
+  const options = Object.entries(fields).filter(([name]) => !names.includes(name));
+  const values = names.map((name) =>
+    name === OPTIONS ? Object.fromEntries(options) : fields[name],
+  );
+  return await Reflect.apply(Reflect.get(broker, call), broker, values);
+}
+
+const kindOf = ({ name }: Error) =>
+  ({ TypeError: 'argument', TimeoutError: 'timeout' })[name] ?? 'failed';
+
+const fromWire = (value: unknown) =>
+  isObject(value) && '$base64' in value ? Buffer.from(String(value.$base64), 'base64') : undefined;
+
+function toWire(value: unknown) {
+  if (!Buffer.isBuffer(value)) return undefined;
+  return isUtf8(value) ? value.toString() : { $base64: value.toString('base64') };
+}
+
+/** Replaces each part for which `convert` returns something. */
+function converted(value: unknown, convert: (part: unknown) => unknown): unknown {
+  const inner = (part: unknown) => converted(part, convert);
+  if (Array.isArray(value)) return value.map(inner);
+  const replaced = convert(value);
+  if (replaced !== undefined || !isObject(value)) return replaced ?? value;
+  return Object.fromEntries(Object.entries(value).map(([name, part]) => [name, inner(part)]));
+}
