@@ -1,13 +1,13 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
-import { version } from '../../package.json';
 import { connectBroker } from '../../src';
 import { COMMAND, ENV, isOpen, Workplace } from './command';
 
 const place = new Workplace();
 afterAll(() => place.end());
 
+const { version } = require('../../package.json');
 const START = [COMMAND, 'start', '--test'];
 
 /** Runs Node.js with a pipe as its standard input, and reads the ready line. */
