@@ -65,7 +65,9 @@ export const parts = [
           match(broken.stdout, /1 failed/);
         }),
     },
+    ownTests('the helpers for Python pass their tests and the scenarios', 'helpers', 'scenarios'),
     ownTests('a broker of Python starts, fails and ends as it should', 'process'),
+    ownTests('the plugin for pytest works in projects, with xdist and under exec', 'plugin'),
     {
       name: 'the Python package passes mypy --strict',
       run: () =>
