@@ -2,7 +2,8 @@
 import type { OwnBrokersSuite } from '../support/suite';
 import { parts as archive } from './archive';
 import { parts as contents } from './contents';
+import { parts as java } from './java';
 import { parts as python } from './python';
 import { parts as spring } from './spring';
 
-export const suites: readonly OwnBrokersSuite[] = [...contents, ...archive, ...python, ...spring];
+export const suites: readonly OwnBrokersSuite[] = [contents, archive, python, java, spring].flat();
