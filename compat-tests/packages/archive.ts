@@ -40,7 +40,7 @@ const withArchive = (
 const READY_LINE = /^\{"ready".*\n/m;
 
 const archive = part(
-  needs('tar', 'npm'),
+  needs('tar', 'npm', 'ps'),
   withArchive(
     'the launcher of the archive works through symbolic links and with an empty PATH',
     async ({ folder, runWell }, ottla) => {

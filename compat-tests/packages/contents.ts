@@ -4,7 +4,17 @@ import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { runWell, Server } from '../support/process';
 import { launcher } from './archive';
-import { built, type Case, inProject, needs, part, ROOT, type Target, VERSION } from './support';
+import {
+  built,
+  type Case,
+  inProject,
+  missingPip,
+  needs,
+  part,
+  ROOT,
+  type Target,
+  VERSION,
+} from './support';
 
 const read = (...path: string[]): string => readFileSync(join(...path), 'utf8');
 const filesIn = (folder: string): string[] =>
@@ -157,7 +167,7 @@ export const parts = [
     }),
   ),
   part(
-    needs('unzip', 'shasum', 'python3'),
+    async () => (await needs('unzip', 'shasum')()) ?? missingPip(),
     unpacked('wheel', 'the wheel has the version and all licenses', (at) => {
       ok(read(at, `ottla-${VERSION}.dist-info/METADATA`).includes(`\nVersion: ${VERSION}\n`));
       checkVersionAndLicenses(join(at, 'ottla/_app'));

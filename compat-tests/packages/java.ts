@@ -3,7 +3,18 @@ import { match } from 'node:assert';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { runWell } from '../support/process';
-import { built, type Case, inProject, needs, type Project, part, ROOT, VERSION } from './support';
+import {
+  built,
+  type Case,
+  GRADLE,
+  inProject,
+  missingGradle,
+  needs,
+  type Project,
+  part,
+  ROOT,
+  VERSION,
+} from './support';
 
 const EXAMPLE = 'examples/junit';
 /** In Maven's local repository, the real version would hide the one of Maven Central. */
@@ -31,9 +42,8 @@ const ownTests: Case = {
   run: () =>
     inProject(undefined, async (project) => {
       await built('jar');
-      const env = { ...WITH_NODE, OTTLA_CACHE: join(project.folder, 'cache') };
       const cwd = join(ROOT, 'packages/java');
-      const { stdout } = await project.runWell('mvn', [...BATCH, 'test'], { cwd, env });
+      const { stdout } = await project.runWell('mvn', [...BATCH, 'test'], { cwd, env: WITH_NODE });
       match(stdout, passed('[1-9]\\d+'));
     }),
 };
@@ -68,7 +78,7 @@ const withGradle: Case = {
     inProject(EXAMPLE, async (project) => {
       await installJar(project);
       const args = ['--no-daemon', `-Pottla.version=${TEST_VERSION}`, 'test'];
-      await project.runWell('gradle', args, { env: WITH_NODE });
+      await project.runWell(GRADLE, args, { env: WITH_NODE });
       const report = join(project.folder, 'build/test-results/test/TEST-shop.BillingTest.xml');
       match(fs.readFileSync(report, 'utf8'), /tests="3" skipped="0" failures="0" errors="0"/);
     }),
@@ -76,5 +86,5 @@ const withGradle: Case = {
 
 export const parts = [
   part(needs('mvn'), ownTests, withDownload, withOldJUnit),
-  part(needs('mvn', 'gradle'), withGradle),
+  part(missingGradle, withGradle),
 ];

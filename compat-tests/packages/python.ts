@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { cacheFolder, installOnce } from '../support/cache';
 import { runWell } from '../support/process';
-import { built, type Case, folderForAllCases, inProject, needs, part } from './support';
+import { built, type Case, folderForAllCases, inProject, missingPip, part } from './support';
 
 const PACKAGES = [
   'aiokafka==0.15.0',
@@ -20,7 +20,7 @@ const PIP = ['-m', 'pip', '--quiet', '--disable-pip-version-check'];
 const SLOW = { timeoutMs: 600_000 };
 
 const missing = async (): Promise<string | undefined> =>
-  (await needs('python3')()) ??
+  (await missingPip()) ??
   installOnce('the libraries for the tests of the wheel', libraries, async () => {
     await runWell('python3', [...PIP, 'install', '--target', libraries, ...PACKAGES], SLOW);
   });

@@ -2,7 +2,16 @@
 import { equal, match, ok } from 'node:assert';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { built, type Case, inProject, needs, type Project, part } from './support';
+import {
+  built,
+  type Case,
+  GRADLE,
+  inProject,
+  missingGradle,
+  needs,
+  type Project,
+  part,
+} from './support';
 
 export const EXAMPLE = 'examples/spring-boot';
 const CHECKS = 'src/test/java/checks';
@@ -89,7 +98,7 @@ const withGradle: Case = {
     inProject(EXAMPLE, async ({ folder, runWell }) => {
       const jar = JSON.stringify(await built('jar'));
       replaceIn(join(folder, 'build.gradle'), /'dev\.ottla:ottla:[^']+'/, `files(${jar})`);
-      await runWell('gradle', ['--no-daemon', 'test'], { env });
+      await runWell(GRADLE, ['--no-daemon', 'test'], { env });
       const results = fs.readdirSync(join(folder, 'build/test-results/test'));
       equal(results.filter((name) => name.endsWith('.xml')).length, 2);
     }),
@@ -105,5 +114,5 @@ export const parts = [
     withMaven("without Kafka's server and Scala", 19, withoutServer),
     withMaven('without spring-kafka-test', 11, withoutKafkaTest),
   ),
-  part(needs('gradle'), withGradle),
+  part(missingGradle, withGradle),
 ];

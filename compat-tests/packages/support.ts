@@ -6,6 +6,7 @@ import { basename, delimiter, join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { systemErrorCode } from '../../src/base/system-error';
 import { ROOT } from '../embed/project';
+import { cacheFolder, installFromCondaForge } from '../support/cache';
 import { type Finished, isInstalled, type RunOptions, run, runWell } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';
 
@@ -57,6 +58,21 @@ export const needs =
     }
     return undefined;
   };
+
+const GRADLE_VERSION = '9.3.1';
+const gradleFolder = cacheFolder(`gradle-${GRADLE_VERSION}`);
+export const GRADLE = join(gradleFolder, 'bin/gradle');
+
+/** Maven builds the jar. Gradle runs with the same JDK, so it needs none from conda-forge. */
+export const missingGradle = async (): Promise<string | undefined> =>
+  (await needs('mvn')()) ??
+  installFromCondaForge('Gradle', gradleFolder, ['--no-deps', `gradle=${GRADLE_VERSION}`]);
+
+/** Some systems have Python without pip, which builds the wheel. */
+export const missingPip = async (): Promise<string | undefined> =>
+  (await run('sh', ['-c', 'python3 -m pip --version'])).exitCode === 0
+    ? undefined
+    : 'Python 3 with pip is not installed';
 
 /** A new folder that lasts as long as this process. */
 export function folderForAllCases(prefix: string): string {
@@ -116,7 +132,8 @@ export async function inProject<T>(
   use: (project: Project) => Promise<T>,
 ): Promise<T> {
   const folder = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), 'ottla project-')));
-  const env = variablesWithoutNode();
+  // In the home folder, the jar would leave a copy of ottla for each build.
+  const env = { ...variablesWithoutNode(), OTTLA_CACHE: join(folder, 'cache') };
   const here =
     (start: Run): Run =>
     (program, args, options = {}) =>
