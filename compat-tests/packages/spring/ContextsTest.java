@@ -140,16 +140,20 @@ class ContextsTest {
     static class Listens extends Base {}
 
     @EmbeddedOttla(kraft = true, brokerProperties = {
-        "listeners=EXTERNAL://localhost:${fixed},CONTROLLER://localhost:0", "controller.listener.names=CONTROLLER"})
+        "listeners=EXTERNAL://localhost:${fixed},CONTROLLER://localhost:0", "controller.listener.names=CONTROLLER",
+        "listener.security.protocol.map=EXTERNAL:PLAINTEXT,CONTROLLER:PLAINTEXT"})
     static class ListensWithKraft extends Base {}
 
     @Test
-    void aFixedPortIsUsedUnlessAnotherContextHasIt() throws Exception {
+    void aFixedPortIsUsedIfItIsFree() throws Exception {
         String address;
         try (var other = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             System.setProperty("fixed", String.valueOf(other.getLocalPort()));
             address = "localhost:" + other.getLocalPort();
-            assertThatThrownBy(() -> new Run(Busy.class)).hasStackTraceContaining("in use");
+            assertThatThrownBy(() -> new Run(NamesThePort.class)).hasStackTraceContaining("app.kafka names the port");
+            Run moved = new Run(Listens.class);
+            assertThat(moved.property(SERVERS)).isEqualTo(moved.kafka.bootstrapServers()).isNotEqualTo(address);
+            moved.close();
         }
         Run first = new Run(Listens.class);
         Run second = new Run(ListensWithKraft.class);
@@ -158,9 +162,8 @@ class ContextsTest {
         assertThat(new Run(ListensWithKraft.class).property(SERVERS)).isEqualTo(address);
     }
 
-    /** Spring does not load a context again after a failure, so this class has its own. */
-    @EmbeddedOttla(brokerProperties = "listeners=PLAINTEXT://localhost:${fixed}")
-    static class Busy extends Base {}
+    @TestPropertySource(properties = "app.kafka=localhost:${fixed}")
+    static class NamesThePort extends Listens {}
 
     @EmbeddedOttla(topics = "${topic}", registry = true)
     @TestPropertySource(properties = {"topic=named", SERVERS + "=elsewhere:1", "copy=${" + EMBEDDED + "}"})

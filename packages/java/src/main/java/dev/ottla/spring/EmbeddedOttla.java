@@ -54,8 +54,8 @@ public @interface EmbeddedOttla {
 
     /**
      * The port of the first broker, or 0 for a free one. Further brokers take the ports after it. The setting
-     * {@code listeners} overrides it. If the broker of another cached context has the port, this one logs a warning and
-     * takes a free port. If another program has it, the start fails.
+     * {@code listeners} overrides it. If the port is in use, the broker logs a warning and takes a free one. But if
+     * another program has the port and a property of the context names it, the start fails.
      */
     int[] ports() default {0};
 

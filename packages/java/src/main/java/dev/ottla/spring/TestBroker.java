@@ -32,7 +32,8 @@ final class TestBroker {
     private static final String WITHOUT_EFFECT =
             "port|(broker|node)\\.id|process\\.roles|(metadata\\.)?log\\.dirs?|(zookeeper|controller)\\..*";
     private static final String CONTROLLER_LISTENER = ",\\s*CONTROLLER:[^,]*|^CONTROLLER:[^,]*,";
-    private static final Pattern PORT = Pattern.compile(":(\\d+)");
+    private static final List<String> LISTENERS = List.of("listeners", "advertised.listeners");
+    private static final Pattern PORT = Pattern.compile(":(\\d+)\\s*(?=,|$)");
     private static final Set<TestBroker> RUNNING = ConcurrentHashMap.newKeySet();
 
     /** EmbeddedKafkaBroker and then its implementations, as far as the class path has them. */
@@ -49,6 +50,8 @@ final class TestBroker {
     final Set<String> topics = ConcurrentHashMap.newKeySet();
     /** What Spring's environment gets. */
     final Map<String, Object> properties = new HashMap<>();
+    /** The fixed port if the broker could not take it because of another program, and otherwise 0. */
+    int foreignPort;
     private final Map<String, String> systemProperties = new HashMap<>();
     private ThreadLocal<Object> kafkaCondition = new ThreadLocal<>();
 
@@ -92,7 +95,7 @@ final class TestBroker {
         for (String line : options.brokerProperties()) settings.load(new StringReader(resolve.apply(line)));
         settings.keySet().removeIf(name -> name.toString().matches(WITHOUT_EFFECT));
         // @EmbeddedKafka with KRaft wants a listener CONTROLLER, and knows the protocol of EXTERNAL.
-        for (String name : List.of("listeners", "advertised.listeners")) {
+        for (String name : LISTENERS) {
             settings.computeIfPresent(name, (key, list) -> list.toString().replaceAll(CONTROLLER_LISTENER, ""));
         }
         if (settings.getProperty("listeners", "").contains("EXTERNAL:")) {
@@ -101,17 +104,30 @@ final class TestBroker {
         return settings;
     }
 
+    /** With KRaft, @EmbeddedKafka ignores fixed ports. So cached contexts and parallel JVMs can ask for the same one. */
     private Ottla start(Properties settings) throws IOException {
-        var builder = Ottla.builder().nodes(options.count()).registry(options.registry()).strict(options.strict());
-        topics.forEach(topic -> builder.topics(topic + ":" + options.partitions()));
         var listener = PORT.matcher(settings.getProperty("listeners", ""));
         int port = listener.find() ? Integer.parseInt(listener.group(1)) : options.ports()[0];
-        // @EmbeddedKafka with KRaft ignores fixed ports, so there several cached contexts can ask for the same one.
-        if (RUNNING.stream().anyMatch(other -> (other.ottla.bootstrapServers() + ",").contains(":" + port + ","))) {
-            LogFactory.getLog(EmbeddedOttla.class).warn("The broker of another test context has the port " + port
-                    + ", so this one takes a free port. Use ${" + EMBEDDED_BROKERS + "}, or add @DirtiesContext.");
-            settings.keySet().removeAll(Set.of("listeners", "advertised.listeners", "inter.broker.listener.name"));
-        } else if (options.count() > 1 || !settings.containsKey("listeners")) builder.port(port);
+        if (RUNNING.stream().noneMatch(other -> (other.ottla.bootstrapServers() + ",").contains(":" + port + ","))) {
+            try {
+                return start(settings, port);
+            } catch (IllegalStateException failure) {
+                if (port == 0 || !failure.getMessage().contains("in use")) throw failure;
+                foreignPort = port;
+            }
+        }
+        LogFactory.getLog(EmbeddedOttla.class).warn("The broker takes a free port instead of " + port + ", because "
+                + (foreignPort == 0 ? "the broker of another test context has that one" : "a port that it needs is in use")
+                + ". A hard-coded address does not reach this broker, so use ${" + EMBEDDED_BROKERS + "}.");
+        // The listeners keep their names, and with them their security.
+        for (String name : LISTENERS) settings.computeIfPresent(name, (key, list) -> PORT.matcher("" + list).replaceAll(":0"));
+        return start(settings, 0);
+    }
+
+    private Ottla start(Properties settings, int port) throws IOException {
+        var builder = Ottla.builder().nodes(options.count()).registry(options.registry()).strict(options.strict());
+        topics.forEach(topic -> builder.topics(topic + ":" + options.partitions()));
+        if (options.count() > 1 || !settings.containsKey("listeners")) builder.port(port);
         // As in Kafka, an unknown setting in a file causes only a warning.
         Path file = Files.createTempFile("ottla-", ".properties");
         try {

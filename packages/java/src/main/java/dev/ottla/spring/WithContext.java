@@ -1,9 +1,13 @@
 package dev.ottla.spring;
 
+import java.util.HashSet;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.springframework.beans.factory.ObjectFactory;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.core.env.EnumerablePropertySource;
 import org.springframework.core.env.MapPropertySource;
 import org.springframework.core.env.StandardEnvironment;
 import org.springframework.test.context.ContextConfigurationAttributes;
@@ -45,6 +49,7 @@ final class WithContext implements ContextCustomizerFactory, TestExecutionListen
             var source = new MapPropertySource("ottla", broker.properties);
             context.getEnvironment().getPropertySources()
                     .addBefore(StandardEnvironment.SYSTEM_PROPERTIES_PROPERTY_SOURCE_NAME, source);
+            if (broker.foreignPort != 0) refuseForeignPort(broker, context.getEnvironment());
 
             var beans = (DefaultListableBeanFactory) context.getBeanFactory();
             // Spring destroys beans in reverse order, so all clients can still say goodbye.
@@ -55,6 +60,23 @@ final class WithContext implements ContextCustomizerFactory, TestExecutionListen
                 if (type == TestBroker.KAFKA_TYPES.get(0)) beans.registerSingleton("embeddedKafka", broker.as(type));
                 // The implementations load much of Kafka's server, so they wait until a test asks for one.
                 else beans.registerResolvableDependency(type, (ObjectFactory<?>) () -> broker.as(type));
+            }
+        }
+    }
+
+    /** The other program may be a real Kafka. A test must neither write to it, nor pass because of it. */
+    private static void refuseForeignPort(TestBroker broker, ConfigurableEnvironment environment) {
+        var address = Pattern.compile("(localhost|127\\.0\\.0\\.1):" + broker.foreignPort + "\\b");
+        var seen = new HashSet<String>();
+        for (var source : environment.getPropertySources()) {
+            if (!(source instanceof EnumerablePropertySource<?> listed)) continue;
+            for (String name : listed.getPropertyNames()) {
+                // Only the first source with a name counts.
+                if (!seen.add(name)) continue;
+                if (!address.matcher(environment.resolvePlaceholders("" + listed.getProperty(name))).find()) continue;
+                broker.close();
+                throw new IllegalStateException("The property " + name + " names the port " + broker.foreignPort
+                        + ", but a port that the broker needs is in use. Set it to ${spring.embedded.kafka.brokers}.");
             }
         }
     }
