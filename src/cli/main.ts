@@ -21,8 +21,10 @@ export async function main(args: readonly string[], importYargs: ImportYargs): P
 async function run(args: readonly string[], importYargs: ImportYargs): Promise<void> {
   if (args[0] === 'start' && args.includes('--test')) {
     if (args.some((arg) => /^(-h|--help)$/.test(arg))) return withYargs(args, importYargs);
-    const tests: typeof import('./commands/start-test') = require('./commands/start-test');
-    return tests.startTestCommand(args.slice(1));
+    const {
+      startTestCommand,
+    }: typeof import('./commands/start-test') = require('./commands/start-test');
+    return startTestCommand(args.slice(1));
   }
   const options = args[0] === 'start' ? parseStart(args.slice(1)) : undefined;
   if (options !== undefined) {
