@@ -47,7 +47,12 @@ const alsoAllowed = {
   admin: ['machine/record-codec', '(group|transaction|share/coordinator)/records'],
   runners: ['index', 'embed/child-messages'],
   command: ['broker/node', 'http-port/(port|registry)'],
-  image: ['storage/folder/meta-properties', 'registry/server/port'],
+  image: [
+    'storage/folder/meta-properties',
+    'registry/server/port',
+    'embed/(embedded-cluster|start-broker)',
+    'testing/with-helpers',
+  ],
   compose: ['broker/settings-check'],
   'kafka-tools': ['broker/format/[a-z-]+', 'metadata/(features|image/access)'],
   cli: ['[a-z-]+/(coordinator/)?records'],

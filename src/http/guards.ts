@@ -5,12 +5,17 @@ import { type Guard, HttpError } from './types';
 
 const LOOPBACK_HOST = /^(127\.0\.0\.1|localhost|\[::1\])(:\d+)?$/i;
 
-/** Any web page can send requests to loopback, also under its own host name (DNS rebinding). */
-export const refuseWebPages: Guard = ({ origin, host }) => {
+/** Browsers name the page in each POST. */
+export const refuseOrigins: Guard = ({ origin }) => {
   if (origin !== undefined) {
     throw new HttpError(403, 'Browsers may not use this port. Send no Origin header.');
   }
-  if (!LOOPBACK_HOST.test(String(host))) {
+};
+
+/** Any web page can send requests to loopback, also under its own host name (DNS rebinding). */
+export const refuseWebPages: Guard = (headers) => {
+  refuseOrigins(headers);
+  if (!LOOPBACK_HOST.test(String(headers.host))) {
     throw new HttpError(403, 'The Host header must name 127.0.0.1 or localhost.');
   }
 };

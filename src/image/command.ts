@@ -19,6 +19,7 @@ import {
   type PlannedTopic,
   planOf,
   toSettings,
+  withDefaults,
 } from '../plan/node-plan';
 import { holdingProcess } from '../platform/keep-alive';
 import { localHost } from '../platform/local-host';
@@ -29,12 +30,12 @@ import type { Address } from '../settings/listeners';
 import { merge } from '../settings/merge';
 import { warnOfBitnamiPort, warnOfClosedPorts } from './closed-ports';
 import { completeNode } from './complete-node';
-import { httpLogLines, openContainerPort, openRegistries } from './http-port';
+import { httpLogLines, openContainerPort, openRegistries, registrySettings } from './http-port';
 import { logLevelIn, logLine, readyLines, warnOfMissingParts } from './log-lines';
 import { isRegistry } from './registry/settings';
 import { runInitScripts, withResultsOfCommands } from './scripts';
 import { createTopics, createTopicsLater, withoutReplicas } from './topics';
-import { startInTopology } from './topology';
+import { startInTopology, type TopologyOptions } from './topology';
 import { type Container, translate } from './translate';
 import { variablesAsSettings } from './variables';
 import { explainVolume } from './volumes';
@@ -82,11 +83,36 @@ export async function containerCommand(
   await runInitScripts(variables);
   warnOfMissingParts(variables, log);
   const { plan: given, zookeeper } = translate(containerNow(), log);
-  const { topics } = given;
   warnOfBitnamiPort(given, variables, log);
   // The start does not wait for a name server.
   void warnOfClosedPorts(given, log);
 
+  const isBroker = !isPlainStart || given.topics.length > 0 || !!variables.OTTLA_PUBLISHED_PORT;
+  const running = await holdingProcess(() => {
+    // Kubernetes sets the variable to a URL if there is a service `ottla-control`.
+    if (!/^[^:]+$/.test(environment.OTTLA_CONTROL_PORT ?? '')) {
+      return startWithPorts({ zookeeper, isBroker, given, platform }, registryAddresses);
+    }
+    const { startWithControlPort }: typeof import('./control-port') = require('./control-port');
+    const plan = withDefaults(given, registryAddresses.slice(0, 1).flatMap(registrySettings));
+    return startWithControlPort(
+      plan,
+      zookeeper !== undefined && given.roles.length === 0,
+      platform,
+    );
+  }).catch((error) => Promise.reject(explainVolume(error)));
+  exitOnFailure(running);
+  printLine(running.lines.join('\n'));
+  if (readyFile) writeReadyFile(readyFile);
+  signals.nodeRuns(running);
+}
+
+/** Also opens the HTTP port and the schema registries. `lines` tell the log that all is ready. */
+async function startWithPorts(
+  options: Omit<TopologyOptions, 'start'>,
+  registryAddresses: readonly Address[],
+): Promise<Pick<KafkaNode, 'stop' | 'failed'> & { readonly lines: readonly string[] }> {
+  const { given, platform } = options;
   let created: KafkaNode | undefined;
   let registries: RegistryPort[] | undefined;
   const access = { node: () => created, registry: () => registries?.[0]?.send };
@@ -95,28 +121,20 @@ export async function containerCommand(
     created = node;
     port?.onNodeCreated();
   };
-  const running = await holdingProcess(() =>
-    startInTopology({
-      zookeeper,
-      isBroker: !isPlainStart || topics.length > 0 || !!variables.OTTLA_PUBLISHED_PORT,
-      given,
-      platform,
-      async start(properties) {
-        // Only now are the roles and the listeners known. With ZooKeeper, a node can start again.
-        registries ??= await openRegistries({ platform, properties, ...access }, registryAddresses);
-        return start({ platform, properties, onCreated }, topics);
-      },
-    }),
-  ).catch((error) => Promise.reject(explainVolume(error)));
-  exitOnFailure(running);
-  for (const { url } of registries ?? []) {
-    printLine(logLine('info', `The schema registry is at ${url}`));
-  }
-  printLine(
-    [...httpLogLines(port), ...readyLines(running.node, planOf(running.properties))].join('\n'),
-  );
-  if (readyFile) writeReadyFile(readyFile);
-  signals.nodeRuns(running);
+  const running = await startInTopology({
+    ...options,
+    async start(properties) {
+      // Only now are the roles and the listeners known. With ZooKeeper, a node can start again.
+      registries ??= await openRegistries({ platform, properties, ...access }, registryAddresses);
+      return start({ platform, properties, onCreated }, given.topics);
+    },
+  });
+  const lines = [
+    ...(registries ?? []).map(({ url }) => logLine('info', `The schema registry is at ${url}`)),
+    ...httpLogLines(port),
+    ...readyLines(running.node, planOf(running.properties)),
+  ];
+  return { lines, failed: running.failed, stop: (progress) => running.stop(progress) };
 }
 
 /** The topics exist before the ports open, unless they need brokers that have not started yet. */

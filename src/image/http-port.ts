@@ -49,27 +49,36 @@ export function httpVariables(variables: NodeJS.ProcessEnv): Properties {
   return properties;
 }
 
+/** The settings that open the port. There are none if it is off, or if a listener has it. */
+export function httpDefaults(plan: NodePlan): Properties {
+  const given = toSettings(plan);
+  const isTaken = !given.has(HTTP_PORT) && plan.listeners.some(({ port }) => port === DEFAULT_PORT);
+  return refusesHttpPort(given) || isTaken ? new Map() : DEFAULTS;
+}
+
 /** Undefined if the port is off, or if it is the default one and cannot be opened. */
 export async function openContainerPort(
   plan: NodePlan,
   platform: Platform,
   access: Pick<HttpPortOptions, 'node' | 'registry'>,
 ): Promise<HttpPort | undefined> {
-  const given = toSettings(plan);
-  if (refusesHttpPort(given)) return undefined;
-  const options = { platform, properties: merge(DEFAULTS, given), ...access };
+  const [given, defaults] = [toSettings(plan), httpDefaults(plan)];
+  if (defaults.size === 0) return undefined;
+  const options = { platform, properties: merge(defaults, given), ...access };
   if (given.has(HTTP_PORT)) return openHttpPort(options);
-  if (plan.listeners.some(({ port }) => port === DEFAULT_PORT)) return undefined;
   // Containers can share their ports with the host or with each other.
   return warnIfClosed(openHttpPort(options), platform.log);
 }
 
+export const registrySettings = ({ host, port }: Address): (readonly [string, string])[] => [
+  [REGISTRY_HOST, host],
+  [REGISTRY_PORT, String(port)],
+];
+
 /** One registry for each address. Without any, the settings say whether there is one. */
 export async function openRegistries(options: HttpPortOptions, addresses: readonly Address[]) {
   const { properties } = options;
-  const all = addresses.map(({ host, port }) =>
-    new Map(properties).set(REGISTRY_HOST, host).set(REGISTRY_PORT, String(port)),
-  );
+  const all = addresses.map((address) => new Map([...properties, ...registrySettings(address)]));
   if (all.length === 0) all.push(new Map([[REGISTRY_HOST, ''], ...properties]));
   const opened = all.map((own) => openRegistryPort({ ...options, properties: own }));
   return (await Promise.all(opened)).filter((registry) => registry !== undefined);

@@ -5,7 +5,7 @@
 import { printWarning } from '../platform/host-process';
 import { keepProcessAlive } from '../platform/keep-alive';
 import type { TestCluster } from './cluster';
-import type { ControlPort } from './control/server';
+import type { ControlAddress, ControlPort } from './control/server';
 import { timeoutVariable } from './helpers/arguments';
 import { faultHandle } from './helpers/fault-handle';
 import type { LocalHelpers } from './helpers/local-helpers';
@@ -70,6 +70,7 @@ export async function withHelpers<Broker extends { readonly bootstrapServers: st
   cluster: TestCluster,
   { control, seed = 0, dataFolder, ...options }: HelperOptions & { readonly dataFolder?: string },
   broker: Broker,
+  controlAddress?: ControlAddress,
 ): Promise<Broker & WithHelpers> {
   let local: LocalHelpers | undefined;
   const load = (): LocalHelpers => {
@@ -111,7 +112,7 @@ export async function withHelpers<Broker extends { readonly bootstrapServers: st
     waitTimeout = options.waitTimeout ?? timeoutVariable() ?? waitTimeout;
     if (control === true) {
       const { openControlPort }: typeof import('./control/server') = require('./control/server');
-      port = await openControlPort(cluster, broker);
+      port = await openControlPort(cluster, broker, controlAddress);
     }
   } catch (error) {
     await stop();

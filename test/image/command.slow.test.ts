@@ -1,5 +1,6 @@
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { run, Server } from '../../compat-tests/support/process';
+import { connectBroker } from '../../src';
 import { readProperties } from '../../src/command/properties-file';
 import { runInitScripts, withResultsOfCommands } from '../../src/image/scripts';
 import { silentLogger } from '../../src/platform/logger';
@@ -137,5 +138,50 @@ test('--write accepts the placeholders of a container that only runs tools', asy
     await runAll();
     await runAll();
     expect(readFileSync(place.path('out'), 'utf8')).toBe('112');
+  });
+});
+
+describe('OTTLA_CONTROL_PORT', () => {
+  const token = 'sixteen-letters!';
+  const control = { OTTLA_CONTROL_PORT: '0', OTTLA_CONTROL_TOKEN: token };
+
+  test.each([
+    ['alone', {}],
+    ['with zookeeper.connect', { KAFKA_ZOOKEEPER_CONNECT: 'localhost:1' }],
+  ])('offers the helpers of a broker %s, but only with the token', async (_, own) => {
+    const more = { KAFKA_CREATE_TOPICS: 'orders:2:3', OTTLA_REGISTRY: '0' };
+    const server = await start({ ...control, ...more, ...own });
+    const [, url = ''] = await server.until(/control port is at (\S+),/);
+    expect(server.output).not.toContain(token);
+    await expect(connectBroker(url, { token: 'another' })).rejects.toThrow('OTTLA_CONTROL_TOKEN');
+    // Only a port on all interfaces answers at this address, and under this name.
+    const broker = await connectBroker(url.replace('127.0.0.1', '127.0.0.2'), { token });
+    await broker.registerSchema('orders-value', '"string"');
+    await broker.produce('orders', [{ value: 'tea', partition: 1 }], { schema: true });
+    await broker.kill();
+    await broker.restart();
+    await broker.expectMessages('orders', 1, { where: { value: 'tea' }, during: 0 });
+    await broker.reset({ deleteTopics: true });
+    const list = ['--bootstrap-server', broker.bootstrapServers, '--list'];
+    expect((await place.run('kafka-topics', ...list)).stdout).toMatch(/^orders$/m);
+    expect(await broker.requests({ api: 'Metadata' })).not.toEqual([]);
+    await server.stop();
+    expect(server.exitCode).toBe(0);
+  });
+
+  test.each([
+    [{ OTTLA_CONTROL_TOKEN: '' }, 'needs OTTLA_CONTROL_TOKEN'],
+    [{ OTTLA_CONTROL_TOKEN: 'short' }, 'at least 16 characters'],
+    [{ OTTLA_CONTROL_PORT: 'true' }, 'OTTLA_CONTROL_PORT needs a number'],
+    [
+      { KAFKA_NODE_ID: '1', KAFKA_CONTROLLER_QUORUM_VOTERS: '1@a:9093,2@b:9093' },
+      'only for a single node',
+    ],
+  ])('with %j ends the container with the reason', async (own, reason) => {
+    const env = variablesWith({ ...control, ...own });
+    expect(await run(process.execPath, commandWith([]), { env })).toMatchObject({
+      exitCode: 2,
+      stderr: expect.stringContaining(reason),
+    });
   });
 });

@@ -16,6 +16,7 @@ import {
 } from '../../command/output';
 import { exitOnFailure, onEndOfParent, onStopSignal } from '../../command/signals';
 import { nodePlatform } from '../../platform/node';
+import type { ReadyLine } from '../../testing/control/api';
 import { infoOf } from '../../testing/control/methods';
 import type { TestHelpers } from '../../testing/helpers/types';
 import { startForTests } from '../exec/broker';
@@ -53,9 +54,10 @@ export async function startTestCommand(args: readonly string[]): Promise<void> {
   running = broker;
   exitOnFailure({ failed });
   Object.assign(broker.env, variables);
-  const { controlUrl, controlToken } = broker;
+  const { controlUrl = '', controlToken = '' } = broker;
   const { pid } = process;
-  printLine(JSON.stringify({ ready: true, ...infoOf(broker), controlUrl, controlToken, pid }));
+  const line: ReadyLine = { ready: true, ...infoOf(broker), controlUrl, controlToken, pid };
+  printLine(JSON.stringify(line));
 }
 
 function parseOptions(args: readonly string[]) {

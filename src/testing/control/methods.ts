@@ -1,4 +1,5 @@
 /** The methods of the control port. docs/reference/control-api.md describes them. */
+import type { ControlApi, Info } from './api';
 
 /**
  * The names of each method's arguments. A request has them as fields of one JSON object. `OPTIONS`
@@ -35,7 +36,7 @@ export const METHODS = {
   restart: ['node'],
   pause: ['node'],
   resume: ['node'],
-} satisfies Record<string, string[]>;
+} satisfies Record<keyof ControlApi, string[]>;
 
 export type MethodName = keyof typeof METHODS;
 
@@ -49,7 +50,7 @@ const INFO =
   'brokers bootstrapServers clusterId security env consoleUrl registryUrl waitTimeout'.split(' ');
 
 /** The result of `info`. `broker` is what `startBroker` or `startCluster` returns. */
-export function infoOf(broker: object): object {
+export function infoOf(broker: object): Info {
   const { version } = require('../../../package.json') as { readonly version: string };
   const fields = INFO.map((field) => [field, Reflect.get(broker, field)]);
   return { apiVersion: API_VERSION, version, ...Object.fromEntries(fields) };

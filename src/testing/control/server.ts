@@ -2,7 +2,7 @@
 import { ArgumentError } from '../../base/argument-error';
 import { inTurns } from '../../base/steps';
 import { errorMessage } from '../../base/system-error';
-import { refuseWebPages, requireToken } from '../../http/guards';
+import { refuseOrigins, refuseWebPages, requireToken } from '../../http/guards';
 import { startHttpServer } from '../../http/server';
 import { HttpError, jsonResponse, type Route } from '../../http/types';
 import type { TestCluster } from '../cluster';
@@ -20,11 +20,28 @@ export interface ControlPort {
   close(): Promise<void>;
 }
 
-/** Serves the methods of `broker`, which is what `startBroker` or `startCluster` returns. */
-export async function openControlPort(cluster: TestCluster, broker: object): Promise<ControlPort> {
+/** For a container, whose port must be reachable from outside. An empty host is all interfaces. */
+export interface ControlAddress {
+  readonly host: string;
+  readonly port: number;
+  readonly token: string;
+}
+
+/**
+ * Serves the methods of `broker`, which is what `startBroker` or `startCluster` returns. Without an
+ * `address`, it uses a free port of loopback and a random token.
+ */
+export async function openControlPort(
+  cluster: TestCluster,
+  broker: object,
+  address?: ControlAddress,
+): Promise<ControlPort> {
   const { clock, random, log } = cluster.platform;
-  const token = random.bytes(24).toString('hex');
-  const guards = [refuseWebPages, requireToken(token, 'OTTLA_TOKEN or broker.controlToken')];
+  const { host = '127.0.0.1', port = 0, token = random.bytes(24).toString('hex') } = address ?? {};
+  // A container has names that we do not know. A page that rebinds one still lacks the token.
+  const guards = address
+    ? [refuseOrigins, requireToken(token, 'OTTLA_CONTROL_TOKEN')]
+    : [refuseWebPages, requireToken(token, 'OTTLA_TOKEN or broker.controlToken')];
   const answer = async (name: MethodName, body: Buffer): Promise<string> => {
     try {
       const fields = fieldsOf(name, body);
@@ -54,8 +71,8 @@ export async function openControlPort(cluster: TestCluster, broker: object): Pro
     }),
   );
   const mounts = [{ prefix: '', guards, routes }];
-  const { host, port, close } = await startHttpServer({ host: '127.0.0.1', port: 0, mounts, log });
-  return { url: `http://${host}:${port}`, token, close };
+  const server = await startHttpServer({ host, port, mounts, log });
+  return { url: `http://127.0.0.1:${server.port}`, token, close: server.close };
 }
 
 /** Any other error is a bug, and the server answers it with status 500. */

@@ -1,0 +1,84 @@
+/** The node of a container with the test helpers, for OTTLA_CONTROL_PORT. */
+
+import { hostname } from 'node:os';
+import type { KafkaNode } from '../broker/node';
+import { ExitError, USAGE } from '../command/output';
+import { wholeNumber } from '../command/values';
+import { EmbeddedCluster } from '../embed/embedded-cluster';
+import { runningBroker } from '../embed/start-broker';
+import {
+  hasOtherNodes,
+  hasTlsListener,
+  interBrokerName,
+  type NodePlan,
+  withDefaults,
+} from '../plan/node-plan';
+import { localHost } from '../platform/local-host';
+import type { Platform } from '../platform/platform';
+import { REGISTRY_HOST } from '../settings/http-port';
+import { hostAndPort } from '../settings/listeners';
+import { JOURNAL_SIZE, withHelpers } from '../testing/with-helpers';
+import { completeNode } from './complete-node';
+import { httpDefaults, httpLogLines } from './http-port';
+import { logLine, readyLines } from './log-lines';
+import { withoutReplicas } from './topics';
+import { storeLeftPasswords } from './zookeeper/early-passwords';
+
+/** Whoever guesses the token can read and delete everything. */
+const TOKEN = /^[!-~]{16,}$/;
+
+/**
+ * The helpers need all nodes in one process, so this broker is its own controller, even if
+ * `hasZooKeeper`. Resolves with the lines for the log. Rejects with an ExitError or OperatorError.
+ */
+export async function startWithControlPort(
+  given: NodePlan,
+  hasZooKeeper: boolean,
+  platform: Platform,
+) {
+  const { OTTLA_CONTROL_PORT: portText = '', OTTLA_CONTROL_TOKEN: token = '' } = platform.variables;
+  const port = wholeNumber('OTTLA_CONTROL_PORT', portText, 65_535);
+  if (!TOKEN.test(token)) {
+    throw new ExitError(
+      USAGE,
+      'ottla: OTTLA_CONTROL_PORT needs OTTLA_CONTROL_TOKEN: a secret of at least 16 characters ' +
+        'of ASCII, without spaces.',
+    );
+  }
+  const complete = await completeNode(given, platform.log, hasZooKeeper);
+  if (hasOtherNodes(complete)) {
+    throw new ExitError(
+      USAGE,
+      'ottla: OTTLA_CONTROL_PORT is only for a single node, but this one belongs to a cluster. ' +
+        'For the helpers with several nodes, run `ottla start --test --nodes 3`.',
+    );
+  }
+  const plan = withDefaults(complete, [JOURNAL_SIZE, [REGISTRY_HOST, ''], ...httpDefaults(given)]);
+  const cluster = new EmbeddedCluster(platform, [
+    { plan, disk: platform.disk, localHost: hasTlsListener(plan) ? hostname : localHost },
+  ]);
+  if (hasZooKeeper) {
+    // A reset returns to the state at the end of `start`, which must have these passwords.
+    await cluster.repair();
+    await storeLeftPasswords(cluster.running[0] as KafkaNode, platform);
+  }
+  await cluster.start(withoutReplicas(given.topics));
+
+  const { listeners, httpPort, broker: node } = cluster.runningNode;
+  // Testcontainers and most compose files have one listener for brokers and one for the host.
+  const forHost = listeners.filter(({ name }) => name !== interBrokerName(plan));
+  const brokers = [...forHost, ...listeners].slice(0, 1).map((at) => hostAndPort(at.advertised));
+  const broker = {
+    ...runningBroker(cluster, { users: {}, ca: undefined, kafkajs: {} }),
+    brokers,
+    bootstrapServers: brokers.join(),
+  };
+  const address = { host: '', port, token };
+  const { controlUrl } = await withHelpers(cluster, { control: true }, broker, address);
+  const lines = [
+    ...httpLogLines(httpPort),
+    logLine('info', `The control port is at ${controlUrl}, and on all other interfaces`),
+    ...readyLines(node as KafkaNode, plan),
+  ];
+  return { lines, failed: cluster.failed, stop: () => cluster.stop() };
+}

@@ -1,0 +1,147 @@
+/**
+ * The bodies of the control port's requests and responses. `npm run docs` turns these types and
+ * their comments into docs/reference/control-api.openapi.json.
+ */
+import type * as Helpers from '../helpers/types';
+import type { AdvanceTimeOptions, ResetOptions, Snapshot } from '../state/types';
+import type { ClientSecurity, TopicOptions } from '../types';
+
+export interface ControlApi {
+  /** The versions and addresses of the broker. */
+  info(): Info;
+  /** Creates topics. A text like `orders:6` has the number of partitions. */
+  createTopics(body: { topics: (string | TopicOptions)[] }): void;
+  /** Writes messages with `acks=all`, and creates a missing topic. */
+  produce(body: ProduceRequest): Helpers.MessagePosition[];
+  /** Adds a schema to the registry, or finds it there. */
+  registerSchema(body: { subject: string; schema: Json } & Helpers.SchemaOptions): SchemaVersion;
+  /** The messages that a topic has now, sorted by partition and offset. */
+  messages(body: MessagesRequest): Message[];
+  /** Waits for at least `count` matching messages, and returns all of them. */
+  waitForMessages(body: MessagesRequest & { count: number }): Message[];
+  /** Waits for exactly `count` matching messages, which can be 0, and fails if more arrive. */
+  expectMessages(body: MessagesRequest & { count: number } & During): Message[];
+  /** All groups with their members and lag. */
+  groups(body: Helpers.WaitOptions): Helpers.Group[];
+  /** Waits until the group is stable and has exactly `members` members; by default at least one. */
+  waitForGroup(body: { group: string; members?: number } & Helpers.WaitOptions): Helpers.Group;
+  /** Waits until the group has processed and committed all messages. `lag` can only be 0. */
+  waitForLag(body: { group: string; lag?: 0 } & Helpers.LagOptions): Helpers.Group;
+  /** Says why the consumers of a group, or of all groups, get nothing. */
+  explain(body: { group?: string } & Helpers.WaitOptions): Helpers.Explanation[];
+  /** The requests of clients, oldest first. */
+  requests(body: Helpers.RequestFilter): Helpers.JournalEntry[];
+  /** Makes matching requests of clients fail. A fault needs exactly one effect. */
+  inject(body: Helpers.Fault): { id: number };
+  /** How many requests a fault has hit. */
+  faultHits(body: { id: number }): number;
+  /** Fails if this fault, or any fault, has hit no request and is not optional. */
+  checkFaults(body: { id?: number }): void;
+  /** Marks the start of a test, for `waitForLag` and for `reset` with `"deleteTopics": "new"`. */
+  startTest(): void;
+  /** Removes this fault, or all faults. */
+  removeFaults(body: { id?: number }): void;
+  /** What the faults have done, oldest first. */
+  faults(): Helpers.FaultEvent[];
+  /** Makes another in-sync replica the leader, and returns its node id. */
+  moveLeader(body: { topic: string; partition?: number } & Helpers.MoveOptions): number;
+  /** Moves the coordinator of either a group or a transactional id, and returns its node id. */
+  moveCoordinator(body: { group?: string; transactionalId?: string } & Helpers.MoveOptions): number;
+  /** Empties all topics, and restores the settings, faults, nodes and clock. Clients go on. */
+  reset(body: ResetOptions): void;
+  /** Saves topics, records, committed offsets, settings and the clock. */
+  snapshot(): Snapshot;
+  /** Returns to a snapshot. */
+  restore(body: { snapshot: Snapshot }): void;
+  /** Moves the clock of the brokers forward by milliseconds, or by a text like `8d`. */
+  advanceTime(body: { duration: number | string } & AdvanceTimeOptions): void;
+  /** Ends a node, like SIGKILL. Its data stays. */
+  kill(body: NodeChoice): void;
+  /** Starts a node again with the same port and data. */
+  restart(body: NodeChoice): void;
+  /** Pauses a node, like SIGSTOP. */
+  pause(body: NodeChoice): void;
+  /** Continues a paused node. */
+  resume(body: NodeChoice): void;
+}
+
+export interface Info {
+  /** Grows only with a change that can break a client. */
+  apiVersion: number;
+  /** The version of ottla. */
+  version: string;
+  /** `host:port` of each broker. */
+  brokers: string[];
+  /** The same with commas, for the setting `bootstrap.servers` of a client. */
+  bootstrapServers: string;
+  clusterId: string;
+  security?: Pick<ClientSecurity, 'users' | 'ca'>;
+  /** Environment variables for the application, such as `KAFKA_BOOTSTRAP_SERVERS`. */
+  env: Record<string, string>;
+  /** The default `timeout`, in milliseconds. */
+  waitTimeout: number;
+  consoleUrl?: string;
+  registryUrl?: string;
+}
+
+/** The line that `ottla start --test` prints when it accepts clients. */
+export interface ReadyLine extends Info {
+  ready: true;
+  controlUrl: string;
+  controlToken: string;
+  pid: number;
+}
+
+/** Any value of JSON. */
+type Json = unknown;
+type During = Pick<Helpers.ExpectOptions, 'during'>;
+
+interface SchemaVersion {
+  id: number;
+  version: number;
+}
+
+interface NodeChoice {
+  /** The id of the node. A single broker does not need it. */
+  node?: number;
+}
+
+interface ProduceRequest extends Helpers.ProduceOptions {
+  topic: string;
+  messages: NewMessage[];
+  /** What a string in a key, value or header is. By default `string`, which is UTF-8. */
+  as?: 'string' | 'base64';
+}
+
+interface Contents {
+  key?: Json;
+  /** A string, bytes as `{"$base64": "AP8="}`, null for a tombstone, or other JSON. */
+  value: Json;
+  /** A header that the message has several times is an array. */
+  headers?: Record<string, Json>;
+}
+
+interface NewMessage extends Contents, Pick<Helpers.NewMessage, 'partition' | 'timestamp'> {}
+
+interface MessagesRequest extends Pick<Helpers.MessagesOptions, 'isolation' | 'from' | 'timeout'> {
+  topic: string;
+  /** How keys, values and headers are returned. By default `string`. */
+  as?: 'string' | 'json' | 'base64';
+  /** The fields that a message must have. Objects in it may have more fields. */
+  where?: Partial<Contents & Pick<Message, 'partition' | 'offset' | 'timestamp'>>;
+  /** Adds `decoded` to each message that has a schema id. */
+  decoded?: boolean;
+}
+
+interface Message extends Required<Contents>, Helpers.MessagePosition {
+  /** Milliseconds since 1970. */
+  timestamp: number;
+  decoded?: { key?: DecodedPart; value?: DecodedPart };
+}
+
+interface DecodedPart {
+  /** The fields, as the text of their JSON. */
+  json?: string;
+  /** Why there are none. */
+  problem?: string;
+}
