@@ -130,6 +130,12 @@ def test_the_command_passes_on_the_exit_code():
     assert subprocess.call([sys.executable, "-m", "ottla", *words]) == 7
 
 
+def test_node_options_reach_the_command_of_exec_but_not_the_broker(monkeypatch):
+    monkeypatch.setenv("NODE_OPTIONS", "--require missing")
+    words = ["exec", "--", sys.executable, "-c", "import os; print(os.environ['NODE_OPTIONS'])"]
+    assert subprocess.check_output([COMMAND, *words], text=True) == "--require missing\n"
+
+
 @posix
 def test_the_command_is_the_process_of_the_broker_so_that_signals_reach_it():
     words = [COMMAND, "start", "--test"]

@@ -10,8 +10,8 @@ from ._process import command
 
 
 def main() -> None:
-    if sys.argv[1:2] != ["exec"]:  # The command of `ottla exec` may need the variable.
-        os.environ.pop("NODE_OPTIONS", None)
+    if "NODE_OPTIONS" in os.environ:  # Only the command of `ottla exec` gets the variable back.
+        os.environ["OTTLA_EXEC_NODE_OPTIONS"] = os.environ.pop("NODE_OPTIONS")
     try:
         words = command(*sys.argv[1:])
         if sys.platform != "win32":
