@@ -16,6 +16,7 @@ __tracebackhide__ = True
 _EARLY = pytest.StashKey["Broker"]()
 _RUNNING = pytest.StashKey["Broker"]()
 _LOG_START = pytest.StashKey[int]()
+_USES_KAFKA = pytest.StashKey[bool]()
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -100,15 +101,16 @@ def kafka(kafka_session: Broker, _ottla_clean: None) -> Broker:
 
 
 @pytest.fixture
-def _ottla_clean(kafka_session: Broker, pytestconfig: pytest.Config) -> Iterator[None]:
+def _ottla_clean(kafka_session: Broker, request: pytest.FixtureRequest) -> Iterator[None]:
     from ottla import FailedError
 
-    clean = pytestconfig.getini("ottla_clean") or "topics"
+    clean = request.config.getini("ottla_clean") or "topics"
     if clean not in ("topics", "messages", "nothing"):
         raise pytest.UsageError(f"ottla_clean must be topics, messages or nothing, not {clean}.")
     if clean != "nothing":
         kafka_session.reset()
     kafka_session.start_test()
+    request.node.stash[_USES_KAFKA] = True
     yield
     # A test that has failed or was skipped must not pass its unused faults on to the next one.
     with suppress(FailedError):
@@ -129,13 +131,16 @@ def _ottla_clean_first(request: pytest.FixtureRequest) -> None:
 @pytest.hookimpl(trylast=True)
 def pytest_runtest_call(item: pytest.Item) -> None:
     """Runs after a test that has passed. In a fixture, this would count as an error."""
-    values = getattr(item, "funcargs", {})
-    if "_ottla_clean" not in values:
+    __tracebackhide__ = False  # Otherwise pytest adds a note that the whole traceback is hidden.
+    broker = item.config.stash.get(_RUNNING, None)
+    if broker is None:
         return
     from ottla import FailedError
 
     try:
-        values["kafka_session"].check_faults()
+        if _USES_KAFKA in item.stash:
+            broker.check_faults()
+        broker.aio._check_awaits()
     except FailedError as error:
         raise pytest.fail.Exception(str(error), pytrace=False) from None
 

@@ -142,6 +142,18 @@ def test_a_function_selects_messages(kafka):
         kafka.wait_for_messages("t", 3, where=is_large, timeout=0)
 
 
+def test_a_function_also_applies_if_the_count_is_a_float(kafka):
+    kafka.produce("t", value="a")
+    for helper in (kafka.wait_for_messages, kafka.expect_messages):
+        with pytest.raises(WaitTimeoutError):
+            helper("t", 2 / 2, where=lambda _: False, timeout=0.05)
+
+
+def test_a_dict_of_topics_is_refused_because_its_values_would_be_lost(kafka):
+    with pytest.raises(ArgumentError, match="not a dict"):
+        kafka.create_topics({"t": 3})
+
+
 def test_a_wait_with_a_function_sees_a_later_message(kafka):
     def is_second(message):
         if not kafka.messages("t", where={"value": "second"}):

@@ -88,15 +88,22 @@ def test_a_failure_is_short_has_the_log_and_spares_the_next_test(pytester):
         def test_timeout_in_a_loop(kafka):
             asyncio.run(kafka.aio.wait_for_group("g"))
 
+        def test_unused_fault_of_a_late_fixture(request):
+            request.getfixturevalue("kafka").inject(api="Produce", latency=1)
+
+        def test_missing_await(kafka_session):
+            kafka_session.aio.wait_for_group("g").close()
+
         def test_next(kafka):
             pass
     """)
     result = pytester.runpytest("-o", "ottla_wait_timeout=0.05")
-    result.assert_outcomes(failed=3, passed=1)
+    result.assert_outcomes(failed=5, passed=1)
     result.stdout.fnmatch_lines(
         ["The fault*Produce*never hit*", "E*after 50 ms: 1 of 2*", "*log of ottla*", "*orderId*"]
     )
     result.stdout.no_fnmatch_line("*_broker.py*")
+    result.stdout.no_fnmatch_line("FAILED*test_next*")
 
 
 def test_wrong_options_show_the_message_of_the_broker(pytester):

@@ -99,8 +99,6 @@ class Broker:
         `users` are names, which get passwords. `export` names more variables for `env`.
         """
         timeout = milliseconds("wait_timeout", wait_timeout)
-        if isinstance(users, Mapping):
-            raise ArgumentError("users must be names. Read their passwords from broker.users.")
         flags = {"registry": registry is True, "strict": strict, "tls": tls, "console": console}
         values: list[tuple[str, object]] = [
             ("topics", ",".join(_listed(topics)) or None),
@@ -249,7 +247,7 @@ class Broker:
         """Waits for at least `count` messages that match as in `messages()`. Returns them all."""
         _must_not_block("wait_for_messages")
         read = self._reader(topic, where, isolation, from_offsets)
-        if not callable(where) or type(count) is not int or count < 1:
+        if not callable(where) or count < 1:
             return read("waitForMessages", count=count, timeout=timeout)
         # Tests often freeze or mock the module `time`. That does not affect a Timer.
         limit, is_over = self._timeout(timeout), threading.Event()
@@ -292,7 +290,7 @@ class Broker:
         _must_not_block("expect_messages")
         pause = milliseconds("during", during, most=60)
         read = self._reader(topic, where, isolation, from_offsets)
-        if not callable(where) or type(count) is not int or count < 0:
+        if not callable(where) or count < 0:
             return read("expectMessages", count=count, during=pause, timeout=timeout)
         if count > 0:
             options: Any = {"isolation": isolation, "from_offsets": from_offsets}
@@ -376,10 +374,10 @@ class Broker:
 
     def check_faults(self) -> None:
         """Raises FailedError once for faults that never hit, and for a missing `await` of `aio`."""
-        forgotten = self.aio._forgotten()
-        self._call("checkFaults")
-        if forgotten:
-            raise FailedError(f"The test has not waited for {forgotten}. Is an 'await' missing?")
+        try:
+            self._call("checkFaults")
+        finally:
+            self.aio._check_awaits()
 
     def remove_faults(self) -> None:
         """Ends all faults."""
@@ -522,6 +520,8 @@ class Fault:
 
 
 def _listed(items: Iterable[str]) -> list[str]:
+    if isinstance(items, Mapping):
+        raise ArgumentError(f"Give a list of texts, not a dict with the keys {list(items)}.")
     return [items] if isinstance(items, str) else list(items)
 
 
@@ -568,9 +568,10 @@ class AsyncHelpers:
         self._broker = broker
         self._unawaited: dict[object, str] = {}
 
-    def _forgotten(self) -> str:
-        calls, self._unawaited = self._unawaited, {}
-        return ", ".join(calls.values())
+    def _check_awaits(self) -> None:
+        calls, self._unawaited = ", ".join(self._unawaited.values()), {}
+        if calls:
+            raise FailedError(f"The test has not waited for {calls}. Is an 'await' missing?")
 
     create_topics = _awaitable(Broker.create_topics)
     produce = _awaitable(Broker.produce)
