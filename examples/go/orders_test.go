@@ -31,5 +31,5 @@ func TestAnOrderArrivesAfterARetry(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	broker.Call(t, "waitForMessages", Args{"topic": "orders", "count": 1, "where": Args{"value": "tea"}})
+	broker.Call(t, "waitForMessages", Args{"topic": "orders", "count": 1, "where": Args{"value": []byte("tea")}})
 }

@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"testing"
+	"time"
 )
 
 // Broker has the fields of ottla's ready line.
@@ -22,8 +23,26 @@ type Broker struct {
 	process      *exec.Cmd
 }
 
-// Args are the arguments of a helper.
-type Args = map[string]any
+// Args are the arguments of a helper. Use it for nested objects too.
+type Args map[string]any
+
+// MarshalJSON keeps the meaning of bytes and durations. By default, the broker would get
+// bytes as a text in base64, and would read nanoseconds as milliseconds.
+func (args Args) MarshalJSON() ([]byte, error) {
+	fields := map[string]any{}
+	for name, value := range args {
+		fields[name] = value
+		switch value := value.(type) {
+		case []byte:
+			if value != nil {
+				fields[name] = map[string][]byte{"$base64": value}
+			}
+		case time.Duration:
+			fields[name] = value.Milliseconds()
+		}
+	}
+	return json.Marshal(fields)
+}
 
 // StartBroker runs `ottla start --test`. The broker also ends if this process is killed.
 func StartBroker(options ...string) (*Broker, error) {
