@@ -47,7 +47,7 @@ export const cases: readonly ImageCase[] = [
     },
   },
   {
-    name: 'Testcontainers for Python: ZooKeeper and with_kraft, each also with SASL',
+    name: 'Testcontainers for Python: ZooKeeper and with_kraft, also with SASL and the control port',
     missing: async () => (await missingConfluentKafka()) ?? missingPythonModule(),
     async run(docker) {
       const args = [join(PROGRAMS, 'python.py'), docker.image];
