@@ -70,6 +70,9 @@ test('brokers with a separate controller keep their data, and the test helpers w
   expect(await helpers.waitForMessages('orders', 1, { timeout: 60_000 })).toHaveLength(1);
   await helpers.reset();
   expect(await helpers.messages('orders')).toEqual([]);
+  await helpers.createTopics(['invoices']);
+  expect(await helpers.messages('invoices')).toEqual([]);
+  expect(helpers.security.users).toEqual({});
   await server.stop();
 });
 

@@ -57,9 +57,11 @@ export async function runEmbedded(
     const [first] = all as [EmbeddedCluster];
     const brokers = clusters[0]?.flatMap(({ address }) => address ?? []) ?? [];
     const main = { brokers, bootstrapServers: brokers.join(',') };
+    const security = clientSecurity(access);
+    const createTopics = first.createTopics.bind(first);
     const broker = isSingle
-      ? { ...runningBroker(first, clientSecurity(access)), ...(isForCommand && main) }
-      : { ...main, clusterId: first.clusterId };
+      ? { ...runningBroker(first, security), ...(isForCommand && main) }
+      : { ...main, clusterId: first.clusterId, security, createTopics };
     return {
       clusters,
       access,

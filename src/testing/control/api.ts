@@ -75,7 +75,7 @@ export interface Info {
   /** The same with commas, for the setting `bootstrap.servers` of a client. */
   bootstrapServers: string;
   clusterId: string;
-  security?: Pick<ClientSecurity, 'users' | 'ca'>;
+  security: Pick<ClientSecurity, 'users' | 'ca'>;
   /** Environment variables for the application, such as `KAFKA_BOOTSTRAP_SERVERS`. */
   env: Record<string, string>;
   /** The default `timeout`, in milliseconds. */
