@@ -39,10 +39,11 @@ async function main() {
 
   const added = Object.entries(variables).filter(([name, value]) => process.env[name] !== value);
   for (const name of SECRETS) if (variables[name]) print(`::add-mask::${escaped(variables[name])}`);
-  // macOS gives every process a variable that starts with two underscores.
+  // macOS gives every process a variable that starts with two underscores. The options of `exec`
+  // can have passwords, and GitHub shows all variables in the log of each step.
   append(
     env.GITHUB_ENV,
-    added.filter(([name]) => !name.startsWith('__')),
+    added.filter(([name]) => !name.startsWith('__') && name !== 'OTTLA_EXEC_OPTIONS'),
   );
   const servers = variables.KAFKA_BOOTSTRAP_SERVERS;
   const outputs = { 'bootstrap-servers': servers, 'log-file': logFile, pid };
