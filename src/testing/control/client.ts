@@ -35,7 +35,7 @@ import type { ExpectOptions, MessagesOptions, TestHelpers } from '../helpers/typ
 import { NotYet, TimeoutError } from '../helpers/wait';
 import type { StateHelpers } from '../state/types';
 import type { ClientSecurity, TopicOptions } from '../types';
-import { METHODS, type MethodName, OPTIONS, STATUS } from './methods';
+import { API_VERSION, METHODS, type MethodName, OPTIONS, STATUS } from './methods';
 
 /** A broker or cluster in another process. */
 export interface RemoteBroker extends TestHelpers, StateHelpers {
@@ -93,7 +93,13 @@ export async function connect(
   const { token = environmentVariable('OTTLA_TOKEN') } = options;
   check('connectBroker', 'options.token', token, rule('controlToken or OTTLA_TOKEN', Boolean));
   const base = String(url).replace(/\/$/, '');
-  const info: RemoteBroker = await send(base, String(token), 'info', {});
+  const { apiVersion, version, ...info } = await send(base, String(token), 'info', {});
+  if (apiVersion !== API_VERSION) {
+    throw new Error(
+      `connectBroker needs version ${API_VERSION} of the control API, but ottla ${version} at ` +
+        `${base} has version ${apiVersion}. Use the same version of ottla for both.`,
+    );
+  }
   const { waitTimeout = timeoutVariable() ?? info.waitTimeout } = options;
   const call = async (name: MethodName, ...values: unknown[]) => {
     const fields = fieldsOf(name, values);

@@ -1,5 +1,7 @@
+import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
-import { request } from 'node:http';
+import { createServer, request } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { text as readText } from 'node:stream/consumers';
 import { connectBroker, type RunningBroker, startBroker } from '../../../src';
@@ -230,4 +232,12 @@ test('connectBroker explains a wrong address, a wrong token and a stopped broker
   expect(remote.brokers).toEqual(own.brokers);
   await own.stop();
   await expect(remote.groups()).rejects.toThrow('Is the broker still running?');
+});
+
+test('connectBroker refuses another version of the control API', async () => {
+  const other = createServer((_, response) => response.end('{"apiVersion":2,"version":"9.0.0"}'));
+  await once(other.listen(0, '127.0.0.1'), 'listening');
+  const url = `http://127.0.0.1:${(other.address() as AddressInfo).port}`;
+  await expect(connectBroker(url, { token: 'a' })).rejects.toThrow(/ottla 9.0.0 .* has version 2/);
+  other.close();
 });

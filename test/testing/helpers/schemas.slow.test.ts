@@ -153,13 +153,13 @@ describe.each(['local', 'remote'])('%s helpers', (kind) => {
     const other = kind === 'local' ? bare : await remoteOf(bare);
     for (const value of [{ id: 1 }, 'tea', /^tea/]) {
       const none = expect(other).not.toHaveMessage('orders', { value }, NOW);
-      await expect(none).rejects.toThrow('registry: true');
+      await expect(none).rejects.toThrow('--registry');
     }
     const where = ({ value }: { value: unknown }) => (value as typeof order).id === BIG;
-    await expect(other.messages('orders', { where })).rejects.toThrow('registry: true');
+    await expect(other.messages('orders', { where })).rejects.toThrow('--registry');
     expect(await other.messages('orders', { where: ({ value }) => value?.[0] === 1 })).toEqual([]);
-    await expect(other.produce('orders', [], { schema: true })).rejects.toThrow('registry: true');
-    await expect(other.registerSchema('a', ORDER)).rejects.toThrow('registry: true');
+    await expect(other.produce('orders', [], { schema: true })).rejects.toThrow('--registry');
+    await expect(other.registerSchema('a', ORDER)).rejects.toThrow('--registry');
     expect(await other.messages('orders')).toHaveLength(1);
   });
 
@@ -254,7 +254,7 @@ test('the id can be a GUID in a header', async () => {
   await expect(local).toHaveMessage('headed', { value: 'tea' });
   // This byte is 25 in Avro, but 2 in JSON.
   await bare.produce('headed', [{ value: '2', headers }]);
-  await expect(bare.messages('headed', { where: { value: 2 } })).rejects.toThrow('registry: true');
+  await expect(bare.messages('headed', { where: { value: 2 } })).rejects.toThrow('--registry');
   await bare.produce('plain', [{ value: { a: 1 }, headers }]);
   await expect(bare).toHaveMessage('plain', { value: { a: 1 } });
 });
