@@ -53,8 +53,9 @@ test('a broker that is cut off leaves the series of the cluster to the others', 
 
   one.partition(2, 3);
   await eventually(async () => valuesOf(await scrape(two, three), 'kafka_brokers').length > 0);
+  // The broker and the controller each measure the session, so either can notice its end first.
+  await eventually(async () => aboutTheCluster(await scrape(one)).length === 0);
   const alone = await scrape(one);
-  expect(aboutTheCluster(alone)).toEqual([]);
   expect(valuesOf(alone, 'kafka_server_replicamanager_partitioncount')).toEqual([6]);
   await eventually(() => eachComesOnce(2));
 
