@@ -20,11 +20,11 @@ const EXAMPLE = 'examples/junit';
 /** In Maven's local repository, the real version would hide the one of Maven Central. */
 const TEST_VERSION = `${VERSION}-compat`;
 const WITH_JAR = `-Dottla.version=${TEST_VERSION}`;
-const BATCH = ['-B', '-ntp'];
+export const BATCH = ['-B', '-ntp'];
 /** The JVMs end too soon to gain from the second compiler. The long timeout is for busy machines. */
 const QUICK = { JAVA_TOOL_OPTIONS: '-XX:TieredStopAtLevel=1', OTTLA_WAIT_TIMEOUT: '60000' };
-const WITH_NODE = { ...QUICK, OTTLA_NODE: process.execPath };
-const passed = (count: string): RegExp =>
+export const WITH_NODE = { ...QUICK, OTTLA_NODE: process.execPath };
+export const passed = (count: string): RegExp =>
   new RegExp(`Tests run: ${count}, Failures: 0, Errors: 0, Skipped: 0$`, 'm');
 
 /** As docs/guides/junit.md says. */

@@ -2,6 +2,7 @@
 import { equal, match, ok } from 'node:assert';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
+import { BATCH, passed, WITH_NODE } from './java';
 import {
   built,
   type Case,
@@ -16,8 +17,8 @@ import {
 export const EXAMPLE = 'examples/spring-boot';
 const CHECKS = 'src/test/java/checks';
 const MOVED_TEST = 'src/test/java/com/example/billing/MovedTest.java';
-/** java.ts tests how the jar finds Node.js. The long timeout is for busy machines. */
-const env = { OTTLA_NODE: process.execPath, OTTLA_WAIT_TIMEOUT: '60000' };
+/** java.ts tests how the jar finds Node.js. */
+const env = WITH_NODE;
 
 /** Throws if the text is missing, so that no variant can become the original unnoticed. */
 export function replaceIn(file: string, old: string | RegExp, text: string): void {
@@ -85,10 +86,8 @@ const withMaven = (name: string, tests: number, change?: (project: Project) => v
       fs.cpSync(join(folder, CHECKS, 'broker.properties'), join(resources, 'broker.properties'));
       await useBuiltJar(folder);
       change?.(project);
-      // The JVMs end too soon to gain from the second compiler.
-      const quick = { ...env, JAVA_TOOL_OPTIONS: '-XX:TieredStopAtLevel=1' };
-      const { stdout } = await project.runWell('mvn', ['-B', '-ntp', 'test'], { env: quick });
-      match(stdout, new RegExp(`Tests run: ${tests}, Failures: 0, Errors: 0, Skipped: 0$`, 'm'));
+      const { stdout } = await project.runWell('mvn', [...BATCH, 'test'], { env });
+      match(stdout, passed(`${tests}`));
     }),
 });
 
