@@ -50,7 +50,7 @@ const alsoAllowed = {
   image: [
     'storage/folder/meta-properties',
     'registry/server/port',
-    'embed/(embedded-cluster|start-broker)',
+    'embed/(client-security|embedded-cluster|start-broker)',
     'testing/with-helpers',
   ],
   compose: ['broker/settings-check'],

@@ -4,6 +4,7 @@ import { hostname } from 'node:os';
 import type { KafkaNode } from '../broker/node';
 import { ExitError, USAGE } from '../command/output';
 import { wholeNumber } from '../command/values';
+import { clientSecurity } from '../embed/client-security';
 import { EmbeddedCluster } from '../embed/embedded-cluster';
 import { runningBroker } from '../embed/start-broker';
 import {
@@ -69,7 +70,7 @@ export async function startWithControlPort(
   const forHost = listeners.filter(({ name }) => name !== interBrokerName(plan));
   const brokers = [...forHost, ...listeners].slice(0, 1).map((at) => hostAndPort(at.advertised));
   const broker = {
-    ...runningBroker(cluster, { users: {}, ca: undefined, kafkajs: {} }),
+    ...runningBroker(cluster, clientSecurity(undefined)),
     brokers,
     bootstrapServers: brokers.join(),
   };
