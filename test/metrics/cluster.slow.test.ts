@@ -53,7 +53,7 @@ test('a broker that is cut off leaves the series of the cluster to the others', 
 
   one.partition(2, 3);
   await eventually(async () => valuesOf(await scrape(two, three), 'kafka_brokers').length > 0);
-  // A former controller gets a shorter session, so the others can fence it before it notices.
+  // Each side measures the session for itself, so either can be the first to notice its end.
   await eventually(async () => aboutTheCluster(await scrape(one)).length === 0);
   const alone = await scrape(one);
   expect(valuesOf(alone, 'kafka_server_replicamanager_partitioncount')).toEqual([6]);

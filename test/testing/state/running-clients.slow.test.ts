@@ -1,5 +1,5 @@
 /** What `reset` and `restore` mean for consumers and producers that keep running. */
-import { Kafka, logLevel } from 'kafkajs';
+import { type Consumer, Kafka, logLevel } from 'kafkajs';
 import { deferred } from '../../../src/base/deferred';
 import {
   ConsumerGroupHeartbeat,
@@ -251,6 +251,16 @@ test('a member that an outage has disconnected reads each new record once', asyn
   await exchange(broker, received, 'bc');
 });
 
+/**
+ * KafkaJS sends LeaveGroup only once, even on a connection that an outage has cut. The broker then
+ * expects the member back. The first heartbeat may still be from before the outage.
+ */
+async function untilReconnected(consumer: Consumer): Promise<void> {
+  let heartbeats = 0;
+  consumer.on(consumer.events.HEARTBEAT, () => void heartbeats++);
+  await eventually(() => heartbeats > 1);
+}
+
 test.each([false, true])(
   'offsets start at 0 right after the consumer has disconnected (outage before: %s)',
   async (hasOutage) => {
@@ -258,9 +268,12 @@ test.each([false, true])(
     const { consumer, received } = await consumerOf(broker, LATEST);
     await broker.waitForGroup('g', PATIENT);
     await exchange(broker, received, 'a');
-    // So it does not fetch again after the outage.
-    if (hasOutage) consumer.pause([{ topic: 't' }]);
-    if (hasOutage) await broker.restart();
+    if (hasOutage) {
+      // So it does not fetch again after the outage.
+      consumer.pause([{ topic: 't' }]);
+      await broker.restart();
+      await untilReconnected(consumer);
+    }
     await consumer.disconnect();
     await broker.reset();
     expect(await broker.produce('t', messages('b'))).toMatchObject([{ offset: 0 }]);
