@@ -186,6 +186,9 @@ async def is_async(message):
         lambda message: message.key != "a",
         lambda message: message.value == {"id": 1},
         lambda message: message.headers["h"] in ("x", "y"),
+        lambda message: message.text == b"a",
+        lambda message: message.text != {"id": 1},
+        lambda message: message.key.decode() == 1,
     ],
 )
 def test_a_function_that_cannot_be_right_is_refused(kafka, where):

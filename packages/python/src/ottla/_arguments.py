@@ -112,6 +112,24 @@ class _StrictBytes(bytes):
     def __ne__(self, other: object) -> bool:
         return not self == other
 
+    def decode(self, *args: Any, **options: Any) -> str:
+        return _StrictText(super().decode(*args, **options))
+
+
+class _StrictText(str):
+    """The same for `message.text == b"a"` and `message.text == 1`."""
+
+    __hash__ = str.__hash__
+
+    def __eq__(self, other: object) -> bool:
+        if isinstance(other, (bytes, int, float, dict, list, UUID)):
+            advice = "Use a str, message.value or message.json()."
+            raise ArgumentError(f"where compares the text {self!r:.100} with {other!r}. {advice}")
+        return super().__eq__(other)
+
+    def __ne__(self, other: object) -> bool:
+        return not self == other
+
 
 def selector(where: Callable[[Message], object]) -> Callable[[dict[str, Any]], bool]:
     kinds = inspect.iscoroutinefunction, inspect.isasyncgenfunction, inspect.isgeneratorfunction
