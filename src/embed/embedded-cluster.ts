@@ -64,9 +64,12 @@ export class EmbeddedCluster implements TestCluster {
   }
 
   /** Starts all nodes and creates the topics. If it rejects, nothing stays open. */
-  async start(topics: readonly (string | TopicOptions)[]): Promise<void> {
+  async start(
+    topics: readonly (string | TopicOptions)[],
+    needsHttpPort = asksForHttpPort,
+  ): Promise<void> {
     try {
-      await this.openHttpPorts(asksForHttpPort);
+      await this.openHttpPorts(needsHttpPort);
       await Promise.all(this.nodes.map((node) => node.restart()));
       this.#clusterId = this.runningNode.broker?.clusterId ?? '';
       await this.createTopics(topics);

@@ -30,7 +30,13 @@ import type { Address } from '../settings/listeners';
 import { merge } from '../settings/merge';
 import { warnOfBitnamiPort, warnOfClosedPorts } from './closed-ports';
 import { completeNode } from './complete-node';
-import { httpLogLines, openContainerPort, openRegistries, registrySettings } from './http-port';
+import {
+  httpLogLines,
+  openContainerPort,
+  openRegistries,
+  registryLogLine,
+  registrySettings,
+} from './http-port';
 import { logLevelIn, logLine, readyLines, warnOfMissingParts } from './log-lines';
 import { isRegistry } from './registry/settings';
 import { runInitScripts, withResultsOfCommands } from './scripts';
@@ -130,7 +136,7 @@ async function startWithPorts(
     },
   });
   const lines = [
-    ...(registries ?? []).map(({ url }) => logLine('info', `The schema registry is at ${url}`)),
+    ...(registries ?? []).map(({ url }) => registryLogLine(url)),
     ...httpLogLines(port),
     ...readyLines(running.node, planOf(running.properties)),
   ];

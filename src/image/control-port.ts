@@ -2,6 +2,7 @@
 
 import { hostname } from 'node:os';
 import type { KafkaNode } from '../broker/node';
+import { warnIfClosed } from '../command/http-port';
 import { ExitError, USAGE } from '../command/output';
 import { wholeNumber } from '../command/values';
 import { clientSecurity } from '../embed/client-security';
@@ -11,16 +12,17 @@ import {
   hasOtherNodes,
   hasTlsListener,
   interBrokerName,
+  mainListener,
   type NodePlan,
   withDefaults,
 } from '../plan/node-plan';
 import { localHost } from '../platform/local-host';
 import type { Platform } from '../platform/platform';
-import { REGISTRY_HOST } from '../settings/http-port';
+import { asksForHttpPort, HTTP_PORT, REGISTRY_HOST } from '../settings/http-port';
 import { hostAndPort } from '../settings/listeners';
 import { JOURNAL_SIZE, withHelpers } from '../testing/with-helpers';
 import { completeNode } from './complete-node';
-import { httpDefaults, httpLogLines } from './http-port';
+import { httpDefaults, httpLogLines, registryLogLine } from './http-port';
 import { logLine, readyLines } from './log-lines';
 import { withoutReplicas } from './topics';
 import { storeLeftPasswords } from './zookeeper/early-passwords';
@@ -63,12 +65,15 @@ export async function startWithControlPort(
     await cluster.repair();
     await storeLeftPasswords(cluster.running[0] as KafkaNode, platform);
   }
-  await cluster.start(withoutReplicas(given.topics));
+  const isChosen = given.settings.has(HTTP_PORT);
+  await cluster.start(withoutReplicas(given.topics), (all) => isChosen && asksForHttpPort(all));
+  // Containers can share their ports with the host or with each other.
+  await warnIfClosed(cluster.openHttpPorts(asksForHttpPort), platform.log);
 
-  const { listeners, httpPort, broker: node } = cluster.runningNode;
-  // Testcontainers and most compose files have one listener for brokers and one for the host.
-  const forHost = listeners.filter(({ name }) => name !== interBrokerName(plan));
-  const brokers = [...forHost, ...listeners].slice(0, 1).map((at) => hostAndPort(at.advertised));
+  const { listeners, httpPort, registryUrl, broker: node } = cluster.runningNode;
+  const advertised = listeners.map(({ name, advertised }) => ({ ...advertised, name }));
+  const main = mainListener(advertised, advertised, interBrokerName(plan));
+  const brokers = main === undefined ? [] : [hostAndPort(main)];
   const broker = {
     ...runningBroker(cluster, clientSecurity(undefined)),
     brokers,
@@ -77,6 +82,7 @@ export async function startWithControlPort(
   const address = { host: '', port, token };
   const { controlUrl } = await withHelpers(cluster, { control: true }, broker, address);
   const lines = [
+    ...(registryUrl === undefined ? [] : [registryLogLine(registryUrl)]),
     ...httpLogLines(httpPort),
     logLine('info', `The control port is at ${controlUrl}, and on all other interfaces`),
     ...readyLines(node as KafkaNode, plan),

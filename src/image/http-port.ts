@@ -84,6 +84,9 @@ export async function openRegistries(options: HttpPortOptions, addresses: readon
   return (await Promise.all(opened)).filter((registry) => registry !== undefined);
 }
 
+export const registryLogLine = (url: string): string =>
+  logLine('info', `The schema registry is at ${url}`);
+
 /** Logs are often collected, so they get the token only if it cannot be known otherwise. */
 export function httpLogLines(port: HttpPort | undefined): string[] {
   if (port === undefined) return [];

@@ -1,4 +1,5 @@
 /** A node as typed data, from the moment its sources are read until it starts. */
+import { isLoopback } from '../base/addresses';
 import { itemsOf } from '../base/items-of';
 import {
   type ControllerAddress,
@@ -145,4 +146,20 @@ export function withProtocol(plan: NodePlan, name: string, protocol: string): No
   const usual = SECURITY_PROTOCOLS.map((name) => ({ name, protocol: name }));
   const others = plan.protocols.length > 0 ? plan.protocols : usual;
   return { ...plan, protocols: [...others.filter((p) => p.name !== name), { name, protocol }] };
+}
+
+/**
+ * The listener for applications on the host; undefined if `clients` is empty. Set-ups with
+ * containers have one listener for the host, and one for brokers and containers.
+ */
+export function mainListener<Listener extends Endpoint>(
+  clients: readonly Listener[],
+  advertised: readonly Endpoint[],
+  interBrokerName: string,
+): Listener | undefined {
+  const local = clients.filter(({ name }) =>
+    advertised.some((one) => one.name === name && isLoopback(one.host)),
+  );
+  const candidates = local.length > 0 ? local : clients;
+  return candidates.find(({ name }) => name !== interBrokerName) ?? candidates[0];
 }

@@ -226,11 +226,14 @@ describe('ottla container', () => {
     expect([await status('10.0.0.7:18080'), await status('evil.example')]).toEqual([200, 403]);
   });
 
-  testOnLinux('only warns if port 8080 is in use', async () => {
+  testOnLinux.each([
+    ['without', {}],
+    ['with', { OTTLA_CONTROL_PORT: '0', OTTLA_CONTROL_TOKEN: 'sixteen-letters!' }],
+  ])('%s a control port, only warns if port 8080 is in use', async (_, control) => {
     // If this fails, another program has the port on all addresses, which is just as good.
     const other = createServer().listen(8080, HOST);
     await once(other, 'listening').catch(() => undefined);
-    const own = { OTTLA_HTTP_PORT: '', KAFKA_OTTLA_HTTP_HOST: HOST };
+    const own = { OTTLA_HTTP_PORT: '', KAFKA_OTTLA_HTTP_HOST: HOST, ...control };
     const server = await container(own).finally(() => other.close());
     expect(server.stdout).toMatch(/WARN there is no HTTP port .*:8080: it is in use/);
   });

@@ -153,6 +153,7 @@ describe('OTTLA_CONTROL_PORT', () => {
     const server = await start({ ...control, ...more, ...own });
     const [, url = ''] = await server.until(/control port is at (\S+),/);
     expect(server.output).not.toContain(token);
+    expect(server.output).toContain('The schema registry is at http://');
     await expect(connectBroker(url, { token: 'another' })).rejects.toThrow('OTTLA_CONTROL_TOKEN');
     // Only a port on all interfaces answers at this address, and under this name.
     const broker = await connectBroker(url.replace('127.0.0.1', '127.0.0.2'), { token });
@@ -167,6 +168,18 @@ describe('OTTLA_CONTROL_PORT', () => {
     expect(await broker.requests({ api: 'Metadata' })).not.toEqual([]);
     await server.stop();
     expect(server.exitCode).toBe(0);
+  });
+
+  test('names the listener that the host can reach, also if it is not the first', async () => {
+    const server = await start({
+      ...control,
+      KAFKA_LISTENERS: 'BROKERS://localhost:0,DOCKER://localhost:0,HOST://localhost:0',
+      KAFKA_ADVERTISED_LISTENERS: 'BROKERS://localhost:0,DOCKER://kafka:1,HOST://localhost:2',
+      KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: 'BROKERS:PLAINTEXT,DOCKER:PLAINTEXT,HOST:PLAINTEXT',
+      KAFKA_INTER_BROKER_LISTENER_NAME: 'BROKERS',
+    });
+    const [, url = ''] = await server.until(/control port is at (\S+),/);
+    expect((await connectBroker(url, { token })).bootstrapServers).toBe('localhost:2');
   });
 
   test.each([

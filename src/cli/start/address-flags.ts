@@ -6,6 +6,7 @@ import { ExitError, USAGE } from '../../command/output';
 import {
   clientListeners,
   interBrokerName,
+  mainListener,
   type NodePlan,
   named,
   toSettings,
@@ -34,6 +35,13 @@ export function withAddressFlags(plan: NodePlan, flags: AddressFlags): NodePlan 
   const clients = clientListeners(plan);
   const main =
     named(clients, flags.mainListener) ?? mainListener(clients, given, interBrokerName(plan));
+  if (main === undefined) {
+    throw new ExitError(
+      USAGE,
+      'ottla: --port, --host and --advertised-host change a listener for clients, but the setting ' +
+        'listeners contains none.',
+    );
+  }
   const isSingleNode = isSingleNodeCluster(new Settings(toSettings(plan)));
   const moved = before
     .filter((other) => isSingleNode && other !== main && (port === 0 || port === other.port))
@@ -63,25 +71,6 @@ export function withAddressFlags(plan: NodePlan, flags: AddressFlags): NodePlan 
   // They contain the former address of this node, which would now look like another node.
   const bootstrapServers = moved.length > 0 ? [] : plan.bootstrapServers;
   return { ...plan, listeners, advertised, bootstrapServers };
-}
-
-/** Set-ups with containers have one listener for the host, and one for brokers and containers. */
-export function mainListener<Listener extends Endpoint>(
-  clients: readonly Listener[],
-  advertised: readonly Endpoint[],
-  interBrokerName: string,
-): Listener {
-  const local = clients.filter(({ name }) =>
-    advertised.some((one) => one.name === name && isLoopback(one.host)),
-  );
-  const candidates = local.length > 0 ? local : clients;
-  const main = candidates.find(({ name }) => name !== interBrokerName) ?? candidates[0];
-  if (main !== undefined) return main;
-  throw new ExitError(
-    USAGE,
-    'ottla: --port, --host and --advertised-host change a listener for clients, but the setting ' +
-      'listeners contains none.',
-  );
 }
 
 /** Clients cannot reach a listener at a loopback address if `--host` names another address. */

@@ -5,7 +5,7 @@ import { clientSecurity } from '../../embed/client-security';
 import { EmbeddedCluster } from '../../embed/embedded-cluster';
 import type { EmbeddedNode } from '../../embed/embedded-node';
 import { runningBroker } from '../../embed/start-broker';
-import { interBrokerName, named, withDefaults } from '../../plan/node-plan';
+import { interBrokerName, mainListener, named, withDefaults } from '../../plan/node-plan';
 import { localHost } from '../../platform/local-host';
 import { memoryDisk } from '../../platform/memory-disk';
 import type { Platform } from '../../platform/platform';
@@ -14,7 +14,6 @@ import { hostAndPort } from '../../settings/listeners';
 import { JOURNAL_SIZE, type WithHelpers, withHelpers } from '../../testing/with-helpers';
 import type { StoredAccess } from '../client-files';
 import type { StartOptions } from '../commands/start-options';
-import { mainListener } from './address-flags';
 import type { NodeSetup } from './setup';
 
 export interface RunningNode extends Pick<KafkaNode, 'nodeId' | 'clusterId' | 'listeners'> {
@@ -97,8 +96,7 @@ function runningNode(node: EmbeddedNode, setup: NodeSetup): RunningNode {
   // A client can use only one listener, because listeners may differ in their security.
   const all = node.listeners.map(({ name, advertised }) => ({ ...advertised, name }));
   const main =
-    all[0] &&
-    (named(all, setup.mainListener) ?? mainListener(all, all, interBrokerName(setup.plan)));
+    named(all, setup.mainListener) ?? mainListener(all, all, interBrokerName(setup.plan));
   const { registryUrl } = node;
   const address = main && hostAndPort(main);
   return {
