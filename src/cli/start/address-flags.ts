@@ -38,8 +38,8 @@ export function withAddressFlags(plan: NodePlan, flags: AddressFlags): NodePlan 
   if (main === undefined) {
     throw new ExitError(
       USAGE,
-      'ottla: --port, --host and --advertised-host change a listener for clients, but the setting ' +
-        'listeners contains none.',
+      'ottla: --port, --host and --advertised-host change a listener for clients, but the ' +
+        'setting listeners contains none.',
     );
   }
   const isSingleNode = isSingleNodeCluster(new Settings(toSettings(plan)));
