@@ -98,37 +98,37 @@ def new_message(given: Any, path: str, with_schema: Mapping[str, object]) -> dic
     return fields
 
 
-class _StrictBytes(bytes):
+class _Strict:
     """`message.key == "a"` is never true, so a test that expects no message would always pass."""
 
-    __hash__ = bytes.__hash__
+    _name: str
+    _confused_with: type
+    _advice: str
 
     def __eq__(self, other: object) -> bool:
-        if isinstance(other, (str, int, float, dict, list, UUID)):
-            advice = "Use bytes, message.text or message.json()."
-            raise ArgumentError(f"where compares the bytes {self!r:.100} with {other!r}. {advice}")
+        if isinstance(other, (self._confused_with, int, float, dict, list, UUID)):
+            problem = f"where compares the {self._name} {self!r:.100} with {other!r}."
+            raise ArgumentError(f"{problem} {self._advice}")
         return super().__eq__(other)
 
     def __ne__(self, other: object) -> bool:
         return not self == other
+
+    def __hash__(self) -> int:
+        return super().__hash__()
+
+
+class _StrictText(_Strict, str):
+    _name, _confused_with = "text", bytes
+    _advice = "Use a str, message.value or message.json()."
+
+
+class _StrictBytes(_Strict, bytes):
+    _name, _confused_with = "bytes", str
+    _advice = "Use bytes, message.text or message.json()."
 
     def decode(self, *args: Any, **options: Any) -> str:
         return _StrictText(super().decode(*args, **options))
-
-
-class _StrictText(str):
-    """The same for `message.text == b"a"` and `message.text == 1`."""
-
-    __hash__ = str.__hash__
-
-    def __eq__(self, other: object) -> bool:
-        if isinstance(other, (bytes, int, float, dict, list, UUID)):
-            advice = "Use a str, message.value or message.json()."
-            raise ArgumentError(f"where compares the text {self!r:.100} with {other!r}. {advice}")
-        return super().__eq__(other)
-
-    def __ne__(self, other: object) -> bool:
-        return not self == other
 
 
 def selector(where: Callable[[Message], object]) -> Callable[[dict[str, Any]], bool]:
