@@ -37,7 +37,7 @@ const withArchive = (
   run: () => inProject(source, async (project) => use(project, await launcher())),
 });
 
-const READY_LINE = /^\{"ready".*\n/m;
+export const READY_LINE = /^\{"ready".*\n/m;
 
 const archive = part(
   needs('tar', 'npm', 'ps'),

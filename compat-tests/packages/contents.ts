@@ -3,7 +3,7 @@ import { deepEqual, doesNotMatch, equal, match, ok } from 'node:assert';
 import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { runWell, Server } from '../support/process';
-import { launcher } from './archive';
+import { launcher, READY_LINE } from './archive';
 import {
   built,
   type Case,
@@ -72,7 +72,7 @@ function useEverything(node: string, files: string): Promise<void> {
     const start = 'start --data data --port 0 --control --json --http-port 0 --console';
     const broker = new Server(node, command(`${start} --registry-port 0`), env, folder);
     try {
-      const ready = JSON.parse((await broker.until(/^\{"ready".*\n/m))[0]);
+      const ready = JSON.parse((await broker.until(READY_LINE))[0]);
       const call = async (method: string, body: object): Promise<string> => {
         const response = await fetch(`${ready.controlUrl}/${method}`, {
           method: 'POST',
