@@ -41,7 +41,7 @@ function nodePackage(system, run) {
   throw new Error(`${path} does not have the hash that packages/node.properties names.`);
 }
 
-/** `run` runs a command as in package.js. */
+/** Writes the archive into release/. `run(command, args)` must throw if the command fails. */
 function buildArchive(run) {
   const folder = join(root, 'build', FOLDER);
   writeFiles(folder, { hasAddOns: true });

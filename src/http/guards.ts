@@ -5,7 +5,7 @@ import { type Guard, HttpError } from './types';
 
 const LOOPBACK_HOST = /^(127\.0\.0\.1|localhost|\[::1\])(:\d+)?$/i;
 
-/** Browsers name the page in each POST. */
+/** A browser sends the header Origin with each POST, so this refuses those of web pages. */
 export const refuseOrigins: Guard = ({ origin }) => {
   if (origin !== undefined) {
     throw new HttpError(403, 'Browsers may not use this port. Send no Origin header.');

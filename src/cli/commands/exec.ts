@@ -78,7 +78,7 @@ export async function execCommand(args: readonly string[]): Promise<void> {
   failed.catch((error: unknown) => {
     crashCode = reportCrash(error);
   });
-  // With these, each worker of a test runner can start a broker like this one.
+  // A test runner can use these options to start the same kind of broker for each worker.
   const OTTLA_EXEC_OPTIONS = JSON.stringify(optionWords);
   const exitCode = await run(command, { ...variables, OTTLA_EXEC_OPTIONS });
   process.exitCode = exitCode || crashCode;
@@ -162,7 +162,10 @@ function parseExec(args: readonly string[]) {
   }
 }
 
-/** A launcher that brings its own Node.js keeps NODE_OPTIONS from the broker under another name. */
+/**
+ * The launchers of the wheel and the archive rename NODE_OPTIONS, so that it does not affect the
+ * broker. The user's command gets the variable back under its real name.
+ */
 function userVariables(): NodeJS.ProcessEnv {
   const { OTTLA_EXEC_NODE_OPTIONS: NODE_OPTIONS, ...others } = process.env;
   return NODE_OPTIONS === undefined ? others : { ...others, NODE_OPTIONS };

@@ -292,7 +292,7 @@ public final class Ottla implements AutoCloseable {
     /** Moves the broker's clock, and returns when retention, compaction and expiry have run. */
     public void advanceTime(Duration duration) { advanceTime(duration, false); }
 
-    /** The same. With {@code sessions}, members and idle connections time out too. */
+    /** Moves the broker's clock. With {@code sessions}, members and idle connections time out too. */
     public void advanceTime(Duration duration, boolean sessions) {
         control.call("advanceTime", Json.object("duration", duration, "sessions", sessions));
     }
