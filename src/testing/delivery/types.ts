@@ -1,0 +1,112 @@
+/**
+ * The helpers that find lost and repeated messages in a service.
+ * docs/guides/lost-messages.md explains them with an example.
+ */
+import type { Group, JournalEntry, RequestFilter, WaitOptions } from '../helpers/types';
+
+export interface DeliveryHelpers {
+  /**
+   * Checks that a running service keeps its guarantee. It holds back the service's writes, lets
+   * them fail, and loses its commits, so the service may have stopped afterwards. Resolves only if
+   * the guarantee has held. Otherwise the error has a timeline, and starts with "<group> loses
+   * messages", "<group> repeats messages" or "The check of <group> saw too little to decide".
+   */
+  checkGuarantee(check: GuaranteeCheck): Promise<GuaranteeReport>;
+  /**
+   * Gives a group the records that it has committed in this test once more, and waits until it has
+   * committed them again. If it has not committed anything yet, this returns at once, and the
+   * records of its next commit come twice. A group with transactions and a share group cannot take
+   * anything back, so call it before they get their records.
+   */
+  redeliver(group: string, options?: WaitOptions): Promise<void>;
+  /**
+   * From now on, these groups, or all groups, get each record twice. A reset does not end this. The
+   * option `redeliver` of the broker calls it, and also fails at the end if nothing was repeated.
+   */
+  startRedelivery(options?: { readonly groups?: readonly string[] }): Promise<void>;
+  /**
+   * What each group has got twice since the broker started, sorted by group. It first waits for the
+   * second deliveries that are due, and rejects if one does not come.
+   */
+  redeliveries(options?: WaitOptions): Promise<Redelivery[]>;
+  /**
+   * Makes matching requests of clients wait, without any effect, until they are released. As in
+   * Kafka, the later requests of the same connection wait behind them. A hold counts as a fault, so
+   * a test fails if it never hits a request.
+   */
+  hold(filter: HoldFilter): Promise<Hold>;
+  /**
+   * Ends the session of each member of a group, as after a long pause. The members lose their
+   * partitions, and continue at the committed offsets. Waits until they have joined again.
+   */
+  rebalance(group: string, options?: RebalanceOptions): Promise<Group>;
+}
+
+export interface GuaranteeOptions {
+  /** The group in which the service reads its input. For Kafka Streams, the `application.id`. */
+  readonly group: string;
+  /** The topics to which the service writes because of that input. */
+  readonly outputs: readonly string[];
+  readonly guarantee: 'at-least-once' | 'exactly-once';
+  /** Topics in which the service keeps what it could not process. Such a message is not lost. */
+  readonly deadLetters?: readonly string[];
+  /** The client id of the service's producer, if other clients also write to the outputs. */
+  readonly clientId?: string;
+  /** Milliseconds for each step. By default 45,000, because Kafka Streams commits every 30 s. */
+  readonly timeout?: number;
+}
+
+export interface GuaranteeCheck extends GuaranteeOptions {
+  /**
+   * Writes new input for the service, and must not wait for the output. The check calls it several
+   * times, with 1, 2, 3 and so on. Each call must lead to the same number of output messages.
+   */
+  produce(round: number): unknown;
+}
+
+export interface GuaranteeReport {
+  /** Says in a few lines what was tried, and what the service did. */
+  readonly summary: string;
+  readonly durationMs: number;
+}
+
+/** Over the control port, a check stops whenever it needs input. It has `round` or `report`. */
+export interface CheckStep {
+  readonly id: number;
+  /** Produce the input of this round, and then call `continueCheck`. */
+  readonly round?: number;
+  /** The guarantee has held. */
+  readonly report?: GuaranteeReport;
+}
+
+export interface Redelivery {
+  readonly group: string;
+  /** The records that the group has got a second time. */
+  readonly repeated: number;
+  /** Those among them whose first delivery ended in an aborted transaction. */
+  readonly aborted: number;
+}
+
+export interface HoldFilter extends RequestFilter {
+  /** Starts with the nth matching request from now on; 1 is the next one. */
+  readonly nth?: number;
+  /** How many requests are held. By default 1 with `nth`, and otherwise all. */
+  readonly times?: number;
+  /** Lets the test pass even if no request is held. */
+  readonly optional?: boolean;
+}
+
+export interface Hold {
+  readonly id: number;
+  /** Waits until `count` requests have been held, by default one, and returns all of them. */
+  waitForRequests(count?: number, options?: WaitOptions): Promise<JournalEntry[]>;
+  /** Lets the requests take effect, and ends the hold. Can be called twice. */
+  release(): Promise<void>;
+  /** Closes their connections instead, as if the requests had never arrived, and ends the hold. */
+  drop(): Promise<void>;
+}
+
+export interface RebalanceOptions extends WaitOptions {
+  /** False returns as soon as the sessions have ended. Use it if a hold keeps a member busy. */
+  readonly wait?: boolean;
+}
