@@ -14,6 +14,14 @@ export {
 export { connectBroker } from './testing/connect-broker';
 export type { RemoteBroker } from './testing/control/client';
 export type {
+  DeliveryHelpers,
+  GuaranteeCheck,
+  GuaranteeReport,
+  Hold,
+  HoldFilter,
+  Redelivery,
+} from './testing/delivery/types';
+export type {
   ApiName,
   ExpectOptions,
   Explanation,

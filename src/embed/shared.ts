@@ -1,7 +1,7 @@
 /** What `startBroker` and `startCluster` have in common: options, and fields of their results. */
 import { workerFile } from '../broker/worker-file';
 import { nodePlatform } from '../platform/node';
-import { BOOLEAN, integer, isObject, NAME, oneOf, rule } from '../testing/helpers/arguments';
+import { BOOLEAN, integer, isObject, NAME, NAMES, oneOf, rule } from '../testing/helpers/arguments';
 import type { ClientSecurity, TopicOptions } from '../testing/types';
 import type { HelperOptions, WithHelpers } from '../testing/with-helpers';
 import type { SecurityOptions } from './client-security';
@@ -47,6 +47,10 @@ export const SHARED_OPTIONS = {
       (isObject(value) && /^(port|url)$/.test(Object.keys(value).join())),
   ),
   strict: BOOLEAN,
+  redeliver: rule(
+    "true, false or groups like ['billing']",
+    (value) => typeof value === 'boolean' || NAMES(value) === undefined,
+  ),
   seed: integer(0),
   waitTimeout: integer(0, ' of milliseconds'),
   logLevel: oneOf(['debug', 'info', 'warn', 'error', 'silent']),

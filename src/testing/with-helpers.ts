@@ -2,12 +2,15 @@
  * Adds the test helpers, the control port and `stop` to what `startBroker` and `startCluster`
  * return. Each part is loaded when it is first used.
  */
+import { OperatorError } from '../base/operator-error';
 import { printWarning } from '../platform/host-process';
 import { keepProcessAlive } from '../platform/keep-alive';
 import type { TestCluster } from './cluster';
 import type { ControlAddress, ControlPort } from './control/server';
+import type { Delivery } from './delivery/delivery';
+import type { DeliveryCalls, DeliveryHelpers } from './delivery/types';
 import { timeoutVariable } from './helpers/arguments';
-import { faultHandle } from './helpers/fault-handle';
+import { faultHandle, holdHandle } from './helpers/fault-handle';
 import type { LocalHelpers } from './helpers/local-helpers';
 import type { TestHelpers } from './helpers/types';
 import type { StateHelpers } from './state/types';
@@ -28,6 +31,11 @@ export interface HelperOptions {
   readonly waitTimeout?: number;
   /** Opens the control port on 127.0.0.1, for `connectBroker()` and for other languages. */
   readonly control?: boolean;
+  /**
+   * Gives all groups, or the named ones, each record twice. `stop()` then prints what was repeated,
+   * and rejects if nothing was. The waits also wait for the second delivery.
+   */
+  readonly redeliver?: boolean | readonly string[];
   /** Decides which requests a fault with a `probability` hits; 0 by default. */
   readonly seed?: number;
   /**
@@ -37,7 +45,7 @@ export interface HelperOptions {
   readonly strict?: boolean;
 }
 
-export interface WithHelpers extends TestHelpers, StateHelpers, AsyncDisposable {
+export interface WithHelpers extends TestHelpers, StateHelpers, DeliveryHelpers, AsyncDisposable {
   /**
    * The link to the web console, with its token; undefined without the option `console`. It stays
    * valid when nodes are killed or restarted.
@@ -83,6 +91,12 @@ export async function withHelpers<Broker extends { readonly bootstrapServers: st
   const helper = <Name extends keyof TestHelpers>(name: Name) =>
     ((...values: unknown[]) =>
       keepProcessAlive(() => Reflect.apply(load()[name], load(), values))) as TestHelpers[Name];
+  const delivery = <Name extends keyof Delivery>(name: Name) =>
+    ((...values: unknown[]) =>
+      keepProcessAlive(() =>
+        Reflect.apply(load().delivery[name], load().delivery, values),
+      )) as Delivery[Name];
+  const chosen = Array.isArray(options.redeliver) ? options.redeliver : undefined;
 
   let state: StateHelpers | undefined;
   const loadState = (): StateHelpers => {
@@ -94,15 +108,20 @@ export async function withHelpers<Broker extends { readonly bootstrapServers: st
   };
 
   let port: ControlPort | undefined;
+  let isRedelivering = false;
   let stopped: Promise<void> | undefined;
   const stop = (): Promise<void> => {
     stopped ??= keepProcessAlive(async () => {
-      local?.onStop();
-      if (cluster.traffic.connections.size > 0) {
-        await local?.removeFaults();
-        await takeLeaveOfClients(cluster, dataFolder === undefined);
+      try {
+        if (isRedelivering) await reportRedeliveries(added, chosen);
+      } finally {
+        local?.onStop();
+        if (cluster.traffic.connections.size > 0) {
+          await local?.removeFaults();
+          await takeLeaveOfClients(cluster, dataFolder === undefined);
+        }
+        await Promise.all([cluster.stop(), port?.close()]);
       }
-      await Promise.all([cluster.stop(), port?.close()]);
     });
     return stopped;
   };
@@ -110,6 +129,7 @@ export async function withHelpers<Broker extends { readonly bootstrapServers: st
   let waitTimeout = isStrict ? STRICT_WAIT_TIMEOUT_MS : WAIT_TIMEOUT_MS;
   try {
     waitTimeout = options.waitTimeout ?? timeoutVariable() ?? waitTimeout;
+    if (options.redeliver) await load().delivery.startRedelivery(chosen && { groups: chosen });
     if (control === true) {
       const { openControlPort }: typeof import('./control/server') = require('./control/server');
       port = await openControlPort(cluster, broker, controlAddress);
@@ -118,8 +138,9 @@ export async function withHelpers<Broker extends { readonly bootstrapServers: st
     await stop();
     throw error;
   }
+  isRedelivering = Boolean(options.redeliver);
   const { registryUrl } = cluster;
-  const added: WithHelpers = {
+  const added: WithHelpers & DeliveryCalls = {
     produce: helper('produce'),
     registerSchema: helper('registerSchema'),
     messages: helper('messages'),
@@ -138,6 +159,19 @@ export async function withHelpers<Broker extends { readonly bootstrapServers: st
     faults: helper('faults'),
     moveLeader: helper('moveLeader'),
     moveCoordinator: helper('moveCoordinator'),
+    hold: (filter) => holdHandle(load().hold(filter), added),
+    waitForHeld: delivery('waitForHeld'),
+    release: delivery('release'),
+    rebalance: delivery('rebalance'),
+    redeliver: delivery('redeliver'),
+    startRedelivery: delivery('startRedelivery'),
+    redeliveries: delivery('redeliveries'),
+    startCheck: delivery('startCheck'),
+    continueCheck: delivery('continueCheck'),
+    checkGuarantee(check) {
+      const steps: typeof import('./delivery/check-steps') = require('./delivery/check-steps');
+      return steps.checkGuarantee(added, check);
+    },
     reset: (options) => loadState().reset(options),
     snapshot: () => loadState().snapshot(),
     restore: (snapshot) => loadState().restore(snapshot),
@@ -157,6 +191,13 @@ export async function withHelpers<Broker extends { readonly bootstrapServers: st
     [Symbol.asyncDispose]: stop,
   };
   return Object.assign(broker, added);
+}
+
+async function reportRedeliveries(helpers: DeliveryHelpers, chosen: string[] | undefined) {
+  const { summarize }: typeof import('./delivery/summary') = require('./delivery/summary');
+  const { line, isFailure } = summarize(await helpers.redeliveries(), chosen);
+  if (isFailure) throw new OperatorError(line);
+  printWarning(line);
 }
 
 async function takeLeaveOfClients(cluster: TestCluster, isInMemory: boolean): Promise<void> {

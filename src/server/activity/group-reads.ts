@@ -151,9 +151,9 @@ export class GroupReads {
     }
   }
 
-  /** Whether a connection may have fetched this partition for the member of a group. */
-  mayBeForGroup(at: PartitionNotes): boolean {
-    return (this.#readers.get(at)?.groups.length ?? 0) > 0;
+  /** The groups for whose members a connection may have fetched this partition. */
+  groupsOf(at: PartitionNotes): readonly string[] {
+    return this.#readers.get(at)?.groups ?? [];
   }
 
   save(): SavedReads {

@@ -2,6 +2,7 @@
  * The bodies of the control port's requests and responses. `npm run docs` turns these types and
  * their comments into docs/reference/control-api.openapi.json.
  */
+import type * as Delivery from '../delivery/types';
 import type * as Helpers from '../helpers/types';
 import type { AdvanceTimeOptions, ResetOptions, Snapshot } from '../state/types';
 import type { ClientSecurity, TopicOptions } from '../types';
@@ -47,6 +48,24 @@ export interface ControlApi {
   moveLeader(body: { topic: string; partition?: number } & Helpers.MoveOptions): number;
   /** Moves the coordinator of either a group or a transactional id, and returns its node id. */
   moveCoordinator(body: { group?: string; transactionalId?: string } & Helpers.MoveOptions): number;
+  /** Makes matching requests of clients wait, without any effect, until they are released. */
+  hold(body: Delivery.HoldFilter): { id: number };
+  /** Waits until a hold has hit `count` requests, by default one, and returns all of them. */
+  waitForHeld(body: { id: number; count?: number } & Helpers.WaitOptions): Helpers.JournalEntry[];
+  /** Ends a hold. Its requests take effect. With `drop`, their connections close instead. */
+  release(body: { id: number; drop?: boolean }): void;
+  /** Ends the session of each member of a group, and waits until they have joined again. */
+  rebalance(body: { group: string } & Delivery.RebalanceOptions): Helpers.Group;
+  /** Gives a group the records of this test once more, and waits until it has committed them. */
+  redeliver(body: { group: string } & Helpers.WaitOptions): void;
+  /** From now on, these groups, or all groups, get each record twice. */
+  startRedelivery(body: { groups?: string[] }): void;
+  /** What each group has got twice. It first waits for the second deliveries that are due. */
+  redeliveries(body: Helpers.WaitOptions): Delivery.Redelivery[];
+  /** Starts a check of a service's guarantee, and returns when it needs input. */
+  startCheck(body: Delivery.GuaranteeOptions): Delivery.CheckStep;
+  /** Call it after producing the input. Fails with the verdict unless the guarantee has held. */
+  continueCheck(body: { id: number; cancel?: boolean }): Delivery.CheckStep;
   /** Empties all topics, and restores the settings, faults, nodes and clock. Clients go on. */
   reset(body: ResetOptions): void;
   /** Saves topics, records, committed offsets, settings and the clock. */

@@ -5,6 +5,8 @@ import { environmentVariable } from '../../platform/host-process';
 import { keepProcessAlive } from '../../platform/keep-alive';
 import { postLocally } from '../../platform/local-post';
 import { nodeClock } from '../../platform/node-clock';
+import { checkGuarantee } from '../delivery/check-steps';
+import type { DeliveryCalls, DeliveryHelpers } from '../delivery/types';
 import {
   check,
   checkFields,
@@ -17,7 +19,7 @@ import {
 } from '../helpers/arguments';
 import type { ReadMessage } from '../helpers/decoded';
 import { JsonText, stringifyExactly } from '../helpers/exact-json';
-import { faultHandle } from '../helpers/fault-handle';
+import { faultHandle, holdHandle } from '../helpers/fault-handle';
 import { checkFilter, lagOptions } from '../helpers/filters';
 import {
   checkMessagesOptions,
@@ -38,7 +40,7 @@ import type { ClientSecurity, TopicOptions } from '../types';
 import { API_VERSION, METHODS, type MethodName, OPTIONS, STATUS } from './methods';
 
 /** A broker or cluster in another process. */
-export interface RemoteBroker extends TestHelpers, StateHelpers {
+export interface RemoteBroker extends TestHelpers, StateHelpers, DeliveryHelpers {
   /** `host:port` of each broker: the `brokers` option of KafkaJS. */
   readonly brokers: string[];
   /** The same as one string: the `bootstrap.servers` option of other clients. */
@@ -108,7 +110,11 @@ export async function connect(
   };
   const names = Object.keys(METHODS).filter((name) => name !== 'info') as MethodName[];
   const methods = names.map((name) => [name, (...values: unknown[]) => call(name, ...values)]);
-  const plain: RemoteBroker = { ...info, waitTimeout, ...Object.fromEntries(methods) };
+  const plain: RemoteBroker & DeliveryCalls = {
+    ...info,
+    waitTimeout,
+    ...Object.fromEntries(methods),
+  };
 
   // Messages are converted and filtered here, because a function in `where` cannot be sent.
   const read = async (
@@ -167,6 +173,8 @@ export async function connect(
     waitForLag: async (group: string, ...rest: unknown[]) =>
       await call('waitForLag', group, 0, lagOptions(rest)),
     inject: (fault) => faultHandle(plain.inject(fault), plain),
+    hold: (filter) => holdHandle(plain.hold(filter), plain),
+    checkGuarantee: (options) => checkGuarantee(plain, options),
   };
 }
 
@@ -183,7 +191,7 @@ function fieldsOf(name: MethodName, values: readonly unknown[]) {
     Object.assign(fields, field === OPTIONS ? value : { [field]: value });
   }
   // JSON drops `{ mistyped: undefined }`, and the filter would then match everything.
-  if (name === 'requests' || name === 'inject') checkFilter(name, fields);
+  if (name === 'requests' || name === 'inject' || name === 'hold') checkFilter(name, fields);
   return fields;
 }
 

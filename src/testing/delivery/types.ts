@@ -13,14 +13,14 @@ export interface DeliveryHelpers {
    */
   checkGuarantee(check: GuaranteeCheck): Promise<GuaranteeReport>;
   /**
-   * Gives a group the records that it has committed in this test once more, and waits until it has
-   * committed them again. If it has not committed anything yet, this returns at once, and the
-   * records of its next commit come twice. A group with transactions and a share group cannot take
-   * anything back, so call it before they get their records.
+   * Gives a group the records that it has got in this test once more, and waits until it has
+   * committed them again. If it has got nothing yet, this returns at once, and its records come
+   * twice in the rest of the test, which fails if there are none. A group with transactions and a
+   * share group cannot take a commit back, so call it before they get their records.
    */
   redeliver(group: string, options?: WaitOptions): Promise<void>;
   /**
-   * From now on, these groups, or all groups, get each record twice. A reset does not end this. The
+   * From now on, these groups, or all groups, also get each record twice. A reset does not end this. The
    * option `redeliver` of the broker calls it, and also fails at the end if nothing was repeated.
    */
   startRedelivery(options?: { readonly groups?: readonly string[] }): Promise<void>;
@@ -40,6 +40,14 @@ export interface DeliveryHelpers {
    * partitions, and continue at the committed offsets. Waits until they have joined again.
    */
   rebalance(group: string, options?: RebalanceOptions): Promise<Group>;
+}
+
+/** What `checkGuarantee` and the handle of a hold call, here or over the control port. */
+export interface DeliveryCalls {
+  startCheck(options: GuaranteeOptions): Promise<CheckStep>;
+  continueCheck(id: number, options?: { readonly cancel?: boolean }): Promise<CheckStep>;
+  waitForHeld(id: number, count?: number, options?: WaitOptions): Promise<JournalEntry[]>;
+  release(id: number, options?: { readonly drop?: boolean }): Promise<void>;
 }
 
 export interface GuaranteeOptions {

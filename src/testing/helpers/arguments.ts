@@ -35,6 +35,10 @@ export const oneOf =
 
 export const OBJECT = rule('an object', isObject);
 export const NAME = rule('a name', (value) => typeof value === 'string' && value !== '');
+export const NAMES = rule(
+  'an array with at least one name',
+  (value) => Array.isArray(value) && value.length > 0 && value.every((name) => !NAME(name)),
+);
 export const BOOLEAN = rule('true or false', (value) => typeof value === 'boolean');
 export const MILLISECONDS = integer(0, ' of milliseconds');
 export const WAIT_OPTIONS = { timeout: MILLISECONDS };

@@ -1,4 +1,5 @@
-/** What `inject` returns. */
+/** What `inject` and `hold` return. */
+import type { DeliveryCalls, Hold } from '../delivery/types';
 import type { TestHelpers } from './types';
 
 /** The promise has the methods too, so that they work with and without `await`. */
@@ -18,4 +19,17 @@ export function faultHandle(
     ),
   );
   return Object.assign(handle, { remove, hits });
+}
+
+export async function holdHandle(
+  held: Promise<{ readonly id: number }>,
+  helpers: Parameters<typeof faultHandle>[1] & Pick<DeliveryCalls, 'waitForHeld' | 'release'>,
+): Promise<Hold> {
+  const { id } = await faultHandle(held, helpers);
+  return {
+    id,
+    waitForRequests: (count, options) => helpers.waitForHeld(id, count, options),
+    release: () => helpers.release(id),
+    drop: () => helpers.release(id, { drop: true }),
+  };
 }

@@ -50,12 +50,15 @@ const FAULT = {
   truncateResponse: TRUE,
   resetConnection: TRUE,
   staleMetadata: TRUE,
+  hold: TRUE,
 } satisfies Record<keyof Fault, unknown>;
 
-/** Checks the argument of `requests` or `inject`. */
-export function checkFilter(method: 'requests' | 'inject', filter: RequestFilter): void {
-  if (method === 'inject') checkFields(method, 'fault', filter, FAULT);
-  else checkFields(method, 'filter', filter, FILTER);
+const { nth, times, optional } = FAULT;
+const RULES = { requests: FILTER, inject: FAULT, hold: { ...FILTER, nth, times, optional } };
+
+/** Checks the argument of `requests`, `inject` or `hold`. */
+export function checkFilter(method: keyof typeof RULES, filter: RequestFilter): void {
+  checkFields(method, method === 'inject' ? 'fault' : 'filter', filter, RULES[method]);
   // `{ topic: TOPICS.mistyped }` would match the requests of all topics.
   for (const [name, value] of Object.entries(filter)) {
     if (name in FILTER) check(method, name, value, DEFINED);

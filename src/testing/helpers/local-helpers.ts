@@ -1,5 +1,6 @@
 /** The test helpers for the nodes in this process. `types.ts` says what each one does. */
 
+import { partitionName } from '../../admin/cluster-client';
 import { explainAll, explainGroup, linesOf, withoutParts } from '../../admin/explain/explain';
 import { ArgumentError } from '../../base/argument-error';
 import { isTypo } from '../../base/closest';
@@ -13,6 +14,9 @@ import { Errors } from '../../protocol/errors';
 import { NAME_FIELDS } from '../../server/activity/request-names';
 import { coordinatorTopic } from '../../server/handlers/topics/auto-topic-creation';
 import type { TestCluster } from '../cluster';
+import type { Delivery } from '../delivery/delivery';
+import type { HoldFilter } from '../delivery/types';
+import { RunningNodes } from '../state/running-nodes';
 import { EFFECTS, Faults } from '../traffic/faults';
 import { check, checkFields, integer, NAME, rule, WAIT_OPTIONS } from './arguments';
 import { checkFilter, lagOptions } from './filters';
@@ -61,6 +65,7 @@ export class LocalHelpers implements MessageSource {
   readonly #groups: GroupReader;
   readonly #faults: Faults;
   readonly #schemas: Schemas | undefined;
+  #delivery: Delivery | undefined;
   /** How many messages without a key each topic has got. */
   readonly #turns = new Map<string, number>();
   /** The topics to which `produce` has written during this test. */
@@ -87,7 +92,20 @@ export class LocalHelpers implements MessageSource {
     return this.#schemas;
   }
 
+  /** The helpers that find lost and repeated messages. */
+  get delivery(): Delivery {
+    const loaded: typeof import('../delivery/delivery') = require('../delivery/delivery');
+    this.#delivery ??= new loaded.Delivery(this.cluster, this, this.#groups, this.#faults);
+    return this.#delivery;
+  }
+
+  /** While groups get records twice, a look at topics or groups waits for the second delivery. */
+  #afterRepeats<T>(look: () => Promise<T>): Promise<T> {
+    return this.#delivery?.afterRepeats(look) ?? look();
+  }
+
   onReset(): void {
+    this.#delivery?.onReset();
     this.#faults.reset();
     this.#turns.clear();
     this.#produced.clear();
@@ -95,16 +113,20 @@ export class LocalHelpers implements MessageSource {
   }
 
   onStop(): void {
+    this.#delivery?.onReset();
     this.#faults.printUnused();
   }
 
   async startTest() {
     this.#produced.clear();
+    this.#delivery?.onNextTest();
     const { traffic, running } = this.cluster;
     traffic.writtenTopics.clear();
     // During an outage, nobody can tell which topics exist.
     if (running.length === 0) return;
     traffic.topicsBeforeTest = new Set(Array.from(this.#nodes.image.topics(), ({ name }) => name));
+    const logs = new RunningNodes(() => running, this.clock).usedTopicLogs;
+    traffic.endsBeforeTest = new Map(logs.map((log) => [partitionName(log), log.endOffset]));
   }
 
   async produce(topic: string, messages: readonly NewMessage[], options: ProduceOptions = {}) {
@@ -132,7 +154,8 @@ export class LocalHelpers implements MessageSource {
   }
 
   read(topic: string, options: ReadOptions) {
-    return readMessages(this.#nodes, this.#schemas?.codec ?? NO_REGISTRY, topic, options);
+    const codec = this.#schemas?.codec ?? NO_REGISTRY;
+    return this.#afterRepeats(() => readMessages(this.#nodes, codec, topic, options));
   }
 
   async messages(topic: string, options: MessagesOptions = {}) {
@@ -194,7 +217,8 @@ export class LocalHelpers implements MessageSource {
       isWriting: earlier.some((write) => this.#runningWrites.has(write)),
     });
     let latest = writes();
-    return await this.#waitForGroup(groupId, wait, (group) => {
+    const describe = () => this.#afterRepeats(() => this.#groups.describe(groupId));
+    return await this.#waitForGroup(groupId, { ...wait, describe }, (group) => {
       // A write that happened while the group was described may be missing from its figures.
       const { own, ofClients, isWriting } = latest;
       latest = writes();
@@ -292,6 +316,12 @@ export class LocalHelpers implements MessageSource {
     return { id: this.#faults.add({ ...fault, api }, { staleImage: this.#nodes.image }) };
   }
 
+  async hold(filter: HoldFilter) {
+    checkFilter('hold', filter);
+    checkCanMatch('hold', filter);
+    return await this.inject({ ...filter, hold: true });
+  }
+
   async faultHits(id: number) {
     check('faultHits', 'id', id, integer(1));
     const hits = this.#faults.hits(id);
@@ -302,6 +332,7 @@ export class LocalHelpers implements MessageSource {
   async checkFaults(id?: number) {
     if (id !== undefined) check('checkFaults', 'id', id, integer(1));
     this.#faults.check(id);
+    if (id === undefined) await this.#delivery?.checkRedelivered();
   }
 
   async removeFaults(id?: number) {
@@ -376,7 +407,12 @@ export class LocalHelpers implements MessageSource {
     return to;
   }
 
-  #waitForGroup(groupId: string, wait: Wait, isDone: (group: Group, isLast: boolean) => boolean) {
+  #waitForGroup(
+    groupId: string,
+    wait: Wait & { readonly describe?: () => Promise<Group[]> },
+    isDone: (group: Group, isLast: boolean) => boolean,
+  ) {
+    const { describe = () => this.#groups.describe(groupId) } = wait;
     const explain = async () => [
       ...(await this.explain(groupId, { timeout: 0 }).catch(noneIfUnavailable))
         .flatMap((main) => linesOf(main))
@@ -384,7 +420,7 @@ export class LocalHelpers implements MessageSource {
       ...(await faultSummary(this)),
     ];
     return waitFor({ ...wait, explain }, async (isLast) => {
-      const [group] = await this.#groups.describe(groupId);
+      const [group] = await describe();
       if (group !== undefined && isDone(group, isLast)) return group;
       if (group !== undefined) throw new NotYet(groupSummary(group));
       const others = isLast ? await this.#groups.describe() : [];

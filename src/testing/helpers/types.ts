@@ -335,6 +335,8 @@ export interface FaultEffects {
   readonly throttle?: number;
   /** Metadata responses describe the cluster as it was when the fault was injected. */
   readonly staleMetadata?: true;
+  /** The request waits, and takes effect when the fault is removed. `hold()` offers more. */
+  readonly hold?: true;
 }
 
 export interface FaultHandle {

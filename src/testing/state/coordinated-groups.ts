@@ -8,12 +8,14 @@ import { CONSUMER_PROTOCOL_TYPE, decodeSubscribedTopics } from '../../protocol/c
 import { MalformedFrameError } from '../../protocol/errors';
 import { type MemberIds, memberKey } from '../../server/activity/consumer-traces';
 import type { TestCluster } from '../cluster';
-import type { RunningNodes } from './running-nodes';
+import { RunningNodes } from './running-nodes';
 
 export type Coordinator = Omit<RunningNodes['groupCoordinators'][number], 'nowMs'>;
 
 /** The name of the assignor of Kafka Streams in the classic protocol. */
 const STREAMS_ASSIGNOR = 'stream';
+/** Only KafkaJS has an assignor with this name. It does not report its own name (KIP-511). */
+const KAFKAJS_ASSIGNOR = 'RoundRobinAssigner';
 
 /** All groups, also those without running members. */
 export function groupsOf(nodes: RunningNodes, { traffic }: TestCluster): CoordinatedGroup[] {
@@ -25,6 +27,13 @@ export function groupsOf(nodes: RunningNodes, { traffic }: TestCluster): Coordin
       (groupId) => new CoordinatedGroup(term, groupId, keys),
     ),
   );
+}
+
+/** Undefined if the group does not exist, or if its coordinator is not running. */
+export function findGroup(cluster: TestCluster, groupId: string): CoordinatedGroup | undefined {
+  if (cluster.running.length === 0) return undefined;
+  const nodes = new RunningNodes(() => cluster.running, cluster.platform.clock);
+  return groupsOf(nodes, cluster).find((group) => group.groupId === groupId);
 }
 
 /** The topics in which a running client has a position, or is about to get one. */
@@ -68,6 +77,7 @@ export class CoordinatedGroup {
   /** The same, with the changelogs of a streams group. */
   readonly topics: readonly string[];
   readonly isKafkaStreams: boolean;
+  readonly isKafkaJs: boolean;
 
   /** `runningKeys` has the `memberKey` of each member whose client is running. */
   constructor(
@@ -96,6 +106,7 @@ export class CoordinatedGroup {
     this.topics = isStreams ? (withEpochs as StreamsGroup).topology.topics : this.subscribed;
     this.isKafkaStreams =
       isStreams || members.some(({ protocols }) => protocols[0]?.name === STREAMS_ASSIGNOR);
+    this.isKafkaJs = classic?.protocolName === KAFKAJS_ASSIGNOR;
   }
 }
 
@@ -120,6 +131,6 @@ export function removeMember({ decider, runner }: Coordinator, ids: MemberIds): 
     return runner.timers.expireNow(sessionTimer(groupId, memberId));
   }
   // Its session would not end while its request to join waits.
-  const members = [{ memberId, groupInstanceId: null, reason: 'a test has reset the broker' }];
+  const members = [{ memberId, groupInstanceId: null, reason: 'a test has ended its session' }];
   return runner.request((ticket, now) => decider.classic.leave(groupId, members, ticket, now));
 }

@@ -10,8 +10,8 @@ import { CloseConnection } from '../../server/close-connection';
 import { errorResponse } from '../../server/dispatch';
 import { withThrottleTime } from '../../server/quotas/throttle-time';
 import type { Services } from '../../server/services';
-import type { Fault, FaultEffects, FaultEvent } from '../helpers/types';
-import { discard, failedResponse, truncated } from './faulty-responses';
+import type { Fault, FaultEffects, FaultEvent, JournalEntry } from '../helpers/types';
+import { discard, failedResponse, keepBytes, truncated } from './faulty-responses';
 import { matches } from './journal';
 import type { ClientRequest, Traffic } from './traffic';
 
@@ -28,6 +28,7 @@ export const EFFECTS = [
   'loseResponse',
   'resetConnection',
   'truncateResponse',
+  'hold',
 ] as const satisfies readonly (keyof FaultEffects)[];
 
 /** What a fault needs besides the fields that a test gives. */
@@ -92,6 +93,12 @@ export class Faults {
     for (const fault of this.#faults) if (id === undefined || fault.id === id) fault.remove();
     this.#faults = this.#faults.filter(({ isOver }) => !isOver);
     if (this.#faults.length === 0) this.traffic.disturb = undefined;
+  }
+
+  /** Undefined if there is no hold with this id. */
+  hold(id: number): Pick<ActiveFault, 'fault' | 'held' | 'dropsHeld'> | undefined {
+    const fault = this.#byId.get(id);
+    return fault?.effect === 'hold' ? fault : undefined;
   }
 
   /** How many requests the fault has hit. Undefined if there is no such fault. */
@@ -190,6 +197,9 @@ class ActiveFault {
   matchCount = 0;
   hitCount = 0;
   isChecked = false;
+  /** For a hold: the requests that it has hit, and whether they get lost when it ends. */
+  readonly held: JournalEntry[] = [];
+  dropsHeld = false;
   #hitsLeft: number;
   #isRemoved = false;
   /** Each function ends a delay early. */
@@ -266,6 +276,13 @@ class ActiveFault {
         await this.#delay(call, latency);
         return response;
       }
+      case 'hold':
+        if (this.held.length < MAX_EVENTS) this.held.push(entry);
+        keepBytes(request.body);
+        await this.#delay(call, Infinity);
+        if (!this.dropsHeld && call.traffic.connections.has(request.session)) return respond();
+        if (entry.api === 'Fetch') discard(call, await respond());
+        break;
       case 'loseResponse':
         discard(call, await respond());
         break;
@@ -291,12 +308,12 @@ class ActiveFault {
   async #delay({ request, services }: ClientRequest, delayMs: number): Promise<void> {
     if (this.#isRemoved) return;
     const { promise: ended, resolve: end } = deferred();
-    const timer = services.clock.setTimer(delayMs, end);
+    const timer = delayMs < Infinity ? services.clock.setTimer(delayMs, end) : undefined;
     const stopWatching = request.onClosed(end);
     this.#delays.add(end);
     await ended;
     this.#delays.delete(end);
-    timer.cancel();
+    timer?.cancel();
     stopWatching();
   }
 }

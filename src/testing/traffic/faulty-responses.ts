@@ -125,6 +125,15 @@ export function truncated(call: ClientRequest, response: unknown): EncodedRespon
   return new TruncatedResponse(Buffer.concat(parts).subarray(LENGTH_BYTES));
 }
 
+/** The bytes in a request belong to the buffer of its connection. Call this before it waits. */
+export function keepBytes(part: unknown): void {
+  if (typeof part !== 'object' || part === null) return;
+  for (const [name, value] of Object.entries(part)) {
+    if (types.isUint8Array(value)) Reflect.set(part, name, Buffer.from(value));
+    else keepBytes(value);
+  }
+}
+
 /** Releases the files of a response that is not sent. */
 export function discard(call: ClientRequest, response: unknown): void {
   if (call.entry.api !== 'Fetch' && call.entry.api !== 'ShareFetch') return;

@@ -57,9 +57,10 @@ export class Readers {
   /** An outage or an injected fault ends the connection. */
   onCut(connection: ClientConnection): void {
     const { topics = [], members = [] } = this.#awaited.get(connection.clientId) ?? {};
+    const isOutsideGroups = (at: PartitionNotes) => this.reads.groupsOf(at).length === 0;
     this.#awaited.set(connection.clientId, {
       // A member may leave and never fetch again. Until then, its subscription keeps its topics.
-      topics: new Set([...topics, ...topicsOf(connection, (at) => !this.reads.mayBeForGroup(at))]),
+      topics: new Set([...topics, ...topicsOf(connection, isOutsideGroups)]),
       members: new Set([...members, ...membersOf(connection)]),
     });
     connection.wasCut = true;

@@ -30,6 +30,11 @@ export interface ClientRequest {
   readonly traffic: Traffic;
 }
 
+/** Watches or changes a request that no fault has stopped. `next` handles it as usual. */
+export interface Stage {
+  handle(call: ClientRequest, next: () => unknown): unknown;
+}
+
 /** Lets the broker handle the request as usual. */
 export const runHandler = ({ request, services, traffic }: ClientRequest): unknown =>
   traffic.reads.handle(request, services);
@@ -44,15 +49,19 @@ export class Traffic implements RequestInterceptor {
   readonly writtenTopics = new Set<string>();
   /** The topics that existed at the last `startTest()`. A reset does not change this. */
   topicsBeforeTest: ReadonlySet<string> = new Set();
+  /** By `partitionName`, where the partitions ended at the last `startTest()`. */
+  endsBeforeTest: ReadonlyMap<string, number> = new Map();
   /** Handles each request that no fault has stopped. `embed` sets it to `LiveClients.handle`. */
   inner: (call: ClientRequest) => unknown = runHandler;
+  /** A request passes these in their order, before `inner`. Only `delivery/` adds some. */
+  stages: readonly Stage[] = [];
   /** For the console. */
   currentFaults: () => readonly object[] = () => [];
   /** Set while there are faults. `run` handles the request as usual. */
   disturb: ((call: ClientRequest, run: (services: Services) => unknown) => unknown) | undefined;
   onReset: (() => void) | undefined;
 
-  constructor(coordinators: Coordinators) {
+  constructor(readonly coordinators: Coordinators) {
     this.reads = new GroupReads(coordinators);
     this.readers = new Readers(this.connections, this.reads);
   }
@@ -96,12 +105,18 @@ export class Traffic implements RequestInterceptor {
 
   #run(call: ClientRequest): unknown {
     if (this.disturb !== undefined) {
-      return this.disturb(call, (services) => this.inner({ ...call, services }));
+      return this.disturb(call, (services) => this.#pass({ ...call, services }, this.stages));
     }
-    const result = this.inner(call);
+    const result = this.#pass(call, this.stages);
     if (call.entry.api !== 'Fetch' || !types.isPromise(result)) return result;
     // A Fetch that already waits must not carry records past a new fault.
     return result.then((response) => this.disturb?.(call, () => response) ?? response);
+  }
+
+  #pass(call: ClientRequest, stages: readonly Stage[]): unknown {
+    const first = stages[0];
+    if (first === undefined) return this.inner(call);
+    return first.handle(call, () => this.#pass(call, stages.slice(1)));
   }
 
   /** Undefined if the request comes from another node. */

@@ -1,0 +1,426 @@
+/**
+ * The check of a guarantee: which rounds it runs, and what it concludes from them. Read `#run`
+ * first. docs/decisions/lost-and-repeated-messages.md has the reasons.
+ */
+import { partitionName } from '../../admin/cluster-client';
+import { ArgumentError } from '../../base/argument-error';
+import type { Offset } from '../../base/ids';
+import { OperatorError } from '../../base/operator-error';
+import type { Clock } from '../../platform/platform';
+import type { TestCluster } from '../cluster';
+import type { GroupReader } from '../helpers/groups';
+import { noneIfUnavailable } from '../helpers/messages';
+import type { Group, TestHelpers } from '../helpers/types';
+import { counted, groupSummary, listed, TimeoutError } from '../helpers/wait';
+import { findGroup } from '../state/coordinated-groups';
+import type { Redeliveries } from './redelivery';
+import { type Client, type Mistake, REMEDIES } from './remedies';
+import { type Plan, positionsText, Round, sum, type Write } from './round';
+import type { GuaranteeOptions, GuaranteeReport } from './types';
+
+/** After this time without a write or a commit, the service counts as idle. */
+const QUIET_MS = 1000;
+/** The least time for a hold. Many clients also commit in the background, every 5 s. */
+const HOLD_MS = { inForeground: 2000, inBackground: 7000 };
+/** KafkaJS waits for up to 6 s between two attempts of a write. */
+const RETRY_MS = 8000;
+/** How much further input may be needed until some reaches the partition of a failed message. */
+const MAX_FURTHER_INPUTS = 10;
+const POLL_MS = 20;
+
+/** Yields the number of a round whenever it needs input. */
+type Steps<Result = void> = AsyncGenerator<number, Result>;
+
+class GuaranteeError extends OperatorError {
+  override readonly name = 'GuaranteeError';
+}
+
+export class Check {
+  readonly steps = this.#run();
+  readonly #clock: Clock;
+  readonly #committed = new Map<string, Offset>();
+  readonly #summary: string[] = [];
+  #round: Round;
+  #group!: Group;
+  #client: Client = 'other';
+  #inputs = 0;
+  #isEnded = false;
+  /** What the first rounds have shown: the records of each topic for one input. */
+  #expected = new Map<string, number>();
+  #holdMs = 0;
+
+  constructor(
+    readonly options: GuaranteeOptions & { readonly timeout: number },
+    private readonly cluster: TestCluster,
+    private readonly helpers: Pick<TestHelpers, 'waitForGroup'>,
+    private readonly groups: GroupReader,
+    private readonly redeliveries: Redeliveries,
+  ) {
+    this.#clock = cluster.platform.clock;
+    this.#round = new Round(options, this.#clock, this.#committed);
+    redeliveries.checked.add(options.group);
+  }
+
+  end(): void {
+    this.#isEnded = true;
+    this.#endRound();
+    this.redeliveries.checked.delete(this.options.group);
+    this.redeliveries.once.delete(this.options.group);
+  }
+
+  async *#run(): Steps<GuaranteeReport> {
+    const startMs = this.#clock.monotonicMs();
+    const { group, outputs, guarantee } = this.options;
+    await this.#prepare();
+    const isAtomic = yield* this.#observe();
+    for (const topic of outputs) yield* this.#holdWrites(topic);
+    if (guarantee === 'exactly-once' && !isAtomic) {
+      yield* this.#loseCommit();
+      throw this.#undecided(
+        'its writes and offsets are not in one transaction, but a lost commit repeated no output. ' +
+          'The broker cannot see whether that also holds after a crash',
+      );
+    }
+    let isRunning = true;
+    for (const topic of outputs) {
+      if (!isRunning && !(await this.#until(() => this.#isCommitted))) {
+        throw this.#undecided(
+          `it has rightly stopped after a failed write, so ${topic} could not be tested. Restart ` +
+            'the service when it fails, or check one output at a time',
+        );
+      }
+      isRunning = yield* this.#failWrites(topic);
+    }
+    if (guarantee === 'exactly-once' && isRunning) yield* this.#loseCommit();
+    const title = `${group} has kept its guarantee (${guarantee}):`;
+    const summary = [title, ...this.#summary.map((line) => `- ${line}`)].join('\n');
+    return { summary, durationMs: Math.round(this.#clock.monotonicMs() - startMs) };
+  }
+
+  async #prepare(): Promise<void> {
+    const { group, outputs, timeout } = this.options;
+    this.#group = await this.helpers.waitForGroup(group, { timeout }).catch((error) => {
+      throw error instanceof TimeoutError ? this.#undecided(error.message) : error;
+    });
+    if (this.#group.type === 'share') {
+      throw new ArgumentError(`checkGuarantee: ${group} is a share group, which has no commits.`);
+    }
+    const input = this.#group.partitions.find(({ topic }) => outputs.includes(topic))?.topic;
+    if (input !== undefined) {
+      throw new ArgumentError(`checkGuarantee: ${group} reads ${input}, so it is not an output.`);
+    }
+    await this.redeliveries.catchUp(this.#group, timeout, timeout);
+    this.#client = clientOf(this.cluster, group);
+    this.#startRound();
+    if (!(await this.#until(() => this.#isCommitted && this.#isQuiet(QUIET_MS)))) {
+      throw this.#undecided(
+        this.#isCommitted
+          ? `${listed(outputs)} got messages without input. If another client writes them, name ` +
+              "the service's producer with the option clientId"
+          : `it has not committed its earlier input: ${groupSummary(this.#group)}`,
+      );
+    }
+  }
+
+  /** Two undisturbed rounds. Returns whether each output was in a transaction with the offsets. */
+  async *#observe(): Steps<boolean> {
+    const { outputs } = this.options;
+    const isInForeground = this.#client === 'kafkajs' || this.#client === 'java';
+    this.#holdMs = isInForeground ? HOLD_MS.inForeground : HOLD_MS.inBackground;
+    let isAtomic = true;
+    for (const isFirst of [true, false]) {
+      const round = this.#startRound();
+      yield* this.#input();
+      await this.#untilDone(
+        () => this.#missing(round.writes) === undefined && this.#isQuiet(QUIET_MS),
+      );
+      const counts = new Map(
+        round.writes.map(({ topic }) => [topic, written(round.writes, topic)]),
+      );
+      const changed = outputs.find((topic) => counts.get(topic) !== this.#expected.get(topic));
+      if (!isFirst && changed !== undefined) {
+        throw this.#undecided(
+          `two inputs led to ${this.#expected.get(changed)} and ${counts.get(changed)} messages in ` +
+            `${changed}. Each call of produce must lead to the same number`,
+        );
+      }
+      this.#expected = counts;
+      // A hold must outlast the service's interval between commits.
+      const latencyMs = (round.commits.at(-1)?.atMs ?? round.startMs) - round.startMs;
+      this.#holdMs = Math.max(this.#holdMs, 1.5 * latencyMs + HOLD_MS.inForeground);
+      isAtomic &&= round.writes.every(
+        (one) => one.isAtomic || one.state !== 'done' || !outputs.includes(one.topic),
+      );
+    }
+    const counts = outputs.map(
+      (name) => `${counted(this.#expected.get(name) ?? 0, 'message')} in ${name}`,
+    );
+    const how = isAtomic ? ', in one transaction with the offsets' : '';
+    this.#summary.push(`Each input led to ${listed(counts)}${how}.`);
+    return isAtomic;
+  }
+
+  async *#holdWrites(topic: string): Steps {
+    const round = this.#startRound(this.#plan(topic, 'hold'));
+    yield* this.#input();
+    const isWaiting = ({ topic, state }: Write) =>
+      this.options.outputs.includes(topic) && (state === 'sent' || state === 'open');
+    await this.#untilDone(
+      () => this.#missing(round.writes) === undefined || round.writes.some(isWaiting),
+    );
+    this.#checkNothingLost(1);
+    const [first] = round.commits;
+    if (
+      first !== undefined &&
+      !this.options.outputs.some((name) => written(first.writes, name) > 0)
+    ) {
+      throw this.#undecided(
+        `it committed ${positionsText(first.positions)} before any write was acknowledged. That is ` +
+          'only right if this input has no output. Let produce write only one message',
+      );
+    }
+    const seconds = (this.#holdMs / 1000).toFixed(1);
+    this.#summary.push(`It did not commit while a write to ${topic} was held for ${seconds} s.`);
+  }
+
+  /** Returns whether the service has got over the errors. */
+  async *#failWrites(topic: string): Steps<boolean> {
+    const round = this.#startRound(this.#plan(topic, 'fail'));
+    const before = this.#inputs;
+    yield* this.#input();
+    if (!(await this.#until(() => round.writes.some((one) => one.topic === topic)))) {
+      throw this.#undecided(`it wrote nothing to ${topic} for input ${this.#inputs}`);
+    }
+    const isOver = () =>
+      this.#isCommitted ||
+      this.#isQuiet(this.#isRunning ? Math.max(this.#holdMs, RETRY_MS) : QUIET_MS);
+    await this.#until(isOver);
+    round.end();
+    // Some services leave out the commit of the failed message, but commit the next one.
+    const stuck = this.#group.partitions.filter(({ unread }) => unread !== 0);
+    const hasLaterInput = () =>
+      stuck.every((one) =>
+        this.#group.partitions.some(
+          (now) => partitionName(now) === partitionName(one) && now.endOffset > one.endOffset,
+        ),
+      );
+    while (!this.#isCommitted && this.#isRunning && !hasLaterInput()) {
+      if (this.#inputs - before > MAX_FURTHER_INPUTS) {
+        throw this.#undecided(
+          'no later input reached the partition of the failed message. Let produce use the same key each time',
+        );
+      }
+      yield* this.#input();
+      if (hasLaterInput()) await this.#until(isOver);
+    }
+    if (!this.#isCommitted) {
+      this.#summary.push(`It did not commit its input after a write to ${topic} had failed.`);
+      return false;
+    }
+    const inputs = this.#inputs - before;
+    await this.#until(() => this.#isQuiet(QUIET_MS));
+    if (this.#wentToDeadLetters()) {
+      this.#summary.push(`After a write to ${topic} had failed, it wrote a dead letter first.`);
+      return true;
+    }
+    this.#checkNothingLost(inputs);
+    if (this.options.guarantee === 'exactly-once')
+      this.#checkNothingRepeated(inputs, 'a write had failed');
+    this.#summary.push(`After a write to ${topic} had failed, it wrote again before it committed.`);
+    return true;
+  }
+
+  async *#loseCommit(): Steps {
+    const { group, timeout } = this.options;
+    const round = this.#startRound();
+    const before = this.redeliveries.repeated(group);
+    this.redeliveries.once.set(group, before);
+    round.note(`ottla will lose the next commit of ${group}, as in a crash`);
+    yield* this.#input();
+    await this.redeliveries.catchUp(this.#group, timeout, timeout).catch((error) => {
+      throw error instanceof OperatorError
+        ? this.#undecided(error.message.replace(/\.$/, ''))
+        : error;
+    });
+    this.redeliveries.once.delete(group);
+    await this.#until(() => this.#isQuiet(QUIET_MS));
+    this.#checkNothingRepeated(1, 'its commit was lost');
+    if (this.#isCommitted) this.#checkNothingLost(1);
+    const isRepeated = this.redeliveries.repeated(group) > before;
+    const outcome = isRepeated ? 'repeated no output' : 'stopped';
+    this.#summary.push(`After a commit was refused, it ${outcome}.`);
+  }
+
+  /** Call it when all input of the round is committed. */
+  #checkNothingLost(inputs: number): void {
+    const { group, outputs, deadLetters = [] } = this.options;
+    const { writes, commits } = this.#round;
+    const commit = commits.at(-1);
+    if (commit === undefined) throw this.#undecided('it committed nothing new');
+    const topic = this.#missing(commit.writes, inputs);
+    if (topic === undefined) return;
+    const start = `it committed ${positionsText(commit.positions)}`;
+    const isOwn = (write: Write) => write.topic === topic || deadLetters.includes(write.topic);
+    const waiting = commit.writes.find((one) => isOwn(one) && /sent|open/.test(one.state));
+    const hasFailed = commit.writes.some((one) => isOwn(one) && one.state === 'failed');
+    const isLate = writes.slice(commit.writes.length).some(isOwn);
+    // The broker cannot know whether such a topic has the message.
+    const isInput = (name: string) => this.#group.partitions.some((one) => one.topic === name);
+    const other = (
+      hasFailed ? writes.filter((one) => !this.#expected.has(one.topic)) : commit.writes
+    ).find(
+      (one) =>
+        one.state === 'done' &&
+        ![...outputs, ...deadLetters].includes(one.topic) &&
+        !isInput(one.topic),
+    );
+    if (other !== undefined && (hasFailed || waiting === undefined)) {
+      const advice = hasFailed ? '. If so, name that topic in the option deadLetters' : '';
+      throw this.#undecided(
+        `${start} without its output in ${topic}, but may have kept the message in ${other.topic}${advice}`,
+      );
+    }
+    const loses = (how: string, mistake: Mistake) =>
+      this.#failure(`${group} loses messages: ${start} ${how}`, mistake);
+    if (waiting !== undefined) {
+      const what = waiting.state === 'open' ? 'in an open transaction' : 'not acknowledged';
+      throw loses(`while its write to ${waiting.topic} was ${what}`, 'earlyCommit');
+    }
+    if (hasFailed) throw loses(`although its write to ${topic} had failed`, 'ignoredError');
+    if (isLate) throw loses(`before its write to ${topic} had reached the broker`, 'earlyCommit');
+    throw this.#undecided(`${start}, but wrote fewer messages to ${topic} than for earlier input`);
+  }
+
+  #checkNothingRepeated(inputs: number, cause: string): void {
+    for (const topic of this.options.outputs) {
+      const count = written(this.#round.writes, topic);
+      const expected = inputs * (this.#expected.get(topic) ?? 0);
+      if (count <= expected) continue;
+      const fact = `after ${cause}, ${topic} got ${count} committed messages instead of ${expected}`;
+      throw this.#failure(`${this.options.group} repeats messages: ${fact}`, 'notAtomic');
+    }
+  }
+
+  #wentToDeadLetters(): boolean {
+    const writes = this.#round.commits.at(-1)?.writes ?? [];
+    return (this.options.deadLetters ?? []).some((topic) => written(writes, topic) > 0);
+  }
+
+  /** The first output that has got too few records. Before the first round, one is enough. */
+  #missing(writes: readonly Write[], inputs = 1): string | undefined {
+    return this.options.outputs.find(
+      (topic) => written(writes, topic) < inputs * (this.#expected.get(topic) ?? 1),
+    );
+  }
+
+  #plan(topic: string, effect: Plan['effect']): Plan {
+    return { topic, effect, holdMs: this.#holdMs, expected: this.#expected.get(topic) ?? 0 };
+  }
+
+  #startRound(plan?: Plan): Round {
+    const { traffic } = this.cluster;
+    this.#endRound();
+    if (this.#isEnded) throw cancelled();
+    for (const one of this.#group.partitions) {
+      // Without a commit, the group begins where its unread records do.
+      this.#committed.set(
+        partitionName(one),
+        one.committedOffset ?? one.endOffset - (one.unread ?? 0),
+      );
+    }
+    this.#round = new Round(this.options, this.#clock, this.#committed, plan);
+    traffic.stages = [this.#round, ...traffic.stages];
+    return this.#round;
+  }
+
+  #endRound(): void {
+    const { traffic } = this.cluster;
+    this.#round.end();
+    traffic.stages = traffic.stages.filter((stage) => stage !== this.#round);
+  }
+
+  async *#input(): Steps {
+    const end = () => this.#group.partitions.reduce((total, one) => total + one.endOffset, 0);
+    const before = end();
+    this.#round.note(`the test produced input ${++this.#inputs}`);
+    yield this.#inputs;
+    this.#round.activeMs = this.#clock.monotonicMs();
+    if (await this.#until(() => end() > before)) return;
+    const topics = [...new Set(this.#group.partitions.map(({ topic }) => topic))];
+    throw this.#undecided(`produce(${this.#inputs}) wrote nothing to its input, ${listed(topics)}`);
+  }
+
+  async #untilDone(hasWritten: () => boolean): Promise<void> {
+    const holdsMs = this.#expected.size > 0 ? 3 * this.#holdMs : 0;
+    if (await this.#until(() => this.#isCommitted && hasWritten(), holdsMs)) return;
+    const topic = this.#missing(this.#round.writes);
+    if (!this.#isCommitted) {
+      throw this.#undecided(
+        `it did not commit input ${this.#inputs}: ${groupSummary(this.#group)}`,
+      );
+    }
+    const count = topic === undefined ? 0 : written(this.#round.writes, topic);
+    throw this.#undecided(
+      topic === undefined
+        ? 'its outputs never stopped getting messages'
+        : `it wrote ${count === 0 ? 'nothing' : 'fewer messages than before'} to ${topic} for input ${this.#inputs}`,
+    );
+  }
+
+  /** Looks at the group until `isDone` is true. Returns false after the timeout. */
+  async #until(isDone: () => boolean, extraMs = 0): Promise<boolean> {
+    const deadlineMs = this.#clock.monotonicMs() + this.options.timeout + extraMs;
+    for (;;) {
+      if (this.#isEnded) throw cancelled();
+      const [group] = await this.groups.describe(this.options.group).catch(noneIfUnavailable);
+      this.#group = group ?? this.#group;
+      if (group !== undefined && isDone()) return true;
+      if (this.#clock.monotonicMs() >= deadlineMs) return false;
+      await this.#clock.sleep(POLL_MS);
+    }
+  }
+
+  get #isCommitted(): boolean {
+    const { partitions } = this.#group;
+    return partitions.length > 0 && partitions.every(({ unread }) => unread === 0);
+  }
+
+  get #isRunning(): boolean {
+    return this.redeliveries.isRunning(this.options.group);
+  }
+
+  #isQuiet(durationMs: number): boolean {
+    const { writes, activeMs } = this.#round;
+    const isSending = writes.some(({ state }) => state === 'sent');
+    return !isSending && this.#clock.monotonicMs() - activeMs >= durationMs;
+  }
+
+  #undecided(reason: string): GuaranteeError {
+    return this.#failure(`The check of ${this.options.group} saw too little to decide: ${reason}`);
+  }
+
+  #failure(verdict: string, mistake?: Mistake): GuaranteeError {
+    const remedy = mistake && `The usual remedy: ${REMEDIES[mistake][this.#client]}.`;
+    return new GuaranteeError(
+      [`${verdict}.`, this.#round.timeline, remedy].filter(Boolean).join('\n'),
+    );
+  }
+}
+
+const cancelled = () => new OperatorError('A reset, the next test or stop() has ended the check.');
+
+/** The records of a topic that are acknowledged, and committed if they are in a transaction. */
+const written = (writes: readonly Write[], topic: string): number =>
+  sum(writes.filter((write) => write.topic === topic && write.state === 'done'));
+
+function clientOf(cluster: TestCluster, groupId: string): Client {
+  const group = findGroup(cluster, groupId);
+  if (group?.isKafkaStreams) return 'streams';
+  if (group?.isKafkaJs) return 'kafkajs';
+  const software = [...cluster.traffic.connections.values()]
+    .filter(({ notes }) => notes?.group === groupId && notes.memberId !== null)
+    .map(({ session }) => session.clientSoftwareName)
+    .join();
+  if (/rdkafka|confluent-kafka/.test(software)) return 'librdkafka';
+  return software.includes('apache-kafka-java') ? 'java' : 'other';
+}

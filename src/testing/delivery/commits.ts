@@ -1,0 +1,30 @@
+/** What the requests of a group's members say, in one shape for all versions and protocols. */
+import type { Offset, TopicPartition } from '../../base/ids';
+import type { RequestOf } from '../../protocol/api';
+import type { OffsetCommit } from '../../protocol/apis/offset-commit';
+import { topicName } from '../../server/activity/request-names';
+import { findErrors } from '../../server/activity/response-errors';
+import type { ClientRequest } from '../traffic/traffic';
+
+export interface Position extends TopicPartition {
+  readonly offset: Offset;
+}
+
+/** The offsets in an OffsetCommit or a TxnOffsetCommit. */
+export const offsetsOf = ({ request, services }: ClientRequest): Position[] =>
+  (request.body as RequestOf<typeof OffsetCommit>).topics.flatMap((named) =>
+    named.partitions.map(({ partitionIndex, committedOffset }) => ({
+      topic: topicName(named, services.image()),
+      partition: partitionIndex,
+      offset: Number(committedOffset),
+    })),
+  );
+
+export const hasSucceeded = ({ request }: ClientRequest, response: unknown): boolean =>
+  findErrors(request.handler.api, request.apiVersion, response) === undefined;
+
+/** KIP-848 has no JoinGroup. A member joins with a heartbeat in epoch 0. */
+export const isJoin = ({ entry, request }: ClientRequest): boolean =>
+  entry.api === 'JoinGroup' ||
+  (entry.api.endsWith('GroupHeartbeat') &&
+    Reflect.get(request.body as object, 'memberEpoch') === 0);

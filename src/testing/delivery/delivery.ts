@@ -1,0 +1,210 @@
+/** The helpers that find lost and repeated messages. `types.ts` says what each one does. */
+import { ArgumentError } from '../../base/argument-error';
+import { OperatorError } from '../../base/operator-error';
+import type { TestCluster } from '../cluster';
+import {
+  BOOLEAN,
+  check,
+  checkFields,
+  integer,
+  NAME,
+  NAMES,
+  oneOf,
+  WAIT_OPTIONS,
+} from '../helpers/arguments';
+import type { GroupReader } from '../helpers/groups';
+import type { Group, TestHelpers, WaitOptions } from '../helpers/types';
+import { counted, NotYet, waitFor } from '../helpers/wait';
+import { findGroup, removeMember } from '../state/coordinated-groups';
+import type { Faults } from '../traffic/faults';
+import { Check } from './check';
+import { Redeliveries } from './redelivery';
+import type { CheckStep, DeliveryCalls, GuaranteeOptions, RebalanceOptions } from './types';
+
+/** These helpers wait for heartbeats and commits. Kafka Streams commits every 30 s. */
+const TIMEOUT_MS = 45_000;
+const CHECK_OPTIONS = {
+  group: NAME,
+  outputs: NAMES,
+  guarantee: oneOf(['at-least-once', 'exactly-once']),
+  deadLetters: (value: unknown) =>
+    Array.isArray(value) && !value.length ? undefined : NAMES(value),
+  clientId: NAME,
+  ...WAIT_OPTIONS,
+};
+
+type Helpers = Pick<TestHelpers, 'waitForGroup'> & { readonly waitTimeout: number };
+
+export class Delivery implements DeliveryCalls {
+  readonly #redeliveries: Redeliveries;
+  readonly #checks = new Map<number, Check>();
+  #lastCheckId = 0;
+
+  constructor(
+    private readonly cluster: TestCluster,
+    private readonly helpers: Helpers,
+    private readonly groups: GroupReader,
+    private readonly faults: Faults,
+  ) {
+    this.#redeliveries = new Redeliveries(cluster, groups);
+  }
+
+  onReset(): void {
+    this.onNextTest();
+    this.#redeliveries.onReset();
+  }
+
+  onNextTest(): void {
+    this.#redeliveries.once.clear();
+    for (const running of this.#checks.values()) running.end();
+    this.#checks.clear();
+  }
+
+  afterRepeats<T>(look: () => Promise<T>): Promise<T> {
+    return this.#redeliveries.after(look, TIMEOUT_MS);
+  }
+
+  async startRedelivery(options: { readonly groups?: readonly string[] } = {}) {
+    checkFields('startRedelivery', 'options', options, { groups: NAMES });
+    const { groups } = options;
+    const { chosen } = this.#redeliveries;
+    this.#redeliveries.chosen =
+      groups && chosen !== 'all' ? new Set([...chosen, ...groups]) : 'all';
+  }
+
+  async redeliveries(options: WaitOptions = {}) {
+    checkFields('redeliveries', 'options', options, WAIT_OPTIONS);
+    const { timeout = TIMEOUT_MS } = options;
+    const counts = async () => this.#redeliveries.counts;
+    // A test may end with its nodes down. Nothing is delivered then.
+    return await this.#redeliveries
+      .after(counts, timeout)
+      .catch((error) => (error instanceof NotYet ? counts() : Promise.reject(error)));
+  }
+
+  async redeliver(groupId: string, options: WaitOptions = {}) {
+    check('redeliver', 'group', groupId, NAME);
+    checkFields('redeliver', 'options', options, WAIT_OPTIONS);
+    const { timeout = TIMEOUT_MS } = options;
+    const redeliveries = this.#redeliveries;
+    const group = await this.helpers.waitForGroup(groupId, { timeout });
+    const before = redeliveries.repeated(groupId);
+    const { journal } = this.cluster.traffic;
+    const filter = { api: 'TxnOffsetCommit', group: groupId } as const;
+    const hasTransactions = journal.find(filter).length > 0 || journal.hasDropped(filter);
+    const mayRewind = group.type !== 'share' && !hasTransactions;
+    if (!redeliveries.once.has(groupId)) redeliveries.once.set(groupId, before);
+    const committed = await redeliveries.rewind(group, mayRewind);
+    if (committed === 0 && group.unread === 0) return;
+    await redeliveries.catchUp(group, timeout, timeout).finally(() => {
+      redeliveries.once.delete(groupId);
+    });
+    if (committed > 0 && !mayRewind) {
+      const kind = hasTransactions ? 'in a transaction' : 'as a share group';
+      throw new OperatorError(
+        `redeliver: ${groupId} has already finished records ${kind}, and Kafka would never ` +
+          'deliver those again. Call redeliver() before you produce the input.',
+      );
+    }
+    if (redeliveries.repeated(groupId) === before) throw nothingRepeated(groupId);
+  }
+
+  /** For the end of a test, which proves nothing if `redeliver` has repeated nothing. */
+  async checkRedelivered(): Promise<void> {
+    const { once, checked } = this.#redeliveries;
+    const groups = [...once].filter(([groupId]) => !checked.has(groupId));
+    if (groups.length > 0) await this.redeliveries();
+    for (const [groupId, before] of groups) {
+      if (this.#redeliveries.repeated(groupId) > before) continue;
+      once.delete(groupId);
+      throw nothingRepeated(groupId);
+    }
+  }
+
+  async waitForHeld(id: number, count = 1, options: WaitOptions = {}) {
+    const { fault, held } = this.#hold('waitForHeld', id);
+    check('waitForHeld', 'count', count, integer(1));
+    checkFields('waitForHeld', 'options', options, WAIT_OPTIONS);
+    const { timeout = this.helpers.waitTimeout } = options;
+    const call = `The wait for ${counted(count, 'request')} of ${JSON.stringify(fault)}`;
+    return await waitFor({ timeout, clock: this.cluster.platform.clock, call }, () => {
+      if (held.length >= count) return held.map((entry) => ({ ...entry }));
+      const reason = '. Only the first request of each connection can be held';
+      throw new NotYet(`it has held ${held.length}${held.length > 0 ? reason : ''}`);
+    });
+  }
+
+  async release(id: number, options: { readonly drop?: boolean } = {}) {
+    const hold = this.#hold('release', id);
+    checkFields('release', 'options', options, { drop: BOOLEAN });
+    hold.dropsHeld ||= options.drop === true;
+    this.faults.remove(id);
+  }
+
+  #hold(method: string, id: number) {
+    check(method, 'id', id, integer(1));
+    const hold = this.faults.hold(id);
+    if (hold === undefined) throw new ArgumentError(`${method}: there is no hold ${id}.`);
+    return hold;
+  }
+
+  async rebalance(groupId: string, options: RebalanceOptions = {}): Promise<Group> {
+    check('rebalance', 'group', groupId, NAME);
+    checkFields('rebalance', 'options', options, { wait: BOOLEAN, ...WAIT_OPTIONS });
+    const { timeout = TIMEOUT_MS } = options;
+    const wait = { timeout, clock: this.cluster.platform.clock, call: `rebalance('${groupId}')` };
+    const { coordinator, running, gone } = await waitFor(wait, () => {
+      const group = findGroup(this.cluster, groupId);
+      if (group !== undefined && group.running.length > 0) return group;
+      throw new NotYet(`group ${groupId} has no running member`);
+    });
+    const memberIds = [...running, ...gone];
+    await Promise.all(
+      memberIds.map((memberId) => removeMember(coordinator, { groupId, memberId })),
+    );
+    if (options.wait !== false) {
+      return await this.helpers.waitForGroup(groupId, { members: running.length, timeout });
+    }
+    return (await waitFor(wait, () => this.groups.describe(groupId)))[0] as Group;
+  }
+
+  async startCheck(options: GuaranteeOptions): Promise<CheckStep> {
+    checkFields('checkGuarantee', 'options', options, CHECK_OPTIONS);
+    for (const name of ['group', 'outputs', 'guarantee'] as const) {
+      check('checkGuarantee', `options.${name}`, options[name], CHECK_OPTIONS[name]);
+    }
+    // The client of an earlier check may have ended without cancelling it.
+    for (const [id, { options: other }] of this.#checks) {
+      if (other.group === options.group) await this.continueCheck(id, { cancel: true });
+    }
+    const { cluster, helpers, groups } = this;
+    const complete = { ...options, timeout: options.timeout ?? TIMEOUT_MS };
+    const id = ++this.#lastCheckId;
+    this.#checks.set(id, new Check(complete, cluster, helpers, groups, this.#redeliveries));
+    return await this.continueCheck(id);
+  }
+
+  async continueCheck(id: number, options: { readonly cancel?: boolean } = {}): Promise<CheckStep> {
+    check('continueCheck', 'id', id, integer(1));
+    checkFields('continueCheck', 'options', options, { cancel: BOOLEAN });
+    const running = this.#checks.get(id);
+    let step: CheckStep = { id };
+    try {
+      if (options.cancel) return step;
+      if (running === undefined) {
+        throw new OperatorError(`Check ${id} is not running. A reset or the next test ends it.`);
+      }
+      const { done, value } = await running.steps.next();
+      step = done ? { id, report: value } : { id, round: value };
+      return step;
+    } finally {
+      if (step.round === undefined && this.#checks.delete(id)) running?.end();
+    }
+  }
+}
+
+const nothingRepeated = (groupId: string) =>
+  new OperatorError(
+    `redeliver: ${groupId} has got no record twice. It must read records in this test, commit ` +
+      'them, and keep running until they have come again.',
+  );

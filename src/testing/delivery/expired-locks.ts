@@ -1,0 +1,84 @@
+/**
+ * Makes share groups process each record twice. The first acknowledgement of a record ends as after
+ * an expired lock: the record is available again, and the client gets INVALID_RECORD_STATE
+ * (KIP-932).
+ */
+import type { RequestOf, ResponseDraft } from '../../protocol/api';
+import type { ShareFetch } from '../../protocol/apis/share-fetch';
+import { Errors } from '../../protocol/errors';
+import type { ClientRequest, Stage } from '../traffic/traffic';
+import type { RepeatContext } from './lost-commits';
+
+const [ACCEPT, RELEASE, REJECT] = [1, 2, 3];
+const MAX_RECORDS = 100_000;
+
+type Request = RequestOf<typeof ShareFetch>;
+type Batch = Request['topics'][number]['partitions'][number]['acknowledgementBatches'][number];
+
+export class ExpiredLocks implements Stage {
+  /** By group, topic and partition: the offsets in their first delivery, and those after it. */
+  readonly #offsets = new Map<string, Record<'first' | 'released', Set<number>>>();
+
+  constructor(private readonly context: RepeatContext) {}
+
+  clear(): void {
+    this.#offsets.clear();
+  }
+
+  handle(call: ClientRequest, next: () => unknown): unknown {
+    const { api, groups } = call.entry;
+    const isShare = api === 'ShareFetch' || api === 'ShareAcknowledge';
+    return isShare && this.context.isChosen(groups[0] ?? '') ? this.#expire(call, next) : next();
+  }
+
+  /** ShareAcknowledge has some of the fields of ShareFetch. */
+  async #expire({ request, entry }: ClientRequest, next: () => unknown): Promise<unknown> {
+    const groupId = entry.groups[0] ?? '';
+    const keyOf = (topicId: string, partition: number) => `${topicId} ${partition} ${groupId}`;
+    const expired = new Set<string>();
+    for (const { topicId, partitions } of (request.body as Request).topics) {
+      for (const { partitionIndex, acknowledgementBatches } of partitions) {
+        const key = keyOf(topicId, partitionIndex);
+        for (const batch of acknowledgementBatches) if (this.#release(key, batch)) expired.add(key);
+      }
+    }
+    const response = (await next()) as ResponseDraft<typeof ShareFetch>;
+    const field = entry.api === 'ShareFetch' ? 'acknowledgeErrorCode' : 'errorCode';
+    for (const { topicId, partitions } of response.responses ?? []) {
+      for (const result of partitions) {
+        const key = keyOf(topicId, result.partitionIndex);
+        if (expired.has(key)) Object.assign(result, { [field]: Errors.INVALID_RECORD_STATE });
+        for (const { firstOffset, lastOffset, deliveryCount } of result.acquiredRecords ?? []) {
+          const offsets = this.#offsets.get(key) ?? { first: new Set(), released: new Set() };
+          this.#offsets.set(key, offsets);
+          for (let offset = firstOffset; offset <= lastOffset; offset++) {
+            if (deliveryCount === 1) offsets.first.add(offset);
+            else if (offsets.released.delete(offset)) this.context.onRepeated(groupId, 1, false);
+          }
+        }
+      }
+    }
+    return response;
+  }
+
+  /** Changes the batch. Returns whether it had finished a record in its first delivery. */
+  #release(key: string, batch: Batch): boolean {
+    const { first, released } = this.#offsets.get(key) ?? {};
+    const from = Number(batch.firstOffset);
+    const length = Number(batch.lastOffset) - from + 1;
+    const given = batch.acknowledgeTypes;
+    // The broker answers a batch that is invalid, or longer than what the member can have.
+    const isValid = given.length === length || (given.length === 1 && length <= MAX_RECORDS);
+    if (first === undefined || !isValid) return false;
+    let hasExpired = false;
+    const acknowledgeTypes = Array.from({ length }, (_, index) => {
+      const type = given[index] ?? given[0];
+      if ((type !== ACCEPT && type !== REJECT) || !first.delete(from + index)) return type;
+      released?.add(from + index);
+      hasExpired = true;
+      return RELEASE;
+    });
+    if (hasExpired) Object.assign(batch, { acknowledgeTypes });
+    return hasExpired;
+  }
+}

@@ -1,0 +1,319 @@
+/**
+ * Makes consumer groups process each record twice, in the way that a crash just before a commit
+ * does. docs/decisions/lost-and-repeated-messages.md has the reasons.
+ *
+ * A plain commit succeeds, because many clients stop for good if one fails. Then the session of the
+ * member ends. When it asks for its offset again, it gets the one from before the commit.
+ * A commit in a transaction is refused, so that the service has to abort the transaction.
+ */
+import { partitionName } from '../../admin/cluster-client';
+import { partitionsOf } from '../../admin/partitions';
+import { countMessages } from '../../admin/unread';
+import type { Offset, TopicPartition } from '../../base/ids';
+import { whenReady } from '../../base/when-ready';
+import type { ResponseDraft } from '../../protocol/api';
+import type { OffsetFetch } from '../../protocol/apis/offset-fetch';
+import { Errors } from '../../protocol/errors';
+import type { MemberIds } from '../../server/activity/consumer-traces';
+import { topicName } from '../../server/activity/request-names';
+import type { TestCluster } from '../cluster';
+import { Nodes } from '../helpers/nodes';
+import { NotYet } from '../helpers/wait';
+import { type CoordinatedGroup, removeMember } from '../state/coordinated-groups';
+import { failedResponse, keepBytes } from '../traffic/faulty-responses';
+import type { ClientRequest, Stage } from '../traffic/traffic';
+import { hasSucceeded, offsetsOf, type Position } from './commits';
+
+/** A member that is still working would fail in its next commit. So its session ends later. */
+const MAX_POSTPONED_MS = 3000;
+/** A service that takes more records into each new attempt must still get a transaction through. */
+const MAX_ABORTS = 3;
+
+/** The records of a partition that a group has processed once, and has to get again. */
+export interface Repeat extends TopicPartition {
+  from: Offset;
+  /** The first offset after them. */
+  to: Offset;
+  /**
+   * `lost`: the member has not noticed anything. `ended`: it has to join again. `told`: it has got
+   * the earlier offset. `fetched`: the second delivery has begun.
+   */
+  phase: 'lost' | 'ended' | 'told' | 'fetched';
+  /** Empty if it is unknown, because old versions of TxnOffsetCommit do not have it. */
+  memberId: string;
+  /** The generation or member epoch of the commit. */
+  generation: number | undefined;
+  lostMs: number;
+  /** How many transactions with these records were refused. */
+  aborts: number;
+}
+
+/** A commit has these fields. */
+type Committer = MemberIds & { readonly generationIdOrMemberEpoch?: number };
+
+export interface RepeatContext {
+  /** Whether the next records of this group must come twice. */
+  isChosen(groupId: string): boolean;
+  onRepeated(groupId: string, count: number, wasAborted: boolean): void;
+  find(groupId: string): CoordinatedGroup | undefined;
+}
+
+export class LostCommits implements Stage {
+  /** By group id and `partitionName`. */
+  readonly #repeats = new Map<string, Map<string, Repeat>>();
+  /** The commits that have no response yet. */
+  readonly #running = new Set<ClientRequest>();
+  readonly #nodes: Nodes;
+
+  constructor(
+    private readonly cluster: TestCluster,
+    private readonly context: RepeatContext,
+  ) {
+    this.#nodes = new Nodes(cluster);
+  }
+
+  of(groupId: string): Repeat[] {
+    return [...(this.#repeats.get(groupId)?.values() ?? [])];
+  }
+
+  isCommitting(groupId: string): boolean {
+    return [...this.#running].some(({ entry }) => entry.groups[0] === groupId);
+  }
+
+  clear(): void {
+    this.#repeats.clear();
+    this.#running.clear();
+  }
+
+  /** Takes back the member's commit of the records from `from` up to the position. */
+  lose(by: Committer, { offset: to, ...id }: Position, from: Offset): Repeat {
+    const { groupId, memberId, generationIdOrMemberEpoch: generation } = by;
+    const repeats = this.#repeats.get(groupId) ?? new Map<string, Repeat>();
+    const lostMs = this.#nodes.clock.monotonicMs();
+    const repeat: Repeat = {
+      ...id,
+      from,
+      to,
+      phase: 'lost',
+      memberId,
+      generation,
+      lostMs,
+      aborts: 0,
+    };
+    this.#repeats.set(groupId, repeats.set(partitionName(id), repeat));
+    return repeat;
+  }
+
+  /** The records between two offsets, without markers and aborted ones. 0 during an outage. */
+  async count({ topic, partition }: TopicPartition, from: Offset, to: Offset): Promise<number> {
+    if (from >= to) return 0;
+    try {
+      return await this.#nodes.attempt(async (client) => {
+        const led = (await partitionsOf(client, topic)).find((one) => one.partition === partition);
+        const log = led && this.#nodes.readable(topic, partition).log;
+        if (led === undefined || log === undefined) return 0;
+        const range = { from: Math.max(from, log.startOffset), to: Math.min(to, log.endOffset) };
+        return range.from < range.to ? countMessages(client, led, range, log.endOffset) : 0;
+      });
+    } catch (error) {
+      if (error instanceof NotYet) return 0;
+      throw error;
+    }
+  }
+
+  handle(call: ClientRequest, next: () => unknown): unknown {
+    const ids = call.request.body as MemberIds;
+    switch (call.entry.api) {
+      case 'OffsetCommit':
+      case 'TxnOffsetCommit':
+        if (!this.context.isChosen(ids.groupId) && this.of(ids.groupId).length === 0) break;
+        keepBytes(call.request.body);
+        this.#running.add(call);
+        return this.#onCommit(call, next).finally(() => this.#running.delete(call));
+      case 'Heartbeat':
+      case 'ConsumerGroupHeartbeat':
+      case 'StreamsGroupHeartbeat':
+        return whenReady(this.#endSessionIfDue(ids), next);
+      case 'OffsetFetch':
+        return whenReady(next(), (response) =>
+          this.#withEarlierOffsets(call, response as ResponseDraft<typeof OffsetFetch>),
+        );
+      case 'Fetch':
+        return this.#onFetch(call, next);
+    }
+    return next();
+  }
+
+  async #onCommit(call: ClientRequest, next: () => unknown): Promise<unknown> {
+    const { body, handler, apiVersion } = call.request;
+    const ids = body as Committer;
+    const isTransaction = call.entry.api === 'TxnOffsetCommit';
+    const changes = [];
+    for (const position of offsetsOf(call)) changes.push(await this.#changeOf(ids, position));
+    const isRefused = ({ repeat, isFirstTime }: Change) =>
+      repeat === undefined
+        ? isFirstTime
+        : repeat.phase !== 'fetched' || (isFirstTime && repeat.aborts < MAX_ABORTS);
+    if (isTransaction && changes.some(isRefused)) {
+      for (const { position, repeat, from, isFirstTime } of changes) {
+        if (repeat === undefined && !isFirstTime) continue;
+        if (repeat !== undefined && repeat.phase !== 'fetched') {
+          repeat.to = Math.max(repeat.to, position.offset);
+          continue;
+        }
+        const offset = Math.max(repeat?.to ?? 0, position.offset);
+        const lost = this.lose(ids, { ...position, offset }, repeat?.from ?? from);
+        lost.aborts = (repeat?.aborts ?? 0) + 1;
+      }
+      return handler.api.errorResponse(body, Errors.ILLEGAL_GENERATION, apiVersion);
+    }
+    const response = await next();
+    // After a reset, the records are gone.
+    if (!hasSucceeded(call, response) || !this.#running.has(call)) return response;
+    for (const { position, repeat, from, isFirstTime, repeated, isComplete } of changes) {
+      if (!isTransaction && setsPosition(ids, position, repeat))
+        this.#forget(ids.groupId, position);
+      else if (repeat !== undefined && repeat.phase !== 'fetched') {
+        repeat.to = Math.max(repeat.to, position.offset);
+      } else {
+        this.context.onRepeated(ids.groupId, repeated, (repeat?.aborts ?? 0) > 0);
+        if (isComplete) this.#forget(ids.groupId, position);
+        else if (repeat !== undefined) repeat.from = Math.max(repeat.from, position.offset);
+        if (isFirstTime && !isTransaction) this.lose(ids, position, from);
+      }
+    }
+    return response;
+  }
+
+  async #changeOf({ groupId }: MemberIds, position: Position): Promise<Change> {
+    const { topic, partition, offset } = position;
+    const { coordinators, reads } = this.cluster.traffic;
+    const repeat = this.#repeats.get(groupId)?.get(partitionName(position));
+    const read = reads
+      .of(groupId, this.#nodes.image)
+      .find((one) => one.topic === topic && one.partition === partition);
+    // Without a commit, a consumer might begin at the end. So it is told where it began before.
+    const before = coordinators.committedOffset(groupId, topic, partition) ?? read?.offset;
+    const from = repeat?.to ?? before ?? offset;
+    const mayLose = read !== undefined && this.context.isChosen(groupId);
+    return {
+      position,
+      repeat,
+      from,
+      isFirstTime: mayLose && (await this.count(position, from, offset)) > 0,
+      repeated: await this.count(position, repeat?.from ?? from, Math.min(offset, from)),
+      isComplete: (await this.count(position, offset, repeat?.to ?? 0)) === 0,
+    };
+  }
+
+  #forget(groupId: string, id: TopicPartition): void {
+    const repeats = this.#repeats.get(groupId);
+    repeats?.delete(partitionName(id));
+    if (repeats?.size === 0) this.#repeats.delete(groupId);
+  }
+
+  /** A client learns only from a heartbeat that its session has ended. */
+  #endSessionIfDue(ids: MemberIds): unknown {
+    const own = this.of(ids.groupId).filter(
+      ({ memberId }) => !memberId || memberId === ids.memberId,
+    );
+    const due = own.filter(({ phase }) => phase === 'lost');
+    const group = due.length > 0 ? this.context.find(ids.groupId) : undefined;
+    if (!group?.running.includes(ids.memberId)) return undefined;
+    const waitedMs = this.#nodes.clock.monotonicMs() - Math.min(...due.map((one) => one.lostMs));
+    const isWorking = ({ topic, partition, to, aborts }: Repeat) =>
+      aborts === 0 &&
+      this.cluster.running.some(
+        ({ replicas }) => to < (replicas.get(topic, partition)?.lastStableOffset ?? 0) - 1,
+      );
+    if (waitedMs < MAX_POSTPONED_MS && own.some(isWorking)) return undefined;
+    for (const repeat of due) repeat.phase = 'ended';
+    // If the member is unknown, each member may be the one.
+    const memberIds = due.every(({ memberId }) => memberId) ? [ids.memberId] : group.running;
+    return Promise.all(
+      memberIds.map((memberId) => removeMember(group.coordinator, { ...ids, memberId })),
+    );
+  }
+
+  #withEarlierOffsets(call: ClientRequest, response: ResponseDraft<typeof OffsetFetch>) {
+    const memberId = call.connection.notes?.memberId;
+    type Topics = NonNullable<typeof response.groups>[number]['topics'];
+    const earlier = (groupId: string, topics: Topics = []) =>
+      topics.map((named) => ({
+        ...named,
+        partitions: named.partitions.map((real) => {
+          const topic = topicName(named, call.services.image());
+          const name = partitionName({ topic, partition: real.partitionIndex });
+          const repeat = this.#repeats.get(groupId)?.get(name);
+          if (repeat === undefined || real.errorCode) return real;
+          // The member that has committed may only look its offset up, and go on where it is.
+          const isNewOwner =
+            repeat.phase === 'lost' && repeat.memberId !== '' && repeat.memberId !== memberId;
+          if (memberId && (repeat.phase === 'ended' || isNewOwner)) repeat.phase = 'told';
+          return { ...real, committedOffset: BigInt(repeat.from), committedLeaderEpoch: -1 };
+        }),
+      }));
+    if (!call.entry.groups.some((groupId) => this.#repeats.has(groupId))) return response;
+    const { groups, topics } = response;
+    if (groups?.length) {
+      const changed = groups.map((one) => ({ ...one, topics: earlier(one.groupId, one.topics) }));
+      return { ...response, groups: changed };
+    }
+    return { ...response, topics: earlier(call.entry.groups[0] ?? '', topics) };
+  }
+
+  #onFetch(call: ClientRequest, next: () => unknown): unknown {
+    if (this.#repeats.size === 0) return next();
+    for (const [topic, partition, at] of call.connection.notes?.fetching() ?? []) {
+      const senders = this.cluster.traffic.reads.groupsOf(at);
+      for (const [groupId, repeats] of this.#repeats) {
+        const repeat = repeats.get(partitionName({ topic, partition }));
+        if (repeat === undefined || repeat.phase === 'fetched') continue;
+        const isOwn = senders.length === 1 && senders[0] === groupId;
+        if (at.offset <= repeat.from) {
+          // After an abort, many services go back without joining again.
+          if (repeat.phase === 'told' || (isOwn && repeat.aborts > 0)) repeat.phase = 'fetched';
+        } else if (isOwn && repeat.phase === 'told' && repeat.aborts === 0) {
+          // The service keeps its offsets elsewhere, so a lost commit repeats nothing.
+          this.#forget(groupId, repeat);
+        } else if (isOwn && repeat.phase === 'lost' && this.#joinsAtOnce(groupId)) {
+          return failedResponse(call, next, Errors.NOT_LEADER_OR_FOLLOWER, topic);
+        }
+      }
+    }
+    return next();
+  }
+
+  /** KafkaJS joins again when a leader has moved. That is 3 s sooner than its next heartbeat. */
+  #joinsAtOnce(groupId: string): boolean {
+    const group = this.context.find(groupId);
+    if (!group?.isKafkaJs || group.running.length !== 1) return false;
+    for (const repeat of this.of(groupId)) if (repeat.phase === 'lost') repeat.phase = 'ended';
+    return true;
+  }
+}
+
+/** Whether a commit says where the group must go on, instead of what it has processed. */
+function setsPosition(by: Committer, { offset }: Position, repeat: Repeat | undefined): boolean {
+  // An operator, or a consumer that assigns its partitions itself, has no session that could end.
+  if (!by.memberId) return true;
+  if (repeat === undefined) return false;
+  // KafkaJS seeks with a commit. A service that keeps its offsets elsewhere does so after a join.
+  const hasJoined =
+    (repeat.phase === 'ended' || repeat.phase === 'told') &&
+    by.generationIdOrMemberEpoch !== repeat.generation;
+  return offset < repeat.from || (hasJoined && offset > repeat.from);
+}
+
+/** What a commit means for one partition. */
+interface Change {
+  readonly position: Position;
+  readonly repeat: Repeat | undefined;
+  /** The group has not committed anything from this offset on. */
+  readonly from: Offset;
+  /** It covers records that have come only once. */
+  readonly isFirstTime: boolean;
+  /** How many records of the repeat it covers, and whether none of them is left. */
+  readonly repeated: number;
+  readonly isComplete: boolean;
+}

@@ -1,0 +1,154 @@
+/** Which groups get their records twice, what they have got, and the waits for that. */
+import { partitionName } from '../../admin/cluster-client';
+import { OperatorError } from '../../base/operator-error';
+import { printWarning } from '../../platform/host-process';
+import type { TestCluster } from '../cluster';
+import type { GroupReader } from '../helpers/groups';
+import { noneIfUnavailable } from '../helpers/messages';
+import { Nodes } from '../helpers/nodes';
+import type { Group } from '../helpers/types';
+import { groupSummary, listed } from '../helpers/wait';
+import { type CoordinatedGroup, findGroup } from '../state/coordinated-groups';
+import { ExpiredLocks } from './expired-locks';
+import { LostCommits, type RepeatContext } from './lost-commits';
+import type { Redelivery } from './types';
+
+/** How long a wait expects a first commit. Most clients commit every 5 s, and Streams every 30. */
+const PATIENCE_MS = 10_000;
+const STREAMS_PATIENCE_MS = 35_000;
+/** The output of one group can be the input of the next. Traffic that never ends must not block. */
+const MAX_ROUNDS = 5;
+const POLL_MS = 10;
+
+export class Redeliveries implements RepeatContext {
+  /** The groups of `startRedelivery`. */
+  chosen: ReadonlySet<string> | 'all' = new Set();
+  /** The groups of `redeliver` in this test, with the records that they had got twice before. */
+  readonly once = new Map<string, number>();
+  /** A check decides by itself when its group gets a record again. */
+  readonly checked = new Set<string>();
+  readonly #counts = new Map<string, Redelivery>();
+  readonly #commits: LostCommits;
+  readonly #locks = new ExpiredLocks(this);
+  /** The offsets at which each group has let a wait run out of patience. */
+  readonly #stuck = new Map<string, string>();
+
+  constructor(
+    private readonly cluster: TestCluster,
+    private readonly groups: GroupReader,
+  ) {
+    this.#commits = new LostCommits(cluster, this);
+    cluster.traffic.stages = [...cluster.traffic.stages, this.#commits, this.#locks];
+  }
+
+  get counts(): Redelivery[] {
+    return [...this.#counts.values()].sort((one, other) => (one.group < other.group ? -1 : 1));
+  }
+
+  repeated(groupId: string): number {
+    return this.#counts.get(groupId)?.repeated ?? 0;
+  }
+
+  isChosen(groupId: string): boolean {
+    const isAlways = this.chosen === 'all' || this.chosen.has(groupId);
+    return this.once.has(groupId) || (isAlways && !this.checked.has(groupId));
+  }
+
+  onRepeated(group: string, count: number, wasAborted: boolean): void {
+    if (count === 0) return;
+    const { repeated = 0, aborted = 0 } = this.#counts.get(group) ?? {};
+    const added = { repeated: repeated + count, aborted: aborted + (wasAborted ? count : 0) };
+    this.#counts.set(group, { group, ...added });
+  }
+
+  find(groupId: string): CoordinatedGroup | undefined {
+    return findGroup(this.cluster, groupId);
+  }
+
+  onReset(): void {
+    for (const part of [this.once, this.#commits, this.#locks, this.#stuck]) part.clear();
+  }
+
+  /** Repeats `look` until no group has got anything again in the meantime, or is about to. */
+  async after<T>(look: () => Promise<T>, timeout: number): Promise<T> {
+    if (this.chosen !== 'all' && this.chosen.size + this.once.size === 0) return await look();
+    for (let round = 1; ; round++) {
+      const before = JSON.stringify(this.counts);
+      const result = await look();
+      if (round > MAX_ROUNDS) return result;
+      let hasWaited = false;
+      for (const group of await this.groups.describe()) {
+        if (this.isChosen(group.groupId) && (await this.catchUp(group, timeout))) hasWaited = true;
+      }
+      if (!hasWaited && before === JSON.stringify(this.counts)) return result;
+    }
+  }
+
+  /**
+   * Waits until the group has twice committed the records that its topics have now, or until its
+   * clients are gone. Returns whether it had to wait. `timeout` starts again with each commit.
+   */
+  async catchUp(first: Group, timeout: number, patience?: number): Promise<boolean> {
+    const { groupId } = first;
+    const { clock } = this.cluster.platform;
+    const ends = new Map(first.partitions.map((one) => [partitionName(one), one.endOffset]));
+    let [group, progress, progressMs] = [first, '', 0];
+    for (let hasWaited = false; ; hasWaited = true) {
+      const due = this.#commits
+        .of(groupId)
+        .filter((one) => one.from < (ends.get(partitionName(one)) ?? 0));
+      const hasRead = group.partitions.every(
+        (one) =>
+          one.unread === 0 || (one.committedOffset ?? -1) >= (ends.get(partitionName(one)) ?? -1),
+      );
+      if (hasRead && due.length === 0 && !this.#commits.isCommitting(groupId)) return hasWaited;
+      if (!this.isRunning(groupId)) return hasWaited;
+      const offsets = group.partitions.map(({ committedOffset }) => committedOffset);
+      const state = JSON.stringify([[...ends.values()], offsets, due.map(({ from }) => from)]);
+      if (this.#stuck.get(groupId) === state) return hasWaited;
+      if (state !== progress) [progress, progressMs] = [state, clock.monotonicMs()];
+      const idleMs = clock.monotonicMs() - progressMs;
+      if (due.length > 0 && idleMs >= timeout) {
+        this.#stuck.set(groupId, state);
+        const ranges = due.map((one) => `${partitionName(one)} from offset ${one.from}`);
+        throw new OperatorError(
+          `${groupId} had to process ${listed(ranges)} a second time, but has not committed that ` +
+            `within ${timeout} ms. Look for an error in its log. The ${groupSummary(group)}.`,
+        );
+      }
+      patience ??= this.find(groupId)?.isKafkaStreams ? STREAMS_PATIENCE_MS : PATIENCE_MS;
+      if (due.length === 0 && idleMs >= patience) {
+        this.#stuck.set(groupId, state);
+        printWarning(`ottla: ${groupId} has not committed its records, so they cannot come twice.`);
+        return hasWaited;
+      }
+      await clock.sleep(POLL_MS);
+      group = (await this.groups.describe(groupId).catch(noneIfUnavailable))[0] ?? group;
+    }
+  }
+
+  /** Takes back what the group has committed in this test. Returns how many records that were. */
+  async rewind({ groupId, partitions, members }: Group, isAllowed: boolean): Promise<number> {
+    const { reads, endsBeforeTest } = this.cluster.traffic;
+    let total = 0;
+    for (const start of reads.of(groupId, new Nodes(this.cluster).image)) {
+      const { topic, partition } = start;
+      const name = partitionName(start);
+      const offset = partitions.find((one) => partitionName(one) === name)?.committedOffset ?? 0;
+      const from = Math.max(start.offset ?? offset, endsBeforeTest.get(name) ?? 0);
+      const count = await this.#commits.count(start, from, offset);
+      total += count;
+      if (count === 0 || !isAllowed) continue;
+      const owner = members.find(({ assignment }) => assignment[topic]?.includes(partition));
+      const ids = { groupId, memberId: owner?.memberId ?? '' };
+      this.#commits.lose(ids, { topic, partition, offset }, from);
+    }
+    return total;
+  }
+
+  /** A member whose session has ended is no longer in the group, but keeps its connection. */
+  isRunning(groupId: string): boolean {
+    const { connected, awaited } = this.cluster.traffic.readers.members;
+    return [...connected, ...awaited].some((key) => JSON.parse(key)[0] === groupId);
+  }
+}

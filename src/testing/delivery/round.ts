@@ -1,0 +1,282 @@
+/** One input of a check: what the service writes and commits for it, and how that is disturbed. */
+import { partitionName } from '../../admin/cluster-client';
+import { deferred } from '../../base/deferred';
+import type { Offset } from '../../base/ids';
+import type { Clock } from '../../platform/platform';
+import type { RequestOf, ResponseDraft } from '../../protocol/api';
+import type { EndTxn } from '../../protocol/apis/end-txn';
+import type { Produce } from '../../protocol/apis/produce';
+import { Errors, errorName } from '../../protocol/errors';
+import { BATCH_OVERHEAD, recordCount } from '../../protocol/records/batch';
+import { topicName } from '../../server/activity/request-names';
+import { CloseConnection } from '../../server/close-connection';
+import { counted, listed } from '../helpers/wait';
+import { failedResponse, keepBytes } from '../traffic/faulty-responses';
+import type { ClientRequest, Stage } from '../traffic/traffic';
+import { hasSucceeded, isJoin, offsetsOf, type Position } from './commits';
+import type { GuaranteeOptions } from './types';
+
+/** KafkaJS gives up after five retries. Other clients go on for minutes, so an error follows. */
+const RETRIABLE_ERRORS = 6;
+const MAX_EVENTS = 12;
+
+/** The records of one request for one partition. */
+export interface Write {
+  readonly topic: string;
+  readonly partition: number;
+  readonly count: number;
+  readonly transactionalId: string | null;
+  /** `open` is in a transaction that has not ended. `failed` includes aborted ones. */
+  state: 'sent' | 'open' | 'done' | 'failed';
+  /** The transaction that it was part of has also committed the offsets. */
+  isAtomic: boolean;
+}
+
+/** A commit that has moved the group on, and the writes as they were when it arrived. */
+export interface Commit {
+  readonly positions: readonly Position[];
+  readonly writes: readonly Write[];
+  readonly atMs: number;
+}
+
+/** What a round does to the writes to one topic. */
+export interface Plan {
+  readonly topic: string;
+  readonly effect: 'hold' | 'fail';
+  readonly holdMs: number;
+  /** How many records the topic gets for one input. */
+  readonly expected: number;
+}
+
+export class Round implements Stage {
+  /** The writes to all topics, because a service may keep a message elsewhere. */
+  readonly writes: Write[] = [];
+  readonly commits: Commit[] = [];
+  readonly startMs: number;
+  /** When the service last wrote to an output, or committed something new. */
+  activeMs: number;
+  readonly #events: { atMs: number; text: string; count: number }[] = [];
+  readonly #ended = deferred();
+  /** The offsets in the open transaction of each transactional id. */
+  readonly #offsets = new Map<string, Position[]>();
+  /** The partition whose writes fail, and how many errors are left for it. */
+  #failing: { readonly partition: number; left: number } | undefined;
+
+  /** `committed` has the offsets of the group so far, by `partitionName`. */
+  constructor(
+    private readonly options: GuaranteeOptions,
+    private readonly clock: Clock,
+    private readonly committed: Map<string, Offset>,
+    private plan?: Plan,
+  ) {
+    this.startMs = this.activeMs = clock.monotonicMs();
+  }
+
+  /** Releases what it holds, and disturbs nothing more. */
+  end(): void {
+    this.plan = undefined;
+    this.#ended.resolve();
+  }
+
+  note(text: string): void {
+    const last = this.#events.at(-1);
+    if (last?.text === text) last.count += 1;
+    else this.#events.push({ atMs: this.clock.monotonicMs() - this.startMs, text, count: 1 });
+  }
+
+  get timeline(): string {
+    const lines = this.#events.map(({ atMs, text, count }) => {
+      const time = `${(atMs / 1000).toFixed(2).padStart(8)} s`;
+      return `${time}  ${text}${count > 1 ? ` (${count} times)` : ''}`;
+    });
+    const excess = lines.length - MAX_EVENTS;
+    if (excess > 0) lines.splice(MAX_EVENTS / 2, excess + 1, `  … ${excess + 1} more`);
+    return lines.join('\n');
+  }
+
+  handle(call: ClientRequest, next: () => unknown): unknown {
+    const { api, groups, transactionalId } = call.entry;
+    if (api === 'Produce') return this.#onProduce(call, next);
+    if (api === 'EndTxn') return this.#onEndTxn(call, next);
+    // A producer that starts again aborts the transaction of its predecessor.
+    if (api === 'InitProducerId' && transactionalId)
+      this.#endTransaction(transactionalId, 'failed');
+    if (groups[0] !== this.options.group) return next();
+    if (api === 'OffsetCommit' || api === 'TxnOffsetCommit') return this.#onCommit(call, next);
+    if (isJoin(call)) {
+      this.note(`${this.options.group} joined its group again`);
+      // It has noticed the errors. If it survives, it can also be tested with the next output.
+      if (this.#failing !== undefined) this.#failing.left = 0;
+    }
+    return next();
+  }
+
+  async #onProduce(call: ClientRequest, next: () => unknown): Promise<unknown> {
+    const { outputs, deadLetters = [], clientId = call.entry.clientId } = this.options;
+    const isOutput = ({ topic }: Write) => outputs.includes(topic) || deadLetters.includes(topic);
+    const all = writesOf(call).filter((one) => !isOutput(one) || clientId === call.entry.clientId);
+    const writes = all.filter(isOutput);
+    const { plan } = this;
+    const earlier = this.writes.filter(({ topic }) => topic === plan?.topic);
+    this.writes.push(...all);
+    if (writes.length > 0) this.activeMs = this.clock.monotonicMs();
+    const planned = writes.filter(({ topic }) => topic === plan?.topic);
+    const sent = (outcome: string) => {
+      const topics = listed([...new Set(writes.map(({ topic }) => topic))]);
+      this.note(
+        `${this.options.group} sent ${counted(sum(writes), 'message')} to ${topics}${outcome}`,
+      );
+    };
+    let run = next;
+    // A service may wait for its first write but not for its last, or the other way round.
+    const reaches = (count: number) =>
+      sum(earlier) < count && sum([...earlier, ...planned]) >= count;
+    const isHeld =
+      plan?.effect === 'hold'
+        ? reaches(1) || reaches(plan.expected)
+        : plan !== undefined && writes.some(({ topic }) => deadLetters.includes(topic));
+    const error = plan?.effect === 'fail' ? this.#errorFor(planned) : undefined;
+    try {
+      if (error !== undefined) {
+        sent(`; ottla answered ${errorName(error)}`);
+        run = () => failedResponse(call, next, error, plan?.topic);
+      } else if (isHeld) {
+        sent('; ottla held the request');
+        await this.#hold(call, plan as Plan);
+      } else if (writes.length > 0) sent('');
+      const response = (await run()) as ResponseDraft<typeof Produce> | undefined;
+      for (const write of all) {
+        const named = response?.responses.find(
+          (one) => topicName(one, call.services.image()) === write.topic,
+        );
+        const result = named?.partitionResponses.find(({ index }) => index === write.partition);
+        if (!result?.errorCode) write.state = write.transactionalId === null ? 'done' : 'open';
+      }
+      // As in Kafka, that is how a producer with acks=0 sees an error.
+      if (error !== undefined && (call.request.body as RequestOf<typeof Produce>).acks === 0) {
+        throw new CloseConnection('a check of a guarantee lets this write fail');
+      }
+      return response;
+    } finally {
+      for (const write of all) if (write.state === 'sent') write.state = 'failed';
+    }
+  }
+
+  #errorFor([...writes]: readonly Write[]): number | undefined {
+    if (writes[0] === undefined) return undefined;
+    this.#failing ??= { partition: writes[0].partition, left: RETRIABLE_ERRORS + 1 };
+    const failing = this.#failing;
+    if (failing.left === 0 || !writes.some((one) => one.partition === failing.partition))
+      return undefined;
+    failing.left -= 1;
+    return failing.left > 0 ? Errors.NOT_ENOUGH_REPLICAS : Errors.INVALID_RECORD;
+  }
+
+  async #hold({ request, traffic }: ClientRequest, { holdMs }: Plan): Promise<void> {
+    keepBytes(request.body);
+    const { promise: over, resolve } = deferred();
+    const timer = this.clock.setTimer(holdMs, resolve);
+    await Promise.race([over, this.#ended.promise]);
+    timer.cancel();
+    this.activeMs = this.clock.monotonicMs();
+    if (!traffic.connections.has(request.session)) throw new CloseConnection('its client is gone');
+    this.note('ottla released the request');
+  }
+
+  async #onCommit(call: ClientRequest, next: () => unknown): Promise<unknown> {
+    const { transactionalId } = call.entry;
+    const positions = offsetsOf(call);
+    if (transactionalId === null) return await this.#commit(call, next, positions);
+    const response = await next();
+    if (!hasSucceeded(call, response)) this.note('ottla refused the offsets of a transaction');
+    else
+      this.#offsets.set(transactionalId, [
+        ...(this.#offsets.get(transactionalId) ?? []),
+        ...positions,
+      ]);
+    return response;
+  }
+
+  async #onEndTxn(call: ClientRequest, next: () => unknown): Promise<unknown> {
+    const { transactionalId: id, committed } = call.request.body as RequestOf<typeof EndTxn>;
+    const { plan, options } = this;
+    const positions = this.#offsets.get(id) ?? [];
+    const own = this.writes.filter((one) => one.transactionalId === id && one.state === 'open');
+    const isOfService =
+      positions.length > 0 || own.some(({ topic }) => options.outputs.includes(topic));
+    if (isOfService) {
+      const kind = `a transaction ${positions.length > 0 ? 'with' : 'without'} its offsets`;
+      const isHeld =
+        committed && positions.length === 0 && plan?.effect === 'hold' && !this.#hasHeldEnd;
+      const what = committed ? `committed ${kind}` : 'aborted a transaction';
+      this.note(`${options.group} ${what}${isHeld ? '; ottla held the request' : ''}`);
+      if (isHeld) {
+        this.#hasHeldEnd = true;
+        await this.#hold(call, plan);
+      }
+    }
+    this.#endTransaction(id, committed ? 'done' : 'failed');
+    const response = await this.#commit(call, next, committed ? positions : []);
+    if (committed && !hasSucceeded(call, response)) {
+      // The client tries again, or aborts.
+      for (const write of own) write.state = 'open';
+      this.#offsets.set(id, positions);
+    }
+    return response;
+  }
+
+  #hasHeldEnd = false;
+
+  #endTransaction(id: string, state: Write['state']): void {
+    const isAtomic = this.#offsets.delete(id);
+    for (const write of this.writes) {
+      if (write.transactionalId === id && write.state === 'open')
+        Object.assign(write, { state, isAtomic });
+    }
+  }
+
+  /** Notes the commit before the broker handles it, because the check may see its effect at once. */
+  async #commit(call: ClientRequest, next: () => unknown, all: readonly Position[]) {
+    const positions = all.filter(
+      (one) => one.offset > (this.committed.get(partitionName(one)) ?? 0),
+    );
+    if (positions.length === 0) return await next();
+    const writes = this.writes.map((write) => ({ ...write }));
+    const commit = { positions, writes, atMs: this.clock.monotonicMs() };
+    this.commits.push(commit);
+    this.activeMs = commit.atMs;
+    this.note(`${this.options.group} committed ${positionsText(positions)}`);
+    let isAccepted = false;
+    try {
+      const response = await next();
+      isAccepted = hasSucceeded(call, response);
+      return response;
+    } finally {
+      if (isAccepted)
+        for (const one of positions) this.committed.set(partitionName(one), one.offset);
+      else {
+        this.commits.splice(this.commits.indexOf(commit), 1);
+        this.note('that commit failed');
+      }
+    }
+  }
+}
+
+export const sum = (writes: readonly Write[]): number =>
+  writes.reduce((total, { count }) => total + count, 0);
+
+export const positionsText = (positions: readonly Position[]): string =>
+  listed(positions.map((one) => `offset ${one.offset} of ${partitionName(one)}`));
+
+function writesOf({ request, services, entry }: ClientRequest): Write[] {
+  return (request.body as RequestOf<typeof Produce>).topicData.flatMap((named) =>
+    named.partitionData.map(({ index, records }) => ({
+      topic: topicName(named, services.image()),
+      partition: index,
+      count: records !== null && records.length >= BATCH_OVERHEAD ? recordCount(records, 0) : 0,
+      transactionalId: entry.transactionalId,
+      state: 'sent',
+      isAtomic: false,
+    })),
+  );
+}

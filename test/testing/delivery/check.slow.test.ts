@@ -1,0 +1,143 @@
+/** The checks mostly wait, so they run at the same time. compat-tests/guarantees has other clients. */
+import { type GuaranteeCheck, startBroker, startCluster } from '../../../src';
+import { atomic, awaitsSend, type Handler, order, startService, TOPICS } from './services';
+
+jest.setTimeout(400_000);
+
+interface Case extends Partial<GuaranteeCheck> {
+  readonly autoCommit?: boolean;
+  readonly nodes?: 3;
+}
+
+/** The summary of the check, or the message of its error. */
+async function verdictOn(handler: Handler, { autoCommit = true, nodes, ...options }: Case = {}) {
+  const settings = { 'offsets.topic.num.partitions': 1, 'transaction.state.log.num.partitions': 1 };
+  const broker = await (nodes ? startCluster : startBroker)({ ...TOPICS, settings });
+  const { stop } = await startService(broker, handler, { autoCommit, stopsAtEnd: false });
+  try {
+    const { summary } = await broker.checkGuarantee({
+      group: 'billing',
+      outputs: ['invoices'],
+      guarantee: 'at-least-once',
+      produce: (round) => order(broker, `order ${round}`),
+      ...options,
+    });
+    return summary;
+  } catch (error) {
+    return (error as Error).message;
+  } finally {
+    await stop();
+    await broker.stop();
+  }
+}
+
+const ignore = () => undefined;
+const BY_HAND = { autoCommit: false };
+const EXACTLY_ONCE = { autoCommit: false, guarantee: 'exactly-once' } as const;
+const toDeadLetters: Handler = ({ send }) => send().catch(() => send('dead'));
+const offsetsAfterwards: Handler = async ({ transaction, commit }) => {
+  await transaction((steps) => steps.commit());
+  await commit();
+};
+const KEPT = /^billing has kept its guarantee/;
+const UNDECIDED = 'The check of billing saw too little to decide: ';
+
+const CASES: [string, Handler, Case, RegExp | string][] = [
+  ['passes a service that awaits its send', awaitsSend, {}, KEPT],
+  ['passes it on three brokers', awaitsSend, { nodes: 3 }, KEPT],
+  ['passes a transaction with the offsets', atomic, EXACTLY_ONCE, KEPT],
+  ['passes offsets after a transaction as at least once', offsetsAfterwards, BY_HAND, KEPT],
+  ['passes a dead letter', toDeadLetters, { deadLetters: ['dead'] }, KEPT],
+  [
+    'finds a send that is not awaited',
+    ({ send }) => void send().catch(ignore),
+    {},
+    /^billing loses messages: it committed offset 3 of orders-0 .*\n[^$]*remedy: await each/,
+  ],
+  [
+    'finds a second send that is not awaited',
+    ({ send }) => send().then(() => void send().catch(ignore)),
+    {},
+    'billing loses messages: it committed offset 3 of orders-0',
+  ],
+  [
+    'finds a send to a second topic that is not awaited',
+    ({ send }) => send().then(() => void send('audit').catch(ignore)),
+    { outputs: ['invoices', 'audit'] },
+    /^billing loses messages: .* its write to audit/,
+  ],
+  [
+    'finds a swallowed error',
+    ({ send }) => send().catch(ignore),
+    {},
+    'billing loses messages: it committed offset 4 of orders-0 although its write to invoices had',
+  ],
+  [
+    'finds a service that leaves out a commit after an error, but commits the next record',
+    ({ send, commit }) => send().then(commit, ignore),
+    BY_HAND,
+    'billing loses messages: it committed offset 5 of orders-0 although',
+  ],
+  [
+    'finds a dead letter that is not awaited',
+    ({ send }) => send().catch(() => void send('dead').catch(ignore)),
+    { deadLetters: ['dead'] },
+    'billing loses messages',
+  ],
+  [
+    'finds a commit before the processing',
+    ({ send, commit }) => commit().then(() => send()),
+    BY_HAND,
+    'billing loses messages: it committed offset 3 of orders-0 before its write to invoices',
+  ],
+  [
+    'finds offsets that are committed before their transaction',
+    ({ transaction, commit }) => transaction((steps) => commit().then(steps.commit)),
+    BY_HAND,
+    'while its write to invoices was in an open transaction',
+  ],
+  [
+    'finds a transaction without the offsets',
+    offsetsAfterwards,
+    EXACTLY_ONCE,
+    /^billing repeats messages: .* 2 committed messages instead of 1[^$]*sendOffsets/,
+  ],
+  [
+    'does not decide about a dead letter topic that it was not told of',
+    toDeadLetters,
+    {},
+    /^The check .* may have kept the message in dead/,
+  ],
+  [
+    'does not decide if the number of outputs changes',
+    ({ send }, { message }) => (message.offset === '1' ? send().then(() => send()) : send()),
+    {},
+    `${UNDECIDED}two inputs led to 1 and 2 messages in invoices`,
+  ],
+  ['does not decide without input', awaitsSend, { produce: ignore, timeout: 5000 }, UNDECIDED],
+  ['does not decide without output', ignore, { timeout: 5000 }, UNDECIDED],
+  ['does not decide without a commit', awaitsSend, { ...BY_HAND, timeout: 5000 }, UNDECIDED],
+  ['does not decide about another group', awaitsSend, { group: 'x', timeout: 0 }, 'not exist'],
+  ['refuses the input as an output', awaitsSend, { outputs: ['orders'] }, 'is not an output'],
+  ['refuses an empty list of outputs', awaitsSend, { outputs: [] }, 'at least one name'],
+  [
+    'passes on an error of produce',
+    awaitsSend,
+    { produce: () => Promise.reject(new Error('no input')) },
+    /^no input$/,
+  ],
+];
+
+describe('checkGuarantee', () => {
+  const verdicts = new Map<string, Promise<string>>();
+  const verdictOf = (name: string) => {
+    if (verdicts.size === 0) {
+      for (const [one, handler, options] of CASES) verdicts.set(one, verdictOn(handler, options));
+    }
+    return verdicts.get(name);
+  };
+
+  test.each(CASES)('%s', async (name, _handler, _options, expected) => {
+    expect(await verdictOf(name)).toMatch(expected);
+  });
+});

@@ -1,0 +1,228 @@
+import { connectBroker, startBroker } from '../../../src';
+import { atEnd, oneBroker, PATIENT, threeBrokers } from '../state/support';
+import { atomic, awaitsSend, order, startService, TOPICS, values } from './services';
+
+jest.setTimeout(180_000);
+
+const TARGETS = [
+  ['one broker', oneBroker],
+  ['three brokers', threeBrokers],
+] as const;
+
+describe.each(TARGETS)('redelivery on %s', (_, start) => {
+  test('a wait returns the output of both deliveries', async () => {
+    const broker = await start(TOPICS);
+    await broker.startRedelivery();
+    const { received } = await startService(broker, awaitsSend);
+    await order(broker, 'a', 'b');
+    const invoices = await broker.waitForMessages('invoices', 1, PATIENT);
+    expect(values(invoices)).toEqual(['a', 'b', 'a', 'b']);
+    await order(broker, 'c');
+    await broker.waitForLag('billing', PATIENT);
+    expect(received).toEqual(['a', 'b', 'a', 'b', 'c', 'c']);
+    expect(await broker.redeliveries()).toEqual([{ group: 'billing', repeated: 3, aborted: 0 }]);
+  });
+
+  test('a service with transactions handles each record twice, and shows no duplicate', async () => {
+    const broker = await start(TOPICS);
+    await broker.startRedelivery();
+    const { received } = await startService(broker, atomic, { autoCommit: false });
+    await order(broker, 'a', 'b');
+    await broker.waitForLag('billing', PATIENT);
+    expect(received).toEqual(['a', 'a', 'b', 'b']);
+    expect(values(await broker.messages('invoices', PATIENT))).toEqual(['a', 'b']);
+    expect(await broker.redeliveries()).toEqual([{ group: 'billing', repeated: 2, aborted: 2 }]);
+  });
+});
+
+test('only the chosen groups get records twice, also if they share a client id', async () => {
+  const broker = await oneBroker(TOPICS);
+  await broker.startRedelivery({ groups: ['billing'] });
+  const billing = await startService(broker, () => undefined);
+  const other = await startService(broker, () => undefined, { groupId: 'other' });
+  await order(broker, 'a');
+  await broker.waitForLag('billing', PATIENT);
+  await broker.waitForLag('other', PATIENT);
+  expect([billing.received, other.received]).toEqual([['a', 'a'], ['a']]);
+});
+
+test('each member of a group gets its records again', async () => {
+  const broker = await oneBroker({ topics: ['orders:2'] });
+  await broker.startRedelivery();
+  const first = await startService(broker, () => undefined);
+  const second = await startService(broker, () => undefined, { members: 2 });
+  await broker.produce('orders', [
+    { value: 'a', partition: 0 },
+    { value: 'b', partition: 1 },
+  ]);
+  await broker.waitForLag('billing', PATIENT);
+  const all = [...first.received, ...second.received];
+  for (const value of 'ab') expect(all.filter((one) => one === value).length).toBeGreaterThan(1);
+  expect(await broker.redeliveries()).toEqual([{ group: 'billing', repeated: 2, aborted: 0 }]);
+});
+
+test('a wait covers the groups that read the output of another group', async () => {
+  const broker = await oneBroker(TOPICS);
+  await broker.startRedelivery();
+  await startService(broker, awaitsSend);
+  await startService(broker, ({ send }) => send('audit'), { groupId: 'log', topic: 'invoices' });
+  await order(broker, 'a');
+  expect((await broker.waitForMessages('audit', 1, PATIENT)).length).toBeGreaterThanOrEqual(4);
+});
+
+test('a service that commits by hand keeps running, and a reset keeps the redelivery', async () => {
+  const broker = await oneBroker(TOPICS);
+  await broker.startRedelivery();
+  const { received } = await startService(broker, ({ commit }) => commit(), { autoCommit: false });
+  for (const value of 'ab') {
+    await order(broker, value);
+    await broker.waitForLag('billing', PATIENT);
+    await broker.reset();
+  }
+  expect(received).toEqual(['a', 'a', 'b', 'b']);
+});
+
+test('a service that keeps its offsets elsewhere is not said to have got anything twice', async () => {
+  const broker = await oneBroker(TOPICS);
+  await broker.startRedelivery();
+  const { consumer, received } = await startService(broker, () => undefined);
+  consumer.on(consumer.events.GROUP_JOIN, () =>
+    consumer.seek({ topic: 'orders', partition: 0, offset: `${received.length}` }),
+  );
+  await order(broker, 'a');
+  await broker.waitForLag('billing', PATIENT);
+  expect([received, await broker.redeliveries()]).toEqual([['a'], []]);
+});
+
+test('a second delivery that is never committed fails the wait', async () => {
+  const broker = await oneBroker(TOPICS);
+  await broker.startRedelivery();
+  let isRepeated!: () => void;
+  const repeated = new Promise<void>((resolve) => (isRepeated = resolve));
+  const { received } = await startService(
+    broker,
+    ({ commit }) => (received.length === 1 ? commit() : isRepeated()),
+    { autoCommit: false },
+  );
+  await order(broker, 'a');
+  await repeated;
+  await expect(broker.redeliveries({ timeout: 50 })).rejects.toThrow(
+    'billing had to process orders-0 from offset 0 a second time, but has not committed that',
+  );
+});
+
+test('the waits of another process wait for the second delivery', async () => {
+  const local = await startBroker({ ...TOPICS, control: true });
+  atEnd(() => local.stop());
+  const remote = await connectBroker(local.controlUrl, { token: local.controlToken });
+  await remote.startRedelivery();
+  await startService(local, awaitsSend);
+  await order(local, 'a');
+  await expect(remote.expectMessages('invoices', 1, PATIENT)).rejects.toThrow('but found 2');
+});
+
+test('with the option redeliver, stop() rejects if nothing was repeated, and still stops', async () => {
+  const broker = await startBroker({ redeliver: true });
+  await expect(broker.stop()).rejects.toThrow('delivered no record twice');
+  await expect(broker.groups()).rejects.toThrow('has been stopped');
+  await expect(startBroker({ redeliver: [] })).rejects.toThrow("groups like ['billing']");
+});
+
+describe('redeliver(group)', () => {
+  test('repeats the records of this test, and only once', async () => {
+    const broker = await oneBroker(TOPICS);
+    const { received } = await startService(broker, awaitsSend);
+    await order(broker, 'earlier');
+    await broker.waitForLag('billing', PATIENT);
+    await broker.startTest();
+    await order(broker, 'a');
+    await broker.waitForLag('billing', PATIENT);
+    await broker.redeliver('billing', PATIENT);
+    expect(received).toEqual(['earlier', 'a', 'a']);
+    await order(broker, 'b');
+    await broker.waitForLag('billing', PATIENT);
+    expect(received).toEqual(['earlier', 'a', 'a', 'b']);
+  });
+
+  test('waits for records that the group has not committed yet', async () => {
+    const broker = await oneBroker(TOPICS);
+    const { received } = await startService(broker, awaitsSend);
+    const hold = await broker.hold({ api: 'OffsetCommit', times: 1 });
+    await order(broker, 'a');
+    await hold.waitForRequests(1, PATIENT);
+    await Promise.all([broker.redeliver('billing', PATIENT), hold.release()]);
+    expect(received).toEqual(['a', 'a']);
+  });
+
+  test('before the input, it applies to the rest of the test, which fails without any', async () => {
+    const broker = await oneBroker(TOPICS);
+    const { received } = await startService(broker, atomic, { autoCommit: false });
+    await broker.redeliver('billing', PATIENT);
+    await expect(broker.checkFaults()).rejects.toThrow('billing has got no record twice');
+    await broker.redeliver('billing', PATIENT);
+    await order(broker, 'a');
+    await broker.checkFaults();
+    expect(received).toEqual(['a', 'a']);
+  });
+
+  test('refuses to take back a committed transaction, as Kafka never would', async () => {
+    const broker = await oneBroker(TOPICS);
+    const { received } = await startService(broker, atomic, { autoCommit: false });
+    await order(broker, 'a');
+    await broker.waitForLag('billing', PATIENT);
+    await expect(broker.redeliver('billing', PATIENT)).rejects.toThrow('before you produce');
+    expect(received).toEqual(['a']);
+  });
+
+  test('fails for a group that does not exist', async () => {
+    const broker = await oneBroker(TOPICS);
+    await expect(broker.redeliver('biling', { timeout: 0 })).rejects.toThrow('does not exist');
+  });
+});
+
+describe.each(TARGETS)('the building blocks on %s', (_, start) => {
+  test('a held write has no effect until it is released', async () => {
+    const broker = await start(TOPICS);
+    await startService(broker, awaitsSend);
+    const hold = await broker.hold({ api: 'Produce', topic: 'invoices' });
+    await order(broker, 'a');
+    expect(await hold.waitForRequests(1, PATIENT)).toMatchObject([{ topics: ['invoices'] }]);
+    expect(await broker.messages('invoices', PATIENT)).toEqual([]);
+    await hold.release();
+    await hold.release();
+    await broker.waitForLag('billing', PATIENT);
+    expect(values(await broker.messages('invoices', PATIENT))).toEqual(['a']);
+  });
+
+  test('a dropped commit and a rebalance bring a record again', async () => {
+    const broker = await start(TOPICS);
+    const { received } = await startService(broker, awaitsSend);
+    await order(broker, 'a');
+    await broker.waitForLag('billing', PATIENT);
+    const hold = await broker.hold({ api: 'OffsetCommit', group: 'billing' });
+    await order(broker, 'b');
+    await hold.waitForRequests(1, PATIENT);
+    await broker.rebalance('billing', { wait: false });
+    await hold.drop();
+    await broker.waitForLag('billing', PATIENT);
+    expect(received).toEqual(['a', 'b', 'b']);
+  });
+
+  test('after a rebalance, the member has a new session', async () => {
+    const broker = await start(TOPICS);
+    await startService(broker, awaitsSend);
+    const before = await broker.waitForGroup('billing', PATIENT);
+    const { members } = await broker.rebalance('billing', PATIENT);
+    expect(members).toMatchObject([{ assignment: { orders: [0] } }]);
+    expect(members[0]?.memberId).not.toBe(before.members[0]?.memberId);
+  });
+});
+
+test('a hold that hits nothing fails its wait and the test', async () => {
+  const broker = await oneBroker(TOPICS);
+  const hold = await broker.hold({ api: 'Produce', topic: 'invoices' });
+  await expect(hold.waitForRequests(1, { timeout: 0 })).rejects.toThrow('it has held 0');
+  await expect(broker.checkFaults()).rejects.toThrow('never hit a request');
+  await expect(broker.hold({ api: 'Fetch', group: 'billing' })).rejects.toThrow('name no group');
+  await expect(broker.rebalance('billing', { timeout: 0 })).rejects.toThrow('no running member');
+});
