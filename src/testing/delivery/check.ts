@@ -4,7 +4,7 @@
  */
 import { partitionName } from '../../admin/cluster-client';
 import { ArgumentError } from '../../base/argument-error';
-import type { Offset } from '../../base/ids';
+import type { TopicPartition } from '../../base/ids';
 import { OperatorError } from '../../base/operator-error';
 import type { Clock } from '../../platform/platform';
 import type { TestCluster } from '../cluster';
@@ -38,7 +38,6 @@ class GuaranteeError extends OperatorError {
 export class Check {
   readonly steps = this.#run();
   readonly #clock: Clock;
-  readonly #committed = new Map<string, Offset>();
   readonly #summary: string[] = [];
   #round: Round;
   #group!: Group;
@@ -57,7 +56,7 @@ export class Check {
     private readonly redeliveries: Redeliveries,
   ) {
     this.#clock = cluster.platform.clock;
-    this.#round = new Round(options, this.#clock, this.#committed);
+    this.#round = new Round(options, this.#clock, []);
     redeliveries.checked.add(options.group);
   }
 
@@ -77,21 +76,23 @@ export class Check {
     if (guarantee === 'exactly-once' && !isAtomic) {
       yield* this.#loseCommit();
       throw this.#undecided(
-        'its writes and offsets are not in one transaction, but a lost commit repeated no output. ' +
-          'The broker cannot see whether that also holds after a crash',
+        'its writes and offsets are not in one transaction, but a lost commit repeated no ' +
+          'output. The broker cannot see whether that also holds after a crash',
       );
     }
-    let isRunning = true;
+    // Errors come last, because a correct service may stop for good.
     for (const topic of outputs) {
-      if (!isRunning && !(await this.#until(() => this.#isCommitted))) {
+      if (!(await this.#until(() => this.#mayGoOn))) {
         throw this.#undecided(
-          `it has rightly stopped after a failed write, so ${topic} could not be tested. Restart ` +
-            'the service when it fails, or check one output at a time',
+          `it has stopped, so no write to ${topic} could be made to fail. If the service ends ` +
+            'after a failed write, restart it, or check one output at a time',
         );
       }
-      isRunning = yield* this.#failWrites(topic);
+      yield* this.#failWrite(topic, 1);
+      const last = this.#expected.get(topic) ?? 0;
+      if (last > 1 && this.#mayGoOn) yield* this.#failWrite(topic, last);
     }
-    if (guarantee === 'exactly-once' && isRunning) yield* this.#loseCommit();
+    if (guarantee === 'exactly-once' && this.#mayGoOn) yield* this.#loseCommit();
     const title = `${group} has kept its guarantee (${guarantee}):`;
     const summary = [title, ...this.#summary.map((line) => `- ${line}`)].join('\n');
     return { summary, durationMs: Math.round(this.#clock.monotonicMs() - startMs) };
@@ -131,103 +132,86 @@ export class Check {
     for (const isFirst of [true, false]) {
       const round = this.#startRound();
       yield* this.#input();
-      await this.#untilDone(
-        () => this.#missing(round.writes) === undefined && this.#isQuiet(QUIET_MS),
-      );
-      const counts = new Map(
-        round.writes.map(({ topic }) => [topic, written(round.writes, topic)]),
-      );
-      const changed = outputs.find((topic) => counts.get(topic) !== this.#expected.get(topic));
-      if (!isFirst && changed !== undefined) {
+      const { writes } = round;
+      await this.#untilDone(() => this.#missing(writes) === undefined && this.#isQuiet(QUIET_MS));
+      for (const topic of isFirst ? [] : outputs) {
+        const [before, now] = [this.#expected.get(topic), written(writes, topic)];
+        if (before === now) continue;
         throw this.#undecided(
-          `two inputs led to ${this.#expected.get(changed)} and ${counts.get(changed)} messages in ` +
-            `${changed}. Each call of produce must lead to the same number`,
+          `two inputs led to ${before} and ${now} messages in ${topic}. Each call of produce ` +
+            'must lead to the same number',
         );
       }
-      this.#expected = counts;
+      this.#expected = new Map(writes.map(({ topic }) => [topic, written(writes, topic)]));
       // A hold must outlast the service's interval between commits.
       const latencyMs = (round.commits.at(-1)?.atMs ?? round.startMs) - round.startMs;
       this.#holdMs = Math.max(this.#holdMs, 1.5 * latencyMs + HOLD_MS.inForeground);
-      isAtomic &&= round.writes.every(
-        (one) => one.isAtomic || one.state !== 'done' || !outputs.includes(one.topic),
-      );
+      const done = writes.filter(({ topic, state }) => outputs.includes(topic) && state === 'done');
+      isAtomic &&= done.every((write) => write.isAtomic);
     }
-    const counts = outputs.map(
-      (name) => `${counted(this.#expected.get(name) ?? 0, 'message')} in ${name}`,
-    );
+    const counts = outputs.map((topic) => `${this.#expected.get(topic)} in ${topic}`);
     const how = isAtomic ? ', in one transaction with the offsets' : '';
-    this.#summary.push(`Each input led to ${listed(counts)}${how}.`);
+    this.#summary.push(`Each input led to the same number of messages: ${listed(counts)}${how}.`);
     return isAtomic;
   }
 
   async *#holdWrites(topic: string): Steps {
-    const round = this.#startRound(this.#plan(topic, 'hold'));
+    const { outputs } = this.options;
+    const hold = [1, this.#expected.get(topic) ?? 0];
+    const { writes, commits } = this.#startRound({ topic, holdMs: this.#holdMs, hold });
     yield* this.#input();
-    const isWaiting = ({ topic, state }: Write) =>
-      this.options.outputs.includes(topic) && (state === 'sent' || state === 'open');
+    const isWaiting = (write: Write) => outputs.includes(write.topic) && isUnfinished(write);
     await this.#untilDone(
-      () => this.#missing(round.writes) === undefined || round.writes.some(isWaiting),
+      () => this.#missing(writes) === undefined || writes.some(isWaiting) || this.#hasDeadLetter,
     );
     this.#checkNothingLost(1);
-    const [first] = round.commits;
-    if (
-      first !== undefined &&
-      !this.options.outputs.some((name) => written(first.writes, name) > 0)
-    ) {
+    const isEarly = outputs.every((name) => written(commits[0]?.writes ?? [], name) === 0);
+    if (isEarly && !this.#hasDeadLetter) {
       throw this.#undecided(
-        `it committed ${positionsText(first.positions)} before any write was acknowledged. That is ` +
-          'only right if this input has no output. Let produce write only one message',
+        'it committed a part of its input before any write was acknowledged. That is only right ' +
+          'if this part has no output. Let produce write only one message',
       );
     }
     const seconds = (this.#holdMs / 1000).toFixed(1);
-    this.#summary.push(`It did not commit while a write to ${topic} was held for ${seconds} s.`);
+    this.#summary.push(`It lost nothing while a write to ${topic} was held for ${seconds} s.`);
   }
 
-  /** Returns whether the service has got over the errors. */
-  async *#failWrites(topic: string): Steps<boolean> {
-    const round = this.#startRound(this.#plan(topic, 'fail'));
+  /** Lets the write with the nth record of the topic fail. */
+  async *#failWrite(topic: string, nth: number): Steps {
+    const round = this.#startRound({ topic, holdMs: this.#holdMs, fail: nth });
     const before = this.#inputs;
     yield* this.#input();
-    if (!(await this.#until(() => round.writes.some((one) => one.topic === topic)))) {
-      throw this.#undecided(`it wrote nothing to ${topic} for input ${this.#inputs}`);
+    if (!(await this.#until(() => round.hasFailedWrite))) {
+      throw this.#undecided(`it wrote too few messages to ${topic} for input ${this.#inputs}`);
     }
     const isOver = () =>
       this.#isCommitted ||
       this.#isQuiet(this.#isRunning ? Math.max(this.#holdMs, RETRY_MS) : QUIET_MS);
-    await this.#until(isOver);
+    await this.#until(isOver, this.#holdMs);
     round.end();
     // Some services leave out the commit of the failed message, but commit the next one.
     const stuck = this.#group.partitions.filter(({ unread }) => unread !== 0);
-    const hasLaterInput = () =>
-      stuck.every((one) =>
-        this.#group.partitions.some(
-          (now) => partitionName(now) === partitionName(one) && now.endOffset > one.endOffset,
-        ),
-      );
+    const hasLaterInput = () => stuck.every((one) => this.#endOf(one) > one.endOffset);
     while (!this.#isCommitted && this.#isRunning && !hasLaterInput()) {
       if (this.#inputs - before > MAX_FURTHER_INPUTS) {
         throw this.#undecided(
-          'no later input reached the partition of the failed message. Let produce use the same key each time',
+          'no later input reached the partition of the failed message. Let produce use the same ' +
+            'key each time',
         );
       }
       yield* this.#input();
-      if (hasLaterInput()) await this.#until(isOver);
+      if (hasLaterInput()) await this.#until(isOver, this.#holdMs);
     }
+    const cause = `a write to ${topic} had failed`;
     if (!this.#isCommitted) {
-      this.#summary.push(`It did not commit its input after a write to ${topic} had failed.`);
-      return false;
+      this.#summary.push(`After ${cause}, it did not commit that input.`);
+      return;
     }
-    const inputs = this.#inputs - before;
     await this.#until(() => this.#isQuiet(QUIET_MS));
-    if (this.#wentToDeadLetters()) {
-      this.#summary.push(`After a write to ${topic} had failed, it wrote a dead letter first.`);
-      return true;
-    }
-    this.#checkNothingLost(inputs);
-    if (this.options.guarantee === 'exactly-once')
-      this.#checkNothingRepeated(inputs, 'a write had failed');
-    this.#summary.push(`After a write to ${topic} had failed, it wrote again before it committed.`);
-    return true;
+    this.#checkNothingLost(this.#inputs - before);
+    this.#checkNothingRepeated(this.#inputs - before, cause);
+    const remedy = this.#hasDeadLetter ? 'a dead letter' : 'again';
+    this.#summary.push(`After ${cause}, it wrote ${remedy} before it committed.`);
   }
 
   async *#loseCommit(): Steps {
@@ -238,9 +222,8 @@ export class Check {
     round.note(`ottla will lose the next commit of ${group}, as in a crash`);
     yield* this.#input();
     await this.redeliveries.catchUp(this.#group, timeout, timeout).catch((error) => {
-      throw error instanceof OperatorError
-        ? this.#undecided(error.message.replace(/\.$/, ''))
-        : error;
+      if (!(error instanceof OperatorError)) throw error;
+      throw this.#undecided(error.message.replace(/\.$/, ''));
     });
     this.redeliveries.once.delete(group);
     await this.#until(() => this.#isQuiet(QUIET_MS));
@@ -258,26 +241,21 @@ export class Check {
     const commit = commits.at(-1);
     if (commit === undefined) throw this.#undecided('it committed nothing new');
     const topic = this.#missing(commit.writes, inputs);
-    if (topic === undefined) return;
+    if (topic === undefined || this.#hasDeadLetter) return;
     const start = `it committed ${positionsText(commit.positions)}`;
     const isOwn = (write: Write) => write.topic === topic || deadLetters.includes(write.topic);
-    const waiting = commit.writes.find((one) => isOwn(one) && /sent|open/.test(one.state));
-    const hasFailed = commit.writes.some((one) => isOwn(one) && one.state === 'failed');
-    const isLate = writes.slice(commit.writes.length).some(isOwn);
-    // The broker cannot know whether such a topic has the message.
-    const isInput = (name: string) => this.#group.partitions.some((one) => one.topic === name);
-    const other = (
-      hasFailed ? writes.filter((one) => !this.#expected.has(one.topic)) : commit.writes
-    ).find(
-      (one) =>
-        one.state === 'done' &&
-        ![...outputs, ...deadLetters].includes(one.topic) &&
-        !isInput(one.topic),
+    const waiting = commit.writes.filter(isOwn).find(isUnfinished);
+    const hasFailed = commit.writes.some((write) => isOwn(write) && write.state === 'failed');
+    const known = [...outputs, ...deadLetters, ...this.#group.partitions.map((one) => one.topic)];
+    const others = commit.writes.filter(
+      ({ topic, state }) => state === 'done' && !known.includes(topic),
     );
-    if (other !== undefined && (hasFailed || waiting === undefined)) {
-      const advice = hasFailed ? '. If so, name that topic in the option deadLetters' : '';
+    // Such a topic may have the message: as a dead letter, or as state from which output follows.
+    const store = others.find((one) => (hasFailed ? !this.#expected.has(one.topic) : !waiting));
+    if (store !== undefined) {
       throw this.#undecided(
-        `${start} without its output in ${topic}, but may have kept the message in ${other.topic}${advice}`,
+        `${start} without its output in ${topic}, but may have kept the message in ` +
+          `${store.topic}${hasFailed ? '. If so, name that topic in the option deadLetters' : ''}`,
       );
     }
     const loses = (how: string, mistake: Mistake) =>
@@ -287,21 +265,25 @@ export class Check {
       throw loses(`while its write to ${waiting.topic} was ${what}`, 'earlyCommit');
     }
     if (hasFailed) throw loses(`although its write to ${topic} had failed`, 'ignoredError');
-    if (isLate) throw loses(`before its write to ${topic} had reached the broker`, 'earlyCommit');
+    if (writes.slice(commit.writes.length).some(isOwn)) {
+      throw loses(`before its write to ${topic} had reached the broker`, 'earlyCommit');
+    }
     throw this.#undecided(`${start}, but wrote fewer messages to ${topic} than for earlier input`);
   }
 
   #checkNothingRepeated(inputs: number, cause: string): void {
-    for (const topic of this.options.outputs) {
+    const { group, outputs, guarantee } = this.options;
+    for (const topic of guarantee === 'exactly-once' ? outputs : []) {
       const count = written(this.#round.writes, topic);
       const expected = inputs * (this.#expected.get(topic) ?? 0);
       if (count <= expected) continue;
-      const fact = `after ${cause}, ${topic} got ${count} committed messages instead of ${expected}`;
-      throw this.#failure(`${this.options.group} repeats messages: ${fact}`, 'notAtomic');
+      const fact = `${topic} got ${count} committed messages instead of ${expected}`;
+      throw this.#failure(`${group} repeats messages: after ${cause}, ${fact}`, 'notAtomic');
     }
   }
 
-  #wentToDeadLetters(): boolean {
+  /** Whether a dead letter was safe before the latest commit. */
+  get #hasDeadLetter(): boolean {
     const writes = this.#round.commits.at(-1)?.writes ?? [];
     return (this.options.deadLetters ?? []).some((topic) => written(writes, topic) > 0);
   }
@@ -313,22 +295,11 @@ export class Check {
     );
   }
 
-  #plan(topic: string, effect: Plan['effect']): Plan {
-    return { topic, effect, holdMs: this.#holdMs, expected: this.#expected.get(topic) ?? 0 };
-  }
-
   #startRound(plan?: Plan): Round {
     const { traffic } = this.cluster;
     this.#endRound();
     if (this.#isEnded) throw cancelled();
-    for (const one of this.#group.partitions) {
-      // Without a commit, the group begins where its unread records do.
-      this.#committed.set(
-        partitionName(one),
-        one.committedOffset ?? one.endOffset - (one.unread ?? 0),
-      );
-    }
-    this.#round = new Round(this.options, this.#clock, this.#committed, plan);
+    this.#round = new Round(this.options, this.#clock, this.#group.partitions, plan);
     traffic.stages = [this.#round, ...traffic.stages];
     return this.#round;
   }
@@ -352,19 +323,22 @@ export class Check {
 
   async #untilDone(hasWritten: () => boolean): Promise<void> {
     const holdsMs = this.#expected.size > 0 ? 3 * this.#holdMs : 0;
-    if (await this.#until(() => this.#isCommitted && hasWritten(), holdsMs)) return;
-    const topic = this.#missing(this.#round.writes);
+    // A write that begins while the group is described may belong to input that came later.
+    let hadWritten = false;
+    const isDone = () => {
+      const before = hadWritten;
+      hadWritten = hasWritten();
+      return before && hadWritten && this.#isCommitted;
+    };
+    if (await this.#until(isDone, holdsMs)) return;
+    const input = `input ${this.#inputs}`;
     if (!this.#isCommitted) {
-      throw this.#undecided(
-        `it did not commit input ${this.#inputs}: ${groupSummary(this.#group)}`,
-      );
+      throw this.#undecided(`it did not commit ${input}: ${groupSummary(this.#group)}`);
     }
-    const count = topic === undefined ? 0 : written(this.#round.writes, topic);
-    throw this.#undecided(
-      topic === undefined
-        ? 'its outputs never stopped getting messages'
-        : `it wrote ${count === 0 ? 'nothing' : 'fewer messages than before'} to ${topic} for input ${this.#inputs}`,
-    );
+    const topic = this.#missing(this.#round.writes);
+    if (topic === undefined) throw this.#undecided('its outputs never stopped getting messages');
+    const count = counted(written(this.#round.writes, topic), 'message');
+    throw this.#undecided(`it committed ${input}, but wrote only ${count} to ${topic}`);
   }
 
   /** Looks at the group until `isDone` is true. Returns false after the timeout. */
@@ -383,6 +357,15 @@ export class Check {
   get #isCommitted(): boolean {
     const { partitions } = this.#group;
     return partitions.length > 0 && partitions.every(({ unread }) => unread === 0);
+  }
+
+  get #mayGoOn(): boolean {
+    return this.#isCommitted && this.#isRunning;
+  }
+
+  #endOf(id: TopicPartition): number {
+    const name = partitionName(id);
+    return this.#group.partitions.find((one) => partitionName(one) === name)?.endOffset ?? 0;
   }
 
   get #isRunning(): boolean {
@@ -408,6 +391,8 @@ export class Check {
 }
 
 const cancelled = () => new OperatorError('A reset, the next test or stop() has ended the check.');
+
+const isUnfinished = ({ state }: Write): boolean => state === 'sent' || state === 'open';
 
 /** The records of a topic that are acknowledged, and committed if they are in a transaction. */
 const written = (writes: readonly Write[], topic: string): number =>

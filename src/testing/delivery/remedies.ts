@@ -24,7 +24,8 @@ export const REMEDIES: Record<Mistake, Record<Client, string>> = {
       'back or stop without storing the offset',
     java:
       'call get() or join() on the result of each send(), because flush() reports no errors. ' +
-      'After an error, seek back, or stop without a commit. With enable.auto.commit, close() commits',
+      'After an error, seek back, or stop without a commit. With enable.auto.commit, ' +
+      'close() commits',
     streams: 'let the ProductionExceptionHandler fail, or give it a dead letter topic',
     other: 'check the result of each write. After an error, retry, or stop without a commit',
   },
@@ -34,8 +35,8 @@ export const REMEDIES: Record<Mistake, Record<Client, string>> = {
       'write in a transaction, call send_offsets_to_transaction(), and set ' +
       'enable.auto.commit=false',
     java:
-      'write in a transaction, call sendOffsetsToTransaction(), and set enable.auto.commit=false. ' +
-      'In Spring, give the listener container a KafkaTransactionManager',
+      'write in a transaction, call sendOffsetsToTransaction(), and set ' +
+      'enable.auto.commit=false. In Spring, give the listener container a KafkaTransactionManager',
     streams: 'set processing.guarantee=exactly_once_v2, and write only with to() or forward()',
     other: 'put the writes and the offsets into one transaction',
   },

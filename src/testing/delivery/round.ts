@@ -10,6 +10,7 @@ import { Errors, errorName } from '../../protocol/errors';
 import { BATCH_OVERHEAD, recordCount } from '../../protocol/records/batch';
 import { topicName } from '../../server/activity/request-names';
 import { CloseConnection } from '../../server/close-connection';
+import type { PartitionLag } from '../helpers/types';
 import { counted, listed } from '../helpers/wait';
 import { failedResponse, keepBytes } from '../traffic/faulty-responses';
 import type { ClientRequest, Stage } from '../traffic/traffic';
@@ -19,6 +20,7 @@ import type { GuaranteeOptions } from './types';
 /** KafkaJS gives up after five retries. Other clients go on for minutes, so an error follows. */
 const RETRIABLE_ERRORS = 6;
 const MAX_EVENTS = 12;
+const HELD = '; ottla held the request';
 
 /** The records of one request for one partition. */
 export interface Write {
@@ -39,13 +41,14 @@ export interface Commit {
   readonly atMs: number;
 }
 
-/** What a round does to the writes to one topic. */
+/** What a round does to the writes to one topic. Its records count from 1. */
 export interface Plan {
   readonly topic: string;
-  readonly effect: 'hold' | 'fail';
   readonly holdMs: number;
-  /** How many records the topic gets for one input. */
-  readonly expected: number;
+  /** The requests with these records are held. */
+  readonly hold?: readonly number[];
+  /** The request with this record fails, and so do the next ones for its partition. */
+  readonly fail?: number;
 }
 
 export class Round implements Stage {
@@ -61,15 +64,23 @@ export class Round implements Stage {
   readonly #offsets = new Map<string, Position[]>();
   /** The partition whose writes fail, and how many errors are left for it. */
   #failing: { readonly partition: number; left: number } | undefined;
+  #hasHeldEnd = false;
+  /** The offsets of the group so far, by `partitionName`. */
+  readonly #committed = new Map<string, Offset>();
 
-  /** `committed` has the offsets of the group so far, by `partitionName`. */
   constructor(
     private readonly options: GuaranteeOptions,
     private readonly clock: Clock,
-    private readonly committed: Map<string, Offset>,
+    partitions: readonly PartitionLag[],
     private plan?: Plan,
   ) {
     this.startMs = this.activeMs = clock.monotonicMs();
+    // A round starts when the group has nothing to read.
+    for (const one of partitions) this.#committed.set(partitionName(one), one.endOffset);
+  }
+
+  get hasFailedWrite(): boolean {
+    return this.#failing !== undefined;
   }
 
   /** Releases what it holds, and disturbs nothing more. */
@@ -99,8 +110,7 @@ export class Round implements Stage {
     if (api === 'Produce') return this.#onProduce(call, next);
     if (api === 'EndTxn') return this.#onEndTxn(call, next);
     // A producer that starts again aborts the transaction of its predecessor.
-    if (api === 'InitProducerId' && transactionalId)
-      this.#endTransaction(transactionalId, 'failed');
+    if (api === 'InitProducerId' && transactionalId) this.#finish(transactionalId, 'failed');
     if (groups[0] !== this.options.group) return next();
     if (api === 'OffsetCommit' || api === 'TxnOffsetCommit') return this.#onCommit(call, next);
     if (isJoin(call)) {
@@ -112,48 +122,35 @@ export class Round implements Stage {
   }
 
   async #onProduce(call: ClientRequest, next: () => unknown): Promise<unknown> {
-    const { outputs, deadLetters = [], clientId = call.entry.clientId } = this.options;
+    const { group, outputs, deadLetters = [], clientId = call.entry.clientId } = this.options;
+    const { plan } = this;
     const isOutput = ({ topic }: Write) => outputs.includes(topic) || deadLetters.includes(topic);
     const all = writesOf(call).filter((one) => !isOutput(one) || clientId === call.entry.clientId);
-    const writes = all.filter(isOutput);
-    const { plan } = this;
-    const earlier = this.writes.filter(({ topic }) => topic === plan?.topic);
+    const ofPlan = (writes: readonly Write[]) => writes.filter((one) => one.topic === plan?.topic);
+    const before = sum(ofPlan(this.writes));
+    const hasRecord = (nth: number) => before < nth && nth <= before + sum(ofPlan(all));
     this.writes.push(...all);
-    if (writes.length > 0) this.activeMs = this.clock.monotonicMs();
-    const planned = writes.filter(({ topic }) => topic === plan?.topic);
-    const sent = (outcome: string) => {
+
+    const error = this.#errorFor(ofPlan(all), plan?.fail !== undefined && hasRecord(plan.fail));
+    // A service must also wait for a dead letter.
+    const isDeadLetter = all.some(({ topic }) => deadLetters.includes(topic));
+    const isHeld = plan !== undefined && !error && (isDeadLetter || plan.hold?.some(hasRecord));
+    const writes = all.filter(isOutput);
+    if (writes.length > 0) {
+      this.activeMs = this.clock.monotonicMs();
       const topics = listed([...new Set(writes.map(({ topic }) => topic))]);
-      this.note(
-        `${this.options.group} sent ${counted(sum(writes), 'message')} to ${topics}${outcome}`,
-      );
-    };
-    let run = next;
-    // A service may wait for its first write but not for its last, or the other way round.
-    const reaches = (count: number) =>
-      sum(earlier) < count && sum([...earlier, ...planned]) >= count;
-    const isHeld =
-      plan?.effect === 'hold'
-        ? reaches(1) || reaches(plan.expected)
-        : plan !== undefined && writes.some(({ topic }) => deadLetters.includes(topic));
-    const error = plan?.effect === 'fail' ? this.#errorFor(planned) : undefined;
+      const outcome = error ? `; ottla answered ${errorName(error)}` : isHeld ? HELD : '';
+      this.note(`${group} sent ${counted(sum(writes), 'message')} to ${topics}${outcome}`);
+    }
     try {
-      if (error !== undefined) {
-        sent(`; ottla answered ${errorName(error)}`);
-        run = () => failedResponse(call, next, error, plan?.topic);
-      } else if (isHeld) {
-        sent('; ottla held the request');
-        await this.#hold(call, plan as Plan);
-      } else if (writes.length > 0) sent('');
-      const response = (await run()) as ResponseDraft<typeof Produce> | undefined;
+      if (isHeld) await this.#hold(call, plan);
+      const response = await (error ? failedResponse(call, next, error, plan?.topic) : next());
       for (const write of all) {
-        const named = response?.responses.find(
-          (one) => topicName(one, call.services.image()) === write.topic,
-        );
-        const result = named?.partitionResponses.find(({ index }) => index === write.partition);
-        if (!result?.errorCode) write.state = write.transactionalId === null ? 'done' : 'open';
+        if (isAcknowledged(call, response, write))
+          write.state = write.transactionalId ? 'open' : 'done';
       }
       // As in Kafka, that is how a producer with acks=0 sees an error.
-      if (error !== undefined && (call.request.body as RequestOf<typeof Produce>).acks === 0) {
+      if (error && (call.request.body as RequestOf<typeof Produce>).acks === 0) {
         throw new CloseConnection('a check of a guarantee lets this write fail');
       }
       return response;
@@ -162,12 +159,12 @@ export class Round implements Stage {
     }
   }
 
-  #errorFor([...writes]: readonly Write[]): number | undefined {
-    if (writes[0] === undefined) return undefined;
-    this.#failing ??= { partition: writes[0].partition, left: RETRIABLE_ERRORS + 1 };
+  #errorFor(writes: readonly Write[], isFirst: boolean): number {
+    const partition = writes.at(-1)?.partition ?? 0;
+    if (isFirst) this.#failing = { partition, left: RETRIABLE_ERRORS + 1 };
     const failing = this.#failing;
-    if (failing.left === 0 || !writes.some((one) => one.partition === failing.partition))
-      return undefined;
+    if (!failing?.left || !writes.some((one) => one.partition === failing.partition))
+      return Errors.NONE;
     failing.left -= 1;
     return failing.left > 0 ? Errors.NOT_ENOUGH_REPLICAS : Errors.INVALID_RECORD;
   }
@@ -188,12 +185,10 @@ export class Round implements Stage {
     const positions = offsetsOf(call);
     if (transactionalId === null) return await this.#commit(call, next, positions);
     const response = await next();
-    if (!hasSucceeded(call, response)) this.note('ottla refused the offsets of a transaction');
-    else
-      this.#offsets.set(transactionalId, [
-        ...(this.#offsets.get(transactionalId) ?? []),
-        ...positions,
-      ]);
+    const earlier = this.#offsets.get(transactionalId) ?? [];
+    if (hasSucceeded(call, response))
+      this.#offsets.set(transactionalId, [...earlier, ...positions]);
+    else this.note('ottla refused the offsets of a transaction');
     return response;
   }
 
@@ -201,45 +196,40 @@ export class Round implements Stage {
     const { transactionalId: id, committed } = call.request.body as RequestOf<typeof EndTxn>;
     const { plan, options } = this;
     const positions = this.#offsets.get(id) ?? [];
-    const own = this.writes.filter((one) => one.transactionalId === id && one.state === 'open');
-    const isOfService =
-      positions.length > 0 || own.some(({ topic }) => options.outputs.includes(topic));
-    if (isOfService) {
-      const kind = `a transaction ${positions.length > 0 ? 'with' : 'without'} its offsets`;
-      const isHeld =
-        committed && positions.length === 0 && plan?.effect === 'hold' && !this.#hasHeldEnd;
-      const what = committed ? `committed ${kind}` : 'aborted a transaction';
-      this.note(`${options.group} ${what}${isHeld ? '; ottla held the request' : ''}`);
-      if (isHeld) {
-        this.#hasHeldEnd = true;
-        await this.#hold(call, plan);
-      }
+    const hasOffsets = positions.length > 0;
+    const own = this.#openWrites(id);
+    if (hasOffsets || own.some(({ topic }) => options.outputs.includes(topic))) {
+      // Without the offsets, the service could commit those before this request has taken effect.
+      const isHeld = plan?.hold !== undefined && committed && !hasOffsets && !this.#hasHeldEnd;
+      const kind = `a transaction ${hasOffsets ? 'with' : 'without'} its offsets`;
+      const what = committed ? `asked to commit ${kind}` : 'aborted a transaction';
+      this.note(`${options.group} ${what}${isHeld ? HELD : ''}`);
+      this.#hasHeldEnd ||= isHeld;
+      if (isHeld) await this.#hold(call, plan);
     }
-    this.#endTransaction(id, committed ? 'done' : 'failed');
+    this.#finish(id, committed ? 'done' : 'failed');
     const response = await this.#commit(call, next, committed ? positions : []);
     if (committed && !hasSucceeded(call, response)) {
       // The client tries again, or aborts.
       for (const write of own) write.state = 'open';
-      this.#offsets.set(id, positions);
+      if (hasOffsets) this.#offsets.set(id, positions);
     }
     return response;
   }
 
-  #hasHeldEnd = false;
-
-  #endTransaction(id: string, state: Write['state']): void {
-    const isAtomic = this.#offsets.delete(id);
-    for (const write of this.writes) {
-      if (write.transactionalId === id && write.state === 'open')
-        Object.assign(write, { state, isAtomic });
-    }
+  #openWrites(id: string): Write[] {
+    return this.writes.filter((one) => one.transactionalId === id && one.state === 'open');
   }
 
-  /** Notes the commit before the broker handles it, because the check may see its effect at once. */
+  #finish(id: string, state: Write['state']): void {
+    const isAtomic = this.#offsets.delete(id);
+    for (const write of this.#openWrites(id)) Object.assign(write, { state, isAtomic });
+  }
+
+  /** Notes the commit before the broker handles it, because the check can see it at once. */
   async #commit(call: ClientRequest, next: () => unknown, all: readonly Position[]) {
-    const positions = all.filter(
-      (one) => one.offset > (this.committed.get(partitionName(one)) ?? 0),
-    );
+    const committed = this.#committed;
+    const positions = all.filter((one) => one.offset > (committed.get(partitionName(one)) ?? 0));
     if (positions.length === 0) return await next();
     const writes = this.writes.map((write) => ({ ...write }));
     const commit = { positions, writes, atMs: this.clock.monotonicMs() };
@@ -252,9 +242,9 @@ export class Round implements Stage {
       isAccepted = hasSucceeded(call, response);
       return response;
     } finally {
-      if (isAccepted)
-        for (const one of positions) this.committed.set(partitionName(one), one.offset);
-      else {
+      if (isAccepted) {
+        for (const one of positions) committed.set(partitionName(one), one.offset);
+      } else {
         this.commits.splice(this.commits.indexOf(commit), 1);
         this.note('that commit failed');
       }
@@ -279,4 +269,11 @@ function writesOf({ request, services, entry }: ClientRequest): Write[] {
       isAtomic: false,
     })),
   );
+}
+
+/** With acks=0, there is no response. */
+function isAcknowledged({ services }: ClientRequest, response: unknown, write: Write): boolean {
+  const { responses = [] } = (response ?? {}) as Partial<ResponseDraft<typeof Produce>>;
+  const topic = responses.find((named) => topicName(named, services.image()) === write.topic);
+  return !topic?.partitionResponses.find(({ index }) => index === write.partition)?.errorCode;
 }

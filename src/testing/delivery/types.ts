@@ -20,8 +20,8 @@ export interface DeliveryHelpers {
    */
   redeliver(group: string, options?: WaitOptions): Promise<void>;
   /**
-   * From now on, these groups, or all groups, also get each record twice. A reset does not end this. The
-   * option `redeliver` of the broker calls it, and also fails at the end if nothing was repeated.
+   * From now on, all groups, or also these groups, get each record twice. A reset does not end
+   * this. The broker's option `redeliver` calls it, and also fails the run if nothing was repeated.
    */
   startRedelivery(options?: { readonly groups?: readonly string[] }): Promise<void>;
   /**

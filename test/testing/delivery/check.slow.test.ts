@@ -73,6 +73,15 @@ const CASES: [string, Handler, Case, RegExp | string][] = [
     'billing loses messages: it committed offset 4 of orders-0 although its write to invoices had',
   ],
   [
+    'finds a swallowed error of a second send',
+    async ({ send }) => {
+      await send().catch(() => send().catch(() => send()));
+      await send().catch(ignore);
+    },
+    {},
+    'although its write to invoices had failed',
+  ],
+  [
     'finds a service that leaves out a commit after an error, but commits the next record',
     ({ send, commit }) => send().then(commit, ignore),
     BY_HAND,
