@@ -24,6 +24,11 @@ const LONG_TESTS: Readonly<Record<string, readonly RegExp[]>> = {
   ],
   examples: [/^the recipe '(nestjs|avro|bun|deno|mocha-shared|playwright.*)'/, /work in deno$/],
   fire: [/^java /],
+  // CI tries each client with a correct and a broken service, and with a second delivery.
+  guarantees: [
+    /^(?!check: \w+ (awaits keeps|swallows-errors)|redeliver: \w+ awaits)/,
+    /^(?!.*\(classic, one node, short)/,
+  ],
   'http-mocks': [
     /jest works with (?!nock14)/,
     /vitest works with (?!msw3)/,
@@ -57,7 +62,7 @@ export const isLongTest = (suite: string, test: string): boolean =>
 
 /** The names of the tests. A client's own runner does not tell them before it runs. */
 export const testsOf = (suite: AnySuite): string[] =>
-  'cases' in suite ? suite.cases.map(({ name }) => name) : [];
+  'cases' in suite ? suite.cases.map(({ name }) => name) : [...(suite.tests ?? [])];
 
 /** Throws if a pattern matches nothing. Otherwise a renamed test would return to CI unnoticed. */
 export function checkLongTests(suites: readonly AnySuite[]): void {

@@ -21,6 +21,7 @@ import { suite as embed } from './embed/suite';
 import { suite as falsePasses } from './false-passes/suite';
 import { suites as fire } from './fire/suite';
 import { suites as groups } from './groups/suite';
+import { suite as guarantees } from './guarantees/suite';
 import { suites as image } from './image/suite';
 import { suites as install } from './install/suite';
 import { suite as java } from './java/suite';
@@ -70,6 +71,7 @@ const PARTS: Readonly<Record<string, readonly AnySuite[]>> = {
     ...randomResets,
     resetStreams,
     falsePasses,
+    guarantees,
     kcat,
     oldClients,
     ...serializers,
@@ -118,7 +120,7 @@ const PARTS: Readonly<Record<string, readonly AnySuite[]>> = {
 const SUITES = Object.values(PARTS).flat();
 const USAGE = `npm run compat -- [SUITE …] [--checkout DIR] [--only PATTERN] [--oauth] [--rounds N]
                   [--write-docs] [--all] [--short] [--part PART] [--prepare] [--list]
-                  [--set KEY=VALUE]
+                  [--set KEY=VALUE] [--runs N]
 
   SUITE         one of: ${[...new Set(SUITES.map(({ name }) => name))].join(', ')}
   --all         without SUITE: also runs the long suites and tests
@@ -129,6 +131,7 @@ const USAGE = `npm run compat -- [SUITE …] [--checkout DIR] [--only PATTERN] [
   --only        runs only the tests (kafkajs: the files) that match this regular expression
   --rounds      kafkajs and examples: runs the tests several times on the same brokers;
                 registry-avro: tries that many times as many seeds
+  --runs        guarantees: runs each test N times, with its set-ups in turn
   --set         a setting for the brokers that run as the command, for example
                 ottla.zero.copy.min.bytes=1
 
@@ -149,6 +152,7 @@ function parse(args: readonly string[]): Command | 'list' | undefined {
       only: { type: 'string' },
       oauth: { type: 'boolean', default: false },
       rounds: { type: 'string', default: '1' },
+      runs: { type: 'string' },
       'write-docs': { type: 'boolean', default: false },
       set: { type: 'string', multiple: true, default: [] },
       all: { type: 'boolean', default: false },
@@ -182,6 +186,7 @@ function parse(args: readonly string[]): Command | 'list' | undefined {
       only: values.only,
       usesOauth: values.oauth,
       rounds: numberOf('rounds', values.rounds),
+      runs: values.runs === undefined ? undefined : numberOf('runs', values.runs),
       includesLong: values.all || areNamed || values['write-docs'],
       writesDocs: values['write-docs'],
     },

@@ -33,6 +33,8 @@ export interface OwnBrokersSuite extends Suite<[options: SuiteOptions]> {
 export interface ClientTestsSuite {
   readonly name: string;
   readonly isLong?: boolean;
+  /** The names of its tests, if it knows them before they run. */
+  readonly tests?: readonly string[];
   /** Why it cannot run on this machine; undefined if it can. */
   missing(options: SuiteOptions): Promise<string | undefined>;
   /** After `isInterrupted`, which means that the user wants to stop, no other suite runs. */
@@ -49,6 +51,8 @@ export interface SuiteOptions {
   readonly usesOauth: boolean;
   /** How often the tests run on the same cluster. */
   readonly rounds: number;
+  /** How often each test runs, with its set-ups in turn. By default, once with each. */
+  readonly runs: number | undefined;
   /** False if the run has to be short. A suite may then leave out its longest tests. */
   readonly includesLong: boolean;
   /** Whether to write the results into docs/reference/compatibility.md. */

@@ -41,6 +41,7 @@ describe('npm run compat', () => {
       usesOauth: false,
       rounds: 1,
       writesDocs: false,
+      runs: undefined,
       includesLong,
     };
     const command = { suites, areNamed, onlyPrepares, options };

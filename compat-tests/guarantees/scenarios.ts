@@ -1,0 +1,145 @@
+/** What a user's test does with a running service. Each scenario rejects if ottla is wrong. */
+import { deepStrictEqual } from 'node:assert/strict';
+import type { RunningBroker, RunningCluster } from '../../src';
+import type { Service } from './services';
+
+export type Target = RunningBroker | RunningCluster;
+
+export const GROUP = 'billing';
+export const TOPICS = [
+  { topic: 'orders', partitions: 3 },
+  { topic: 'invoices', partitions: 3 },
+  'dead-letters',
+];
+/** For ordinary waits. The helpers under test keep their own default. */
+export const PATIENT = { timeout: 120_000 };
+/** So one partition gets two orders in each round. */
+const ORDERS = 4;
+
+export type Outcome = 'found' | 'held' | 'passed' | 'missed' | 'accused' | 'undecided' | 'failed';
+
+export interface Result {
+  readonly outcome: Outcome;
+  /** What ottla has said. */
+  readonly text: string;
+}
+
+const idsOf = (round: number) => Array.from({ length: ORDERS }, (_, at) => `order-${round}-${at}`);
+
+function order(broker: Target, round: number): Promise<unknown> {
+  const orders = idsOf(round).map((id, at) => ({ partition: at % 3, key: id, value: { id } }));
+  return broker.produce('orders', orders, PATIENT);
+}
+
+export async function check(broker: Target, service: Service): Promise<Result> {
+  const isCorrect = service.verdict === 'holds';
+  try {
+    const { summary } = await broker.checkGuarantee({
+      group: GROUP,
+      outputs: ['invoices'],
+      guarantee: service.claims,
+      ...(service.variant === 'dead-letters' && { deadLetters: ['dead-letters'] }),
+      produce: (round) => order(broker, round),
+    });
+    return { outcome: isCorrect ? 'held' : 'missed', text: summary };
+  } catch (error) {
+    const text = (error as Error).message;
+    if (text.startsWith(`The check of ${GROUP} saw too little`)) {
+      return { outcome: 'undecided', text };
+    }
+    const verdict = new RegExp(`^${GROUP} (loses|repeats) messages`).exec(text)?.[1];
+    if (verdict === undefined) throw error;
+    // To name a flaw that a broken service does not have is a false accusation too.
+    return { outcome: verdict === service.verdict ? 'found' : 'accused', text };
+  }
+}
+
+/** `copies` says for each round how many invoices each of its orders must have. */
+async function expectInvoices(broker: Target, ...copies: number[]): Promise<void> {
+  const found = await broker.messages('invoices', { as: 'string' });
+  const expected = copies.flatMap((count, at) =>
+    Array(count)
+      .fill(idsOf(at + 1))
+      .flat(),
+  );
+  deepStrictEqual(
+    found
+      .map(({ key }) => key)
+      .sort()
+      .join(' '),
+    expected.sort().join(' '),
+  );
+}
+
+async function bill(broker: Target, round: number): Promise<void> {
+  await order(broker, round);
+  await broker.waitForLag(GROUP, PATIENT);
+}
+
+async function expectRepeated(broker: Target, rounds: number, areAborted: boolean): Promise<void> {
+  const repeated = rounds * ORDERS;
+  const expected = { group: GROUP, repeated, aborted: areAborted ? repeated : 0 };
+  deepStrictEqual(await broker.redeliveries(), [expected]);
+}
+
+export async function deliverAllTwice(broker: Target, hasTransactions: boolean): Promise<void> {
+  const copies = hasTransactions ? 1 : 2;
+  await broker.startRedelivery();
+  await bill(broker, 1);
+  await expectInvoices(broker, copies);
+  // A test that knows nothing of the second delivery waits for one invoice of the last order.
+  await order(broker, 2);
+  const where = { key: 'order-2-3' };
+  const invoices = await broker.waitForMessages('invoices', 1, { where, ...PATIENT });
+  deepStrictEqual(invoices.length, copies);
+  await broker.waitForLag(GROUP, PATIENT);
+  await expectInvoices(broker, copies, copies);
+  await expectRepeated(broker, 2, hasTransactions);
+}
+
+export async function redeliverAfterwards(broker: Target): Promise<void> {
+  await bill(broker, 1);
+  await broker.redeliver(GROUP);
+  await expectInvoices(broker, 2);
+  await bill(broker, 2);
+  await expectInvoices(broker, 2, 1);
+  await expectRepeated(broker, 1, false);
+}
+
+export async function redeliverInAdvance(broker: Target, hasTransactions: boolean): Promise<void> {
+  // One order, because the call covers only the records of the next commit.
+  await broker.redeliver(GROUP);
+  await broker.produce('orders', [{ key: 'first', value: { id: 'first' } }], PATIENT);
+  await broker.waitForLag(GROUP, PATIENT);
+  deepStrictEqual((await broker.messages('invoices')).length, hasTransactions ? 1 : 2);
+  const expected = { group: GROUP, repeated: 1, aborted: hasTransactions ? 1 : 0 };
+  deepStrictEqual(await broker.redeliveries(), [expected]);
+}
+
+export async function holdWrites(broker: Target): Promise<void> {
+  const hold = await broker.hold({ api: 'Produce', topic: 'invoices' });
+  await order(broker, 1);
+  await hold.waitForRequests(1, PATIENT);
+  await expectInvoices(broker, 0);
+  await hold.release();
+  await broker.waitForLag(GROUP, PATIENT);
+  await expectInvoices(broker, 1);
+}
+
+export async function rebalance(broker: Target): Promise<void> {
+  await bill(broker, 1);
+  await broker.rebalance(GROUP);
+  await bill(broker, 2);
+  await expectInvoices(broker, 1, 1);
+}
+
+export async function rebalanceBeforeCommit(broker: Target): Promise<void> {
+  await bill(broker, 1);
+  const hold = await broker.hold({ api: 'OffsetCommit', group: GROUP, nth: 1 });
+  await broker.produce('orders', [{ key: 'last', value: { id: 'last' } }], PATIENT);
+  await hold.waitForRequests(1, PATIENT);
+  await broker.rebalance(GROUP, { wait: false });
+  await hold.release();
+  await broker.waitForLag(GROUP, PATIENT);
+  deepStrictEqual((await broker.messages('invoices', { where: { key: 'last' } })).length, 2);
+}
