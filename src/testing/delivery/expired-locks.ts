@@ -16,8 +16,11 @@ type Request = RequestOf<typeof ShareFetch>;
 type Batch = Request['topics'][number]['partitions'][number]['acknowledgementBatches'][number];
 
 export class ExpiredLocks implements Stage {
-  /** By group, topic and partition: the offsets in their first delivery, and those after it. */
-  readonly #offsets = new Map<string, Record<'first' | 'released', Set<number>>>();
+  /**
+   * By group, topic and partition: the offsets in a later delivery, and those that wait for one.
+   * All others are in their first, which a ShareFetch that was already waiting may have made.
+   */
+  readonly #offsets = new Map<string, Record<'later' | 'released', Set<number>>>();
 
   constructor(private readonly context: RepeatContext) {}
 
@@ -49,11 +52,11 @@ export class ExpiredLocks implements Stage {
         const key = keyOf(topicId, result.partitionIndex);
         if (expired.has(key)) Object.assign(result, { [field]: Errors.INVALID_RECORD_STATE });
         for (const { firstOffset, lastOffset, deliveryCount } of result.acquiredRecords ?? []) {
-          const offsets = this.#offsets.get(key) ?? { first: new Set(), released: new Set() };
-          this.#offsets.set(key, offsets);
+          if (deliveryCount === 1) continue;
+          const { later, released } = this.#offsetsOf(key);
           for (let offset = firstOffset; offset <= lastOffset; offset++) {
-            if (deliveryCount === 1) offsets.first.add(offset);
-            else if (offsets.released.delete(offset)) this.context.onRepeated(groupId, 1, false);
+            later.add(Number(offset));
+            if (released.delete(Number(offset))) this.context.onRepeated(groupId, 1, false);
           }
         }
       }
@@ -61,20 +64,26 @@ export class ExpiredLocks implements Stage {
     return response;
   }
 
+  #offsetsOf(key: string) {
+    const offsets = this.#offsets.get(key) ?? { later: new Set(), released: new Set() };
+    this.#offsets.set(key, offsets);
+    return offsets;
+  }
+
   /** Changes the batch. Returns whether it had finished a record in its first delivery. */
   #release(key: string, batch: Batch): boolean {
-    const { first, released } = this.#offsets.get(key) ?? {};
+    const { later, released } = this.#offsetsOf(key);
     const from = Number(batch.firstOffset);
     const length = Number(batch.lastOffset) - from + 1;
     const given = batch.acknowledgeTypes;
     // The broker answers a batch that is invalid, or longer than what the member can have.
     const isValid = given.length === length || (given.length === 1 && length <= MAX_RECORDS);
-    if (first === undefined || !isValid) return false;
+    if (!isValid) return false;
     let hasExpired = false;
     const acknowledgeTypes = Array.from({ length }, (_, index) => {
       const type = given[index] ?? given[0];
-      if ((type !== ACCEPT && type !== REJECT) || !first.delete(from + index)) return type;
-      released?.add(from + index);
+      if ((type !== ACCEPT && type !== REJECT) || later.delete(from + index)) return type;
+      released.add(from + index);
       hasExpired = true;
       return RELEASE;
     });

@@ -235,6 +235,12 @@ export class LostCommits implements Stage {
     );
   }
 
+  /** Without a commit, a member that joins again might begin at the end, and skip records. */
+  #startOf(groupId: string, name: string): Offset | undefined {
+    const reads = this.cluster.traffic.reads.of(groupId, this.#nodes.image);
+    return reads.find((one) => partitionName(one) === name)?.offset ?? undefined;
+  }
+
   #withEarlierOffsets(call: ClientRequest, response: ResponseDraft<typeof OffsetFetch>) {
     const memberId = call.connection.notes?.memberId;
     type Topics = NonNullable<typeof response.groups>[number]['topics'];
@@ -245,7 +251,12 @@ export class LostCommits implements Stage {
           const topic = topicName(named, call.services.image());
           const name = partitionName({ topic, partition: real.partitionIndex });
           const repeat = this.#repeats.get(groupId)?.get(name);
-          if (repeat === undefined || real.errorCode) return real;
+          if (real.errorCode) return real;
+          if (repeat === undefined) {
+            const isNew = real.committedOffset < 0 && this.#repeats.has(groupId);
+            const start = isNew ? this.#startOf(groupId, name) : undefined;
+            return start === undefined ? real : { ...real, committedOffset: BigInt(start) };
+          }
           // The member that has committed may only look its offset up, and go on where it is.
           const isNewOwner =
             repeat.phase === 'lost' && repeat.memberId !== '' && repeat.memberId !== memberId;
