@@ -44,6 +44,7 @@ const LONG_TESTS: Readonly<Record<string, readonly RegExp[]>> = {
     /^the plugin for pytest|mypy --strict$/,
     /^@EmbeddedOttla works (?!with Spring Boot 4)/,
     /^the example for JUnit also/,
+    /delivers records twice$/,
   ],
   java: [/^we go on where Apache/, /^neither broker starts/, /from us to Apache Kafka/],
   'kafka-tools': [

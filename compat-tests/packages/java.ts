@@ -37,16 +37,17 @@ async function installJar(project: Project): Promise<void> {
   await project.runWell('mvn', [...BATCH, 'install:install-file', ...files], { env: QUICK });
 }
 
-const ownTests: Case = {
-  name: 'the Java package passes its own tests and the shared scenarios',
+const ownTests = (name: string, ...options: string[]): Case => ({
+  name,
   run: () =>
     inProject(undefined, async (project) => {
       await built('jar');
       const cwd = join(ROOT, 'packages/java');
-      const { stdout } = await project.runWell('mvn', [...BATCH, 'test'], { cwd, env: WITH_NODE });
-      match(stdout, passed('[1-9]\\d+'));
+      const args = [...BATCH, ...options, 'test'];
+      const { stdout } = await project.runWell('mvn', args, { cwd, env: WITH_NODE });
+      match(stdout, passed('([2-9]|[1-9]\\d+)'));
     }),
-};
+});
 
 const withDownload: Case = {
   name: 'the example for JUnit 6 downloads Node.js, and passes with Maven',
@@ -85,6 +86,12 @@ const withGradle: Case = {
 };
 
 export const parts = [
-  part(needs('mvn'), ownTests, withDownload, withOldJUnit),
+  part(
+    needs('mvn'),
+    ownTests('the Java package passes its own tests and the shared scenarios'),
+    ownTests('Java checks a guarantee and delivers records twice', '-Dtest=DeliveryCheck'),
+    withDownload,
+    withOldJUnit,
+  ),
   part(missingGradle, withGradle),
 ];

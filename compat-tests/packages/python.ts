@@ -68,6 +68,7 @@ export const parts = [
     ownTests('the helpers for Python pass their tests and the scenarios', 'helpers', 'scenarios'),
     ownTests('a broker of Python starts, fails and ends as it should', 'process'),
     ownTests('the plugin for pytest works in projects, with xdist and under exec', 'plugin'),
+    ownTests('Python checks a guarantee and delivers records twice', 'delivery'),
     {
       name: 'the Python package passes mypy --strict',
       run: () =>

@@ -5,16 +5,19 @@ from __future__ import annotations
 import json
 import os
 from contextlib import ExitStack, contextmanager, suppress
+from dataclasses import astuple
 from typing import TYPE_CHECKING, Any, Iterator
 
 import pytest
 
 if TYPE_CHECKING:
     from ottla import Broker
+    from ottla._redelivery import Run
 
 __tracebackhide__ = True
 _EARLY = pytest.StashKey["Broker"]()
 _RUNNING = pytest.StashKey["Broker"]()
+_REDELIVERY = pytest.StashKey["Run"]()
 _LOG_START = pytest.StashKey[int]()
 _USES_KAFKA = pytest.StashKey[bool]()
 
@@ -24,6 +27,10 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addini("ottla_wait_timeout", "seconds after which the waits of the helpers fail")
     parser.addini("ottla_clean", "what `kafka` removes: topics (default), messages or nothing")
     parser.addini("ottla_early", "start the broker before conftest.py is imported", "bool", False)
+    parser.addini("ottla_redeliver", "deliver each record twice: true, or the names of groups")
+    add = parser.getgroup("ottla").addoption
+    add("--ottla-redeliver", action="store_true", help="deliver each record twice")
+    add("--ottla-redeliver-groups", metavar="GROUPS", help="the same for these: billing,mailer")
 
 
 @contextmanager
@@ -35,6 +42,8 @@ def _broker(config: pytest.Config, options: dict[str, Any]) -> Iterator[Broker]:
     timeout = config.getini("ottla_wait_timeout")
     if of_exec and not _needs_own_broker(config) and not options:
         broker = Broker.connect()
+        if _REDELIVERY in config.stash:
+            config.stash[_REDELIVERY].add(broker)
     else:
         # The broker of `ottla exec` already has the ports that its options may name.
         inherited = json.loads(of_exec or "[]")
@@ -69,6 +78,50 @@ def pytest_load_initial_conftests(early_config: pytest.Config) -> None:
             early_config.stash[_EARLY] = stack.enter_context(_broker(early_config, {}))
         except OttlaError as error:
             raise pytest.UsageError(error) from None
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    option = config.option
+    text = option.ottla_redeliver_groups or ("true" if option.ottla_redeliver else "")
+    text = text or os.environ.get("OTTLA_REDELIVER") or config.getini("ottla_redeliver")
+    if not text or option.collectonly:
+        return
+    from ottla._redelivery import Run
+
+    run = Run.from_text(text)
+    if run:
+        Run.current = config.stash[_REDELIVERY] = run
+        config.add_cleanup(lambda: setattr(Run, "current", None))
+        if _EARLY in config.stash:
+            run.add(config.stash[_EARLY])
+
+
+@pytest.hookimpl(optionalhook=True)
+def pytest_testnodedown(node: Any) -> None:
+    """Takes over what a worker of pytest-xdist has delivered twice. A crashed one has no output."""
+    if _REDELIVERY in node.config.stash:
+        from ottla import Redelivery
+
+        run = node.config.stash[_REDELIVERY]
+        counts, problems = getattr(node, "workeroutput", {}).pop("ottla", ([], []))
+        run.counts += [Redelivery(*one) for one in counts]
+        run.problems += problems
+
+
+@pytest.hookimpl(trylast=True)
+def pytest_sessionfinish(session: pytest.Session) -> None:
+    config = session.config
+    if _REDELIVERY not in config.stash:
+        return
+    run = config.stash[_REDELIVERY]
+    line, is_failure = run.judge()
+    if hasattr(config, "workeroutput"):
+        config.workeroutput["ottla"] = [astuple(one) for one in run.counts], run.problems
+        return
+    # This comes after pytest's own last line, which may say that all tests have passed.
+    config.add_cleanup(lambda: print(line))
+    if is_failure and session.exitstatus == pytest.ExitCode.OK:
+        session.exitstatus = pytest.ExitCode.TESTS_FAILED
 
 
 @pytest.fixture(scope="session")

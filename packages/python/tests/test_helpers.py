@@ -250,6 +250,9 @@ def test_the_loop_runs_during_many_waits(kafka):
         ("wait_for_group", ["g"]),
         ("wait_for_lag", ["g"]),
         ("restore", ["id"]),
+        ("redeliver", ["g"]),
+        ("redeliveries", []),
+        ("rebalance", ["g"]),
     ],
 )
 def test_a_wait_that_would_block_the_loop_names_the_other_way(kafka, name, arguments):

@@ -71,6 +71,15 @@ class Runner:
     def fault_hits(self):
         return self.latest["inject"].hits()
 
+    def wait_for_held(self, **arguments):
+        return self.latest["hold"].wait_for_requests(**arguments)
+
+    def release(self, drop=False):
+        self.latest["hold"].drop() if drop else self.latest["hold"].release()
+
+    def check_guarantee(self, input, **options):
+        self.kafka.check_guarantee(produce=lambda n: self.kafka.produce(input, value=n), **options)
+
     def restore(self):
         self.kafka.restore(self.latest["snapshot"])
 
@@ -80,15 +89,20 @@ class Runner:
         producer.flush(60)
         assert errors == [None]
 
-    def consumer(self, topic, group):
+    def consumer(self, topic, group, output=None):
         def read():
-            consumer = Consumer({**self.config, "group.id": group, "auto.offset.reset": "earliest"})
+            own = {"group.id": group, "auto.offset.reset": "earliest", "heartbeat.interval.ms": 100}
+            consumer = Consumer({**self.config, **own, "fetch.wait.max.ms": 50})
+            producer = Producer(self.config)
             consumer.subscribe([topic])
             while not stopping.is_set():
                 message = consumer.poll(0.01)
                 if message is not None:
+                    if output:
+                        producer.produce(output, message.value())
                     consumer.commit(message)
             consumer.close()
+            producer.flush(60)
 
         stopping = Event()
         self.stack.callback(self.stack.enter_context(ThreadPoolExecutor()).submit(read).result)

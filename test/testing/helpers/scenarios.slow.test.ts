@@ -2,14 +2,15 @@
 import { isUtf8 } from 'node:buffer';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Consumer, Kafka, logLevel } from 'kafkajs';
+import { type Consumer, Kafka, logLevel, type Producer } from 'kafkajs';
 import { connectBroker, type RemoteBroker, type RunningBroker, startBroker } from '../../../src';
 import { METHODS, type MethodName, OPTIONS } from '../../../src/testing/control/methods';
+import type { GuaranteeOptions, Hold } from '../../../src/testing/delivery/types';
 import { isObject } from '../../../src/testing/helpers/arguments';
 import { parseWithBigInts } from '../../../src/testing/helpers/exact-json';
 
 interface Step {
-  readonly call: MethodName | 'consumer' | 'send';
+  readonly call: MethodName | 'checkGuarantee' | 'consumer' | 'send';
   readonly with?: Record<string, unknown>;
   readonly returns?: unknown;
   readonly fails?: 'argument' | 'failed' | 'timeout';
@@ -23,6 +24,9 @@ let running: RunningBroker;
 let broker: RemoteBroker;
 let kafka: Kafka;
 let consumer: Consumer | undefined;
+let producer: Producer;
+/** The writes that the consumer has not waited for. */
+const writes: Promise<unknown>[] = [];
 /** The last result of each method. */
 const results = new Map<string, unknown>();
 
@@ -31,7 +35,15 @@ beforeAll(async () => {
   broker = await connectBroker(running.controlUrl, { token: running.controlToken });
   kafka = new Kafka({ brokers: broker.brokers, logLevel: logLevel.NOTHING });
 });
-afterEach(() => consumer?.disconnect());
+beforeEach(() => {
+  producer = kafka.producer({ createPartitioner: () => () => 0 });
+  return producer.connect();
+});
+afterEach(async () => {
+  await consumer?.disconnect();
+  await Promise.all(writes.splice(0));
+  await producer.disconnect();
+});
 afterAll(() => running.stop());
 
 test.each(scenarios)('$name', async ({ steps }) => {
@@ -54,23 +66,36 @@ test.each(scenarios)('$name', async ({ steps }) => {
 
 test('the scenarios use every helper', () => {
   const used = scenarios.flatMap(({ steps }) => steps.map(({ call }) => call as string));
+  if (used.includes('checkGuarantee')) used.push('startCheck', 'continueCheck');
   expect(Object.keys(METHODS).filter((name) => !used.includes(name))).toEqual(['info']);
 });
 
 async function perform({ call, with: given = {} }: Step): Promise<unknown> {
   const fields = converted(given, fromWire) as Record<string, string>;
-  const { topic = '', group = '', value = '' } = fields;
+  const { topic = '', group = '', value = '', output } = fields;
+  const hold = results.get('hold') as Hold;
   switch (call) {
     case 'consumer':
-      consumer = kafka.consumer({ groupId: group, maxWaitTimeInMs: 100 });
+      consumer = kafka.consumer({ groupId: group, maxWaitTimeInMs: 100, heartbeatInterval: 100 });
       await consumer.subscribe({ topic, fromBeginning: true });
-      return await consumer.run({ eachMessage: async () => undefined });
-    case 'send': {
-      const producer = kafka.producer({ createPartitioner: () => () => 0 });
-      await producer.connect();
-      await producer.send({ topic, messages: [{ value }] });
-      return await producer.disconnect();
+      return await consumer.run({
+        async eachMessage({ message: { value } }) {
+          if (output) writes.push(producer.send({ topic: output, messages: [{ value }] }));
+        },
+      });
+    case 'send':
+      return await producer.send({ topic, messages: [{ value }] });
+    case 'checkGuarantee': {
+      const { input, ...options } = given as unknown as GuaranteeOptions & { input: string };
+      const produce = (round: number) => broker.produce(input, [{ value: round }]);
+      return await broker.checkGuarantee({ ...options, produce });
     }
+    case 'waitForHeld': {
+      const { count, ...options } = given;
+      return await hold.waitForRequests(Number(count), options);
+    }
+    case 'release':
+      return await (given.drop ? hold.drop() : hold.release());
     case 'faultHits':
       return await broker.faultHits((results.get('inject') as { id: number }).id);
     case 'restore':

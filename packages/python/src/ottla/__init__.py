@@ -1,17 +1,19 @@
 """A Kafka-compatible broker for tests. Use pytest's fixture `kafka`, or `Broker.start()`."""
 
-from ._broker import AsyncHelpers, Broker, Fault
+from ._broker import AsyncHelpers, Broker, Fault, Hold
 from ._errors import ArgumentError, FailedError, NotRunningError, OttlaError, WaitTimeoutError
 from ._types import (
     Diagnosis,
     Explanation,
     FaultEvent,
     Group,
+    GuaranteeReport,
     Member,
     Message,
     NewMessage,
     PartitionLag,
     Position,
+    Redelivery,
     Request,
     SchemaVersion,
 )
@@ -26,6 +28,8 @@ __all__ = [
     "Fault",
     "FaultEvent",
     "Group",
+    "GuaranteeReport",
+    "Hold",
     "Member",
     "Message",
     "NewMessage",
@@ -33,6 +37,7 @@ __all__ = [
     "OttlaError",
     "PartitionLag",
     "Position",
+    "Redelivery",
     "Request",
     "SchemaVersion",
     "WaitTimeoutError",

@@ -10,6 +10,7 @@ import os
 import threading
 from concurrent.futures import Future
 from contextlib import closing, suppress
+from contextvars import ContextVar
 from datetime import timedelta
 from http.client import HTTPConnection, HTTPException
 from typing import TYPE_CHECKING, Any, Callable, Coroutine, Iterable, Literal, Mapping, Union
@@ -18,13 +19,16 @@ from urllib.parse import urlsplit
 from ._arguments import milliseconds, new_message, selector, to_json, with_timestamp
 from ._errors import ArgumentError, FailedError, NotRunningError, OttlaError, WaitTimeoutError
 from ._process import Process
+from ._redelivery import Run
 from ._types import (
     Explanation,
     FaultEvent,
     Group,
+    GuaranteeReport,
     Message,
     NewMessage,
     Position,
+    Redelivery,
     Request,
     RequestFilter,
     SchemaVersion,
@@ -45,6 +49,8 @@ Where = Union[Mapping[str, object], Callable[[Message], object], None]
 Isolation = Literal["read_committed", "read_uncommitted"]
 _API_VERSION = 1
 _ERRORS = {400: ArgumentError, 409: FailedError, 413: ArgumentError, 504: WaitTimeoutError}
+# In the thread of a helper of `aio`, this is the loop that awaits it.
+_LOOP: ContextVar[asyncio.AbstractEventLoop] = ContextVar("loop")
 
 
 class Broker:
@@ -72,6 +78,7 @@ class Broker:
         self.pid: int | None = info.get("pid")
         self.wait_timeout: float | timedelta = timedelta(milliseconds=info["waitTimeout"])
         self.aio = AsyncHelpers(self)
+        self._own_run: Run | None = None
 
     @classmethod
     def start(
@@ -90,6 +97,7 @@ class Broker:
         file: str | os.PathLike[str] | None = None,
         log_level: Literal["debug", "info", "warn", "error"] | None = None,
         wait_timeout: Seconds = None,
+        redeliver: bool | Iterable[str] = False,
         args: Iterable[str] = (),
     ) -> Broker:
         """Starts a broker in memory. Use it in `with`, or call `stop()`. Raises NotRunningError.
@@ -97,6 +105,8 @@ class Broker:
         The options are those of `ottla exec --help`, and `args` takes any of them as words.
         `topics` are texts like "orders:6". `registry` can be the URL of another schema registry.
         `users` are names, which get passwords. `export` names more variables for `env`.
+        `redeliver` gives all groups, or the named ones, each record twice. `stop()` then prints
+        what was repeated, and raises FailedError if nothing was.
         """
         timeout = milliseconds("wait_timeout", wait_timeout)
         flags = {"registry": registry is True, "strict": strict, "tls": tls, "console": console}
@@ -114,10 +124,22 @@ class Broker:
             text = value if isinstance(value, str) else to_json(value, name)
             values.append(("set", f"{name}={text}"))
         words = [*_listed(args), *(f"--{name}" for name, is_on in flags.items() if is_on)]
+        # Only `ottla exec` around this process would notice if such a broker repeated nothing.
+        has_flag = any(word.startswith("--redeliver") for word in words)
+        if has_flag and "OTTLA_EXEC_REDELIVERY" not in os.environ:
+            raise ArgumentError("Use redeliver=... or --ottla-redeliver instead of --redeliver.")
+        groups = [] if isinstance(redeliver, bool) else _listed(redeliver)
+        if not (groups or isinstance(redeliver, bool)):
+            raise ArgumentError("redeliver must be True, False, or at least one group.")
         process = Process(words + [f"--{name}={one}" for name, one in values if one is not None])
         broker = cls(process.ready["controlUrl"], process.ready["controlToken"], _process=process)
         if timeout is not None:
             broker.wait_timeout = timedelta(milliseconds=timeout)
+        if redeliver:
+            broker._own_run = Run(groups)
+            broker._own_run.add(broker)
+        if Run.current:
+            Run.current.add(broker)
         return broker
 
     @classmethod
@@ -133,8 +155,12 @@ class Broker:
         """Ends a broker that this process has started. Then raises as `check_faults()` does."""
         if self._process and self._process.is_mine:
             try:
+                if Run.current:
+                    Run.current.collect(self)
                 with suppress(NotRunningError):  # A broker that has died has no faults.
                     self.check_faults()
+                if self._own_run:
+                    self._own_run.finish()
             finally:
                 self._process.stop()
 
@@ -143,6 +169,8 @@ class Broker:
 
     def __exit__(self, error: object, *_: object) -> None:
         if error and self._process:
+            if Run.current:
+                Run.current.collect(self)
             self._process.stop()  # An unused fault must not hide that error.
         self.stop()
 
@@ -387,6 +415,92 @@ class Broker:
         """What the faults have done, oldest first."""
         return [result(FaultEvent, one) for one in self._call("faults")]
 
+    def check_guarantee(
+        self,
+        group: str,
+        *,
+        outputs: Iterable[str],
+        guarantee: Literal["at-least-once", "exactly-once"],
+        produce: Callable[[int], object],
+        dead_letters: Iterable[str] | None = None,
+        client_id: str | None = None,
+        timeout: Seconds = None,
+    ) -> GuaranteeReport:
+        """Checks that the running service of `group` keeps its guarantee for the topics `outputs`.
+
+        `produce` gets 1, 2, 3 and so on. It writes new input that causes the same number of outputs
+        each time, and does not wait for them. With `aio`, it can be async. A message in one of the
+        topics `dead_letters` is not lost. `client_id` is that of the service's producer, if others
+        also write to the outputs. `timeout` is for each step, and 45 seconds by default.
+
+        Raises FailedError with a timeline if the service loses or repeats messages, and if the
+        check saw too little to decide. It lets writes fail, so the service may stop.
+        """
+        _must_not_block("check_guarantee")
+        step = self._call(
+            "startCheck",
+            group=group,
+            outputs=_listed(outputs),
+            guarantee=guarantee,
+            dead_letters=None if dead_letters is None else _listed(dead_letters),
+            **_fields(client_id=client_id, timeout=timeout),
+        )
+        while step.get("round") is not None:
+            try:
+                _complete(produce(step["round"]))
+            except BaseException:
+                self._call("continueCheck", id=step["id"], cancel=True)
+                raise
+            step = self._call("continueCheck", id=step["id"])
+        return result(GuaranteeReport, step["report"])
+
+    def redeliver(self, group: str, *, timeout: Seconds = None) -> None:
+        """Repeats what the group has committed in this test, and waits until it has done so again.
+
+        If it has committed nothing yet, the records of its next commit come twice. For transactions
+        and share groups, call it before they get their records. `timeout` is 45 seconds by default.
+        """
+        _must_not_block("redeliver")
+        self._call("redeliver", group=group, **_fields(timeout=timeout))
+
+    def start_redelivery(self, groups: Iterable[str] | None = None) -> None:
+        """From now on, these groups, or all, get each record twice. A reset does not end this."""
+        self._call("startRedelivery", groups=None if groups is None else _listed(groups))
+
+    def redeliveries(self, *, timeout: Seconds = None) -> list[Redelivery]:
+        """What each group has got twice since the broker started, sorted by group.
+
+        It first waits for the second deliveries that are due, by default for 45 seconds.
+        """
+        _must_not_block("redeliveries")
+        found = self._call("redeliveries", **_fields(timeout=timeout))
+        return [result(Redelivery, one) for one in found]
+
+    def hold(
+        self,
+        *,
+        nth: int | None = None,
+        times: int | None = None,
+        optional: bool = False,
+        **match: Unpack[RequestFilter],
+    ) -> Hold:
+        """Makes the matching requests of clients wait without any effect: `hold(api="Produce")`.
+
+        Later requests of the same connection wait behind them. The arguments are as in `inject()`.
+        """
+        hold = self._call("hold", nth=nth, times=times, optional=optional or None, **match)
+        return Hold(self, hold["id"])
+
+    def rebalance(self, group: str, *, wait: bool = True, timeout: Seconds = None) -> Group:
+        """Ends the session of each member, so that the group continues at its committed offsets.
+
+        With `wait`, it returns when they have joined again. `timeout` is 45 seconds by default.
+        """
+        if wait:
+            _must_not_block("rebalance")
+        found = self._call("rebalance", group=group, wait=wait, **_fields(timeout=timeout))
+        return result(Group, found)
+
     def move_leader(
         self, topic: str, partition: int = 0, *, to: int | None = None, timeout: Seconds = None
     ) -> int:
@@ -476,6 +590,8 @@ class Broker:
         body = to_json(_fields(**fields), "").encode()
         # The broker ends each wait itself. This limit is only for one that hangs.
         limit = (fields.get("timeout", 0) + (fields.get("during") or 0)) / 1000 + 120
+        if method in ("startCheck", "continueCheck"):
+            limit = None  # A step of a check consists of several waits.
         url, headers = urlsplit(self.control_url), {"Authorization": f"Bearer {self.control_token}"}
         try:
             # Unlike urllib, http.client never uses a proxy.
@@ -519,6 +635,34 @@ class Fault:
             self.check()
 
 
+class Hold:
+    """The end of a `with` block releases the requests."""
+
+    def __init__(self, broker: Broker, id: int) -> None:
+        self._broker, self.id = broker, id
+
+    def wait_for_requests(self, count: int = 1, *, timeout: Seconds = None) -> list[Request]:
+        """Waits until `count` requests have been held, and returns all of them."""
+        instead = "asyncio.get_running_loop().run_in_executor(None, hold.wait_for_requests)"
+        _must_not_block("wait_for_requests", instead)
+        found = self._broker._call("waitForHeld", id=self.id, count=count, timeout=timeout)
+        return [result(Request, one) for one in found]
+
+    def release(self) -> None:
+        """Lets the requests take effect, and ends the hold. You can call it twice."""
+        self._broker._call("release", id=self.id)
+
+    def drop(self) -> None:
+        """Closes their connections, as if the requests had never arrived, and ends the hold."""
+        self._broker._call("release", id=self.id, drop=True)
+
+    def __enter__(self) -> Hold:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.release()
+
+
 def _listed(items: Iterable[str]) -> list[str]:
     if isinstance(items, Mapping):
         raise ArgumentError(f"Give a list of texts, not a dict with the keys {list(items)}.")
@@ -529,10 +673,22 @@ def _fields(**given: object) -> dict[str, Any]:
     return {camel_case(name): value for name, value in given.items() if value is not None}
 
 
-def _must_not_block(name: str) -> None:
+def _must_not_block(name: str, instead: str = "") -> None:
     if asyncio._get_running_loop() is not None and asyncio.current_task() is not None:
         problem = "would block the event loop, so your asyncio code could not run"
-        raise ArgumentError(f"{name}() {problem}. Write `await kafka.aio.{name}(...)`.")
+        instead = instead or f"kafka.aio.{name}(...)"
+        raise ArgumentError(f"{name}() {problem}. Write `await {instead}`.")
+
+
+def _complete(outcome: object) -> None:
+    """Runs what an async function has returned, in the loop that awaits the helper."""
+    if not isinstance(outcome, Coroutine):
+        return
+    loop = _LOOP.get(None)
+    if loop is None:
+        outcome.close()
+        raise ArgumentError("produce is async. Write `await kafka.aio.check_guarantee(...)`.")
+    asyncio.run_coroutine_threadsafe(outcome, loop).result()
 
 
 def _awaitable(
@@ -542,7 +698,8 @@ def _awaitable(
     def start(self: AsyncHelpers, /, *args: P.args, **kwargs: P.kwargs) -> Coroutine[Any, Any, T]:
         future: Future[T] = Future()
 
-        def work() -> None:
+        def work(loop: asyncio.AbstractEventLoop) -> None:
+            _LOOP.set(loop)
             try:
                 future.set_result(helper(self._broker, *args, **kwargs))
             except BaseException as error:
@@ -552,7 +709,7 @@ def _awaitable(
             self._unawaited.pop(future, None)
             future.set_running_or_notify_cancel()
             # In the loop's own small pool of threads, waits could hold up the service.
-            threading.Thread(target=work, daemon=True).start()
+            threading.Thread(target=work, args=[asyncio.get_running_loop()], daemon=True).start()
             return await asyncio.wrap_future(future)
 
         self._unawaited[future] = f"aio.{helper.__name__}()"
@@ -588,6 +745,12 @@ class AsyncHelpers:
     check_faults = _awaitable(Broker.check_faults)
     remove_faults = _awaitable(Broker.remove_faults)
     faults = _awaitable(Broker.faults)
+    check_guarantee = _awaitable(Broker.check_guarantee)
+    redeliver = _awaitable(Broker.redeliver)
+    start_redelivery = _awaitable(Broker.start_redelivery)
+    redeliveries = _awaitable(Broker.redeliveries)
+    hold = _awaitable(Broker.hold)
+    rebalance = _awaitable(Broker.rebalance)
     move_leader = _awaitable(Broker.move_leader)
     move_coordinator = _awaitable(Broker.move_coordinator)
     reset = _awaitable(Broker.reset)

@@ -25,7 +25,7 @@ class NewMessage(TypedDict, total=False):
 
 
 class RequestFilter(TypedDict, total=False):
-    """Chooses requests for `requests` and `inject`. `api` is a name like "Produce"."""
+    """Chooses requests for `requests`, `inject` and `hold`. `api` is a name like "Produce"."""
 
     api: str
     topic: str
@@ -166,6 +166,23 @@ class FaultEvent:
     timestamp: int
     id: int | None
     description: str
+
+
+@dataclass(frozen=True)
+class GuaranteeReport:
+    """`summary` says in a few lines what the check has tried, and what the service did."""
+
+    summary: str
+    duration_ms: float
+
+
+@dataclass(frozen=True)
+class Redelivery:
+    """A group has got `repeated` records twice, `aborted` of them after an aborted transaction."""
+
+    group: str
+    repeated: int
+    aborted: int
 
 
 _LISTS: dict[str, type] = {"members": Member, "partitions": PartitionLag, "others": Diagnosis}

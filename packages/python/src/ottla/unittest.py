@@ -9,6 +9,7 @@ from typing import Any, ClassVar, Mapping
 from unittest import mock
 
 from ._broker import Broker
+from ._redelivery import Run
 
 
 class KafkaTestCase(unittest.TestCase):
@@ -16,6 +17,9 @@ class KafkaTestCase(unittest.TestCase):
 
     `kafka_options` are the arguments of `Broker.start()`. Call `super()` first in `setUpClass` and
     `setUp`. For asyncio, write `class Tests(KafkaTestCase, unittest.IsolatedAsyncioTestCase)`.
+
+    With the variable OTTLA_REDELIVER, which is "true" or groups like "billing,mailer", each record
+    comes twice. The run then ends with one more test, which fails if nothing was repeated.
     """
 
     kafka_options: ClassVar[Mapping[str, Any]] = {}
@@ -23,6 +27,7 @@ class KafkaTestCase(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls) -> None:
+        Run.current = Run.current or Run.from_text(os.environ.get("OTTLA_REDELIVER", ""))
         cls.kafka_class = Broker.start(**cls.kafka_options)
         cls.addClassCleanup(lambda: sys.stderr.write(cls.kafka_class.log()))
         cls.addClassCleanup(cls.kafka_class.stop)
@@ -30,6 +35,14 @@ class KafkaTestCase(unittest.TestCase):
         variables.start()
         cls.addClassCleanup(variables.stop)
         super().setUpClass()
+
+    def run(self, result: Any = None) -> Any:
+        # This method of the result is the only place in unittest that sees the end of all tests.
+        stop = getattr(result, "stopTestRun", None)
+        if Run.current and stop and "stopTestRun" not in vars(result):
+            last = unittest.FunctionTestCase(Run.current.finish, description="OTTLA_REDELIVER")
+            result.stopTestRun = lambda: (last.run(result), stop())
+        return super().run(result)
 
     def setUp(self) -> None:
         self.kafka = self.kafka_class

@@ -68,7 +68,7 @@ final class BrokerProcess {
     }
 
     /** The system property with this name, or else its variable: OTTLA_NODE for ottla.node. Empty means null. */
-    private static String setting(String name) {
+    static String setting(String name) {
         String variable = name.toUpperCase(Locale.ROOT).replace('.', '_');
         return Stream.of(System.getProperty(name), System.getenv(name), System.getenv(variable))
                 .filter(value -> value != null && !value.isEmpty()).findFirst().orElse(null);

@@ -16,11 +16,12 @@ import java.net.URI;
 final class Control {
     private static final int API_VERSION = 1;
     /** How much longer than its own timeout a method may take before we give up on the broker. */
-    private static final int PATIENCE_MS = 60_000;
+    private static final int PATIENCE_MS = 120_000;
 
     /** Null if somebody else has started the broker. */
     final BrokerProcess process;
     final Info info;
+    volatile Runnable beforeClose = () -> {};
     private final String url;
     private final String token;
 
@@ -66,7 +67,8 @@ final class Control {
         var http = (HttpURLConnection) URI.create(url + "/" + method).toURL().openConnection(Proxy.NO_PROXY);
         long waits = (info == null ? 0 : info.waitTimeout()) + millis(arguments, "timeout") + millis(arguments, "during");
         http.setConnectTimeout(PATIENCE_MS);
-        http.setReadTimeout((int) Math.min(waits + PATIENCE_MS, Integer.MAX_VALUE));
+        // A step of a check consists of several waits, so it has no limit.
+        http.setReadTimeout(method.endsWith("Check") ? 0 : (int) Math.min(waits + PATIENCE_MS, Integer.MAX_VALUE));
         http.setRequestProperty("Authorization", "Bearer " + token);
         // Without a fixed length, Java silently repeats a POST whose connection breaks. Since it now
         // repeats nothing, it must not reuse a connection that the broker may be closing.

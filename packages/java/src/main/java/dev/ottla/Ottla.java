@@ -5,8 +5,10 @@ import com.google.gson.reflect.TypeToken;
 import dev.ottla.Results.Explanation;
 import dev.ottla.Results.FaultEvent;
 import dev.ottla.Results.Group;
+import dev.ottla.Results.GuaranteeReport;
 import dev.ottla.Results.Info;
 import dev.ottla.Results.Position;
+import dev.ottla.Results.Redelivery;
 import dev.ottla.Results.Request;
 import dev.ottla.Results.SchemaVersion;
 import dev.ottla.Results.Snapshot;
@@ -14,6 +16,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * A Kafka-compatible broker for tests, with its helpers. Get one from {@link OttlaTest}, {@link
@@ -28,7 +31,7 @@ public final class Ottla implements AutoCloseable {
     /** Null stands for the broker's default. */
     private final Duration timeout;
 
-    private Ottla(Control control, Duration timeout) {
+    Ottla(Control control, Duration timeout) {
         this.control = control;
         this.timeout = timeout;
     }
@@ -36,6 +39,8 @@ public final class Ottla implements AutoCloseable {
     /** Collects the options of a new broker. They are those of {@code ottla exec}. */
     public static final class Builder {
         final List<String> flags = new ArrayList<>();
+        /** The groups that get each record twice: empty for all, and null for none. */
+        List<String> redelivered;
 
         private Builder() {}
 
@@ -59,8 +64,21 @@ public final class Ottla implements AutoCloseable {
         /** Whether the broker is no more forgiving, and no faster to rebalance, than Apache Kafka. */
         public Builder strict(boolean isOn) { return isOn ? arguments("--strict") : this; }
 
+        /**
+         * Gives these groups, or without any all groups, each record twice. {@link Ottla#close()} then prints
+         * what was repeated, and fails if nothing was. The system property {@code ottla.redeliver} does the same.
+         */
+        public Builder redeliver(String... groups) {
+            redelivered = List.of(groups);
+            return this;
+        }
+
         /** Further options of the command, such as {@code "--user", "alice"}. */
         public Builder arguments(String... arguments) {
+            // We do not read the exit code of the broker, which is how that option fails.
+            if (Stream.of(arguments).anyMatch(word -> word.startsWith("--redeliver"))) {
+                throw new IllegalArgumentException("Use the method or the attribute redeliver instead of --redeliver.");
+            }
             flags.addAll(List.of(arguments));
             return this;
         }
@@ -71,7 +89,7 @@ public final class Ottla implements AutoCloseable {
          * @throws IllegalStateException with the broker's own message, or if there is no Node.js
          */
         public Ottla start() {
-            return new Ottla(BrokerProcess.start(flags), null);
+            return RedeliveryRun.startAlone(this);
         }
     }
 
@@ -92,7 +110,8 @@ public final class Ottla implements AutoCloseable {
 
     /**
      * The same broker with another timeout: {@code kafka.withTimeout(ofSeconds(10)).waitForLag("billing")}.
-     * The default is 4 seconds, 20 for a strict broker, or the milliseconds in OTTLA_WAIT_TIMEOUT.
+     * The default is 4 seconds, 20 for a strict broker, or the milliseconds in OTTLA_WAIT_TIMEOUT. It is 45
+     * seconds for {@link #redeliver}, {@link #redeliveries}, {@link #rebalance} and each step of {@link #checkGuarantee}.
      */
     public Ottla withTimeout(Duration timeout) {
         return new Ottla(control, timeout);
@@ -246,6 +265,98 @@ public final class Ottla implements AutoCloseable {
     public void removeFault(int id) { control.call("removeFaults", Json.object("id", id)); }
 
     /**
+     * Writes the input for {@link #checkGuarantee}.
+     *
+     * @param <E> what it can throw
+     */
+    @FunctionalInterface
+    public interface Input<E extends Exception> {
+        /** Gets 1, 2, 3 and so on. Each call must cause the same number of outputs, and must not wait for them. */
+        void produce(int round) throws E;
+    }
+
+    /**
+     * Checks that a running service keeps its guarantee. It holds back the service's writes, lets them
+     * fail, and loses its commits, so the service may have stopped afterwards.
+     *
+     * @throws AssertionError with a timeline if the service loses or repeats messages, and if the check saw too little to decide
+     */
+    public <E extends Exception> GuaranteeReport checkGuarantee(Guarantee guarantee, Input<E> input) throws E {
+        var step = one(CheckStep.class, "startCheck", guarantee.addTo(timed()));
+        while (step.round != null) {
+            try {
+                input.produce(step.round);
+            } catch (Throwable error) {
+                try {
+                    control.call("continueCheck", Json.object("id", step.id, "cancel", true));
+                } catch (AssertionError | RuntimeException other) {
+                    error.addSuppressed(other);
+                }
+                throw error;
+            }
+            step = one(CheckStep.class, "continueCheck", Json.object("id", step.id));
+        }
+        return step.report;
+    }
+
+    private record CheckStep(int id, Integer round, GuaranteeReport report) {}
+
+    /**
+     * Gives a group the records that it has committed in this test once more, and waits until it has committed
+     * them again. If it has committed nothing yet, the records of its next commit come twice. For transactions
+     * and share groups, call it before they get their records.
+     */
+    public void redeliver(String group) { control.call("redeliver", timed("group", group)); }
+
+    /** From now on, these groups, or without any all groups, get each record twice. A reset does not end this. */
+    public void startRedelivery(String... groups) {
+        control.call("startRedelivery", Json.object("groups", groups.length == 0 ? null : groups));
+    }
+
+    /** Waits for the second deliveries that are due. Returns what each group has got twice since the broker started. */
+    public List<Redelivery> redeliveries() { return list(Redelivery.class, "redeliveries", timed()); }
+
+    /**
+     * Makes matching requests of clients wait without any effect. Later requests of the same connection wait
+     * behind them. A hold counts as a fault, so a test fails if it never hits a request.
+     */
+    public Hold hold(HoldFilter filter) {
+        return new Hold(control.call("hold", filter.fields).getAsJsonObject().get("id").getAsInt());
+    }
+
+    /** The requests that {@link Ottla#hold} holds. Closing it releases them. */
+    public final class Hold implements AutoCloseable {
+        private final int id;
+
+        private Hold(int id) { this.id = id; }
+
+        /** Waits until {@code count} requests have been held, and returns all of them. */
+        public List<Request> waitForRequests(int count) { return waitForRequests(count, timeout); }
+
+        /** The same with another timeout. */
+        public List<Request> waitForRequests(int count, Duration timeout) {
+            return list(Request.class, "waitForHeld", Json.object("id", id, "count", count, "timeout", timeout));
+        }
+
+        /** Lets the requests take effect, and ends the hold. You can call it twice. */
+        public void release() { control.call("release", Json.object("id", id)); }
+
+        /** Closes their connections, as if the requests had never arrived, and ends the hold. */
+        public void drop() { control.call("release", Json.object("id", id, "drop", true)); }
+
+        @Override
+        public void close() { release(); }
+    }
+
+    /** Ends the session of each member, and waits until they have joined again. They continue at the committed offsets. */
+    public Group rebalance(String group) { return rebalance(group, true); }
+
+    /** Without {@code wait}, it returns as soon as the sessions have ended. Use that if a hold keeps a member busy. */
+    public Group rebalance(String group, boolean wait) {
+        return one(Group.class, "rebalance", timed("group", group, "wait", wait));
+    }
+
+    /**
      * Gives a partition another leader, and returns its node id. A single broker stays the leader,
      * but sends each open connection the error that a move causes.
      */
@@ -321,10 +432,14 @@ public final class Ottla implements AutoCloseable {
     /** The same for one node of a cluster. */
     public void resume(int node) { control.call("resume", Json.object("node", node)); }
 
-    /** Ends a broker that this JVM has started, and waits for that. You can call it twice. */
+    /** Ends a broker that this JVM has started, and waits for that. You can call it twice. See also {@link Builder#redeliver}. */
     @Override
     public void close() {
-        if (control.process != null) control.process.stop();
+        try {
+            control.beforeClose.run();
+        } finally {
+            if (control.process != null) control.process.stop();
+        }
     }
 
     BrokerProcess process() { return control.process; }

@@ -30,14 +30,17 @@ final class OttlaExtension
         implements BeforeAllCallback, BeforeEachCallback, AfterEachCallback, AfterAllCallback, ParameterResolver {
     private static final Namespace NAMESPACE = Namespace.create(OttlaExtension.class);
     /** The brokers that nobody has borrowed, by their options. */
-    private static final Map<List<String>, Queue<Ottla>> IDLE = new ConcurrentHashMap<>();
+    private static final Map<Key, Queue<Ottla>> IDLE = new ConcurrentHashMap<>();
     private static final Map<Field, Ottla> FILLED_STATIC_FIELDS = new ConcurrentHashMap<>();
 
     /** JUnit closes only the first of these types before version 5.13, and prefers the second since then. */
-    private interface Cleanup extends Store.CloseableResource, AutoCloseable {
+    interface Cleanup extends Store.CloseableResource, AutoCloseable {
         @Override
         void close() throws Exception;
     }
+
+    /** Tests with equal keys can use the same broker. */
+    private record Key(List<String> flags, boolean redeliver, List<String> redeliverGroups) {}
 
     /** Only the test that has the turn may use the broker. */
     private record Loan(Ottla broker, Semaphore turn) {}
@@ -79,7 +82,7 @@ final class OttlaExtension
     @Override
     public void afterAll(ExtensionContext context) {
         // Other tests of an outer class may still be running, so only the borrower checks.
-        if (context.getParent().map(parent -> parent.getStore(NAMESPACE).get(flags(context))).isEmpty()) afterEach(context);
+        if (context.getParent().map(parent -> parent.getStore(NAMESPACE).get(key(context))).isEmpty()) afterEach(context);
     }
 
     @Override
@@ -97,32 +100,35 @@ final class OttlaExtension
         return findAnnotation(context.getElement(), OttlaTest.class).orElseGet(() -> options(context.getParent().orElseThrow()));
     }
 
-    private static List<String> flags(ExtensionContext context) {
+    private static Key key(ExtensionContext context) {
         var options = options(context);
         var builder = Ottla.builder().topics(options.topics()).registry(options.registry()).strict(options.strict());
         if (options.nodes() != 1) builder.nodes(options.nodes());
         for (String setting : options.settings()) builder.arguments("--set", setting);
-        return builder.arguments(options.arguments()).flags;
+        return new Key(builder.arguments(options.arguments()).flags, options.redeliver(), List.of(options.redeliverGroups()));
     }
 
     /** A store also finds what the stores of the classes around it have. */
     private static Loan existingLoan(ExtensionContext context) {
-        return context.getStore(NAMESPACE).get(flags(context), Loan.class);
+        return context.getStore(NAMESPACE).get(key(context), Loan.class);
     }
 
     private static Loan loan(ExtensionContext context) {
-        return context.getStore(NAMESPACE).getOrComputeIfAbsent(flags(context), flags -> borrow(context, flags), Loan.class);
+        return context.getStore(NAMESPACE).getOrComputeIfAbsent(key(context), key -> borrow(context, key), Loan.class);
     }
 
-    private static Loan borrow(ExtensionContext context, List<String> flags) {
-        var idle = IDLE.computeIfAbsent(flags, key -> new ConcurrentLinkedQueue<>());
+    private static Loan borrow(ExtensionContext context, Key key) {
+        // The store closes in reverse order, so the judgment comes after all brokers have reported.
+        new RedeliveryRun.AtEnd().beforeAll(context);
+        var idle = IDLE.computeIfAbsent(key, unused -> new ConcurrentLinkedQueue<>());
         Ottla found = idle.poll();
         boolean isReused = found != null && found.process().process.isAlive();
-        Ottla broker = isReused ? found : Ottla.builder().arguments(flags.toArray(String[]::new)).start();
+        var builder = Ottla.builder().arguments(key.flags.toArray(String[]::new));
+        Ottla broker = isReused ? found : RedeliveryRun.start(builder, key.redeliver, key.redeliverGroups.toArray(String[]::new));
         if (isReused) broker.reset(Delete.TOPICS, Delete.SUBJECTS);
         else atEnd(context.getRoot(), broker::close);
         // An idle broker must not keep a fixed port from a broker with other options.
-        boolean hasPort = flags.stream().anyMatch(flag -> flag.matches("--(.*-)?port(=.*)?|--file.*|listeners=.*"));
+        boolean hasPort = key.flags.stream().anyMatch(flag -> flag.matches("--(.*-)?port(=.*)?|--file.*|listeners=.*"));
         atEnd(context, hasPort ? broker::close : () -> idle.add(broker));
         return new Loan(broker, new Semaphore(1));
     }

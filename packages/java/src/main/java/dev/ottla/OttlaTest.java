@@ -35,6 +35,15 @@ public @interface OttlaTest {
     /** Whether the broker is no more forgiving, and no faster to rebalance, than Apache Kafka. */
     boolean strict() default false;
 
+    /**
+     * Gives all groups each record twice. The run then fails at its end if nothing was repeated. The system property
+     * {@code ottla.redeliver} does the same for unchanged tests. It is {@code true}, or groups like {@code billing,mailer}.
+     */
+    boolean redeliver() default false;
+
+    /** The same for only these groups. The run fails if one of them has got nothing twice. */
+    String[] redeliverGroups() default {};
+
     /** Further options of {@code ottla exec}, such as {@code "--port=9092"}. */
     String[] arguments() default {};
 

@@ -3,7 +3,7 @@ package dev.ottla;
 import java.util.function.Supplier;
 
 /**
- * The conditions that {@link Requests} and {@link Fault} share. A request must meet all of them.
+ * The conditions that {@link Requests}, {@link Fault} and {@link HoldFilter} share. A request must meet all of them.
  *
  * @param <T> the subclass
  */

@@ -50,6 +50,12 @@ public final class Results {
     /** What a fault has done. {@code id} is null for a moved leader or coordinator. */
     public record FaultEvent(Instant timestamp, Integer id, String description) {}
 
+    /** {@code summary} says in a few lines what the check has tried, and what the service did. */
+    public record GuaranteeReport(String summary, long durationMs) {}
+
+    /** A group has got {@code repeated} records twice, {@code aborted} of them after an aborted transaction. */
+    public record Redelivery(String group, long repeated, long aborted) {}
+
     /** A saved state of one broker. */
     public record Snapshot(String id) {}
 }

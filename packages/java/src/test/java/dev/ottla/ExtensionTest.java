@@ -15,7 +15,7 @@ class ExtensionTest {
     private static final Set<String> SEEN = ConcurrentHashMap.newKeySet();
 
     /** Returns the messages of the failures. */
-    private static List<String> run(boolean isParallel, int passing, Class<?>... classes) {
+    static List<String> run(boolean isParallel, int passing, Class<?>... classes) {
         SEEN.clear();
         var listener = new SummaryGeneratingListener();
         LauncherFactory.create().execute(LauncherDiscoveryRequestBuilder.request()

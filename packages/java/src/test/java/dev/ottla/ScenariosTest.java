@@ -35,6 +35,7 @@ class ScenariosTest {
     private final List<Future<?>> consumers = new ArrayList<>();
     private volatile boolean isOver;
     private int fault;
+    private Ottla.Hold hold;
     private Results.Snapshot snapshot;
 
     static Stream<Named<Scenario>> scenarios() throws IOException {
@@ -67,7 +68,8 @@ class ScenariosTest {
 
     /** Removes each argument that it uses. */
     private Object call(String method, Map<String, Object> with) throws Exception {
-        Ottla kafka = broker.withTimeout(with.containsKey("timeout") ? millis(with.remove("timeout")) : Duration.ofMinutes(1));
+        Duration timeout = with.containsKey("timeout") ? millis(with.remove("timeout")) : Duration.ofMinutes(1);
+        Ottla kafka = broker.withTimeout(timeout);
         Integer node = method.matches("kill|restart|pause|resume") ? number(with.remove("node")) : null;
         switch (method) {
             case "produce":
@@ -96,6 +98,18 @@ class ScenariosTest {
                 return kafka.faultHits(fault);
             case "faults":
                 return kafka.faults();
+            case "waitForHeld":
+                int count = number(with.remove("count"));
+                return hold.waitForRequests(count, timeout);
+            case "rebalance":
+                return kafka.rebalance(text(with, "group"));
+            case "redeliveries":
+                return kafka.redeliveries();
+            case "checkGuarantee":
+                assertEquals("at-least-once", text(with, "guarantee"));
+                var guarantee = Guarantee.atLeastOnce(text(with, "group")).outputs(texts(with, "outputs"));
+                String input = text(with, "input");
+                return kafka.checkGuarantee(guarantee, round -> kafka.produce(input, NewMessage.of(round)));
             case "moveLeader":
                 return kafka.moveLeader(text(with, "topic"), number(with.remove("partition")));
             case "moveCoordinator":
@@ -121,7 +135,14 @@ class ScenariosTest {
                     .toArray(Ottla.Delete[]::new));
             case "restore" -> kafka.restore(snapshot);
             case "advanceTime" -> kafka.advanceTime(millis(with.remove("duration")), Boolean.TRUE.equals(with.remove("sessions")));
-            case "consumer" -> consume(text(with, "topic"), text(with, "group"));
+            case "hold" -> hold = kafka.hold(set(new HoldFilter(), with));
+            case "release" -> {
+                if (Boolean.TRUE.equals(with.remove("drop"))) hold.drop();
+                else hold.release();
+            }
+            case "redeliver" -> kafka.redeliver(text(with, "group"));
+            case "startRedelivery" -> kafka.startRedelivery(texts(with, "groups"));
+            case "consumer" -> consume(text(with, "topic"), text(with, "group"), text(with, "output"));
             case "send" -> {
                 Map<String, Object> settings = Map.of("bootstrap.servers", kafka.bootstrapServers());
                 try (var producer = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
@@ -140,13 +161,18 @@ class ScenariosTest {
         }
     }
 
-    private void consume(String topic, String group) {
-        Map<String, Object> settings = Map.of(
-                "bootstrap.servers", broker.bootstrapServers(), "group.id", group, "auto.offset.reset", "earliest");
+    private void consume(String topic, String group, String output) {
+        Map<String, Object> settings = Map.of("bootstrap.servers", broker.bootstrapServers(), "group.id", group,
+                "auto.offset.reset", "earliest", "heartbeat.interval.ms", 100, "fetch.max.wait.ms", 50);
         consumers.add(CompletableFuture.runAsync(() -> {
-            try (var consumer = new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
+            try (var consumer = new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer());
+                    var producer = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
                 consumer.subscribe(List.of(topic));
-                while (!isOver) if (!consumer.poll(Duration.ofMillis(50)).isEmpty()) consumer.commitSync();
+                while (!isOver) {
+                    var records = consumer.poll(Duration.ofMillis(50));
+                    if (output != null) records.forEach(record -> producer.send(new ProducerRecord<>(output, record.value())));
+                    if (!records.isEmpty()) consumer.commitSync();
+                }
             }
         }, task -> new Thread(task).start()));
     }
@@ -240,6 +266,10 @@ class ScenariosTest {
 
     private static String text(Map<String, Object> with, String name) {
         return (String) with.remove(name);
+    }
+
+    private static String[] texts(Map<String, Object> with, String name) {
+        return ((List<?>) with.remove(name)).toArray(String[]::new);
     }
 
     private static Integer number(Object value) {

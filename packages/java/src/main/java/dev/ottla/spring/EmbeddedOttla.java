@@ -1,5 +1,6 @@
 package dev.ottla.spring;
 
+import dev.ottla.RedeliveryRun;
 import java.lang.annotation.Documented;
 import java.lang.annotation.ElementType;
 import java.lang.annotation.Inherited;
@@ -26,7 +27,7 @@ import org.springframework.core.annotation.AliasFor;
 @Retention(RetentionPolicy.RUNTIME)
 @Documented
 @Inherited
-@ExtendWith(WithoutContext.class)
+@ExtendWith({RedeliveryRun.AtEnd.class, WithoutContext.class})
 public @interface EmbeddedOttla {
     /** The same as {@link #count}. */
     @AliasFor("count")
@@ -70,6 +71,15 @@ public @interface EmbeddedOttla {
 
     /** Turns off the defaults that make tests fast, and all else in which ottla is more forgiving than Kafka. */
     boolean strict() default false;
+
+    /**
+     * Gives all groups each record twice. The run then fails at its end if nothing was repeated. The system property
+     * {@code ottla.redeliver} does the same for unchanged tests. It is {@code true}, or groups like {@code billing,mailer}.
+     */
+    boolean redeliver() default false;
+
+    /** The same for only these groups. The run fails if one of them has got nothing twice. */
+    String[] redeliverGroups() default {};
 
     /** Empties all topics before each test. Listeners keep running, and get what is written afterwards. */
     boolean resetBeforeEach() default false;

@@ -1,6 +1,7 @@
 package dev.ottla.spring;
 
 import dev.ottla.Ottla;
+import dev.ottla.RedeliveryRun;
 import java.io.IOException;
 import java.io.StringReader;
 import java.io.UncheckedIOException;
@@ -134,7 +135,8 @@ final class TestBroker {
             try (var out = Files.newOutputStream(file)) {
                 settings.store(out, null);
             }
-            return builder.arguments("--file", file.toString()).start();
+            builder.arguments("--file", file.toString());
+            return RedeliveryRun.start(builder, options.redeliver(), options.redeliverGroups());
         } finally {
             Files.delete(file);
         }

@@ -1,0 +1,25 @@
+package dev.ottla;
+
+/** What {@link Ottla#checkGuarantee} checks: {@code Guarantee.atLeastOnce("billing").outputs("invoices")}. */
+public final class Guarantee extends Options<Guarantee> {
+    private Guarantee() { super(Guarantee::new); }
+
+    /** The service that reads in this group loses no message. For Kafka Streams, give the {@code application.id}. */
+    public static Guarantee atLeastOnce(String group) { return of("at-least-once", group); }
+
+    /** It also repeats no message. */
+    public static Guarantee exactlyOnce(String group) { return of("exactly-once", group); }
+
+    /** The topics to which the service writes because of its input. The check needs at least one. */
+    public Guarantee outputs(String... topics) { return with("outputs", topics); }
+
+    /** Topics in which the service keeps what it could not process. Such a message is not lost. */
+    public Guarantee deadLetters(String... topics) { return with("deadLetters", topics); }
+
+    /** The client id of the service's producer, if other clients also write to the outputs. */
+    public Guarantee clientId(String id) { return with("clientId", id); }
+
+    private static Guarantee of(String guarantee, String group) {
+        return new Guarantee().with("guarantee", guarantee).with("group", group);
+    }
+}
