@@ -45,7 +45,7 @@ allowed.cli = [
 const alsoAllowed = {
   plan: ['security/sasl/jaas', 'platform/(platform|generate-certificate)'],
   admin: ['machine/record-codec', '(group|transaction|share/coordinator)/records'],
-  runners: ['index', 'embed/child-messages'],
+  runners: ['index', 'embed/child-messages', 'testing/delivery/(summary|types)'],
   command: ['broker/node', 'http-port/(port|registry)'],
   image: [
     'storage/folder/meta-properties',
@@ -55,7 +55,7 @@ const alsoAllowed = {
   ],
   compose: ['broker/settings-check'],
   'kafka-tools': ['broker/format/[a-z-]+', 'metadata/(features|image/access)'],
-  cli: ['[a-z-]+/(coordinator/)?records'],
+  cli: ['[a-z-]+/(coordinator/)?records', 'runners/redelivery-run'],
 };
 
 /** The registry's server uses `admin`, and `admin` decodes records. So the two are kept apart. */
@@ -129,7 +129,11 @@ module.exports = {
       severity: 'error',
       from: {
         path: '^src/',
-        pathNot: '^src/(platform|http|command|image|compose|kafka-tools|cli)/',
+        pathNot: [
+          '^src/(platform|http|command|image|compose|kafka-tools|cli)/',
+          // The processes of a test run share a folder.
+          '^src/runners/redelivery-run\\.ts$',
+        ],
       },
       to: {
         dependencyTypes: ['core'],

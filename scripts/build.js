@@ -89,7 +89,12 @@ async function main() {
     }),
     consoleFiles(root, consoleFolder),
     // The integrations of test runners are not bundled, so they all load the same dist/index.js.
-    filesOf({ ...common, entryPoints: ['src/runners/**/*.ts'], outbase: 'src', format: 'cjs' }),
+    filesOf({
+      ...common,
+      entryPoints: ['src/runners/**/*.ts', 'src/testing/delivery/summary.ts'],
+      outbase: 'src',
+      format: 'cjs',
+    }),
     filesOf({
       ...common,
       entryPoints: ['src/runners/**/*.mts'],

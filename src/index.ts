@@ -19,6 +19,7 @@ export type {
   GuaranteeReport,
   Hold,
   HoldFilter,
+  RebalanceOptions,
   Redelivery,
 } from './testing/delivery/types';
 export type {

@@ -1,6 +1,7 @@
 /** `ottla/node-test`: a broker for a test file of Node's own test runner. */
 import { after, afterEach, beforeEach } from 'node:test';
 import { connectBroker, type RemoteBroker, type RunnerOptions } from '../index';
+import { beginRun, endRun } from './redelivery-run';
 import { makeCurrent, prepareTest, RESET_TIMEOUT_MS, startTestBroker } from './test-broker';
 import { testChecks } from './test-checks';
 
@@ -10,6 +11,9 @@ let checks: ReturnType<typeof testChecks> | undefined;
  * Starts a broker for this test file and puts its address into `process.env`. Call it before you
  * define tests. The broker ends with the process. With `shared`, it connects to the broker of
  * `ottla exec -- node --test` instead; that command then chooses the topics and settings.
+ *
+ * node:test has no process that knows all files, so `redeliver` fails each file in which nothing
+ * came twice. `ottla exec --redeliver -- node --test` judges all files together.
  */
 export async function useBroker(
   options: (RunnerOptions & { readonly shared?: false }) | { readonly shared: true } = {},
@@ -25,7 +29,15 @@ export async function useBroker(
     if (other === undefined) return makeCurrent(await connectBroker());
     throw new Error(`Remove the option '${other}': 'ottla exec' configures a shared broker.`);
   }
-  const starting = startTestBroker(options).then(makeCurrent);
+  const run = beginRun(options.redeliver);
+  const starting = startTestBroker(options, run).then(makeCurrent);
+  after(async () => {
+    if (run === undefined || (await endRun(run, await starting))) return;
+    throw new Error(
+      "The option 'redeliver' has failed for this file: see ottla's line above. " +
+        "To judge all files together, run 'ottla exec --redeliver -- node --test'.",
+    );
+  });
   // The hook also runs for subtests, which need the data of the test that contains them.
   let outerTest: AbortSignal | undefined;
   const prepare = async ({ signal }: { readonly signal: AbortSignal }): Promise<void> => {

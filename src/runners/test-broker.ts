@@ -6,6 +6,7 @@ import {
   type RunningBroker,
   startBroker,
 } from '../index';
+import { joinRun, type RedeliveryRun } from './redelivery-run';
 import { mustBeAwaited } from './test-checks';
 
 /**
@@ -14,19 +15,39 @@ import { mustBeAwaited } from './test-checks';
  */
 export const RESET_TIMEOUT_MS = 120_000;
 
+/** The default timeout of tests while records come twice. Each wait can then take 45 s longer. */
+export const REDELIVERY_TIMEOUT_MS = 120_000;
+
+/** A test that does not await one of these would pass whatever its result is. */
+const WAITS = [
+  'waitForMessages',
+  'expectMessages',
+  'waitForGroup',
+  'waitForLag',
+  'checkGuarantee',
+  'redeliver',
+  'rebalance',
+] as const;
+
 /**
  * Starts a broker that `connectBroker()` can reach. By default it runs in a child process, so that
  * a test that calls `spawnSync` does not block it. Rejects if the options are wrong.
  */
-export async function startTestBroker(options: RunnerOptions = {}): Promise<RunningBroker> {
-  const { shared, resetBeforeEach, ...brokerOptions } = options;
+export async function startTestBroker(
+  options: RunnerOptions,
+  run: RedeliveryRun | undefined,
+): Promise<RunningBroker> {
+  // With the option `redeliver`, each broker would judge its own part of the run.
+  const { shared, resetBeforeEach, redeliver, ...brokerOptions } = options;
   if (shared && resetBeforeEach) {
     throw new Error(
       "Remove ottla's option 'shared' or 'resetBeforeEach': " +
         'a reset would delete the data of tests that run in other workers.',
     );
   }
-  return startBroker({ process: true, ...brokerOptions, control: true });
+  const broker = await startBroker({ process: true, ...brokerOptions, control: true });
+  await joinRun(run, broker);
+  return broker;
 }
 
 export const connectTo = (env: RemoteBroker['env'], { waitTimeout }: RunnerOptions = {}) =>
@@ -41,10 +62,12 @@ export const currentBroker = (): RemoteBroker | undefined => globals[CURRENT];
 
 /** Makes the broker known to the tests, and through `process.env` to the application. */
 export function makeCurrent<Broker extends RemoteBroker>(broker: Broker): Broker {
-  for (const name of ['waitForMessages', 'expectMessages', 'waitForGroup', 'waitForLag'] as const) {
+  for (const name of WAITS) {
     const wait = broker[name] as (...values: unknown[]) => Promise<never>;
-    broker[name] = (...values: unknown[]) =>
-      mustBeAwaited(`${name}('${values[0]}')`, wait(...values));
+    broker[name] = (...values: unknown[]) => {
+      const subject = typeof values[0] === 'string' ? `'${values[0]}'` : '';
+      return mustBeAwaited(`${name}(${subject})`, wait(...values));
+    };
   }
   globals[CURRENT] = broker;
   Object.assign(process.env, broker.env);

@@ -11,9 +11,13 @@ const TESTS = `
   withBroker('optional', (broker) => broker.inject({ latency: 100, optional: true }));
   withBroker('forgetful', (broker) => void broker.waitForLag('g', { timeout: 100 }));
   withBroker('awaited', (broker) => broker.waitForLag('g', { timeout: 0 }).catch(String));
+  withBroker('unused hold', (broker) => broker.hold({ api: 'Produce' }));
+  withBroker('forgotten check', (broker) => void broker.checkGuarantee({
+    group: 'g', outputs: ['t'], guarantee: 'at-least-once', timeout: 100, produce() {},
+  }));
 `;
 
-test('with node:test, exactly the tests with an unused fault or a forgotten wait fail', () => {
+test('with node:test, exactly the tests with an unused fault or hold, or a forgotten wait fail', () => {
   const { stdout } = spawnSync(process.execPath, ['--test-reporter=tap', '-e', TESTS], {
     encoding: 'utf8',
   });
@@ -22,6 +26,8 @@ test('with node:test, exactly the tests with an unused fault or a forgotten wait
     'ok 2 - optional',
     'not ok 3 - forgetful',
     'ok 4 - awaited',
+    'not ok 5 - unused hold',
+    'not ok 6 - forgotten check',
   ]);
   expect(stdout).toMatch(/never hit a request.*Is an 'await' missing/s);
 }, 120_000);

@@ -10,6 +10,7 @@ import { ExitError, FAILED, printError, reportCrash, USAGE } from '../../command
 import { onStop, onStopSignal } from '../../command/signals';
 import { clientProperties } from '../../plan/client-access';
 import { nodePlatform } from '../../platform/node';
+import { endRun } from '../../runners/redelivery-run';
 import { startForTests } from '../exec/broker';
 import { firstUser } from '../exec/variables';
 import { endWithChildren, spawnOnWindows } from '../windows-command';
@@ -35,6 +36,12 @@ export const EXEC_OPTIONS = {
   registry: { type: 'boolean', describe: 'also run a schema registry: SCHEMA_REGISTRY_URL' },
   'registry-port': { type: 'string', describe: 'the same on this port' },
   'registry-url': { type: 'string', describe: 'let the helpers use this schema registry instead' },
+  redeliver: { type: 'boolean', describe: 'give every group each record twice' },
+  'redeliver-groups': {
+    type: 'string',
+    multiple: true,
+    describe: 'the same for these groups only: billing,mailer',
+  },
   export: {
     type: 'string',
     multiple: true,
@@ -68,7 +75,8 @@ export async function execCommand(args: readonly string[]): Promise<void> {
     workerFile,
     keepsProcessAlive: false,
   });
-  const { broker, failed, access, files, variables } = await startForTests(options, platform);
+  const started = await startForTests(options, platform);
+  const { broker, failed, access, files, variables, redelivery } = started;
   if (broker.consoleUrl !== undefined) printError(`ottla: the console is at ${broker.consoleUrl}`);
   // How the quorum elected its leader does not explain why a test failed.
   log = log.filter((line) => /"level":"(warn|error)"/.test(line));
@@ -80,7 +88,9 @@ export async function execCommand(args: readonly string[]): Promise<void> {
   });
   // A test runner can use these options to start the same kind of broker for each worker.
   const OTTLA_EXEC_OPTIONS = JSON.stringify(optionWords);
-  const exitCode = await run(command, { ...variables, OTTLA_EXEC_OPTIONS });
+  // Presets and packages start brokers of their own, which must repeat records and report too.
+  const OTTLA_EXEC_REDELIVERY = JSON.stringify(redelivery);
+  const exitCode = await run(command, { ...variables, OTTLA_EXEC_OPTIONS, OTTLA_EXEC_REDELIVERY });
   process.exitCode = exitCode || crashCode;
   // The broker needs no stop: its data is in memory, and it does not keep the process alive.
   if (exitCode === 0) {
@@ -88,14 +98,15 @@ export async function execCommand(args: readonly string[]): Promise<void> {
       printError(`ottla: ${errorMessage(error)}`);
       process.exitCode ||= FAILED;
     });
-    return;
+  } else {
+    const { failureReport }: typeof import('../failure-report') = require('../failure-report');
+    printError(`\nottla: ${command[0]} failed with exit code ${exitCode}.`);
+    const user = (access && firstUser(options, access)) ?? '';
+    const ca = files?.caCertificate ?? '';
+    const security = access && clientProperties(access, user, broker.bootstrapServers, ca);
+    printError(await failureReport(broker, [...log], security));
   }
-  const { failureReport }: typeof import('../failure-report') = require('../failure-report');
-  printError(`\nottla: ${command[0]} failed with exit code ${exitCode}.`);
-  const user = (access && firstUser(options, access)) ?? '';
-  const ca = files?.caCertificate ?? '';
-  const security = access && clientProperties(access, user, broker.bootstrapServers, ca);
-  printError(await failureReport(broker, [...log], security));
+  await endRun(redelivery, broker);
 }
 
 /** Throws ExitError if the file cannot be written. A later failure does not stop the broker. */

@@ -16,9 +16,9 @@ import {
 } from '../../command/output';
 import { exitOnFailure, onEndOfParent, onStopSignal } from '../../command/signals';
 import { nodePlatform } from '../../platform/node';
+import { endRun } from '../../runners/redelivery-run';
 import type { ReadyLine } from '../../testing/control/api';
 import { infoOf } from '../../testing/control/methods';
-import type { TestHelpers } from '../../testing/helpers/types';
 import { startForTests } from '../exec/broker';
 import { EXEC_OPTIONS, logFileWriter } from './exec';
 import { logLevelOf, START_OPTIONS } from './start-options';
@@ -28,6 +28,8 @@ export const TEST_OPTIONS = {
   ...EXEC_OPTIONS,
   'log-level': START_OPTIONS['log-level'],
 } as const;
+
+type Started = Awaited<ReturnType<typeof startForTests>>;
 
 /** `--test` does what these flags do, so they are no mistake. */
 const IMPLIED = /^--(memory|control|json|stop-at-eof)$/;
@@ -46,12 +48,17 @@ export async function startTestCommand(args: readonly string[]): Promise<void> {
     },
     workerFile,
   });
-  let running: TestHelpers | undefined;
-  onEnd(() => void end(running));
-  const { broker, failed, variables } = await startForTests(options, platform).catch((error) =>
+  let running: Started | undefined;
+  let isEnding = false;
+  onEnd(() => {
+    // A parent that ends also closes its pipe, but the run must be judged only once.
+    if (!isEnding) void end(running);
+    isEnding = true;
+  });
+  running = await startForTests(options, platform).catch((error) =>
     process.exit(reportFailure(error)),
   );
-  running = broker;
+  const { broker, failed, variables } = running;
   exitOnFailure({ failed });
   Object.assign(broker.env, variables);
   const { controlUrl = '', controlToken = '' } = broker;
@@ -87,13 +94,14 @@ function onEnd(listener: () => void): void {
 }
 
 /** The data is in memory, so the broker needs no clean stop. */
-async function end(broker: TestHelpers | undefined): Promise<void> {
-  if (broker === undefined) process.exit(FAILED);
-  try {
-    await broker.checkFaults();
-  } catch (error) {
+async function end(running: Started | undefined): Promise<void> {
+  if (running === undefined) process.exit(FAILED);
+  const { broker, redelivery } = running;
+  let exitCode = 0;
+  await broker.checkFaults().catch((error: unknown) => {
     printError(`ottla: ${errorMessage(error)}`);
-    process.exit(FAILED);
-  }
-  process.exit(0);
+    exitCode = FAILED;
+  });
+  await endRun(redelivery, broker);
+  process.exit(exitCode);
 }

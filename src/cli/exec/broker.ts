@@ -1,5 +1,6 @@
 /** Starts the broker or cluster of `ottla exec` and `ottla start --test`. */
 import { invariant } from '../../base/invariant';
+import { itemsOf } from '../../base/items-of';
 import { ExitError, USAGE } from '../../command/output';
 import { settingsOf, wholeNumber } from '../../command/values';
 import { startNodes } from '../../embed/start-cluster';
@@ -7,6 +8,7 @@ import { checkSettingNames } from '../../embed/topics';
 import { clientListeners, planOf, protocolOf } from '../../plan/node-plan';
 import { keepProcessAlive } from '../../platform/keep-alive';
 import type { Platform } from '../../platform/platform';
+import { beginRun, joinRun, outerRun, promiseReport } from '../../runners/redelivery-run';
 import { withFastDefaults } from '../../settings/differences';
 import { merge } from '../../settings/merge';
 import { clientAccess, writeClientFiles } from '../client-files';
@@ -20,6 +22,12 @@ interface Started extends Pick<Running, 'failed' | 'access'> {
   readonly broker: NonNullable<Running['helpers']>;
 }
 
+interface TestOptions extends StartOptions {
+  readonly nodes?: string;
+  readonly redeliver?: boolean;
+  readonly 'redeliver-groups'?: readonly string[];
+}
+
 /** Like the lists of a plan, these settings describe one node. */
 const OF_ONE_NODE = [
   /^(node\.id|broker\.id|broker\.rack|(metadata\.)?log\.dirs?|ottla\.format\..*)$/,
@@ -29,17 +37,23 @@ const DEFAULTS: Defaults = { use: 'tests with one broker in memory', port: '0' }
 const MOST_NODES = 100;
 
 /** Rejects with an ExitError or OperatorError that says which option or setting is wrong. */
-export async function startForTests(
-  options: StartOptions & { readonly nodes?: string },
-  platform: Platform,
-) {
+export async function startForTests(options: TestOptions, platform: Platform) {
   const nodes =
     options.nodes === undefined ? undefined : wholeNumber('--nodes', options.nodes, MOST_NODES, 1);
   checkExports(options);
+  const redelivery = beginRun(chosenGroups(options) ?? options.redeliver);
   const { broker, failed, access } = await keepProcessAlive(() => start(options, nodes, platform));
   const files = access && writeClientFiles(options, access, broker.bootstrapServers);
   const variables = commandVariables(options, broker, access, files);
-  return { broker, failed, access, files, variables };
+  await joinRun(redelivery, broker);
+  if (redelivery !== undefined && outerRun() !== undefined) promiseReport(redelivery, broker);
+  return { broker, failed, access, files, variables, redelivery };
+}
+
+function chosenGroups(options: TestOptions): string[] | undefined {
+  const groups = options['redeliver-groups']?.flatMap(itemsOf);
+  if (groups?.length !== 0) return groups;
+  throw new ExitError(USAGE, 'ottla: --redeliver-groups needs names, like billing,mailer.');
 }
 
 /** `nodes` is undefined without `--nodes`. */

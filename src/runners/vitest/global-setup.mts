@@ -1,12 +1,19 @@
-/** Starts the shared broker in Vitest's main process, and provides its addresses to the workers. */
+/** What Vitest's main process does: it runs a shared broker, and judges the option `redeliver`. */
 import type { TestProject } from 'vitest/node';
+import { beginRun, endRun } from '../redelivery-run.js';
 import { startTestBroker } from '../test-broker.js';
 
 export default async function globalSetup(project: TestProject): Promise<() => Promise<void>> {
-  // No test runs in this process, so none can block the broker.
   const { ottlaOptions } = project.getProvidedContext();
-  const broker = await startTestBroker({ process: false, ...ottlaOptions });
+  const run = beginRun(ottlaOptions.redeliver);
+  project.provide('ottlaRun', run);
+  if (!ottlaOptions.shared) return async () => void (await endRun(run));
+  // No test runs in this process, so none can block the broker.
+  const broker = await startTestBroker({ process: false, ...ottlaOptions }, run);
   const { brokers, bootstrapServers, env } = broker;
   project.provide('ottla', { brokers, bootstrapServers, env });
-  return () => broker.stop();
+  return async () => {
+    await endRun(run, broker);
+    await broker.stop();
+  };
 }

@@ -1,6 +1,7 @@
 /** `ottla/vitest` as test files import it. */
-import { test as base, type TestAPI } from 'vitest';
+import { test as base, inject, type TestAPI } from 'vitest';
 import type { RemoteBroker, RunnerOptions } from '../../index.js';
+import { outerRun, type RedeliveryRun, report } from '../redelivery-run.js';
 import { currentBroker, makeCurrent, startTestBroker } from '../test-broker.js';
 
 // Loading this file adds the matchers, also without the plugin.
@@ -12,6 +13,8 @@ declare module 'vitest' {
     ottla: Pick<RemoteBroker, 'brokers' | 'bootstrapServers' | 'env'> | undefined;
     /** The options of the plugin in `ottla/vitest/config`. */
     ottlaOptions: RunnerOptions;
+    /** Where the workers report what they have delivered twice. */
+    ottlaRun: RedeliveryRun | undefined;
   }
 }
 
@@ -21,5 +24,11 @@ declare module 'vitest' {
  */
 export const test: TestAPI<{ broker: RemoteBroker }> = base.extend<{ broker: RemoteBroker }>({
   // biome-ignore lint/correctness/noEmptyPattern: Vitest finds a fixture's dependencies here.
-  broker: async ({}, use) => use(currentBroker() ?? makeCurrent(await startTestBroker())),
+  broker: async ({}, use) => {
+    // The plugin's broker reports after each file. Without the plugin, there is no such hook.
+    const run = inject('ottlaOptions') === undefined ? outerRun() : undefined;
+    const broker = currentBroker() ?? makeCurrent(await startTestBroker({}, run));
+    await use(broker);
+    await report(run, broker);
+  },
 });

@@ -1,6 +1,7 @@
 /** Gives a test file its broker, before Vitest loads the application. */
 import { afterAll, afterEach, beforeEach, inject } from 'vitest';
 import type { RemoteBroker } from '../../index.js';
+import { report } from '../redelivery-run.js';
 import {
   connectTo,
   makeCurrent,
@@ -15,6 +16,7 @@ import { addMatchers } from './matchers.mjs';
 addMatchers();
 
 const options = inject('ottlaOptions');
+const run = inject('ottlaRun');
 const shared = options.shared ? inject('ottla') : undefined;
 const broker = makeCurrent(await (shared ? connectTo(shared.env, options) : brokerOfWorker()));
 const checks = testChecks();
@@ -25,7 +27,11 @@ beforeEach(async ({ task }) => {
   if (!task.concurrent || options.resetBeforeEach) await prepareTest(broker, options);
 }, RESET_TIMEOUT_MS);
 afterEach(({ task }) => (task.concurrent ? undefined : checks.afterEach()), RESET_TIMEOUT_MS);
-afterAll(checks.afterAll, RESET_TIMEOUT_MS);
+// Vitest ends a worker without notice, so its broker reports after each file.
+afterAll(async () => {
+  if (!shared) await report(run, broker);
+  await checks.afterAll();
+}, RESET_TIMEOUT_MS);
 
 /**
  * A worker can run several files, which then use the same broker. With `isolate: false` they share
@@ -36,7 +42,7 @@ async function brokerOfWorker(): Promise<RemoteBroker> {
   const worker = process as unknown as Record<symbol, RemoteBroker['env'] | undefined>;
   const env = worker[key];
   if (env === undefined) {
-    const started = await startTestBroker(options);
+    const started = await startTestBroker(options, run);
     worker[key] = started.env;
     return started;
   }
