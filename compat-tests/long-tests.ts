@@ -22,7 +22,11 @@ const LONG_TESTS: Readonly<Record<string, readonly RegExp[]>> = {
     /^Vitest in happy-dom/,
     /moduleResolution (bundler|node10)$/,
   ],
-  examples: [/^the recipe '(nestjs|avro|bun|deno|mocha-shared|playwright.*)'/, /work in deno$/],
+  examples: [
+    /^the recipe '(nestjs|avro|bun|deno|mocha-shared|playwright.*)'/,
+    /work in deno$/,
+    /^the repaired service|charges twice$/,
+  ],
   fire: [/^java /],
   // CI tries each client with a correct and a broken service, and with a second delivery.
   guarantees: [

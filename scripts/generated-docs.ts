@@ -33,6 +33,7 @@ export function generatedDocs(): ReadonlyMap<string, string> {
     ['guides/junit.md', withExamples('docs/guides/junit.md')],
     ['guides/spring-boot.md', withExamples('docs/guides/spring-boot.md')],
     ['guides/go.md', withExamples('docs/guides/go.md')],
+    ['guides/lost-messages.md', withExamples('docs/guides/lost-messages.md')],
     ['guides/node.md', withExamples('docs/guides/node.md')],
     ['guides/pytest.md', withExamples('docs/guides/pytest.md')],
     ['reference/apis.md', apisText()],

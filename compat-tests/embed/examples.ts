@@ -36,11 +36,11 @@ export function missingDownloads(packages = downloads): Promise<string | undefin
   });
 }
 
-function inExamples(
-  use: (folder: string) => Promise<void>,
+function inExamples<T>(
+  use: (folder: string) => Promise<T>,
   project = EXAMPLES,
   packages = downloads,
-): Promise<void> {
+): Promise<T> {
   const modules = join(cacheFor(packages), 'node_modules');
   return inCopyOf(project, new Map(packages.map(([name]) => [name, join(modules, name)])), use);
 }
@@ -145,6 +145,15 @@ async function checkAvro(folder: string): Promise<void> {
   await rejects(runScript(folder, script), /Tests:\s+2 failed/);
 }
 
+/** Runs a script of the guide about lost messages with its broken service, or the repaired one. */
+function inGuide(script: string, service: string): Promise<string> {
+  return inExamples((folder) => {
+    const path = (file: string): string => join(folder, 'lost-messages', file);
+    copyFileSync(path(service), path('billing.js'));
+    return runScript(folder, { script, args: ['--runInBand', '--testTimeout=120000'] });
+  });
+}
+
 const needing = (missing: OwnBrokersSuite['missing'], ...cases: Case[]): OwnBrokersSuite => ({
   name: 'examples',
   broker: 'own',
@@ -182,6 +191,29 @@ export const suites: readonly OwnBrokersSuite[] = [
           // Each block but the first is a test.
           match(await runScript(folder, script), RegExp(`Tests: +${blocks.length - 1} passed`));
         }),
+    },
+    {
+      name: 'the check finds the broken service of the guide, which passes its ordinary test',
+      run: () =>
+        rejects(inGuide('lost-messages', 'billing.js'), {
+          message: /billing loses messages: it committed .*Tests: +2 failed, 1 passed/s,
+        }),
+    },
+    {
+      name: 'a second delivery shows that the broken service of the guide charges twice',
+      run: () =>
+        rejects(inGuide('redeliver', 'billing.js'), {
+          message: /\+ +250,.*ottla: delivered 1 record twice: billing 1\.$/s,
+        }),
+    },
+    {
+      name: 'the repaired service of the guide passes all its tests',
+      run: async () =>
+        match(await inGuide('lost-messages', 'billing-repaired.js'), /Tests: +3 passed/),
+    },
+    {
+      name: 'the repaired service of the guide charges once if an order comes twice',
+      run: async () => match(await inGuide('redeliver', 'billing-repaired.js'), /1 record twice/),
     },
     recipe('node-test', /pass 1\n/),
     recipe('mocha', /1 passing/, '--timeout=60000'),

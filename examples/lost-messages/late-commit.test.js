@@ -1,0 +1,19 @@
+const { broker } = require('ottla/jest');
+const { startBilling } = require('./billing');
+const { Payments } = require('./payments');
+
+let stop;
+afterAll(() => stop(), 30_000);
+
+test('an order is charged once, although its commit comes too late', async () => {
+  const payments = new Payments();
+  stop = await startBilling(payments);
+  const commit = await broker.hold({ api: 'OffsetCommit', group: 'billing', nth: 1 });
+  await broker.produce('orders', [{ value: { id: 'a', cents: 250 } }]);
+  await commit.waitForRequests();
+  await broker.rebalance('billing', { wait: false });
+  await commit.release();
+  await broker.waitForLag('billing', { timeout: 30_000 });
+  await broker.expectMessages('invoices', 2);
+  expect(payments.charged).toEqual([250]);
+}, 60_000);
