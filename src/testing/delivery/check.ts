@@ -26,7 +26,7 @@ const HOLD_MS = { inForeground: 2000, inBackground: 7000 };
 const RETRY_MS = 8000;
 /** How much further input may be needed until some reaches the partition of a failed message. */
 const MAX_FURTHER_INPUTS = 10;
-const POLL_MS = 20;
+const POLL_MS = 50;
 
 /** Yields the number of a round whenever it needs input. */
 type Steps<Result = void> = AsyncGenerator<number, Result>;

@@ -122,9 +122,9 @@ export class Delivery implements DeliveryCalls {
   }
 
   async waitForHeld(id: number, count = 1, options: WaitOptions = {}) {
-    const { fault, held } = this.#hold('waitForHeld', id);
     check('waitForHeld', 'count', count, integer(1));
     checkFields('waitForHeld', 'options', options, WAIT_OPTIONS);
+    const { fault, held } = this.#hold('waitForHeld', id);
     const { timeout = this.helpers.waitTimeout } = options;
     const call = `The wait for ${counted(count, 'request')} of ${JSON.stringify(fault)}`;
     return await waitFor({ timeout, clock: this.cluster.platform.clock, call }, () => {
@@ -135,9 +135,8 @@ export class Delivery implements DeliveryCalls {
   }
 
   async release(id: number, options: { readonly drop?: boolean } = {}) {
-    const hold = this.#hold('release', id);
     checkFields('release', 'options', options, { drop: BOOLEAN });
-    hold.dropsHeld ||= options.drop === true;
+    this.#hold('release', id).dropsHeld ||= options.drop === true;
     this.faults.remove(id);
   }
 

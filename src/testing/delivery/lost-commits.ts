@@ -24,8 +24,11 @@ import { failedResponse, keepBytes } from '../traffic/faulty-responses';
 import type { ClientRequest, Stage } from '../traffic/traffic';
 import { hasSucceeded, offsetsOf, type Position } from './commits';
 
-/** A member that is still working would fail in its next commit. So its session ends later. */
-const MAX_POSTPONED_MS = 3000;
+/** How long a group may take for a commit. Most clients commit every 5 s, and Streams every 30. */
+export const patienceMs = (group: CoordinatedGroup | undefined): number =>
+  group?.isKafkaStreams ? 35_000 : 10_000;
+/** A group that never catches up loses its session after this many times its patience. */
+const MAX_POSTPONEMENTS = 3;
 /** A service that takes more records into each new attempt must still get a transaction through. */
 const MAX_ABORTS = 3;
 
@@ -46,6 +49,8 @@ export interface Repeat extends TopicPartition {
   lostMs: number;
   /** How many transactions with these records were refused. */
   aborts: number;
+  /** Since the member was told, one Fetch has asked for a later offset. It may be an old one. */
+  wasPassed?: boolean;
 }
 
 /** A commit has these fields. */
@@ -63,6 +68,8 @@ export class LostCommits implements Stage {
   readonly #repeats = new Map<string, Map<string, Repeat>>();
   /** The commits that have no response yet. */
   readonly #running = new Set<ClientRequest>();
+  /** When each group has last committed a record. */
+  readonly #progressMs = new Map<string, number>();
   readonly #nodes: Nodes;
 
   constructor(
@@ -83,6 +90,7 @@ export class LostCommits implements Stage {
   clear(): void {
     this.#repeats.clear();
     this.#running.clear();
+    this.#progressMs.clear();
   }
 
   /** Takes back the member's commit of the records from `from` up to the position. */
@@ -133,7 +141,9 @@ export class LostCommits implements Stage {
       case 'Heartbeat':
       case 'ConsumerGroupHeartbeat':
       case 'StreamsGroupHeartbeat':
-        return whenReady(this.#endSessionIfDue(ids), next);
+        if (!this.#repeats.has(ids.groupId)) break;
+        keepBytes(call.request.body);
+        return this.#endSessionIfDue(ids).then(next);
       case 'OffsetFetch':
         return whenReady(next(), (response) =>
           this.#withEarlierOffsets(call, response as ResponseDraft<typeof OffsetFetch>),
@@ -171,9 +181,12 @@ export class LostCommits implements Stage {
     // After a reset, the records are gone.
     if (!hasSucceeded(call, response) || !this.#running.has(call)) return response;
     for (const { position, repeat, from, isFirstTime, repeated, isComplete } of changes) {
-      if (!isTransaction && setsPosition(ids, position, repeat))
+      if (isFirstTime || repeated > 0) {
+        this.#progressMs.set(ids.groupId, this.#nodes.clock.monotonicMs());
+      }
+      if (!isTransaction && this.#setsPosition(ids, position, repeat)) {
         this.#forget(ids.groupId, position);
-      else if (repeat !== undefined && repeat.phase !== 'fetched') {
+      } else if (repeat !== undefined && repeat.phase !== 'fetched') {
         repeat.to = Math.max(repeat.to, position.offset);
       } else {
         this.context.onRepeated(ids.groupId, repeated, (repeat?.aborts ?? 0) > 0);
@@ -206,6 +219,19 @@ export class LostCommits implements Stage {
     };
   }
 
+  /** Whether a commit says where the group must go on, instead of what it has processed. */
+  #setsPosition(by: Committer, { offset }: Position, repeat: Repeat | undefined): boolean {
+    // An operator, or a consumer that assigns its partitions itself, has no session that could end.
+    if (!by.memberId) return true;
+    if (repeat === undefined) return false;
+    if (offset <= repeat.from) return offset < repeat.from;
+    // KafkaJS seeks with a commit. A service that keeps its offsets elsewhere does so after a join.
+    // Other clients can send an old commit again with their new epoch.
+    const isJoining = repeat.phase === 'ended' || repeat.phase === 'told';
+    const hasJoined = isJoining && by.generationIdOrMemberEpoch !== repeat.generation;
+    return hasJoined && this.context.find(by.groupId)?.isKafkaJs === true;
+  }
+
   #forget(groupId: string, id: TopicPartition): void {
     const repeats = this.#repeats.get(groupId);
     repeats?.delete(partitionName(id));
@@ -213,26 +239,42 @@ export class LostCommits implements Stage {
   }
 
   /** A client learns only from a heartbeat that its session has ended. */
-  #endSessionIfDue(ids: MemberIds): unknown {
-    const own = this.of(ids.groupId).filter(
-      ({ memberId }) => !memberId || memberId === ids.memberId,
-    );
-    const due = own.filter(({ phase }) => phase === 'lost');
-    const group = due.length > 0 ? this.context.find(ids.groupId) : undefined;
-    if (!group?.running.includes(ids.memberId)) return undefined;
-    const waitedMs = this.#nodes.clock.monotonicMs() - Math.min(...due.map((one) => one.lostMs));
-    const isWorking = ({ topic, partition, to, aborts }: Repeat) =>
-      aborts === 0 &&
-      this.cluster.running.some(
-        ({ replicas }) => to < (replicas.get(topic, partition)?.lastStableOffset ?? 0) - 1,
-      );
-    if (waitedMs < MAX_POSTPONED_MS && own.some(isWorking)) return undefined;
+  async #endSessionIfDue(ids: MemberIds): Promise<void> {
+    const isDue = ({ memberId, phase }: Repeat) =>
+      phase === 'lost' && (!memberId || memberId === ids.memberId);
+    const group = this.context.find(ids.groupId);
+    if (!group?.running.includes(ids.memberId) || !this.of(ids.groupId).some(isDue)) return;
+    if (await this.#isBusy(group)) return;
+    const due = this.of(ids.groupId).filter(isDue);
     for (const repeat of due) repeat.phase = 'ended';
     // If the member is unknown, each member may be the one.
     const memberIds = due.every(({ memberId }) => memberId) ? [ids.memberId] : group.running;
-    return Promise.all(
+    await Promise.all(
       memberIds.map((memberId) => removeMember(group.coordinator, { ...ids, memberId })),
     );
+  }
+
+  /**
+   * Whether the end of a session must wait for the group's next commit. That commit would fail,
+   * which ends many services, and its records would come three times.
+   */
+  async #isBusy(group: CoordinatedGroup): Promise<boolean> {
+    const { groupId } = group;
+    const { coordinators, reads } = this.cluster.traffic;
+    const lost = this.of(groupId).filter(({ phase }) => phase === 'lost');
+    // After a refused transaction, the service cannot get on without a new session.
+    if (lost.some(({ aborts }) => aborts > 0)) return false;
+    const firstMs = Math.min(...lost.map(({ lostMs }) => lostMs));
+    const endMs = Math.min(
+      Math.max(firstMs, this.#progressMs.get(groupId) ?? 0) + patienceMs(group),
+      firstMs + MAX_POSTPONEMENTS * patienceMs(group),
+    );
+    if (this.#nodes.clock.monotonicMs() >= endMs) return false;
+    for (const read of reads.of(groupId, this.#nodes.image)) {
+      const from = coordinators.committedOffset(groupId, read.topic, read.partition) ?? read.offset;
+      if ((await this.count(read, from ?? Infinity, Infinity)) > 0) return true;
+    }
+    return this.isCommitting(groupId) || this.of(groupId).some(({ phase }) => phase !== 'lost');
   }
 
   /** Without a commit, a member that joins again might begin at the end, and skip records. */
@@ -275,6 +317,7 @@ export class LostCommits implements Stage {
 
   #onFetch(call: ClientRequest, next: () => unknown): unknown {
     if (this.#repeats.size === 0) return next();
+    let passed: { groupId: string; topic: string } | undefined;
     for (const [topic, partition, at] of call.connection.notes?.fetching() ?? []) {
       const senders = this.cluster.traffic.reads.groupsOf(at);
       for (const [groupId, repeats] of this.#repeats) {
@@ -282,38 +325,28 @@ export class LostCommits implements Stage {
         if (repeat === undefined || repeat.phase === 'fetched') continue;
         const isOwn = senders.length === 1 && senders[0] === groupId;
         if (at.offset <= repeat.from) {
-          // After an abort, many services go back without joining again.
-          if (repeat.phase === 'told' || (isOwn && repeat.aborts > 0)) repeat.phase = 'fetched';
+          // A service can also go back after an abort, or after an ordinary rebalance.
+          if (repeat.phase === 'told' || isOwn) repeat.phase = 'fetched';
         } else if (isOwn && repeat.phase === 'told' && repeat.aborts === 0) {
           // The service keeps its offsets elsewhere, so a lost commit repeats nothing.
-          this.#forget(groupId, repeat);
-        } else if (isOwn && repeat.phase === 'lost' && this.#joinsAtOnce(groupId)) {
-          return failedResponse(call, next, Errors.NOT_LEADER_OR_FOLLOWER, topic);
+          if (repeat.wasPassed) this.#forget(groupId, repeat);
+          repeat.wasPassed = true;
+        } else if (isOwn && repeat.phase === 'lost') {
+          passed = { groupId, topic };
         }
       }
     }
-    return next();
+    return passed ? this.#joinAtOnce(call, next, passed.groupId, passed.topic) : next();
   }
 
   /** KafkaJS joins again when a leader has moved. That is 3 s sooner than its next heartbeat. */
-  #joinsAtOnce(groupId: string): boolean {
+  async #joinAtOnce(call: ClientRequest, next: () => unknown, groupId: string, topic: string) {
     const group = this.context.find(groupId);
-    if (!group?.isKafkaJs || group.running.length !== 1) return false;
+    keepBytes(call.request.body);
+    if (!group?.isKafkaJs || group.running.length > 1 || (await this.#isBusy(group))) return next();
     for (const repeat of this.of(groupId)) if (repeat.phase === 'lost') repeat.phase = 'ended';
-    return true;
+    return failedResponse(call, next, Errors.NOT_LEADER_OR_FOLLOWER, topic);
   }
-}
-
-/** Whether a commit says where the group must go on, instead of what it has processed. */
-function setsPosition(by: Committer, { offset }: Position, repeat: Repeat | undefined): boolean {
-  // An operator, or a consumer that assigns its partitions itself, has no session that could end.
-  if (!by.memberId) return true;
-  if (repeat === undefined) return false;
-  // KafkaJS seeks with a commit. A service that keeps its offsets elsewhere does so after a join.
-  const hasJoined =
-    (repeat.phase === 'ended' || repeat.phase === 'told') &&
-    by.generationIdOrMemberEpoch !== repeat.generation;
-  return offset < repeat.from || (hasJoined && offset > repeat.from);
 }
 
 /** What a commit means for one partition. */

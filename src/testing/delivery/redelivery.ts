@@ -10,12 +10,9 @@ import type { Group } from '../helpers/types';
 import { groupSummary, listed } from '../helpers/wait';
 import { type CoordinatedGroup, findGroup } from '../state/coordinated-groups';
 import { ExpiredLocks } from './expired-locks';
-import { LostCommits, type RepeatContext } from './lost-commits';
+import { LostCommits, patienceMs, type RepeatContext } from './lost-commits';
 import type { Redelivery } from './types';
 
-/** How long a wait expects a first commit. Most clients commit every 5 s, and Streams every 30. */
-const PATIENCE_MS = 10_000;
-const STREAMS_PATIENCE_MS = 35_000;
 /** The output of one group can be the input of the next. Traffic that never ends must not block. */
 const MAX_ROUNDS = 5;
 const POLL_MS = 10;
@@ -102,10 +99,21 @@ export class Redeliveries implements RepeatContext {
           one.unread === 0 || (one.committedOffset ?? -1) >= (ends.get(partitionName(one)) ?? -1),
       );
       if (hasRead && due.length === 0 && !this.#commits.isCommitting(groupId)) return hasWaited;
-      if (!this.isRunning(groupId)) return hasWaited;
       const offsets = group.partitions.map(({ committedOffset }) => committedOffset);
-      const state = JSON.stringify([[...ends.values()], offsets, due.map(({ from }) => from)]);
+      const steps = due.map(({ from, phase }) => [from, phase]);
+      const state = JSON.stringify([[...ends.values()], offsets, steps]);
       if (this.#stuck.get(groupId) === state) return hasWaited;
+      if (!this.isRunning(groupId)) {
+        // Otherwise a wait for its output would time out without a word about the refusal.
+        if (due.some(({ aborts }) => aborts > 0)) {
+          this.#stuck.set(groupId, state);
+          printWarning(
+            `ottla: ${groupId} has stopped after ottla refused the offsets of its transaction to ` +
+              'deliver the records twice. A service must abort such a transaction, and try again.',
+          );
+        }
+        return hasWaited;
+      }
       if (state !== progress) [progress, progressMs] = [state, clock.monotonicMs()];
       const idleMs = clock.monotonicMs() - progressMs;
       if (due.length > 0 && idleMs >= timeout) {
@@ -116,7 +124,7 @@ export class Redeliveries implements RepeatContext {
             `within ${timeout} ms. Look for an error in its log. The ${groupSummary(group)}.`,
         );
       }
-      patience ??= this.find(groupId)?.isKafkaStreams ? STREAMS_PATIENCE_MS : PATIENCE_MS;
+      patience ??= patienceMs(this.find(groupId));
       if (due.length === 0 && idleMs >= patience) {
         this.#stuck.set(groupId, state);
         printWarning(`ottla: ${groupId} has not committed its records, so they cannot come twice.`);
@@ -130,25 +138,33 @@ export class Redeliveries implements RepeatContext {
   /** Takes back what the group has committed in this test. Returns how many records that were. */
   async rewind({ groupId, partitions, members }: Group, isAllowed: boolean): Promise<number> {
     const { reads, endsBeforeTest } = this.cluster.traffic;
-    let total = 0;
+    const ranges = [];
     for (const start of reads.of(groupId, new Nodes(this.cluster).image)) {
-      const { topic, partition } = start;
       const name = partitionName(start);
       const offset = partitions.find((one) => partitionName(one) === name)?.committedOffset ?? 0;
       const from = Math.max(start.offset ?? offset, endsBeforeTest.get(name) ?? 0);
       const count = await this.#commits.count(start, from, offset);
-      total += count;
-      if (count === 0 || !isAllowed) continue;
+      if (count > 0) ranges.push({ ...start, offset, from, count });
+    }
+    // All at once, because a heartbeat in between would end the session twice.
+    for (const { topic, partition, offset, from } of isAllowed ? ranges : []) {
       const owner = members.find(({ assignment }) => assignment[topic]?.includes(partition));
       const ids = { groupId, memberId: owner?.memberId ?? '' };
       this.#commits.lose(ids, { topic, partition, offset }, from);
     }
-    return total;
+    return ranges.reduce((total, { count }) => total + count, 0);
   }
 
-  /** A member whose session has ended is no longer in the group, but keeps its connection. */
+  /** Whether a client of the group is connected. */
   isRunning(groupId: string): boolean {
-    const { connected, awaited } = this.cluster.traffic.readers.members;
-    return [...connected, ...awaited].some((key) => JSON.parse(key)[0] === groupId);
+    const { readers, reads, connections } = this.cluster.traffic;
+    const { connected, awaited } = readers.members;
+    if ([...connected, ...awaited].some((key) => JSON.parse(key)[0] === groupId)) return true;
+    // Between two sessions, a client may have only its connections to the leaders.
+    if (!this.#commits.of(groupId).some(({ phase }) => phase === 'ended')) return false;
+    return [...connections.values()]
+      .flatMap(({ notes }) => [...(notes?.topics.values() ?? [])])
+      .flatMap((partitions) => [...partitions.values()])
+      .some((at) => reads.groupsOf(at).join() === groupId);
   }
 }
