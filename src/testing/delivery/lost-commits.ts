@@ -31,6 +31,8 @@ export const patienceMs = (group: CoordinatedGroup | undefined): number =>
 const MAX_POSTPONEMENTS = 3;
 /** A service that takes more records into each new attempt must still get a transaction through. */
 const MAX_ABORTS = 3;
+/** Most services go back by themselves after an abort, which fails if they lose their session. */
+const ABORT_MS = 3000;
 
 /** The records of a partition that a group has processed once, and has to get again. */
 export interface Repeat extends TopicPartition {
@@ -67,7 +69,7 @@ export class LostCommits implements Stage {
   /** By group id and `partitionName`. */
   readonly #repeats = new Map<string, Map<string, Repeat>>();
   /** The commits that have no response yet. */
-  readonly #running = new Set<ClientRequest>();
+  readonly #running = new Map<ClientRequest, Promise<unknown>>();
   /** When each group has last committed a record. */
   readonly #progressMs = new Map<string, number>();
   readonly #nodes: Nodes;
@@ -84,7 +86,7 @@ export class LostCommits implements Stage {
   }
 
   isCommitting(groupId: string): boolean {
-    return [...this.#running].some(({ entry }) => entry.groups[0] === groupId);
+    return [...this.#running.keys()].some(({ entry }) => entry.groups[0] === groupId);
   }
 
   clear(): void {
@@ -135,9 +137,7 @@ export class LostCommits implements Stage {
       case 'OffsetCommit':
       case 'TxnOffsetCommit':
         if (!this.context.isChosen(ids.groupId) && this.of(ids.groupId).length === 0) break;
-        keepBytes(call.request.body);
-        this.#running.add(call);
-        return this.#onCommit(call, next).finally(() => this.#running.delete(call));
+        return this.#inOrder(call, () => this.#onCommit(call, next));
       case 'Heartbeat':
       case 'ConsumerGroupHeartbeat':
       case 'StreamsGroupHeartbeat':
@@ -152,6 +152,15 @@ export class LostCommits implements Stage {
         return this.#onFetch(call, next);
     }
     return next();
+  }
+
+  /** A client may send its next commit before it has the response, and each builds on the last. */
+  #inOrder(call: ClientRequest, commit: () => Promise<unknown>): Promise<unknown> {
+    keepBytes(call.request.body);
+    const earlier = [...this.#running].filter(([{ connection }]) => connection === call.connection);
+    const result = Promise.allSettled(earlier.map(([, promise]) => promise)).then(commit);
+    this.#running.set(call, result);
+    return result.finally(() => this.#running.delete(call));
   }
 
   async #onCommit(call: ClientRequest, next: () => unknown): Promise<unknown> {
@@ -189,9 +198,11 @@ export class LostCommits implements Stage {
       } else if (repeat !== undefined && repeat.phase !== 'fetched') {
         repeat.to = Math.max(repeat.to, position.offset);
       } else {
-        this.context.onRepeated(ids.groupId, repeated, (repeat?.aborts ?? 0) > 0);
-        if (isComplete) this.#forget(ids.groupId, position);
-        else if (repeat !== undefined) repeat.from = Math.max(repeat.from, position.offset);
+        if (repeat !== undefined) {
+          this.context.onRepeated(ids.groupId, repeated, repeat.aborts > 0);
+          repeat.from = Math.max(repeat.from, position.offset);
+          if (isComplete) this.#forget(ids.groupId, position);
+        }
         if (isFirstTime && !isTransaction) this.lose(ids, position, from);
       }
     }
@@ -262,14 +273,15 @@ export class LostCommits implements Stage {
     const { groupId } = group;
     const { coordinators, reads } = this.cluster.traffic;
     const lost = this.of(groupId).filter(({ phase }) => phase === 'lost');
-    // After a refused transaction, the service cannot get on without a new session.
-    if (lost.some(({ aborts }) => aborts > 0)) return false;
     const firstMs = Math.min(...lost.map(({ lostMs }) => lostMs));
+    const nowMs = this.#nodes.clock.monotonicMs();
+    if (lost.some(({ aborts }) => aborts > 0))
+      return !group.isKafkaJs && nowMs < firstMs + ABORT_MS;
     const endMs = Math.min(
       Math.max(firstMs, this.#progressMs.get(groupId) ?? 0) + patienceMs(group),
       firstMs + MAX_POSTPONEMENTS * patienceMs(group),
     );
-    if (this.#nodes.clock.monotonicMs() >= endMs) return false;
+    if (nowMs >= endMs) return false;
     for (const read of reads.of(groupId, this.#nodes.image)) {
       const from = coordinators.committedOffset(groupId, read.topic, read.partition) ?? read.offset;
       if ((await this.count(read, from ?? Infinity, Infinity)) > 0) return true;
@@ -298,6 +310,10 @@ export class LostCommits implements Stage {
             const isNew = real.committedOffset < 0 && this.#repeats.has(groupId);
             const start = isNew ? this.#startOf(groupId, name) : undefined;
             return start === undefined ? real : { ...real, committedOffset: BigInt(start) };
+          }
+          // Only the coordinator knows how the transactions before the refused one have ended.
+          if (repeat.aborts > 0 && real.committedOffset >= 0) {
+            repeat.from = Number(real.committedOffset);
           }
           // The member that has committed may only look its offset up, and go on where it is.
           const isNewOwner =
