@@ -7,7 +7,7 @@ import {
   startBroker,
 } from '../index';
 import { joinRun, type RedeliveryRun } from './redelivery-run';
-import { mustBeAwaited } from './test-checks';
+import { mustBeAwaited, mustRepeat } from './test-checks';
 
 /**
  * The timeout of the hooks that call `reset()`. A reset waits for stopped nodes and for Kafka
@@ -62,6 +62,7 @@ export const currentBroker = (): RemoteBroker | undefined => globals[CURRENT];
 
 /** Makes the broker known to the tests, and through `process.env` to the application. */
 export function makeCurrent<Broker extends RemoteBroker>(broker: Broker): Broker {
+  broker.redeliver = mustRepeat(broker);
   for (const name of WAITS) {
     const wait = broker[name] as (...values: unknown[]) => Promise<never>;
     broker[name] = (...values: unknown[]) => {

@@ -1,4 +1,5 @@
 /** Fails a test for the mistakes that show only at its end: an unused fault, a missing `await`. */
+import type { RemoteBroker } from '../index';
 
 /** Throws or rejects if the test has made a mistake. */
 type Check = () => unknown;
@@ -58,4 +59,23 @@ export function mustBeAwaited<Result>(call: string, wait: Promise<Result>): Prom
     throw new Error(`The test has not waited for ${call}. Is an 'await' missing?`);
   });
   return watched;
+}
+
+/**
+ * Returns a `redeliver` that fails the test if the group has got nothing twice by its end.
+ * `checkFaults()` knows that too, but would also judge the faults of `beforeAll` and other workers.
+ */
+export function mustRepeat({ redeliver, redeliveries }: RemoteBroker): RemoteBroker['redeliver'] {
+  return async (group, options) => {
+    const count = async () => (await redeliveries()).find((one) => one.group === group)?.repeated;
+    const before = await count();
+    await redeliver(group, options);
+    globals[CHECK_AFTER_TEST]?.(async () => {
+      if ((await count()) !== before) return;
+      throw new Error(
+        `redeliver: ${group} has got no record twice. It must read records in this test, commit ` +
+          'them, and keep running until they have come again.',
+      );
+    });
+  };
 }

@@ -231,6 +231,26 @@ describe('node:test', () => {
     });
   });
 
+  test('fails only the test in which redeliver() repeats nothing', async () => {
+    const script = `
+      const { withOrder } = require('./service.cjs');
+      const options = { resetBeforeEach: { deleteTopics: true } };
+      const starting = require('ottla/node-test').useBroker(options);
+      const redeliverAfter = (name, prepare) => require('node:test').test(name, async () => {
+        const broker = await starting;
+        await withOrder(broker, async () => {
+          await broker.waitForLag('billing');
+          await prepare(broker);
+          await broker.redeliver('billing');
+        });
+      });
+      redeliverAfter('own record', () => {});
+      redeliverAfter('record of an earlier test', (broker) => broker.startTest());
+    `;
+    const { output } = await outcome([NODE, '--test-reporter=tap', '-e', script]);
+    expect(output).toMatch(/^ok 1 - own record.*^not ok 2 .*billing has got no record twice/ms);
+  });
+
   test('fails a file that repeats nothing, and says how to judge all files together', async () => {
     write('idle', '{ redeliver: true }', '() => {}');
     expect(await outcome([NODE, '--test'])).toMatchObject({
