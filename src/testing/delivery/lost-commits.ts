@@ -119,11 +119,12 @@ export class LostCommits implements Stage {
     if (from >= to) return 0;
     try {
       return await this.#nodes.attempt(async (client) => {
-        const led = (await partitionsOf(client, topic)).find((one) => one.partition === partition);
-        const log = led && this.#nodes.readable(topic, partition).log;
-        if (led === undefined || log === undefined) return 0;
+        const { log } = this.#nodes.readable(topic, partition);
+        if (log === undefined) return 0;
         const range = { from: Math.max(from, log.startOffset), to: Math.min(to, log.endOffset) };
-        return range.from < range.to ? countMessages(client, led, range, log.endOffset) : 0;
+        if (range.from >= range.to) return 0;
+        const led = (await partitionsOf(client, topic)).find((one) => one.partition === partition);
+        return led === undefined ? 0 : countMessages(client, led, range, log.endOffset);
       });
     } catch (error) {
       if (error instanceof NotYet) return 0;

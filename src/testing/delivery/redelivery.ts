@@ -155,9 +155,16 @@ export class Redeliveries implements RepeatContext {
     return ranges.reduce((total, { count }) => total + count, 0);
   }
 
-  /** A member whose session has ended is no longer in the group, but keeps its connection. */
+  /** Whether a client of the group is connected. */
   isRunning(groupId: string): boolean {
-    const { connected, awaited } = this.cluster.traffic.readers.members;
-    return [...connected, ...awaited].some((key) => JSON.parse(key)[0] === groupId);
+    const { readers, reads, connections } = this.cluster.traffic;
+    const { connected, awaited } = readers.members;
+    if ([...connected, ...awaited].some((key) => JSON.parse(key)[0] === groupId)) return true;
+    // Between two sessions, a client may have only its connections to the leaders.
+    if (this.#commits.of(groupId).length === 0) return false;
+    return [...connections.values()]
+      .flatMap(({ notes }) => [...(notes?.topics.values() ?? [])])
+      .flatMap((partitions) => [...partitions.values()])
+      .some((at) => reads.groupsOf(at).join() === groupId);
   }
 }

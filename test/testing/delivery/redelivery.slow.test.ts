@@ -1,6 +1,7 @@
+import { setImmediate } from 'node:timers/promises';
 import { connectBroker, startBroker } from '../../../src';
 import { atEnd, oneBroker, PATIENT, threeBrokers } from '../state/support';
-import { atomic, awaitsSend, order, startService, TOPICS, values } from './services';
+import { atomic, awaitsSend, type Handler, order, startService, TOPICS, values } from './services';
 
 jest.setTimeout(180_000);
 
@@ -80,6 +81,22 @@ test('a service that commits by hand keeps running, and a reset keeps the redeli
     await broker.reset();
   }
   expect(received).toEqual(['a', 'a', 'b', 'b']);
+});
+
+test('a slow service keeps its session until it has committed its last record', async () => {
+  const broker = await oneBroker(TOPICS);
+  await broker.startRedelivery();
+  const heartbeats = async () => (await broker.requests({ api: 'Heartbeat' })).length;
+  const slow: Handler = async ({ commit }, { heartbeat }) => {
+    const before = await heartbeats();
+    while ((await heartbeats()) === before) await heartbeat().then(() => setImmediate());
+    await commit();
+  };
+  const { received } = await startService(broker, slow, { autoCommit: false });
+  await order(broker, 'a', 'b');
+  await broker.waitForLag('billing', PATIENT);
+  expect(received).toEqual(['a', 'b', 'a', 'b']);
+  expect(await broker.redeliveries()).toEqual([{ group: 'billing', repeated: 2, aborted: 0 }]);
 });
 
 test('a service that keeps its offsets elsewhere is not said to have got anything twice', async () => {
