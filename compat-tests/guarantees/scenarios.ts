@@ -15,6 +15,8 @@ export const TOPICS = [
 export const PATIENT = { timeout: 120_000 };
 /** So one partition gets two orders in each round. */
 const ORDERS = 4;
+/** These services wait for their writes, so they must not be accused of an early commit. */
+const IGNORES_ERRORS = /swallows-errors|handler-skips|aborts-and-goes-on/;
 
 export type Outcome = 'found' | 'held' | 'passed' | 'missed' | 'accused' | 'undecided' | 'failed';
 
@@ -50,7 +52,8 @@ export async function check(broker: Target, service: Service): Promise<Result> {
     const verdict = new RegExp(`^${GROUP} (loses|repeats) messages`).exec(text)?.[1];
     if (verdict === undefined) throw error;
     // To name a flaw that a broken service does not have is a false accusation too.
-    return { outcome: verdict === service.verdict ? 'found' : 'accused', text };
+    const isWrongFlaw = IGNORES_ERRORS.test(service.variant) && !/had failed\.\n/.test(text);
+    return { outcome: verdict === service.verdict && !isWrongFlaw ? 'found' : 'accused', text };
   }
 }
 
@@ -107,7 +110,6 @@ export async function redeliverAfterwards(broker: Target): Promise<void> {
 }
 
 export async function redeliverInAdvance(broker: Target, hasTransactions: boolean): Promise<void> {
-  // One order, because the call covers only the records of the next commit.
   await broker.redeliver(GROUP);
   await broker.produce('orders', [{ key: 'first', value: { id: 'first' } }], PATIENT);
   await broker.waitForLag(GROUP, PATIENT);

@@ -26,6 +26,8 @@ const HOLD_MS = { inForeground: 2000, inBackground: 7000 };
 const RETRY_MS = 8000;
 /** How much further input may be needed until some reaches the partition of a failed message. */
 const MAX_FURTHER_INPUTS = 10;
+/** Each failed write takes a round. The last write to a topic always gets one more. */
+const MAX_FAILED_WRITES = 5;
 const POLL_MS = 50;
 
 /** Yields the number of a round whenever it needs input. */
@@ -46,7 +48,10 @@ export class Check {
   #isEnded = false;
   /** What the first rounds have shown: the records of each topic for one input. */
   #expected = new Map<string, number>();
+  /** The writes of the last undisturbed round, and how many messages its input had. */
+  #usual: { readonly writes: readonly Write[]; readonly size: number } = { writes: [], size: 1 };
   #holdMs = 0;
+  #hasSeenDeadLetter = false;
 
   constructor(
     readonly options: GuaranteeOptions & { readonly timeout: number },
@@ -88,11 +93,12 @@ export class Check {
             'after a failed write, restart it, or check one output at a time',
         );
       }
-      yield* this.#failWrite(topic, 1);
-      const last = this.#expected.get(topic) ?? 0;
-      if (last > 1 && this.#mayGoOn) yield* this.#failWrite(topic, last);
+      yield* this.#failEachWrite(topic);
     }
     if (guarantee === 'exactly-once' && this.#mayGoOn) yield* this.#loseCommit();
+    if (this.#hasSeenDeadLetter && this.#mayGoOn) {
+      yield* this.#failWrite({ topic: outputs[0] ?? '', fail: 1, failsDeadLetter: true });
+    }
     const title = `${group} has kept its guarantee (${guarantee}):`;
     const summary = [title, ...this.#summary.map((line) => `- ${line}`)].join('\n');
     return { summary, durationMs: Math.round(this.#clock.monotonicMs() - startMs) };
@@ -110,7 +116,7 @@ export class Check {
     if (input !== undefined) {
       throw new ArgumentError(`checkGuarantee: ${group} reads ${input}, so it is not an output.`);
     }
-    await this.redeliveries.catchUp(this.#group, timeout, timeout);
+    await this.redeliveries.catchUp(this.#group, timeout);
     this.#client = clientOf(this.cluster, group);
     this.#startRound();
     if (!(await this.#until(() => this.#isCommitted && this.#isQuiet(QUIET_MS)))) {
@@ -131,6 +137,7 @@ export class Check {
     let isAtomic = true;
     for (const isFirst of [true, false]) {
       const round = this.#startRound();
+      const before = this.#inputEnd;
       yield* this.#input();
       const { writes } = round;
       await this.#untilDone(() => this.#missing(writes) === undefined && this.#isQuiet(QUIET_MS));
@@ -143,6 +150,7 @@ export class Check {
         );
       }
       this.#expected = new Map(writes.map(({ topic }) => [topic, written(writes, topic)]));
+      this.#usual = { writes, size: this.#inputEnd - before };
       // A hold must outlast the service's interval between commits.
       const latencyMs = (round.commits.at(-1)?.atMs ?? round.startMs) - round.startMs;
       this.#holdMs = Math.max(this.#holdMs, 1.5 * latencyMs + HOLD_MS.inForeground);
@@ -162,11 +170,11 @@ export class Check {
     yield* this.#input();
     const isWaiting = (write: Write) => outputs.includes(write.topic) && isUnfinished(write);
     await this.#untilDone(
-      () => this.#missing(writes) === undefined || writes.some(isWaiting) || this.#hasDeadLetter,
+      () => this.#missing(writes) === undefined || writes.some(isWaiting) || this.#deadLetters > 0,
     );
     this.#checkNothingLost(1);
     const isEarly = outputs.every((name) => written(commits[0]?.writes ?? [], name) === 0);
-    if (isEarly && !this.#hasDeadLetter) {
+    if (isEarly && this.#deadLetters === 0) {
       throw this.#undecided(
         'it committed a part of its input before any write was acknowledged. That is only right ' +
           'if this part has no output. Let produce write only one message',
@@ -176,10 +184,27 @@ export class Check {
     this.#summary.push(`It lost nothing while a write to ${topic} was held for ${seconds} s.`);
   }
 
-  /** Lets the write with the nth record of the topic fail. */
-  async *#failWrite(topic: string, nth: number): Steps {
-    const round = this.#startRound({ topic, holdMs: this.#holdMs, fail: nth });
-    const before = this.#inputs;
+  /** Each send for a message can be another line of code, with its own handling of errors. */
+  async *#failEachWrite(topic: string): Steps {
+    const writes = this.#usual.writes.filter((write) => write.topic === topic);
+    const firsts = writes
+      .map((_, index) => sum(writes.slice(0, index)) + 1)
+      .filter((nth) => nth <= this.#perMessage(topic));
+    const tried = new Set<number>();
+    for (const fail of [...firsts.slice(0, MAX_FAILED_WRITES), this.#expected.get(topic) ?? 1]) {
+      if (tried.has(fail) || (tried.size > 0 && !this.#mayGoOn)) continue;
+      tried.add(fail);
+      yield* this.#failWrite({ topic, fail });
+    }
+    const left = firsts.filter((nth) => !tried.has(nth)).length;
+    if (left > 0)
+      this.#summary.push(`Not tried: an error of ${counted(left, 'other write')} to ${topic}.`);
+  }
+
+  async *#failWrite(plan: Omit<Plan, 'holdMs'>): Steps {
+    const { topic, fail, failsDeadLetter } = plan;
+    const round = this.#startRound({ ...plan, holdMs: this.#holdMs });
+    const [before, endBefore] = [this.#inputs, this.#inputEnd];
     yield* this.#input();
     if (!(await this.#until(() => round.hasFailedWrite))) {
       throw this.#undecided(`it wrote too few messages to ${topic} for input ${this.#inputs}`);
@@ -202,15 +227,20 @@ export class Check {
       yield* this.#input();
       if (hasLaterInput()) await this.#until(isOver, this.#holdMs);
     }
-    const cause = `a write to ${topic} had failed`;
+    const what = this.#expected.get(topic) === 1 ? 'a write' : `the write of message ${fail}`;
+    const cause = `${what} to ${topic}${failsDeadLetter ? ' and its dead letter' : ''} had failed`;
+    this.#hasSeenDeadLetter ||= this.#deadLetters > 0;
     if (!this.#isCommitted) {
-      this.#summary.push(`After ${cause}, it did not commit that input.`);
+      const unread = this.#group.partitions.reduce((total, one) => total + (one.unread ?? 0), 0);
+      this.#checkCommittedPart((this.#inputEnd - endBefore - unread) / this.#usual.size);
+      const part = round.commits.length > 0 ? 'all of ' : '';
+      this.#summary.push(`After ${cause}, it did not commit ${part}that input.`);
       return;
     }
     await this.#until(() => this.#isQuiet(QUIET_MS));
     this.#checkNothingLost(this.#inputs - before);
     this.#checkNothingRepeated(this.#inputs - before, cause);
-    const remedy = this.#hasDeadLetter ? 'a dead letter' : 'again';
+    const remedy = this.#deadLetters > 0 ? 'a dead letter' : 'again';
     this.#summary.push(`After ${cause}, it wrote ${remedy} before it committed.`);
   }
 
@@ -221,7 +251,7 @@ export class Check {
     this.redeliveries.once.set(group, before);
     round.note(`ottla will lose the next commit of ${group}, as in a crash`);
     yield* this.#input();
-    await this.redeliveries.catchUp(this.#group, timeout, timeout).catch((error) => {
+    await this.redeliveries.catchUp(this.#group, timeout).catch((error) => {
       if (!(error instanceof OperatorError)) throw error;
       throw this.#undecided(error.message.replace(/\.$/, ''));
     });
@@ -241,7 +271,11 @@ export class Check {
     const commit = commits.at(-1);
     if (commit === undefined) throw this.#undecided('it committed nothing new');
     const topic = this.#missing(commit.writes, inputs);
-    if (topic === undefined || this.#hasDeadLetter) return;
+    if (topic === undefined) return;
+    if (this.#deadLetters > 0) {
+      this.#checkCommittedPart(inputs);
+      return;
+    }
     const start = `it committed ${positionsText(commit.positions)}`;
     const isOwn = (write: Write) => write.topic === topic || deadLetters.includes(write.topic);
     const waiting = commit.writes.filter(isOwn).find(isUnfinished);
@@ -271,6 +305,23 @@ export class Check {
     throw this.#undecided(`${start}, but wrote fewer messages to ${topic} than for earlier input`);
   }
 
+  /**
+   * The broker cannot know which output belongs to which message of an input. But if the latest
+   * commit covers half of an input, then half of its outputs or dead letters should be safe.
+   */
+  #checkCommittedPart(inputs: number): void {
+    const commit = this.#round.commits.at(-1);
+    if (commit === undefined) return;
+    for (const topic of this.options.outputs) {
+      const safe = written(commit.writes, topic) + this.#deadLetters * this.#perMessage(topic);
+      if (safe >= Math.floor(inputs * (this.#expected.get(topic) ?? 0))) continue;
+      throw this.#undecided(
+        `it committed ${positionsText(commit.positions)} with fewer messages in ${topic} than ` +
+          'usual, so it may have lost one. Let produce write only one message',
+      );
+    }
+  }
+
   #checkNothingRepeated(inputs: number, cause: string): void {
     const { group, outputs, guarantee } = this.options;
     for (const topic of guarantee === 'exactly-once' ? outputs : []) {
@@ -282,10 +333,15 @@ export class Check {
     }
   }
 
-  /** Whether a dead letter was safe before the latest commit. */
-  get #hasDeadLetter(): boolean {
+  /** How many dead letters were safe before the latest commit. */
+  get #deadLetters(): number {
     const writes = this.#round.commits.at(-1)?.writes ?? [];
-    return (this.options.deadLetters ?? []).some((topic) => written(writes, topic) > 0);
+    return (this.options.deadLetters ?? []).reduce((all, topic) => all + written(writes, topic), 0);
+  }
+
+  /** How many records a topic gets for one message of an input. */
+  #perMessage(topic: string): number {
+    return Math.ceil((this.#expected.get(topic) ?? 0) / this.#usual.size);
   }
 
   /** The first output that has got too few records. Before the first round, one is enough. */
@@ -311,12 +367,11 @@ export class Check {
   }
 
   async *#input(): Steps {
-    const end = () => this.#group.partitions.reduce((total, one) => total + one.endOffset, 0);
-    const before = end();
+    const before = this.#inputEnd;
     this.#round.note(`the test produced input ${++this.#inputs}`);
     yield this.#inputs;
     this.#round.activeMs = this.#clock.monotonicMs();
-    if (await this.#until(() => end() > before)) return;
+    if (await this.#until(() => this.#inputEnd > before)) return;
     const topics = [...new Set(this.#group.partitions.map(({ topic }) => topic))];
     throw this.#undecided(`produce(${this.#inputs}) wrote nothing to its input, ${listed(topics)}`);
   }
@@ -361,6 +416,10 @@ export class Check {
 
   get #mayGoOn(): boolean {
     return this.#isCommitted && this.#isRunning;
+  }
+
+  get #inputEnd(): number {
+    return this.#group.partitions.reduce((total, one) => total + one.endOffset, 0);
   }
 
   #endOf(id: TopicPartition): number {

@@ -55,7 +55,7 @@ export class Delivery implements DeliveryCalls {
   }
 
   onNextTest(): void {
-    this.#redeliveries.once.clear();
+    this.#redeliveries.onNextTest();
     for (const running of this.#checks.values()) running.end();
     this.#checks.clear();
   }
@@ -96,7 +96,7 @@ export class Delivery implements DeliveryCalls {
     if (!redeliveries.once.has(groupId)) redeliveries.once.set(groupId, before);
     const committed = await redeliveries.rewind(group, mayRewind);
     if (committed === 0 && group.unread === 0) return;
-    await redeliveries.catchUp(group, timeout, timeout).finally(() => {
+    await redeliveries.catchUp(group, timeout).finally(() => {
       redeliveries.once.delete(groupId);
     });
     if (committed > 0 && !mayRewind) {

@@ -10,6 +10,7 @@ import type { ClientRequest, Stage } from '../traffic/traffic';
 import type { RepeatContext } from './lost-commits';
 
 const [ACCEPT, RELEASE, REJECT] = [1, 2, 3];
+/** A request that names more records passes unchanged, so that it cannot stall the broker. */
 const MAX_RECORDS = 100_000;
 
 type Request = RequestOf<typeof ShareFetch>;
@@ -38,19 +39,24 @@ export class ExpiredLocks implements Stage {
   async #expire({ request, entry }: ClientRequest, next: () => unknown): Promise<unknown> {
     const groupId = entry.groups[0] ?? '';
     const keyOf = (topicId: string, partition: number) => `${topicId} ${partition} ${groupId}`;
+    const acknowledged = (request.body as Request).topics.flatMap(({ topicId, partitions }) =>
+      partitions.flatMap(({ partitionIndex, acknowledgementBatches }) =>
+        acknowledgementBatches.map((batch) => ({ key: keyOf(topicId, partitionIndex), batch })),
+      ),
+    );
+    const count = acknowledged.reduce((total, { batch }) => total + lengthOf(batch), 0);
     const expired = new Set<string>();
-    for (const { topicId, partitions } of (request.body as Request).topics) {
-      for (const { partitionIndex, acknowledgementBatches } of partitions) {
-        const key = keyOf(topicId, partitionIndex);
-        for (const batch of acknowledgementBatches) if (this.#release(key, batch)) expired.add(key);
-      }
+    for (const { key, batch } of count <= MAX_RECORDS ? acknowledged : []) {
+      if (this.#release(key, batch)) expired.add(key);
     }
     const response = (await next()) as ResponseDraft<typeof ShareFetch>;
     const field = entry.api === 'ShareFetch' ? 'acknowledgeErrorCode' : 'errorCode';
     for (const { topicId, partitions } of response.responses ?? []) {
       for (const result of partitions) {
         const key = keyOf(topicId, result.partitionIndex);
-        if (expired.has(key)) Object.assign(result, { [field]: Errors.INVALID_RECORD_STATE });
+        if (expired.has(key) && !result[field]) {
+          Object.assign(result, { [field]: Errors.INVALID_RECORD_STATE });
+        }
         for (const { firstOffset, lastOffset, deliveryCount } of result.acquiredRecords ?? []) {
           if (deliveryCount === 1) continue;
           const { later, released } = this.#offsetsOf(key);
@@ -74,11 +80,10 @@ export class ExpiredLocks implements Stage {
   #release(key: string, batch: Batch): boolean {
     const { later, released } = this.#offsetsOf(key);
     const from = Number(batch.firstOffset);
-    const length = Number(batch.lastOffset) - from + 1;
+    const length = lengthOf(batch);
     const given = batch.acknowledgeTypes;
-    // The broker answers a batch that is invalid, or longer than what the member can have.
-    const isValid = given.length === length || (given.length === 1 && length <= MAX_RECORDS);
-    if (!isValid) return false;
+    // The broker refuses such a batch.
+    if (given.length !== length && given.length !== 1) return false;
     let hasExpired = false;
     const acknowledgeTypes = Array.from({ length }, (_, index) => {
       const type = given[index] ?? given[0];
@@ -91,3 +96,6 @@ export class ExpiredLocks implements Stage {
     return hasExpired;
   }
 }
+
+const lengthOf = ({ firstOffset, lastOffset }: Batch): number =>
+  Math.max(0, Number(lastOffset - firstOffset) + 1);

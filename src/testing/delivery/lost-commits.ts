@@ -40,8 +40,11 @@ export interface Repeat extends TopicPartition {
   /** The first offset after them. */
   to: Offset;
   /**
-   * `lost`: the member has not noticed anything. `ended`: it has to join again. `told`: it has got
-   * the earlier offset. `fetched`: the second delivery has begun.
+   * The steps in their order. A service that goes back by itself skips those in the middle.
+   * - `lost`, after the commit: the member has not noticed anything.
+   * - `ended`, after a heartbeat: it has to join again.
+   * - `told`, after OffsetFetch: it has got the earlier offset.
+   * - `fetched`, after a Fetch at that offset. The commit of the last record then ends the repeat.
    */
   phase: 'lost' | 'ended' | 'told' | 'fetched';
   /** Empty if it is unknown, because old versions of TxnOffsetCommit do not have it. */
@@ -83,6 +86,14 @@ export class LostCommits implements Stage {
 
   of(groupId: string): Repeat[] {
     return [...(this.#repeats.get(groupId)?.values() ?? [])];
+  }
+
+  get groupIds(): string[] {
+    return [...this.#repeats.keys()];
+  }
+
+  forgetGroup(groupId: string): void {
+    this.#repeats.delete(groupId);
   }
 
   isCommitting(groupId: string): boolean {
@@ -144,6 +155,7 @@ export class LostCommits implements Stage {
       case 'StreamsGroupHeartbeat':
         if (!this.#repeats.has(ids.groupId)) break;
         keepBytes(call.request.body);
+        this.#skipDeleted(ids.groupId);
         return this.#endSessionIfDue(ids).then(next);
       case 'OffsetFetch':
         return whenReady(next(), (response) =>
@@ -170,44 +182,46 @@ export class LostCommits implements Stage {
     const isTransaction = call.entry.api === 'TxnOffsetCommit';
     const changes = [];
     for (const position of offsetsOf(call)) changes.push(await this.#changeOf(ids, position));
-    const isRefused = ({ repeat, isFirstTime }: Change) =>
-      repeat === undefined
-        ? isFirstTime
-        : repeat.phase !== 'fetched' || (isFirstTime && repeat.aborts < MAX_ABORTS);
-    if (isTransaction && changes.some(isRefused)) {
-      for (const { position, repeat, from, isFirstTime } of changes) {
-        if (repeat === undefined && !isFirstTime) continue;
-        if (repeat !== undefined && repeat.phase !== 'fetched') {
-          repeat.to = Math.max(repeat.to, position.offset);
-          continue;
-        }
-        const offset = Math.max(repeat?.to ?? 0, position.offset);
-        const lost = this.lose(ids, { ...position, offset }, repeat?.from ?? from);
-        lost.aborts = (repeat?.aborts ?? 0) + 1;
-      }
+    if (isTransaction && changes.some(mustBeAborted)) {
+      for (const change of changes) this.#onRefused(ids, change);
       return handler.api.errorResponse(body, Errors.ILLEGAL_GENERATION, apiVersion);
     }
     const response = await next();
     // After a reset, the records are gone.
     if (!hasSucceeded(call, response) || !this.#running.has(call)) return response;
-    for (const { position, repeat, from, isFirstTime, repeated, isComplete } of changes) {
-      if (isFirstTime || repeated > 0) {
-        this.#progressMs.set(ids.groupId, this.#nodes.clock.monotonicMs());
-      }
-      if (!isTransaction && this.#setsPosition(ids, position, repeat)) {
-        this.#forget(ids.groupId, position);
-      } else if (repeat !== undefined && repeat.phase !== 'fetched') {
-        repeat.to = Math.max(repeat.to, position.offset);
-      } else {
-        if (repeat !== undefined) {
-          this.context.onRepeated(ids.groupId, repeated, repeat.aborts > 0);
-          repeat.from = Math.max(repeat.from, position.offset);
-          if (isComplete) this.#forget(ids.groupId, position);
-        }
-        if (isFirstTime && !isTransaction) this.lose(ids, position, from);
-      }
-    }
+    for (const change of changes) this.#onAccepted(ids, change, isTransaction);
     return response;
+  }
+
+  /** The records of the transaction have to come again, together with those that are still due. */
+  #onRefused(by: Committer, { position, repeat, from, isFirstTime }: Change): void {
+    const offset = Math.max(repeat?.to ?? 0, position.offset);
+    if (repeat !== undefined && repeat.phase !== 'fetched') repeat.to = offset;
+    else if (repeat !== undefined || isFirstTime) {
+      const lost = this.lose(by, { ...position, offset }, repeat?.from ?? from);
+      lost.aborts = (repeat?.aborts ?? 0) + 1;
+    }
+  }
+
+  #onAccepted(by: Committer, change: Change, isTransaction: boolean): void {
+    const { position, repeat, from, isFirstTime, repeated, isComplete } = change;
+    const { groupId } = by;
+    if (isFirstTime || repeated > 0) this.#progressMs.set(groupId, this.#nodes.clock.monotonicMs());
+    if (!isTransaction && this.#setsPosition(by, position, repeat)) {
+      this.#forget(groupId, position);
+      return;
+    }
+    // The member is still in its first delivery, so this commit is lost too.
+    if (repeat !== undefined && repeat.phase !== 'fetched') {
+      repeat.to = Math.max(repeat.to, position.offset);
+      return;
+    }
+    if (repeat !== undefined) {
+      this.context.onRepeated(groupId, repeated, repeat.aborts > 0);
+      repeat.from = Math.max(repeat.from, position.offset);
+      if (isComplete) this.#forget(groupId, position);
+    }
+    if (isFirstTime && !isTransaction) this.lose(by, position, from);
   }
 
   async #changeOf({ groupId }: MemberIds, position: Position): Promise<Change> {
@@ -248,6 +262,17 @@ export class LostCommits implements Stage {
     const repeats = this.#repeats.get(groupId);
     repeats?.delete(partitionName(id));
     if (repeats?.size === 0) this.#repeats.delete(groupId);
+  }
+
+  /** Deleted records cannot come again. Kafka Streams deletes what it has read of its own topics. */
+  #skipDeleted(groupId: string): void {
+    for (const repeat of this.of(groupId)) {
+      const logs = this.#nodes.running.map(
+        ({ replicas }) => replicas.get(repeat.topic, repeat.partition)?.log,
+      );
+      repeat.from = Math.max(repeat.from, ...logs.map((log) => log?.startOffset ?? 0));
+      if (repeat.from >= repeat.to) this.#forget(groupId, repeat);
+    }
   }
 
   /** A client learns only from a heartbeat that its session has ended. */
@@ -378,3 +403,9 @@ interface Change {
   readonly repeated: number;
   readonly isComplete: boolean;
 }
+
+/** A transaction gets through only if its records are in their second delivery. */
+const mustBeAborted = ({ repeat, isFirstTime }: Change): boolean =>
+  repeat === undefined
+    ? isFirstTime
+    : repeat.phase !== 'fetched' || (isFirstTime && repeat.aborts < MAX_ABORTS);

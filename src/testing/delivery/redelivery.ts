@@ -10,7 +10,7 @@ import type { Group } from '../helpers/types';
 import { groupSummary, listed } from '../helpers/wait';
 import { type CoordinatedGroup, findGroup } from '../state/coordinated-groups';
 import { ExpiredLocks } from './expired-locks';
-import { LostCommits, patienceMs, type RepeatContext } from './lost-commits';
+import { LostCommits, patienceMs, type Repeat, type RepeatContext } from './lost-commits';
 import type { Redelivery } from './types';
 
 /** The output of one group can be the input of the next. Traffic that never ends must not block. */
@@ -66,16 +66,29 @@ export class Redeliveries implements RepeatContext {
     for (const part of [this.once, this.#commits, this.#locks, this.#stuck]) part.clear();
   }
 
+  /** A new consumer of the next test must not get the records of this one. */
+  onNextTest(): void {
+    this.once.clear();
+    for (const groupId of this.#commits.groupIds) {
+      if (!this.isRunning(groupId)) this.#commits.forgetGroup(groupId);
+    }
+  }
+
   /** Repeats `look` until no group has got anything again in the meantime, or is about to. */
   async after<T>(look: () => Promise<T>, timeout: number): Promise<T> {
     if (this.chosen !== 'all' && this.chosen.size + this.once.size === 0) return await look();
+    const running = this.#connectedGroups;
     for (let round = 1; ; round++) {
       const before = JSON.stringify(this.counts);
       const result = await look();
       if (round > MAX_ROUNDS) return result;
       let hasWaited = false;
       for (const group of await this.groups.describe()) {
-        if (this.isChosen(group.groupId) && (await this.catchUp(group, timeout))) hasWaited = true;
+        if (!this.isChosen(group.groupId)) continue;
+        const patience = patienceMs(this.find(group.groupId));
+        if (await this.catchUp(group, timeout, patience, running.has(group.groupId))) {
+          hasWaited = true;
+        }
       }
       if (!hasWaited && before === JSON.stringify(this.counts)) return result;
     }
@@ -83,9 +96,11 @@ export class Redeliveries implements RepeatContext {
 
   /**
    * Waits until the group has twice committed the records that its topics have now, or until its
-   * clients are gone. Returns whether it had to wait. `timeout` starts again with each commit.
+   * clients are gone. Returns whether it had to wait. A second commit may take `timeout`, and a
+   * first one `patience`. Both start again with each commit. `wasRunning` says that the group was
+   * running when the test began to wait.
    */
-  async catchUp(first: Group, timeout: number, patience?: number): Promise<boolean> {
+  async catchUp(first: Group, timeout: number, patience = timeout, wasRunning = true) {
     const { groupId } = first;
     const { clock } = this.cluster.platform;
     const ends = new Map(first.partitions.map((one) => [partitionName(one), one.endOffset]));
@@ -104,30 +119,24 @@ export class Redeliveries implements RepeatContext {
       const state = JSON.stringify([[...ends.values()], offsets, steps]);
       if (this.#stuck.get(groupId) === state) return hasWaited;
       if (!this.isRunning(groupId)) {
-        // Otherwise a wait for its output would time out without a word about the refusal.
-        if (due.some(({ aborts }) => aborts > 0)) {
-          this.#stuck.set(groupId, state);
-          printWarning(
-            `ottla: ${groupId} has stopped after ottla refused the offsets of its transaction to ` +
-              'deliver the records twice. A service must abort such a transaction, and try again.',
-          );
-        }
+        if (due.length > 0) this.#stuck.set(groupId, state);
+        reportStop(groupId, due, wasRunning);
         return hasWaited;
       }
+      wasRunning = true;
       if (state !== progress) [progress, progressMs] = [state, clock.monotonicMs()];
-      const idleMs = clock.monotonicMs() - progressMs;
-      if (due.length > 0 && idleMs >= timeout) {
+      if (clock.monotonicMs() - progressMs >= (due.length > 0 ? timeout : patience)) {
         this.#stuck.set(groupId, state);
-        const ranges = due.map((one) => `${partitionName(one)} from offset ${one.from}`);
-        throw new OperatorError(
-          `${groupId} had to process ${listed(ranges)} a second time, but has not committed that ` +
-            `within ${timeout} ms. Look for an error in its log. The ${groupSummary(group)}.`,
+        if (due.length > 0) {
+          throw new OperatorError(
+            `${groupId} had to process ${rangesText(due)} a second time, but has not committed ` +
+              `that within ${timeout} ms. Look for an error in its log. The ${groupSummary(group)}.`,
+          );
+        }
+        printWarning(
+          `ottla: ${groupId} has not committed its records within ${patience} ms, so the test ` +
+            'goes on without their second delivery. If it is only slow, call waitForLag().',
         );
-      }
-      patience ??= patienceMs(this.find(groupId));
-      if (due.length === 0 && idleMs >= patience) {
-        this.#stuck.set(groupId, state);
-        printWarning(`ottla: ${groupId} has not committed its records, so they cannot come twice.`);
         return hasWaited;
       }
       await clock.sleep(POLL_MS);
@@ -157,9 +166,8 @@ export class Redeliveries implements RepeatContext {
 
   /** Whether a client of the group is connected. */
   isRunning(groupId: string): boolean {
-    const { readers, reads, connections } = this.cluster.traffic;
-    const { connected, awaited } = readers.members;
-    if ([...connected, ...awaited].some((key) => JSON.parse(key)[0] === groupId)) return true;
+    const { reads, connections } = this.cluster.traffic;
+    if (this.#connectedGroups.has(groupId)) return true;
     // Between two sessions, a client may have only its connections to the leaders.
     if (this.#commits.of(groupId).length === 0) return false;
     return [...connections.values()]
@@ -167,4 +175,29 @@ export class Redeliveries implements RepeatContext {
       .flatMap((partitions) => [...partitions.values()])
       .some((at) => reads.groupsOf(at).join() === groupId);
   }
+
+  get #connectedGroups(): Set<string> {
+    const { connected, awaited } = this.cluster.traffic.readers.members;
+    return new Set([...connected, ...awaited].map((key) => JSON.parse(key)[0]));
+  }
 }
+
+/** A test may stop its own consumer at any time, but hardly while it waits for something. */
+function reportStop(groupId: string, due: readonly Repeat[], wasRunning: boolean): void {
+  // Otherwise a wait for its output would time out without a word about the refusal.
+  if (due.some(({ aborts }) => aborts > 0)) {
+    printWarning(
+      `ottla: ${groupId} has stopped after ottla refused the offsets of its transaction to ` +
+        'deliver the records twice. A service must abort such a transaction, and try again.',
+    );
+    return;
+  }
+  const fetched = due.filter(({ phase }) => phase === 'fetched');
+  if (fetched.length === 0) return;
+  const fact = `${groupId} got ${rangesText(fetched)} a second time, and stopped without a commit`;
+  if (wasRunning) throw new OperatorError(`${fact}. Look for an error in its log.`);
+  printWarning(`ottla: ${fact}.`);
+}
+
+const rangesText = (repeats: readonly Repeat[]): string =>
+  listed(repeats.map((one) => `${partitionName(one)} from offset ${one.from}`));

@@ -49,6 +49,8 @@ export interface Plan {
   readonly hold?: readonly number[];
   /** The request with this record fails, and so do the next ones for its partition. */
   readonly fail?: number;
+  /** The first dead letter fails in the same way. */
+  readonly failsDeadLetter?: boolean;
 }
 
 export class Round implements Stage {
@@ -62,8 +64,8 @@ export class Round implements Stage {
   readonly #ended = deferred();
   /** The offsets in the open transaction of each transactional id. */
   readonly #offsets = new Map<string, Position[]>();
-  /** The partition whose writes fail, and how many errors are left for it. */
-  #failing: { readonly partition: number; left: number } | undefined;
+  /** For each topic, the partition whose writes fail, and how many errors are left for it. */
+  readonly #failing = new Map<string, { readonly partition: number; left: number }>();
   #hasHeldEnd = false;
   /** The offsets of the group so far, by `partitionName`. */
   readonly #committed = new Map<string, Offset>();
@@ -80,7 +82,7 @@ export class Round implements Stage {
   }
 
   get hasFailedWrite(): boolean {
-    return this.#failing !== undefined;
+    return this.#failing.size > 0;
   }
 
   /** Releases what it holds, and disturbs nothing more. */
@@ -116,7 +118,7 @@ export class Round implements Stage {
     if (isJoin(call)) {
       this.note(`${this.options.group} joined its group again`);
       // It has noticed the errors. If it survives, it can also be tested with the next output.
-      if (this.#failing !== undefined) this.#failing.left = 0;
+      for (const failing of this.#failing.values()) failing.left = 0;
     }
     return next();
   }
@@ -131,10 +133,12 @@ export class Round implements Stage {
     const hasRecord = (nth: number) => before < nth && nth <= before + sum(ofPlan(all));
     this.writes.push(...all);
 
-    const error = this.#errorFor(ofPlan(all), plan?.fail !== undefined && hasRecord(plan.fail));
+    const deadLetter = all.find(({ topic }) => deadLetters.includes(topic));
+    if (plan?.fail !== undefined && hasRecord(plan.fail)) this.#startToFail(ofPlan(all).at(-1));
+    if (plan?.failsDeadLetter) this.#startToFail(deadLetter);
+    const { error, topic } = (plan && this.#nextError(all)) ?? {};
     // A service must also wait for a dead letter.
-    const isDeadLetter = all.some(({ topic }) => deadLetters.includes(topic));
-    const isHeld = plan !== undefined && !error && (isDeadLetter || plan.hold?.some(hasRecord));
+    const isHeld = plan !== undefined && !error && (deadLetter || plan.hold?.some(hasRecord));
     const writes = all.filter(isOutput);
     if (writes.length > 0) {
       this.activeMs = this.clock.monotonicMs();
@@ -144,7 +148,7 @@ export class Round implements Stage {
     }
     try {
       if (isHeld) await this.#hold(call, plan);
-      const response = await (error ? failedResponse(call, next, error, plan?.topic) : next());
+      const response = await (error ? failedResponse(call, next, error, topic) : next());
       for (const write of all) {
         if (isAcknowledged(call, response, write))
           write.state = write.transactionalId ? 'open' : 'done';
@@ -159,14 +163,22 @@ export class Round implements Stage {
     }
   }
 
-  #errorFor(writes: readonly Write[], isFirst: boolean): number {
-    const partition = writes.at(-1)?.partition ?? 0;
-    if (isFirst) this.#failing = { partition, left: RETRIABLE_ERRORS + 1 };
-    const failing = this.#failing;
-    if (!failing?.left || !writes.some((one) => one.partition === failing.partition))
-      return Errors.NONE;
-    failing.left -= 1;
-    return failing.left > 0 ? Errors.NOT_ENOUGH_REPLICAS : Errors.INVALID_RECORD;
+  #startToFail(write: Write | undefined): void {
+    if (write === undefined || this.#failing.has(write.topic)) return;
+    this.#failing.set(write.topic, { partition: write.partition, left: RETRIABLE_ERRORS + 1 });
+  }
+
+  #nextError(writes: readonly Write[]): { error: number; topic: string } | undefined {
+    for (const { topic, partition } of writes) {
+      const failing = this.#failing.get(topic);
+      if (failing?.partition !== partition || failing.left === 0) continue;
+      failing.left -= 1;
+      return {
+        error: failing.left > 0 ? Errors.NOT_ENOUGH_REPLICAS : Errors.INVALID_RECORD,
+        topic,
+      };
+    }
+    return undefined;
   }
 
   async #hold({ request, traffic }: ClientRequest, { holdMs }: Plan): Promise<void> {

@@ -91,6 +91,7 @@ export class Traffic implements RequestInterceptor {
   reset(): void {
     this.onReset?.();
     this.writtenTopics.clear();
+    this.endsBeforeTest = new Map();
     this.journal.clear();
   }
 

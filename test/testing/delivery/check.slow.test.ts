@@ -7,10 +7,13 @@ jest.setTimeout(400_000);
 interface Case extends Partial<GuaranteeCheck> {
   readonly autoCommit?: boolean;
   readonly nodes?: 3;
+  /** The messages of one input. */
+  readonly size?: number;
 }
 
 /** The summary of the check, or the message of its error. */
-async function verdictOn(handler: Handler, { autoCommit = true, nodes, ...options }: Case = {}) {
+async function verdictOn(handler: Handler, given: Case) {
+  const { autoCommit = true, nodes, size = 1, ...options } = given;
   const settings = { 'offsets.topic.num.partitions': 1, 'transaction.state.log.num.partitions': 1 };
   const broker = await (nodes ? startCluster : startBroker)({ ...TOPICS, settings });
   const { stop } = await startService(broker, handler, { autoCommit, stopsAtEnd: false });
@@ -19,7 +22,7 @@ async function verdictOn(handler: Handler, { autoCommit = true, nodes, ...option
       group: 'billing',
       outputs: ['invoices'],
       guarantee: 'at-least-once',
-      produce: (round) => order(broker, `order ${round}`),
+      produce: (round) => order(broker, ...Array(size).fill(`order ${round}`)),
       ...options,
     });
     return summary;
@@ -82,6 +85,41 @@ const CASES: [string, Handler, Case, RegExp | string][] = [
     'although its write to invoices had failed',
   ],
   [
+    'finds a swallowed error of a send between two others',
+    async ({ send }) => {
+      const surely = (): Promise<unknown> => send().catch(surely);
+      await surely();
+      await send().catch(ignore);
+      await surely();
+    },
+    {},
+    'although its write to invoices had failed',
+  ],
+  [
+    'finds a swallowed error of a dead letter',
+    ({ send }) => send().catch(() => send('dead').catch(ignore)),
+    { deadLetters: ['dead'] },
+    'although its write to invoices had failed',
+  ],
+  [
+    'does not pass a service that commits a failed message and then stops, before the next one',
+    async ({ send, commit, consumer }) => {
+      await send().catch(() => consumer.pause([{ topic: 'orders' }]));
+      await commit();
+    },
+    { ...BY_HAND, size: 2 },
+    /^The check .* it committed offset 7 of orders-0 with fewer messages in invoices than usual/,
+  ],
+  [
+    'does not let one dead letter stand for two lost messages',
+    async ({ send }, { message }) => {
+      if (message.offset === '6') await send().catch(() => send('dead'));
+      else if (message.offset !== '7') await send();
+    },
+    { deadLetters: ['dead'], size: 2 },
+    /^The check .* with fewer messages in invoices than usual/,
+  ],
+  [
     'finds a service that leaves out a commit after an error, but commits the next record',
     ({ send, commit }) => send().then(commit, ignore),
     BY_HAND,
@@ -123,9 +161,24 @@ const CASES: [string, Handler, Case, RegExp | string][] = [
     {},
     `${UNDECIDED}two inputs led to 1 and 2 messages in invoices`,
   ],
-  ['does not decide without input', awaitsSend, { produce: ignore, timeout: 5000 }, UNDECIDED],
-  ['does not decide without output', ignore, { timeout: 5000 }, UNDECIDED],
-  ['does not decide without a commit', awaitsSend, { ...BY_HAND, timeout: 5000 }, UNDECIDED],
+  [
+    'does not decide without input',
+    awaitsSend,
+    { produce: ignore, timeout: 5000 },
+    `${UNDECIDED}produce(1) wrote nothing`,
+  ],
+  [
+    'does not decide without output',
+    ignore,
+    { timeout: 15_000 },
+    `${UNDECIDED}it committed input 1, but wrote only 0`,
+  ],
+  [
+    'does not decide without a commit',
+    awaitsSend,
+    { ...BY_HAND, timeout: 5000 },
+    `${UNDECIDED}it did not commit input 1`,
+  ],
   ['does not decide about another group', awaitsSend, { group: 'x', timeout: 0 }, 'not exist'],
   ['refuses the input as an output', awaitsSend, { outputs: ['orders'] }, 'is not an output'],
   ['refuses an empty list of outputs', awaitsSend, { outputs: [] }, 'at least one name'],

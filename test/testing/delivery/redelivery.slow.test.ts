@@ -1,5 +1,7 @@
 import { setImmediate } from 'node:timers/promises';
+import { Kafka, logLevel } from 'kafkajs';
 import { connectBroker, startBroker } from '../../../src';
+import { deferred } from '../../../src/base/deferred';
 import { atEnd, oneBroker, PATIENT, threeBrokers } from '../state/support';
 import { atomic, awaitsSend, type Handler, order, startService, TOPICS, values } from './services';
 
@@ -111,6 +113,24 @@ test('a service that keeps its offsets elsewhere is not said to have got anythin
   expect([received, await broker.redeliveries()]).toEqual([['a'], []]);
 });
 
+test('nobody waits for records that the service has deleted after its commit', async () => {
+  const broker = await oneBroker(TOPICS);
+  const admin = new Kafka({ brokers: broker.brokers, logLevel: logLevel.NOTHING }).admin();
+  atEnd(() => admin.disconnect());
+  await admin.connect();
+  await admin.fetchTopicOffsets('orders');
+  await broker.startRedelivery();
+  const deletes: Handler = async ({ commit }) => {
+    await commit();
+    const partitions = [{ partition: 0, offset: '1' }];
+    await admin.deleteTopicRecords({ topic: 'orders', partitions });
+  };
+  const { received } = await startService(broker, deletes, { autoCommit: false });
+  await order(broker, 'a');
+  await broker.waitForLag('billing', PATIENT);
+  expect([received, await broker.redeliveries()]).toEqual([['a'], []]);
+});
+
 test('a second delivery that is never committed fails the wait', async () => {
   const broker = await oneBroker(TOPICS);
   await broker.startRedelivery();
@@ -126,6 +146,42 @@ test('a second delivery that is never committed fails the wait', async () => {
   await expect(broker.redeliveries({ timeout: 50 })).rejects.toThrow(
     'billing had to process orders-0 from offset 0 a second time, but has not committed that',
   );
+});
+
+test('a service that dies of its second delivery fails the wait', async () => {
+  const broker = await oneBroker(TOPICS);
+  await broker.startRedelivery();
+  const { received, stop } = await startService(
+    broker,
+    ({ commit }) => (received.length === 1 ? commit() : void stop()),
+    { autoCommit: false },
+  );
+  const hold = await broker.hold({ api: 'OffsetCommit', times: 1 });
+  await order(broker, 'a');
+  await hold.waitForRequests(1, PATIENT);
+  const wait = broker.waitForLag('billing', PATIENT);
+  await expect(Promise.all([wait, hold.release()])).rejects.toThrow(
+    'billing got orders-0 from offset 0 a second time, and stopped without a commit',
+  );
+});
+
+test('a consumer does not get the records of a test whose consumer has gone', async () => {
+  const broker = await oneBroker(TOPICS);
+  await broker.startRedelivery();
+  const stopped = deferred();
+  const first = await startService(
+    broker,
+    ({ commit }) => commit().then(() => void first.stop().then(stopped.resolve, stopped.reject)),
+    { autoCommit: false },
+  );
+  await order(broker, 'a');
+  await stopped.promise;
+  await broker.waitForLag('billing', PATIENT);
+  await broker.startTest();
+  const { received } = await startService(broker, awaitsSend);
+  await order(broker, 'b');
+  await broker.waitForLag('billing', PATIENT);
+  expect(received).toEqual(['b', 'b']);
 });
 
 test('the waits of another process wait for the second delivery', async () => {
