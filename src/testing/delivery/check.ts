@@ -6,6 +6,7 @@ import { partitionName } from '../../admin/cluster-client';
 import { ArgumentError } from '../../base/argument-error';
 import type { TopicPartition } from '../../base/ids';
 import { OperatorError } from '../../base/operator-error';
+import { printWarning } from '../../platform/host-process';
 import type { Clock } from '../../platform/platform';
 import type { TestCluster } from '../cluster';
 import type { GroupReader } from '../helpers/groups';
@@ -14,7 +15,7 @@ import type { Group, TestHelpers } from '../helpers/types';
 import { counted, groupSummary, listed, TimeoutError } from '../helpers/wait';
 import { findGroup } from '../state/coordinated-groups';
 import type { Redeliveries } from './redelivery';
-import { type Client, type Mistake, REMEDIES } from './remedies';
+import { type Client, type Mistake, remedyFor } from './remedies';
 import { type Plan, positionsText, Round, sum, type Write } from './round';
 import type { GuaranteeOptions, GuaranteeReport } from './types';
 
@@ -22,8 +23,8 @@ import type { GuaranteeOptions, GuaranteeReport } from './types';
 const QUIET_MS = 1000;
 /** The least time for a hold. Many clients also commit in the background, every 5 s. */
 const HOLD_MS = { inForeground: 2000, inBackground: 7000 };
-/** KafkaJS waits for up to 6 s between two attempts of a write. */
-const RETRY_MS = 8000;
+/** How long the check waits for another attempt of a write: at least, and for all together. */
+const RETRY_MS = { least: 8000, total: 120_000 };
 /** How much further input may be needed until some reaches the partition of a failed message. */
 const MAX_FURTHER_INPUTS = 10;
 /** Each failed write takes a round. The last write to a topic always gets one more. */
@@ -41,6 +42,8 @@ export class Check {
   readonly steps = this.#run();
   readonly #clock: Clock;
   readonly #summary: string[] = [];
+  /** What can break the guarantee in situations that the check does not create. */
+  readonly #risks: string[] = [];
   #round: Round;
   #group!: Group;
   #client: Client = 'other';
@@ -100,7 +103,10 @@ export class Check {
       yield* this.#failWrite({ topic: outputs[0] ?? '', fail: 1, failsDeadLetter: true });
     }
     const title = `${group} has kept its guarantee (${guarantee}):`;
-    const summary = [title, ...this.#summary.map((line) => `- ${line}`)].join('\n');
+    // Few tests print the summary.
+    for (const risk of this.#risks) printWarning(`ottla: ${group} has passed its check. ${risk}`);
+    const lines = [...this.#summary, ...this.#risks.map((risk) => `Warning: ${risk}`)];
+    const summary = [title, ...lines.map((line) => `- ${line}`)].join('\n');
     return { summary, durationMs: Math.round(this.#clock.monotonicMs() - startMs) };
   }
 
@@ -160,6 +166,15 @@ export class Check {
     const counts = outputs.map((topic) => `${this.#expected.get(topic)} in ${topic}`);
     const how = isAtomic ? ', in one transaction with the offsets' : '';
     this.#summary.push(`Each input led to the same number of messages: ${listed(counts)}${how}.`);
+    if (this.#usual.writes.some(({ topic, acks }) => outputs.includes(topic) && acks === 1)) {
+      this.#risks.push('It writes with acks=1, so Kafka can lose a write when a leader fails.');
+    }
+    if (this.options.guarantee === 'exactly-once' && this.#round.readsUncommitted) {
+      this.#risks.push(
+        'It reads with isolation.level=read_uncommitted, so it would also process the input of ' +
+          'an aborted transaction.',
+      );
+    }
     return isAtomic;
   }
 
@@ -180,8 +195,8 @@ export class Check {
           'if this part has no output. Let produce write only one message',
       );
     }
-    const seconds = (this.#holdMs / 1000).toFixed(1);
-    this.#summary.push(`It lost nothing while a write to ${topic} was held for ${seconds} s.`);
+    const seconds = (this.#round.heldMs / 1000).toFixed(1);
+    this.#summary.push(`It lost nothing while writes to ${topic} were held for ${seconds} s.`);
   }
 
   /** Each send for a message can be another line of code, with its own handling of errors. */
@@ -209,10 +224,10 @@ export class Check {
     if (!(await this.#until(() => round.hasFailedWrite))) {
       throw this.#undecided(`it wrote too few messages to ${topic} for input ${this.#inputs}`);
     }
-    const isOver = () =>
-      this.#isCommitted ||
-      this.#isQuiet(this.#isRunning ? Math.max(this.#holdMs, RETRY_MS) : QUIET_MS);
-    await this.#until(isOver, this.#holdMs);
+    // Clients about double their pause with each attempt.
+    const pauseMs = () => Math.max(this.#holdMs, RETRY_MS.least, 3 * round.backoffMs);
+    const isOver = () => this.#isCommitted || this.#isQuiet(this.#isRunning ? pauseMs() : QUIET_MS);
+    await this.#until(isOver, this.#holdMs + RETRY_MS.total);
     round.end();
     // Some services leave out the commit of the failed message, but commit the next one.
     const stuck = this.#group.partitions.filter(({ unread }) => unread !== 0);
@@ -292,8 +307,9 @@ export class Check {
           `${store.topic}${hasFailed ? '. If so, name that topic in the option deadLetters' : ''}`,
       );
     }
+    const hasNoAcks = writes.some((write) => isOwn(write) && write.acks === 0);
     const loses = (how: string, mistake: Mistake) =>
-      this.#failure(`${group} loses messages: ${start} ${how}`, mistake);
+      this.#failure(`${group} loses messages: ${start} ${how}`, hasNoAcks ? 'noAcks' : mistake);
     if (waiting !== undefined) {
       const what = waiting.state === 'open' ? 'in an open transaction' : 'not acknowledged';
       throw loses(`while its write to ${waiting.topic} was ${what}`, 'earlyCommit');
@@ -388,7 +404,13 @@ export class Check {
     if (await this.#until(isDone, holdsMs)) return;
     const input = `input ${this.#inputs}`;
     if (!this.#isCommitted) {
-      throw this.#undecided(`it did not commit ${input}: ${groupSummary(this.#group)}`);
+      const isOneShort = this.#group.partitions.some(
+        (one) => one.committedOffset === one.endOffset - 1,
+      );
+      const hint = isOneShort
+        ? '. A commit must name the offset after the last processed record'
+        : '';
+      throw this.#undecided(`it did not commit ${input}: ${groupSummary(this.#group)}${hint}`);
     }
     const topic = this.#missing(this.#round.writes);
     if (topic === undefined) throw this.#undecided('its outputs never stopped getting messages');
@@ -442,7 +464,7 @@ export class Check {
   }
 
   #failure(verdict: string, mistake?: Mistake): GuaranteeError {
-    const remedy = mistake && `The usual remedy: ${REMEDIES[mistake][this.#client]}.`;
+    const remedy = mistake && `The usual remedy: ${remedyFor(mistake, this.#client)}.`;
     return new GuaranteeError(
       [`${verdict}.`, this.#round.timeline, remedy].filter(Boolean).join('\n'),
     );

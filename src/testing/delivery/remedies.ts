@@ -1,9 +1,14 @@
 /** What usually repairs a service. The broker sees no code, so these name no cause. */
 
 export type Client = 'kafkajs' | 'librdkafka' | 'java' | 'streams' | 'other';
-export type Mistake = 'earlyCommit' | 'ignoredError' | 'notAtomic';
+export type Mistake = 'earlyCommit' | 'ignoredError' | 'notAtomic' | 'noAcks';
 
-export const REMEDIES: Record<Mistake, Record<Client, string>> = {
+export const remedyFor = (mistake: Mistake, client: Client): string =>
+  mistake === 'noAcks'
+    ? 'set acks=all. With acks=0, a send succeeds before the broker has the message'
+    : REMEDIES[mistake][client];
+
+const REMEDIES: Record<Exclude<Mistake, 'noAcks'>, Record<Client, string>> = {
   earlyCommit: {
     kafkajs:
       'await each producer.send() inside the handler, and call commitOffsets() or ' +

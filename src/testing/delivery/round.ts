@@ -5,6 +5,7 @@ import type { Offset } from '../../base/ids';
 import type { Clock } from '../../platform/platform';
 import type { RequestOf, ResponseDraft } from '../../protocol/api';
 import type { EndTxn } from '../../protocol/apis/end-txn';
+import type { Fetch } from '../../protocol/apis/fetch';
 import type { Produce } from '../../protocol/apis/produce';
 import { Errors, errorName } from '../../protocol/errors';
 import { BATCH_OVERHEAD, recordCount } from '../../protocol/records/batch';
@@ -19,6 +20,8 @@ import type { GuaranteeOptions } from './types';
 
 /** KafkaJS gives up after five retries. Other clients go on for minutes, so an error follows. */
 const RETRIABLE_ERRORS = 6;
+/** A round holds a transaction up to three times, and most producers give it 60 s. */
+const MAX_TRANSACTION_HOLD_MS = 12_000;
 const MAX_EVENTS = 12;
 const HELD = '; ottla held the request';
 
@@ -27,6 +30,7 @@ export interface Write {
   readonly topic: string;
   readonly partition: number;
   readonly count: number;
+  readonly acks: number;
   readonly transactionalId: string | null;
   /** `open` is in a transaction that has not ended. `failed` includes aborted ones. */
   state: 'sent' | 'open' | 'done' | 'failed';
@@ -60,6 +64,12 @@ export class Round implements Stage {
   readonly startMs: number;
   /** When the service last wrote to an output, or committed something new. */
   activeMs: number;
+  /** How long it has held requests, added up. */
+  heldMs = 0;
+  /** The time between the service's last two attempts of a failing write, if more errors follow. */
+  backoffMs = 0;
+  /** The group has fetched with isolation.level=read_uncommitted. */
+  readsUncommitted = false;
   readonly #events: { atMs: number; text: string; count: number }[] = [];
   readonly #ended = deferred();
   /** The offsets in the open transaction of each transactional id. */
@@ -110,6 +120,7 @@ export class Round implements Stage {
   handle(call: ClientRequest, next: () => unknown): unknown {
     const { api, groups, transactionalId } = call.entry;
     if (api === 'Produce') return this.#onProduce(call, next);
+    if (api === 'Fetch') this.readsUncommitted ||= isUncommittedRead(call, this.options.group);
     if (api === 'EndTxn') return this.#onEndTxn(call, next);
     // A producer that starts again aborts the transaction of its predecessor.
     if (api === 'InitProducerId' && transactionalId) this.#finish(transactionalId, 'failed');
@@ -154,7 +165,7 @@ export class Round implements Stage {
           write.state = write.transactionalId ? 'open' : 'done';
       }
       // As in Kafka, that is how a producer with acks=0 sees an error.
-      if (error && (call.request.body as RequestOf<typeof Produce>).acks === 0) {
+      if (error && all[0]?.acks === 0) {
         throw new CloseConnection('a check of a guarantee lets this write fail');
       }
       return response;
@@ -172,7 +183,9 @@ export class Round implements Stage {
     for (const { topic, partition } of writes) {
       const failing = this.#failing.get(topic);
       if (failing?.partition !== partition || failing.left === 0) continue;
+      const isRetry = failing.left <= RETRIABLE_ERRORS;
       failing.left -= 1;
+      this.backoffMs = isRetry && failing.left > 0 ? this.clock.monotonicMs() - this.activeMs : 0;
       return {
         error: failing.left > 0 ? Errors.NOT_ENOUGH_REPLICAS : Errors.INVALID_RECORD,
         topic,
@@ -181,13 +194,16 @@ export class Round implements Stage {
     return undefined;
   }
 
-  async #hold({ request, traffic }: ClientRequest, { holdMs }: Plan): Promise<void> {
+  async #hold({ request, traffic, entry }: ClientRequest, { holdMs }: Plan): Promise<void> {
     keepBytes(request.body);
     const { promise: over, resolve } = deferred();
-    const timer = this.clock.setTimer(holdMs, resolve);
+    const startMs = this.clock.monotonicMs();
+    const limitMs = entry.transactionalId === null ? holdMs : MAX_TRANSACTION_HOLD_MS;
+    const timer = this.clock.setTimer(Math.min(holdMs, limitMs), resolve);
     await Promise.race([over, this.#ended.promise]);
     timer.cancel();
     this.activeMs = this.clock.monotonicMs();
+    this.heldMs += this.activeMs - startMs;
     if (!traffic.connections.has(request.session)) throw new CloseConnection('its client is gone');
     this.note('ottla released the request');
   }
@@ -271,17 +287,25 @@ export const positionsText = (positions: readonly Position[]): string =>
   listed(positions.map((one) => `offset ${one.offset} of ${partitionName(one)}`));
 
 function writesOf({ request, services, entry }: ClientRequest): Write[] {
-  return (request.body as RequestOf<typeof Produce>).topicData.flatMap((named) =>
+  const { topicData, acks } = request.body as RequestOf<typeof Produce>;
+  return topicData.flatMap((named) =>
     named.partitionData.map(({ index, records }) => ({
       topic: topicName(named, services.image()),
       partition: index,
       count: records !== null && records.length >= BATCH_OVERHEAD ? recordCount(records, 0) : 0,
+      acks,
       transactionalId: entry.transactionalId,
       state: 'sent',
       isAtomic: false,
     })),
   );
 }
+
+const isUncommittedRead = ({ request, connection, traffic }: ClientRequest, groupId: string) =>
+  (request.body as RequestOf<typeof Fetch>).isolationLevel === 0 &&
+  [...(connection.notes?.fetching() ?? [])].some(
+    ([, , at]) => traffic.reads.groupsOf(at).join() === groupId,
+  );
 
 /** With acks=0, there is no response. */
 function isAcknowledged({ services }: ClientRequest, response: unknown, write: Write): boolean {

@@ -6,6 +6,7 @@ jest.setTimeout(400_000);
 
 interface Case extends Partial<GuaranteeCheck> {
   readonly autoCommit?: boolean;
+  readonly service?: Parameters<typeof startService>[2];
   readonly nodes?: 3;
   /** The messages of one input. */
   readonly size?: number;
@@ -13,10 +14,14 @@ interface Case extends Partial<GuaranteeCheck> {
 
 /** The summary of the check, or the message of its error. */
 async function verdictOn(handler: Handler, given: Case) {
-  const { autoCommit = true, nodes, size = 1, ...options } = given;
+  const { autoCommit = true, nodes, size = 1, service, ...options } = given;
   const settings = { 'offsets.topic.num.partitions': 1, 'transaction.state.log.num.partitions': 1 };
   const broker = await (nodes ? startCluster : startBroker)({ ...TOPICS, settings });
-  const { stop } = await startService(broker, handler, { autoCommit, stopsAtEnd: false });
+  const { stop } = await startService(broker, handler, {
+    ...service,
+    autoCommit,
+    stopsAtEnd: false,
+  });
   try {
     const { summary } = await broker.checkGuarantee({
       group: 'billing',
@@ -42,7 +47,7 @@ const offsetsAfterwards: Handler = async ({ transaction, commit }) => {
   await transaction((steps) => steps.commit());
   await commit();
 };
-const KEPT = /^billing has kept its guarantee/;
+const KEPT = /^billing has kept its guarantee(?![^$]*Warning)/;
 const UNDECIDED = 'The check of billing saw too little to decide: ';
 
 const CASES: [string, Handler, Case, RegExp | string][] = [
@@ -51,6 +56,25 @@ const CASES: [string, Handler, Case, RegExp | string][] = [
   ['passes a transaction with the offsets', atomic, EXACTLY_ONCE, KEPT],
   ['passes offsets after a transaction as at least once', offsetsAfterwards, BY_HAND, KEPT],
   ['passes a dead letter', toDeadLetters, { deadLetters: ['dead'] }, KEPT],
+  ['warns of acks=1', ({ send }) => send('invoices', 1), {}, '- Warning: It writes with acks=1'],
+  [
+    'warns of a transactional service that reads uncommitted records',
+    atomic,
+    { ...EXACTLY_ONCE, service: { readUncommitted: true } },
+    '- Warning: It reads with isolation.level=read_uncommitted',
+  ],
+  [
+    'finds acks=0',
+    ({ send }) => send('invoices', 0),
+    {},
+    /loses messages[^$]*remedy: set acks=all/,
+  ],
+  [
+    'finds a swallowed error after long pauses between the attempts',
+    ({ send }) => send().catch(ignore),
+    { service: { retry: { initialRetryTime: 5000, retries: 2 } } },
+    'although its write to invoices had failed',
+  ],
   [
     'finds a send that is not awaited',
     ({ send }) => void send().catch(ignore),

@@ -7,7 +7,7 @@ export const TOPICS = { topics: ['orders', 'invoices', 'audit', 'dead'] };
 export interface Tools {
   readonly consumer: Consumer;
   /** Writes the value of the record to a topic, outside a transaction. */
-  send(topic?: string): Promise<unknown>;
+  send(topic?: string, acks?: number): Promise<unknown>;
   commit(): Promise<void>;
   /** Writes the value to `invoices` in a transaction, which `finish` has to end. */
   transaction(finish: (steps: TransactionSteps) => Promise<void>): Promise<void>;
@@ -27,14 +27,26 @@ export const atomic: Handler = ({ transaction }) =>
 export async function startService(
   target: Target,
   handler: Handler,
-  { autoCommit = true, groupId = 'billing', topic = 'orders', members = 1, stopsAtEnd = true } = {},
+  {
+    autoCommit = true,
+    groupId = 'billing',
+    topic = 'orders',
+    members = 1,
+    stopsAtEnd = true,
+    readUncommitted = false,
+    retry = { initialRetryTime: 5, retries: 5 },
+  } = {},
 ) {
-  const retry = { initialRetryTime: 5, retries: 5 };
   const kafka = new Kafka({ brokers: target.brokers, logLevel: logLevel.NOTHING });
   const createPartitioner = Partitioners.DefaultPartitioner;
   const plain = kafka.producer({ createPartitioner, retry });
   const transactional = kafka.producer({ createPartitioner, transactionalId: `${groupId}-1` });
-  const consumer = kafka.consumer({ groupId, heartbeatInterval: 100, maxWaitTimeInMs: 50 });
+  const consumer = kafka.consumer({
+    groupId,
+    heartbeatInterval: 100,
+    maxWaitTimeInMs: 50,
+    readUncommitted,
+  });
   const stop = async () => {
     for (const client of [consumer, plain, transactional]) await client.disconnect();
   };
@@ -63,7 +75,7 @@ export async function startService(
           throw error;
         }
       };
-      const send = (to = 'invoices') => plain.send({ topic: to, messages });
+      const send = (to = 'invoices', acks = -1) => plain.send({ topic: to, messages, acks });
       const commit = () => consumer.commitOffsets([{ topic, ...next }]);
       await handler({ consumer, send, commit, transaction }, payload);
     },
