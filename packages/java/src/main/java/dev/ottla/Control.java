@@ -11,12 +11,16 @@ import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.Proxy;
 import java.net.URI;
+import java.util.Set;
 
 /** The client of the control port. It avoids java.net.http, which prepares TLS and so starts slowly. */
 final class Control {
     private static final int API_VERSION = 1;
     /** How much longer than its own timeout a method may take before we give up on the broker. */
-    private static final int PATIENCE_MS = 120_000;
+    private static final int PATIENCE_MS = 60_000;
+    /** These go on as long as a service makes progress, for example with its second deliveries. */
+    private static final Set<String> WITHOUT_LIMIT = Set.of("messages", "waitForMessages", "expectMessages", "waitForLag",
+            "checkFaults", "redeliver", "redeliveries", "rebalance", "startCheck", "continueCheck");
 
     /** Null if somebody else has started the broker. */
     final BrokerProcess process;
@@ -67,8 +71,7 @@ final class Control {
         var http = (HttpURLConnection) URI.create(url + "/" + method).toURL().openConnection(Proxy.NO_PROXY);
         long waits = (info == null ? 0 : info.waitTimeout()) + millis(arguments, "timeout") + millis(arguments, "during");
         http.setConnectTimeout(PATIENCE_MS);
-        // A step of a check consists of several waits, so it has no limit.
-        http.setReadTimeout(method.endsWith("Check") ? 0 : (int) Math.min(waits + PATIENCE_MS, Integer.MAX_VALUE));
+        http.setReadTimeout(WITHOUT_LIMIT.contains(method) ? 0 : (int) Math.min(waits + PATIENCE_MS, Integer.MAX_VALUE));
         http.setRequestProperty("Authorization", "Bearer " + token);
         // Without a fixed length, Java silently repeats a POST whose connection breaks. Since it now
         // repeats nothing, it must not reuse a connection that the broker may be closing.
