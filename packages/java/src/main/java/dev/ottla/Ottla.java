@@ -66,7 +66,8 @@ public final class Ottla implements AutoCloseable {
 
         /**
          * Gives these groups, or without any all groups, each record twice. {@link Ottla#close()} then prints
-         * what was repeated, and fails if nothing was. The system property {@code ottla.redeliver} does the same.
+         * what was repeated, and fails if nothing was. If nobody closes the broker, the JVM does that at its end,
+         * and fails with exit code 1. The system property {@code ottla.redeliver} does the same as this method.
          */
         public Builder redeliver(String... groups) {
             redelivered = List.of(groups);
@@ -302,9 +303,9 @@ public final class Ottla implements AutoCloseable {
     private record CheckStep(int id, Integer round, GuaranteeReport report) {}
 
     /**
-     * Gives a group the records that it has committed in this test once more, and waits until it has committed
-     * them again. If it has committed nothing yet, the records of its next commit come twice. For transactions
-     * and share groups, call it before they get their records.
+     * Gives a group the records that it has got in this test once more, and waits until it has committed them
+     * again. If it has got nothing yet, its records come twice in the rest of the test, which fails if there are
+     * none. For transactions and share groups, call it before they get their records.
      */
     public void redeliver(String group) { control.call("redeliver", timed("group", group)); }
 

@@ -1,13 +1,20 @@
 package dev.ottla;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
 import static java.util.stream.Collectors.joining;
 
 import dev.ottla.Results.Redelivery;
+import java.io.FileDescriptor;
+import java.io.FileOutputStream;
+import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
@@ -17,6 +24,10 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  */
 public final class RedeliveryRun {
     private static final String ADVICE = "reads from this broker and commits its offsets before the tests end";
+    /** Surefire kills a JVM that needs 30 seconds to end, and then reports success. */
+    private static final int EXIT_SECONDS = 25;
+    private static final String TOO_LATE = "ottla: cannot count what came twice within " + EXIT_SECONDS
+            + " seconds at the end of the JVM. Close the broker after the tests, which waits longer.";
     private static final RedeliveryRun OF_ANNOTATIONS = new RedeliveryRun();
     private static volatile boolean isJudgedAtEnd;
 
@@ -35,7 +46,7 @@ public final class RedeliveryRun {
             isJudgedAtEnd = true;
             store.getOrComputeIfAbsent(AtEnd.class, key -> (OttlaExtension.Cleanup) () -> {
                 isJudgedAtEnd = false;
-                OF_ANNOTATIONS.judge();
+                OF_ANNOTATIONS.judge(System.err);
             });
         }
     }
@@ -50,7 +61,7 @@ public final class RedeliveryRun {
 
     /** JUnit 4 and TestNG do not tell us when the run ends, so there each class is judged. */
     public static void afterClass() {
-        if (!isJudgedAtEnd) OF_ANNOTATIONS.judge();
+        if (!isJudgedAtEnd) OF_ANNOTATIONS.judge(System.err);
     }
 
     static Ottla startAlone(Ottla.Builder builder) {
@@ -68,9 +79,26 @@ public final class RedeliveryRun {
         }
         control.beforeClose = () -> {
             leave(broker);
-            if (isJudgedAtClose) judge();
+            if (isJudgedAtClose) judge(System.err);
         };
+        if (isJudgedAtClose) Runtime.getRuntime().addShutdownHook(new Thread(() -> judgeAtExit(broker)));
         return broker;
+    }
+
+    /** Tests often share a broker that nobody closes. Only `halt` can still change the exit code. */
+    private void judgeAtExit(Ottla broker) {
+        // Surefire no longer shows what goes to System.err.
+        var err = new PrintStream(new FileOutputStream(FileDescriptor.err), true);
+        Runnable judgment = () -> {
+            leave(broker);
+            judge(err);
+        };
+        try {
+            CompletableFuture.runAsync(judgment, task -> new Thread(task).start()).orTimeout(EXIT_SECONDS, SECONDS).join();
+        } catch (CompletionException failure) {
+            err.println(failure.getCause() instanceof TimeoutException ? TOO_LATE : failure.getCause().getMessage());
+            Runtime.getRuntime().halt(1);
+        }
     }
 
     /** Null if the property is off, and empty for all groups. */
@@ -96,7 +124,7 @@ public final class RedeliveryRun {
         }
     }
 
-    private synchronized void judge() {
+    private synchronized void judge(PrintStream err) {
         running.forEach(this::report);
         if (reports.isEmpty()) return;
         var all = List.copyOf(reports);
@@ -119,7 +147,7 @@ public final class RedeliveryRun {
                     + ". Check the name of each chosen group, and that it " + ADVICE + ".");
         }
         if (total == 0) throw new AssertionError(line + " Check that a consumer group " + ADVICE + ".");
-        System.err.println(line);
+        err.println(line);
     }
 
     private static String describe(String group, List<Redelivery> counts) {

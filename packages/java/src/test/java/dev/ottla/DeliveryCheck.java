@@ -113,6 +113,23 @@ class DeliveryCheck {
     }
 
     @Test
+    void aHoldThatHasEndedCanLeaveItsBlock() throws Exception {
+        try (var kafka = Ottla.builder().start(); var billing = new Billing(kafka)) {
+            try (var hold = kafka.hold(new HoldFilter().api("Produce"))) {
+                kafka.produce("orders", NewMessage.of("tea"));
+                hold.waitForRequests(1);
+                hold.drop();
+            }
+            kafka.waitForLag("billing");
+            try (var hold = kafka.hold(new HoldFilter().api("Produce").optional())) {
+                kafka.reset();
+            }
+            kafka.produce("orders", NewMessage.of("cake"));
+            kafka.waitForMessages("invoices", 1, new Where().value("cake"));
+        }
+    }
+
+    @Test
     void aBrokerOfTheBuilderIsJudgedWhenItCloses() throws Exception {
         try (var kafka = Ottla.builder().redeliver().start()) {
             assertEquals(2, invoicesForOneOrder(kafka));
