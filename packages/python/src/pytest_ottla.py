@@ -36,7 +36,11 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 @contextmanager
 def _broker(config: pytest.Config, options: dict[str, Any]) -> Iterator[Broker]:
     from ottla import Broker
+    from ottla._redelivery import Run
 
+    # A broker of its own would judge each worker alone, and pytest would hide what it prints.
+    options = dict(options)
+    _begin_run(config, Run.from_argument(options.pop("redeliver", False)))
     args = config.getini("ottla_args")
     of_exec = os.environ.get("OTTLA_EXEC_OPTIONS")
     timeout = config.getini("ottla_wait_timeout")
@@ -88,24 +92,34 @@ def pytest_configure(config: pytest.Config) -> None:
         return
     from ottla._redelivery import Run
 
-    run = Run.from_text(text)
-    if run:
-        Run.current = config.stash[_REDELIVERY] = run
-        config.add_cleanup(lambda: setattr(Run, "current", None))
-        if _EARLY in config.stash:
-            run.add(config.stash[_EARLY])
+    _begin_run(config, Run.from_text(text))
+
+
+def _begin_run(config: pytest.Config, run: Run | None) -> None:
+    """The first run stays, so the command line wins over the fixture `ottla_options`."""
+    if run is None or _REDELIVERY in config.stash:
+        return
+    from ottla._redelivery import Run
+
+    Run.current = config.stash[_REDELIVERY] = run
+    config.add_cleanup(lambda: setattr(Run, "current", None))
+    if _EARLY in config.stash:
+        run.add(config.stash[_EARLY])
 
 
 @pytest.hookimpl(optionalhook=True)
 def pytest_testnodedown(node: Any) -> None:
     """Takes over what a worker of pytest-xdist has delivered twice. A crashed one has no output."""
-    if _REDELIVERY in node.config.stash:
-        from ottla import Redelivery
+    if "ottla" not in getattr(node, "workeroutput", {}):
+        return
+    from ottla import Redelivery
+    from ottla._redelivery import Run
 
-        run = node.config.stash[_REDELIVERY]
-        counts, problems = getattr(node, "workeroutput", {}).pop("ottla", ([], []))
-        run.counts += [Redelivery(*one) for one in counts]
-        run.problems += problems
+    groups, counts, problems = node.workeroutput.pop("ottla")
+    _begin_run(node.config, Run(groups))
+    run = node.config.stash[_REDELIVERY]
+    run.counts += [Redelivery(*one) for one in counts]
+    run.problems += problems
 
 
 @pytest.hookimpl(trylast=True)
@@ -116,7 +130,8 @@ def pytest_sessionfinish(session: pytest.Session) -> None:
     run = config.stash[_REDELIVERY]
     line, is_failure = run.judge()
     if hasattr(config, "workeroutput"):
-        config.workeroutput["ottla"] = [astuple(one) for one in run.counts], run.problems
+        counts = [astuple(one) for one in run.counts]
+        config.workeroutput["ottla"] = run.groups, counts, run.problems
         return
     # This comes after pytest's own last line, which may say that all tests have passed.
     config.add_cleanup(lambda: print(line))

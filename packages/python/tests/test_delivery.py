@@ -29,7 +29,7 @@ def service(kafka, group="billing"):
         errors = []
         producer.produce(group, value, on_delivery=lambda error, _: errors.append(error))
         producer.flush()
-        return errors == [None]
+        return errors[0] is None
 
     def run():
         consumer.subscribe(["orders"])
@@ -117,12 +117,32 @@ def test_a_hold_ends_with_its_block(kafka):
         kafka.wait_for_messages("billing")
 
 
+@pytest.mark.parametrize("end", ["drop", "reset"])
+def test_a_hold_that_has_ended_can_leave_its_block(kafka, end):
+    with service(kafka):
+        with kafka.hold(api="Produce") as hold:
+            kafka.produce("orders", value="tea")
+            hold.wait_for_requests()
+            hold.drop() if end == "drop" else kafka.reset()
+        kafka.produce("orders", value="cake")
+        kafka.wait_for_messages("billing", where={"value": "cake"})
+
+
 def test_a_broker_judges_its_own_argument_when_it_stops(capsys):
     with Broker.start(redeliver=True) as kafka:
         bills(kafka)
     assert capsys.readouterr().err == "ottla: delivered 1 record twice: billing 1.\n"
     with pytest.raises(FailedError, match="Nothing came twice for biling"):
         Broker.start(redeliver=["biling"]).stop()
+
+
+@pytest.mark.parametrize(
+    "use, code, line", [("shop.bills", 0, "*1 record twice: billing 1."), ("print", 1, NOTHING)]
+)
+def test_a_broker_that_nobody_stops_is_judged_when_python_ends(project, use, code, line):
+    result = project.runpython_c(f"import ottla, shop; {use}(ottla.Broker.start(redeliver=True))")
+    result.stderr.fnmatch_lines([line])
+    assert result.ret == code
 
 
 @pytest.mark.parametrize("options", [{"redeliver": []}, {"args": ["--redeliver"]}])
@@ -157,6 +177,18 @@ def test_the_last_line_of_pytest_judges_the_whole_run(project, options, code, li
     pytest.LineMatcher(result.outlines[-1:]).fnmatch_lines([line])
 
 
+def test_the_fixture_with_the_options_also_judges_the_whole_run(project):
+    project.makeconftest("""
+        import pytest
+
+        @pytest.fixture(scope="session")
+        def ottla_options():
+            return {"redeliver": True}
+    """)
+    result = project.runpytest_subprocess("-n", "3")
+    assert (result.ret, result.outlines[-1]) == (0, BOTH)
+
+
 def test_unittest_judges_all_classes_together(project, monkeypatch):
     project.makepyfile(test_classes="""
         import ottla.unittest, shop
@@ -174,3 +206,4 @@ def test_unittest_judges_all_classes_together(project, monkeypatch):
     result.stderr.fnmatch_lines(["*ottla: delivered 1 record twice: billing 1.", "OK"])
     result = project.run(sys.executable, "-m", "unittest", "test_classes.Idle")
     result.stderr.fnmatch_lines([f"*{NOTHING}", "FAILED (failures=1)"])
+    assert result.ret == 1

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import asyncio
+import atexit
 import functools
 import json
 import math
 import os
+import sys
 import threading
 from concurrent.futures import Future
 from contextlib import closing, suppress
@@ -49,6 +51,11 @@ Where = Union[Mapping[str, object], Callable[[Message], object], None]
 Isolation = Literal["read_committed", "read_uncommitted"]
 _API_VERSION = 1
 _ERRORS = {400: ArgumentError, 409: FailedError, 413: ArgumentError, 504: WaitTimeoutError}
+# These go on as long as a service makes progress, for example with its second deliveries.
+_WITHOUT_LIMIT = (
+    *("messages", "waitForMessages", "expectMessages", "waitForLag", "checkFaults"),
+    *("redeliver", "redeliveries", "rebalance", "startCheck", "continueCheck"),
+)
 # In the thread of a helper of `aio`, this is the loop that awaits it.
 _LOOP: ContextVar[asyncio.AbstractEventLoop] = ContextVar("loop")
 
@@ -106,7 +113,8 @@ class Broker:
         `topics` are texts like "orders:6". `registry` can be the URL of another schema registry.
         `users` are names, which get passwords. `export` names more variables for `env`.
         `redeliver` gives all groups, or the named ones, each record twice. `stop()` then prints
-        what was repeated, and raises FailedError if nothing was.
+        what was repeated, and raises FailedError if nothing was. If nobody stops the broker, Python
+        prints that at its end, and fails with exit code 1.
         """
         timeout = milliseconds("wait_timeout", wait_timeout)
         flags = {"registry": registry is True, "strict": strict, "tls": tls, "console": console}
@@ -128,18 +136,16 @@ class Broker:
         has_flag = any(word.startswith("--redeliver") for word in words)
         if has_flag and "OTTLA_EXEC_REDELIVERY" not in os.environ:
             raise ArgumentError("Use redeliver=... or --ottla-redeliver instead of --redeliver.")
-        groups = [] if isinstance(redeliver, bool) else _listed(redeliver)
-        if not (groups or isinstance(redeliver, bool)):
-            raise ArgumentError("redeliver must be True, False, or at least one group.")
+        own_run = Run.from_argument(redeliver)
         process = Process(words + [f"--{name}={one}" for name, one in values if one is not None])
         broker = cls(process.ready["controlUrl"], process.ready["controlToken"], _process=process)
         if timeout is not None:
             broker.wait_timeout = timedelta(milliseconds=timeout)
-        if redeliver:
-            broker._own_run = Run(groups)
-            broker._own_run.add(broker)
-        if Run.current:
-            Run.current.add(broker)
+        broker._own_run = own_run
+        for run in filter(None, (own_run, Run.current)):
+            run.add(broker)
+        if own_run:
+            atexit.register(broker._judge_at_exit)
         return broker
 
     @classmethod
@@ -163,6 +169,15 @@ class Broker:
                     self._own_run.finish()
             finally:
                 self._process.stop()
+
+    def _judge_at_exit(self) -> None:
+        """Tests often share a broker that nobody stops. Only `_exit` can still change the code."""
+        if self._own_run and self._process and self._process.is_mine:
+            line, is_failure = self._own_run.judge()
+            print(line, file=sys.stderr, flush=True)
+            if is_failure:
+                sys.stdout.flush()
+                os._exit(1)
 
     def __enter__(self) -> Broker:
         return self
@@ -455,10 +470,11 @@ class Broker:
         return result(GuaranteeReport, step["report"])
 
     def redeliver(self, group: str, *, timeout: Seconds = None) -> None:
-        """Repeats what the group has committed in this test, and waits until it has done so again.
+        """Repeats what the group has got in this test, and waits until it has committed that again.
 
-        If it has committed nothing yet, the records of its next commit come twice. For transactions
-        and share groups, call it before they get their records. `timeout` is 45 seconds by default.
+        If it has got nothing yet, its records come twice in the rest of the test, which fails if
+        there are none. For transactions and share groups, call it before they get their records.
+        `timeout` is 45 seconds by default. Raises FailedError if the records do not come again.
         """
         _must_not_block("redeliver")
         self._call("redeliver", group=group, **_fields(timeout=timeout))
@@ -590,8 +606,8 @@ class Broker:
         body = to_json(_fields(**fields), "").encode()
         # The broker ends each wait itself. This limit is only for one that hangs.
         limit = (fields.get("timeout", 0) + (fields.get("during") or 0)) / 1000 + 120
-        if method in ("startCheck", "continueCheck"):
-            limit = None  # A step of a check consists of several waits.
+        if method in _WITHOUT_LIMIT:
+            limit = None
         url, headers = urlsplit(self.control_url), {"Authorization": f"Bearer {self.control_token}"}
         try:
             # Unlike urllib, http.client never uses a proxy.

@@ -5,7 +5,7 @@ from __future__ import annotations
 import sys
 from typing import TYPE_CHECKING, ClassVar, Iterable
 
-from ._errors import FailedError, OttlaError
+from ._errors import ArgumentError, FailedError, OttlaError
 from ._types import Redelivery, result
 
 if TYPE_CHECKING:
@@ -33,6 +33,16 @@ class Run:
         if text.lower() in ("", "false", "0"):
             return None
         return Run([] if text.lower() in ("true", "1") else text.replace(",", " ").split())
+
+    @staticmethod
+    def from_argument(redeliver: bool | Iterable[str]) -> Run | None:
+        """Takes that argument of `Broker.start()`."""
+        if isinstance(redeliver, bool):
+            return Run([]) if redeliver else None
+        run = Run([redeliver] if isinstance(redeliver, str) else redeliver)
+        if not run.groups:
+            raise ArgumentError("redeliver must be True, False, or at least one group.")
+        return run
 
     def add(self, broker: Broker) -> None:
         broker.start_redelivery(self.groups or None)
