@@ -11,7 +11,7 @@ import type { Clock } from '../../platform/platform';
 import type { TestCluster } from '../cluster';
 import type { GroupReader } from '../helpers/groups';
 import { noneIfUnavailable } from '../helpers/messages';
-import type { Group, TestHelpers } from '../helpers/types';
+import type { Group } from '../helpers/types';
 import { counted, groupSummary, listed, TimeoutError } from '../helpers/wait';
 import { findGroup } from '../state/coordinated-groups';
 import type { Redeliveries } from './redelivery';
@@ -23,8 +23,8 @@ import type { GuaranteeOptions, GuaranteeReport } from './types';
 const QUIET_MS = 1000;
 /** The least time for a hold. Many clients also commit in the background, every 5 s. */
 const HOLD_MS = { inForeground: 2000, inBackground: 7000 };
-/** How long the check waits for another attempt of a write: at least, and for all together. */
-const RETRY_MS = { least: 8000, total: 120_000 };
+/** How long the check waits for another attempt or a restart: at least, and for all together. */
+const RETRY_MS = { least: 12_000, total: 120_000 };
 /** How much further input may be needed until some reaches the partition of a failed message. */
 const MAX_FURTHER_INPUTS = 10;
 /** Each failed write takes a round. The last write to a topic always gets one more. */
@@ -59,7 +59,7 @@ export class Check {
   constructor(
     readonly options: GuaranteeOptions & { readonly timeout: number },
     private readonly cluster: TestCluster,
-    private readonly helpers: Pick<TestHelpers, 'waitForGroup'>,
+    private readonly waitForGroup: () => Promise<Group>,
     private readonly groups: GroupReader,
     private readonly redeliveries: Redeliveries,
   ) {
@@ -98,7 +98,10 @@ export class Check {
       }
       yield* this.#failEachWrite(topic);
     }
-    if (guarantee === 'exactly-once' && this.#mayGoOn) yield* this.#loseCommit();
+    if (guarantee === 'exactly-once') {
+      if (this.#mayGoOn) yield* this.#loseCommit();
+      else this.#summary.push('Not tried: a lost commit, because it did not go on after that.');
+    }
     if (this.#hasSeenDeadLetter && this.#mayGoOn) {
       yield* this.#failWrite({ topic: outputs[0] ?? '', fail: 1, failsDeadLetter: true });
     }
@@ -112,20 +115,20 @@ export class Check {
 
   async #prepare(): Promise<void> {
     const { group, outputs, timeout } = this.options;
-    this.#group = await this.helpers.waitForGroup(group, { timeout }).catch((error) => {
+    this.#group = await this.waitForGroup().catch((error) => {
       throw error instanceof TimeoutError ? this.#undecided(error.message) : error;
     });
     if (this.#group.type === 'share') {
       throw new ArgumentError(`checkGuarantee: ${group} is a share group, which has no commits.`);
     }
-    const input = this.#group.partitions.find(({ topic }) => outputs.includes(topic))?.topic;
+    const input = this.#inputTopics.find((topic) => outputs.includes(topic));
     if (input !== undefined) {
       throw new ArgumentError(`checkGuarantee: ${group} reads ${input}, so it is not an output.`);
     }
     await this.redeliveries.catchUp(this.#group, timeout);
     this.#client = clientOf(this.cluster, group);
     this.#startRound();
-    if (!(await this.#until(() => this.#isCommitted && this.#isQuiet(QUIET_MS)))) {
+    if (!(await this.#until(() => this.#isCommitted && this.#isQuiet(QUIET_MS), QUIET_MS))) {
       throw this.#undecided(
         this.#isCommitted
           ? `${listed(outputs)} got messages without input. If another client writes them, name ` +
@@ -187,8 +190,11 @@ export class Check {
     await this.#untilDone(
       () => this.#missing(writes) === undefined || writes.some(isWaiting) || this.#deadLetters > 0,
     );
-    this.#checkNothingLost(1);
-    const isEarly = outputs.every((name) => written(commits[0]?.writes ?? [], name) === 0);
+    this.#checkNothingLost();
+    // The group may pass the message on to itself, as Kafka Streams does to repartition it.
+    const { positions = [], writes: early = [] } = commits[0] ?? {};
+    const later = this.#inputTopics.filter((name) => !positions.some((one) => one.topic === name));
+    const isEarly = [...outputs, ...later].every((name) => written(early, name) === 0);
     if (isEarly && this.#deadLetters === 0) {
       throw this.#undecided(
         'it committed a part of its input before any write was acknowledged. That is only right ' +
@@ -219,21 +225,21 @@ export class Check {
   async *#failWrite(plan: Omit<Plan, 'holdMs'>): Steps {
     const { topic, fail, failsDeadLetter } = plan;
     const round = this.#startRound({ ...plan, holdMs: this.#holdMs });
-    const [before, endBefore] = [this.#inputs, this.#inputEnd];
+    const endBefore = this.#inputEnd;
     yield* this.#input();
     if (!(await this.#until(() => round.hasFailedWrite))) {
       throw this.#undecided(`it wrote too few messages to ${topic} for input ${this.#inputs}`);
     }
     // Clients about double their pause with each attempt.
     const pauseMs = () => Math.max(this.#holdMs, RETRY_MS.least, 3 * round.backoffMs);
-    const isOver = () => this.#isCommitted || this.#isQuiet(this.#isRunning ? pauseMs() : QUIET_MS);
+    const isOver = () => this.#isCommitted || this.#isQuiet(pauseMs());
     await this.#until(isOver, this.#holdMs + RETRY_MS.total);
     round.end();
     // Some services leave out the commit of the failed message, but commit the next one.
     const stuck = this.#group.partitions.filter(({ unread }) => unread !== 0);
     const hasLaterInput = () => stuck.every((one) => this.#endOf(one) > one.endOffset);
     while (!this.#isCommitted && this.#isRunning && !hasLaterInput()) {
-      if (this.#inputs - before > MAX_FURTHER_INPUTS) {
+      if (round.inputs > MAX_FURTHER_INPUTS) {
         throw this.#undecided(
           'no later input reached the partition of the failed message. Let produce use the same ' +
             'key each time',
@@ -249,40 +255,49 @@ export class Check {
       const unread = this.#group.partitions.reduce((total, one) => total + (one.unread ?? 0), 0);
       this.#checkCommittedPart((this.#inputEnd - endBefore - unread) / this.#usual.size);
       const part = round.commits.length > 0 ? 'all of ' : '';
-      this.#summary.push(`After ${cause}, it did not commit ${part}that input.`);
+      const wait = `within ${Math.floor(pauseMs() / 1000)} s`;
+      this.#summary.push(`After ${cause}, it did not commit ${part}that input ${wait}.`);
       return;
     }
     await this.#until(() => this.#isQuiet(QUIET_MS));
-    this.#checkNothingLost(this.#inputs - before);
-    this.#checkNothingRepeated(this.#inputs - before, cause);
+    this.#checkNothingLost();
+    this.#checkNothingRepeated(cause);
     const remedy = this.#deadLetters > 0 ? 'a dead letter' : 'again';
     this.#summary.push(`After ${cause}, it wrote ${remedy} before it committed.`);
   }
 
   async *#loseCommit(): Steps {
-    const { group, timeout } = this.options;
+    const { group, outputs, timeout } = this.options;
     const round = this.#startRound();
-    const before = this.redeliveries.repeated(group);
-    this.redeliveries.once.set(group, before);
+    this.redeliveries.once.set(group, this.redeliveries.repeated(group));
     round.note(`ottla will lose the next commit of ${group}, as in a crash`);
     yield* this.#input();
     await this.redeliveries.catchUp(this.#group, timeout).catch((error) => {
       if (!(error instanceof OperatorError)) throw error;
-      throw this.#undecided(error.message.replace(/\.$/, ''));
+      throw this.#undecided(error.message);
     });
     this.redeliveries.once.delete(group);
     await this.#until(() => this.#isQuiet(QUIET_MS));
-    this.#checkNothingRepeated(1, 'its commit was lost');
-    if (this.#isCommitted) this.#checkNothingLost(1);
-    const isRepeated = this.redeliveries.repeated(group) > before;
-    const outcome = isRepeated ? 'repeated no output' : 'stopped';
+    this.#checkNothingRepeated('its commit was lost');
+    if (this.#isCommitted) this.#checkNothingLost();
+    const bare = round.writes.find(
+      ({ topic, state, isAtomic }) => outputs.includes(topic) && state === 'done' && !isAtomic,
+    );
+    if (round.hasRefusedOffsets && bare !== undefined) {
+      throw this.#failure(
+        `${group} repeats messages: it committed its write to ${bare.topic} although the offsets ` +
+          'of that transaction were refused. The next owner of the partition would write it again',
+        'ignoredRefusal',
+      );
+    }
+    const outcome = this.#isCommitted ? 'repeated no output' : 'did not commit that input';
     this.#summary.push(`After a commit was refused, it ${outcome}.`);
   }
 
   /** Call it when all input of the round is committed. */
-  #checkNothingLost(inputs: number): void {
+  #checkNothingLost(): void {
     const { group, outputs, deadLetters = [] } = this.options;
-    const { writes, commits } = this.#round;
+    const { writes, commits, inputs } = this.#round;
     const commit = commits.at(-1);
     if (commit === undefined) throw this.#undecided('it committed nothing new');
     const topic = this.#missing(commit.writes, inputs);
@@ -295,7 +310,7 @@ export class Check {
     const isOwn = (write: Write) => write.topic === topic || deadLetters.includes(write.topic);
     const waiting = commit.writes.filter(isOwn).find(isUnfinished);
     const hasFailed = commit.writes.some((write) => isOwn(write) && write.state === 'failed');
-    const known = [...outputs, ...deadLetters, ...this.#group.partitions.map((one) => one.topic)];
+    const known = [...outputs, ...deadLetters, ...this.#inputTopics];
     const others = commit.writes.filter(
       ({ topic, state }) => state === 'done' && !known.includes(topic),
     );
@@ -338,11 +353,11 @@ export class Check {
     }
   }
 
-  #checkNothingRepeated(inputs: number, cause: string): void {
+  #checkNothingRepeated(cause: string): void {
     const { group, outputs, guarantee } = this.options;
     for (const topic of guarantee === 'exactly-once' ? outputs : []) {
       const count = written(this.#round.writes, topic);
-      const expected = inputs * (this.#expected.get(topic) ?? 0);
+      const expected = this.#round.inputs * (this.#expected.get(topic) ?? 0);
       if (count <= expected) continue;
       const fact = `${topic} got ${count} committed messages instead of ${expected}`;
       throw this.#failure(`${group} repeats messages: after ${cause}, ${fact}`, 'notAtomic');
@@ -352,7 +367,11 @@ export class Check {
   /** How many dead letters were safe before the latest commit. */
   get #deadLetters(): number {
     const writes = this.#round.commits.at(-1)?.writes ?? [];
-    return (this.options.deadLetters ?? []).reduce((all, topic) => all + written(writes, topic), 0);
+    // Such a topic may also get messages when nothing fails.
+    const usual = (topic: string) => this.#round.inputs * (this.#expected.get(topic) ?? 0);
+    return (this.options.deadLetters ?? [])
+      .map((topic) => Math.max(0, written(writes, topic) - usual(topic)))
+      .reduce((total, count) => total + count, 0);
   }
 
   /** How many records a topic gets for one message of an input. */
@@ -384,11 +403,12 @@ export class Check {
 
   async *#input(): Steps {
     const before = this.#inputEnd;
+    this.#round.inputs += 1;
     this.#round.note(`the test produced input ${++this.#inputs}`);
     yield this.#inputs;
     this.#round.activeMs = this.#clock.monotonicMs();
     if (await this.#until(() => this.#inputEnd > before)) return;
-    const topics = [...new Set(this.#group.partitions.map(({ topic }) => topic))];
+    const topics = this.#inputTopics;
     throw this.#undecided(`produce(${this.#inputs}) wrote nothing to its input, ${listed(topics)}`);
   }
 
@@ -401,7 +421,7 @@ export class Check {
       hadWritten = hasWritten();
       return before && hadWritten && this.#isCommitted;
     };
-    if (await this.#until(isDone, holdsMs)) return;
+    if (await this.#until(isDone, holdsMs + 2 * QUIET_MS)) return;
     const input = `input ${this.#inputs}`;
     if (!this.#isCommitted) {
       const isOneShort = this.#group.partitions.some(
@@ -414,8 +434,15 @@ export class Check {
     }
     const topic = this.#missing(this.#round.writes);
     if (topic === undefined) throw this.#undecided('its outputs never stopped getting messages');
-    const count = counted(written(this.#round.writes, topic), 'message');
-    throw this.#undecided(`it committed ${input}, but wrote only ${count} to ${topic}`);
+    const { writes } = this.#round;
+    const { clientId } = this.options;
+    const count = counted(written(writes, topic), 'message');
+    const others = new Set(writes.map((write) => write.topic).filter((name) => name !== topic));
+    throw this.#undecided(
+      `it committed ${input}, but ${topic} got ${count}` +
+        (clientId === undefined ? '' : ` from the client ${clientId}`) +
+        (others.size === 0 ? '' : `. Clients wrote to ${listed([...others])}`),
+    );
   }
 
   /** Looks at the group until `isDone` is true. Returns false after the timeout. */
@@ -438,6 +465,10 @@ export class Check {
 
   get #mayGoOn(): boolean {
     return this.#isCommitted && this.#isRunning;
+  }
+
+  get #inputTopics(): string[] {
+    return [...new Set(this.#group.partitions.map(({ topic }) => topic))];
   }
 
   get #inputEnd(): number {
@@ -466,7 +497,7 @@ export class Check {
   #failure(verdict: string, mistake?: Mistake): GuaranteeError {
     const remedy = mistake && `The usual remedy: ${remedyFor(mistake, this.#client)}.`;
     return new GuaranteeError(
-      [`${verdict}.`, this.#round.timeline, remedy].filter(Boolean).join('\n'),
+      [verdict.replace(/\.?$/, '.'), this.#round.timeline, remedy].filter(Boolean).join('\n'),
     );
   }
 }

@@ -1,6 +1,7 @@
 /** The helpers that find lost and repeated messages. `types.ts` says what each one does. */
 import { ArgumentError } from '../../base/argument-error';
 import { OperatorError } from '../../base/operator-error';
+import { printWarning } from '../../platform/host-process';
 import type { TestCluster } from '../cluster';
 import {
   BOOLEAN,
@@ -23,6 +24,7 @@ import type { CheckStep, DeliveryCalls, GuaranteeOptions, RebalanceOptions } fro
 
 /** These helpers wait for heartbeats and commits. Kafka Streams commits every 30 s. */
 const TIMEOUT_MS = 45_000;
+const HINT_MS = 4000;
 const CHECK_OPTIONS = {
   group: NAME,
   outputs: NAMES,
@@ -60,8 +62,10 @@ export class Delivery implements DeliveryCalls {
     this.#checks.clear();
   }
 
-  afterRepeats<T>(look: () => Promise<T>): Promise<T> {
-    return this.#redeliveries.after(look, TIMEOUT_MS);
+  async afterRepeats<T>(look: () => Promise<T>): Promise<T> {
+    const result = await this.#redeliveries.after(look, TIMEOUT_MS);
+    this.#redeliveries.unawaited.clear();
+    return result;
   }
 
   async startRedelivery(options: { readonly groups?: readonly string[] } = {}) {
@@ -87,26 +91,46 @@ export class Delivery implements DeliveryCalls {
     checkFields('redeliver', 'options', options, WAIT_OPTIONS);
     const { timeout = TIMEOUT_MS } = options;
     const redeliveries = this.#redeliveries;
-    const group = await this.helpers.waitForGroup(groupId, { timeout });
     const before = redeliveries.repeated(groupId);
-    const { journal } = this.cluster.traffic;
-    const filter = { api: 'TxnOffsetCommit', group: groupId } as const;
-    const hasTransactions = journal.find(filter).length > 0 || journal.hasDropped(filter);
-    const mayRewind = group.type !== 'share' && !hasTransactions;
+    let group = await this.#waitForGroup('redeliver', groupId, timeout);
+    // Otherwise a commit that is on its way would be neither taken back nor lost.
+    if (group.unread !== 0 && this.#finalKind(group) === undefined) {
+      await redeliveries.catchUp(group, timeout);
+      group = (await this.groups.describe(groupId))[0] ?? group;
+    }
+    const kind = this.#finalKind(group);
     if (!redeliveries.once.has(groupId)) redeliveries.once.set(groupId, before);
-    const committed = await redeliveries.rewind(group, mayRewind);
+    const committed = await redeliveries.rewind(group, kind === undefined);
     if (committed === 0 && group.unread === 0) return;
     await redeliveries.catchUp(group, timeout).finally(() => {
       redeliveries.once.delete(groupId);
+      redeliveries.unawaited.delete(groupId);
     });
-    if (committed > 0 && !mayRewind) {
-      const kind = hasTransactions ? 'in a transaction' : 'as a share group';
+    if (committed > 0 && kind !== undefined) {
       throw new OperatorError(
         `redeliver: ${groupId} has already finished records ${kind}, and Kafka would never ` +
           'deliver those again. Call redeliver() before you produce the input.',
       );
     }
     if (redeliveries.repeated(groupId) === before) throw nothingRepeated(groupId);
+  }
+
+  /** How the group finishes its records, if Kafka never takes that back. */
+  #finalKind({ groupId, type }: Group): string | undefined {
+    if (type === 'share') return 'as a share group';
+    const { journal } = this.cluster.traffic;
+    const filter = { api: 'TxnOffsetCommit', group: groupId } as const;
+    const hasTransactions = journal.find(filter).length > 0 || journal.hasDropped(filter);
+    return hasTransactions ? 'in a transaction' : undefined;
+  }
+
+  /** Most test runners give up long before `timeout`, and the error would then never be shown. */
+  async #waitForGroup(method: string, groupId: string, timeout: number): Promise<Group> {
+    const timer = this.cluster.platform.clock.setTimer(HINT_MS, () => {
+      if (findGroup(this.cluster, groupId) !== undefined) return;
+      printWarning(`ottla: ${method}() is still waiting, because there is no group ${groupId}.`);
+    });
+    return await this.helpers.waitForGroup(groupId, { timeout }).finally(() => timer.cancel());
   }
 
   /** For the end of a test, which proves nothing if `redeliver` has repeated nothing. */
@@ -172,14 +196,19 @@ export class Delivery implements DeliveryCalls {
     for (const name of ['group', 'outputs', 'guarantee'] as const) {
       check('checkGuarantee', `options.${name}`, options[name], CHECK_OPTIONS[name]);
     }
+    const both = options.outputs.find((topic) => options.deadLetters?.includes(topic));
+    if (both !== undefined) {
+      throw new ArgumentError(`checkGuarantee: ${both} is in both outputs and deadLetters.`);
+    }
     // The client of an earlier check may have ended without cancelling it.
     for (const [id, { options: other }] of this.#checks) {
       if (other.group === options.group) await this.continueCheck(id, { cancel: true });
     }
-    const { cluster, helpers, groups } = this;
+    const { cluster, groups } = this;
     const complete = { ...options, timeout: options.timeout ?? TIMEOUT_MS };
     const id = ++this.#lastCheckId;
-    this.#checks.set(id, new Check(complete, cluster, helpers, groups, this.#redeliveries));
+    const started = () => this.#waitForGroup('checkGuarantee', options.group, complete.timeout);
+    this.#checks.set(id, new Check(complete, cluster, started, groups, this.#redeliveries));
     return await this.continueCheck(id);
   }
 

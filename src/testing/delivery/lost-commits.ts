@@ -12,6 +12,7 @@ import { countMessages } from '../../admin/unread';
 import type { Offset, TopicPartition } from '../../base/ids';
 import { whenReady } from '../../base/when-ready';
 import type { ResponseDraft } from '../../protocol/api';
+import type { Fetch } from '../../protocol/apis/fetch';
 import type { OffsetFetch } from '../../protocol/apis/offset-fetch';
 import { Errors } from '../../protocol/errors';
 import type { MemberIds } from '../../server/activity/consumer-traces';
@@ -33,6 +34,10 @@ const MAX_POSTPONEMENTS = 3;
 const MAX_ABORTS = 3;
 /** Most services go back by themselves after an abort, which fails if they lose their session. */
 const ABORT_MS = 3000;
+/** For this time, a Fetch may still come from a session that has ended. */
+const OLD_FETCH_MS = 3000;
+/** A second delivery gets this many times the time that the first one took. */
+const SLOWER = 1.5;
 
 /** The records of a partition that a group has processed once, and has to get again. */
 export interface Repeat extends TopicPartition {
@@ -54,8 +59,18 @@ export interface Repeat extends TopicPartition {
   lostMs: number;
   /** How many transactions with these records were refused. */
   aborts: number;
-  /** Since the member was told, one Fetch has asked for a later offset. It may be an old one. */
-  wasPassed?: boolean;
+  /** When the group first fetched a later offset after it had joined again. */
+  passedMs?: number | undefined;
+}
+
+/** Moments in the life of a group, on the monotonic clock. */
+interface Times {
+  /** It has got the first of the records that have come only once. */
+  firstStartMs?: number | undefined;
+  /** It has last committed a record. */
+  progressMs: number;
+  /** Its second delivery should be over. */
+  secondEndMs: number;
 }
 
 /** A commit has these fields. */
@@ -73,8 +88,7 @@ export class LostCommits implements Stage {
   readonly #repeats = new Map<string, Map<string, Repeat>>();
   /** The commits that have no response yet. */
   readonly #running = new Map<ClientRequest, Promise<unknown>>();
-  /** When each group has last committed a record. */
-  readonly #progressMs = new Map<string, number>();
+  readonly #times = new Map<string, Times>();
   readonly #nodes: Nodes;
 
   constructor(
@@ -88,22 +102,31 @@ export class LostCommits implements Stage {
     return [...(this.#repeats.get(groupId)?.values() ?? [])];
   }
 
-  get groupIds(): string[] {
-    return [...this.#repeats.keys()];
+  /**
+   * Whether no commit is on its way, and the second delivery has had the time that the first one
+   * needed. A commit alone does not prove that, because some services send their old offsets again.
+   */
+  isSettled(groupId: string): boolean {
+    const endMs = this.#times.get(groupId)?.secondEndMs ?? 0;
+    return !this.#isCommitting(groupId) && this.#nodes.clock.monotonicMs() >= endMs;
   }
 
-  forgetGroup(groupId: string): void {
-    this.#repeats.delete(groupId);
-  }
-
-  isCommitting(groupId: string): boolean {
+  #isCommitting(groupId: string): boolean {
     return [...this.#running.keys()].some(({ entry }) => entry.groups[0] === groupId);
   }
 
   clear(): void {
     this.#repeats.clear();
     this.#running.clear();
-    this.#progressMs.clear();
+    this.#times.clear();
+  }
+
+  /** Lets the lost commits count after all, so that their records stay out of the next test. */
+  restore(): void {
+    for (const groupId of this.#repeats.keys()) {
+      for (const repeat of this.of(groupId)) if (repeat.aborts === 0) this.#forget(groupId, repeat);
+    }
+    this.#times.clear();
   }
 
   /** Takes back the member's commit of the records from `from` up to the position. */
@@ -162,7 +185,7 @@ export class LostCommits implements Stage {
           this.#withEarlierOffsets(call, response as ResponseDraft<typeof OffsetFetch>),
         );
       case 'Fetch':
-        return this.#onFetch(call, next);
+        return whenReady(this.#onFetch(call, next), (response) => this.#onFetched(call, response));
     }
     return next();
   }
@@ -206,7 +229,8 @@ export class LostCommits implements Stage {
   #onAccepted(by: Committer, change: Change, isTransaction: boolean): void {
     const { position, repeat, from, isFirstTime, repeated, isComplete } = change;
     const { groupId } = by;
-    if (isFirstTime || repeated > 0) this.#progressMs.set(groupId, this.#nodes.clock.monotonicMs());
+    if (isFirstTime || repeated > 0)
+      this.#timesOf(groupId).progressMs = this.#nodes.clock.monotonicMs();
     if (!isTransaction && this.#setsPosition(by, position, repeat)) {
       this.#forget(groupId, position);
       return;
@@ -248,7 +272,8 @@ export class LostCommits implements Stage {
   /** Whether a commit says where the group must go on, instead of what it has processed. */
   #setsPosition(by: Committer, { offset }: Position, repeat: Repeat | undefined): boolean {
     // An operator, or a consumer that assigns its partitions itself, has no session that could end.
-    if (!by.memberId) return true;
+    // But aiokafka commits once more without a member id when its session has ended.
+    if (!by.memberId) return repeat?.phase !== 'ended' || offset < repeat.to;
     if (repeat === undefined) return false;
     if (offset <= repeat.from) return offset < repeat.from;
     // KafkaJS seeks with a commit. A service that keeps its offsets elsewhere does so after a join.
@@ -258,13 +283,19 @@ export class LostCommits implements Stage {
     return hasJoined && this.context.find(by.groupId)?.isKafkaJs === true;
   }
 
+  #timesOf(groupId: string): Times {
+    const times = this.#times.get(groupId) ?? { progressMs: 0, secondEndMs: 0 };
+    this.#times.set(groupId, times);
+    return times;
+  }
+
   #forget(groupId: string, id: TopicPartition): void {
     const repeats = this.#repeats.get(groupId);
     repeats?.delete(partitionName(id));
     if (repeats?.size === 0) this.#repeats.delete(groupId);
   }
 
-  /** Deleted records cannot come again. Kafka Streams deletes what it has read of its own topics. */
+  /** Deleted records cannot come again. Kafka Streams deletes those of its own topics. */
   #skipDeleted(groupId: string): void {
     for (const repeat of this.of(groupId)) {
       const logs = this.#nodes.running.map(
@@ -304,7 +335,7 @@ export class LostCommits implements Stage {
     if (lost.some(({ aborts }) => aborts > 0))
       return !group.isKafkaJs && nowMs < firstMs + ABORT_MS;
     const endMs = Math.min(
-      Math.max(firstMs, this.#progressMs.get(groupId) ?? 0) + patienceMs(group),
+      Math.max(firstMs, this.#timesOf(groupId).progressMs) + patienceMs(group),
       firstMs + MAX_POSTPONEMENTS * patienceMs(group),
     );
     if (nowMs >= endMs) return false;
@@ -312,7 +343,7 @@ export class LostCommits implements Stage {
       const from = coordinators.committedOffset(groupId, read.topic, read.partition) ?? read.offset;
       if ((await this.count(read, from ?? Infinity, Infinity)) > 0) return true;
     }
-    return this.isCommitting(groupId) || this.of(groupId).some(({ phase }) => phase !== 'lost');
+    return this.#isCommitting(groupId) || this.of(groupId).some(({ phase }) => phase !== 'lost');
   }
 
   /** Without a commit, a member that joins again might begin at the end, and skip records. */
@@ -337,6 +368,11 @@ export class LostCommits implements Stage {
             const start = isNew ? this.#startOf(groupId, name) : undefined;
             return start === undefined ? real : { ...real, committedOffset: BigInt(start) };
           }
+          // The topic, the group or the offset has been deleted.
+          if (repeat.aborts === 0 && real.committedOffset < 0) {
+            this.#forget(groupId, repeat);
+            return real;
+          }
           // Only the coordinator knows how the transactions before the refused one have ended.
           if (repeat.aborts > 0 && real.committedOffset >= 0) {
             repeat.from = Number(real.committedOffset);
@@ -344,7 +380,10 @@ export class LostCommits implements Stage {
           // The member that has committed may only look its offset up, and go on where it is.
           const isNewOwner =
             repeat.phase === 'lost' && repeat.memberId !== '' && repeat.memberId !== memberId;
-          if (memberId && (repeat.phase === 'ended' || isNewOwner)) repeat.phase = 'told';
+          if (memberId && (repeat.phase === 'ended' || isNewOwner)) {
+            repeat.phase = 'told';
+            repeat.passedMs = undefined;
+          }
           return { ...real, committedOffset: BigInt(repeat.from), committedLeaderEpoch: -1 };
         }),
       }));
@@ -368,17 +407,43 @@ export class LostCommits implements Stage {
         const isOwn = senders.length === 1 && senders[0] === groupId;
         if (at.offset <= repeat.from) {
           // A service can also go back after an abort, or after an ordinary rebalance.
-          if (repeat.phase === 'told' || isOwn) repeat.phase = 'fetched';
-        } else if (isOwn && repeat.phase === 'told' && repeat.aborts === 0) {
-          // The service keeps its offsets elsewhere, so a lost commit repeats nothing.
-          if (repeat.wasPassed) this.#forget(groupId, repeat);
-          repeat.wasPassed = true;
+          if (repeat.phase === 'told' || isOwn) this.#startSecondDelivery(groupId, repeat);
         } else if (isOwn && repeat.phase === 'lost') {
           passed = { groupId, topic };
+        } else if (isOwn && repeat.aborts === 0 && this.context.find(groupId)?.running.length) {
+          // The service keeps its offsets elsewhere, so a lost commit repeats nothing.
+          const nowMs = this.#nodes.clock.monotonicMs();
+          repeat.passedMs ??= nowMs;
+          if (nowMs >= repeat.passedMs + OLD_FETCH_MS) this.#forget(groupId, repeat);
         }
       }
     }
     return passed ? this.#joinAtOnce(call, next, passed.groupId, passed.topic) : next();
+  }
+
+  #onFetched({ connection }: ClientRequest, response: unknown): unknown {
+    const { responses = [] } = response as ResponseDraft<typeof Fetch>;
+    if (!responses.some(({ partitions }) => partitions.some((one) => one.records?.length))) {
+      return response;
+    }
+    for (const [, , at] of connection.notes?.fetching() ?? []) {
+      for (const groupId of this.cluster.traffic.reads.groupsOf(at)) {
+        if (!this.context.isChosen(groupId) || this.#repeats.has(groupId)) continue;
+        this.#timesOf(groupId).firstStartMs ??= this.#nodes.clock.monotonicMs();
+      }
+    }
+    return response;
+  }
+
+  #startSecondDelivery(groupId: string, repeat: Repeat): void {
+    repeat.phase = 'fetched';
+    const times = this.#timesOf(groupId);
+    if (times.firstStartMs !== undefined && repeat.aborts === 0) {
+      const durationMs = SLOWER * (times.progressMs - times.firstStartMs);
+      const limitMs = patienceMs(this.context.find(groupId));
+      times.secondEndMs = this.#nodes.clock.monotonicMs() + Math.min(durationMs, limitMs);
+    }
+    times.firstStartMs = undefined;
   }
 
   /** KafkaJS joins again when a leader has moved. That is 3 s sooner than its next heartbeat. */

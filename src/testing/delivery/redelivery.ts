@@ -24,6 +24,9 @@ export class Redeliveries implements RepeatContext {
   readonly once = new Map<string, number>();
   /** A check decides by itself when its group gets a record again. */
   readonly checked = new Set<string>();
+  /** The groups that have got records twice since the test last waited for that. */
+  readonly unawaited = new Set<string>();
+  readonly #warned = new Set<string>();
   readonly #counts = new Map<string, Redelivery>();
   readonly #commits: LostCommits;
   readonly #locks = new ExpiredLocks(this);
@@ -53,6 +56,7 @@ export class Redeliveries implements RepeatContext {
 
   onRepeated(group: string, count: number, wasAborted: boolean): void {
     if (count === 0) return;
+    if (!this.checked.has(group)) this.unawaited.add(group);
     const { repeated = 0, aborted = 0 } = this.#counts.get(group) ?? {};
     const added = { repeated: repeated + count, aborted: aborted + (wasAborted ? count : 0) };
     this.#counts.set(group, { group, ...added });
@@ -66,12 +70,18 @@ export class Redeliveries implements RepeatContext {
     for (const part of [this.once, this.#commits, this.#locks, this.#stuck]) part.clear();
   }
 
-  /** A new consumer of the next test must not get the records of this one. */
   onNextTest(): void {
     this.once.clear();
-    for (const groupId of this.#commits.groupIds) {
-      if (!this.isRunning(groupId)) this.#commits.forgetGroup(groupId);
+    for (const groupId of this.unawaited) {
+      if (this.#warned.has(groupId)) continue;
+      this.#warned.add(groupId);
+      printWarning(
+        `ottla: ${groupId} got records twice after a test's last wait, so its assertions may ` +
+          `have come too early. Call waitForLag('${groupId}') before them.`,
+      );
     }
+    this.unawaited.clear();
+    this.#commits.restore();
   }
 
   /** Repeats `look` until no group has got anything again in the meantime, or is about to. */
@@ -113,7 +123,7 @@ export class Redeliveries implements RepeatContext {
         (one) =>
           one.unread === 0 || (one.committedOffset ?? -1) >= (ends.get(partitionName(one)) ?? -1),
       );
-      if (hasRead && due.length === 0 && !this.#commits.isCommitting(groupId)) return hasWaited;
+      if (hasRead && due.length === 0 && this.#commits.isSettled(groupId)) return hasWaited;
       const offsets = group.partitions.map(({ committedOffset }) => committedOffset);
       const steps = due.map(({ from, phase }) => [from, phase]);
       const state = JSON.stringify([[...ends.values()], offsets, steps]);
@@ -130,7 +140,8 @@ export class Redeliveries implements RepeatContext {
         if (due.length > 0) {
           throw new OperatorError(
             `${groupId} had to process ${rangesText(due)} a second time, but has not committed ` +
-              `that within ${timeout} ms. Look for an error in its log. The ${groupSummary(group)}.`,
+              `that within ${timeout} ms. Look for an error in its log. ` +
+              `The ${groupSummary(group)}.`,
           );
         }
         printWarning(

@@ -1,14 +1,20 @@
 /** What usually repairs a service. The broker sees no code, so these name no cause. */
 
 export type Client = 'kafkajs' | 'librdkafka' | 'java' | 'streams' | 'other';
-export type Mistake = 'earlyCommit' | 'ignoredError' | 'notAtomic' | 'noAcks';
+export type Mistake = keyof typeof REMEDIES;
 
-export const remedyFor = (mistake: Mistake, client: Client): string =>
-  mistake === 'noAcks'
-    ? 'set acks=all. With acks=0, a send succeeds before the broker has the message'
-    : REMEDIES[mistake][client];
+export function remedyFor(mistake: Mistake, client: Client): string {
+  const remedy = REMEDIES[mistake];
+  const text = typeof remedy === 'string' ? remedy : remedy[client];
+  return mistake === 'ignoredError' ? `${text}. ${SKIPS_REPEATS}` : text;
+}
 
-const REMEDIES: Record<Exclude<Mistake, 'noAcks'>, Record<Client, string>> = {
+const SKIPS_REPEATS =
+  'If the service skips messages that it has seen, mark each only after its write';
+
+const REMEDIES = {
+  noAcks: 'set acks=all. With acks=0, a send succeeds before the broker has the message',
+  ignoredRefusal: 'abort the transaction after an error, and go back to the committed offsets',
   earlyCommit: {
     kafkajs:
       'await each producer.send() inside the handler, and call commitOffsets() or ' +
@@ -45,4 +51,4 @@ const REMEDIES: Record<Exclude<Mistake, 'noAcks'>, Record<Client, string>> = {
     streams: 'set processing.guarantee=exactly_once_v2, and write only with to() or forward()',
     other: 'put the writes and the offsets into one transaction',
   },
-};
+} satisfies Record<string, string | Record<Client, string>>;

@@ -62,7 +62,9 @@ export class Round implements Stage {
   readonly writes: Write[] = [];
   readonly commits: Commit[] = [];
   readonly startMs: number;
-  /** When the service last wrote to an output, or committed something new. */
+  /** How often the test has produced input in it. */
+  inputs = 0;
+  /** When the service last wrote to an output, joined its group, or committed something new. */
   activeMs: number;
   /** How long it has held requests, added up. */
   heldMs = 0;
@@ -70,6 +72,7 @@ export class Round implements Stage {
   backoffMs = 0;
   /** The group has fetched with isolation.level=read_uncommitted. */
   readsUncommitted = false;
+  hasRefusedOffsets = false;
   readonly #events: { atMs: number; text: string; count: number }[] = [];
   readonly #ended = deferred();
   /** The offsets in the open transaction of each transactional id. */
@@ -128,6 +131,7 @@ export class Round implements Stage {
     if (api === 'OffsetCommit' || api === 'TxnOffsetCommit') return this.#onCommit(call, next);
     if (isJoin(call)) {
       this.note(`${this.options.group} joined its group again`);
+      this.activeMs = this.clock.monotonicMs();
       // It has noticed the errors. If it survives, it can also be tested with the next output.
       for (const failing of this.#failing.values()) failing.left = 0;
     }
@@ -214,9 +218,12 @@ export class Round implements Stage {
     if (transactionalId === null) return await this.#commit(call, next, positions);
     const response = await next();
     const earlier = this.#offsets.get(transactionalId) ?? [];
-    if (hasSucceeded(call, response))
+    if (hasSucceeded(call, response)) {
       this.#offsets.set(transactionalId, [...earlier, ...positions]);
-    else this.note('ottla refused the offsets of a transaction');
+    } else {
+      this.hasRefusedOffsets = true;
+      this.note('ottla refused the offsets of a transaction');
+    }
     return response;
   }
 

@@ -47,6 +47,7 @@ const offsetsAfterwards: Handler = async ({ transaction, commit }) => {
   await transaction((steps) => steps.commit());
   await commit();
 };
+const seen = new Set<string>();
 const KEPT = /^billing has kept its guarantee(?![^$]*Warning)/;
 const UNDECIDED = 'The check of billing saw too little to decide: ';
 
@@ -135,6 +136,21 @@ const CASES: [string, Handler, Case, RegExp | string][] = [
     /^The check .* it committed offset 7 of orders-0 with fewer messages in invoices than usual/,
   ],
   [
+    'does not take a message that each input causes for a dead letter',
+    ({ send }) =>
+      send()
+        .catch(ignore)
+        .then(() => send('dead')),
+    { deadLetters: ['dead'] },
+    'although its write to invoices had failed',
+  ],
+  [
+    'passes a service that sends each message to itself first',
+    ({ send }, { topic }) => send(topic === 'orders' ? 'audit' : 'invoices'),
+    { service: { topics: ['orders', 'audit'] } },
+    KEPT,
+  ],
+  [
     'does not let one dead letter stand for two lost messages',
     async ({ send }, { message }) => {
       if (message.offset === '6') await send().catch(() => send('dead'));
@@ -174,6 +190,33 @@ const CASES: [string, Handler, Case, RegExp | string][] = [
     /^billing repeats messages: .* 2 committed messages instead of 1[^$]*sendOffsets/,
   ],
   [
+    'finds a transaction that is committed although its offsets were refused',
+    ({ transaction, commit }) => {
+      const attempt = () =>
+        transaction(async (steps) => {
+          const isRefused = await steps.sendOffsets().then(
+            () => false,
+            () => true,
+          );
+          await steps.commit();
+          if (isRefused) await commit();
+        });
+      return attempt().catch(attempt);
+    },
+    EXACTLY_ONCE,
+    'billing repeats messages',
+  ],
+  [
+    'finds a service that skips the failed message after its restart',
+    async ({ send }, { message }) => {
+      if (seen.has(message.offset)) return;
+      seen.add(message.offset);
+      await send();
+    },
+    { service: { retry: { initialRetryTime: 100, retries: 5 } } },
+    'although its write to invoices had failed',
+  ],
+  [
     'does not decide about a dead letter topic that it was not told of',
     toDeadLetters,
     {},
@@ -195,7 +238,7 @@ const CASES: [string, Handler, Case, RegExp | string][] = [
     'does not decide without output',
     ignore,
     { timeout: 15_000 },
-    `${UNDECIDED}it committed input 1, but wrote only 0`,
+    `${UNDECIDED}it committed input 1, but invoices got 0 messages`,
   ],
   [
     'does not decide without a commit',
@@ -205,6 +248,7 @@ const CASES: [string, Handler, Case, RegExp | string][] = [
   ],
   ['does not decide about another group', awaitsSend, { group: 'x', timeout: 0 }, 'not exist'],
   ['refuses the input as an output', awaitsSend, { outputs: ['orders'] }, 'is not an output'],
+  ['refuses an output for dead letters', awaitsSend, { deadLetters: ['invoices'] }, 'is in both'],
   ['refuses an empty list of outputs', awaitsSend, { outputs: [] }, 'at least one name'],
   [
     'passes on an error of produce',

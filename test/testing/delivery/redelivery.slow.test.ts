@@ -1,11 +1,18 @@
 import { setImmediate } from 'node:timers/promises';
-import { Kafka, logLevel } from 'kafkajs';
+import { type Admin, Kafka, logLevel } from 'kafkajs';
 import { connectBroker, startBroker } from '../../../src';
 import { deferred } from '../../../src/base/deferred';
-import { atEnd, oneBroker, PATIENT, threeBrokers } from '../state/support';
+import { atEnd, oneBroker, PATIENT, type Target, threeBrokers } from '../state/support';
 import { atomic, awaitsSend, type Handler, order, startService, TOPICS, values } from './services';
 
 jest.setTimeout(180_000);
+
+async function adminOf({ brokers }: Target): Promise<Admin> {
+  const admin = new Kafka({ brokers, logLevel: logLevel.NOTHING }).admin();
+  atEnd(() => admin.disconnect());
+  await admin.connect();
+  return admin;
+}
 
 const TARGETS = [
   ['one broker', oneBroker],
@@ -68,7 +75,7 @@ test('a wait covers the groups that read the output of another group', async () 
   const broker = await oneBroker(TOPICS);
   await broker.startRedelivery();
   await startService(broker, awaitsSend);
-  await startService(broker, ({ send }) => send('audit'), { groupId: 'log', topic: 'invoices' });
+  await startService(broker, ({ send }) => send('audit'), { groupId: 'log', topics: ['invoices'] });
   await order(broker, 'a');
   expect((await broker.waitForMessages('audit', 1, PATIENT)).length).toBeGreaterThanOrEqual(4);
 });
@@ -115,9 +122,7 @@ test('a service that keeps its offsets elsewhere is not said to have got anythin
 
 test('nobody waits for records that the service has deleted after its commit', async () => {
   const broker = await oneBroker(TOPICS);
-  const admin = new Kafka({ brokers: broker.brokers, logLevel: logLevel.NOTHING }).admin();
-  atEnd(() => admin.disconnect());
-  await admin.connect();
+  const admin = await adminOf(broker);
   await admin.fetchTopicOffsets('orders');
   await broker.startRedelivery();
   const deletes: Handler = async ({ commit }) => {
@@ -165,8 +170,14 @@ test('a service that dies of its second delivery fails the wait', async () => {
   );
 });
 
-test('a consumer does not get the records of a test whose consumer has gone', async () => {
+const NEW_STARTS: [string, (broker: Target, admin: Admin) => Promise<unknown>][] = [
+  ['in the next test', (broker) => broker.startTest()],
+  ['of a group that was deleted', (_, admin) => admin.deleteGroups(['billing'])],
+];
+
+test.each(NEW_STARTS)('a new consumer %s gets no earlier record again', async (_, startAnew) => {
   const broker = await oneBroker(TOPICS);
+  const admin = await adminOf(broker);
   await broker.startRedelivery();
   const stopped = deferred();
   const first = await startService(
@@ -177,11 +188,27 @@ test('a consumer does not get the records of a test whose consumer has gone', as
   await order(broker, 'a');
   await stopped.promise;
   await broker.waitForLag('billing', PATIENT);
-  await broker.startTest();
+  await startAnew(broker, admin);
   const { received } = await startService(broker, awaitsSend);
   await order(broker, 'b');
-  await broker.waitForLag('billing', PATIENT);
+  await broker.waitForMessages('invoices', 1, PATIENT);
   expect(received).toEqual(['b', 'b']);
+});
+
+test('a test is warned if records came twice after its last wait', async () => {
+  const printed = jest.spyOn(process.stderr, 'write').mockReturnValue(true);
+  atEnd(async () => printed.mockRestore());
+  const broker = await oneBroker(TOPICS);
+  await broker.startRedelivery();
+  await startService(broker, awaitsSend);
+  await order(broker, 'a');
+  await broker.waitForLag('billing', PATIENT);
+  await broker.startTest();
+  expect(printed).not.toHaveBeenCalled();
+  await order(broker, 'b');
+  await broker.redeliveries();
+  await broker.startTest();
+  expect(printed.mock.calls).toEqual([[expect.stringContaining("after a test's last wait")]]);
 });
 
 test('the waits of another process wait for the second delivery', async () => {

@@ -30,7 +30,7 @@ export async function startService(
   {
     autoCommit = true,
     groupId = 'billing',
-    topic = 'orders',
+    topics = ['orders'],
     members = 1,
     stopsAtEnd = true,
     readUncommitted = false,
@@ -54,11 +54,11 @@ export async function startService(
   await Promise.all([plain.connect(), consumer.connect()]);
   let connected: Promise<void> | undefined;
   const received: string[] = [];
-  await consumer.subscribe({ topic });
+  await consumer.subscribe({ topics });
   await consumer.run({
     autoCommit,
     async eachMessage(payload) {
-      const { partition, message } = payload;
+      const { topic, partition, message } = payload;
       const messages = [{ value: message.value }];
       const next = { partition, offset: `${Number(message.offset) + 1}` };
       received.push(`${message.value}`);
