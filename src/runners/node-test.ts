@@ -22,7 +22,7 @@ export async function useBroker(
     checks = testChecks();
     beforeEach(checks.beforeEach);
     afterEach(checks.afterEach);
-    after(checks.afterAll);
+    afterFile(checks.afterAll);
   }
   if (options.shared) {
     const other = Object.keys(options).find((name) => name !== 'shared');
@@ -31,7 +31,7 @@ export async function useBroker(
   }
   const run = beginRun(options.redeliver);
   const starting = startTestBroker(options, run).then(makeCurrent);
-  after(async () => {
+  afterFile(async () => {
     if (run === undefined || (await endRun(run, await starting))) return;
     throw new Error(
       "The option 'redeliver' has failed for this file: see ottla's line above. " +
@@ -47,4 +47,14 @@ export async function useBroker(
   };
   beforeEach(prepare, { timeout: RESET_TIMEOUT_MS });
   return starting;
+}
+
+/** If a hook throws, node:test skips the user's hooks, so their clients would never stop. */
+function afterFile(check: () => Promise<void>): void {
+  after(() =>
+    check().catch(({ message }: Error) => {
+      process.stderr.write(`ottla: ${message}\n`);
+      process.exitCode = 1;
+    }),
+  );
 }

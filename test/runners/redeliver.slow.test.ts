@@ -81,10 +81,14 @@ describe('ottla exec', () => {
     expect(ended.output.trimEnd().split('\n').at(-1)).toEqual(NO_RECORD);
   });
 
-  test('refuses an empty list of groups', async () => {
-    expect(await place.run('exec', '--redeliver-groups=,', '--', NODE, '-v')).toMatchObject({
-      exitCode: 2,
-      stderr: expect.stringContaining('--redeliver-groups needs names'),
+  test.each([
+    [['--redeliver-groups=,'], 2, '--redeliver-groups needs names'],
+    [['--redeliver=billing'], 2, 'Use --redeliver-groups'],
+    [['--redeliver', 'billing'], 127, 'If it is a group, use --redeliver-groups'],
+  ])('says how to choose groups after %j', async (options, exitCode, advice) => {
+    expect(await place.run('exec', ...options, '--', NODE, '-v')).toMatchObject({
+      exitCode,
+      stderr: expect.stringContaining(advice),
     });
   });
 
@@ -251,12 +255,22 @@ describe('node:test', () => {
     expect(output).toMatch(/^ok 1 - own record.*^not ok 2 .*billing has got no record twice/ms);
   });
 
-  test('fails a file that repeats nothing, and says how to judge all files together', async () => {
-    write('idle', '{ redeliver: true }', '() => {}');
-    expect(await outcome([NODE, '--test'])).toMatchObject({
-      exitCode: 1,
-      lines: [NO_RECORD],
-      output: expect.stringContaining('ottla exec --redeliver -- node --test'),
-    });
+  test.each([
+    ['repeats nothing', '{ redeliver: true }', '', /no record twice.*exec --redeliver -- node/s],
+    ['has an unused fault', '', 'await broker.inject({ latency: 1 });', /never hit a request/],
+  ])("fails a file that %s, and still runs the user's hook", async (_, options, setUp, message) => {
+    place.write(
+      'idle.test.mjs',
+      `import { after, test } from 'node:test';
+      import { useBroker } from 'ottla/node-test';
+      const broker = await useBroker(${options});
+      ${setUp}
+      after(() => console.log('The service has stopped.'));
+      test('idle', () => {});`,
+    );
+    const { exitCode, output } = await outcome([NODE, '--test']);
+    expect(output).toMatch(message);
+    expect(output).toContain('The service has stopped.');
+    expect(exitCode).toBe(1);
   });
 });

@@ -90,7 +90,8 @@ export async function execCommand(args: readonly string[]): Promise<void> {
   const OTTLA_EXEC_OPTIONS = JSON.stringify(optionWords);
   // Presets and packages start brokers of their own, which must repeat records and report too.
   const OTTLA_EXEC_REDELIVERY = JSON.stringify(redelivery);
-  const exitCode = await run(command, { ...variables, OTTLA_EXEC_OPTIONS, OTTLA_EXEC_REDELIVERY });
+  const env = { ...variables, OTTLA_EXEC_OPTIONS, OTTLA_EXEC_REDELIVERY };
+  const exitCode = await run(command, env, hintIfMissing(optionWords, command));
   process.exitCode = exitCode || crashCode;
   // The broker needs no stop: its data is in memory, and it does not keep the process alive.
   if (exitCode === 0) {
@@ -155,6 +156,9 @@ function parseExec(args: readonly string[]) {
     if (token.kind !== 'option' || token.index > start || token.name in EXEC_OPTIONS) continue;
     throw new ExitError(USAGE, `ottla: exec has no option ${token.rawName}: see --help. ${usage}`);
   }
+  if (args.slice(0, start).some((word) => word.startsWith('--redeliver='))) {
+    throw new ExitError(USAGE, 'ottla: --redeliver takes no value. Use --redeliver-groups.');
+  }
   // Docker has `--env NAME=value`.
   if (start < end && /^\w+=/.test(program.value)) {
     throw new ExitError(USAGE, `ottla: to set a variable, write --export ${program.value}.`);
@@ -182,8 +186,16 @@ function userVariables(): NodeJS.ProcessEnv {
   return NODE_OPTIONS === undefined ? others : { ...others, NODE_OPTIONS };
 }
 
+/** `ottla exec kafka.conf -- npm test` takes the word before `--` for the command. */
+function hintIfMissing(optionWords: readonly string[], command: readonly string[]): string {
+  if (!command.includes('--')) return '';
+  if (optionWords.at(-1) === '--redeliver') return '. If it is a group, use --redeliver-groups';
+  return '. If it is a file with settings, add --file';
+}
+
 /** Resolves with the exit code; 128 + the number of the signal if one ended the command. */
-function run([program = '', ...args]: readonly string[], env: NodeJS.ProcessEnv): Promise<number> {
+function run(command: readonly string[], env: NodeJS.ProcessEnv, hint: string): Promise<number> {
+  const [program = '', ...args] = command;
   const isWindows = process.platform === 'win32';
   const forward = (signal: NodeJS.Signals): void => {
     if (isWindows) endWithChildren(child);
@@ -200,8 +212,6 @@ function run([program = '', ...args]: readonly string[], env: NodeJS.ProcessEnv)
   return new Promise<number>((resolve, reject) => {
     child.on('error', (error) => {
       const isMissing = systemErrorCode(error) === 'ENOENT';
-      // `ottla exec kafka.conf -- npm test` takes the file for the command.
-      const hint = args.includes('--') ? '. If it is a file with settings, add --file' : '';
       const reason = isMissing ? `there is no such command${hint}` : error.message;
       const exitCode = isMissing ? NOT_FOUND : NOT_EXECUTABLE;
       reject(new ExitError(exitCode, `ottla: cannot run ${program}: ${reason}.`));
