@@ -13,6 +13,15 @@ import { type Fields, fieldsOf, jsonOf } from './bodies';
 import { infoOf, METHODS, type MethodName, OPTIONS, STATUS } from './methods';
 
 const MAX_BODY_BYTES = 64 * 1024 * 1024;
+/** The libraries have this method, so people look for it here too. */
+const WHOLE_CHECK: Route = {
+  method: 'POST',
+  path: '/checkGuarantee',
+  maxBodyBytes: MAX_BODY_BYTES,
+  handle() {
+    throw new HttpError(404, 'Over HTTP, a check runs in steps. Call /startCheck.');
+  },
+};
 
 export interface ControlPort {
   readonly url: string;
@@ -70,7 +79,7 @@ export async function openControlPort(
       handle: async ({ body }) => jsonResponse(await answer(name, body)),
     }),
   );
-  const mounts = [{ prefix: '', guards, routes }];
+  const mounts = [{ prefix: '', guards, routes: [...routes, WHOLE_CHECK] }];
   const server = await startHttpServer({ host, port, mounts, log });
   return { url: `http://127.0.0.1:${server.port}`, token, close: server.close };
 }

@@ -184,6 +184,7 @@ test.each([
 
 test.each([
   ['/wait_for_lag', '', 404, 'Did you mean /waitForLag?'],
+  ['/checkGuarantee', { group: 'g' }, 404, 'Call /startCheck'],
   ['/constructor', '', 404, 'There is no'],
   ['/stop', '', 404, 'There is no'],
   ['/groups', '{', 400, 'not JSON'],
