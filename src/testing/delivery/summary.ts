@@ -1,7 +1,9 @@
 /** The last line of a run that delivers records twice. It loads no part of the broker. */
 import type { Redelivery } from './types';
 
-const ADVICE = 'reads from this broker and commits its offsets before the tests end';
+const ADVICE =
+  'reads from a broker that redelivers, commits its offsets, and runs until the test has waited ' +
+  'for its lag. In Node.js, startBroker() redelivers only with its own option';
 
 /**
  * Adds up what one or more brokers report. `chosen` are the groups that the user has named. A run

@@ -12,7 +12,7 @@ test('the summary adds up each group over all brokers, and leaves out idle group
 
 test.each([[[]], [[got('billing', 0)]]])('a run that repeats nothing fails: %j', (all) => {
   expect(summarize(all)).toEqual({
-    line: expect.stringMatching(/^ottla: delivered no record twice\. Check that a consumer group/),
+    line: expect.stringMatching(/^ottla: delivered no record twice\..* its lag.*startBroker\(\)/),
     isFailure: true,
   });
 });

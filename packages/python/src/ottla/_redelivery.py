@@ -12,7 +12,10 @@ if TYPE_CHECKING:
     from ._broker import Broker
 
 __tracebackhide__ = True
-_ADVICE = "reads from this broker and commits its offsets before the tests end"
+_ADVICE = (
+    "reads from a broker that redelivers, commits its offsets, and runs until the test has waited "
+    "for its lag. In Node.js, startBroker() redelivers only with its own option"
+)
 
 
 class Run:

@@ -23,7 +23,9 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  * Tests do not need this class. It is public only for {@code dev.ottla.spring}.
  */
 public final class RedeliveryRun {
-    private static final String ADVICE = "reads from this broker and commits its offsets before the tests end";
+    private static final String ADVICE =
+            "reads from a broker that redelivers, commits its offsets, and runs until the test has waited "
+                    + "for its lag. In Node.js, startBroker() redelivers only with its own option";
     /** Surefire kills a JVM that needs 30 seconds to end, and then reports success. */
     private static final int EXIT_SECONDS = 25;
     private static final String TOO_LATE = "ottla: cannot count what came twice within " + EXIT_SECONDS
