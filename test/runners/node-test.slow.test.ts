@@ -31,3 +31,24 @@ test('with node:test, exactly the tests with an unused fault or hold, or a forgo
   ]);
   expect(stdout).toMatch(/never hit a request.*Is an 'await' missing/s);
 }, 120_000);
+
+test('a hold ends with the test that has made it', () => {
+  const tests = `
+    const { test } = require('node:test');
+    const { Kafka } = require('kafkajs');
+    const starting = require(${JSON.stringify(PRESET)}).useBroker();
+    let admin, request;
+    test('fails before its release', async () => {
+      const broker = await starting;
+      admin = new Kafka({ brokers: broker.brokers, retry: { retries: 0 } }).admin();
+      const hold = await broker.hold({ api: 'ListGroups' });
+      request = admin.connect().then(() => admin.listGroups());
+      await hold.waitForRequests(1, { timeout: 60_000 });
+      throw new Error('wrong');
+    });
+    test('gets the answer', { timeout: 30_000 }, () => request.then(admin.disconnect));
+  `;
+  const args = ['--test-reporter=tap', '-e', tests];
+  const { stdout } = spawnSync(process.execPath, args, { encoding: 'utf8', timeout: 100_000 });
+  expect(stdout).toMatch(/^not ok 1 .*error: 'wrong'.*^ok 2 /ms);
+}, 120_000);

@@ -106,13 +106,13 @@ async function missingAcl(client: ClusterClient, trace: Trace, { type, name, ope
 
 export function injectedFault({ clientId, fault }: Trace): Finding | undefined {
   if (fault === null) return undefined;
-  const what = say`The injected fault ${the.code(fault.name)} hits the ${fault.api} requests`;
-  return found(
-    'injected-fault',
-    true,
-    say`${what} of the client ${the.client(clientId)}: remove it with
-      ${the.code('removeFaults()')}.`,
-  );
+  const requests = say`the ${fault.api} requests of the client ${the.client(clientId)}`;
+  const sentence =
+    fault.name === 'hold'
+      ? say`A hold keeps back ${requests}: end it with ${the.code('release()')}.`
+      : say`The injected fault ${the.code(fault.name)} hits ${requests}: remove it with
+        ${the.code('removeFaults()')}.`;
+  return found('injected-fault', true, sentence);
 }
 
 /** Why the broker has refused one of these connections. `isWanted` chooses among the topics. */

@@ -15,7 +15,7 @@ import {
 } from '../helpers/arguments';
 import type { GroupReader } from '../helpers/groups';
 import type { Group, TestHelpers, WaitOptions } from '../helpers/types';
-import { counted, NotYet, waitFor } from '../helpers/wait';
+import { counted, NotYet, TimeoutError, waitFor } from '../helpers/wait';
 import { findGroup, removeMember } from '../state/coordinated-groups';
 import type { Faults } from '../traffic/faults';
 import { Check } from './check';
@@ -25,6 +25,8 @@ import type { CheckStep, DeliveryCalls, GuaranteeOptions, RebalanceOptions } fro
 /** These helpers wait for heartbeats and commits. Kafka Streams commits every 30 s. */
 const TIMEOUT_MS = 45_000;
 const HINT_MS = 4000;
+/** A paused consumer sends no Fetch. */
+const FIRST_FETCH_MS = 3000;
 const CHECK_OPTIONS = {
   group: NAME,
   outputs: NAMES,
@@ -176,6 +178,10 @@ export class Delivery implements DeliveryCalls {
     checkFields('rebalance', 'options', options, { wait: BOOLEAN, ...WAIT_OPTIONS });
     const { timeout = TIMEOUT_MS } = options;
     const wait = { timeout, clock: this.cluster.platform.clock, call: `rebalance('${groupId}')` };
+    // If a member's first Fetch came after its removal, nobody could tell whose connection that is.
+    await waitFor({ ...wait, timeout: Math.min(timeout, FIRST_FETCH_MS) }, (isLast) => {
+      if (!isLast && !this.cluster.traffic.reads.haveAllFetched(groupId, true)) throw new NotYet();
+    });
     const { coordinator, running, gone } = await waitFor(wait, () => {
       const group = findGroup(this.cluster, groupId);
       if (group !== undefined && group.running.length > 0) return group;
@@ -185,10 +191,15 @@ export class Delivery implements DeliveryCalls {
     await Promise.all(
       memberIds.map((memberId) => removeMember(coordinator, { groupId, memberId })),
     );
-    if (options.wait !== false) {
-      return await this.helpers.waitForGroup(groupId, { members: running.length, timeout });
+    if (options.wait === false) {
+      return (await waitFor(wait, () => this.groups.describe(groupId)))[0] as Group;
     }
-    return (await waitFor(wait, () => this.groups.describe(groupId)))[0] as Group;
+    const back = this.helpers.waitForGroup(groupId, { members: running.length, timeout });
+    return await back.catch((error: unknown) => {
+      if (!(error instanceof TimeoutError && this.faults.isHolding)) throw error;
+      const advice = 'If a hold keeps a member busy, call rebalance() with { wait: false }.';
+      throw new TimeoutError(`${error.message}\n${advice}`);
+    });
   }
 
   async startCheck(options: GuaranteeOptions): Promise<CheckStep> {

@@ -2,6 +2,10 @@
 import type { DeliveryCalls, Hold } from '../delivery/types';
 import type { TestHelpers } from './types';
 
+/** A preset sets the global, so that it finds the faults of a test on whichever broker they are. */
+const afterTest = (run: () => unknown): void =>
+  Reflect.get(globalThis, Symbol.for('ottla.checkAfterTest'))?.(run);
+
 /** The promise has the methods too, so that they work with and without `await`. */
 export function faultHandle(
   injected: Promise<{ readonly id: number }>,
@@ -10,9 +14,7 @@ export function faultHandle(
   const remove = async (): Promise<void> => helpers.removeFaults((await handle).id);
   const hits = async (): Promise<number> => helpers.faultHits((await handle).id);
   const handle = injected.then(({ id }) => ({ id, remove, hits }));
-  // A preset sets this, so that it finds the faults of a test on whichever broker they are.
-  const checkAfterTest = Reflect.get(globalThis, Symbol.for('ottla.checkAfterTest'));
-  checkAfterTest?.(() =>
+  afterTest(() =>
     injected.then(
       ({ id }) => helpers.checkFaults(id),
       () => undefined,
@@ -26,6 +28,8 @@ export async function holdHandle(
   helpers: Parameters<typeof faultHandle>[1] & Pick<DeliveryCalls, 'waitForHeld' | 'release'>,
 ): Promise<Hold> {
   const { id } = await faultHandle(held, helpers);
+  // If the test fails before its release(), its clients could not even stop.
+  afterTest(() => helpers.removeFaults(id));
   return {
     id,
     waitForRequests: (count, options) => helpers.waitForHeld(id, count, options),

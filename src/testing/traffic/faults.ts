@@ -101,6 +101,11 @@ export class Faults {
     return fault?.effect === 'hold' ? fault : undefined;
   }
 
+  /** Whether a hold has hit a request, and has not ended. */
+  get isHolding(): boolean {
+    return this.#faults.some(({ held, isOver }) => held.length > 0 && !isOver);
+  }
+
   /** How many requests the fault has hit. Undefined if there is no such fault. */
   hits(id: number): number | undefined {
     return this.#byId.get(id)?.hitCount;
@@ -174,9 +179,10 @@ export class Faults {
 }
 
 function neverHit({ fault, matchCount }: ActiveFault): string {
+  const kind = fault.hold ? 'hold' : 'fault';
   const matched = matchCount === 0 ? '' : ` (only ${matchCount} matched)`;
   return (
-    `The fault ${JSON.stringify(fault)}${matched} never hit a request. ` +
+    `The ${kind} ${JSON.stringify(fault)}${matched} never hit a request. ` +
     'Check its names and its nth, or make it optional.'
   );
 }

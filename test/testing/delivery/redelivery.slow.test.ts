@@ -322,7 +322,30 @@ test('a hold that hits nothing fails its wait and the test', async () => {
   const broker = await oneBroker(TOPICS);
   const hold = await broker.hold({ api: 'Produce', topic: 'invoices' });
   await expect(hold.waitForRequests(1, { timeout: 0 })).rejects.toThrow('it has held 0');
-  await expect(broker.checkFaults()).rejects.toThrow('never hit a request');
+  await expect(broker.checkFaults()).rejects.toThrow(/^The hold .* never hit a request/);
   await expect(broker.hold({ api: 'Fetch', group: 'billing' })).rejects.toThrow('name no group');
   await expect(broker.rebalance('billing', { timeout: 0 })).rejects.toThrow('no running member');
+});
+
+test('while a hold keeps a member busy, the errors say what to do about a hold', async () => {
+  const broker = await oneBroker(TOPICS);
+  await startService(broker, awaitsSend);
+  const hold = await broker.hold({ api: 'OffsetCommit' });
+  atEnd(hold.release);
+  await order(broker, 'a');
+  await hold.waitForRequests(1, PATIENT);
+  const now = { timeout: 0 };
+  await expect(broker.waitForLag('billing', now)).rejects.toThrow(/A hold .* release\(\)/);
+  await expect(broker.rebalance('billing', now)).rejects.toThrow('{ wait: false }');
+});
+
+test('a rebalance right after the first join still knows what the group reads', async () => {
+  const broker = await oneBroker(TOPICS);
+  const kafka = new Kafka({ brokers: broker.brokers, logLevel: logLevel.NOTHING });
+  const timing = { heartbeatInterval: 100, maxWaitTimeInMs: 50 };
+  const consumer = kafka.consumer({ groupId: 'billing', ...timing });
+  atEnd(consumer.disconnect);
+  await consumer.subscribe({ topic: 'orders' });
+  await consumer.run({ eachMessage: async () => undefined });
+  expect(await broker.rebalance('billing')).toMatchObject({ unread: 0 });
 });
