@@ -146,11 +146,14 @@ async function checkAvro(folder: string): Promise<void> {
 }
 
 /** Runs a script of the guide about lost messages with its broken service, or the repaired one. */
-function inGuide(script: string, service: string): Promise<string> {
+function inGuide(script: string, service: string, ...moreFiles: string[]): Promise<string> {
   return inExamples((folder) => {
     const path = (file: string): string => join(folder, 'lost-messages', file);
     copyFileSync(path(service), path('billing.js'));
-    return runScript(folder, { script, args: ['--runInBand', '--testTimeout=120000'] });
+    return runScript(folder, {
+      script,
+      args: [...moreFiles, '--runInBand', '--testTimeout=120000'],
+    });
   });
 }
 
@@ -212,8 +215,12 @@ export const suites: readonly OwnBrokersSuite[] = [
         match(await inGuide('lost-messages', 'billing-repaired.js'), /Tests: +3 passed/),
     },
     {
-      name: 'the repaired service of the guide charges once if an order comes twice',
-      run: async () => match(await inGuide('redeliver', 'billing-repaired.js'), /1 record twice/),
+      name: 'the repaired service of the guide also passes all its tests if each order comes twice',
+      run: async () =>
+        match(
+          await inGuide('redeliver', 'billing-repaired.js', 'guarantee', 'late-commit'),
+          /Tests: +3 passed.*records twice/s,
+        ),
     },
     recipe('node-test', /pass 1\n/),
     recipe('mocha', /1 passing/, '--timeout=60000'),

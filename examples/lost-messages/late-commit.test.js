@@ -14,6 +14,6 @@ test('an order is charged once, although its commit comes too late', async () =>
   await broker.rebalance('billing', { wait: false });
   await commit.release();
   await broker.waitForLag('billing', { timeout: 30_000 });
-  await broker.expectMessages('invoices', 2);
+  await broker.waitForMessages('invoices', 2);
   expect(payments.charged).toEqual([250]);
 }, 60_000);
