@@ -88,7 +88,11 @@ const helpers = [
   ...plain.flatMap((service) => [
     subject('hold', service, 'writes after the release', scenarios.holdWrites),
     subject('rebalance', service, 'goes on at its commit', scenarios.rebalance),
-    subject('rebalance', service, 'loses a held commit', scenarios.rebalanceBeforeCommit),
+    {
+      ...subject('rebalance', service, 'loses a held commit', scenarios.rebalanceBeforeCommit),
+      // With KIP-1071, Streams 4.4 can crash if a commit and a heartbeat fail at the same time.
+      ...(service[0] === 'Streams' && { protocols: ['classic'] as const }),
+    },
   ]),
 ];
 

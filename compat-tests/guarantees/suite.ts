@@ -11,8 +11,8 @@ import { Hosts, missingClients } from './host';
 import { GROUP, type Outcome, PATIENT, type Result, type Target, TOPICS } from './scenarios';
 
 const NAME = 'guarantees';
-/** The runs mostly wait for the timers of their clients. */
-const AT_ONCE = 150;
+/** The runs mostly wait for the timers of their clients. Their brokers all share this process. */
+const AT_ONCE = 50;
 const RIGHT: readonly Outcome[] = ['found', 'held', 'passed'];
 /** Otherwise empty fetches, and the internal topics of clusters, would take most of the CPU. */
 const SETTINGS = {

@@ -128,9 +128,11 @@ export class Redeliveries implements RepeatContext {
       const steps = due.map(({ from, phase }) => [from, phase]);
       const state = JSON.stringify([[...ends.values()], offsets, steps]);
       if (this.#stuck.get(groupId) === state) return hasWaited;
-      if (!this.isRunning(groupId)) {
+      // A test may stop its own consumer, but hardly while it waits. So that one has crashed.
+      const mustRestart = wasRunning && due.some((one) => one.phase === 'fetched' && !one.aborts);
+      if (!this.isRunning(groupId) && !mustRestart) {
         if (due.length > 0) this.#stuck.set(groupId, state);
-        reportStop(groupId, due, wasRunning);
+        warnOfStop(groupId, due);
         return hasWaited;
       }
       wasRunning = true;
@@ -193,8 +195,7 @@ export class Redeliveries implements RepeatContext {
   }
 }
 
-/** A test may stop its own consumer at any time, but hardly while it waits for something. */
-function reportStop(groupId: string, due: readonly Repeat[], wasRunning: boolean): void {
+function warnOfStop(groupId: string, due: readonly Repeat[]): void {
   // Otherwise a wait for its output would time out without a word about the refusal.
   if (due.some(({ aborts }) => aborts > 0)) {
     printWarning(
@@ -205,9 +206,7 @@ function reportStop(groupId: string, due: readonly Repeat[], wasRunning: boolean
   }
   const fetched = due.filter(({ phase }) => phase === 'fetched');
   if (fetched.length === 0) return;
-  const fact = `${groupId} got ${rangesText(fetched)} a second time, and stopped without a commit`;
-  if (wasRunning) throw new OperatorError(`${fact}. Look for an error in its log.`);
-  printWarning(`ottla: ${fact}.`);
+  printWarning(`ottla: ${groupId} got ${rangesText(fetched)} again, and stopped without a commit.`);
 }
 
 const rangesText = (repeats: readonly Repeat[]): string =>

@@ -22,6 +22,8 @@ import type { GuaranteeOptions } from './types';
 const RETRIABLE_ERRORS = 6;
 /** A round holds a transaction up to three times, and most producers give it 60 s. */
 const MAX_TRANSACTION_HOLD_MS = 12_000;
+/** Only a client that gives up pauses for so long. Those that go on for minutes stay near 1 s. */
+const LONG_BACKOFF_MS = 2000;
 const MAX_EVENTS = 12;
 const HELD = '; ottla held the request';
 
@@ -187,9 +189,13 @@ export class Round implements Stage {
     for (const { topic, partition } of writes) {
       const failing = this.#failing.get(topic);
       if (failing?.partition !== partition || failing.left === 0) continue;
-      const isRetry = failing.left <= RETRIABLE_ERRORS;
-      failing.left -= 1;
-      this.backoffMs = isRetry && failing.left > 0 ? this.clock.monotonicMs() - this.activeMs : 0;
+      const pauseMs =
+        failing.left > RETRIABLE_ERRORS ? 0 : this.clock.monotonicMs() - this.activeMs;
+      // The client has given up, and this is the next send. Its error would hide the first one.
+      const isNextSend = this.backoffMs > LONG_BACKOFF_MS && pauseMs < this.backoffMs / 10;
+      failing.left = isNextSend ? 0 : failing.left - 1;
+      this.backoffMs = failing.left > 0 ? pauseMs : 0;
+      if (isNextSend) continue;
       return {
         error: failing.left > 0 ? Errors.NOT_ENOUGH_REPLICAS : Errors.INVALID_RECORD,
         topic,

@@ -47,6 +47,8 @@ const offsetsAfterwards: Handler = async ({ transaction, commit }) => {
   await transaction((steps) => steps.commit());
   await commit();
 };
+/** KafkaJS has other defaults under Jest. */
+const DOUBLING = { multiplier: 2, maxRetryTime: 30_000 };
 const seen = new Set<string>();
 const KEPT = /^billing has kept its guarantee(?![^$]*Warning)/;
 const UNDECIDED = 'The check of billing saw too little to decide: ';
@@ -73,7 +75,7 @@ const CASES: [string, Handler, Case, RegExp | string][] = [
   [
     'finds a swallowed error after long pauses between the attempts',
     ({ send }) => send().catch(ignore),
-    { service: { retry: { initialRetryTime: 5000, retries: 2 } } },
+    { service: { retry: { ...DOUBLING, initialRetryTime: 7000, retries: 2 } } },
     'although its write to invoices had failed',
   ],
   [
@@ -118,6 +120,15 @@ const CASES: [string, Handler, Case, RegExp | string][] = [
       await surely();
     },
     {},
+    'although its write to invoices had failed',
+  ],
+  [
+    'finds a swallowed error although an error of the next send would stop the service',
+    ({ send }) =>
+      send()
+        .catch(ignore)
+        .then(() => send()),
+    { service: { retry: { ...DOUBLING, initialRetryTime: 400, retries: 5 } } },
     'although its write to invoices had failed',
   ],
   [

@@ -7,6 +7,13 @@ import { atomic, awaitsSend, type Handler, order, startService, TOPICS, values }
 
 jest.setTimeout(180_000);
 
+/** KafkaJS sends a heartbeat only if its interval has passed. */
+async function nextHeartbeat(broker: Target, heartbeat: () => Promise<void>): Promise<void> {
+  const count = async () => (await broker.requests({ api: 'Heartbeat' })).length;
+  const before = await count();
+  while ((await count()) === before) await heartbeat().then(() => setImmediate());
+}
+
 async function adminOf({ brokers }: Target): Promise<Admin> {
   const admin = new Kafka({ brokers, logLevel: logLevel.NOTHING }).admin();
   atEnd(() => admin.disconnect());
@@ -95,10 +102,8 @@ test('a service that commits by hand keeps running, and a reset keeps the redeli
 test('a slow service keeps its session until it has committed its last record', async () => {
   const broker = await oneBroker(TOPICS);
   await broker.startRedelivery();
-  const heartbeats = async () => (await broker.requests({ api: 'Heartbeat' })).length;
   const slow: Handler = async ({ commit }, { heartbeat }) => {
-    const before = await heartbeats();
-    while ((await heartbeats()) === before) await heartbeat().then(() => setImmediate());
+    await nextHeartbeat(broker, heartbeat);
     await commit();
   };
   const { received } = await startService(broker, slow, { autoCommit: false });
@@ -136,6 +141,23 @@ test('nobody waits for records that the service has deleted after its commit', a
   expect([received, await broker.redeliveries()]).toEqual([['a'], []]);
 });
 
+test('a wait outlasts a commit that comes before the second delivery is processed', async () => {
+  const broker = await oneBroker(TOPICS);
+  await broker.startRedelivery();
+  const processed: string[] = [];
+  const commitsAgain: Handler = async ({ commit }, { heartbeat }) => {
+    const isFirst = processed.length === 0;
+    if (!isFirst) await commit();
+    for (let left = isFirst ? 30 : 2; left > 0; left--) await nextHeartbeat(broker, heartbeat);
+    processed.push('a');
+    if (isFirst) await commit();
+  };
+  await startService(broker, commitsAgain, { autoCommit: false });
+  await order(broker, 'a');
+  await broker.waitForLag('billing', PATIENT);
+  expect(processed).toEqual(['a', 'a']);
+});
+
 test('a second delivery that is never committed fails the wait', async () => {
   const broker = await oneBroker(TOPICS);
   await broker.startRedelivery();
@@ -164,9 +186,9 @@ test('a service that dies of its second delivery fails the wait', async () => {
   const hold = await broker.hold({ api: 'OffsetCommit', times: 1 });
   await order(broker, 'a');
   await hold.waitForRequests(1, PATIENT);
-  const wait = broker.waitForLag('billing', PATIENT);
+  const wait = broker.redeliveries({ timeout: 3000 });
   await expect(Promise.all([wait, hold.release()])).rejects.toThrow(
-    'billing got orders-0 from offset 0 a second time, and stopped without a commit',
+    'billing had to process orders-0 from offset 0 a second time, but has not committed that',
   );
 });
 

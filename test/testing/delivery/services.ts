@@ -1,5 +1,12 @@
 /** Small KafkaJS services in the group `billing` that read `orders` and write `invoices`. */
-import { type Consumer, type EachMessagePayload, Kafka, logLevel, Partitioners } from 'kafkajs';
+import {
+  type Consumer,
+  type EachMessagePayload,
+  Kafka,
+  logLevel,
+  Partitioners,
+  type RetryOptions,
+} from 'kafkajs';
 import { atEnd, PATIENT, type Target } from '../state/support';
 
 export const TOPICS = { topics: ['orders', 'invoices', 'audit', 'dead'] };
@@ -34,7 +41,7 @@ export async function startService(
     members = 1,
     stopsAtEnd = true,
     readUncommitted = false,
-    retry = { initialRetryTime: 5, retries: 5 },
+    retry = { initialRetryTime: 5, retries: 5 } as RetryOptions,
   } = {},
 ) {
   const kafka = new Kafka({ brokers: target.brokers, logLevel: logLevel.NOTHING });
