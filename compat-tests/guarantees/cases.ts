@@ -42,6 +42,7 @@ const checks = SERVICES.flatMap((service) =>
       name: `check: ${client} ${service.variant} ${VERDICTS[service.verdict]} ${service.claims}`,
       client,
       variant: service.variant,
+      ...(service.protocols && { protocols: service.protocols }),
       run: (broker) => scenarios.check(broker, service),
     }),
   ),

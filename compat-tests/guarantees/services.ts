@@ -13,6 +13,8 @@ export interface Service {
   readonly claims: 'at-least-once' | 'exactly-once';
   readonly verdict: Verdict;
   readonly clients: readonly Client[];
+  /** By default, the verdict is the same with each group protocol. */
+  readonly protocols?: readonly 'classic'[];
 }
 
 const CONSUMERS: readonly Client[] = ['kafkajs', 'librdkafka', 'Java', 'Spring'];
@@ -33,8 +35,10 @@ export const SERVICES: readonly Service[] = [
   // It commits once its writes are acknowledged, and tries again after an error. Streams stops.
   atLeastOnce('awaits', 'holds', CLIENTS),
   atLeastOnce('commits-after', 'holds', ['kafkajs']),
-  // Java commits only within poll(), so it is enough to flush and to check before the next one.
-  atLeastOnce('automatic-commits', 'holds', ['Java']),
+  // The classic consumer commits only at the start of poll(), so it is enough to flush and to check
+  // before the next one. With KIP-848, a thread of Java's client 4.4 makes that commit, and it
+  // sometimes includes the records of the same poll().
+  { ...atLeastOnce('automatic-commits', 'holds', ['Java']), protocols: ['classic'] },
   atLeastOnce('stores-in-callback', 'holds', ['librdkafka']),
   atLeastOnce('acknowledges-in-callback', 'holds', ['Spring']),
   // After an error, it leaves its group without a commit.

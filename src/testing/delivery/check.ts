@@ -224,7 +224,8 @@ export class Check {
 
   async *#failWrite(plan: Omit<Plan, 'holdMs'>): Steps {
     const { topic, fail, failsDeadLetter } = plan;
-    const round = this.#startRound({ ...plan, holdMs: this.#holdMs });
+    const isKafkaJs = this.#client === 'kafkajs';
+    const round = this.#startRound({ ...plan, holdMs: this.#holdMs, isKafkaJs });
     const endBefore = this.#inputEnd;
     yield* this.#input();
     if (!(await this.#until(() => round.hasFailedWrite))) {

@@ -24,7 +24,8 @@ const REMEDIES = {
       'and the delivery reports had no error',
     java:
       'wait for the future of each send() before the next poll() or commit. In Spring, call ' +
-      'join() on the result of send() before the listener returns or acknowledges',
+      'join() on the result of send() before the listener returns or acknowledges. With ' +
+      'group.protocol=consumer, also set enable.auto.commit=false',
     streams: 'write with to() or forward(). Streams does not flush a producer of your own',
     other: 'wait for the acknowledgement of each write before the offset is stored or committed',
   },

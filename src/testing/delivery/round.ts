@@ -7,7 +7,7 @@ import type { RequestOf, ResponseDraft } from '../../protocol/api';
 import type { EndTxn } from '../../protocol/apis/end-txn';
 import type { Fetch } from '../../protocol/apis/fetch';
 import type { Produce } from '../../protocol/apis/produce';
-import { Errors, errorName } from '../../protocol/errors';
+import { errorName } from '../../protocol/errors';
 import { BATCH_OVERHEAD, recordCount } from '../../protocol/records/batch';
 import { topicName } from '../../server/activity/request-names';
 import { CloseConnection } from '../../server/close-connection';
@@ -16,14 +16,11 @@ import { counted, listed } from '../helpers/wait';
 import { failedResponse, keepBytes } from '../traffic/faulty-responses';
 import type { ClientRequest, Stage } from '../traffic/traffic';
 import { hasSucceeded, isJoin, offsetsOf, type Position } from './commits';
+import { FailingWrite } from './failing-write';
 import type { GuaranteeOptions } from './types';
 
-/** KafkaJS gives up after five retries. Other clients go on for minutes, so an error follows. */
-const RETRIABLE_ERRORS = 6;
 /** A round holds a transaction up to three times, and most producers give it 60 s. */
 const MAX_TRANSACTION_HOLD_MS = 12_000;
-/** Only a client that gives up pauses for so long. Those that go on for minutes stay near 1 s. */
-const LONG_BACKOFF_MS = 2000;
 const MAX_EVENTS = 12;
 const HELD = '; ottla held the request';
 
@@ -57,6 +54,7 @@ export interface Plan {
   readonly fail?: number;
   /** The first dead letter fails in the same way. */
   readonly failsDeadLetter?: boolean;
+  readonly isKafkaJs?: boolean;
 }
 
 export class Round implements Stage {
@@ -70,8 +68,6 @@ export class Round implements Stage {
   activeMs: number;
   /** How long it has held requests, added up. */
   heldMs = 0;
-  /** The time between the service's last two attempts of a failing write, if more errors follow. */
-  backoffMs = 0;
   /** The group has fetched with isolation.level=read_uncommitted. */
   readsUncommitted = false;
   hasRefusedOffsets = false;
@@ -79,8 +75,8 @@ export class Round implements Stage {
   readonly #ended = deferred();
   /** The offsets in the open transaction of each transactional id. */
   readonly #offsets = new Map<string, Position[]>();
-  /** For each topic, the partition whose writes fail, and how many errors are left for it. */
-  readonly #failing = new Map<string, { readonly partition: number; left: number }>();
+  /** By topic. */
+  readonly #failing = new Map<string, FailingWrite>();
   #hasHeldEnd = false;
   /** The offsets of the group so far, by `partitionName`. */
   readonly #committed = new Map<string, Offset>();
@@ -98,6 +94,11 @@ export class Round implements Stage {
 
   get hasFailedWrite(): boolean {
     return this.#failing.size > 0;
+  }
+
+  /** The time between the last two attempts of a write that is still failing. */
+  get backoffMs(): number {
+    return Math.max(0, ...[...this.#failing.values()].map(({ pauseMs }) => pauseMs));
   }
 
   /** Releases what it holds, and disturbs nothing more. */
@@ -135,7 +136,7 @@ export class Round implements Stage {
       this.note(`${this.options.group} joined its group again`);
       this.activeMs = this.clock.monotonicMs();
       // It has noticed the errors. If it survives, it can also be tested with the next output.
-      for (const failing of this.#failing.values()) failing.left = 0;
+      for (const failing of this.#failing.values()) failing.end();
     }
     return next();
   }
@@ -151,8 +152,9 @@ export class Round implements Stage {
     this.writes.push(...all);
 
     const deadLetter = all.find(({ topic }) => deadLetters.includes(topic));
-    if (plan?.fail !== undefined && hasRecord(plan.fail)) this.#startToFail(ofPlan(all).at(-1));
-    if (plan?.failsDeadLetter) this.#startToFail(deadLetter);
+    if (plan?.fail !== undefined && hasRecord(plan.fail))
+      this.#startToFail(ofPlan(all).at(-1), plan);
+    if (plan?.failsDeadLetter) this.#startToFail(deadLetter, plan);
     const { error, topic } = (plan && this.#nextError(all)) ?? {};
     // A service must also wait for a dead letter.
     const isHeld = plan !== undefined && !error && (deadLetter || plan.hold?.some(hasRecord));
@@ -180,26 +182,16 @@ export class Round implements Stage {
     }
   }
 
-  #startToFail(write: Write | undefined): void {
+  #startToFail(write: Write | undefined, { isKafkaJs = false }: Plan): void {
     if (write === undefined || this.#failing.has(write.topic)) return;
-    this.#failing.set(write.topic, { partition: write.partition, left: RETRIABLE_ERRORS + 1 });
+    this.#failing.set(write.topic, new FailingWrite(write.partition, isKafkaJs));
   }
 
   #nextError(writes: readonly Write[]): { error: number; topic: string } | undefined {
     for (const { topic, partition } of writes) {
       const failing = this.#failing.get(topic);
-      if (failing?.partition !== partition || failing.left === 0) continue;
-      const pauseMs =
-        failing.left > RETRIABLE_ERRORS ? 0 : this.clock.monotonicMs() - this.activeMs;
-      // The client has given up, and this is the next send. Its error would hide the first one.
-      const isNextSend = this.backoffMs > LONG_BACKOFF_MS && pauseMs < this.backoffMs / 10;
-      failing.left = isNextSend ? 0 : failing.left - 1;
-      this.backoffMs = failing.left > 0 ? pauseMs : 0;
-      if (isNextSend) continue;
-      return {
-        error: failing.left > 0 ? Errors.NOT_ENOUGH_REPLICAS : Errors.INVALID_RECORD,
-        topic,
-      };
+      const error = failing?.partition === partition && failing.nextError(this.clock.monotonicMs());
+      if (error) return { error, topic };
     }
     return undefined;
   }

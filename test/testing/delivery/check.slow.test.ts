@@ -40,6 +40,7 @@ async function verdictOn(handler: Handler, given: Case) {
 }
 
 const ignore = () => undefined;
+const surely = (send: () => Promise<unknown>): Promise<unknown> => send().catch(() => surely(send));
 const BY_HAND = { autoCommit: false };
 const EXACTLY_ONCE = { autoCommit: false, guarantee: 'exactly-once' } as const;
 const toDeadLetters: Handler = ({ send }) => send().catch(() => send('dead'));
@@ -58,6 +59,12 @@ const CASES: [string, Handler, Case, RegExp | string][] = [
   ['passes it on three brokers', awaitsSend, { nodes: 3 }, KEPT],
   ['passes a transaction with the offsets', atomic, EXACTLY_ONCE, KEPT],
   ['passes offsets after a transaction as at least once', offsetsAfterwards, BY_HAND, KEPT],
+  [
+    "passes a service with two outputs and KafkaJS's default retries under Jest",
+    ({ send }) => send().then(() => send('audit')),
+    { outputs: ['invoices', 'audit'], service: { retry: { maxRetryTime: 300 } } },
+    KEPT,
+  ],
   ['passes a dead letter', toDeadLetters, { deadLetters: ['dead'] }, KEPT],
   ['warns of acks=1', ({ send }) => send('invoices', 1), {}, '- Warning: It writes with acks=1'],
   [
@@ -105,7 +112,7 @@ const CASES: [string, Handler, Case, RegExp | string][] = [
   [
     'finds a swallowed error of a second send',
     async ({ send }) => {
-      await send().catch(() => send().catch(() => send()));
+      await surely(send);
       await send().catch(ignore);
     },
     {},
@@ -114,10 +121,9 @@ const CASES: [string, Handler, Case, RegExp | string][] = [
   [
     'finds a swallowed error of a send between two others',
     async ({ send }) => {
-      const surely = (): Promise<unknown> => send().catch(surely);
-      await surely();
+      await surely(send);
       await send().catch(ignore);
-      await surely();
+      await surely(send);
     },
     {},
     'although its write to invoices had failed',

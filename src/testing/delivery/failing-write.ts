@@ -1,0 +1,43 @@
+/** Which errors the attempts of one write get, so that the service itself has to handle one. */
+import { Errors } from '../../protocol/errors';
+
+/** KafkaJS gives up after five retries. Other clients go on for minutes, so an error follows. */
+const RETRIABLE_ERRORS = 6;
+/** With NODE_ENV=test, KafkaJS tries more often. INVALID_RECORD would end its consumer. */
+const IN_TESTS = { errors: 16, maxPauseMs: 2000 };
+/** A shorter pause is too hard to tell from no pause. */
+const MIN_PAUSE_MS = 200;
+
+export class FailingWrite {
+  /** The time between the last two attempts. 0 when no error is left. */
+  pauseMs = 0;
+  #errors = 0;
+  #lastMs: number | undefined;
+  #isOver = false;
+
+  constructor(
+    readonly partition: number,
+    private readonly isKafkaJs: boolean,
+  ) {}
+
+  /** The error for an attempt that arrives now. */
+  nextError(nowMs: number): number {
+    if (this.#isOver) return Errors.NONE;
+    const before = this.pauseMs;
+    this.pauseMs = nowMs - (this.#lastMs ?? nowMs);
+    this.#lastMs = nowMs;
+    this.#errors += 1;
+    if (this.#errors <= RETRIABLE_ERRORS) return Errors.NOT_ENOUGH_REPLICAS;
+    // The client has given up, and this is the next send. Its error would hide the first one.
+    const isNextSend = this.isKafkaJs && before > MIN_PAUSE_MS && this.pauseMs < before / 10;
+    const goesOn = this.#errors <= IN_TESTS.errors && this.pauseMs < IN_TESTS.maxPauseMs;
+    if (this.isKafkaJs && goesOn && !isNextSend) return Errors.NOT_ENOUGH_REPLICAS;
+    this.end();
+    return isNextSend ? Errors.NONE : Errors.INVALID_RECORD;
+  }
+
+  end(): void {
+    this.#isOver = true;
+    this.pauseMs = 0;
+  }
+}
