@@ -236,19 +236,7 @@ export class Check {
     const isOver = () => this.#isCommitted || this.#isQuiet(pauseMs());
     await this.#until(isOver, this.#holdMs + RETRY_MS.total);
     round.end();
-    // Some services leave out the commit of the failed message, but commit the next one.
-    const stuck = this.#group.partitions.filter(({ unread }) => unread !== 0);
-    const hasLaterInput = () => stuck.every((one) => this.#endOf(one) > one.endOffset);
-    while (!this.#isCommitted && this.#isRunning && !hasLaterInput()) {
-      if (round.inputs > MAX_FURTHER_INPUTS) {
-        throw this.#undecided(
-          'no later input reached the partition of the failed message. Let produce use the same ' +
-            'key each time',
-        );
-      }
-      yield* this.#input();
-      if (hasLaterInput()) await this.#until(isOver, this.#holdMs);
-    }
+    yield* this.#giveLaterInput(isOver);
     const what = this.#expected.get(topic) === 1 ? 'a write' : `the write of message ${fail}`;
     const cause = `${what} to ${topic}${failsDeadLetter ? ' and its dead letter' : ''} had failed`;
     this.#hasSeenDeadLetter ||= this.#deadLetters > 0;
@@ -265,6 +253,28 @@ export class Check {
     this.#checkNothingRepeated(cause);
     const remedy = this.#deadLetters > 0 ? 'a dead letter' : 'again';
     this.#summary.push(`After ${cause}, it wrote ${remedy} before it committed.`);
+  }
+
+  /** Some services leave out the commit of the failed message, but commit the next one. */
+  async *#giveLaterInput(isOver: () => boolean): Steps {
+    const round = this.#round;
+    const failures = () => round.writes.filter(({ state }) => state === 'failed').length;
+    while (!this.#isCommitted && this.#isRunning) {
+      const before = failures();
+      const stuck = this.#group.partitions.filter(({ unread }) => unread !== 0);
+      while (stuck.some((one) => this.#endOf(one) === one.endOffset)) {
+        if (round.inputs > MAX_FURTHER_INPUTS) {
+          throw this.#undecided(
+            'no later input reached the partition of the failed message and succeeded. Let ' +
+              'produce use the same key each time',
+          );
+        }
+        yield* this.#input();
+      }
+      await this.#until(isOver, this.#holdMs);
+      // After an error, librdkafka's next write can fail too, because it skips a sequence number.
+      if (failures() === before) return;
+    }
   }
 
   async *#loseCommit(): Steps {
