@@ -15,6 +15,8 @@ import type { Redelivery } from './types';
 
 /** The output of one group can be the input of the next. Traffic that never ends must not block. */
 const MAX_ROUNDS = 5;
+/** Some services replace their consumer after a refused transaction. Others may end. */
+const RESTART_MS = 10_000;
 const POLL_MS = 10;
 
 export class Redeliveries implements RepeatContext {
@@ -128,16 +130,18 @@ export class Redeliveries implements RepeatContext {
       const steps = due.map(({ from, phase }) => [from, phase]);
       const state = JSON.stringify([[...ends.values()], offsets, steps]);
       if (this.#stuck.get(groupId) === state) return hasWaited;
+      if (state !== progress) [progress, progressMs] = [state, clock.monotonicMs()];
+      const idleMs = clock.monotonicMs() - progressMs;
       // A test may stop its own consumer, but hardly while it waits. So that one has crashed.
-      const mustRestart = wasRunning && due.some((one) => one.phase === 'fetched' && !one.aborts);
-      if (!this.isRunning(groupId) && !mustRestart) {
+      const mayRestart = ({ aborts, phase }: Repeat) =>
+        aborts > 0 ? idleMs < Math.min(RESTART_MS, timeout / 2) : phase === 'fetched';
+      if (!this.isRunning(groupId) && !(wasRunning && due.some(mayRestart))) {
         if (due.length > 0) this.#stuck.set(groupId, state);
         warnOfStop(groupId, due);
         return hasWaited;
       }
       wasRunning = true;
-      if (state !== progress) [progress, progressMs] = [state, clock.monotonicMs()];
-      if (clock.monotonicMs() - progressMs >= (due.length > 0 ? timeout : patience)) {
+      if (idleMs >= (due.length > 0 ? timeout : patience)) {
         this.#stuck.set(groupId, state);
         if (due.length > 0) {
           throw new OperatorError(
