@@ -54,7 +54,8 @@ export class Check {
   /** The writes of the last undisturbed round, and how many messages its input had. */
   #usual: { readonly writes: readonly Write[]; readonly size: number } = { writes: [], size: 1 };
   #holdMs = 0;
-  #hasSeenDeadLetter = false;
+  /** The failure after which the service has written a dead letter. */
+  #toDeadLetter: Omit<Plan, 'holdMs'> | undefined;
 
   constructor(
     readonly options: GuaranteeOptions & { readonly timeout: number },
@@ -102,8 +103,9 @@ export class Check {
       if (this.#mayGoOn) yield* this.#loseCommit();
       else this.#summary.push('Not tried: a lost commit, because it did not go on after that.');
     }
-    if (this.#hasSeenDeadLetter && this.#mayGoOn) {
-      yield* this.#failWrite({ topic: outputs[0] ?? '', fail: 1, failsDeadLetter: true });
+    if (this.#toDeadLetter !== undefined) {
+      if (this.#mayGoOn) yield* this.#failWrite({ ...this.#toDeadLetter, failsDeadLetter: true });
+      else this.#summary.push('Not tried: an error of a dead letter, because it did not go on.');
     }
     const title = `${group} has kept its guarantee (${guarantee}):`;
     // Few tests print the summary.
@@ -146,7 +148,6 @@ export class Check {
     let isAtomic = true;
     for (const isFirst of [true, false]) {
       const round = this.#startRound();
-      const before = this.#inputEnd;
       yield* this.#input();
       const { writes } = round;
       await this.#untilDone(() => this.#missing(writes) === undefined && this.#isQuiet(QUIET_MS));
@@ -159,7 +160,8 @@ export class Check {
         );
       }
       this.#expected = new Map(writes.map(({ topic }) => [topic, written(writes, topic)]));
-      this.#usual = { writes, size: this.#inputEnd - before };
+      const sizes = (await this.#inputOfRound()).map(({ all }) => all);
+      this.#usual = { writes, size: sizes.length > 0 ? Math.min(...sizes) : 1 };
       // A hold must outlast the service's interval between commits.
       const latencyMs = (round.commits.at(-1)?.atMs ?? round.startMs) - round.startMs;
       this.#holdMs = Math.max(this.#holdMs, 1.5 * latencyMs + HOLD_MS.inForeground);
@@ -226,7 +228,6 @@ export class Check {
     const { topic, fail, failsDeadLetter } = plan;
     const isKafkaJs = this.#client === 'kafkajs';
     const round = this.#startRound({ ...plan, holdMs: this.#holdMs, isKafkaJs });
-    const endBefore = this.#inputEnd;
     yield* this.#input();
     if (!(await this.#until(() => round.hasFailedWrite))) {
       throw this.#undecided(`it wrote too few messages to ${topic} for input ${this.#inputs}`);
@@ -239,10 +240,10 @@ export class Check {
     yield* this.#giveLaterInput(isOver);
     const what = this.#expected.get(topic) === 1 ? 'a write' : `the write of message ${fail}`;
     const cause = `${what} to ${topic}${failsDeadLetter ? ' and its dead letter' : ''} had failed`;
-    this.#hasSeenDeadLetter ||= this.#deadLetters > 0;
+    if (this.#deadLetters > 0) this.#toDeadLetter ??= plan;
     if (!this.#isCommitted) {
-      const unread = this.#group.partitions.reduce((total, one) => total + (one.unread ?? 0), 0);
-      this.#checkCommittedPart((this.#inputEnd - endBefore - unread) / this.#usual.size);
+      const shares = (await this.#inputOfRound()).map(({ all, unread }) => (all - unread) / all);
+      this.#checkCommittedPart(round.inputs * Math.min(1, ...shares));
       const part = round.commits.length > 0 ? 'all of ' : '';
       const wait = `within ${Math.floor(pauseMs() / 1000)} s`;
       this.#summary.push(`After ${cause}, it did not commit ${part}that input ${wait}.`);
@@ -397,6 +398,18 @@ export class Check {
     );
   }
 
+  /** For each topic that the group reads and that has grown, the messages of this round. */
+  async #inputOfRound(): Promise<{ all: number; unread: number }[]> {
+    const topics = new Map<string, { all: number; unread: number }>();
+    for (const one of this.#group.partitions) {
+      const from = this.#round.startOf(one)?.endOffset ?? 0;
+      const count = await this.redeliveries.count(one, from, one.endOffset);
+      const { all = 0, unread = 0 } = topics.get(one.topic) ?? {};
+      topics.set(one.topic, { all: all + count, unread: unread + (one.unread ?? count) });
+    }
+    return [...topics.values()].filter(({ all }) => all > 0);
+  }
+
   #startRound(plan?: Plan): Round {
     const { traffic } = this.cluster;
     this.#endRound();
@@ -436,7 +449,9 @@ export class Check {
     const input = `input ${this.#inputs}`;
     if (!this.#isCommitted) {
       const isOneShort = this.#group.partitions.some(
-        (one) => one.committedOffset === one.endOffset - 1,
+        (one) =>
+          one.committedOffset === one.endOffset - 1 &&
+          one.committedOffset !== this.#round.startOf(one)?.committedOffset,
       );
       const hint = isOneShort
         ? '. A commit must name the offset after the last processed record'

@@ -5,8 +5,8 @@ import { Errors } from '../../protocol/errors';
 const RETRIABLE_ERRORS = 6;
 /** With NODE_ENV=test, KafkaJS tries more often. INVALID_RECORD would end its consumer. */
 const IN_TESTS = { errors: 16, maxPauseMs: 2000 };
-/** A shorter pause is too hard to tell from no pause. */
-const MIN_PAUSE_MS = 200;
+/** KafkaJS's least pause between two attempts, and one that a busy machine does not blur. */
+const PAUSE_MS = { least: 40, clear: 200 };
 
 export class FailingWrite {
   /** The time between the last two attempts. 0 when no error is left. */
@@ -14,6 +14,8 @@ export class FailingWrite {
   #errors = 0;
   #lastMs: number | undefined;
   #isOver = false;
+  /** The pauses look like those of one send. The attempts of several sends take turns. */
+  #isAlone = true;
 
   constructor(
     readonly partition: number,
@@ -27,11 +29,13 @@ export class FailingWrite {
     this.pauseMs = nowMs - (this.#lastMs ?? nowMs);
     this.#lastMs = nowMs;
     this.#errors += 1;
-    if (this.#errors <= RETRIABLE_ERRORS) return Errors.NOT_ENOUGH_REPLICAS;
     // The client has given up, and this is the next send. Its error would hide the first one.
-    const isNextSend = this.isKafkaJs && before > MIN_PAUSE_MS && this.pauseMs < before / 10;
-    const goesOn = this.#errors <= IN_TESTS.errors && this.pauseMs < IN_TESTS.maxPauseMs;
-    if (this.isKafkaJs && goesOn && !isNextSend) return Errors.NOT_ENOUGH_REPLICAS;
+    const isNextSend =
+      this.isKafkaJs && this.#isAlone && before > PAUSE_MS.clear && this.pauseMs < before / 10;
+    this.#isAlone &&= this.#errors === 1 || this.pauseMs >= Math.max(PAUSE_MS.least, before / 2);
+    const isPatient = this.isKafkaJs && this.pauseMs < IN_TESTS.maxPauseMs;
+    const goesOn = this.#errors <= (isPatient ? IN_TESTS.errors : RETRIABLE_ERRORS);
+    if (goesOn && !isNextSend) return Errors.NOT_ENOUGH_REPLICAS;
     this.end();
     return isNextSend ? Errors.NONE : Errors.INVALID_RECORD;
   }

@@ -36,8 +36,10 @@ const MAX_ABORTS = 3;
 const ABORT_MS = 3000;
 /** For this time, a Fetch may still come from a session that has ended. */
 const OLD_FETCH_MS = 3000;
-/** A second delivery gets this many times the time that the first one took. */
+/** A second delivery gets this many times the time of the first one, up to the group's patience. */
 const SLOWER = 1.5;
+/** The time for a second delivery if nobody has watched the first one. */
+const UNMEASURED_MS = 1000;
 
 /** The records of a partition that a group has processed once, and has to get again. */
 export interface Repeat extends TopicPartition {
@@ -59,6 +61,8 @@ export interface Repeat extends TopicPartition {
   lostMs: number;
   /** How many transactions with these records were refused. */
   aborts: number;
+  /** The commit was taken back afterwards, by `redeliver`. */
+  isRewound?: boolean;
   /** When the group first fetched a later offset after it had joined again. */
   passedMs?: number | undefined;
 }
@@ -121,9 +125,14 @@ export class LostCommits implements Stage {
     this.#times.clear();
   }
 
+  /** The groups that still have to get records again. */
+  get groupIds(): string[] {
+    return [...this.#repeats.keys()];
+  }
+
   /** Lets the lost commits count after all, so that their records stay out of the next test. */
   restore(): void {
-    for (const groupId of this.#repeats.keys()) {
+    for (const groupId of this.groupIds) {
       for (const repeat of this.of(groupId)) if (repeat.aborts === 0) this.#forget(groupId, repeat);
     }
     this.#times.clear();
@@ -438,11 +447,11 @@ export class LostCommits implements Stage {
   #startSecondDelivery(groupId: string, repeat: Repeat): void {
     repeat.phase = 'fetched';
     const times = this.#timesOf(groupId);
-    if (times.firstStartMs !== undefined && repeat.aborts === 0) {
-      const durationMs = SLOWER * (times.progressMs - times.firstStartMs);
-      const limitMs = patienceMs(this.context.find(groupId));
-      times.secondEndMs = this.#nodes.clock.monotonicMs() + Math.min(durationMs, limitMs);
-    }
+    const firstMs = times.progressMs - (times.firstStartMs ?? times.progressMs);
+    const durationMs = repeat.isRewound ? UNMEASURED_MS : SLOWER * firstMs;
+    const limitMs = repeat.aborts > 0 ? 0 : patienceMs(this.context.find(groupId));
+    const endMs = this.#nodes.clock.monotonicMs() + Math.min(durationMs, limitMs);
+    times.secondEndMs = Math.max(times.secondEndMs, endMs);
     times.firstStartMs = undefined;
   }
 

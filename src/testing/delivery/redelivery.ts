@@ -1,5 +1,6 @@
 /** Which groups get their records twice, what they have got, and the waits for that. */
 import { partitionName } from '../../admin/cluster-client';
+import type { Offset, TopicPartition } from '../../base/ids';
 import { OperatorError } from '../../base/operator-error';
 import { printWarning } from '../../platform/host-process';
 import type { TestCluster } from '../cluster';
@@ -74,11 +75,12 @@ export class Redeliveries implements RepeatContext {
 
   onNextTest(): void {
     this.once.clear();
-    for (const groupId of this.unawaited) {
+    const due = this.#commits.groupIds.filter((groupId) => this.isRunning(groupId));
+    for (const groupId of [...this.unawaited, ...due]) {
       if (this.#warned.has(groupId)) continue;
       this.#warned.add(groupId);
       printWarning(
-        `ottla: ${groupId} got records twice after a test's last wait, so its assertions may ` +
+        `ottla: a test did not wait for the second delivery of ${groupId}, so its assertions may ` +
           `have come too early. Call waitForLag('${groupId}') before them.`,
       );
     }
@@ -134,7 +136,7 @@ export class Redeliveries implements RepeatContext {
       const idleMs = clock.monotonicMs() - progressMs;
       // A test may stop its own consumer, but hardly while it waits. So that one has crashed.
       const mayRestart = ({ aborts, phase }: Repeat) =>
-        aborts > 0 ? idleMs < Math.min(RESTART_MS, timeout / 2) : phase === 'fetched';
+        phase === 'fetched' || (aborts > 0 && idleMs < Math.min(RESTART_MS, timeout / 2));
       if (!this.isRunning(groupId) && !(wasRunning && due.some(mayRestart))) {
         if (due.length > 0) this.#stuck.set(groupId, state);
         warnOfStop(groupId, due);
@@ -176,9 +178,14 @@ export class Redeliveries implements RepeatContext {
     for (const { topic, partition, offset, from } of isAllowed ? ranges : []) {
       const owner = members.find(({ assignment }) => assignment[topic]?.includes(partition));
       const ids = { groupId, memberId: owner?.memberId ?? '' };
-      this.#commits.lose(ids, { topic, partition, offset }, from);
+      this.#commits.lose(ids, { topic, partition, offset }, from).isRewound = true;
     }
     return ranges.reduce((total, { count }) => total + count, 0);
+  }
+
+  /** The records between two offsets, without markers and aborted ones. */
+  count(id: TopicPartition, from: Offset, to: Offset): Promise<number> {
+    return this.#commits.count(id, from, to);
   }
 
   /** Whether a client of the group is connected. */
@@ -201,7 +208,7 @@ export class Redeliveries implements RepeatContext {
 
 function warnOfStop(groupId: string, due: readonly Repeat[]): void {
   // Otherwise a wait for its output would time out without a word about the refusal.
-  if (due.some(({ aborts }) => aborts > 0)) {
+  if (due.some(({ aborts, phase }) => aborts > 0 && phase !== 'fetched')) {
     printWarning(
       `ottla: ${groupId} has stopped after ottla refused the offsets of its transaction to ` +
         'deliver the records twice. A service must abort such a transaction, and try again.',

@@ -1,7 +1,7 @@
 /** One input of a check: what the service writes and commits for it, and how that is disturbed. */
 import { partitionName } from '../../admin/cluster-client';
 import { deferred } from '../../base/deferred';
-import type { Offset } from '../../base/ids';
+import type { Offset, TopicPartition } from '../../base/ids';
 import type { Clock } from '../../platform/platform';
 import type { RequestOf, ResponseDraft } from '../../protocol/api';
 import type { EndTxn } from '../../protocol/apis/end-txn';
@@ -84,12 +84,17 @@ export class Round implements Stage {
   constructor(
     private readonly options: GuaranteeOptions,
     private readonly clock: Clock,
-    partitions: readonly PartitionLag[],
+    private readonly partitions: readonly PartitionLag[],
     private plan?: Plan,
   ) {
     this.startMs = this.activeMs = clock.monotonicMs();
     // A round starts when the group has nothing to read.
     for (const one of partitions) this.#committed.set(partitionName(one), one.endOffset);
+  }
+
+  /** A partition of the group as it was when the round began. */
+  startOf(id: TopicPartition): PartitionLag | undefined {
+    return this.partitions.find((one) => partitionName(one) === partitionName(id));
   }
 
   get hasFailedWrite(): boolean {

@@ -144,6 +144,24 @@ const CASES: [string, Handler, Case, RegExp | string][] = [
     'although its write to invoices had failed',
   ],
   [
+    'finds a swallowed error of the dead letter for a second output',
+    async ({ send }) => {
+      await surely(send);
+      await send('audit').catch(() => send('dead').catch(ignore));
+    },
+    { outputs: ['invoices', 'audit'], deadLetters: ['dead'] },
+    'although its write to audit had failed',
+  ],
+  [
+    'passes a service that sends each message to itself, and then pauses at a failed write',
+    async ({ send, commit, consumer }, { topic }) => {
+      const work = topic === 'orders' ? send('audit') : send().then(() => send());
+      await work.then(commit, () => consumer.pause([{ topic }]));
+    },
+    { ...BY_HAND, service: { topics: ['orders', 'audit'] } },
+    KEPT,
+  ],
+  [
     'does not pass a service that commits a failed message and then stops, before the next one',
     async ({ send, commit, consumer }) => {
       await send().catch(() => consumer.pause([{ topic: 'orders' }]));
@@ -261,7 +279,14 @@ const CASES: [string, Handler, Case, RegExp | string][] = [
     'does not decide without a commit',
     awaitsSend,
     { ...BY_HAND, timeout: 5000 },
-    `${UNDECIDED}it did not commit input 1`,
+    /^The check .* it did not commit input 1: (?!.*A commit must)/,
+  ],
+  [
+    'gives a hint to a service that commits the offset of its last record',
+    ({ send, consumer }, { topic, partition, message: { offset } }) =>
+      send().then(() => consumer.commitOffsets([{ topic, partition, offset }])),
+    { ...BY_HAND, timeout: 15_000 },
+    'A commit must name the offset after the last processed record',
   ],
   ['does not decide about another group', awaitsSend, { group: 'x', timeout: 0 }, 'not exist'],
   ['refuses the input as an output', awaitsSend, { outputs: ['orders'] }, 'is not an output'],

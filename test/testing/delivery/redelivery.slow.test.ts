@@ -230,7 +230,26 @@ test('a test is warned if records came twice after its last wait', async () => {
   await order(broker, 'b');
   await broker.redeliveries();
   await broker.startTest();
-  expect(printed.mock.calls).toEqual([[expect.stringContaining("after a test's last wait")]]);
+  expect(printed.mock.calls).toEqual([
+    [expect.stringContaining('did not wait for the second delivery')],
+  ]);
+});
+
+test('a test is warned if it ends before its second delivery', async () => {
+  const printed = jest.spyOn(process.stderr, 'write').mockReturnValue(true);
+  atEnd(async () => printed.mockRestore());
+  const broker = await oneBroker(TOPICS);
+  await broker.startRedelivery();
+  const [committed, ended] = [deferred(), deferred()];
+  const waits: Handler = ({ commit }) =>
+    commit()
+      .then(committed.resolve)
+      .then(() => ended.promise);
+  await startService(broker, waits, { autoCommit: false });
+  await order(broker, 'a');
+  await committed.promise;
+  await broker.startTest().finally(ended.resolve);
+  expect(printed.mock.calls).toEqual([[expect.stringContaining('did not wait for the second')]]);
 });
 
 test('the waits of another process wait for the second delivery', async () => {
