@@ -453,9 +453,10 @@ export class Check {
           one.committedOffset === one.endOffset - 1 &&
           one.committedOffset !== this.#round.startOf(one)?.committedOffset,
       );
-      const hint = isOneShort
-        ? '. A commit must name the offset after the last processed record'
-        : '';
+      const hint =
+        isOneShort && this.#inputs === 1
+          ? '. A commit must name the offset after the last processed record'
+          : '';
       throw this.#undecided(`it did not commit ${input}: ${groupSummary(this.#group)}${hint}`);
     }
     const topic = this.#missing(this.#round.writes);

@@ -19,8 +19,8 @@ import { hasSucceeded, isJoin, offsetsOf, type Position } from './commits';
 import { FailingWrite } from './failing-write';
 import type { GuaranteeOptions } from './types';
 
-/** A round holds a transaction up to three times, and most producers give it 60 s. */
-const MAX_TRANSACTION_HOLD_MS = 12_000;
+/** A round holds a transaction up to three times. KafkaJS loses its session after 30 s of that. */
+const MAX_TRANSACTION_HOLD_MS = 7000;
 const MAX_EVENTS = 12;
 const HELD = '; ottla held the request';
 
