@@ -250,7 +250,10 @@ export class LostCommits implements Stage {
       return;
     }
     if (repeat !== undefined) {
-      this.context.onRepeated(groupId, repeated, repeat.aborts > 0);
+      // After a timeout, a client sends the same commit on a new connection. Only one may count.
+      if (repeat.from === change.repeatedFrom) {
+        this.context.onRepeated(groupId, repeated, repeat.aborts > 0);
+      }
       repeat.from = Math.max(repeat.from, position.offset);
       if (isComplete) this.#forget(groupId, position);
     }
@@ -267,13 +270,15 @@ export class LostCommits implements Stage {
     // Without a commit, a consumer might begin at the end. So it is told where it began before.
     const before = coordinators.committedOffset(groupId, topic, partition) ?? read?.offset;
     const from = repeat?.to ?? before ?? offset;
+    const repeatedFrom = repeat?.from ?? from;
     const mayLose = read !== undefined && this.context.isChosen(groupId);
     return {
       position,
       repeat,
       from,
       isFirstTime: mayLose && (await this.count(position, from, offset)) > 0,
-      repeated: await this.count(position, repeat?.from ?? from, Math.min(offset, from)),
+      repeatedFrom,
+      repeated: await this.count(position, repeatedFrom, Math.min(offset, from)),
       isComplete: (await this.count(position, offset, repeat?.to ?? 0)) === 0,
     };
   }
@@ -473,6 +478,8 @@ interface Change {
   readonly from: Offset;
   /** It covers records that have come only once. */
   readonly isFirstTime: boolean;
+  /** Where the repeat began when the commit arrived. */
+  readonly repeatedFrom: Offset;
   /** How many records of the repeat it covers, and whether none of them is left. */
   readonly repeated: number;
   readonly isComplete: boolean;
