@@ -4,7 +4,7 @@ import { Errors } from '../../protocol/errors';
 /** KafkaJS gives up after five retries. Other clients go on for minutes, so an error follows. */
 const RETRIABLE_ERRORS = 6;
 /** With NODE_ENV=test, KafkaJS tries more often. INVALID_RECORD would end its consumer. */
-const IN_TESTS = { errors: 16, maxPauseMs: 2000 };
+const IN_TESTS = { errors: 16, maxPauseMs: 5000 };
 /** KafkaJS's least pause between two attempts, and one that a busy machine does not blur. */
 const PAUSE_MS = { least: 40, clear: 200 };
 

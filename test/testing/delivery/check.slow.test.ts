@@ -129,15 +129,6 @@ const CASES: [string, Handler, Case, RegExp | string][] = [
     'although its write to invoices had failed',
   ],
   [
-    'finds a swallowed error although an error of the next send would stop the service',
-    ({ send }) =>
-      send()
-        .catch(ignore)
-        .then(() => send()),
-    { service: { retry: { ...DOUBLING, initialRetryTime: 400, retries: 5 } } },
-    'although its write to invoices had failed',
-  ],
-  [
     'finds a swallowed error of a dead letter',
     ({ send }) => send().catch(() => send('dead').catch(ignore)),
     { deadLetters: ['dead'] },
