@@ -227,7 +227,7 @@ const CASES: [string, Handler, Case, RegExp | string][] = [
           await steps.commit();
           if (isRefused) await commit();
         });
-      return attempt().catch(attempt);
+      return attempt().catch(attempt).catch(attempt);
     },
     EXACTLY_ONCE,
     'billing repeats messages',
