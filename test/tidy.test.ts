@@ -11,6 +11,7 @@ import { TOPIC_SETTINGS } from '../src/settings/topic-settings';
 import {
   forbiddenUses,
   parse,
+  privateUses,
   realmChecks,
   type SourceFile,
   textsIn,
@@ -94,6 +95,22 @@ describe('sources', () => {
         !/^src\/(platform|http|command|cli|image|compose|kafka-tools|runners)\//.test(path),
     );
     expect(inside.flatMap(forbiddenUses)).toEqual([]);
+  });
+
+  test('use private parts of Node.js only in one file', () => {
+    const others = sources.filter(({ path }) => path !== 'src/platform/private-node.ts');
+    // These belong to the packages cross-spawn and Jest.
+    expect(others.flatMap(privateUses)).toEqual([
+      'src/cli/windows-command.ts _parse',
+      'src/runners/jest/matchers.ts getOwnPropertySymbols',
+    ]);
+  });
+
+  test('cannot hide a private part behind other syntax', () => {
+    const text = `one?._a; one['_b']; Reflect.get(one, '_c'); process.binding('fs');
+      const { _d, _e: e, fine: _unused } = one;`;
+    const names = ['_a', '_b', '_c', 'binding', '_d', '_e'];
+    expect(privateUses(parse('a.ts', text))).toEqual(names.map((name) => `a.ts ${name}`));
   });
 
   test('do not use instanceof with built-in classes, because objects can come from other realms', () => {

@@ -1,20 +1,29 @@
 /**
  * Tests the package with all supported versions of Node.js: the command, and a broker that is
- * loaded with `require` and `import`. The Node.js versions come from conda-forge and stay in the
- * user's cache.
+ * loaded with `require` and `import`. Also checks that each version takes the fast paths. The
+ * Node.js versions come from conda-forge and stay in the user's cache.
  */
 import { match } from 'node:assert';
 import { join } from 'node:path';
 import { cacheFolder, installFromCondaForge } from '../support/cache';
+import { runWell } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';
-import { inProject } from './project';
+import { inProject, ROOT } from './project';
 
-const VERSIONS = [20, 22, 24, 26];
+const VERSIONS = [20, 22, 24, 25, 26];
+
+/** These tests fail if ottla falls back to a slower way. */
+const FAST_PATHS = [
+  'test/platform/private-node.slow.test.ts',
+  'test/platform/tls-floods.slow.test.ts',
+];
 
 /** There is a suite for each version, because each may be unavailable. */
 export const suites: readonly OwnBrokersSuite[] = VERSIONS.map((version) => ({
   name: 'node',
   broker: 'own',
+  // Odd versions have no long-term support.
+  isLong: version % 2 === 1,
   missing: () => missingNode(version),
   cases: [
     {
@@ -27,6 +36,13 @@ export const suites: readonly OwnBrokersSuite[] = VERSIONS.map((version) => ({
           },
           nodeProgram(version),
         ),
+    },
+    {
+      name: `Node ${version} takes each fast path`,
+      run: async () => {
+        const jest = [require.resolve('jest/bin/jest'), '--runInBand', '--runTestsByPath'];
+        await runWell(nodeProgram(version), [...jest, ...FAST_PATHS], { cwd: ROOT });
+      },
     },
   ],
 }));

@@ -4,7 +4,8 @@
  */
 import type * as Fs from 'node:fs';
 import { join } from 'node:path';
-import { type Context, isContext, runInThisContext, Script } from 'node:vm';
+import { type Context, runInThisContext, Script } from 'node:vm';
+import { ownSandbox } from './private-node';
 
 export interface CacheOptions {
   /** The folder of the bundle, and of its caches. */
@@ -48,8 +49,11 @@ function realFs() {
  */
 export function loadWithCache(file: string, options: CacheOptions): unknown {
   if (!mayUseCaches()) return undefined;
-  const sandbox = findSandbox();
-  if (sandbox === undefined && runInThisContext('globalThis') !== globalThis) return undefined;
+  // Jest runs each test file in a context of its own. The library must run there too, or its arrays
+  // and errors would not be instances of the test's classes.
+  const isInSandbox = runInThisContext('globalThis') !== globalThis;
+  const sandbox = isInSandbox ? ownSandbox() : undefined;
+  if (isInSandbox && sandbox === undefined) return undefined;
   const fs = realFs();
   const canSave = ifPossible(() => fs.accessSync(options.folder, fs.constants.W_OK)) !== null;
   return load(file, { ...options, sandbox, fs, canSave });
@@ -60,24 +64,6 @@ function mayUseCaches(): boolean {
   const { env, versions, sourceMapsEnabled } = process;
   if (env.NODE_DISABLE_COMPILE_CACHE !== undefined || sourceMapsEnabled) return false;
   return versions.bun === undefined && versions.deno === undefined;
-}
-
-/**
- * Jest runs each test file in a context of its own. The library must run there too, or its arrays
- * and errors would not be instances of the test's classes. `vm` wants the object from which the
- * context was created, and only a getter of a global gets to see that object.
- */
-function findSandbox(): Context | undefined {
-  if (runInThisContext('globalThis') === globalThis) return undefined;
-  const name = 'ottla sandbox';
-  let owner: object = globalThis;
-  function get(this: object): void {
-    owner = this;
-  }
-  Reflect.defineProperty(globalThis, name, { get, configurable: true });
-  Reflect.get(globalThis, name);
-  Reflect.deleteProperty(globalThis, name);
-  return isContext(owner) ? owner : undefined;
 }
 
 function load(file: string, options: Loading): unknown {

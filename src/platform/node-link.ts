@@ -11,6 +11,7 @@ import { plainAddress } from '../base/addresses';
 import { asError, systemErrorCode } from '../base/system-error';
 import type { AcceptBursts } from './accept-bursts';
 import type { FileSender, Link, LinkOwner, Logger } from './platform';
+import { type OnRead, stopReading } from './private-node';
 
 const { setImmediate } = timers;
 const { writeSync } = fs;
@@ -30,12 +31,6 @@ export interface LinkAddresses {
   readonly remotePort: number;
   readonly localAddress: string;
   readonly localPort: number;
-}
-
-/** Node's `onread` option of a socket. */
-export interface OnRead {
-  buffer(): Uint8Array;
-  callback(length: number): boolean;
 }
 
 export class NodeLink implements Link {
@@ -324,9 +319,4 @@ export class NodeLink implements Link {
       this.destroy();
     }
   }
-}
-
-/** `pause` stops only when Node's buffer is full, and TLS messages without data never fill it. */
-function stopReading(socket: Socket | undefined): void {
-  (socket as { readonly _handle?: { readStop?(): void } | null })._handle?.readStop?.();
 }

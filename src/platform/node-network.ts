@@ -15,6 +15,7 @@ import type {
   Network,
   TlsSettings,
 } from './platform';
+import { descriptorOf, listenAtOnce, reopenWithOnRead } from './private-node';
 
 const { setImmediate } = timers;
 
@@ -44,39 +45,7 @@ const CAN_READ_IN_PLACE = process.platform !== 'win32' && process.versions.bun =
 /** In Deno, `node:fs` does not know the descriptors of sockets. */
 const CAN_WRITE_TO_DESCRIPTORS = process.versions.deno === undefined;
 
-interface NativeHandle {
-  readonly fd?: number;
-}
-
 type Accept = (link: Link) => LinkOwner;
-
-/** The IP versions of the addresses on which brokers usually listen. */
-const USUAL_ADDRESSES = new Map([
-  ['127.0.0.1', 4],
-  ['0.0.0.0', 4],
-  ['::1', 6],
-  ['::', 6],
-]);
-
-/** The step of `listen` that opens the socket. Node.js keeps this old name for other packages. */
-interface WithListenStep {
-  _listen2?(address: string, port: number, ipVersion: number, backlog: number): void;
-}
-
-/**
- * Before it opens a socket, `listen` loads `node:cluster` and compiles a pattern for IPv6
- * addresses. That takes a tenth of a broker's start, and the usual addresses need neither.
- */
-function startListening(server: net.Server & WithListenStep, { host, port }: ListenOptions): void {
-  const ipVersion = USUAL_ADDRESSES.get(host);
-  const isNode = process.versions.bun === undefined && process.versions.deno === undefined;
-  if (isNode && ipVersion !== undefined && server._listen2 !== undefined) {
-    server._listen2(host, port, ipVersion, BACKLOG);
-  } else {
-    // Exclusive: workers of `node:cluster` must not share the port of their brokers.
-    server.listen({ host, port, backlog: BACKLOG, exclusive: true });
-  }
-}
 
 class NodeNetwork implements Network {
   readonly #log: Logger;
@@ -111,7 +80,10 @@ class NodeNetwork implements Network {
         const address = server.address() as net.AddressInfo;
         resolve({ host: address.address, port: address.port, close: () => closeServer(server) });
       });
-      startListening(server, options);
+      const { host, port } = options;
+      if (listenAtOnce(server, host, port, BACKLOG)) return;
+      // Exclusive: workers of `node:cluster` must not share the port of their brokers.
+      server.listen({ host, port, backlog: BACKLOG, exclusive: true });
     });
   }
 
@@ -153,14 +125,11 @@ class NodeNetwork implements Network {
   #acceptPlain(accepted: net.Socket, accept: Accept): void {
     const link = this.#linkOf(accepted, accept);
     if (link === undefined) return;
-    const handle = this.#readsInPlace ? detachHandle(accepted) : undefined;
-    let socket = accepted;
-    if (handle !== undefined) {
-      const onread = { handle, onread: link.onRead, readable: true, writable: true };
-      socket = new net.Socket({ ...onread, allowHalfOpen: true } as net.SocketConstructorOpts);
-    }
+    const reopened = this.#readsInPlace ? reopenWithOnRead(accepted, link.onRead) : undefined;
+    const socket = reopened ?? accepted;
     this.#release(socket);
-    link.attach(socket, handle === undefined, CAN_WRITE_TO_DESCRIPTORS ? handle?.fd : undefined);
+    const descriptor = reopened && CAN_WRITE_TO_DESCRIPTORS ? descriptorOf(reopened) : -1;
+    link.attach(socket, reopened === undefined, descriptor);
     link.start();
   }
 
@@ -203,8 +172,7 @@ class NodeNetwork implements Network {
 
   /** Without free descriptors the broker could not open log files. */
   #hasRoomFor(socket: net.Socket): boolean {
-    const { _handle: handle } = socket as unknown as { _handle?: NativeHandle | null };
-    const hasRoom = this.#descriptors.allowsConnection(handle?.fd ?? -1);
+    const hasRoom = this.#descriptors.allowsConnection(descriptorOf(socket));
     if (!hasRoom) {
       const event = 'new connections are rejected: too many are open, raise ulimit -n';
       this.#log.recurring('warn', event, { limit: this.#descriptors.limit });
@@ -218,20 +186,6 @@ class NodeNetwork implements Network {
 }
 
 const loadTls = (): typeof import('./node-tls') => require('./node-tls');
-
-/**
- * Takes the native handle out of an accepted socket, because Node has no documented way to accept
- * connections with `onread`. Works with Node 20 to 26; returns undefined if a version has no
- * handle.
- */
-function detachHandle(socket: net.Socket): NativeHandle | undefined {
-  const owner = socket as unknown as { _handle?: NativeHandle | null };
-  const handle = owner._handle;
-  if (handle === undefined || handle === null) return undefined;
-  owner._handle = null;
-  socket.destroy();
-  return handle;
-}
 
 function addressesOf(socket: net.Socket): LinkAddresses | undefined {
   const { remoteAddress, remotePort, localAddress = '', localPort = 0 } = socket;

@@ -12,6 +12,13 @@ import { distinguishedName } from './distinguished-name';
 import { sharedLookup } from './host-names';
 import type { NodeLink } from './node-link';
 import type { ConnectOptions, TlsSettings } from './platform';
+import {
+  allowPartialTrustChain,
+  decryptInto,
+  knowsSocketBelow,
+  socketBelow,
+  stopReadingAhead,
+} from './private-node';
 import { hasNoLimits, weaknessOf } from './weak-tls';
 
 /** The owners of links close handshakes that take too long, so Node's own limit is long. */
@@ -28,6 +35,7 @@ export class TlsAcceptor {
   #settings: TlsSettings;
   #server: tls.Server;
   readonly #links = new WeakMap<Socket, NodeLink>();
+  readonly #sharesServer = knowsSocketBelow(tls);
 
   /** `current` returns another object if the settings have changed. */
   constructor(
@@ -47,12 +55,16 @@ export class TlsAcceptor {
     }
     this.#links.set(socket, link);
     if (!link.startHandshake(socket)) return;
+    const server = this.#sharesServer ? this.#server : this.#createServer(settings, socket);
     // Node's documented way to let a TLS server use a socket that it did not accept itself.
-    this.#server.emit('connection', socket);
+    server.emit('connection', socket);
   }
 
-  /** This server never listens. It keeps its settings for the handshakes that it has started. */
-  #createServer(settings: TlsSettings): tls.Server {
+  /**
+   * This server never listens. It keeps its settings for the handshakes that it has started. Pass
+   * `only` if it serves a single socket.
+   */
+  #createServer(settings: TlsSettings, only?: Socket): tls.Server {
     const server = tls.createServer({
       ...settings,
       ...NO_RENEGOTIATION,
@@ -62,7 +74,7 @@ export class TlsAcceptor {
     });
     if (settings.ca !== undefined) allowPartialTrustChain(server);
     server.on('secureConnection', (socket) => {
-      const link = this.#linkOf(socket);
+      const link = this.#linkOf(only ?? socketBelow(socket));
       if (link === undefined) return;
       const { authorized, authorizationError } = socket;
       const weakness =
@@ -88,15 +100,16 @@ export class TlsAcceptor {
     server.on('tlsClientError', (error, socket) => {
       const { authorizationError } = socket;
       const failure = authorizationError ? withCode(authorizationError) : error;
+      const below = only ?? socketBelow(socket);
       // Load balancers check whether the port is open, without sending anything.
-      const isCheck = socketBelow(socket).bytesRead === 0;
-      this.#linkOf(socket)?.handshakeFailed(isCheck ? undefined : failure);
+      const isCheck = below?.bytesRead === 0;
+      this.#linkOf(below)?.handshakeFailed(isCheck ? undefined : failure);
     });
     return server;
   }
 
-  #linkOf(socket: tls.TLSSocket): NodeLink | undefined {
-    return this.#links.get(socketBelow(socket));
+  #linkOf(below: Socket | undefined): NodeLink | undefined {
+    return below && this.#links.get(below);
   }
 }
 
@@ -115,51 +128,12 @@ function limitKeyUpdates(socket: tls.TLSSocket, link: NodeLink): void {
   });
 }
 
-/**
- * A paused socket reads on until it holds 16 or 64 KiB, and a client can send these as records of
- * one byte. Node has an option for this limit, but its servers do not pass it on.
- */
-function stopReadingAhead(socket: tls.TLSSocket): void {
-  const { _readableState } = socket as { readonly _readableState?: { highWaterMark: number } };
-  if (_readableState !== undefined) _readableState.highWaterMark = 1;
-}
-
 /** All sockets share it. It holds one TLS record, and is empty again before the next read. */
 const DECRYPTED = Buffer.allocUnsafeSlow(16 * 1024);
 
-/**
- * Saves the new buffer that a 'data' event needs for each record. This is what Node's `onread`
- * option does, but its servers do not pass that on. If a runtime works in another way, the socket
- * keeps its 'data' events.
- */
 export function decryptIntoSharedMemory(socket: Socket, link: NodeLink): void {
-  const symbols = Object.getOwnPropertySymbols(socket);
-  const [buffer, callback] = ['kBuffer', 'kBufferCb'].map((name) =>
-    symbols.find(({ description }) => description === name),
-  );
-  const { _handle } = socket as { readonly _handle?: { useUserBuffer?(into: Buffer): void } };
-  if (buffer === undefined || callback === undefined || !_handle?.useUserBuffer) return;
-  // Bytes that wait in the stream would arrive after later ones.
-  if (socket.readableLength > 0) return;
-  Object.assign(socket, {
-    [buffer]: DECRYPTED,
-    [callback]: (length: number) => link.decrypted(DECRYPTED.subarray(0, length)),
-  });
-  _handle.useUserBuffer(DECRYPTED);
+  decryptInto(socket, DECRYPTED, (length) => link.decrypted(DECRYPTED.subarray(0, length)));
 }
-
-/**
- * Trusts each certificate in the trust store, also without its root CA, as Java does. Node has an
- * option for this, but its servers do not pass it on.
- */
-function allowPartialTrustChain(server: tls.Server): void {
-  const { _sharedCreds } = server as { readonly _sharedCreds?: tls.SecureContext };
-  _sharedCreds?.context?.setAllowPartialTrustChain?.();
-}
-
-/** Node has no documented way from a TLS socket to the socket that it uses. */
-const socketBelow = (socket: tls.TLSSocket): Socket =>
-  (socket as unknown as { readonly _parent: Socket })._parent;
 
 /** Node reports an invalid client certificate only as a code, for example `CERT_HAS_EXPIRED`. */
 function withCode(code: unknown): Error {

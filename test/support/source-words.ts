@@ -75,6 +75,31 @@ export function realmChecks({ path, tree }: SourceFile): string[] {
   return found;
 }
 
+const WAYS_INSIDE = /^(getOwnPropertySymbols|binding|internalBinding|moduleLoadList)$/;
+
+/** Finds members whose names look private, and other ways into Node.js, as `path name`. */
+export function privateUses({ path, tree }: SourceFile): string[] {
+  const found: string[] = [];
+  visit(tree, (node) => {
+    const name = memberName(node) ?? '';
+    if (/^_[a-z]/.test(name) || WAYS_INSIDE.test(name)) found.push(`${path} ${name}`);
+  });
+  return [...new Set(found)];
+}
+
+/** The name of the member that the node reads or writes. */
+function memberName(node: ts.Node): string | undefined {
+  if (ts.isPropertyAccessExpression(node)) return node.name.text;
+  if (ts.isBindingElement(node) && ts.isObjectBindingPattern(node.parent)) {
+    return (node.propertyName ?? node.name).getText();
+  }
+  const isReflection = ts.isCallExpression(node) && /^Reflect\./.test(node.expression.getText());
+  const key = isReflection
+    ? node.arguments[1]
+    : ts.isElementAccessExpression(node) && node.argumentExpression;
+  return key && ts.isStringLiteralLike(key) ? key.text : undefined;
+}
+
 type Note = (node: ts.Node, what: string) => void;
 
 function noteImport(
