@@ -133,8 +133,8 @@ function readAsFunction(filename: string, fs: Loading['fs']): Buffer | null {
 }
 
 /**
- * Many processes and threads may do this at once, and none must ever read an incomplete file, not
- * even after a power loss. On Windows the rename fails while another one reads the file.
+ * Many processes and threads may do this at once. On Windows the rename fails while another one
+ * reads the file. There is no fsync, because the CRC finds what a power loss has damaged.
  */
 function save(script: Script, hash: Buffer, path: string, filename: string, fs: Loading['fs']) {
   const temporary = `${path}.${process.getBuiltinModule('node:crypto').randomUUID()}.cache`;
@@ -143,7 +143,7 @@ function save(script: Script, hash: Buffer, path: string, filename: string, fs: 
     const content = Buffer.concat([hash, Buffer.alloc(HEADER_BYTES - HASH_BYTES), code]);
     content.writeUInt32LE(crc32(code), HASH_BYTES);
     const mode = fs.statSync(filename).mode & 0o644;
-    fs.writeFileSync(temporary, content, { flag: 'wx', flush: true, mode });
+    fs.writeFileSync(temporary, content, { flag: 'wx', mode });
     fs.renameSync(temporary, path);
   });
   if (result === null) ifPossible(() => fs.unlinkSync(temporary));

@@ -18,6 +18,7 @@ const ROOT = join(__dirname, '../..');
 
 /** Prints what the process has loaded when it ends. */
 const SPY = `
+  const fs = require('node:fs');
   const vm = require('node:vm');
   const scripts = {};
   vm.Script = class extends vm.Script {
@@ -26,11 +27,22 @@ const SPY = `
       scripts[require('node:path').basename(options.filename)] = this.cachedDataRejected === false;
     }
   };
+  let syncs = 0;
+  for (const name of ['fsync', 'fsyncSync', 'fdatasync', 'fdatasyncSync']) {
+    const real = fs[name];
+    fs[name] = (...args) => (syncs++, real(...args));
+  }
   const report = () => {
     const files = Object.keys(require.cache).map((path) => require('node:path').basename(path));
     const builtins = process.moduleLoadList.map((line) => line.replace('NativeModule ', ''));
-    console.log(JSON.stringify({ scripts, files, builtins }));
-    process.exit(1);
+    const caches = fs.readdirSync('.').filter((name) => name.endsWith('.cache'));
+    const exitListeners = process.listenerCount('exit');
+    // After the listeners that save code.
+    process.on('exit', () => {
+      const loaded = { scripts, files, builtins, caches, exitListeners, syncs };
+      fs.writeSync(1, JSON.stringify(loaded));
+    });
+    process.exit(0);
   };`;
 
 interface Loaded {
@@ -39,6 +51,10 @@ interface Loaded {
   /** The files that Node.js has loaded. */
   readonly files: readonly string[];
   readonly builtins: readonly string[];
+  /** Those that existed before the process ended. */
+  readonly caches: readonly string[];
+  readonly exitListeners: number;
+  readonly syncs: number;
 }
 
 let dist: string;
@@ -61,6 +77,8 @@ function run(program: string, env = {}): Loaded {
     cwd: dist,
     env: { ...process.env, ...env },
     encoding: 'utf8',
+    // The end of a pipe would stop a broker for tests.
+    stdio: ['ignore', 'pipe', 'pipe'],
   });
   return JSON.parse(stdout.trim().split('\n').at(-1) ?? '');
 }
@@ -69,9 +87,9 @@ const startLibrary = (env = {}): Loaded =>
   run("require('./index.js').startBroker().then(report);", env);
 
 /** It reports when the command prints that it is ready. */
-const startCommand = (): Loaded =>
+const startCommand = (args = ['start', '--port=0', '--data=../data']): Loaded =>
   run(`
-    const args = ['start', '--port=0', '--data=../data'];
+    const args = ${JSON.stringify(args)};
     process.argv = [process.execPath, 'ottla', ...args];
     process.stdout.write = () => delete process.stdout.write && report();
     require('./ottla.js');`);
@@ -79,7 +97,7 @@ const startCommand = (): Loaded =>
 describe('a plain start', () => {
   test.each([
     ['library', startLibrary],
-    ['command', startCommand],
+    ['command', () => startCommand()],
   ])(
     'of the %s loads no lazy part, and no module of Node.js that it does not need',
     (name, start) => {
@@ -115,6 +133,21 @@ describe('a plain start', () => {
   );
 });
 
+describe('a start without any fsync', () => {
+  test.each(['startBroker', 'startCluster'])('is that of %s()', (start) => {
+    const program = `require('./index.js').${start}({ topics: ['t'] }).then(report);`;
+    expect(run(program).syncs).toBe(0);
+  });
+
+  test.each(['start --test', 'start --memory --port=0'])('is that of `ottla %s`', (line) => {
+    expect(startCommand(line.split(' ')).syncs).toBe(0);
+  });
+
+  test('is not that of a node with a folder', () => {
+    expect(startCommand().syncs).toBeGreaterThan(0);
+  });
+});
+
 test('a lazy part refuses to work with the main file of another build', () => {
   const register = require(join(dist, 'library.group.js'));
   expect(() => register({}, undefined, 'another hash')).toThrow('while it was running');
@@ -132,14 +165,20 @@ describe('the library', () => {
     expect(startLibrary().scripts).toEqual({ 'library.js': true });
   });
 
+  test('lets no start wait for the cache, and needs no listener when it has one', () => {
+    expect(startLibrary().caches).toEqual([]);
+    expect(startLibrary().exitListeners).toBe(0);
+  });
+
   test.each(['broker.stop', 'broker[Symbol.asyncDispose]'])(
     'saves the code that a test has used in %s()',
     (stop) => {
-      run(`require('./index.js').startBroker().then(async (broker) => {
+      const loaded = run(`require('./index.js').startBroker().then(async (broker) => {
         await broker.groups({ timeout: 60000 });
         await ${stop}();
       }).then(report);`);
-      expect(caches()).toContainEqual(expect.stringMatching(/^library\.testing\.js-/));
+      expect(loaded.caches).toContainEqual(expect.stringMatching(/^library\.testing\.js-/));
+      expect(loaded.exitListeners).toBe(0);
     },
   );
 
