@@ -186,8 +186,7 @@ export class BrokerRole {
     await this.#lifecycle.register();
     await this.#whenFoldersAreMarked();
     if (!this.#hasStoppedReplication) this.#fetchers.start();
-    await this.#lifecycle.unfence();
-    await this.#fetchProducerIds();
+    await Promise.all([this.#lifecycle.unfence(), this.#fetchProducerIds()]);
   }
 
   /**

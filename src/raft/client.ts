@@ -358,13 +358,8 @@ export class RaftClient<R> {
         log.truncateTo(operation.offset);
         return;
       case 'flush':
-        log.flush().then(
-          () => {
-            this.#flushIsDone = true;
-            this.#drain();
-          },
-          (error: unknown) => this.#fail(error),
-        );
+        // So that one fsync covers all records that this event leads to.
+        this.#options.platform.clock.afterTurn(() => this.#flush());
         return;
       case 'begin-snapshot':
       case 'append-snapshot':
@@ -375,6 +370,17 @@ export class RaftClient<R> {
         this.#install(operation.id);
         return;
     }
+  }
+
+  #flush(): void {
+    if (this.#failure !== undefined || this.#isClosed) return;
+    this.#metadataLog.log.flush().then(
+      () => {
+        this.#flushIsDone = true;
+        this.#drain();
+      },
+      (error: unknown) => this.#fail(error),
+    );
   }
 
   #install(id: OffsetAndEpoch): void {

@@ -12,7 +12,8 @@ import { type MetadataRecord, metadataRecordSerde } from '../../metadata/records
 import type { Clock, Disk, Random } from '../../platform/platform';
 import { BOOTSTRAP_SNAPSHOT_ID } from '../../raft/core/log-view';
 import type { VoterSet } from '../../raft/core/voter-set';
-import { encodeSnapshot, RawSnapshotWriter } from '../../raft/log/snapshots';
+import { encodeSnapshot, snapshotName } from '../../raft/log/snapshots';
+import { awaitSyncs, syncFile, writeFile } from '../../storage/files/sync';
 import { readMetaProperties, writeMetaProperties } from '../../storage/folder/meta-properties';
 import { type BootstrapFeatures, bootstrapFeatures, bootstrapRecords } from './bootstrap-features';
 import { type InitialController, initialVoters } from './initial-controllers';
@@ -110,13 +111,13 @@ export async function formatFolders(
     const hasBootstrap = isMetadata && options.isController;
     const logFolder = `${folder}/${METADATA_PARTITION}`;
     // The folders exist at once. Their fsyncs need no order, but must precede `meta.properties`.
-    await Promise.all([
-      makeFolder(platform.disk, folder),
-      hasBootstrap && makeFolder(platform.disk, logFolder),
-      hasBootstrap && writeBootstrap(platform, logFolder, records, features, voters),
-    ]);
+    const syncs = [makeFolder(platform.disk, folder)];
+    if (hasBootstrap) {
+      syncs.push(makeFolder(platform.disk, logFolder));
+      syncs.push(writeBootstrap(platform, logFolder, records, features, voters));
+    }
     const { clusterId, nodeId } = options;
-    await writeMetaProperties(platform.disk, folder, { clusterId, nodeId, directoryId });
+    await writeMetaProperties(platform.disk, folder, { clusterId, nodeId, directoryId }, syncs);
     const kind = describe(options, isMetadata, own !== undefined);
     lines.push(
       `Formatting ${kind} ${folder} with metadata.version ${features.metadataVersion.name}.`,
@@ -228,7 +229,7 @@ function firstRecords(
 }
 
 async function writeBootstrap(
-  { disk, random, clock }: FormatPlatform,
+  { disk, clock }: FormatPlatform,
   path: string,
   records: readonly MetadataRecord[],
   features: BootstrapFeatures,
@@ -246,10 +247,10 @@ async function writeBootstrap(
     voters,
     records: [records],
   });
-  const unique = random.bytes(6).toString('hex');
-  const partial = new RawSnapshotWriter(disk, path, BOOTSTRAP_SNAPSHOT_ID, unique);
-  for (const part of parts) partial.append(part);
-  await partial.freeze();
+  // It needs no temporary name, because nobody reads it in a folder without `meta.properties`.
+  const file = `${path}/${snapshotName(BOOTSTRAP_SNAPSHOT_ID)}`;
+  writeFile(disk, file, Buffer.concat([...parts]));
+  await awaitSyncs([syncFile(disk, file), disk.syncFolder(path)]);
 }
 
 /** Creates a folder and its parents, so that they survive a power loss. */

@@ -25,6 +25,12 @@ export async function syncFile(disk: Disk, path: string): Promise<void> {
   }
 }
 
+/** A crash can leave a part of the bytes. The file's name is durable after `syncFolder`. */
+export async function writeAndSync(disk: Disk, path: string, bytes: Buffer): Promise<void> {
+  writeFile(disk, path, bytes);
+  await syncFile(disk, path);
+}
+
 /**
  * Resolves when all syncs have succeeded. Rejects only after all have ended, so that no sync of a
  * failed attempt still runs during the next one. A disk error is reported rather than a lack of

@@ -2,6 +2,7 @@
 import type { Uuid } from '../../base/ids';
 import { OperatorError } from '../../base/operator-error';
 import type { Disk } from '../../platform/platform';
+import { awaitSyncs, writeAndSync } from '../files/sync';
 
 export interface MetaProperties {
   readonly clusterId: string;
@@ -40,11 +41,12 @@ export function readMetaProperties(disk: Disk, folder: string): MetaProperties |
   return { clusterId, nodeId: Number(nodeId), directoryId };
 }
 
-/** The file survives a power loss when this resolves. */
-export function writeMetaProperties(
+/** The file appears only after `earlier` syncs, and survives a power loss when this resolves. */
+export async function writeMetaProperties(
   disk: Disk,
   folder: string,
   properties: MetaProperties,
+  earlier: readonly Promise<void>[] = [],
 ): Promise<void> {
   const lines = [
     '#',
@@ -53,7 +55,11 @@ export function writeMetaProperties(
     `node.id=${properties.nodeId}`,
     'version=1',
   ];
-  return disk.replace(`${folder}/${META_PROPERTIES_FILE}`, Buffer.from(`${lines.join('\n')}\n`));
+  const path = `${folder}/${META_PROPERTIES_FILE}`;
+  const bytes = Buffer.from(`${lines.join('\n')}\n`);
+  await awaitSyncs([...earlier, writeAndSync(disk, `${path}.tmp`, bytes)]);
+  disk.rename(`${path}.tmp`, path);
+  await disk.syncFolder(folder);
 }
 
 /** Parses the part of Java's properties format that this file uses: no escapes, no long lines. */

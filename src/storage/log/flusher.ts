@@ -184,20 +184,23 @@ export class LogFlusher {
 
   /** Resolves with false if the log still needs a flush of its own. */
   async #syncWith(syncAll: SyncAll): Promise<boolean> {
-    const { context, path, segments, epochs } = this.#options;
     try {
-      if (epochs.hasUnsavedChanges) {
-        // Replacing the file would need an fsync. If a crash damages it, recovery rebuilds it.
-        const bytes = encodeEpochs(epochs.entries);
-        if (bytes.length > SECTOR_BYTES) return false;
-        writeFile(context.disk, `${path}/${EPOCH_FILE}`, bytes);
-        segments.fileWritten(`${path}/${EPOCH_FILE}`);
-        epochs.markSaved();
-      }
-      return await syncAll();
+      this.#writeEpochsInPlace();
+      return !this.#options.epochs.hasUnsavedChanges && (await syncAll());
     } catch (cause) {
       throw this.#failureOf(cause);
     }
+  }
+
+  /** Replacing the file needs two fsyncs in a row. If a crash damages it, recovery rebuilds it. */
+  #writeEpochsInPlace(): void {
+    const { context, path, segments, epochs } = this.#options;
+    if (!epochs.hasUnsavedChanges) return;
+    const bytes = encodeEpochs(epochs.entries);
+    if (bytes.length > SECTOR_BYTES) return;
+    writeFile(context.disk, `${path}/${EPOCH_FILE}`, bytes);
+    segments.fileWritten(`${path}/${EPOCH_FILE}`);
+    epochs.markSaved();
   }
 
   #flushNext(upTo: Offset): Promise<void> {
@@ -268,6 +271,7 @@ export class LogFlusher {
     // The log may have been closed while this flush waited for the previous one. Its files may
     // have new names, and their old names may belong to another log.
     if (this.#isStopped) throw new StorageError(`${path} is closed`);
+    if (this.#isFolderNew) this.#writeEpochsInPlace();
     const syncs: Promise<void>[] = [];
     for (const segment of segments.list) {
       const isWanted = segment.baseOffset < upTo || segment.size === 0;

@@ -12,6 +12,8 @@ import { RawClient } from './raw-client';
 /** Long enough for every request that does not have to wait for something. */
 const LONG_MS = 2000;
 
+const startsOn = new WeakMap<Disk, number>();
+
 export class WholeNode {
   private constructor(
     readonly world: TestWorld,
@@ -25,7 +27,10 @@ export class WholeNode {
     settings: Readonly<Record<string, string>> = {},
     disk: Disk = memoryDisk(),
   ): Promise<WholeNode> {
-    const world = new TestWorld();
+    // With the seed of an earlier start, a new topic could get the id of an old one.
+    const seed = (startsOn.get(disk) ?? 0) + 1;
+    startsOn.set(disk, seed);
+    const world = new TestWorld(seed);
     const machine = world.machine('one', disk);
     const node = await startSoleNode(world, machine, settings);
     const client = new RawClient(world.machine('client').network, 'one', 9092);
