@@ -191,6 +191,7 @@ export const GROUP_RECORDS = recordTable({
       assignedPartitions: array(TopicPartitions),
       partitionsPendingRevocation: array(TopicPartitions),
     },
+    repeats: 'assignedPartitions',
   },
   ShareGroupMemberMetadata: {
     id: 10,

@@ -11,6 +11,7 @@ import type { Writer } from '../protocol/codec/writer';
 import { MalformedFrameError } from '../protocol/errors';
 import type { RecordWriter } from '../protocol/records/builder';
 import type { Shape } from '../protocol/schema';
+import { RepeatedList } from './repeated-list';
 
 /** The records of one internal topic, by name. */
 export interface RecordTable {
@@ -21,6 +22,7 @@ export interface RecordTable {
     readonly value: AnyMessage;
     /** The version in which values are written, unless the record has its own. */
     readonly version: number;
+    readonly repeated?: RepeatedList | undefined;
   };
 }
 
@@ -34,6 +36,8 @@ interface RecordDefinition {
     readonly flexible: number | 'never';
     readonly written: number;
   };
+  /** An array of structs in the value that most records take over from the one before them. */
+  readonly repeats?: string;
 }
 
 /** Most values have only one version. */
@@ -50,13 +54,15 @@ type TableOf<Definitions extends Record<string, RecordDefinition>> = {
 export function recordTable<const Definitions extends Record<string, RecordDefinition>>(
   definitions: Definitions,
 ): TableOf<Definitions> {
-  const entries = Object.entries(definitions).map(([type, { id, key, value, format }]) => {
+  const entries = Object.entries(definitions).map(([type, definition]) => {
+    const { id, key, value, format, repeats } = definition;
     const { versions, flexible, written } = format ?? USUAL_FORMAT;
     const messages = {
       key: message({ name: `${type}Key`, versions: [0, 0], flexible: 'never', fields: key }),
       value: message({ name: `${type}Value`, versions, flexible, fields: value }),
     };
-    return [type, { id, ...messages, version: written }];
+    const repeated = repeats === undefined ? repeats : new RepeatedList(messages.value, repeats);
+    return [type, { id, ...messages, version: written, repeated }];
   });
   return Object.fromEntries(entries);
 }
@@ -101,7 +107,8 @@ export function recordCodec<Table extends RecordTable>(table: Table): RecordCode
   const writeValue = (writer: Writer, record: RecordOf<Table>): void => {
     const entry = entryOf(table, record.type as string);
     const version = record.version ?? entry.version;
-    writePrefixed(writer, version, entry.value, version, record.value);
+    const value = entry.repeated?.encodedIn(record.value as object, version) ?? record.value;
+    writePrefixed(writer, version, entry.value, version, value);
   };
   return {
     writeKey,

@@ -18,8 +18,9 @@ async function run(...inputs: string[]): Promise<void> {
 }
 
 test('an assignor must not leave a partition without an owner', async () => {
-  jest.mocked(assignUniformly).mockImplementationOnce(({ members }, owners) => {
-    for (const ofTopic of owners.values()) ofTopic.fill(members[0], 1);
+  jest.mocked(assignUniformly).mockImplementationOnce(({ members, topics }) => {
+    const target = topics.map(({ id }) => ({ topicId: id, partitions: [1, 2, 3] }));
+    return new Map(members.map((member) => [member, target]));
   });
   await expect(run('A enters')).rejects.toThrow('each partition of a subscribed topic');
 });

@@ -7,7 +7,7 @@ import type { JoinResponse, LeaveResponse, SyncResponse } from '../../src/group/
 import type { ConsumerGroup } from '../../src/group/consumer/group';
 import type { ConsumerHeartbeatResponse } from '../../src/group/consumer/heartbeat';
 import { MemberState } from '../../src/group/consumer/member';
-import { listOf, type PartitionList } from '../../src/group/epochs/partitions';
+import type { PartitionList } from '../../src/group/epochs/partitions';
 import type { AssignorRun } from '../../src/group/epochs/update';
 import type { CommitResponse, FetchResponse } from '../../src/group/offsets';
 import { GROUP_RECORDS, type GroupRecord } from '../../src/group/records';
@@ -347,11 +347,11 @@ export class ConsumerStory {
 
   #formatMember(group: ConsumerGroup, memberId: string): string {
     const { memberEpoch, state, assigned, revoking } = group.assignmentOf(memberId);
-    const owns = this.#format(listOf(assigned.keys()));
+    const owns = this.#format(assigned);
     const target = this.#format(group.targetOf(memberId));
     return [
       `${memberId}@${memberEpoch} ${owns}`,
-      state === MemberState.unrevoked ? ` revokes ${this.#format(listOf(revoking.keys()))}` : '',
+      state === MemberState.unrevoked ? ` revokes ${this.#format(revoking)}` : '',
       state === MemberState.unreleased ? ' waits' : '',
       target === owns ? '' : ` -> ${target}`,
     ].join('');

@@ -4,9 +4,9 @@ import type { ResponseDraft } from '../../protocol/api';
 import type { ConsumerGroupDescribe } from '../../protocol/apis/consumer-group-describe';
 import { Errors } from '../../protocol/errors';
 import type { Element } from '../../protocol/schema';
-import { listOf, withNames } from '../epochs/partitions';
+import { withNames } from '../epochs/partitions';
 import type { ConsumerGroup } from './group';
-import { ownedKeys } from './member';
+import { allOwned } from './member';
 
 export type DescribedConsumerGroup = Element<ResponseDraft<typeof ConsumerGroupDescribe>['groups']>;
 
@@ -30,7 +30,7 @@ export function describeGroup(
       subscribedTopicNames: member.subscribedTopicNames,
       subscribedTopicRegex: member.subscribedTopicRegex,
       // The member still reads the partitions that it must revoke, until it confirms that.
-      assignment: { topicPartitions: withNames(listOf(ownedKeys(assignment)), image) },
+      assignment: { topicPartitions: withNames(allOwned(assignment), image) },
       targetAssignment: { topicPartitions: withNames(group.targetOf(member.memberId), image) },
       memberType: member.classicMemberMetadata ? MEMBER_TYPES.classic : MEMBER_TYPES.consumer,
     };

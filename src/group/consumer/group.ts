@@ -2,11 +2,18 @@
 
 import { CONSUMER_PROTOCOL_TYPE } from '../../protocol/consumer-protocol';
 import type { Committer } from '../epochs/offset-fencing';
-import { type PartitionList, partitionKey } from '../epochs/partitions';
+import { keysOf, type PartitionList } from '../epochs/partitions';
 import { RevokingGroup } from '../epochs/revoking-group';
 import { Counts, Table } from '../epochs/table';
-import { type Assignment, FIRST_ASSIGNMENT, type Member, MemberState, ownedKeys } from './member';
+import { type Assignment, FIRST_ASSIGNMENT, type Member, MemberState } from './member';
+import { epochOf, type OwnedPartitions, without } from './owned';
 import { assignmentFromRecord, type ConsumerRecord } from './record';
+
+/** Targets that were removed, the newest first. */
+interface Vacancy {
+  readonly target: PartitionList;
+  readonly earlier: Vacancy | undefined;
+}
 
 export class ConsumerGroup extends RevokingGroup<Member, PartitionList, Assignment> {
   readonly type = 'consumer';
@@ -21,6 +28,9 @@ export class ConsumerGroup extends RevokingGroup<Member, PartitionList, Assignme
   readonly racks: Counts;
   readonly protocols: Counts;
 
+  /** Any new target ends this list, so no member has these partitions. */
+  #vacancy: Vacancy | undefined;
+
   constructor(groupId: string, base?: ConsumerGroup) {
     super(groupId, base);
     this.regexTopics = new Table(base?.regexTopics);
@@ -28,6 +38,7 @@ export class ConsumerGroup extends RevokingGroup<Member, PartitionList, Assignme
     this.assignors = new Counts(base?.assignors);
     this.racks = new Counts(base?.racks);
     this.protocols = new Counts(base?.protocols);
+    this.#vacancy = base === undefined ? base : base.#vacancy;
   }
 
   draft(): ConsumerGroup {
@@ -35,7 +46,7 @@ export class ConsumerGroup extends RevokingGroup<Member, PartitionList, Assignme
   }
 
   isRevoking(memberId: string): boolean {
-    return this.assignmentOf(memberId).revoking.size > 0;
+    return this.assignmentOf(memberId).revoking.length > 0;
   }
 
   assignmentOf(memberId: string): Assignment {
@@ -49,15 +60,20 @@ export class ConsumerGroup extends RevokingGroup<Member, PartitionList, Assignme
     return {
       memberEpoch,
       isClassic: member.classicMemberMetadata !== null,
-      ownedSince({ topicId }, partition) {
-        const key = partitionKey(topicId, partition);
-        return assigned.get(key) ?? revoking.get(key);
-      },
+      ownedSince: ({ topicId }, partition) =>
+        epochOf(assigned, topicId, partition) ?? epochOf(revoking, topicId, partition),
     };
   }
 
   targetOf(memberId: string): PartitionList {
     return this.targets.get(memberId) ?? [];
+  }
+
+  /** The partitions of the members that have left since the last change of a target. */
+  vacated(): PartitionList {
+    const targets: PartitionList[] = [];
+    for (let one = this.#vacancy; one !== undefined; one = one.earlier) targets.push(one.target);
+    return targets.flat();
   }
 
   /** The names of the topics that the member subscribes to. They need not exist. */
@@ -73,6 +89,7 @@ export class ConsumerGroup extends RevokingGroup<Member, PartitionList, Assignme
         break;
       case 'ConsumerGroupTargetAssignmentMetadata':
         this.setAssignmentEpoch(value);
+        this.#vacancy = undefined;
         break;
       case 'ConsumerGroupMemberMetadata': {
         const { memberId } = key;
@@ -82,11 +99,13 @@ export class ConsumerGroup extends RevokingGroup<Member, PartitionList, Assignme
         break;
       }
       case 'ConsumerGroupTargetAssignmentMember':
-        this.targets.set(key.memberId, value?.topicPartitions);
+        this.#setTarget(key.memberId, value?.topicPartitions);
         break;
-      case 'ConsumerGroupCurrentMemberAssignment':
-        this.setAssignment(key.memberId, value ? assignmentFromRecord(value) : undefined);
+      case 'ConsumerGroupCurrentMemberAssignment': {
+        const previous = this.assignmentOf(key.memberId);
+        this.setAssignment(key.memberId, value ? assignmentFromRecord(value, previous) : undefined);
         break;
+      }
       case 'ConsumerGroupRegularExpression':
         this.subscribedTopics.add(this.regexTopics.get(key.regularExpression) ?? [], -1);
         this.regexTopics.set(key.regularExpression, value?.topics);
@@ -102,8 +121,17 @@ export class ConsumerGroup extends RevokingGroup<Member, PartitionList, Assignme
     return state === MemberState.stable;
   }
 
-  protected ownedBy(assignment: Assignment): readonly string[] {
-    return ownedKeys(assignment);
+  protected ownedBy({ assigned, revoking }: Assignment, other = FIRST_ASSIGNMENT): string[] {
+    const onlyIn = (owned: OwnedPartitions) =>
+      keysOf(without(without(owned, other.assigned), other.revoking));
+    return onlyIn(assigned).concat(onlyIn(revoking));
+  }
+
+  #setTarget(memberId: string, target: PartitionList | undefined): void {
+    const before = this.targets.get(memberId);
+    if (target !== undefined) this.#vacancy = undefined;
+    else if (before !== undefined) this.#vacancy = { target: before, earlier: this.#vacancy };
+    this.targets.set(memberId, target);
   }
 
   #count(member: Member | undefined, change: 1 | -1): void {

@@ -109,8 +109,7 @@ export class ConsumerGroups extends RevokingGroups<ConsumerGroupUpdate> implemen
   protected startTimers(update: ConsumerGroupUpdate): void {
     for (const member of update.group.members.values()) {
       extendSession(update, member);
-      const { revoking } = update.group.assignmentOf(member.memberId);
-      if (revoking.size > 0) startRebalanceTimer(update, member);
+      if (update.group.isRevoking(member.memberId)) startRebalanceTimer(update, member);
     }
   }
 

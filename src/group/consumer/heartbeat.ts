@@ -1,17 +1,19 @@
 /** ConsumerGroupHeartbeat: a member joins, gets partitions and leaves. */
 
+import type { Uuid } from '../../base/ids';
 import type { RequestOf, ResponseDraft } from '../../protocol/api';
 import type { ConsumerGroupHeartbeat } from '../../protocol/apis/consumer-group-heartbeat';
 import { ApiError, Errors } from '../../protocol/errors';
 import { assignorNames } from '../../settings/group-settings';
 import type { Settings } from '../../settings/settings';
-import { hasAny, listOf } from '../epochs/partitions';
+import { hasAny } from '../epochs/partitions';
 import { AWAY_EPOCH, checkEpoch, identify, JOIN_EPOCH } from '../epochs/sessions';
 import { checkedTopicNames } from '../epochs/subscription';
 import { updateEpoch, updateTargets } from '../epochs/target-assignment';
 import type { Caller } from '../group';
 import type { Member } from './member';
 import { admit, checkReleased, extendSession, leaveTemporarily, removeMember } from './membership';
+import { epochOf } from './owned';
 import { reconcile } from './reconciliation';
 import { resolveRegex } from './regex';
 import { updateMember } from './subscription';
@@ -48,7 +50,7 @@ export function heartbeat(
     memberId,
     memberEpoch,
     heartbeatIntervalMs: update.config.heartbeatIntervalMs,
-    assignment: needsAssignment ? { topicPartitions: listOf(assigned.keys()) } : null,
+    assignment: needsAssignment ? { topicPartitions: assigned } : null,
   };
 }
 
@@ -100,7 +102,8 @@ function senderOf(update: ConsumerGroupUpdate, request: ConsumerHeartbeatRequest
   }
   const member = identify(update.group, memberId, instanceId);
   const current = update.group.assignmentOf(memberId);
-  const isLost = (key: string) => !current.assigned.has(key);
+  const isLost = (topicId: Uuid, partition: number) =>
+    epochOf(current.assigned, topicId, partition) === undefined;
   checkEpoch(current, memberEpoch, () => owned !== null && !hasAny(owned, isLost));
   return member;
 }

@@ -1,9 +1,9 @@
 /** A member of a consumer group: what it asks for, and what it owns. Both are immutable values. */
 
 import type { MessageOf } from '../../protocol/api';
-import type { PartitionKey } from '../epochs/partitions';
 import { JOIN_EPOCH } from '../epochs/sessions';
 import type { GROUP_RECORDS } from '../records';
+import { NO_PARTITIONS, type OwnedPartitions, union } from './owned';
 
 /** `classicMemberMetadata` is null unless the member still uses the classic protocol. */
 export type Member = MessageOf<(typeof GROUP_RECORDS)['ConsumerGroupMemberMetadata']['value']> & {
@@ -20,9 +20,6 @@ export const MemberState = {
   unreleased: 2,
 } as const;
 
-/** Each partition with the member epoch in which the member got it (KIP-1251). */
-export type OwnedPartitions = ReadonlyMap<PartitionKey, number>;
-
 /** The current assignment of a member. */
 export interface Assignment {
   readonly memberEpoch: number;
@@ -34,8 +31,6 @@ export interface Assignment {
   readonly revoking: OwnedPartitions;
 }
 
-export const NO_PARTITIONS: OwnedPartitions = new Map();
-
 export const FIRST_ASSIGNMENT: Assignment = {
   memberEpoch: JOIN_EPOCH,
   previousMemberEpoch: -1,
@@ -44,10 +39,8 @@ export const FIRST_ASSIGNMENT: Assignment = {
   revoking: NO_PARTITIONS,
 };
 
-export const ownedKeys = ({ assigned, revoking }: Assignment): PartitionKey[] => [
-  ...assigned.keys(),
-  ...revoking.keys(),
-];
+export const allOwned = ({ assigned, revoking }: Assignment): OwnedPartitions =>
+  union(assigned, revoking);
 
 export const newMember = (memberId: string): Member => ({
   memberId,

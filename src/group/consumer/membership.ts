@@ -5,7 +5,8 @@ import { AWAY_EPOCH, endSession, JOIN_EPOCH, restartSession } from '../epochs/se
 import { replaceMember } from '../epochs/static-members';
 import type { RebalanceCause } from '../rebalance-history';
 import { rebalanceTimer } from '../timers';
-import { type Assignment, type Member, NO_PARTITIONS, newMember } from './member';
+import { type Assignment, type Member, newMember } from './member';
+import { NO_PARTITIONS, withEpoch } from './owned';
 import { assignmentRecord, memberRecord, memberTombstones } from './record';
 import { forgetRegexIfUnused } from './regex';
 import type { ConsumerGroupUpdate } from './update';
@@ -60,7 +61,7 @@ export function leaveTemporarily(
 ): void {
   const assignment = update.group.assignmentOf(memberId);
   // Its successor starts with the epoch 0, and must be able to commit for these partitions.
-  const assigned = new Map(Array.from(assignment.assigned.keys(), (key) => [key, JOIN_EPOCH]));
+  const assigned = withEpoch(assignment.assigned, JOIN_EPOCH);
   const away = { ...assignment, memberEpoch: AWAY_EPOCH, assigned, revoking: NO_PARTITIONS };
   update.write(assignmentRecord(update.groupId, memberId, away));
   stopRebalanceTimer(update, memberId);

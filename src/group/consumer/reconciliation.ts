@@ -4,24 +4,19 @@
  */
 import type { Uuid } from '../../base/ids';
 import { invariant } from '../../base/invariant';
+import { hasAny, keysOf, type PartitionList, partitionKey } from '../epochs/partitions';
+import { type Assignment, type Member, MemberState } from './member';
+import { startRebalanceTimer, stopRebalanceTimer } from './membership';
 import {
-  areEqual,
-  areSame,
-  hasAny,
-  keysOf,
-  type PartitionKey,
-  type PartitionList,
-  topicIdOf,
-} from '../epochs/partitions';
-import {
-  type Assignment,
-  type Member,
-  MemberState,
+  epochOf,
   NO_PARTITIONS,
   type OwnedPartitions,
-} from './member';
-import { startRebalanceTimer, stopRebalanceTimer } from './membership';
-import { assignmentRecord, withEpochs } from './record';
+  select,
+  union,
+  withEpoch,
+  without,
+} from './owned';
+import { assignmentRecord } from './record';
 import type { ConsumerGroupUpdate } from './update';
 
 /**
@@ -36,76 +31,84 @@ export function reconcile(
   const { memberId } = member;
   const current = update.group.assignmentOf(memberId);
   const next = nextAssignment(update, member, owned);
-  const hasChanged =
-    next.assigned !== current.assigned && !areSame(current.assigned.keys(), next.assigned.keys());
+  const hasChanged = next.assigned !== current.assigned;
   const isSameStep = next.state === current.state && next.memberEpoch === current.memberEpoch;
   if (!hasChanged && isSameStep) return false;
   update.write(assignmentRecord(update.groupId, memberId, next));
   // Commits are fenced by epoch and owner. Otherwise one member could skip the records of another.
   invariant(next.memberEpoch >= current.memberEpoch, 'the epoch of a member never falls');
-  for (const key of next.assigned.keys()) {
-    const mayOwn = current.assigned.has(key) || update.group.owned.get(key) === 1;
-    invariant(mayOwn, 'a member gets only free partitions');
+  for (const key of keysOf(without(next.assigned, current.assigned))) {
+    invariant(update.group.owned.get(key) === 1, 'a member gets only free partitions');
   }
   if (next.state === MemberState.unrevoked) startRebalanceTimer(update, member);
   else stopRebalanceTimer(update, memberId);
   return hasChanged;
 }
 
-/** The assignment that `reconcile` would store. */
+/** The targets that lists are known to be equal to. Both are immutable, so this stays true. */
+const reached = new WeakMap<OwnedPartitions, PartitionList>();
+
+/** The assignment that `reconcile` would store. `assigned` is the same list unless it changes. */
 export function nextAssignment(
-  { group, now }: ConsumerGroupUpdate,
+  update: ConsumerGroupUpdate,
   member: Member,
   owned: PartitionList | null,
 ): Assignment {
+  const { group, now } = update;
   const current = group.assignmentOf(member.memberId);
-  const topics = group.topicsOf(member);
-  // The target can be older than the member's subscription.
-  const isSubscribed = (topicId: Uuid): boolean => {
-    const topic = now.image.topicById(topicId);
-    return topic !== undefined && topics.has(topic.name);
-  };
-  const stillOwns = (partitions: OwnedPartitions): boolean =>
-    partitions.size > 0 && (owned === null || hasAny(owned, (key) => partitions.has(key)));
-  const previousMemberEpoch = current.memberEpoch;
-  const unrevoked = (assigned: OwnedPartitions, revoking: OwnedPartitions): Assignment => ({
-    memberEpoch: current.memberEpoch,
-    previousMemberEpoch,
-    state: MemberState.unrevoked,
+  const target = group.targetOf(member.memberId);
+  const step = (state: number, assigned: OwnedPartitions, revoking = NO_PARTITIONS) => ({
+    memberEpoch: state === MemberState.unrevoked ? current.memberEpoch : group.assignmentEpoch,
+    previousMemberEpoch: current.memberEpoch,
+    state,
     assigned,
     revoking,
   });
+  // In a rebalance of a large group, most members keep what they have.
+  const isFresh = hasFreshTarget(update, member);
+  if (isFresh && current.revoking.length === 0 && reached.get(current.assigned) === target) {
+    return step(MemberState.stable, current.assigned);
+  }
+
+  let topics: ReadonlySet<string> | undefined;
+  // The target can be older than the member's subscription.
+  const isSubscribed = ({ topicId }: { readonly topicId: Uuid }): boolean => {
+    const topic = now.image.topicById(topicId);
+    topics ??= group.topicsOf(member);
+    return topic !== undefined && topics.has(topic.name);
+  };
+  const stillOwns = (partitions: OwnedPartitions): boolean =>
+    partitions.length > 0 &&
+    (owned === null || hasAny(owned, (id, one) => epochOf(partitions, id, one) !== undefined));
 
   // The client has not confirmed the last revocation yet.
   if (stillOwns(current.revoking)) {
-    const [assigned, unsubscribed] = split(current.assigned, (key) => isSubscribed(topicIdOf(key)));
-    return unrevoked(assigned, new Map([...current.revoking, ...unsubscribed]));
+    const unsubscribed = current.assigned.filter((entry) => !isSubscribed(entry));
+    const assigned = without(current.assigned, unsubscribed);
+    return step(MemberState.unrevoked, assigned, union(current.revoking, unsubscribed));
   }
 
-  const memberEpoch = group.assignmentEpoch;
-  const wanted = group.targetOf(member.memberId).filter(({ topicId }) => isSubscribed(topicId));
-  // In a rebalance of a large group, most members keep what they have.
-  if (areEqual(wanted, withEpochs(current.assigned))) {
-    const { assigned } = current;
-    const state = MemberState.stable;
-    return { memberEpoch, previousMemberEpoch, state, assigned, revoking: NO_PARTITIONS };
-  }
-
-  const target = new Set(keysOf(wanted));
-  const [assigned, revoking] = split(current.assigned, (key) => target.has(key));
-  if (stillOwns(revoking)) return unrevoked(assigned, revoking);
+  // A new expression does not always raise the group epoch.
+  const wanted = isFresh && !member.subscribedTopicRegex ? target : target.filter(isSubscribed);
+  const revoking = without(current.assigned, wanted);
+  const kept = without(current.assigned, revoking);
+  if (stillOwns(revoking)) return step(MemberState.unrevoked, kept, revoking);
 
   // Nothing is left to revoke. The member takes what is free, and what it has just freed itself.
-  for (const key of target) {
-    if (!group.owned.has(key) || current.revoking.has(key)) assigned.set(key, memberEpoch);
-  }
-  const state = assigned.size < target.size ? MemberState.unreleased : MemberState.stable;
-  return { memberEpoch, previousMemberEpoch, state, assigned, revoking: NO_PARTITIONS };
+  const missing = without(withEpoch(wanted, group.assignmentEpoch), kept);
+  const free = select(
+    missing,
+    (id, one) =>
+      !group.owned.has(partitionKey(id, one)) || epochOf(current.revoking, id, one) !== undefined,
+  );
+  const assigned = union(kept, free);
+  if (free !== missing) return step(MemberState.unreleased, assigned);
+  if (wanted.length === target.length) reached.set(assigned, target);
+  return step(MemberState.stable, assigned);
 }
 
-function split(partitions: OwnedPartitions, isKept: (key: PartitionKey) => boolean) {
-  const kept = new Map<PartitionKey, number>();
-  const others = new Map<PartitionKey, number>();
-  for (const [key, epoch] of partitions) (isKept(key) ? kept : others).set(key, epoch);
-  return [kept, others] as const;
-}
+/** Whether the member has yet to reach a target that was computed for the group as it is now. */
+const hasFreshTarget = ({ group, before }: ConsumerGroupUpdate, { memberId }: Member): boolean =>
+  group.assignmentOf(memberId).memberEpoch < group.assignmentEpoch &&
+  group.assignmentEpoch === group.epoch &&
+  group.members.get(memberId) === before.members.get(memberId);

@@ -1,8 +1,9 @@
 /** The records of a consumer group. In each function, a value of null gives a tombstone. */
 
-import { listOf, type PartitionList, partitionKey } from '../epochs/partitions';
+import type { PartitionList } from '../epochs/partitions';
 import type { GroupRecord } from '../records';
-import type { Assignment, Member, OwnedPartitions } from './member';
+import type { Assignment, Member } from './member';
+import type { OwnedPartitions } from './owned';
 
 export type ConsumerRecord = Extract<GroupRecord, { readonly type: `ConsumerGroup${string}` }>;
 type ValueOf<Type> = Extract<ConsumerRecord, { readonly type: Type }>['value'];
@@ -56,8 +57,8 @@ export const assignmentRecord = (
     memberEpoch: assignment.memberEpoch,
     previousMemberEpoch: assignment.previousMemberEpoch,
     state: assignment.state,
-    assignedPartitions: withEpochs(assignment.assigned),
-    partitionsPendingRevocation: withEpochs(assignment.revoking),
+    assignedPartitions: assignment.assigned,
+    partitionsPendingRevocation: assignment.revoking,
   },
 });
 
@@ -76,42 +77,30 @@ export const groupTombstones = (groupId: string): readonly ConsumerRecord[] => [
   epochRecord(groupId, null),
 ];
 
-export function assignmentFromRecord(value: AssignmentValue): Assignment {
-  const { memberEpoch, previousMemberEpoch, state } = value;
-  const assigned = ownedOf(value.assignedPartitions, memberEpoch);
+/** `previous` is what the member has so far. Most records repeat its partitions. */
+export function assignmentFromRecord(value: AssignmentValue, previous: Assignment): Assignment {
+  const { memberEpoch, previousMemberEpoch, state, assignedPartitions } = value;
+  const isSame = assignedPartitions === previous.assigned;
+  const assigned = isSame ? previous.assigned : ownedOf(assignedPartitions, memberEpoch);
   const revoking = ownedOf(value.partitionsPendingRevocation, memberEpoch);
   return { memberEpoch, previousMemberEpoch, state, assigned, revoking };
 }
 
-/**
- * Each new epoch writes and replays the partitions of all members, although few of them change.
- * Both forms are immutable, so each is converted only once.
- */
-const lists = new WeakMap<OwnedPartitions, ListWithEpochs>();
-const origins = new WeakMap<ListWithEpochs, OwnedPartitions>();
-
-/** The partitions as a record has them. */
-export function withEpochs(owned: OwnedPartitions): ListWithEpochs {
-  const known = lists.get(owned);
-  if (known !== undefined) return known;
-  const list = listOf(owned.keys()).map(({ topicId, partitions }) => ({
-    topicId,
-    partitions,
-    assignmentEpochs: partitions.map((one) => owned.get(partitionKey(topicId, one)) ?? 0),
-  }));
-  lists.set(owned, list);
-  origins.set(list, owned);
-  return list;
+function ownedOf(list: ListWithEpochs, memberEpoch: number): OwnedPartitions {
+  if (isComplete(list)) return list;
+  return list
+    .filter(({ partitions }) => partitions.length > 0)
+    .map(({ topicId, partitions, assignmentEpochs: epochs }) => ({
+      topicId,
+      partitions,
+      // Records of older releases have no epoch for each partition.
+      assignmentEpochs: partitions.map((_, at) => epochs?.[at] ?? Math.max(memberEpoch, 0)),
+    }));
 }
 
-const ownedOf = (list: ListWithEpochs, memberEpoch: number): OwnedPartitions =>
-  origins.get(list) ??
-  new Map(
-    list.flatMap(({ topicId, partitions, assignmentEpochs }) =>
-      partitions.map((partition, index) => {
-        // Records of older releases have no epoch for each partition.
-        const epoch = assignmentEpochs?.[index] ?? Math.max(memberEpoch, 0);
-        return [partitionKey(topicId, partition), epoch] as const;
-      }),
-    ),
+/** Responses send these lists too, so they must not have the fields of a newer release. */
+const isComplete = (list: ListWithEpochs): list is OwnedPartitions =>
+  list.every(
+    ({ partitions: { length }, assignmentEpochs, unknownTags }) =>
+      length > 0 && assignmentEpochs?.length === length && unknownTags === undefined,
   );

@@ -1,9 +1,10 @@
 /** Collects what one input changes in a consumer group. */
 import type { PartitionList } from '../epochs/partitions';
 import { RevokingGroupUpdate } from '../epochs/revoking';
+import type { NewTargets } from '../epochs/soft-state';
 import type { AssignorRun } from '../epochs/update';
-import { assignorInput, metadataHashOf, sizeOf } from './assignment-input';
-import { computeTargetsTask } from './assignors/compute';
+import { assignorInput, metadataHashOf } from './assignment-input';
+import { computeTargetsTask, computeWithin, packed } from './assignors/compute';
 import type { ConsumerGroup } from './group';
 import { epochRecord, targetEpochRecord, targetRecord } from './record';
 import { type ConsumerSoftState, NO_SOFT_STATE } from './soft-state';
@@ -15,9 +16,10 @@ export class ConsumerGroupUpdate extends RevokingGroupUpdate<ConsumerGroup, Cons
     return metadataHashOf(this);
   }
 
-  prepareAssignor(): AssignorRun {
+  prepareAssignor(maxSize: number): AssignorRun | NewTargets {
     const input = assignorInput(this);
-    return { task: computeTargetsTask, input, size: sizeOf(input) };
+    const targets = computeWithin(input, maxSize);
+    return targets ?? { task: computeTargetsTask, input: packed(input), size: Infinity };
   }
 
   writeEpoch(epoch: number, metadataHash: bigint): void {

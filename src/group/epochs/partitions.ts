@@ -20,10 +20,10 @@ export const keysOf = (list: PartitionList): PartitionKey[] =>
   list.flatMap(({ topicId, partitions }) => partitions.map((one) => partitionKey(topicId, one)));
 
 /** Whether `test` is true for any partition of the list. */
-export const hasAny = (list: PartitionList, test: (key: PartitionKey) => boolean): boolean =>
-  list.some(({ topicId, partitions }) =>
-    partitions.some((one) => test(partitionKey(topicId, one))),
-  );
+export const hasAny = (
+  list: PartitionList,
+  test: (topicId: Uuid, partition: number) => boolean,
+): boolean => list.some(({ topicId, partitions }) => partitions.some((one) => test(topicId, one)));
 
 /** The partitions of each topic are in ascending order. */
 export function listOf(keys: Iterable<PartitionKey>): PartitionList {
@@ -36,17 +36,6 @@ export function listOf(keys: Iterable<PartitionKey>): PartitionList {
     topicId,
     partitions: partitions.sort((a, b) => a - b),
   }));
-}
-
-/** The topics may be in any order, but the partitions of each must be in the same. */
-export function areEqual(one: PartitionList, other: PartitionList): boolean {
-  if (one.length !== other.length) return false;
-  const byTopic = new Map<Uuid, readonly number[]>();
-  for (const { topicId, partitions } of one) byTopic.set(topicId, partitions);
-  return other.every(({ topicId, partitions }) => {
-    const known = byTopic.get(topicId);
-    return known?.length === partitions.length && known.every((one, at) => one === partitions[at]);
-  });
 }
 
 /** Ignores the order and duplicates. */

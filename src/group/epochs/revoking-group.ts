@@ -35,7 +35,8 @@ export abstract class RevokingGroup<
   abstract committer(memberId: string): Committer | undefined;
   /** Whether the member neither revokes nor waits for anything. */
   protected abstract isSettled(assignment: Assignment): boolean;
-  protected abstract ownedBy(assignment: Assignment): readonly string[];
+  /** A kind may leave out all that `other` owns too. Then only what moves is counted again. */
+  protected abstract ownedBy(assignment: Assignment, other?: Assignment): readonly string[];
 
   get state(): string {
     if (this.members.size === 0) return 'Empty';
@@ -57,8 +58,8 @@ export abstract class RevokingGroup<
     this.assignments.set(memberId, assignment);
     this.#countSettled(before, -1);
     this.#countSettled(assignment, 1);
-    const old = before === undefined ? [] : this.ownedBy(before);
-    const owned = assignment === undefined ? [] : this.ownedBy(assignment);
+    const old = before === undefined ? [] : this.ownedBy(before, assignment);
+    const owned = assignment === undefined ? [] : this.ownedBy(assignment, before);
     // In a rebalance of a large group, most members get only a new epoch.
     if (old.length === owned.length && old.every((key, index) => key === owned[index])) return;
     this.owned.add(old, -1);

@@ -50,9 +50,14 @@ export function updateTargets(update: EpochGroupUpdate, ignoresInterval = false)
   // The age is negative if the clock of the previous coordinator was ahead.
   const isRecent = ageMs >= 0 && ageMs < config.assignmentIntervalMs;
   if (isRecent && group.assignmentTimestampMs !== 0 && !ignoresInterval) return;
-  const run = update.prepareAssignor();
+  const maxSize = config.mayUseWorker ? MAX_INLINE_SIZE : Infinity;
+  const run = update.prepareAssignor(maxSize);
+  if (!('task' in run)) {
+    storeTargets(update, group.epoch, run);
+    return;
+  }
   const compute = () => run.task.work(run.input as never);
-  if (config.mayUseWorker && run.size > MAX_INLINE_SIZE) {
+  if (run.size > maxSize) {
     update.sendToWorker({ id: now.newUuid(), groupEpoch: group.epoch, compute }, run);
   } else {
     storeTargets(update, group.epoch, compute());

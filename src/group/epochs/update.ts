@@ -47,7 +47,8 @@ export abstract class EpochGroupUpdate<
 
   /** Changes when anything but the members requires a new assignment. */
   abstract metadataHash(): bigint;
-  abstract prepareAssignor(): AssignorRun;
+  /** A kind may return the result instead, if that takes at most `maxSize` steps. */
+  abstract prepareAssignor(maxSize: number): AssignorRun | NewTargets;
   abstract writeEpoch(epoch: number, metadataHash: bigint): void;
   abstract writeTarget(memberId: string, target: unknown): void;
   abstract writeAssignmentEpoch(assignmentEpoch: number, assignmentTimestamp: number): void;

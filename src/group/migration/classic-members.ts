@@ -95,7 +95,7 @@ export function sync(update: ConsumerGroupUpdate, request: SyncRequest): SyncRes
   }
   stopRebalanceTimer(update, member.memberId);
   extendSession(update, member);
-  const assignment = classicAssignment(member, assigned.keys(), update.now.image);
+  const assignment = classicAssignment(member, assigned, update.now.image);
   return { errorCode: Errors.NONE, protocolType, protocolName, assignment };
 }
 

@@ -10,7 +10,7 @@ import type { Settings } from '../../settings/settings';
 import type { ClassicMember } from '../classic/group';
 import { type Member, newMember } from '../consumer/member';
 import type { ConsumerGroupUpdate } from '../consumer/update';
-import { listOf, type PartitionKey, type PartitionList, withNames } from '../epochs/partitions';
+import { type PartitionList, withNames } from '../epochs/partitions';
 import { checkedTopicNames } from '../epochs/subscription';
 
 export function policyAllows(settings: Settings, direction: 'upgrade' | 'downgrade'): boolean {
@@ -71,10 +71,10 @@ export const withIds = (
 /** Uses the version of the member's subscription, which the client is sure to know. */
 export function classicAssignment(
   member: Member,
-  keys: Iterable<PartitionKey>,
+  list: PartitionList,
   image: MetadataImage,
 ): Buffer {
-  const assignedPartitions = withNames(listOf(keys), image).map(({ topicName, partitions }) => ({
+  const assignedPartitions = withNames(list, image).map(({ topicName, partitions }) => ({
     topic: topicName,
     partitions,
   }));

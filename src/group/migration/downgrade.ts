@@ -11,7 +11,7 @@ import { groupRecord } from '../classic/record';
 import { extendSession } from '../classic/session';
 import { consumerTopics } from '../classic/subscriptions';
 import { ClassicGroupUpdate } from '../classic/update';
-import { type Member, ownedKeys } from '../consumer/member';
+import { allOwned, type Member } from '../consumer/member';
 import { removeMember } from '../consumer/membership';
 import { groupTombstones } from '../consumer/record';
 import { NO_SOFT_STATE } from '../consumer/soft-state';
@@ -78,7 +78,7 @@ function classicMemberOf(
     rebalanceTimeoutMs,
     sessionTimeoutMs: (member.classicMemberMetadata ?? config).sessionTimeoutMs,
     protocols: protocolsOf(member),
-    assignment: classicAssignment(member, ownedKeys(group.assignmentOf(memberId)), now.image),
+    assignment: classicAssignment(member, allOwned(group.assignmentOf(memberId)), now.image),
     isNew: false,
     awaitingJoin: undefined,
     awaitingSync: undefined,

@@ -7,6 +7,7 @@ import { joinError, syncError } from '../classic/messages';
 import { topicsToAssign } from '../consumer/assignment-input';
 import { FIRST_ASSIGNMENT } from '../consumer/member';
 import { extendSession } from '../consumer/membership';
+import { withEpoch } from '../consumer/owned';
 import { assignmentRecord, memberRecord, targetRecord } from '../consumer/record';
 import type { ConsumerGroupUpdate } from '../consumer/update';
 import { FIRST_EPOCH } from '../epochs/group';
@@ -66,7 +67,7 @@ function writeMembers(update: ConsumerGroupUpdate, classic: ClassicGroup): void 
   for (const { member, target, owned } of members) {
     const { memberId } = member;
     // During a rebalance, a cooperative member still reads partitions that are assigned to nobody.
-    const assigned = new Map([...target, ...take(owned)].map((key) => [key, epoch]));
+    const assigned = withEpoch(listOf([...target, ...take(owned)]), epoch);
     const epochs = { memberEpoch: epoch, previousMemberEpoch: epoch };
     update.write(targetRecord(groupId, memberId, listOf(target)));
     update.write(assignmentRecord(groupId, memberId, { ...FIRST_ASSIGNMENT, ...epochs, assigned }));

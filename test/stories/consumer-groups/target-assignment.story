@@ -132,3 +132,69 @@
   X: ok
   g is gone
 > worker finishes
+
+# new partitions are not mistaken for those of a member that left earlier
+> A enters
+  A: epoch 2, gets t:0+1+2+3
+  info rebalance started: member joined (A)
+  g is Stable 2/2 [A@2 t:0+1+2+3]
+> B enters
+  B: epoch 3, gets nothing
+  info rebalance started: member joined (B)
+  g is Reconciling 3/3 [A@2 t:0+1+2+3 -> t:0+1; B@3 nothing waits -> t:2+3]
+> B exits
+  B: epoch -1
+  info rebalance started: member left (B)
+  g is Assigning 4/3 [A@2 t:0+1+2+3 -> t:0+1]
+> A pings
+  A: epoch 4
+  g is Stable 4/4 [A@4 t:0+1+2+3]
+> topic t 6
+> A pings
+  A: epoch 5, gets t:0+1+2+3+4+5
+  info rebalance started: the subscribed topics or the group's assignor changed
+  g is Stable 5/5 [A@5 t:0+1+2+3+4+5]
+
+# a member whose target has not changed still loses a topic that was deleted since
+> set group.consumer.assignment.interval.ms=1000
+> topic u 1
+> topic v 1
+> A enters topics=t,u
+  A: epoch 2, gets t:0+1+2+3,u:0
+  info rebalance started: member joined (A)
+  g is Stable 2/2 [A@2 t:0+1+2+3,u:0]
+> time 1s
+> B enters topics=v
+  B: epoch 3, gets v:0
+  info rebalance started: member joined (B)
+  g is Reconciling 3/3 [A@2 t:0+1+2+3,u:0; B@3 v:0]
+> topic u deleted
+> A pings
+  A: epoch 2, gets t:0+1+2+3
+  info rebalance started: the subscribed topics or the group's assignor changed
+  g is Assigning 4/3 [A@2 t:0+1+2+3 revokes u:0 -> t:0+1+2+3,u:0; B@3 v:0]
+
+# a member that changes its expression while it revokes does not get its old target back
+> set ottla.strict=true
+> A enters regex=t
+  A: epoch 1, gets nothing
+  g is Stable 1/1 [A@1 nothing]
+> time 10ms
+  info rebalance started: the topics that match t changed
+  g is Assigning 2/1 [A@1 nothing]
+> A pings
+  A: epoch 2, gets t:0+1+2+3
+  g is Stable 2/2 [A@2 t:0+1+2+3]
+> B enters
+  B: epoch 3, gets nothing
+  info rebalance started: member joined (B)
+  g is Reconciling 3/3 [A@2 t:0+1+2+3 -> t:0+1; B@3 nothing waits -> t:2+3]
+> A pings
+  A: epoch 2, gets t:0+1
+  g is Reconciling 3/3 [A@2 t:0+1 revokes t:2+3; B@3 nothing waits -> t:2+3]
+> A pings regex=x
+  A: epoch 2, gets nothing
+  g is Reconciling 3/3 [A@2 nothing revokes t:0+1+2+3 -> t:0+1; B@3 nothing waits -> t:2+3]
+> A confirms
+  A: epoch 3
+  g is Reconciling 3/3 [A@3 nothing -> t:0+1; B@3 nothing waits -> t:2+3]

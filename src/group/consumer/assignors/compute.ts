@@ -4,62 +4,96 @@ import type { Uuid } from '../../../base/ids';
 import { invariant } from '../../../base/invariant';
 import type { PartitionList } from '../../epochs/partitions';
 import type { NewTargets } from '../../epochs/soft-state';
-import type { AssignorInput, AssignorMember, Owners } from './input';
+import type { AssignorInput, AssignorMember, Previous, Spend, Targets } from './input';
+import { previousOf } from './previous';
 import { assignRanges } from './range';
 import { assignUniformly } from './uniform';
 
-export function computeTargets(input: AssignorInput): NewTargets<PartitionList> {
-  const owners = new Map(Array.from(input.previous, ([id, ofTopic]) => [id, ofTopic.slice()]));
+export function computeTargets(
+  input: AssignorInput,
+  spend: Spend = () => {},
+): NewTargets<PartitionList> {
   const assign = input.assignor === 'range' ? assignRanges : assignUniformly;
-  assign(input, owners);
-  checkOwners(input, owners);
-  return targetsOf(changedMembers(input, owners), owners);
+  const previous = previousOf(input, spend);
+  const changed = assign(input, previous, spend);
+  checkTargets(input, previous, changed);
+  const targets: NewTargets<PartitionList>[number][] = [];
+  for (const [member, kept] of previous.kept) {
+    const { memberId, instanceId } = member;
+    const target = changed.get(member) ?? kept.target;
+    if (target !== member.target) targets.push({ memberId, instanceId, target });
+  }
+  return targets;
 }
 
-export const computeTargetsTask = { name: 'compute-targets', work: computeTargets };
+/** To copy a member to another thread takes longer than this many steps. */
+const FREE_STEPS_PER_MEMBER = 10;
+
+class TooManySteps extends Error {}
+
+/** Undefined if it takes more steps. That depends on what moves, so only a try can tell. */
+export function computeWithin(
+  input: AssignorInput,
+  maxSteps: number,
+): NewTargets<PartitionList> | undefined {
+  let left = maxSteps + FREE_STEPS_PER_MEMBER * input.members.length;
+  try {
+    return computeTargets(input, (steps) => {
+      left -= steps;
+      if (left < 0) throw new TooManySteps();
+    });
+  } catch (error) {
+    if (error instanceof TooManySteps) return undefined;
+    throw error;
+  }
+}
+
+/**
+ * The input for another thread. Targets can have an object for each partition, and to copy those
+ * takes much longer than to copy their JSON.
+ */
+interface PackedInput extends Omit<AssignorInput, 'members'> {
+  readonly members: readonly (Omit<AssignorMember, 'target'> & { readonly target: string })[];
+}
+
+export const packed = (input: AssignorInput): PackedInput => ({
+  ...input,
+  members: input.members.map((one) => ({ ...one, target: JSON.stringify(one.target ?? null) })),
+});
+
+export const computeTargetsTask = {
+  name: 'compute-targets',
+  work: (input: PackedInput) =>
+    computeTargets({
+      ...input,
+      members: input.members.map((one) => ({
+        ...one,
+        target: JSON.parse(one.target) ?? undefined,
+      })),
+    }),
+};
 
 /** Nobody would ever read a partition that has no owner, or whose owner does not want it. */
-function checkOwners({ topics, members }: AssignorInput, owners: Owners): void {
-  for (const { id, name } of topics) {
-    const wants = (member: AssignorMember | undefined) => member?.topics.has(name);
+function checkTargets({ topics, members }: AssignorInput, previous: Previous, changed: Targets) {
+  const tallies = new Map<Uuid, { readonly name: string; left: number }>(
+    topics.map(({ id, name }) => [id, { name, left: 0 }]),
+  );
+  const add = (list: PartitionList, sign: 1 | -1, owner?: AssignorMember): void => {
+    for (const { topicId, partitions } of list) {
+      const tally = tallies.get(topicId);
+      if (tally === undefined || owner?.topics.has(tally.name) === false) continue;
+      tally.left += sign * partitions.length;
+    }
+  };
+  add(previous.free, 1);
+  for (const [member, target] of changed) {
+    add(previous.kept.get(member)?.target ?? [], 1);
+    add(target, -1, member);
+  }
+  for (const { name, left } of tallies.values()) {
     invariant(
-      owners.get(id)?.every(wants) || !members.some(wants),
+      left === 0 || !members.some((member) => member.topics.has(name)),
       'each partition of a subscribed topic is in the target of one of its subscribers',
     );
   }
-}
-
-/** A target stays the same if the member gets no new partition and keeps as many as it had. */
-function changedMembers({ members, previous }: AssignorInput, owners: Owners): AssignorMember[] {
-  const kept = new Map<AssignorMember, number>();
-  const gaining = new Set<AssignorMember>();
-  for (const [topicId, ofTopic] of owners) {
-    const before = previous.get(topicId);
-    ofTopic.forEach((member, partition) => {
-      if (member === undefined) return;
-      if (member === before?.[partition]) kept.set(member, (kept.get(member) ?? 0) + 1);
-      else gaining.add(member);
-    });
-  }
-  return members.filter((one) => gaining.has(one) || one.targetSize !== (kept.get(one) ?? 0));
-}
-
-function targetsOf(members: readonly AssignorMember[], owners: Owners): NewTargets<PartitionList> {
-  const targets = new Map<AssignorMember, { topicId: Uuid; partitions: number[] }[]>(
-    members.map((member) => [member, []]),
-  );
-  for (const [topicId, ofTopic] of owners) {
-    ofTopic.forEach((member, partition) => {
-      const target = member && targets.get(member);
-      if (target === undefined) return;
-      const last = target.at(-1);
-      if (last?.topicId === topicId) last.partitions.push(partition);
-      else target.push({ topicId, partitions: [partition] });
-    });
-  }
-  return Array.from(targets, ([{ memberId, instanceId }, target]) => ({
-    memberId,
-    instanceId,
-    target,
-  }));
 }

@@ -7,19 +7,24 @@ export interface AssignorInput {
   readonly assignor: string;
   readonly topics: readonly AssignorTopic[];
   readonly members: readonly AssignorMember[];
-  /**
-   * The targets so far, by topic. By member, they can have an object for each partition, and to
-   * copy those to another thread takes longer than to compute the assignment.
-   */
-  readonly previous: Owners;
+  /** The targets of members that have left. It may lack some: that only costs a search. */
+  readonly vacated: PartitionList;
 }
 
 export interface AssignorTopic {
   readonly id: Uuid;
   readonly name: string;
   readonly partitionCount: number;
-  /** For each partition, the racks of its replicas. Empty if no member has a rack. */
-  readonly racks: readonly (readonly string[])[];
+  /** Empty if no member has a rack. */
+  readonly racks: Racks;
+}
+
+/** Where the replicas of a topic are. */
+export interface Racks {
+  readonly byPartition: readonly (readonly string[])[];
+  readonly all: ReadonlySet<string>;
+  /** Whether each partition has a replica in each of these racks. */
+  readonly areAlike: boolean;
 }
 
 export interface AssignorMember {
@@ -28,39 +33,35 @@ export interface AssignorMember {
   readonly rackId: string | null;
   /** Topic names. Members with the same subscription share one set. */
   readonly topics: ReadonlySet<string>;
-  /** How many partitions its target has so far; undefined for a new member. */
-  readonly targetSize: number | undefined;
+  /** Its target so far; undefined for a new member. */
+  readonly target: PartitionList | undefined;
 }
 
-/** By topic id, the member that gets each partition. */
-export type Owners = Map<Uuid, (AssignorMember | undefined)[]>;
+export type Targets = Map<AssignorMember, PartitionList>;
 
-/** Gets the owners of the previous target, and replaces them with subscribers of each topic. */
-export type Assignor = (input: AssignorInput, owners: Owners) => void;
+/** Announces steps that the assignor is about to take. It throws to stop the assignor. */
+export type Spend = (steps: number) => void;
 
-export type MemberWithTarget = Omit<AssignorMember, 'targetSize'> & {
-  readonly target: PartitionList | undefined;
-};
+/** What is left of the previous targets. */
+export interface Previous {
+  /** In the order of the members. */
+  readonly kept: ReadonlyMap<AssignorMember, Kept>;
+  /** The partitions that nobody keeps. */
+  readonly free: PartitionList;
+}
 
-/** Leaves out partitions that no longer exist, and owners that no longer subscribe to them. */
-export function inputOf(
-  assignor: string,
-  topics: readonly AssignorTopic[],
-  withTargets: readonly MemberWithTarget[],
-): AssignorInput {
-  const names = new Map(topics.map(({ id, name }) => [id, name]));
-  const previous: Owners = new Map(
-    topics.map(({ id, partitionCount }) => [id, new Array(partitionCount).fill(undefined)]),
-  );
-  const members = withTargets.map(({ memberId, instanceId, rackId, topics: wanted, target }) => {
-    const targetSize = target?.reduce((size, { partitions }) => size + partitions.length, 0);
-    const member = { memberId, instanceId, rackId, topics: wanted, targetSize };
-    for (const { topicId, partitions } of target ?? []) {
-      const ofTopic = previous.get(topicId);
-      if (ofTopic === undefined || !wanted.has(names.get(topicId) ?? '')) continue;
-      for (const partition of partitions) if (partition in ofTopic) ofTopic[partition] = member;
-    }
-    return member;
-  });
-  return { assignor, topics, members, previous };
+export interface Kept {
+  /** Without partitions that no longer exist, or that the member no longer subscribes to. */
+  readonly target: PartitionList;
+  /** The number of its partitions. */
+  readonly size: number;
+}
+
+/** Returns targets only for the members that get something else than they have kept. */
+export type Assignor = (input: AssignorInput, previous: Previous, spend: Spend) => Targets;
+
+export function racksOf(byPartition: Racks['byPartition']): Racks {
+  const all = new Set(byPartition.flat());
+  const areAlike = byPartition.every((racks) => new Set(racks).size === all.size);
+  return { byPartition, all, areAlike };
 }

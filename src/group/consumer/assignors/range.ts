@@ -2,23 +2,52 @@
  * The assignor `range`: each subscriber of a topic gets consecutive partitions. Of topics with the
  * same size and the same subscribers, a member gets the same partitions, so it can join them.
  */
-import type { Assignor, AssignorMember } from './input';
+import type { Uuid } from '../../../base/ids';
+import type { PartitionList } from '../../epochs/partitions';
+import type { Assignor, AssignorMember, Targets } from './input';
 
-export const assignRanges: Assignor = ({ topics, members }, owners) => {
+interface Range {
+  readonly topicId: Uuid;
+  readonly start: number;
+  readonly length: number;
+}
+
+export const assignRanges: Assignor = ({ topics, members }, { kept }, spend) => {
+  spend(topics.length * members.length);
   const sorted = [...members].sort((a, b) => (orderOf(a) < orderOf(b) ? -1 : 1));
-  for (const { id, name, partitionCount } of topics) {
+  const ranges = new Map(members.map((member) => [member, [] as Range[]]));
+  for (const { id: topicId, name, partitionCount } of topics) {
     const subscribers = sorted.filter((member) => member.topics.has(name));
     const share = Math.floor(partitionCount / subscribers.length);
     const extras = partitionCount % subscribers.length;
-    let start = 0;
-    subscribers.forEach((member, index) => {
-      const end = start + share + (index < extras ? 1 : 0);
-      owners.get(id)?.fill(member, start, end);
-      start = end;
+    subscribers.slice(0, partitionCount).forEach((member, index) => {
+      const start = index * share + Math.min(index, extras);
+      ranges.get(member)?.push({ topicId, start, length: share + (index < extras ? 1 : 0) });
     });
   }
+  const targets: Targets = new Map();
+  const expand = ({ topicId, start, length }: Range) => {
+    spend(length);
+    const partitions = new Array<number>(length);
+    for (let at = 0; at < length; at++) partitions[at] = start + at;
+    return { topicId, partitions };
+  };
+  for (const [member, ofMember] of ranges) {
+    if (!isSame(kept.get(member)?.target ?? [], ofMember))
+      targets.set(member, ofMember.map(expand));
+  }
+  return targets;
 };
 
 /** Static members come first, by instance id. So they keep their ranges when they restart. */
 const orderOf = ({ instanceId, memberId }: AssignorMember): string =>
   instanceId === null ? `1${memberId}` : `0${instanceId}`;
+
+/** The ends of a list do not prove that it is a range, because Kafka writes it in any order. */
+const isSame = (target: PartitionList, ranges: readonly Range[]): boolean =>
+  target.length === ranges.length &&
+  target.every(({ topicId, partitions }, index) => {
+    const range = ranges[index] as Range;
+    const isAsLong = topicId === range.topicId && partitions.length === range.length;
+    return isAsLong && partitions.every((partition, at) => partition === range.start + at);
+  });

@@ -2,193 +2,186 @@
  * The assignor `uniform`. Its goals, the most important first: members have equally many
  * partitions, a member has a replica of its partitions in its rack, and few partitions move.
  *
- * Topics with the same subscribers form a pool. Most groups have only one. The assignor first
- * decides how many partitions of each pool each member gets, and then which ones.
+ * `quotas.ts` decides how many partitions each member gets, and this file which ones. It looks only
+ * at those that may move: the free ones, the last ones of a member that must give some away, and
+ * those that are far from their member.
  */
+import { addTo } from '../../../base/group-by';
 import type { Uuid } from '../../../base/ids';
-import type { Assignor, AssignorInput, AssignorMember, Owners } from './input';
+import type { PartitionList } from '../../epochs/partitions';
+import type { Assignor, AssignorMember, AssignorTopic, Spend, Targets } from './input';
+import { type Pool, poolsOf, type Share } from './quotas';
 
-interface Load {
-  /** The sum of the member's quotas. */
-  total: number;
-  readonly shares: Share[];
-}
-
-/** What one member gets of one pool. */
-interface Share {
-  readonly member: AssignorMember;
-  readonly load: Load;
+/** The partitions of one pool that may move. */
+interface Market {
   readonly pool: Pool;
-  /** How many partitions it had before. */
-  previous: number;
-  /** How many it should get. */
-  quota: number;
+  /** Only the racks with replicas. To members in other racks, all partitions are equally close. */
+  readonly racks: Set<string>;
+  readonly partitions: Partition[];
 }
 
-interface Pool {
-  readonly partitions: Partition[];
-  readonly shares: Map<AssignorMember, Share>;
-  /** The shares whose members had the lowest total at the last search, and that total. */
-  lightest: Share[];
-  lowestTotal: number;
+interface PlacedTopic {
+  readonly topic: AssignorTopic;
+  /** Its position among all topics. */
+  readonly order: number;
+  readonly market: Market;
 }
 
 interface Partition {
-  readonly topicId: Uuid;
+  readonly of: PlacedTopic;
   readonly index: number;
-  readonly racks: readonly string[];
   readonly previous: Share | undefined;
+  next: Share | undefined;
 }
 
-const NO_RACKS: readonly string[] = [];
+const NONE: readonly never[] = [];
 
-export const assignUniformly: Assignor = (input, owners) => {
-  const loads = new Map<AssignorMember, Load>(
-    input.members.map((member) => [member, { total: 0, shares: [] }]),
-  );
-  // Pools with few subscribers go first, because their partitions have the least choice.
-  const pools = poolsOf(input, owners, loads).sort((a, b) => a.shares.size - b.shares.size);
-  for (const pool of pools) {
-    for (const { previous } of pool.partitions) {
-      if (previous === undefined) changeQuota(lightestOf(pool), 1);
+export const assignUniformly: Assignor = (input, previous, spend) => {
+  const { topics, markets } = marketsOf(input.topics, poolsOf(input, previous, spend));
+  const keptBy = (member: AssignorMember) => previous.kept.get(member)?.target ?? NONE;
+  for (const { topicId, partitions } of previous.free) {
+    const topic = topics.get(topicId);
+    if (topic !== undefined) offer(topic, partitions, undefined, spend);
+  }
+  for (const member of membersWithOffers(markets)) {
+    for (const { topicId, partitions } of keptBy(member)) {
+      const topic = topics.get(topicId) as PlacedTopic;
+      const share = topic.market.pool.shares.get(member) as Share;
+      offer(topic, movable(topic, partitions, share), share, spend);
     }
   }
-  while (evenOut(pools, loads.values()));
-  for (const pool of pools) choosePartitions(pool, owners);
+  const moves = new Map<AssignorMember, Partition[]>();
+  for (const market of markets) {
+    chooseOwners(market);
+    for (const partition of market.partitions) {
+      const { previous: from, next: to } = partition;
+      if (from === to) continue;
+      if (from !== undefined) addTo(moves, from.member, partition);
+      if (to !== undefined) addTo(moves, to.member, partition);
+    }
+  }
+  const targets: Targets = new Map();
+  for (const [member, moved] of moves) {
+    targets.set(member, afterMoves(member, keptBy(member), moved, topics));
+  }
+  return targets;
 };
 
-/** Each quota starts as what the member had before. */
-function poolsOf(
-  { topics, members }: AssignorInput,
-  owners: Owners,
-  loads: ReadonlyMap<AssignorMember, Load>,
-): Pool[] {
-  const subscriptions = [...new Set(members.map((member) => member.topics))];
-  const pools = new Map<string, Pool>();
-  for (const { id: topicId, name, racks } of topics) {
-    const key = subscriptions.map((names) => Number(names.has(name))).join('');
-    const pool = pools.get(key) ?? newPool(name, loads);
-    if (pool.shares.size === 0) continue;
-    pools.set(key, pool);
-    owners.get(topicId)?.forEach((owner, index) => {
-      const previous = owner && pool.shares.get(owner);
-      pool.partitions.push({ topicId, index, racks: racks[index] ?? NO_RACKS, previous });
-      if (previous === undefined) return;
-      previous.previous += 1;
-      changeQuota(previous, 1);
-    });
+function marketsOf(all: readonly AssignorTopic[], pools: ReadonlyMap<Uuid, Pool>) {
+  const markets = new Map<Pool, Market>();
+  const topics = new Map<Uuid, PlacedTopic>();
+  for (const [order, topic] of all.entries()) {
+    const pool = pools.get(topic.id);
+    if (pool === undefined) continue;
+    const market = markets.get(pool) ?? { pool, racks: new Set(), partitions: [] };
+    markets.set(pool, market);
+    for (const rack of topic.racks.all) market.racks.add(rack);
+    topics.set(topic.id, { topic, order, market });
   }
-  return [...pools.values()];
+  return { topics, markets: [...markets.values()] };
 }
 
-function newPool(topic: string, loads: ReadonlyMap<AssignorMember, Load>): Pool {
-  const pool: Pool = { partitions: [], shares: new Map(), lightest: [], lowestTotal: 0 };
-  for (const [member, load] of loads) {
-    if (!member.topics.has(topic)) continue;
-    const share = { member, load, pool, previous: 0, quota: 0 };
-    pool.shares.set(member, share);
-    load.shares.push(share);
-  }
-  return pool;
-}
-
-function changeQuota(share: Share, change: 1 | -1): void {
-  share.quota += change;
-  share.load.total += change;
-}
-
-/** The share of a member with the fewest partitions. One search finds all such members. */
-function lightestOf(pool: Pool): Share {
-  for (;;) {
-    const share = pool.lightest.at(-1);
-    if (share === undefined) {
-      const shares = [...pool.shares.values()];
-      pool.lowestTotal = shares.reduce((min, { load }) => Math.min(min, load.total), Infinity);
-      pool.lightest = shares.filter(({ load }) => load.total === pool.lowestTotal).reverse();
-    } else if (share.load.total > pool.lowestTotal) pool.lightest.pop();
-    else return share;
-  }
-}
-
-/**
- * Moves quota from member to member, always from the one with the most partitions. So no member
- * gives more than it must. Returns whether anything moved.
- */
-function evenOut(pools: readonly Pool[], loads: Iterable<Load>): boolean {
-  for (const pool of pools) pool.lightest = [];
-  const byTotal: Load[][] = [];
-  const enqueue = (load: Load): void => {
-    byTotal[load.total] ??= [];
-    byTotal[load.total]?.push(load);
-  };
-  for (const load of loads) enqueue(load);
-  let hasMoved = false;
-  for (let total = byTotal.length - 1; total > 1; total--) {
-    for (const load of byTotal[total] ?? []) {
-      if (!giveOne(load)) continue;
-      hasMoved = true;
-      enqueue(load);
+function membersWithOffers(markets: readonly Market[]): ReadonlySet<AssignorMember> {
+  const members = new Set<AssignorMember>();
+  for (const { pool, racks } of markets) {
+    for (const { member, previous, quota } of pool.shares.values()) {
+      if (quota < previous || racks.has(member.rackId ?? '')) members.add(member);
     }
   }
-  return hasMoved;
+  return members;
 }
 
-/** Gives to the lightest member that can take a partition, if that has at least two fewer. */
-function giveOne(load: Load): boolean {
-  let best: { readonly from: Share; readonly to: Share } | undefined;
-  for (const from of load.shares) {
-    if (from.quota === 0) continue;
-    const to = lightestOf(from.pool);
-    if (to.load.total < (best?.to.load.total ?? load.total - 1)) best = { from, to };
+/** The partitions of one topic that a member may lose. It is sure to keep the others. */
+function movable(of: PlacedTopic, partitions: readonly number[], share: Share): readonly number[] {
+  const surplus = share.previous - share.quota;
+  if (!of.topic.racks.areAlike) {
+    return surplus > 0 ? partitions : partitions.filter((index) => isRemote(share, of, index));
   }
-  if (best === undefined) return false;
-  changeQuota(best.from, -1);
-  changeQuota(best.to, 1);
-  return true;
+  if (isRemote(share, of, 0)) return partitions;
+  return surplus > 0 ? partitions.slice(-surplus) : NONE;
 }
 
-/** Uses up the quotas of the pool. */
-function choosePartitions(pool: Pool, owners: Owners): void {
-  const shares = [...pool.shares.values()].reverse();
-  const byRack = sharesByRack(pool, shares);
-  const isRemote = ({ member: { rackId } }: Share, { racks }: Partition): boolean =>
-    rackId !== null && byRack.has(rackId) && !racks.includes(rackId);
+function offer(
+  of: PlacedTopic,
+  partitions: readonly number[],
+  previous: Share | undefined,
+  spend: Spend,
+): void {
+  spend(partitions.length);
+  for (const index of partitions) {
+    of.market.partitions.push({ of, index, previous, next: undefined });
+  }
+}
 
+const racksAt = ({ topic }: PlacedTopic, index: number): readonly string[] =>
+  topic.racks.byPartition[index] ?? NONE;
+
+const isRemote = ({ member: { rackId } }: Share, of: PlacedTopic, index: number): boolean =>
+  rackId !== null && of.market.racks.has(rackId) && !racksAt(of, index).includes(rackId);
+
+/** Sets `next` of each partition, and uses up the quotas. */
+function chooseOwners({ pool, racks, partitions }: Market): void {
+  if (partitions.length === 0) return;
+  const shares = [...pool.shares.values()].reverse();
+  const byRack = new Map(
+    Array.from(racks, (rack) => [rack, shares.filter(({ member }) => member.rackId === rack)]),
+  );
   // Members keep the partitions that come first. So those that are close to a growing member come
   // last. The order by index spreads each topic over the members.
   const growing = new Set(
     shares.filter((one) => one.quota > one.previous).map(({ member }) => member.rackId),
   );
-  const isWanted = ({ racks }: Partition): boolean => racks.some((one) => growing.has(one));
-  const sorted = pool.partitions.sort((a, b) => a.index - b.index);
-  let open = sorted.filter((one) => !isWanted(one)).concat(sorted.filter(isWanted));
+  const isWanted = ({ of, index }: Partition) => racksAt(of, index).some((one) => growing.has(one));
+  partitions.sort((a, b) => a.index - b.index || a.of.order - b.of.order);
+  let open = partitions.filter((one) => !isWanted(one)).concat(partitions.filter(isWanted));
 
+  // What a member is sure to keep has used a part of its quota already.
+  for (const share of shares) share.quota -= share.previous;
+  for (const { previous } of open) if (previous !== undefined) previous.quota += 1;
   const offerTo = (choose: (partition: Partition) => Share | undefined): void => {
     open = open.filter((partition) => {
       const share = choose(partition);
       if (share === undefined || share.quota === 0) return true;
       share.quota -= 1;
-      (owners.get(partition.topicId) as AssignorMember[])[partition.index] = share.member;
+      partition.next = share;
       return false;
     });
   };
-  offerTo((one) => (one.previous && !isRemote(one.previous, one) ? one.previous : undefined));
-  offerTo(({ racks }) => racks.map((rack) => withQuota(byRack.get(rack) ?? [])).find(Boolean));
+  const inRack = (rack: string) => withQuota(byRack.get(rack) ?? []);
+  offerTo(({ previous, of, index }) =>
+    previous && !isRemote(previous, of, index) ? previous : undefined,
+  );
+  offerTo(({ of, index }) => racksAt(of, index).map(inRack).find(Boolean));
   offerTo(({ previous }) => previous);
   offerTo(() => withQuota(shares));
-}
-
-/** Has only the racks with replicas. To other members, all partitions are equally close. */
-function sharesByRack(pool: Pool, shares: readonly Share[]): ReadonlyMap<string, Share[]> {
-  const racks = new Set<string>();
-  for (const partition of pool.partitions) for (const rack of partition.racks) racks.add(rack);
-  return new Map(
-    Array.from(racks, (rack) => [rack, shares.filter(({ member }) => member.rackId === rack)]),
-  );
 }
 
 /** The last share that has quota left. Removes those after it. */
 function withQuota(shares: Share[]): Share | undefined {
   while (shares.at(-1)?.quota === 0) shares.pop();
   return shares.at(-1);
+}
+
+/** `moved` has the partitions that the member gets, and those that it loses. */
+function afterMoves(
+  member: AssignorMember,
+  target: PartitionList,
+  moved: readonly Partition[],
+  topics: ReadonlyMap<Uuid, PlacedTopic>,
+): PartitionList {
+  const entries = new Map(target.map((entry) => [entry.topicId, entry]));
+  const changed = new Map<Uuid, Set<number>>();
+  for (const { of, index, next } of moved) {
+    const { id } = of.topic;
+    const partitions = changed.get(id) ?? new Set(entries.get(id)?.partitions);
+    changed.set(id, partitions);
+    if (next?.member === member) partitions.add(index);
+    else partitions.delete(index);
+  }
+  for (const [topicId, partitions] of changed) {
+    if (partitions.size === 0) entries.delete(topicId);
+    else entries.set(topicId, { topicId, partitions: [...partitions].sort((a, b) => a - b) });
+  }
+  const orderOf = ({ topicId }: PartitionList[number]) => topics.get(topicId)?.order ?? 0;
+  return [...entries.values()].sort((a, b) => orderOf(a) - orderOf(b));
 }
