@@ -136,6 +136,7 @@ class NodeFile implements ClosableFile {
   readonly #sync: () => Promise<void>;
   #waitingSyncs = 0;
   #runningLoads = 0;
+  #hasLoadedMuch = false;
   /** Undefined until the first `sendTo`. */
   #isSafeToSend: boolean | undefined;
   #isClosed = false;
@@ -163,6 +164,10 @@ class NodeFile implements ClosableFile {
     this.#runningLoads += 1;
     try {
       const libc = length >= MIN_LOAD_WITHOUT_COPY_BYTES ? systemLibc() : undefined;
+      if (libc && !this.#hasLoadedMuch) {
+        this.#hasLoadedMuch = true;
+        libc.expectSequentialReads(this.#descriptor);
+      }
       if (libc && (await threads.count(libc.load(this.#descriptor, position, length)))) return;
       for (let at = 0; at < length && !this.#isClosed; at += DISCARDED_BYTES) {
         const count = Math.min(DISCARDED_BYTES, length - at);

@@ -16,6 +16,7 @@ interface Ffi {
 }
 
 const LIBRARY = 'ottla-libc';
+const POSIX_FADV_SEQUENTIAL = 2;
 
 class Libc {
   readonly #eightBytes: object;
@@ -45,6 +46,19 @@ class Libc {
       // The other thread writes to this buffer, so it must not be collected before now.
       offset.fill(0);
     }
+  }
+
+  /** Lets the system read twice as far ahead in the file. It is only advice, so it cannot fail. */
+  expectSequentialReads(file: number): void {
+    const { I32, I64 } = this.ffi.DataType;
+    this.ffi.load({
+      library: LIBRARY,
+      funcName: 'posix_fadvise',
+      retType: I32,
+      paramsType: [I32, I64, I64, I32],
+      paramsValue: [file, 0, 0, POSIX_FADV_SEQUENTIAL],
+      freeResultMemory: false,
+    });
   }
 
   /** The two ends of a new pipe; undefined if no descriptors are free. */

@@ -32,11 +32,14 @@ export interface LoadableFile {
 /** The loads of one kind. */
 class Queue {
   running = 0;
+  /** Also counts those that wait for the load before them in their file. */
+  unfinished = 0;
   readonly waiting: (() => void)[] = [];
 }
 
 /** Some consecutive blocks. `loading` is undefined when they are loaded. */
 interface Load {
+  readonly queue: Queue;
   loading: Promise<void> | undefined;
 }
 
@@ -79,7 +82,7 @@ export class PageCache {
     isRecent = false,
   ): Promise<unknown> | undefined {
     const queue = isRecent ? this.#recent : this.#old;
-    if (start >= end || queue.waiting.length >= MAX_WAITING) return undefined;
+    if (start >= end || queue.unfinished >= MAX_WAITING) return undefined;
     this.period();
     const first = Math.floor(start / BLOCK_BYTES);
     const until = Math.ceil(end / BLOCK_BYTES);
@@ -116,7 +119,7 @@ export class PageCache {
   #start(file: LoadableFile, first: number, limit: number, queue: Queue): Load {
     let until = first + 1;
     while (until < Math.min(limit, first + MAX_BLOCKS) && !this.#find(file, until)) until++;
-    const load: Load = { loading: undefined };
+    const load: Load = { queue, loading: undefined };
     const note = (): void => {
       const blocks = this.#current.get(file) ?? new Map<number, Load>();
       this.#current.set(file, blocks);
@@ -124,7 +127,14 @@ export class PageCache {
     };
     note();
     const period = this.#period;
-    load.loading = this.#run(file, first * BLOCK_BYTES, until * BLOCK_BYTES, queue).then(() => {
+    const run = () => this.#run(file, first * BLOCK_BYTES, until * BLOCK_BYTES, queue);
+    // The system reads ahead in large requests only as long as a file is read in order. Two threads
+    // that load neighboring parts cause 50 % more requests to the disk.
+    const before = this.#find(file, first - 1);
+    const earlier = before?.queue === queue ? before.loading : undefined;
+    queue.unfinished += 1;
+    load.loading = (earlier?.then(run) ?? run()).then(() => {
+      queue.unfinished -= 1;
       load.loading = undefined;
       if (this.period() !== period) note();
     });

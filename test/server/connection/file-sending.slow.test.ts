@@ -14,6 +14,7 @@ import { silentLogger } from '../../../src/platform/logger';
 import { nodeDisk } from '../../../src/platform/node-disk';
 import { nodeNetwork } from '../../../src/platform/node-network';
 import type { Link } from '../../../src/platform/platform';
+import { systemLibc } from '../../../src/platform/sendfile';
 import { BufferPool } from '../../../src/protocol/buffer-pool';
 import { SendQueue } from '../../../src/server/connection/send-queue';
 import { DelayedDeletion } from '../../../src/storage/files/delayed-deletion';
@@ -200,8 +201,20 @@ test('nothing is sent to a file that has got the descriptor of a closed socket',
   await readAll();
 });
 
+type Libc = ReturnType<typeof systemLibc>;
 const TMPFS = 0x01021994;
 const hasUsualDisk = process.platform === 'linux' && statfsSync(folder).type !== TMPFS;
+
+(hasUsualDisk ? test : test.skip)('Linux is told once that a file is replayed', async () => {
+  const told = jest.spyOn(systemLibc() as NonNullable<Libc>, 'expectSequentialReads');
+  const file = new TestFile(new OpenFiles(disk, 1));
+  await file.data.load(0, 65_536);
+  expect(told).not.toHaveBeenCalled();
+  for (const position of [0, 1_000_000]) await file.data.load(position, 1_000_000);
+  expect(told.mock.results).toEqual([{ type: 'return', value: undefined }]);
+  told.mockRestore();
+  file.remove();
+});
 
 (hasUsualDisk ? test : test.skip)(
   'Linux sends without a copy, and leaves no file behind',

@@ -136,6 +136,21 @@ test('a hanging disk takes only two threads', async () => {
   expect(results().filter(({ records }) => records?.length)).toHaveLength(4);
 });
 
+test('a replay loads the parts of a segment one after another', async () => {
+  const { node, send, results, state, held, release } = await coldNode(['a'], repeated(9, 100_000));
+  await send(['a'], 0, 100_000);
+  results();
+  state.isHeld = true;
+  // This fetch needs a new part, and has the next one loaded in advance.
+  await send(['a'], 1, 300_000);
+  expect(held).toHaveLength(1);
+  held.pop()?.();
+  await node.world.advance(100);
+  expect(results()[0]?.records?.length).toBeGreaterThan(100_000);
+  expect(held).toHaveLength(1);
+  release();
+});
+
 test('records that are a few seconds old do not wait for all loads of older ones', async () => {
   const old = ['a', 'b', 'c', 'd', 'e'];
   const { node, send, results, produce, state, held, release } = await coldNode(old, [100]);
