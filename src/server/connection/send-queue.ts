@@ -22,6 +22,8 @@ const JOIN_BYTES = 64 * 1024;
 const MAX_BYTES_WITHOUT_CALLBACK = 8 * 1024;
 /** Smaller slices are in the page cache, because the handler has just looked at their batches. */
 const MIN_LOAD_BYTES = 16 * 1024;
+/** Sending this much takes longer than several small requests, so they go first. */
+const LONG_SEND_BYTES = 256 * 1024;
 /** Only an ordinary write can tell when a full socket has room again. This is its size. */
 const WAKE_UP_BYTES = 4096;
 
@@ -92,14 +94,27 @@ export class SendQueue {
     return bytes;
   }
 
-  /** Sends as much as possible now, but gives other connections a turn after about 1 MiB. */
+  /**
+   * Starts to send. A long send waits for the other requests of this turn. Linux reports the
+   * socket of a fast consumer first, so they would otherwise wait for two of its responses.
+   */
   flush(): void {
+    if (this.#waitingBytes < LONG_SEND_BYTES) this.#sendNow();
+    else if (!this.#isWaiting) this.#waitForTurn();
+  }
+
+  #waitForTurn(): void {
+    this.#isWaiting = true;
+    this.options.clock.nextTurn(() => this.#continue());
+  }
+
+  /** Sends as much as possible, but gives other connections a turn after about 1 MiB. */
+  #sendNow(): void {
     const bytesAtEndOfTurn = this.#waitingBytes - CHUNK_BYTES;
     while (!this.#isWaiting && !this.#isClosed && this.#first < this.#parts.length) {
       const part = this.#parts[this.#first] as Part;
       if (this.#waitingBytes <= bytesAtEndOfTurn && this.#waitingBytes > JOIN_BYTES) {
-        this.#isWaiting = true;
-        this.options.clock.nextTurn(() => this.#continue());
+        this.#waitForTurn();
       } else if (!types.isUint8Array(part)) {
         this.#sendSlice(part as FileSlice);
       } else if (this.#sent === 0 && !this.#joinsNext(part)) {
@@ -249,7 +264,7 @@ export class SendQueue {
   #continue(): void {
     this.#isWaiting = false;
     if (this.#isClosed) return;
-    this.flush();
+    this.#sendNow();
     if (!this.#isClosed) this.onSent();
   }
 

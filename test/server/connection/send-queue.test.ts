@@ -68,7 +68,29 @@ test.each([
   await fc.assert(property, { numRuns: 12 });
 });
 
-test('clients that do not read get small chunks once the large ones take 64 MiB', () => {
+test('a small response goes before a large one of the same turn, but only on other links', async () => {
+  const writes: string[] = [];
+  const queueOf = (name: string): SendQueue => {
+    const tryWrite = (_: Uint8Array, length: number): number => {
+      writes.push(`${name} ${length}`);
+      return length;
+    };
+    return new SendQueue({ tryWrite } as Link, optionsWith(new BufferPool()), () => undefined);
+  };
+  const [consumer, producer] = [queueOf('consumer'), queueOf('producer')];
+  for (const [queue, length] of [
+    [consumer, 1_000_000],
+    [consumer, 20],
+    [producer, 50],
+  ] as const) {
+    queue.add([SOURCE.subarray(0, length)]);
+    queue.flush();
+  }
+  await new Promise(setImmediate);
+  expect(writes).toEqual(['producer 50', 'consumer 1000000', 'consumer 20']);
+});
+
+test('clients that do not read get small chunks once the large ones take 64 MiB', async () => {
   const buffers = new BufferPool();
   const stuck = { queuedBytes: 0, write: () => undefined } as unknown as Link;
   for (let client = 0; client < 320; client++) {
@@ -77,5 +99,6 @@ test('clients that do not read get small chunks once the large ones take 64 MiB'
     queue.add([slice]);
     queue.flush();
   }
+  await new Promise(setImmediate);
   expect(buffers.allocatedBytes).toBe((64 + 16) * 1024 * 1024);
 });
