@@ -103,17 +103,18 @@ export class Backlog {
         errorAt: produceErrorAt(topic),
       });
     }
-    for (const segment of this.segments(target)) {
-      const file = openSync(segment, 'r');
+    for (const path of this.files(target)) {
+      const file = openSync(path, 'r');
       fsyncSync(file);
       closeSync(file);
     }
   }
 
-  segments(target: Target): string[] {
+  /** The segments and their indexes. */
+  files(target: Target): string[] {
     return partitionFolders(target, this.#topic).flatMap((folder) =>
       readdirSync(folder)
-        .filter((name) => name.endsWith('.log'))
+        .filter((name) => /\.(log|index|timeindex)$/.test(name))
         .map((name) => join(folder, name)),
     );
   }
