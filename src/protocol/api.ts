@@ -68,8 +68,9 @@ export interface ApiDefinition<Req extends Shape, Res extends Shape> {
   readonly isForwardable?: true;
   /** Requires the ClusterAction permission on the cluster. */
   readonly isClusterAction?: true;
-  readonly request: Req;
-  readonly response: Res;
+  /** Functions, so that a start does not build the fields of APIs that nobody uses. */
+  readonly request: () => Req;
+  readonly response: () => Res;
   /**
    * The response that rejects the whole request. As in Kafka, the error code is at the top level if
    * the response has one there; otherwise every item of the request gets it.
@@ -122,6 +123,25 @@ export type ResponseOf<A extends AnyApi> = Types<A, 'response'>['out'];
 /** A response to encode: fields with a default (such as the throttle time) are optional. */
 export type ResponseDraft<A extends AnyApi> = Types<A, 'response'>['in'];
 
+/** A request or a response. It ignores unknown tagged fields. */
+class ApiMessage {
+  readonly keepsUnknownTags = false;
+  #shape: Shape | undefined;
+
+  constructor(
+    readonly name: string,
+    readonly versions: Versions,
+    readonly flexibleSince: number,
+    readonly isRequest: boolean,
+    private readonly fields: () => Shape,
+  ) {}
+
+  get shape(): Shape {
+    this.#shape ??= this.fields();
+    return this.#shape;
+  }
+}
+
 /** Defines an API. */
 export function api<const Req extends Shape, const Res extends Shape>(
   definition: ApiDefinition<Req, Res>,
@@ -131,27 +151,18 @@ export function api<const Req extends Shape, const Res extends Shape>(
     served[0] >= versions[0] && served[1] <= versions[1],
     `${name} serves versions that it does not define`,
   );
-  const { flexible } = definition;
-  const side = <S extends Shape>(suffix: string, fields: S) =>
-    message({
-      name: name + suffix,
-      versions,
-      flexible,
-      fields,
-      dropsUnknownTags: true,
-      isRequest: suffix === 'Request',
-    });
+  const flexible = flexibleSince(definition.flexible);
   return {
     key,
     name,
     versions,
-    flexibleSince: flexibleSince(flexible),
+    flexibleSince: flexible,
     servedVersions: served,
     listeners,
     isForwardable: definition.isForwardable === true,
     isClusterAction: definition.isClusterAction === true,
-    request: side('Request', definition.request),
-    response: side('Response', definition.response),
+    request: new ApiMessage(`${name}Request`, versions, flexible, true, definition.request),
+    response: new ApiMessage(`${name}Response`, versions, flexible, false, definition.response),
     errorResponse: (request, errorCode, version, message = null) =>
       errorResponse(request, errorCode, version, message),
   };

@@ -9,15 +9,15 @@ export const AddOffsetsToTxn = api({
   flexible: 3,
   served: [0, 4],
   listeners: ['broker'],
-  request: {
+  request: () => ({
     transactionalId: string,
     producerId: bigint64,
     producerEpoch: int16,
     groupId: string,
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0),
     errorCode: int16,
-  },
+  }),
   errorResponse: (_request, errorCode) => ({ errorCode }),
 });

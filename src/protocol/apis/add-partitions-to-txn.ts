@@ -25,7 +25,7 @@ export const AddPartitionsToTxn = api({
   flexible: 3,
   served: [0, 5],
   listeners: ['broker'],
-  request: {
+  request: () => ({
     transactions: array({
       transactionalId: string,
       producerId: bigint64,
@@ -37,8 +37,8 @@ export const AddPartitionsToTxn = api({
     v3AndBelowProducerId: bigint64.until(3),
     v3AndBelowProducerEpoch: int16.until(3),
     v3AndBelowTopics: array(AddPartitionsToTxnTopic).until(3),
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0),
     errorCode: int16.since(4).ignorable(),
     resultsByTransaction: array({
@@ -46,7 +46,7 @@ export const AddPartitionsToTxn = api({
       topicResults: array(AddPartitionsToTxnTopicResult),
     }).since(4),
     resultsByTopicV3AndBelow: array(AddPartitionsToTxnTopicResult).until(3),
-  },
+  }),
   errorResponse: ({ v3AndBelowTopics }, errorCode, version) =>
     version >= 4
       ? { errorCode }

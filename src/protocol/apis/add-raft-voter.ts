@@ -10,7 +10,7 @@ export const AddRaftVoter = api({
   served: [0, 1],
   listeners: ['broker', 'controller'],
   isForwardable: true,
-  request: {
+  request: () => ({
     clusterId: string.nullable(),
     timeoutMs: int32,
     voterId: int32,
@@ -21,11 +21,11 @@ export const AddRaftVoter = api({
       port: uint16,
     }),
     ackWhenCommitted: bool.since(1).default(true),
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0),
     errorCode: int16,
     errorMessage: truncatedString.nullable().ignorable(),
-  },
+  }),
   errorResponse: (_request, errorCode, _version, message) => ({ errorCode, errorMessage: message }),
 });

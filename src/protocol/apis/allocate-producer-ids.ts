@@ -11,15 +11,15 @@ export const AllocateProducerIds = api({
   listeners: ['controller'],
   isForwardable: true,
   isClusterAction: true,
-  request: {
+  request: () => ({
     brokerId: int32,
     brokerEpoch: int64.default(-1),
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0),
     errorCode: int16,
     producerIdStart: int64,
     producerIdLen: int32,
-  },
+  }),
   errorResponse: (_request, errorCode) => ({ errorCode, producerIdStart: 0, producerIdLen: 0 }),
 });

@@ -10,7 +10,7 @@ export const AlterClientQuotas = api({
   served: [0, 1],
   listeners: ['broker', 'controller'],
   isForwardable: true,
-  request: {
+  request: () => ({
     entries: array({
       entity: array({
         entityType: string,
@@ -23,8 +23,8 @@ export const AlterClientQuotas = api({
       }).atMost(100),
     }),
     validateOnly: bool,
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0),
     entries: array({
       errorCode: int16,
@@ -34,7 +34,7 @@ export const AlterClientQuotas = api({
         entityName: string.nullable(),
       }),
     }),
-  },
+  }),
   errorResponse: ({ entries }, errorCode, _version, message) => ({
     entries: entries.map(({ entity }) => ({ errorCode, errorMessage: message, entity })),
   }),

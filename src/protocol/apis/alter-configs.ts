@@ -10,7 +10,7 @@ export const AlterConfigs = api({
   served: [0, 2],
   listeners: ['broker', 'controller'],
   isForwardable: true,
-  request: {
+  request: () => ({
     resources: array({
       resourceType: int8,
       resourceName: string,
@@ -20,8 +20,8 @@ export const AlterConfigs = api({
       }).atMost(500),
     }),
     validateOnly: bool,
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0),
     responses: array({
       errorCode: int16,
@@ -29,7 +29,7 @@ export const AlterConfigs = api({
       resourceType: int8,
       resourceName: string,
     }),
-  },
+  }),
   errorResponse: ({ resources }, errorCode, _version, message) => ({
     responses: resources.map(({ resourceType, resourceName }) => ({
       errorCode,

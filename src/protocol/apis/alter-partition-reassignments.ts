@@ -10,7 +10,7 @@ export const AlterPartitionReassignments = api({
   served: [0, 1],
   listeners: ['broker', 'controller'],
   isForwardable: true,
-  request: {
+  request: () => ({
     timeoutMs: int32.default(60000),
     allowReplicationFactorChange: bool.since(1).default(true),
     topics: array({
@@ -20,8 +20,8 @@ export const AlterPartitionReassignments = api({
         replicas: array(int32).nullable().default(null),
       }),
     }),
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0),
     allowReplicationFactorChange: bool.since(1).default(true).ignorable(),
     errorCode: int16,
@@ -34,7 +34,7 @@ export const AlterPartitionReassignments = api({
         errorMessage: truncatedString.nullable(),
       }),
     }),
-  },
+  }),
   errorResponse: ({ topics }, errorCode, _version, message) => ({
     errorCode,
     errorMessage: message,

@@ -10,7 +10,7 @@ export const AlterPartition = api({
   served: [2, 3],
   listeners: ['controller'],
   isClusterAction: true,
-  request: {
+  request: () => ({
     brokerId: int32,
     brokerEpoch: int64.default(-1),
     topics: array({
@@ -28,8 +28,8 @@ export const AlterPartition = api({
         partitionEpoch: int32,
       }),
     }),
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0),
     errorCode: int16,
     topics: array({
@@ -45,6 +45,6 @@ export const AlterPartition = api({
         partitionEpoch: int32,
       }),
     }),
-  },
+  }),
   errorResponse: (_request, errorCode) => ({ errorCode, topics: [] }),
 });

@@ -9,7 +9,7 @@ export const AlterReplicaLogDirs = api({
   flexible: 2,
   served: [1, 2],
   listeners: ['broker'],
-  request: {
+  request: () => ({
     dirs: array({
       path: string,
       topics: array({
@@ -17,8 +17,8 @@ export const AlterReplicaLogDirs = api({
         partitions: array(int32),
       }),
     }),
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0),
     results: array({
       topicName: string,
@@ -27,7 +27,7 @@ export const AlterReplicaLogDirs = api({
         errorCode: int16,
       }),
     }),
-  },
+  }),
   errorResponse: ({ dirs }, errorCode) => ({
     results: dirs
       .flatMap(({ topics }) => topics)

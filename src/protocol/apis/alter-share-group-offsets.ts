@@ -9,7 +9,7 @@ export const AlterShareGroupOffsets = api({
   flexible: 0,
   served: [0, 0],
   listeners: ['broker'],
-  request: {
+  request: () => ({
     groupId: string,
     topics: array({
       topicName: string,
@@ -18,8 +18,8 @@ export const AlterShareGroupOffsets = api({
         startOffset: bigint64,
       }),
     }),
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0),
     errorCode: int16,
     errorMessage: truncatedString.nullable().default(null),
@@ -32,7 +32,7 @@ export const AlterShareGroupOffsets = api({
         errorMessage: truncatedString.nullable().default(null),
       }),
     }),
-  },
+  }),
   errorResponse: (_request, errorCode, _version, message) => ({
     errorCode,
     errorMessage: message,

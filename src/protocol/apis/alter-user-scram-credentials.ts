@@ -10,7 +10,7 @@ export const AlterUserScramCredentials = api({
   served: [0, 0],
   listeners: ['broker', 'controller'],
   isForwardable: true,
-  request: {
+  request: () => ({
     deletions: array({
       name: string,
       mechanism: int8,
@@ -22,15 +22,15 @@ export const AlterUserScramCredentials = api({
       salt: bytes,
       saltedPassword: bytes,
     }),
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0),
     results: array({
       user: string,
       errorCode: int16,
       errorMessage: truncatedString.nullable(),
     }),
-  },
+  }),
   errorResponse: ({ deletions, upsertions }, errorCode, _version, message) => ({
     results: [...new Set([...deletions, ...upsertions].map(({ name }) => name))].map((user) => ({
       user,

@@ -9,13 +9,13 @@ export const ApiVersions = api({
   flexible: 3,
   served: [0, 5],
   listeners: ['broker', 'controller'],
-  request: {
+  request: () => ({
     clientSoftwareName: string.since(3).ignorable(),
     clientSoftwareVersion: string.since(3).ignorable(),
     clusterId: string.nullable().since(5).default(null).ignorable(),
     nodeId: int32.since(5).default(-1).ignorable(),
-  },
-  response: {
+  }),
+  response: () => ({
     errorCode: int16,
     apiKeys: array({
       apiKey: int16,
@@ -42,6 +42,6 @@ export const ApiVersions = api({
       .tag(2)
       .ignorable(),
     zkMigrationReady: bool.since(3).tag(3).default(false).ignorable(),
-  },
+  }),
   errorResponse: (_request, errorCode) => ({ errorCode, apiKeys: [] }),
 });

@@ -9,7 +9,7 @@ export const AssignReplicasToDirs = api({
   flexible: 0,
   served: [0, 0],
   listeners: ['controller'],
-  request: {
+  request: () => ({
     brokerId: int32,
     brokerEpoch: int64.default(-1),
     directories: array({
@@ -21,8 +21,8 @@ export const AssignReplicasToDirs = api({
         }),
       }),
     }),
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0),
     errorCode: int16,
     directories: array({
@@ -35,6 +35,6 @@ export const AssignReplicasToDirs = api({
         }),
       }),
     }),
-  },
+  }),
   errorResponse: (_request, errorCode) => ({ errorCode, directories: [] }),
 });

@@ -11,7 +11,7 @@ export const BeginQuorumEpoch = api({
   served: [0, 1],
   listeners: ['controller'],
   isClusterAction: true,
-  request: {
+  request: () => ({
     clusterId: string.nullable().default(null),
     voterId: int32.since(1).default(-1).ignorable(),
     topics: array({
@@ -24,7 +24,7 @@ export const BeginQuorumEpoch = api({
       }),
     }),
     leaderEndpoints,
-  },
-  response: EpochResponse,
+  }),
+  response: () => EpochResponse,
   errorResponse: (_request, errorCode) => ({ errorCode, topics: [] }),
 });

@@ -10,7 +10,7 @@ export const BrokerHeartbeat = api({
   served: [0, 2],
   listeners: ['controller'],
   isClusterAction: true,
-  request: {
+  request: () => ({
     brokerId: int32,
     brokerEpoch: int64.default(-1),
     /** Offset of the last metadata record that the broker has applied. */
@@ -19,13 +19,13 @@ export const BrokerHeartbeat = api({
     wantShutDown: bool,
     offlineLogDirs: array(uuid).since(1).tag(0),
     cordonedLogDirs: array(uuid).nullable().since(2).tag(1).default(null),
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0),
     errorCode: int16,
     isCaughtUp: bool.default(false),
     isFenced: bool.default(true),
     shouldShutDown: bool,
-  },
+  }),
   errorResponse: (_request, errorCode) => ({ errorCode, shouldShutDown: false }),
 });

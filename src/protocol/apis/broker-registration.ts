@@ -10,7 +10,7 @@ export const BrokerRegistration = api({
   served: [0, 4],
   listeners: ['controller'],
   isClusterAction: true,
-  request: {
+  request: () => ({
     brokerId: int32,
     clusterId: string,
     incarnationId: uuid,
@@ -33,11 +33,11 @@ export const BrokerRegistration = api({
      * (KIP-966).
      */
     previousBrokerEpoch: int64.since(3).default(-1).ignorable(),
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0),
     errorCode: int16,
     brokerEpoch: int64.default(-1),
-  },
+  }),
   errorResponse: (_request, errorCode) => ({ errorCode }),
 });

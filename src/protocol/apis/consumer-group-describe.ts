@@ -19,12 +19,12 @@ export const ConsumerGroupDescribe = api({
   flexible: 0,
   served: [0, 1],
   listeners: ['broker'],
-  request: {
+  request: () => ({
     groupIds: array(string),
     includeAuthorizedOperations: bool,
     includeLastRebalance: includeLastRebalance(0),
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0),
     groups: array({
       errorCode: int16,
@@ -50,7 +50,7 @@ export const ConsumerGroupDescribe = api({
       authorizedOperations: int32.default(-0x80000000),
       lastRebalance: lastRebalance(0),
     }),
-  },
+  }),
   errorResponse: ({ groupIds }, errorCode, _version, message) => ({
     groups: groupIds.map((groupId) => ({
       errorCode,

@@ -14,7 +14,7 @@ export const ConsumerGroupHeartbeat = api({
   flexible: 0,
   served: [0, 1],
   listeners: ['broker'],
-  request: {
+  request: () => ({
     groupId: string,
     memberId: string,
     /** 0 to join, -1 to leave, -2 to leave temporarily (static members). */
@@ -32,8 +32,8 @@ export const ConsumerGroupHeartbeat = api({
     })
       .nullable()
       .default(null),
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0),
     errorCode: int16,
     errorMessage: truncatedString.nullable().default(null),
@@ -45,7 +45,7 @@ export const ConsumerGroupHeartbeat = api({
     })
       .nullable()
       .default(null),
-  },
+  }),
   errorResponse: (_request, errorCode, _version, message) => ({
     errorCode,
     errorMessage: message,

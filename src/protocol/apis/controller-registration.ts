@@ -9,7 +9,7 @@ export const ControllerRegistration = api({
   flexible: 0,
   served: [0, 0],
   listeners: ['controller'],
-  request: {
+  request: () => ({
     controllerId: int32,
     incarnationId: uuid,
     zkMigrationReady: bool,
@@ -24,11 +24,11 @@ export const ControllerRegistration = api({
       minSupportedVersion: int16,
       maxSupportedVersion: int16,
     }),
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0),
     errorCode: int16,
     errorMessage: truncatedString.nullable(),
-  },
+  }),
   errorResponse: (_request, errorCode, _version, message) => ({ errorCode, errorMessage: message }),
 });

@@ -10,7 +10,7 @@ export const CreateAcls = api({
   served: [1, 3],
   listeners: ['broker', 'controller'],
   isForwardable: true,
-  request: {
+  request: () => ({
     creations: array({
       resourceType: int8,
       resourceName: string,
@@ -20,14 +20,14 @@ export const CreateAcls = api({
       operation: int8,
       permissionType: int8,
     }),
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0),
     results: array({
       errorCode: int16,
       errorMessage: truncatedString.nullable(),
     }),
-  },
+  }),
   errorResponse: ({ creations }, errorCode, _version, message) => ({
     results: creations.map(() => ({ errorCode, errorMessage: message })),
   }),

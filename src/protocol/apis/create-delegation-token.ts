@@ -10,7 +10,7 @@ export const CreateDelegationToken = api({
   served: [1, 3],
   listeners: ['broker', 'controller'],
   isForwardable: true,
-  request: {
+  request: () => ({
     ownerPrincipalType: string.nullable().since(3),
     ownerPrincipalName: string.nullable().since(3),
     renewers: array({
@@ -18,8 +18,8 @@ export const CreateDelegationToken = api({
       principalName: string,
     }),
     maxLifetimeMs: bigint64,
-  },
-  response: {
+  }),
+  response: () => ({
     errorCode: int16,
     principalType: string,
     principalName: string,
@@ -31,7 +31,7 @@ export const CreateDelegationToken = api({
     tokenId: string,
     hmac: bytes,
     throttleTimeMs: int32.default(0),
-  },
+  }),
   errorResponse: (_request, errorCode, version) => ({
     errorCode,
     principalType: 'User',

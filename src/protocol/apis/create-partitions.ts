@@ -10,7 +10,7 @@ export const CreatePartitions = api({
   served: [0, 3],
   listeners: ['broker', 'controller'],
   isForwardable: true,
-  request: {
+  request: () => ({
     topics: array({
       name: string,
       count: int32,
@@ -20,15 +20,15 @@ export const CreatePartitions = api({
     }),
     timeoutMs: int32,
     validateOnly: bool,
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0),
     results: array({
       name: string,
       errorCode: int16,
       errorMessage: truncatedString.nullable().default(null),
     }),
-  },
+  }),
   errorResponse: ({ topics }, errorCode, _version, message) => ({
     results: topics.map(({ name }) => ({ name, errorCode, errorMessage: message })),
   }),

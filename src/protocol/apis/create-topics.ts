@@ -10,7 +10,7 @@ export const CreateTopics = api({
   served: [2, 7],
   listeners: ['broker', 'controller'],
   isForwardable: true,
-  request: {
+  request: () => ({
     topics: array({
       name: string,
       /** -1 for the broker's default, or if `assignments` is given (KIP-464). */
@@ -28,8 +28,8 @@ export const CreateTopics = api({
     }),
     timeoutMs: int32.default(60000),
     validateOnly: bool.since(1).default(false),
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.since(2).default(0).ignorable(),
     topics: array({
       name: string,
@@ -50,7 +50,7 @@ export const CreateTopics = api({
         .since(5)
         .ignorable(),
     }),
-  },
+  }),
   errorResponse: ({ topics }, errorCode, _version, message) => ({
     topics: topics.map(({ name }) => ({ name, errorCode, errorMessage: message })),
   }),

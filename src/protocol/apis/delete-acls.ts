@@ -10,7 +10,7 @@ export const DeleteAcls = api({
   served: [1, 3],
   listeners: ['broker', 'controller'],
   isForwardable: true,
-  request: {
+  request: () => ({
     filters: array({
       resourceTypeFilter: int8,
       resourceNameFilter: string.nullable(),
@@ -20,8 +20,8 @@ export const DeleteAcls = api({
       operation: int8,
       permissionType: int8,
     }),
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0),
     filterResults: array({
       errorCode: int16,
@@ -38,7 +38,7 @@ export const DeleteAcls = api({
         permissionType: int8,
       }),
     }),
-  },
+  }),
   errorResponse: ({ filters }, errorCode, _version, message) => ({
     filterResults: filters.map(() => ({ errorCode, errorMessage: message, matchingAcls: [] })),
   }),

@@ -9,17 +9,17 @@ export const DeleteGroups = api({
   flexible: 2,
   served: [0, 3],
   listeners: ['broker'],
-  request: {
+  request: () => ({
     groupsNames: array(string),
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0),
     results: array({
       groupId: string,
       errorCode: int16,
       errorMessage: truncatedString.nullable().since(3).default(null).ignorable(),
     }),
-  },
+  }),
   errorResponse: ({ groupsNames }, errorCode, _version, message) => ({
     results: groupsNames.map((groupId) => ({ groupId, errorCode, errorMessage: message })),
   }),

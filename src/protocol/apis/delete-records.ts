@@ -9,7 +9,7 @@ export const DeleteRecords = api({
   flexible: 2,
   served: [0, 2],
   listeners: ['broker'],
-  request: {
+  request: () => ({
     topics: array({
       name: string,
       partitions: array({
@@ -19,8 +19,8 @@ export const DeleteRecords = api({
       }),
     }),
     timeoutMs: int32,
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0),
     topics: array({
       name: string,
@@ -30,7 +30,7 @@ export const DeleteRecords = api({
         errorCode: int16,
       }),
     }),
-  },
+  }),
   errorResponse: ({ topics }, errorCode) => ({
     topics: topics.map(({ name, partitions }) => ({
       name,

@@ -9,13 +9,13 @@ export const DeleteShareGroupOffsets = api({
   flexible: 0,
   served: [0, 0],
   listeners: ['broker'],
-  request: {
+  request: () => ({
     groupId: string,
     topics: array({
       topicName: string,
     }),
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0),
     errorCode: int16,
     errorMessage: truncatedString.nullable().default(null),
@@ -25,7 +25,7 @@ export const DeleteShareGroupOffsets = api({
       errorCode: int16,
       errorMessage: truncatedString.nullable().default(null),
     }),
-  },
+  }),
   errorResponse: (_request, errorCode, _version, message) => ({
     errorCode,
     errorMessage: message,

@@ -11,7 +11,7 @@ export const DeleteShareGroupState = api({
   served: [0, 0],
   listeners: ['broker'],
   isClusterAction: true,
-  request: {
+  request: () => ({
     groupId: string,
     topics: array({
       topicId: uuid,
@@ -19,7 +19,7 @@ export const DeleteShareGroupState = api({
         partition: int32,
       }),
     }),
-  },
-  response: StateChangeResponse,
+  }),
+  response: () => StateChangeResponse,
   errorResponse: stateChangeError,
 });

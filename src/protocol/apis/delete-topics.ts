@@ -10,7 +10,7 @@ export const DeleteTopics = api({
   served: [1, 6],
   listeners: ['broker', 'controller'],
   isForwardable: true,
-  request: {
+  request: () => ({
     /** Each topic is given by name (with a zero id) or by id (with a null name). */
     topics: array({
       name: string.nullable().default(null),
@@ -18,8 +18,8 @@ export const DeleteTopics = api({
     }).since(6),
     topicNames: array(string).until(5).ignorable(),
     timeoutMs: int32,
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.since(1).default(0).ignorable(),
     responses: array({
       name: string.nullable(6),
@@ -27,7 +27,7 @@ export const DeleteTopics = api({
       errorCode: int16,
       errorMessage: truncatedString.nullable().since(5).default(null).ignorable(),
     }),
-  },
+  }),
   errorResponse: ({ topics, topicNames }, errorCode, version, message) => ({
     responses:
       version >= 6

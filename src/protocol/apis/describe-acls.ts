@@ -9,7 +9,7 @@ export const DescribeAcls = api({
   flexible: 2,
   served: [1, 3],
   listeners: ['broker', 'controller'],
-  request: {
+  request: () => ({
     resourceTypeFilter: int8,
     resourceNameFilter: string.nullable(),
     /** 1: any; 2: all patterns that match the name; 3: literal; 4: prefixed. */
@@ -18,8 +18,8 @@ export const DescribeAcls = api({
     hostFilter: string.nullable(),
     operation: int8,
     permissionType: int8,
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0),
     errorCode: int16,
     errorMessage: truncatedString.nullable(),
@@ -34,7 +34,7 @@ export const DescribeAcls = api({
         permissionType: int8,
       }),
     }),
-  },
+  }),
   errorResponse: (_request, errorCode, _version, message) => ({
     errorCode,
     errorMessage: message,

@@ -9,15 +9,15 @@ export const DescribeClientQuotas = api({
   flexible: 1,
   served: [0, 1],
   listeners: ['broker'],
-  request: {
+  request: () => ({
     components: array({
       entityType: string,
       matchType: int8,
       match: string.nullable(),
     }),
     strict: bool,
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0),
     errorCode: int16,
     errorMessage: truncatedString.nullable(),
@@ -31,7 +31,7 @@ export const DescribeClientQuotas = api({
         value: float64,
       }),
     }).nullable(),
-  },
+  }),
   errorResponse: (_request, errorCode, _version, message) => ({
     errorCode,
     errorMessage: message,

@@ -10,14 +10,14 @@ export const DescribeCluster = api({
   flexible: 0,
   served: [0, 2],
   listeners: ['broker', 'controller'],
-  request: {
+  request: () => ({
     includeClusterAuthorizedOperations: bool,
     /** 1: brokers; 2: controllers. */
     endpointType: int8.since(1).default(1),
     includeFencedBrokers: bool.since(2),
     inspection,
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0),
     errorCode: int16,
     errorMessage: truncatedString.nullable().default(null),
@@ -33,7 +33,7 @@ export const DescribeCluster = api({
     }),
     clusterAuthorizedOperations: int32.default(-0x80000000),
     inspection,
-  },
+  }),
   errorResponse: ({ endpointType }, errorCode, _version, message) => ({
     errorCode,
     errorMessage: message,

@@ -9,7 +9,7 @@ export const DescribeConfigs = api({
   flexible: 4,
   served: [1, 4],
   listeners: ['broker', 'controller'],
-  request: {
+  request: () => ({
     resources: array({
       /** 2: topic; 4: broker; 8: broker logger; 16: client metrics; 32: group. */
       resourceType: int8,
@@ -19,8 +19,8 @@ export const DescribeConfigs = api({
     }),
     includeSynonyms: bool.since(1).default(false),
     includeDocumentation: bool.since(3).default(false),
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0),
     results: array({
       errorCode: int16,
@@ -45,7 +45,7 @@ export const DescribeConfigs = api({
         documentation: string.nullable().since(3).ignorable(),
       }),
     }),
-  },
+  }),
   errorResponse: ({ resources }, errorCode, _version, message) => ({
     results: resources.map(({ resourceType, resourceName }) => ({
       errorCode,

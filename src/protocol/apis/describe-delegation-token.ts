@@ -9,13 +9,13 @@ export const DescribeDelegationToken = api({
   flexible: 2,
   served: [1, 3],
   listeners: ['broker', 'controller'],
-  request: {
+  request: () => ({
     owners: array({
       principalType: string,
       principalName: string,
     }).nullable(),
-  },
-  response: {
+  }),
+  response: () => ({
     errorCode: int16,
     tokens: array({
       principalType: string,
@@ -33,6 +33,6 @@ export const DescribeDelegationToken = api({
       }),
     }),
     throttleTimeMs: int32.default(0),
-  },
+  }),
   errorResponse: (_request, errorCode) => ({ errorCode, tokens: [] }),
 });

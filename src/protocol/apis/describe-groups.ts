@@ -10,12 +10,12 @@ export const DescribeGroups = api({
   flexible: 5,
   served: [0, 6],
   listeners: ['broker'],
-  request: {
+  request: () => ({
     groups: array(string),
     includeAuthorizedOperations: bool.since(3),
     includeLastRebalance: includeLastRebalance(5),
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.since(1).default(0).ignorable(),
     groups: array({
       errorCode: int16,
@@ -35,7 +35,7 @@ export const DescribeGroups = api({
       authorizedOperations: int32.since(3).default(-0x80000000),
       lastRebalance: lastRebalance(5),
     }),
-  },
+  }),
   errorResponse: ({ groups }, errorCode, version, message) => ({
     groups: groups.map((groupId) => ({
       errorCode,

@@ -9,13 +9,13 @@ export const DescribeLogDirs = api({
   flexible: 2,
   served: [1, 5],
   listeners: ['broker'],
-  request: {
+  request: () => ({
     topics: array({
       topic: string,
       partitions: array(int32),
     }).nullable(),
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0),
     errorCode: int16.since(3).ignorable(),
     results: array({
@@ -34,6 +34,6 @@ export const DescribeLogDirs = api({
       usableBytes: int64.since(4).default(-1).ignorable(),
       isCordoned: bool.since(5).default(false).ignorable(),
     }),
-  },
+  }),
   errorResponse: (_request, errorCode) => ({ errorCode, results: [] }),
 });

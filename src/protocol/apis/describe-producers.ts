@@ -9,13 +9,13 @@ export const DescribeProducers = api({
   flexible: 0,
   served: [0, 0],
   listeners: ['broker'],
-  request: {
+  request: () => ({
     topics: array({
       name: string,
       partitionIndexes: array(int32),
     }),
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0),
     topics: array({
       name: string,
@@ -33,7 +33,7 @@ export const DescribeProducers = api({
         }),
       }),
     }),
-  },
+  }),
   errorResponse: ({ topics }, errorCode, _version, message) => ({
     topics: topics.map(({ name, partitionIndexes }) => ({
       name,

@@ -19,15 +19,15 @@ export const DescribeQuorum = api({
   listeners: ['broker', 'controller'],
   isForwardable: true,
   isClusterAction: true,
-  request: {
+  request: () => ({
     topics: array({
       topicName: string,
       partitions: array({
         partitionIndex: int32,
       }),
     }),
-  },
-  response: {
+  }),
+  response: () => ({
     errorCode: int16,
     errorMessage: truncatedString.nullable().since(2).ignorable(),
     topics: array({
@@ -51,7 +51,7 @@ export const DescribeQuorum = api({
         port: uint16,
       }),
     }).since(2),
-  },
+  }),
   errorResponse: (_request, errorCode, _version, message) => ({
     errorCode,
     errorMessage: message,

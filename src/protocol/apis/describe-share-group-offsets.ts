@@ -9,7 +9,7 @@ export const DescribeShareGroupOffsets = api({
   flexible: 0,
   served: [0, 1],
   listeners: ['broker'],
-  request: {
+  request: () => ({
     groups: array({
       groupId: string,
       topics: array({
@@ -17,8 +17,8 @@ export const DescribeShareGroupOffsets = api({
         partitions: array(int32),
       }).nullable(),
     }),
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0),
     groups: array({
       groupId: string,
@@ -37,7 +37,7 @@ export const DescribeShareGroupOffsets = api({
       errorCode: int16,
       errorMessage: truncatedString.nullable().default(null),
     }),
-  },
+  }),
   errorResponse: ({ groups }, errorCode, _version, message) => ({
     groups: groups.map(({ groupId }) => ({
       groupId,

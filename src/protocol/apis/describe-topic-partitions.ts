@@ -9,7 +9,7 @@ export const DescribeTopicPartitions = api({
   flexible: 0,
   served: [0, 0],
   listeners: ['broker'],
-  request: {
+  request: () => ({
     topics: array({
       name: string,
     }),
@@ -20,8 +20,8 @@ export const DescribeTopicPartitions = api({
     })
       .nullable()
       .default(null),
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0).ignorable(),
     topics: array({
       errorCode: int16,
@@ -47,7 +47,7 @@ export const DescribeTopicPartitions = api({
     })
       .nullable()
       .default(null),
-  },
+  }),
   errorResponse: ({ topics }, errorCode) => ({
     topics: topics.map(({ name }) => ({ errorCode, name, partitions: [] })),
   }),

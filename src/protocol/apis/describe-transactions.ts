@@ -9,10 +9,10 @@ export const DescribeTransactions = api({
   flexible: 0,
   served: [0, 0],
   listeners: ['broker'],
-  request: {
+  request: () => ({
     transactionalIds: array(string),
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0),
     transactionStates: array({
       errorCode: int16,
@@ -27,7 +27,7 @@ export const DescribeTransactions = api({
         partitions: array(int32),
       }),
     }),
-  },
+  }),
   errorResponse: ({ transactionalIds }, errorCode) => ({
     transactionStates: transactionalIds.map((transactionalId) => ({
       errorCode,

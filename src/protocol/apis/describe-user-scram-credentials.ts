@@ -9,12 +9,12 @@ export const DescribeUserScramCredentials = api({
   flexible: 0,
   served: [0, 0],
   listeners: ['broker', 'controller'],
-  request: {
+  request: () => ({
     users: array({
       name: string,
     }).nullable(),
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0),
     errorCode: int16,
     errorMessage: truncatedString.nullable(),
@@ -27,7 +27,7 @@ export const DescribeUserScramCredentials = api({
         iterations: int32,
       }),
     }),
-  },
+  }),
   errorResponse: ({ users }, errorCode, _version, message) => ({
     errorCode,
     errorMessage: message,

@@ -10,7 +10,7 @@ export const ElectLeaders = api({
   served: [0, 2],
   listeners: ['broker', 'controller'],
   isForwardable: true,
-  request: {
+  request: () => ({
     electionType: int8.since(1),
     /** Null for all partitions. */
     topicPartitions: array({
@@ -18,8 +18,8 @@ export const ElectLeaders = api({
       partitions: array(int32),
     }).nullable(),
     timeoutMs: int32.default(60000),
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0),
     errorCode: int16.since(1),
     replicaElectionResults: array({
@@ -30,7 +30,7 @@ export const ElectLeaders = api({
         errorMessage: truncatedString.nullable(),
       }),
     }),
-  },
+  }),
   errorResponse: ({ topicPartitions }, errorCode, version, message) => ({
     errorCode: version >= 1 ? errorCode : 0,
     replicaElectionResults: (topicPartitions ?? []).map(({ topic, partitions }) => ({

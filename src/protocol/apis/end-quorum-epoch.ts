@@ -11,7 +11,7 @@ export const EndQuorumEpoch = api({
   served: [0, 1],
   listeners: ['controller'],
   isClusterAction: true,
-  request: {
+  request: () => ({
     clusterId: string.nullable().default(null),
     topics: array({
       topicName: string,
@@ -29,7 +29,7 @@ export const EndQuorumEpoch = api({
       }),
     }),
     leaderEndpoints,
-  },
-  response: EpochResponse,
+  }),
+  response: () => EpochResponse,
   errorResponse: (_request, errorCode) => ({ errorCode, topics: [] }),
 });

@@ -9,17 +9,17 @@ export const EndTxn = api({
   flexible: 3,
   served: [0, 5],
   listeners: ['broker'],
-  request: {
+  request: () => ({
     transactionalId: string,
     producerId: bigint64,
     producerEpoch: int16,
     committed: bool,
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0),
     errorCode: int16,
     producerId: int64.since(5).default(-1).ignorable(),
     producerEpoch: int16.since(5).default(-1).ignorable(),
-  },
+  }),
   errorResponse: (_request, errorCode) => ({ errorCode }),
 });

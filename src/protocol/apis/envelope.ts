@@ -10,14 +10,14 @@ export const Envelope = api({
   served: [0, 0],
   listeners: ['controller'],
   isClusterAction: true,
-  request: {
+  request: () => ({
     requestData: bytes,
     requestPrincipal: bytes.nullable(),
     clientHostAddress: bytes,
-  },
-  response: {
+  }),
+  response: () => ({
     responseData: bytes.nullable().default(null),
     errorCode: int16,
-  },
+  }),
   errorResponse: (_request, errorCode) => ({ errorCode }),
 });

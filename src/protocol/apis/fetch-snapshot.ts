@@ -10,7 +10,7 @@ export const FetchSnapshot = api({
   flexible: 0,
   served: [0, 1],
   listeners: ['controller'],
-  request: {
+  request: () => ({
     clusterId: string.nullable().tag(0).default(null),
     replicaId: int32.default(-1),
     maxBytes: int32.default(0x7fffffff),
@@ -27,8 +27,8 @@ export const FetchSnapshot = api({
         replicaDirectoryId: uuid.since(1).tag(0).ignorable(),
       }),
     }),
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0).ignorable(),
     errorCode: int16,
     topics: array({
@@ -50,6 +50,6 @@ export const FetchSnapshot = api({
       }),
     }),
     nodeEndpoints,
-  },
+  }),
   errorResponse: (_request, errorCode) => ({ errorCode, topics: [] }),
 });

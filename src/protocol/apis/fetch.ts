@@ -21,7 +21,7 @@ export const Fetch = api({
   flexible: 12,
   served: [4, 18],
   listeners: ['broker', 'controller'],
-  request: {
+  request: () => ({
     /** Only followers of the metadata log send it. */
     clusterId: string.nullable().since(12).tag(0).default(null).ignorable(),
     /** -1 for consumers; since version 15 it is in `replicaState`. */
@@ -65,8 +65,8 @@ export const Fetch = api({
       partitions: array(int32),
     }).since(7),
     rackId: string.since(11).default('').ignorable(),
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.since(1).default(0).ignorable(),
     errorCode: int16.since(7).ignorable(),
     sessionId: int32.since(7).default(0),
@@ -120,7 +120,7 @@ export const Fetch = api({
     })
       .since(16)
       .tag(0),
-  },
+  }),
   errorResponse: ({ sessionId, topics }, errorCode, version) => ({
     errorCode,
     sessionId,

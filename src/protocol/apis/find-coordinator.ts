@@ -9,13 +9,13 @@ export const FindCoordinator = api({
   flexible: 3,
   served: [0, 6],
   listeners: ['broker'],
-  request: {
+  request: () => ({
     key: string.until(3),
     /** 0: group; 1: transactional id; 2: share partition (`group:topicId:partition`). */
     keyType: int8.since(1).default(0),
     coordinatorKeys: array(string).since(4),
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.since(1).default(0).ignorable(),
     errorCode: int16.until(3),
     errorMessage: truncatedString.nullable().since(1).until(3).ignorable(),
@@ -30,7 +30,7 @@ export const FindCoordinator = api({
       errorCode: int16,
       errorMessage: truncatedString.nullable().ignorable(),
     }).since(4),
-  },
+  }),
   errorResponse: ({ coordinatorKeys }, errorCode, version, message) => {
     const noCoordinator = { errorCode, errorMessage: message, nodeId: -1, host: '', port: -1 };
     return version >= 4

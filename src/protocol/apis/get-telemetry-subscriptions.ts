@@ -10,10 +10,10 @@ export const GetTelemetrySubscriptions = api({
   flexible: 0,
   served: [0, 0],
   listeners: ['broker'],
-  request: {
+  request: () => ({
     clientInstanceId: uuid,
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0),
     errorCode: int16,
     clientInstanceId: uuid,
@@ -23,7 +23,7 @@ export const GetTelemetrySubscriptions = api({
     telemetryMaxBytes: int32,
     deltaTemporality: bool,
     requestedMetrics: array(string),
-  },
+  }),
   errorResponse: (_request, errorCode) => ({
     errorCode,
     clientInstanceId: ZERO_UUID,

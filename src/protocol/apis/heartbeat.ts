@@ -9,15 +9,15 @@ export const Heartbeat = api({
   flexible: 4,
   served: [0, 4],
   listeners: ['broker'],
-  request: {
+  request: () => ({
     groupId: string,
     generationId: int32,
     memberId: string,
     groupInstanceId: string.nullable().since(3).default(null),
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.since(1).default(0).ignorable(),
     errorCode: int16,
-  },
+  }),
   errorResponse: (_request, errorCode) => ({ errorCode }),
 });

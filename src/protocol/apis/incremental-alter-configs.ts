@@ -10,7 +10,7 @@ export const IncrementalAlterConfigs = api({
   served: [0, 1],
   listeners: ['broker', 'controller'],
   isForwardable: true,
-  request: {
+  request: () => ({
     resources: array({
       resourceType: int8,
       resourceName: string,
@@ -22,8 +22,8 @@ export const IncrementalAlterConfigs = api({
       }).atMost(500),
     }),
     validateOnly: bool,
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0),
     responses: array({
       errorCode: int16,
@@ -31,7 +31,7 @@ export const IncrementalAlterConfigs = api({
       resourceType: int8,
       resourceName: string,
     }),
-  },
+  }),
   errorResponse: ({ resources }, errorCode, _version, message) => ({
     responses: resources.map(({ resourceType, resourceName }) => ({
       errorCode,

@@ -11,7 +11,7 @@ export const InitProducerId = api({
   flexible: 2,
   served: [0, 5],
   listeners: ['broker'],
-  request: {
+  request: () => ({
     /** Null for an idempotent producer without transactions. */
     transactionalId: string.nullable(),
     transactionTimeoutMs: int32,
@@ -19,14 +19,14 @@ export const InitProducerId = api({
     producerEpoch: int16.since(3).default(-1),
     enable2Pc: bool.since(6).default(false),
     keepPreparedTxn: bool.since(6).default(false),
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0).ignorable(),
     errorCode: int16,
     producerId: int64.default(-1),
     producerEpoch: int16,
     ongoingTxnProducerId: int64.since(6).default(-1),
     ongoingTxnProducerEpoch: int16.since(6).default(-1),
-  },
+  }),
   errorResponse: (_request, errorCode) => ({ errorCode, producerEpoch: -1 }),
 });

@@ -11,7 +11,7 @@ export const InitializeShareGroupState = api({
   served: [0, 0],
   listeners: ['broker'],
   isClusterAction: true,
-  request: {
+  request: () => ({
     groupId: string,
     topics: array({
       topicId: uuid,
@@ -21,7 +21,7 @@ export const InitializeShareGroupState = api({
         startOffset: int64,
       }),
     }),
-  },
-  response: StateChangeResponse,
+  }),
+  response: () => StateChangeResponse,
   errorResponse: stateChangeError,
 });

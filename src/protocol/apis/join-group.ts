@@ -9,7 +9,7 @@ export const JoinGroup = api({
   flexible: 6,
   served: [0, 9],
   listeners: ['broker'],
-  request: {
+  request: () => ({
     /** Never empty. */
     groupId: string,
     sessionTimeoutMs: int32,
@@ -25,8 +25,8 @@ export const JoinGroup = api({
       metadata: bytes,
     }).atMost(100),
     reason: string.nullable().since(8).default(null).ignorable(),
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.since(2).default(0).ignorable(),
     errorCode: int16,
     generationId: int32.default(-1),
@@ -41,7 +41,7 @@ export const JoinGroup = api({
       groupInstanceId: string.nullable().since(5).default(null).ignorable(),
       metadata: bytes,
     }),
-  },
+  }),
   errorResponse: (_request, errorCode, version) => ({
     errorCode,
     protocolName: version >= 7 ? null : '',

@@ -9,7 +9,7 @@ export const LeaveGroup = api({
   flexible: 4,
   served: [0, 5],
   listeners: ['broker'],
-  request: {
+  request: () => ({
     groupId: string,
     memberId: string.until(2),
     members: array({
@@ -17,8 +17,8 @@ export const LeaveGroup = api({
       groupInstanceId: string.nullable().default(null),
       reason: string.nullable().since(5).default(null).ignorable(),
     }).since(3),
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.since(1).default(0).ignorable(),
     errorCode: int16,
     members: array({
@@ -26,6 +26,6 @@ export const LeaveGroup = api({
       groupInstanceId: string.nullable(),
       errorCode: int16,
     }).since(3),
-  },
+  }),
   errorResponse: (_request, errorCode) => ({ errorCode }),
 });

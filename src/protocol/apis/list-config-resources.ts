@@ -9,16 +9,16 @@ export const ListConfigResources = api({
   flexible: 0,
   served: [0, 1],
   listeners: ['broker'],
-  request: {
+  request: () => ({
     resourceTypes: array(int8).since(1),
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0),
     errorCode: int16,
     configResources: array({
       resourceName: string,
       resourceType: int8.since(1).default(16).ignorable(),
     }),
-  },
+  }),
   errorResponse: (_request, errorCode) => ({ errorCode, configResources: [] }),
 });

@@ -9,11 +9,11 @@ export const ListGroups = api({
   flexible: 3,
   served: [0, 5],
   listeners: ['broker'],
-  request: {
+  request: () => ({
     statesFilter: array(string).atMost(20).since(4),
     typesFilter: array(string).atMost(20).since(5),
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.since(1).default(0).ignorable(),
     errorCode: int16,
     groups: array({
@@ -22,6 +22,6 @@ export const ListGroups = api({
       groupState: string.since(4).ignorable(),
       groupType: string.since(5).ignorable(),
     }),
-  },
+  }),
   errorResponse: (_request, errorCode) => ({ errorCode, groups: [] }),
 });

@@ -9,7 +9,7 @@ export const ListOffsets = api({
   flexible: 6,
   served: [1, 11],
   listeners: ['broker'],
-  request: {
+  request: () => ({
     replicaId: int32,
     isolationLevel: int8.since(2),
     topics: array({
@@ -26,8 +26,8 @@ export const ListOffsets = api({
       }),
     }),
     timeoutMs: int32.since(10).ignorable(),
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.since(2).default(0).ignorable(),
     topics: array({
       name: string,
@@ -40,7 +40,7 @@ export const ListOffsets = api({
         leaderEpoch: int32.since(4).default(-1),
       }),
     }),
-  },
+  }),
   errorResponse: ({ topics }, errorCode) => ({
     topics: topics.map(({ name, partitions }) => ({
       name,

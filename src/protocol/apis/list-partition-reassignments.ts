@@ -10,7 +10,7 @@ export const ListPartitionReassignments = api({
   served: [0, 0],
   listeners: ['broker', 'controller'],
   isForwardable: true,
-  request: {
+  request: () => ({
     timeoutMs: int32.default(60000),
     topics: array({
       name: string,
@@ -18,8 +18,8 @@ export const ListPartitionReassignments = api({
     })
       .nullable()
       .default(null),
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0),
     errorCode: int16,
     errorMessage: truncatedString.nullable(),
@@ -32,7 +32,7 @@ export const ListPartitionReassignments = api({
         removingReplicas: array(int32),
       }),
     }),
-  },
+  }),
   errorResponse: ({ topics }, errorCode, _version, message) => ({
     errorCode,
     errorMessage: message,

@@ -9,13 +9,13 @@ export const ListTransactions = api({
   flexible: 0,
   served: [0, 2],
   listeners: ['broker'],
-  request: {
+  request: () => ({
     stateFilters: array(string),
     producerIdFilters: array(bigint64),
     durationFilter: bigint64.since(1).default(-1n),
     transactionalIdPattern: string.nullable().since(2).default(null),
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0),
     errorCode: int16,
     unknownStateFilters: array(string),
@@ -24,7 +24,7 @@ export const ListTransactions = api({
       producerId: int64,
       transactionState: string,
     }),
-  },
+  }),
   errorResponse: (_request, errorCode) => ({
     errorCode,
     unknownStateFilters: [],

@@ -9,7 +9,7 @@ export const Metadata = api({
   flexible: 9,
   served: [0, 13],
   listeners: ['broker'],
-  request: {
+  request: () => ({
     /** Null for all topics (in version 0, an empty list). */
     topics: array({
       topicId: uuid.since(10).ignorable(),
@@ -18,8 +18,8 @@ export const Metadata = api({
     allowAutoTopicCreation: bool.since(4).default(true),
     includeClusterAuthorizedOperations: bool.since(8).until(10),
     includeTopicAuthorizedOperations: bool.since(8),
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.since(3).default(0).ignorable(),
     brokers: array({
       nodeId: int32,
@@ -47,7 +47,7 @@ export const Metadata = api({
     }),
     clusterAuthorizedOperations: int32.since(8).until(10).default(-0x80000000),
     errorCode: int16.since(13).ignorable(),
-  },
+  }),
   errorResponse: ({ topics }, errorCode) => ({
     errorCode,
     brokers: [],

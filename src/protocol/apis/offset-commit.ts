@@ -9,7 +9,7 @@ export const OffsetCommit = api({
   flexible: 8,
   served: [2, 10],
   listeners: ['broker'],
-  request: {
+  request: () => ({
     groupId: string,
     /** -1 if the client is not a member of a group. */
     generationIdOrMemberEpoch: int32.since(1).default(-1).ignorable(),
@@ -27,8 +27,8 @@ export const OffsetCommit = api({
         committedMetadata: text.nullable(),
       }),
     }),
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.since(3).default(0).ignorable(),
     topics: array({
       name: string.until(9).ignorable(),
@@ -38,7 +38,7 @@ export const OffsetCommit = api({
         errorCode: int16,
       }),
     }),
-  },
+  }),
   errorResponse: ({ topics }, errorCode) => ({
     topics: topics.map(({ name, topicId, partitions }) => ({
       name,

@@ -9,7 +9,7 @@ export const OffsetDelete = api({
   flexible: 'never',
   served: [0, 0],
   listeners: ['broker'],
-  request: {
+  request: () => ({
     groupId: string,
     topics: array({
       name: string,
@@ -17,8 +17,8 @@ export const OffsetDelete = api({
         partitionIndex: int32,
       }),
     }),
-  },
-  response: {
+  }),
+  response: () => ({
     errorCode: int16,
     throttleTimeMs: int32.default(0).ignorable(),
     topics: array({
@@ -28,6 +28,6 @@ export const OffsetDelete = api({
         errorCode: int16,
       }),
     }),
-  },
+  }),
   errorResponse: (_request, errorCode) => ({ errorCode, topics: [] }),
 });

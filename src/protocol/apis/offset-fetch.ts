@@ -9,7 +9,7 @@ export const OffsetFetch = api({
   flexible: 6,
   served: [1, 10],
   listeners: ['broker'],
-  request: {
+  request: () => ({
     groupId: string.until(7),
     topics: array({
       name: string,
@@ -30,8 +30,8 @@ export const OffsetFetch = api({
     }).since(8),
     /** Return UNSTABLE_OFFSET_COMMIT if a transaction with a new offset is pending (KIP-447). */
     requireStable: bool.since(7).default(false),
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.since(3).default(0).ignorable(),
     topics: array({
       name: string,
@@ -59,7 +59,7 @@ export const OffsetFetch = api({
       }),
       errorCode: int16.default(0),
     }).since(8),
-  },
+  }),
   errorResponse: (request, errorCode, version) => {
     if (version >= 8) {
       return { groups: request.groups.map(({ groupId }) => ({ groupId, topics: [], errorCode })) };

@@ -11,7 +11,7 @@ export const OffsetForLeaderEpoch = api({
   flexible: 4,
   served: [2, 4],
   listeners: ['broker'],
-  request: {
+  request: () => ({
     replicaId: int32.since(3).default(-2).ignorable(),
     topics: array({
       topic: string,
@@ -21,8 +21,8 @@ export const OffsetForLeaderEpoch = api({
         leaderEpoch: int32,
       }),
     }),
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.since(2).default(0).ignorable(),
     topics: array({
       topic: string,
@@ -33,7 +33,7 @@ export const OffsetForLeaderEpoch = api({
         endOffset: int64.default(-1),
       }),
     }),
-  },
+  }),
   errorResponse: ({ topics }, errorCode) => ({
     topics: topics.map(({ topic, partitions }) => ({
       topic,

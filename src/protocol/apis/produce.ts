@@ -19,7 +19,7 @@ export const Produce = api({
   flexible: 9,
   served: [3, 13],
   listeners: ['broker'],
-  request: {
+  request: () => ({
     transactionalId: string.nullable().since(3).default(null),
     /**
      * 0: no response; 1: respond once the leader has the records; -1: once all in-sync replicas
@@ -36,8 +36,8 @@ export const Produce = api({
         records: records.nullable(),
       }),
     }),
-  },
-  response: {
+  }),
+  response: () => ({
     responses: array({
       name: string.until(12).ignorable(),
       topicId: uuid.since(13).ignorable(),
@@ -72,7 +72,7 @@ export const Produce = api({
     })
       .since(10)
       .tag(0),
-  },
+  }),
   errorResponse: ({ topicData }, errorCode, _version, message) => ({
     responses: topicData.map(({ name, topicId, partitionData }) => ({
       name,

@@ -9,16 +9,16 @@ export const PushTelemetry = api({
   flexible: 0,
   served: [0, 0],
   listeners: ['broker'],
-  request: {
+  request: () => ({
     clientInstanceId: uuid,
     subscriptionId: int32,
     terminating: bool,
     compressionType: int8,
     metrics: bytes,
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0),
     errorCode: int16,
-  },
+  }),
   errorResponse: (_request, errorCode) => ({ errorCode }),
 });

@@ -10,7 +10,7 @@ export const ReadShareGroupStateSummary = api({
   served: [0, 1],
   listeners: ['broker'],
   isClusterAction: true,
-  request: {
+  request: () => ({
     groupId: string,
     topics: array({
       topicId: uuid,
@@ -19,8 +19,8 @@ export const ReadShareGroupStateSummary = api({
         leaderEpoch: int32,
       }),
     }),
-  },
-  response: {
+  }),
+  response: () => ({
     results: array({
       topicId: uuid,
       partitions: array({
@@ -33,7 +33,7 @@ export const ReadShareGroupStateSummary = api({
         deliveryCompleteCount: int32.since(1).default(-1).ignorable(),
       }),
     }),
-  },
+  }),
   errorResponse: ({ topics }, errorCode, _version, message) => ({
     results: topics.map((topic) => ({
       topicId: topic.topicId,

@@ -10,7 +10,7 @@ export const ReadShareGroupState = api({
   served: [0, 0],
   listeners: ['broker'],
   isClusterAction: true,
-  request: {
+  request: () => ({
     groupId: string,
     topics: array({
       topicId: uuid,
@@ -19,8 +19,8 @@ export const ReadShareGroupState = api({
         leaderEpoch: int32,
       }),
     }),
-  },
-  response: {
+  }),
+  response: () => ({
     results: array({
       topicId: uuid,
       partitions: array({
@@ -37,7 +37,7 @@ export const ReadShareGroupState = api({
         }),
       }),
     }),
-  },
+  }),
   errorResponse: ({ topics }, errorCode, _version, message) => ({
     results: topics.map((topic) => ({
       topicId: topic.topicId,

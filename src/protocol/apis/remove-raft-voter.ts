@@ -10,15 +10,15 @@ export const RemoveRaftVoter = api({
   served: [0, 0],
   listeners: ['broker', 'controller'],
   isForwardable: true,
-  request: {
+  request: () => ({
     clusterId: string.nullable(),
     voterId: int32,
     voterDirectoryId: uuid,
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0),
     errorCode: int16,
     errorMessage: truncatedString.nullable().ignorable(),
-  },
+  }),
   errorResponse: (_request, errorCode, _version, message) => ({ errorCode, errorMessage: message }),
 });

@@ -10,14 +10,14 @@ export const RenewDelegationToken = api({
   served: [1, 2],
   listeners: ['broker', 'controller'],
   isForwardable: true,
-  request: {
+  request: () => ({
     hmac: bytes,
     renewPeriodMs: bigint64,
-  },
-  response: {
+  }),
+  response: () => ({
     errorCode: int16,
     expiryTimestampMs: bigint64,
     throttleTimeMs: int32.default(0),
-  },
+  }),
   errorResponse: (_request, errorCode) => ({ errorCode, expiryTimestampMs: -1n }),
 });

@@ -9,15 +9,15 @@ export const SaslAuthenticate = api({
   flexible: 2,
   served: [0, 2],
   listeners: ['broker', 'controller'],
-  request: {
+  request: () => ({
     authBytes: bytes,
-  },
-  response: {
+  }),
+  response: () => ({
     errorCode: int16,
     errorMessage: truncatedString.nullable(),
     authBytes: bytes,
     sessionLifetimeMs: int64.since(1).default(0).ignorable(),
-  },
+  }),
   errorResponse: (_request, errorCode, _version, message) => ({
     errorCode,
     errorMessage: message,

@@ -9,12 +9,12 @@ export const SaslHandshake = api({
   flexible: 'never',
   served: [0, 1],
   listeners: ['broker', 'controller'],
-  request: {
+  request: () => ({
     mechanism: string,
-  },
-  response: {
+  }),
+  response: () => ({
     errorCode: int16,
     mechanisms: array(string),
-  },
+  }),
   errorResponse: (_request, errorCode) => ({ errorCode, mechanisms: [] }),
 });

@@ -20,7 +20,7 @@ export const ShareAcknowledge = api({
   flexible: 0,
   served: [1, 2],
   listeners: ['broker'],
-  request: {
+  request: () => ({
     groupId: string.nullable().default(null),
     memberId: string.nullable(),
     shareSessionEpoch: int32,
@@ -36,8 +36,8 @@ export const ShareAcknowledge = api({
         }),
       }),
     }),
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0),
     errorCode: int16,
     errorMessage: truncatedString.nullable().default(null),
@@ -60,7 +60,7 @@ export const ShareAcknowledge = api({
       port: int32,
       rack: string.nullable().default(null),
     }),
-  },
+  }),
   errorResponse: (_request, errorCode, _version, message) => ({
     errorCode,
     errorMessage: message,

@@ -22,7 +22,7 @@ export const ShareFetch = api({
   flexible: 0,
   served: [1, 2],
   listeners: ['broker'],
-  request: {
+  request: () => ({
     groupId: string.nullable().default(null),
     memberId: string.nullable(),
     shareSessionEpoch: int32,
@@ -49,8 +49,8 @@ export const ShareFetch = api({
       topicId: uuid,
       partitions: array(int32),
     }),
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0),
     errorCode: int16,
     errorMessage: truncatedString.nullable().default(null),
@@ -81,7 +81,7 @@ export const ShareFetch = api({
       port: int32,
       rack: string.nullable().default(null),
     }),
-  },
+  }),
   errorResponse: (_request, errorCode, _version, message) => ({
     errorCode,
     errorMessage: message,

@@ -18,11 +18,11 @@ export const ShareGroupDescribe = api({
   flexible: 0,
   served: [1, 1],
   listeners: ['broker'],
-  request: {
+  request: () => ({
     groupIds: array(string),
     includeAuthorizedOperations: bool,
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0),
     groups: array({
       errorCode: int16,
@@ -43,7 +43,7 @@ export const ShareGroupDescribe = api({
       }),
       authorizedOperations: int32.default(-0x80000000),
     }),
-  },
+  }),
   errorResponse: ({ groupIds }, errorCode, _version, message) => ({
     groups: groupIds.map((groupId) => ({
       errorCode,

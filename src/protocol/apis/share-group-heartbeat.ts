@@ -14,14 +14,14 @@ export const ShareGroupHeartbeat = api({
   flexible: 0,
   served: [1, 1],
   listeners: ['broker'],
-  request: {
+  request: () => ({
     groupId: string,
     memberId: string,
     memberEpoch: int32,
     rackId: string.nullable().default(null),
     subscribedTopicNames: array(string).nullable().default(null),
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0),
     errorCode: int16,
     errorMessage: truncatedString.nullable().default(null),
@@ -33,7 +33,7 @@ export const ShareGroupHeartbeat = api({
     })
       .nullable()
       .default(null),
-  },
+  }),
   errorResponse: (_request, errorCode, _version, message) => ({
     errorCode,
     errorMessage: message,

@@ -23,12 +23,12 @@ export const StreamsGroupDescribe = api({
   flexible: 0,
   served: [0, 1],
   listeners: ['broker'],
-  request: {
+  request: () => ({
     groupIds: array(string),
     includeAuthorizedOperations: bool,
     includeTopologyDescription: bool.since(1).default(false),
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0),
     groups: array({
       errorCode: int16,
@@ -73,7 +73,7 @@ export const StreamsGroupDescribe = api({
       topologyDescriptionStatus: int8.since(1).default(0),
       assignorName: string.nullable().since(1).default(null).ignorable(),
     }),
-  },
+  }),
   errorResponse: ({ groupIds }, errorCode, _version, message) => ({
     groups: groupIds.map((groupId) => ({
       errorCode,

@@ -19,7 +19,7 @@ export const StreamsGroupHeartbeat = api({
   flexible: 0,
   served: [0, 1],
   listeners: ['broker'],
-  request: {
+  request: () => ({
     groupId: string,
     memberId: string,
     memberEpoch: int32,
@@ -54,8 +54,8 @@ export const StreamsGroupHeartbeat = api({
     taskOffsets: array(TaskOffset).nullable().default(null),
     taskEndOffsets: array(TaskOffset).nullable().default(null),
     shutdownApplication: bool.default(false),
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0),
     errorCode: int16,
     errorMessage: truncatedString.nullable().default(null),
@@ -78,7 +78,7 @@ export const StreamsGroupHeartbeat = api({
     })
       .nullable()
       .default(null),
-  },
+  }),
   errorResponse: (_request, errorCode, _version, message) => ({
     errorCode,
     errorMessage: message,

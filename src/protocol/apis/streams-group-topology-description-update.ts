@@ -10,16 +10,16 @@ export const StreamsGroupTopologyDescriptionUpdate = api({
   flexible: 0,
   served: [0, 0],
   listeners: ['broker'],
-  request: {
+  request: () => ({
     groupId: string,
     memberId: string,
     topologyEpoch: int32,
     topologyDescription: struct(TopologyDescription),
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0),
     errorCode: int16,
     errorMessage: truncatedString.nullable().default(null),
-  },
+  }),
   errorResponse: (_request, errorCode, _version, message) => ({ errorCode, errorMessage: message }),
 });

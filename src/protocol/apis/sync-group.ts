@@ -9,7 +9,7 @@ export const SyncGroup = api({
   flexible: 4,
   served: [0, 5],
   listeners: ['broker'],
-  request: {
+  request: () => ({
     groupId: string,
     generationId: int32,
     memberId: string,
@@ -21,13 +21,13 @@ export const SyncGroup = api({
       memberId: string,
       assignment: bytes,
     }),
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.since(1).default(0).ignorable(),
     errorCode: int16,
     protocolType: string.nullable().since(5).default(null).ignorable(),
     protocolName: string.nullable().since(5).default(null).ignorable(),
     assignment: bytes,
-  },
+  }),
   errorResponse: (_request, errorCode) => ({ errorCode, assignment: NO_BYTES }),
 });

@@ -9,7 +9,7 @@ export const TxnOffsetCommit = api({
   flexible: 3,
   served: [0, 6],
   listeners: ['broker'],
-  request: {
+  request: () => ({
     transactionalId: string,
     groupId: string,
     producerId: bigint64,
@@ -27,8 +27,8 @@ export const TxnOffsetCommit = api({
         committedMetadata: text.nullable(),
       }),
     }),
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0),
     topics: array({
       name: string.until(5).ignorable(),
@@ -38,7 +38,7 @@ export const TxnOffsetCommit = api({
         errorCode: int16,
       }),
     }),
-  },
+  }),
   errorResponse: ({ topics }, errorCode) => ({
     topics: topics.map(({ name, topicId, partitions }) => ({
       name,

@@ -10,13 +10,13 @@ export const UnregisterController = api({
   served: [0, 0],
   listeners: ['broker', 'controller'],
   isForwardable: true,
-  request: {
+  request: () => ({
     controllerId: int32,
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0),
     errorCode: int16,
     errorMessage: truncatedString.nullable(),
-  },
+  }),
   errorResponse: (_request, errorCode, _version, message) => ({ errorCode, errorMessage: message }),
 });

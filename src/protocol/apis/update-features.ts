@@ -11,7 +11,7 @@ export const UpdateFeatures = api({
   listeners: ['broker', 'controller'],
   isForwardable: true,
   isClusterAction: true,
-  request: {
+  request: () => ({
     timeoutMs: int32.default(60000),
     featureUpdates: array({
       feature: string,
@@ -20,8 +20,8 @@ export const UpdateFeatures = api({
       upgradeType: int8.since(1).default(1),
     }),
     validateOnly: bool.since(1).default(false),
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0),
     errorCode: int16,
     errorMessage: truncatedString.nullable(),
@@ -32,6 +32,6 @@ export const UpdateFeatures = api({
     })
       .until(1)
       .ignorable(),
-  },
+  }),
   errorResponse: (_request, errorCode, _version, message) => ({ errorCode, errorMessage: message }),
 });

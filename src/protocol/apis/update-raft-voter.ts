@@ -9,7 +9,7 @@ export const UpdateRaftVoter = api({
   flexible: 0,
   served: [0, 0],
   listeners: ['controller'],
-  request: {
+  request: () => ({
     clusterId: string.nullable(),
     currentLeaderEpoch: int32,
     voterId: int32,
@@ -23,8 +23,8 @@ export const UpdateRaftVoter = api({
       minSupportedVersion: int16,
       maxSupportedVersion: int16,
     }),
-  },
-  response: {
+  }),
+  response: () => ({
     throttleTimeMs: int32.default(0),
     errorCode: int16,
     currentLeader: struct({
@@ -33,6 +33,6 @@ export const UpdateRaftVoter = api({
       host: string,
       port: int32,
     }).tag(0),
-  },
+  }),
   errorResponse: (_request, errorCode) => ({ errorCode }),
 });

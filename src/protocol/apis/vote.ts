@@ -13,7 +13,7 @@ export const Vote = api({
   served: [0, 2],
   listeners: ['controller'],
   isClusterAction: true,
-  request: {
+  request: () => ({
     clusterId: string.nullable().default(null),
     voterId: int32.since(1).default(-1).ignorable(),
     topics: array({
@@ -30,8 +30,8 @@ export const Vote = api({
         preVote: bool.since(2),
       }),
     }),
-  },
-  response: {
+  }),
+  response: () => ({
     errorCode: int16,
     topics: array({
       topicName: string,
@@ -44,6 +44,6 @@ export const Vote = api({
       }),
     }),
     nodeEndpoints,
-  },
+  }),
   errorResponse: (_request, errorCode) => ({ errorCode, topics: [] }),
 });

@@ -11,7 +11,7 @@ export const WriteShareGroupState = api({
   served: [0, 1],
   listeners: ['broker'],
   isClusterAction: true,
-  request: {
+  request: () => ({
     groupId: string,
     topics: array({
       topicId: uuid,
@@ -29,7 +29,7 @@ export const WriteShareGroupState = api({
         }),
       }),
     }),
-  },
-  response: StateChangeResponse,
+  }),
+  response: () => StateChangeResponse,
   errorResponse: stateChangeError,
 });

@@ -10,7 +10,7 @@ export const WriteTxnMarkers = api({
   served: [1, 2],
   listeners: ['broker'],
   isClusterAction: true,
-  request: {
+  request: () => ({
     markers: array({
       producerId: int64,
       producerEpoch: int16,
@@ -22,8 +22,8 @@ export const WriteTxnMarkers = api({
       coordinatorEpoch: int32,
       transactionVersion: int8.since(2).default(0).ignorable(),
     }),
-  },
-  response: {
+  }),
+  response: () => ({
     markers: array({
       producerId: int64,
       topics: array({
@@ -34,7 +34,7 @@ export const WriteTxnMarkers = api({
         }),
       }),
     }),
-  },
+  }),
   errorResponse: ({ markers }, errorCode) => ({
     markers: markers.map(({ producerId, topics }) => ({
       producerId,
