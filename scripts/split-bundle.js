@@ -54,6 +54,17 @@ function lazyPartOf(path) {
   return /\/(share|streams)\//.exec(path)?.[1] ?? folder;
 }
 
+/**
+ * A broker for tests needs a few modules from each of a dozen folders. So each of these modules has
+ * a part of its own, with all that it imports and that no earlier part has.
+ */
+const OWN_PARTS = {
+  'src/cli/commands/start-test.ts': 'test-broker',
+  'src/cli/start/run-embedded.ts': 'test-broker',
+  'src/http/server.ts': 'http',
+  'src/testing/control/server.ts': 'control',
+};
+
 /** `entryPoints` maps names to sources. `options` are those of esbuild. Resolves with the files. */
 async function splitBundles(entryPoints, options) {
   const analysis = { ...options, metafile: true, sourcemap: false };
@@ -181,17 +192,19 @@ function importsAcross(inputs, partOf, importer) {
 
 /** `partOf` maps each module to its part. `exposed` has the modules that `moduleOf` returns. */
 function divide(inputs, entry) {
-  const partOf = new Map([[entry, MAIN]]);
-  for (const importer of partOf.keys()) {
-    for (const { path, kind } of importsOf(inputs, importer)) {
-      if (kind !== 'require-call') partOf.set(path, MAIN);
+  const all = new Set([entry]);
+  for (const importer of all) for (const { path } of importsOf(inputs, importer)) all.add(path);
+  const partOf = new Map();
+  const addWithImports = (path, part) => {
+    if (partOf.has(path) || !all.has(path)) return;
+    partOf.set(path, part);
+    for (const other of importsOf(inputs, path)) {
+      if (other.kind !== 'require-call') addWithImports(other.path, part);
     }
-  }
-  for (const importer of partOf.keys()) {
-    for (const { path } of importsOf(inputs, importer)) {
-      if (!partOf.has(path)) partOf.set(path, lazyPartOf(path));
-    }
-  }
+  };
+  addWithImports(entry, MAIN);
+  for (const [path, part] of Object.entries(OWN_PARTS)) addWithImports(path, part);
+  for (const path of all) if (!partOf.has(path)) partOf.set(path, lazyPartOf(path));
   const across = [...partOf.keys()].flatMap((importer) => importsAcross(inputs, partOf, importer));
   const lazyParts = [...new Set(partOf.values())].filter((part) => part !== MAIN);
   return { partOf, exposed: new Set(across.map(({ path }) => path)), lazyParts };

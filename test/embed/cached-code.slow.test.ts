@@ -133,6 +133,14 @@ describe('a plain start', () => {
   );
 });
 
+test('`ottla start --test` loads only the parts for its broker and its control port', () => {
+  const { scripts, builtins } = startCommand(['start', '--test']);
+  const parts = ['control.js', 'http.js', 'js', 'package.js', 'test-broker.js'];
+  expect(Object.keys(scripts).sort()).toEqual(parts.map((part) => `command.${part}`));
+  const unwanted = ['tls', 'dns', 'cluster', 'child_process', 'worker_threads'];
+  expect(unwanted.filter((module) => builtins.includes(module))).toEqual([]);
+});
+
 describe('a start without any fsync', () => {
   test.each(['startBroker', 'startCluster'])('is that of %s()', (start) => {
     const program = `require('./index.js').${start}({ topics: ['t'] }).then(report);`;

@@ -1,6 +1,5 @@
 /** `ottla exec`: runs a command, usually tests, with a broker that exists only for it. */
 import { spawn } from 'node:child_process';
-import { appendFileSync } from 'node:fs';
 import { constants } from 'node:os';
 import { isatty } from 'node:tty';
 import { parseArgs } from 'node:util';
@@ -14,42 +13,8 @@ import { endRun } from '../../runners/redelivery-run';
 import { startForTests } from '../exec/broker';
 import { firstUser } from '../exec/variables';
 import { endWithChildren, spawnOnWindows } from '../windows-command';
-import { logLevelOf, START_OPTIONS } from './start-options';
-
-/** Used by `parseArgs`, and by yargs for the help. */
-export const EXEC_OPTIONS = {
-  file: { type: 'string', describe: 'server.properties or docker-compose.yml' },
-  env: START_OPTIONS.env,
-  set: START_OPTIONS.set,
-  strict: START_OPTIONS.strict,
-  topics: START_OPTIONS.topics,
-  nodes: { type: 'string', describe: 'number of brokers (1)' },
-  port: { type: 'string', describe: 'port of the first broker (that of the file, or a free one)' },
-  host: START_OPTIONS.host,
-  'advertised-host': START_OPTIONS['advertised-host'],
-  user: START_OPTIONS.user,
-  'users-file': START_OPTIONS['users-file'],
-  tls: START_OPTIONS.tls,
-  'client-files': START_OPTIONS['client-files'],
-  'http-port': { type: 'string', describe: 'port for the console, metrics and health' },
-  console: { type: 'boolean', describe: 'offer the web console, and print its link' },
-  registry: { type: 'boolean', describe: 'also run a schema registry: SCHEMA_REGISTRY_URL' },
-  'registry-port': { type: 'string', describe: 'the same on this port' },
-  'registry-url': { type: 'string', describe: 'let the helpers use this schema registry instead' },
-  redeliver: { type: 'boolean', describe: 'give every group each record twice' },
-  'redeliver-groups': {
-    type: 'string',
-    multiple: true,
-    describe: 'the same for these groups only: billing,mailer',
-  },
-  export: {
-    type: 'string',
-    multiple: true,
-    describe: 'one more variable: NAME for the brokers, or NAME={host}:{port}; can be repeated',
-  },
-  'log-level': { type: 'string', describe: 'of the log that is printed after a failure (info)' },
-  'log-file': { type: 'string', describe: 'also append the whole log to this file' },
-} as const;
+import { EXEC_OPTIONS, logFileWriter } from './exec-options';
+import { logLevelOf } from './start-options';
 
 /** No command has such a name, so it needs no `--file`. */
 const SETTINGS_FILE = /\.(ya?ml|properties)$/i;
@@ -108,26 +73,6 @@ export async function execCommand(args: readonly string[]): Promise<void> {
     printError(await failureReport(broker, [...log], security));
   }
   await endRun(redelivery, broker);
-}
-
-/** Throws ExitError if the file cannot be written. A later failure does not stop the broker. */
-export function logFileWriter(path: string | undefined): ((line: string) => void) | undefined {
-  if (path === undefined) return undefined;
-  const problem = (error: unknown) => `ottla: cannot use --log-file: ${errorMessage(error)}.`;
-  try {
-    appendFileSync(path, '');
-  } catch (error) {
-    throw new ExitError(USAGE, problem(error));
-  }
-  let hasFailed = false;
-  return (line) => {
-    try {
-      if (!hasFailed) appendFileSync(path, line);
-    } catch (error) {
-      hasFailed = true;
-      printError(problem(error));
-    }
-  };
 }
 
 /** The option that asks for the help or the version. Those after the command belong to it. */

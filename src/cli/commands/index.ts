@@ -14,7 +14,7 @@ import {
 } from '../../kafka-tools/folders';
 import type * as Admin from '../admin';
 import { CLUSTER_OPTIONS, type ClusterOptions, clusterCommand } from './cluster';
-import { EXEC_OPTIONS } from './exec';
+import { EXEC_OPTIONS } from './exec-options';
 import { logCommands } from './log';
 import { READY_OPTIONS, type ReadyOptions, readyCommand } from './ready';
 import { startCommand } from './start';

@@ -20,7 +20,7 @@ import { endRun } from '../../runners/redelivery-run';
 import type { ReadyLine } from '../../testing/control/api';
 import { infoOf } from '../../testing/control/methods';
 import { startForTests } from '../exec/broker';
-import { EXEC_OPTIONS, logFileWriter } from './exec';
+import { EXEC_OPTIONS, logFileWriter } from './exec-options';
 import { logLevelOf, START_OPTIONS } from './start-options';
 
 export const TEST_OPTIONS = {
