@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import atexit
 import functools
 import json
@@ -41,6 +40,8 @@ from ._types import (
 )
 
 if TYPE_CHECKING:
+    from asyncio import AbstractEventLoop
+
     from typing_extensions import Concatenate, ParamSpec, Unpack
 
     P = ParamSpec("P")
@@ -57,7 +58,7 @@ _WITHOUT_LIMIT = (
     *("redeliver", "redeliveries", "rebalance", "startCheck", "continueCheck"),
 )
 # In the thread of a helper of `aio`, this is the loop that awaits it.
-_LOOP: ContextVar[asyncio.AbstractEventLoop] = ContextVar("loop")
+_LOOP: ContextVar[AbstractEventLoop] = ContextVar("loop")
 
 
 class Broker:
@@ -690,6 +691,11 @@ def _fields(**given: object) -> dict[str, Any]:
 
 
 def _must_not_block(name: str, instead: str = "") -> None:
+    # Importing asyncio takes as long as the start of Node.js. Without it, no loop can run.
+    if "asyncio" not in sys.modules:
+        return
+    import asyncio
+
     if asyncio._get_running_loop() is not None and asyncio.current_task() is not None:
         problem = "would block the event loop, so your asyncio code could not run"
         instead = instead or f"kafka.aio.{name}(...)"
@@ -704,6 +710,8 @@ def _complete(outcome: object) -> None:
     if loop is None:
         outcome.close()
         raise ArgumentError("produce is async. Write `await kafka.aio.check_guarantee(...)`.")
+    import asyncio
+
     asyncio.run_coroutine_threadsafe(outcome, loop).result()
 
 
@@ -712,9 +720,11 @@ def _awaitable(
 ) -> Callable[Concatenate[AsyncHelpers, P], Coroutine[Any, Any, T]]:
     @functools.wraps(helper)
     def start(self: AsyncHelpers, /, *args: P.args, **kwargs: P.kwargs) -> Coroutine[Any, Any, T]:
+        import asyncio
+
         future: Future[T] = Future()
 
-        def work(loop: asyncio.AbstractEventLoop) -> None:
+        def work(loop: AbstractEventLoop) -> None:
             _LOOP.set(loop)
             try:
                 future.set_result(helper(self._broker, *args, **kwargs))
