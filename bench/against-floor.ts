@@ -49,34 +49,43 @@ export async function measureFloor(repetitions: number): Promise<void> {
   print('idle memory', 'MiB', await measureMemory());
 }
 
-/** The goal for each of these is at most 3 times the start of Node.js. */
+/** The goal is at most 3 times the start of Node.js, and 4.5 times for a first run. */
 export async function measureFirstStarts(repetitions: number): Promise<void> {
-  // With this variable, Node.js 20 loads certificates at every start, which would flatter ottla.
-  delete process.env.NODE_EXTRA_CA_CERTS;
-  const compare = async (name: string, start: () => Promise<number>): Promise<void> =>
-    print(name, 'ms', await inTurn(repetitions * STARTS_PER_REPETITION, start, emptyProcessMs));
   const project = temporaryFolder();
   try {
     const path = installCopy(project.path);
     const starts = { startup: startupMs, 'require and startBroker()': embeddedStartMs };
+    const reset = () => removeCaches(path);
     for (const [name, startMs] of Object.entries(starts)) {
-      // Such a run saves the compiled code for the later ones.
-      await compare(`${name}, first run after the installation`, () => {
-        removeCaches(path);
-        return startMs(path);
-      });
-      await compare(name, () => startMs(path));
+      await compareStarts(name, repetitions, () => startMs(path), reset);
     }
   } finally {
     project.end();
   }
 }
 
+/** `reset` removes what a run has saved for the later ones. */
+export async function compareStarts(
+  name: string,
+  repetitions: number,
+  startMs: () => Promise<number>,
+  reset: () => void,
+): Promise<void> {
+  // With this variable, Node.js 20 loads certificates at every start, which would flatter ottla.
+  delete process.env.NODE_EXTRA_CA_CERTS;
+  const compare = async (row: string, start: () => Promise<number>): Promise<void> =>
+    print(row, 'ms', await inTurn(repetitions * STARTS_PER_REPETITION, start, emptyProcessMs));
+  await compare(`${name}, first run after the installation`, () => {
+    reset();
+    return startMs();
+  });
+  await compare(name, startMs);
+}
+
 function print(name: string, unit: string, { ottla, floor, ratio }: Ratio): void {
   const figures = `ottla ${ottla.toFixed(1)} ${unit}, floor ${floor.toFixed(1)} ${unit}`;
-  process.stdout.write(
-    `${name}: ${figures}, ratio ${ratio.toFixed(2)} (bench/floor.json: ${KNOWN[name]})\n`,
-  );
+  const known = name in KNOWN ? ` (bench/floor.json: ${KNOWN[name]})` : '';
+  process.stdout.write(`${name}: ${figures}, ratio ${ratio.toFixed(2)}${known}\n`);
 }
 
 /**

@@ -19,6 +19,7 @@ import { folderMebibytes, installedPackageMebibytes } from './install-size';
 import { kafkajsRows } from './kafkajs-rows';
 import { LoadProcess } from './load';
 import { parseOptions, type RowsCommand, USAGE } from './options';
+import { measurePackageStarts } from './package-starts';
 import { measureRegistry } from './registry';
 import { replayRow } from './replay-row';
 import { printGoals, Result, say } from './report';
@@ -62,6 +63,7 @@ async function main(): Promise<void> {
       return measureRegistry(command);
     case 'starts':
       await measureFirstStarts(command.repetitions);
+      await measurePackageStarts(command.repetitions);
       return measureTestFiles(command.repetitions);
     case 'spring':
       return measureSpring(command.repetitions);
