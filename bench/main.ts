@@ -16,6 +16,7 @@ import { measureFailover } from './failover';
 import { groupRows } from './groups';
 import { hostileRows, measureHostile } from './hostile/measure';
 import { folderMebibytes, installedPackageMebibytes } from './install-size';
+import { measureInstructions } from './instructions';
 import { kafkajsRows } from './kafkajs-rows';
 import { LoadProcess } from './load';
 import { parseOptions, type RowsCommand, USAGE } from './options';
@@ -53,6 +54,8 @@ async function main(): Promise<void> {
   switch (command.measures) {
     case 'console':
       return measureConsole(command);
+    case 'instructions':
+      return measureInstructions(command);
     case 'curves':
       return measureCurves(command);
     case 'search':

@@ -6,6 +6,7 @@ import { numberOf, oneOf } from '../compat-tests/support/command-line';
 export const USAGE = `npm run bench -- [--against kafka] [--repetitions 5] [--only TEXT …] [--max-warm-up 300]
 npm run bench -- --goals [--repetitions 5] [--only TEXT …] [--max-warm-up 30]
 npm run bench -- --against floor [--repetitions 5]
+npm run bench -- --instructions [--record] [--only requests|console|starts …]
 npm run bench -- --console [--baseline FILE] [--repetitions 5]
 npm run bench -- --hostile [--whole-fuzzer] [--only TEXT …]
 npm run bench -- --failover [--fault kill|stop|freeze] [--times 30] [--profile FILE] [--client wire|kafkajs]
@@ -26,6 +27,8 @@ npm run bench -- --storage [--partitions 10000] [--only partitions|large|durable
   --max-warm-up  after how many seconds a broker is measured although its rate is not steady;
                  the first row of a new process gets three times as long
   --goals        the comparisons with Kafka that have a goal, and a table of them
+  --instructions counts the instructions of small requests and starts; fails if one has grown by 5 %
+  --record       saves these counts in bench/instruction-counts.json
   --console      the CPU time of small requests with and without the console
   --baseline     dist/ottla.js of another commit, to compare both with
   --hostile      what hostile and very large requests cost a healthy client, and the broker's memory
@@ -85,6 +88,12 @@ export interface ConsoleCommand {
   readonly baseline: string | undefined;
 }
 
+export interface InstructionsCommand {
+  readonly measures: 'instructions';
+  readonly isRecording: boolean;
+  readonly isSelected: Selection;
+}
+
 interface HostileCommand {
   readonly measures: 'hostile';
   readonly isWholeFuzzer: boolean;
@@ -142,6 +151,7 @@ type Command =
   | FailoverCommand
   | FloorCommand
   | HostileCommand
+  | InstructionsCommand
   | RowsCommand;
 
 /** Parses the command line. Returns undefined for --help, and throws if an option is invalid. */
@@ -149,12 +159,23 @@ export function parseOptions(args: readonly string[]): Command | undefined {
   if (args.includes('--help')) return undefined;
   if (args.includes('--storage')) return storageCommand(args);
   if (args.includes('--hostile')) return hostileCommand(args);
+  if (args.includes('--instructions')) return instructionsCommand(args);
   if (args.includes('--console')) return consoleCommand(args);
   if (args.includes('--curves')) return curvesCommand(args);
   if (args.includes('--search')) return searchCommand(args);
   if (args.includes('--starts') || args.includes('--spring')) return startsCommand(args);
   if (args.includes('--embedded') || args.includes('--registry')) return embeddedCommand(args);
   return args.includes('--failover') ? failoverCommand(args) : rowsCommand(args);
+}
+
+function instructionsCommand(args: readonly string[]): InstructionsCommand {
+  const { values } = parseArgs({
+    args: [...args],
+    options: { instructions: { type: 'boolean' }, record: { type: 'boolean' }, only: ONLY },
+  });
+  const only = values.only?.map((part) => oneOf('only', ['requests', 'console', 'starts'], part));
+  const isRecording = values.record === true;
+  return { measures: 'instructions', isRecording, isSelected: selectionOf(only) };
 }
 
 function consoleCommand(args: readonly string[]): ConsoleCommand {

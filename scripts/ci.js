@@ -14,6 +14,8 @@ const PREPARE = script('downloads and builds for clients', 'never', 'compat', '-
 const LONG_SIMULATION = script('simulation', 'printed', 'simulate', '--ci', '--all');
 /** Prints the ratios next to those in bench/floor.json. Worse ratios do not make it fail. */
 const SPEED = script('speed', 'once', 'bench', '--against', 'floor', '--repetitions', '2');
+/** Fails if a request or a start needs 5 % more than bench/instruction-counts.json says. */
+const INSTRUCTIONS = script('instructions', 'printed', 'bench', '--instructions');
 /** The other steps must not change or leave files. */
 const TREE = [
   { name: 'tree', command: ['git', 'diff', '--exit-code', '--stat', 'HEAD'] },
@@ -42,7 +44,7 @@ async function main() {
     await run.together([part('alone')]);
   }
   for (const line of (await Promise.all(background)).flat()) print(line);
-  if (all) await run.together([SPEED]);
+  if (all) await run.together([SPEED, INSTRUCTIONS]);
   if (spawnSync('git', ['rev-parse', 'HEAD']).status === 0) await run.together(TREE);
   else run.total.skipped += TREE.length;
   process.exitCode = run.end();
