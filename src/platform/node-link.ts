@@ -90,10 +90,10 @@ export class NodeLink implements Link {
   }
 
   /** Writes to the descriptor, which costs much less CPU time than a write to Node's stream. */
-  tryWrite(bytes: Uint8Array, length: number): number {
+  tryWrite(bytes: Uint8Array, start: number, end: number): number {
     if (!this.#mayUseDescriptor()) return 0;
     try {
-      return writeSync(this.#descriptor, bytes, 0, length);
+      return writeSync(this.#descriptor, bytes, start, end - start);
     } catch (error) {
       if (systemErrorCode(error) !== 'EAGAIN') this.#socket?.destroy(asError(error));
       return 0;

@@ -325,10 +325,10 @@ export interface Link {
    */
   write(bytes: Uint8Array, written?: (error?: Error) => void): void;
   /**
-   * Passes up to the first `length` bytes to the system, without a queue. Returns how many it took,
-   * possibly 0; use `write` for the rest. The caller can reuse the bytes that were taken.
+   * Passes the bytes from `start` until `end` to the system, without a queue. Returns how many it
+   * took, possibly 0; use `write` for the rest. The caller can reuse the bytes that were taken.
    */
-  tryWrite?(bytes: Uint8Array, length: number): number;
+  tryWrite?(bytes: Uint8Array, start: number, end: number): number;
   /**
    * Like `tryWrite`, for bytes of a file. It reports no errors of the socket or the disk: `write`
    * and `read` do that. Returns undefined if the bytes must be copied, for example with TLS.

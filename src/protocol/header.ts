@@ -42,17 +42,18 @@ export type ParsedRequestHeader = MessageOf<typeof RequestHeader> & { readonly a
  * throws MalformedFrameError, because the format of its header is unknown.
  */
 export function readRequestHeader(reader: Reader): ParsedRequestHeader {
-  const start = reader.position;
+  // By hand, because every request has one.
   const key = reader.int16();
   const version = reader.int16();
-  reader.position = start;
   const api = apiByKey(key);
   if (api === undefined) throw new MalformedFrameError(`unknown API key ${key}`);
-  const { correlationId, clientId } = readMessage(
-    RequestHeader,
-    requestHeaderVersion(api, version),
-    reader,
-  );
+  const correlationId = reader.int32();
+  const clientId = reader.nullableString();
+  const tagCount = requestHeaderVersion(api, version) === 2 ? reader.tagCount() : 0;
+  for (let index = 0; index < tagCount; index++) {
+    reader.uvarint();
+    reader.skip(reader.uvarint());
+  }
   return { api, requestApiKey: key, requestApiVersion: version, correlationId, clientId };
 }
 
@@ -110,10 +111,15 @@ export function writeResponseFrame<A extends AnyApi>(
   correlationId: number,
   response: ResponseDraft<A>,
 ): void {
-  writeFrame(writer, () => {
+  writer.beginFrame();
+  try {
     writeResponseHeader(writer, api, version, correlationId);
     encodeResponse(api, version, writer, response);
-  });
+  } catch (error) {
+    writer.abandonFrame();
+    throw error;
+  }
+  writer.endFrame();
 }
 
 /** Writes a complete frame around an encoded header and body. */

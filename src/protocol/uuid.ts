@@ -10,9 +10,9 @@ const ALPHABET = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789
 const DIGITS = new Int8Array(128).map((_, code) => ALPHABET.indexOf(String.fromCharCode(code)));
 const uuids = new TextCache('base64url');
 
-/** Reads the 16 bytes at `position`. */
-export function readUuid(buffer: Buffer, position: number): Uuid {
-  return uuids.decode(buffer, position, position + UUID_BYTES);
+/** Reads the 16 bytes at `position`. `view` is a view of `buffer`. */
+export function readUuid(buffer: Buffer, view: DataView, position: number): Uuid {
+  return uuids.decode(buffer, view, position, position + UUID_BYTES);
 }
 
 /** Writes the 16 bytes of a uuid at `position`. An invalid uuid is a bug. */
@@ -35,7 +35,7 @@ export function writeUuid(uuid: Uuid, buffer: Buffer, position: number): void {
 /** The uuid that consists of these 16 bytes. */
 export function uuidOf(bytes: Buffer): Uuid {
   invariant(bytes.length === UUID_BYTES, 'a uuid has 16 bytes');
-  return readUuid(bytes, 0);
+  return bytes.toString('base64url');
 }
 
 /** Whether text from outside (a setting, an argument or a file) is a valid uuid. */

@@ -6,6 +6,7 @@
 import { InvariantError, invariant } from '../base/invariant';
 import type { MonotonicMs } from '../base/times';
 import { crash } from '../platform/crash';
+import type { Link } from '../platform/platform';
 import type { AnyApi, ApiListener } from '../protocol/api';
 import { ApiVersions } from '../protocol/apis/api-versions';
 import { Envelope } from '../protocol/apis/envelope';
@@ -80,15 +81,16 @@ export class Dispatcher {
       const message = Buffer.from(buffer.subarray(start, end));
       return this.#authenticate(authenticator, message, connection, receivedAtMs);
     }
+    const services = this.#services();
     const isLoggingIn = authenticator?.isLoggingIn === true;
-    const maxItems = isLoggingIn ? MAX_ITEMS_DURING_LOGIN : maxItemsOf(this.#services());
+    const maxItems = isLoggingIn ? MAX_ITEMS_DURING_LOGIN : maxItemsOf(services);
     const decode = isLoggingIn ? decodeRequest : decodeWithinBudget;
     const reader = this.#reader.reset(buffer, start, end).limit(maxItems);
     const { api, requestApiVersion, correlationId, clientId } = readRequestHeader(reader);
     session.deniedCount = 0;
     if (clientId !== session.clientId) {
       session.clientId = clientId ?? '';
-      session.isConsole ||= isConsoleClientId(clientId, this.#services());
+      session.isConsole ||= isConsoleClientId(clientId, services);
     }
     // An Envelope must hold any request within the budget, or a client could get it refused.
     if (api === Envelope && !isLoggingIn) reader.limit(2 * Math.max(maxItems, DEFAULT_MAX_ITEMS));
@@ -108,7 +110,7 @@ export class Dispatcher {
       throw notServed(`version ${requestApiVersion} of ${api.name} is not served`, clientId, fix);
     }
     const isRemoved = requestApiVersion < api.servedVersions[0];
-    if (isSupported && isRemoved && !this.#services().settings.forgives('removed-versions')) {
+    if (isSupported && isRemoved && !services.settings.forgives('removed-versions')) {
       const reason = `Kafka 4 has removed version ${requestApiVersion} of ${api.name}`;
       throw notServed(reason, clientId, 'use a newer client, or a broker that is not strict');
     }
@@ -127,19 +129,18 @@ export class Dispatcher {
       request.requestBytes = Buffer.from(buffer.subarray(start, reader.position));
     }
     request.sizeInBytes = end - start;
-    request.stopwatch = this.#services().quotas?.startStopwatch();
+    request.stopwatch = services.quotas?.startStopwatch();
     if (!isSupported) request.result = unsupportedVersion(handler);
     else if (isAllowed) {
-      if (session.isBootstrapping) this.addresses?.observe(request, this.#services());
-      request.result = encodeIfLarge(api, this.#handle(request), request, this.#services());
+      if (session.isBootstrapping) this.addresses?.observe(request, services);
+      request.result = encodeIfLarge(api, this.#handle(request, services), request, services);
     } else request.result = authenticator?.refuse(api, request.body, request);
     request.stopwatch?.stop();
     return request;
   }
 
-  #handle(request: InFlightRequest): unknown {
+  #handle(request: InFlightRequest, services: Services): unknown {
     const { handler, body, session } = request;
-    const services = this.#services();
     if (session.isConsole) return handleRequest(handler, body, request, withoutQuotas(services));
     this.activity?.consumers.onRequest(request);
     if (this.interceptor === undefined) return handleRequest(handler, body, request, services);
@@ -190,6 +191,11 @@ export class Dispatcher {
   /** The number of encoded bytes that `take` would return. */
   get encodedBytes(): number {
     return this.#writer.length;
+  }
+
+  /** Sends the encoded bytes at once, as far as that is possible. `take` returns the rest. */
+  trySend(link: Link): void {
+    this.#writer.offerTo(link);
   }
 
   /** Returns and clears the encoded bytes. */

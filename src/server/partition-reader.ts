@@ -3,6 +3,7 @@
  * return. It checks the ACLs. Sessions and the response are left to the handler.
  */
 import { type BrokerEpoch, type NodeId, ZERO_UUID } from '../base/ids';
+import { int64ToNumber } from '../base/int64';
 import { Errors } from '../protocol/errors';
 import type { FetchRequestPartition, FetchSessionWatch } from '../replication/fetch-session-cache';
 import type { Partition } from '../replication/partition/partition';
@@ -87,7 +88,7 @@ export class PartitionReader {
       const partition = this.find(wanted);
       const log = typeof partition === 'number' ? undefined : partition.log;
       if (log === undefined) continue;
-      const from = Number(wanted.fetchOffset);
+      const from = int64ToNumber(wanted.fetchOffset);
       const maxBytes = Math.max(0, Math.min(wanted.maxBytes, this.#maxBytes));
       if (partitions.length > 1) remainingBytes -= Math.min(maxBytes, estimateRead(log, from));
       const loading = loadForRead(log, from, maxBytes);

@@ -44,9 +44,13 @@ export const servedVersions = ({ api, versions }: AnyHandler): Versions =>
   versions ?? (WITH_OLD_VERSIONS.has(api.name) ? api.versions : api.servedVersions);
 
 export function isServed(handler: AnyHandler, version: number): boolean {
-  const versions = servedVersions(handler);
-  return version >= versions[0] && version <= versions[1];
+  // Only the versions that Kafka 4 has removed need the lookup.
+  const usual = handler.versions ?? handler.api.servedVersions;
+  return includes(usual, version) || includes(servedVersions(handler), version);
 }
+
+const includes = (versions: Versions, version: number): boolean =>
+  version >= versions[0] && version <= versions[1];
 
 function servedOn(
   listener: ApiListener,

@@ -15,6 +15,7 @@ import type { Activity } from './activity/activity';
 import type { ClientAddresses } from './client-addresses';
 import { Connection, type ConnectionDependencies } from './connection/connection';
 import { RequestMemoryPool } from './connection/memory-pool';
+import { ResponseBatch } from './connection/response-batch';
 import { SaslAuthenticator } from './connection/sasl-authenticator';
 import { Dispatcher, type RequestInterceptor } from './dispatch';
 import type { ConnectionQuotas, NewConnection } from './quotas/connection-quotas';
@@ -120,6 +121,7 @@ export class Server {
       readBuffer: new SharedBuffer(),
       requestBuffers,
       requestMemory: this.#requestMemory,
+      responseBatch: new ResponseBatch(clock),
       responseBuffers: new BufferPool({ overwrites }),
       minZeroCopyBytes: limits.minZeroCopyBytes ?? Number.POSITIVE_INFINITY,
       maxRequestBytes: limits.maxFrameBytes,

@@ -20,6 +20,11 @@ export function mapInTurns<Item, Result>(
   each: (item: Item) => Result | Promise<Result>,
   keep?: (item: Item) => void,
 ): readonly Result[] | Promise<readonly Result[]> {
+  if (items.length === 1) {
+    // Most requests have one item, and need neither the clock nor a list that grows.
+    const only = each(items[0] as Item);
+    return isPromise(only) ? Promise.all([only]) : [only];
+  }
   const results: (Result | Promise<Result>)[] = [];
   const isDone = runTurn(items, clock, each, results);
   if (isDone) return results.some(isPromise) ? Promise.all(results) : (results as Result[]);
@@ -62,8 +67,7 @@ function runTurn<Item, Result>(
   results: Result[],
 ): boolean {
   const end = Math.min(items.length, results.length + ITEMS_PER_TURN);
-  // Most requests have one item, and need no clock.
-  const untilMs = items.length > 1 ? clock.preciseMs() + MAX_TURN_MS : 0;
+  const untilMs = clock.preciseMs() + MAX_TURN_MS;
   try {
     while (results.length < end) {
       results.push(each(items[results.length] as Item));

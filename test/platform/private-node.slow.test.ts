@@ -105,7 +105,7 @@ onUnix.each([
 
 onUnix('a connection writes to its descriptor', async () => {
   const { client, link } = await connected();
-  expect(link.tryWrite?.(Buffer.from('answer'), 6)).toBe(6);
+  expect(link.tryWrite?.(Buffer.from('answer'), 0, 6)).toBe(6);
   expect(String(await once(client, 'data'))).toBe('answer');
 });
 

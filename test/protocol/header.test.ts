@@ -39,6 +39,18 @@ test.each([
   expect(decodeRequest(Heartbeat, version, reader)).toMatchObject(HEARTBEAT);
 });
 
+test('tagged fields in a request header are skipped', () => {
+  const tags = '02' + '0003aabbcc' + '810100';
+  const reader = new Reader(Buffer.from(`000c0004${'00000005'}ffff${tags}07`, 'hex'));
+  expect(readRequestHeader(reader).correlationId).toBe(5);
+  expect(reader.int8()).toBe(7);
+});
+
+test.each(['', '01', '0100', '010002aa'])('a header that ends after "%s" is rejected', (tags) => {
+  const reader = new Reader(Buffer.from(`000c0004${'00000005'}ffff${tags}`, 'hex'));
+  expect(() => readRequestHeader(reader)).toThrow(MalformedFrameError);
+});
+
 test('the client id can be null', () => {
   const frame = bytesOf((writer) =>
     writeRequestFrame(writer, SaslHandshake, 1, 1, null, { mechanism: 'PLAIN' }),

@@ -8,7 +8,7 @@ test('a uuid is 16 bytes and 22 characters', () => {
   const written = Buffer.alloc(20, 1);
   writeUuid(text, written, 2);
   expect(written.subarray(2, 18)).toEqual(bytes);
-  expect(readUuid(written, 2)).toBe(text);
+  expect(readUuid(written, new DataView(written.buffer, written.byteOffset), 2)).toBe(text);
 });
 
 test('each character of a uuid is written as it was read', () => {
@@ -21,8 +21,8 @@ test('each character of a uuid is written as it was read', () => {
 });
 
 test('reserved uuids have the expected text', () => {
-  expect(readUuid(Buffer.alloc(16), 0)).toBe(ZERO_UUID);
-  expect(readUuid(Buffer.from(`${'00'.repeat(15)}01`, 'hex'), 0)).toBe(METADATA_TOPIC_ID);
+  expect(uuidOf(Buffer.alloc(16))).toBe(ZERO_UUID);
+  expect(uuidOf(Buffer.from(`${'00'.repeat(15)}01`, 'hex'))).toBe(METADATA_TOPIC_ID);
 });
 
 test.each([

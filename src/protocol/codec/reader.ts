@@ -128,7 +128,7 @@ export class Reader {
   }
 
   uuid(): Uuid {
-    return readUuid(this.#buffer, this.take(UUID_BYTES));
+    return readUuid(this.#buffer, this.#view, this.take(UUID_BYTES));
   }
 
   /** An unsigned varint of at most 32 bits. */
@@ -269,7 +269,7 @@ export class Reader {
     if (length === -1) return null;
     if (length < 0 || length > MAX_STRING_BYTES) fail('invalid string length');
     const start = this.take(length);
-    const text = strings.decode(this.#buffer, start, start + length);
+    const text = strings.decode(this.#buffer, this.#view, start, start + length);
     const isAscii = text.length === length && (length <= SHORT_BYTES || !text.includes('\uFFFD'));
     this.spendBytes(isAscii ? length : NON_ASCII_COST * length);
     if (length <= SURELY_FITTING_BYTES || Buffer.byteLength(text) <= MAX_STRING_BYTES) return text;

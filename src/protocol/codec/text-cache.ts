@@ -4,37 +4,55 @@
  * was used before already has the hash that every lookup in a Map needs.
  */
 
-const SLOTS = 1024;
+const SLOT_BITS = 10;
+const SLOTS = 2 ** SLOT_BITS;
 /** Enough for a member id. Longer texts are decoded every time. */
 const SLOT_BYTES = 96;
-/** Names that are similar usually differ at their end. */
-const HASHED_BYTES = 8;
+/** Bytes are compared in words, because four of them then cost as much as one. */
+const WORD_BYTES = 4;
+/** A slot has the length of its text, the last word, and the words before that. */
+const SLOT_WORDS = 1 + SLOT_BYTES / WORD_BYTES;
+/** 2^32 divided by the golden ratio, which spreads similar words over the slots. */
+const MIXER = 0x9e3779b1 | 0;
 
 export class TextCache {
-  readonly #bytes = new Uint8Array(SLOTS * SLOT_BYTES);
-  readonly #lengths = new Uint8Array(SLOTS);
+  readonly #words = new Int32Array(SLOTS * SLOT_WORDS);
   readonly #texts = new Array<string>(SLOTS).fill('');
 
   constructor(private readonly encoding: 'utf8' | 'base64url') {}
 
-  /** The same result as `buffer.toString(encoding, start, end)`. */
-  decode(buffer: Buffer, start: number, end: number): string {
+  /** The same result as `buffer.toString(encoding, start, end)`. `view` is a view of `buffer`. */
+  decode(buffer: Buffer, view: DataView, start: number, end: number): string {
     const length = end - start;
     if (length > SLOT_BYTES) return buffer.toString(this.encoding, start, end);
-    let hash = length;
-    for (let at = Math.max(start, end - HASHED_BYTES); at < end; at++) {
-      hash = (Math.imul(hash, 31) + (buffer[at] as number)) | 0;
+    if (length === 0) return '';
+    // The last word may overlap the one before it. Names that are similar usually differ there.
+    const lastAt = length - WORD_BYTES;
+    const last = lastAt < 0 ? shortWord(view, start, end) : view.getInt32(start + lastAt, true);
+    const before = lastAt < WORD_BYTES ? 0 : view.getInt32(start + lastAt - WORD_BYTES, true);
+    const slot = Math.imul(last + Math.imul(before + length, MIXER), MIXER) >>> (32 - SLOT_BITS);
+    const words = this.#words;
+    const first = slot * SLOT_WORDS;
+    let isKnown = words[first] === length && words[first + 1] === last;
+    for (let at = 0; at < lastAt; at += WORD_BYTES) {
+      const word = view.getInt32(start + at, true);
+      const index = first + 2 + (at >> 2);
+      if (words[index] === word) continue;
+      words[index] = word;
+      isKnown = false;
     }
-    const slot = hash & (SLOTS - 1);
-    const known = this.#bytes;
-    const first = slot * SLOT_BYTES;
-    let same = 0;
-    while (same < length && known[first + same] === buffer[start + same]) same++;
-    if (same < length || this.#lengths[slot] !== length) {
-      for (let at = same; at < length; at++) known[first + at] = buffer[start + at] as number;
-      this.#lengths[slot] = length;
+    if (!isKnown) {
+      words[first] = length;
+      words[first + 1] = last;
       this.#texts[slot] = buffer.toString(this.encoding, start, end);
     }
     return this.#texts[slot] as string;
   }
+}
+
+/** Up to three bytes as one number. */
+function shortWord(view: DataView, start: number, end: number): number {
+  let word = 0;
+  for (let at = start; at < end; at++) word = (word << 8) | view.getUint8(at);
+  return word;
 }

@@ -61,6 +61,17 @@ export class Writer {
     return parts;
   }
 
+  /**
+   * Offers the bytes to `sink`, unless they are in several parts. What it accepts needs no view and
+   * no list, and its space is used again. `take` returns the rest.
+   */
+  offerTo(sink: { tryWrite?(bytes: Uint8Array, start: number, end: number): number }): void {
+    if (this.#partBytes > 0 || this.#position === this.#start) return;
+    const written = sink.tryWrite?.(this.#chunk, this.#start, this.#position) ?? 0;
+    if (written === this.#position - this.#start) this.#position = this.#start;
+    else this.#start += written;
+  }
+
   /** Returns the same as one buffer. Nothing written may contain opaque parts. */
   takeBytes(): Buffer {
     if (this.#parts.length > 0) return joinParts(this.take());
@@ -370,12 +381,14 @@ export class Writer {
 
   private ascii(value: string, at: number): number | undefined {
     if (value.length > SHORT_STRING_LENGTH) return undefined;
-    for (let i = 0; i < value.length; i++) {
+    const chunk = this.#chunk;
+    const { length } = value;
+    for (let i = 0; i < length; i++) {
       const code = value.charCodeAt(i);
       if (code >= 0x80) return undefined;
-      this.#chunk[at + i] = code;
+      chunk[at + i] = code;
     }
-    return value.length;
+    return length;
   }
 
   /** Continues in a larger or new chunk. Copies only the bytes that are not in `#parts` yet. */

@@ -9,6 +9,7 @@
  * recordCount i32 · 61 records. Source: KIP-98, KIP-534 (delete horizon).
  */
 import type { LeaderEpoch, Offset, ProducerEpoch, ProducerId } from '../../base/ids';
+import { GREATEST_INT64 } from '../../base/int64';
 import { crc32c } from './crc32c';
 
 /** The size of the header; the records follow it. */
@@ -191,8 +192,6 @@ export function toTimestamp64(nearest: number): bigint {
   const exact = BigInt(nearest);
   return exact < GREATEST_INT64 ? exact : GREATEST_INT64;
 }
-
-const GREATEST_INT64 = 2n ** 63n - 1n;
 
 /** The exact `maxTimestamp`. */
 export const exactMaxTimestamp = (buffer: Uint8Array, position: number): bigint =>

@@ -2,6 +2,7 @@
  * Checks the (decompressed) records of a batch during validation: sizes, keys, timestamps and
  * offsets. It works in place and creates no object per record.
  */
+import { int64ToNumber } from '../../base/int64';
 import { invariant } from '../../base/invariant';
 import * as batch from './batch';
 import { CorruptRecordError, RecordTooLargeError } from './corrupt-record-error';
@@ -166,8 +167,8 @@ class FastTimestamps implements Timestamps {
     this.#base = baseOf(whole);
     this.#isStamped = isStamped(whole);
     // Rounded limits are greater than all timestamps here, so the result is the same.
-    this.#oldest = range === undefined ? -Infinity : range.now - Number(range.beforeMaxMs);
-    this.#newest = range === undefined ? Infinity : range.now + Number(range.afterMaxMs);
+    this.#oldest = range === undefined ? -Infinity : range.now - int64ToNumber(range.beforeMaxMs);
+    this.#newest = range === undefined ? Infinity : range.now + int64ToNumber(range.afterMaxMs);
   }
 
   read(bytes: Uint8Array, position: number, index: number): number {

@@ -122,6 +122,11 @@ export class LeaderRole {
 
   /** Records were appended from `offset` on. */
   appended(offset: Offset): void {
+    if (this.#state.followers.size === 0) {
+      // Without followers, nothing depends on the time, and the records are committed when written.
+      this.#commit(this.#options.log.reportedEndOffset);
+      return;
+    }
     const nowMs = this.#options.context.clock.monotonicMs();
     this.#state.appended(offset, nowMs);
     this.advanceHighWatermark(nowMs);
@@ -129,7 +134,7 @@ export class LeaderRole {
 
   /** Recomputes the high watermark. It never decreases. */
   advanceHighWatermark(nowMs = this.#options.context.clock.monotonicMs()): void {
-    const { log, context, watchers, settings } = this.#options;
+    const { log, context, settings } = this.#options;
     const state = this.#state;
     const ownEnd = log.reportedEndOffset;
     const { minInsyncReplicas } = settings();
@@ -147,7 +152,13 @@ export class LeaderRole {
       const endOffset = state.follower(id)?.endOffset ?? ownEnd;
       invariant(endOffset >= next, 'each replica that may be in the ISR has all committed records');
     }
-    log.setHighWatermark(next);
+    this.#commit(next);
+  }
+
+  #commit(offset: Offset): void {
+    const { log, watchers } = this.#options;
+    if (offset <= log.highWatermark) return;
+    log.setHighWatermark(offset);
     watchers.changed(Change.highWatermark | Change.lastStable);
   }
 

@@ -2,6 +2,7 @@
  * Reads from a partition's log for Fetch, ListOffsets and DeleteRecords, with Kafka's error codes.
  */
 import type { BrokerEpoch, LeaderEpoch, Offset } from '../../base/ids';
+import { int64ToNumber } from '../../base/int64';
 import { Errors } from '../../protocol/errors';
 import { CorruptLogError, StorageError } from '../../storage/errors';
 import {
@@ -123,7 +124,7 @@ export function readLog(
   visible: VisibleOffsets,
 ): PartitionRead {
   if (request.fetchOffset < 0n) return failedRead(Errors.OFFSET_OUT_OF_RANGE);
-  const fetchOffset = Number(request.fetchOffset);
+  const fetchOffset = int64ToNumber(request.fetchOffset);
   try {
     const divergence = findDivergence(log, request.lastFetchedEpoch, fetchOffset);
     if (divergence === 'out-of-range') return failedRead(Errors.OFFSET_OUT_OF_RANGE);
@@ -156,7 +157,7 @@ export function readLog(
  */
 export function readableBytes(log: Log, waiting: WaitingRead, until: Offset): number {
   const { lastFetchedEpoch, minBytes, maxBytes } = waiting;
-  const fetchOffset = Number(waiting.fetchOffset);
+  const fetchOffset = int64ToNumber(waiting.fetchOffset);
   if (!isWithin(log, fetchOffset) || fetchOffset > until) return Infinity;
   if (findDivergence(log, lastFetchedEpoch, fetchOffset) !== undefined) return Infinity;
   try {

@@ -8,6 +8,7 @@ import { hasProducerId, recordCount } from '../../protocol/records/batch';
 import { truncate } from '../../protocol/truncate';
 import type { AclOperation, Resource } from '../../security/authorizer/operations';
 import { principalText } from '../../security/principal';
+import type { RequestContext } from '../context';
 import type { Refused, Session, SessionObserver } from '../session';
 import { CommitHistory } from './commits';
 import { ConsumerTraces } from './consumer-traces';
@@ -147,7 +148,7 @@ export class Activity implements SessionObserver {
   }
 
   /** Also for the console and the test helpers: their records are in the topic like any others. */
-  onAppended(session: Session, topic: string, batch: Buffer): void {
+  onAppended({ session, receivedAtMs }: RequestContext, topic: string, batch: Buffer): void {
     const count = recordCount(batch, 0);
     this.#log?.onAppended(session, count, hasProducerId(batch, 0));
     const counters = this.counters.ofTopic(topic);
@@ -156,7 +157,7 @@ export class Activity implements SessionObserver {
     counters.bytesIn += batch.length;
     counters.messagesIn += count;
     counters.writes ??= new RecentWrites();
-    counters.writes.add(count, session.clientId, this.clock.monotonicMs());
+    counters.writes.add(count, session.clientId, receivedAtMs);
     this.failures.onSuccess(session, 'Produce', topic);
   }
 

@@ -132,11 +132,7 @@ export class CommitHistory {
   }
 
   #groupOf(groupId: string): GroupNotes {
-    for (const [oldest, { size }] of this.#size > MAX_PARTITIONS ? this.#groups : []) {
-      this.#groups.delete(oldest);
-      this.#size -= size;
-      if (this.#size <= MAX_PARTITIONS) break;
-    }
+    if (this.#size > MAX_PARTITIONS) this.#forgetOldest();
     let group = this.#groups.get(groupId);
     if (group !== undefined) return group;
     group = new GroupNotes();
@@ -145,6 +141,14 @@ export class CommitHistory {
     this.#groups.set(groupId, group);
     this.#size += group.size;
     return group;
+  }
+
+  #forgetOldest(): void {
+    for (const [oldest, { size }] of this.#groups) {
+      this.#groups.delete(oldest);
+      this.#size -= size;
+      if (this.#size <= MAX_PARTITIONS) return;
+    }
   }
 
   /** Undefined if the topic does not exist, or if there is no room. */

@@ -5,6 +5,7 @@
  * for the test helpers.
  */
 import { MAX_TOPIC_LENGTH, type Offset, type TopicPartition } from '../../base/ids';
+import { int64ToNumber } from '../../base/int64';
 import type { MetadataImage } from '../../metadata/image/image';
 import type { Clock } from '../../platform/platform';
 import type { RequestOf, ResponseDraft } from '../../protocol/api';
@@ -183,8 +184,9 @@ export class ConsumerTraces {
         const notes = this.#notesOf(request);
         setMember(notes, groupId, memberId);
         const { name } = request.handler.api;
-        notes.isInClassicGroup = !name.endsWith('GroupHeartbeat');
-        if (name.endsWith('Heartbeat')) notes.heartbeatMs = request.receivedAtMs;
+        const isRebalancing = name === 'JoinGroup' || name === 'SyncGroup';
+        notes.isInClassicGroup = isRebalancing || name === 'Heartbeat';
+        if (!isRebalancing) notes.heartbeatMs = request.receivedAtMs;
         break;
       }
       case 'LeaveGroup':
@@ -323,7 +325,7 @@ export class ConsumerTraces {
       for (const { partition, fetchOffset } of topic.partitions) {
         const one = this.#partition(notes, name, partition, image);
         if (one === undefined) continue;
-        const offset = Number(fetchOffset);
+        const offset = int64ToNumber(fetchOffset);
         if (one.first === NONE || one.isLost || offset < one.offset) {
           one.hasBegunAgain = one.first !== NONE;
           one.first = offset;

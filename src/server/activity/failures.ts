@@ -16,6 +16,12 @@ import type { FirstError } from './response-errors';
 
 /** The requests of producers and consumers. `consumer-traces.ts` watches Metadata. */
 const WATCHED = /^Produce|ProducerId$|Txn$|(Fetch|Acknowledge|Commit|Coordinator|Group|Heartbeat)$/;
+/** The requests with which members join and leave. */
+const MEMBERSHIP: ReadonlySet<string> = new Set([
+  'JoinGroup',
+  'LeaveGroup',
+  ...['Consumer', 'Share', 'Streams'].map((kind) => `${kind}GroupHeartbeat`),
+]);
 /** These only tell a client what to send next. */
 const STEPS: readonly number[] = [Errors.MEMBER_ID_REQUIRED, Errors.REBALANCE_IN_PROGRESS];
 const MAX_PER_CONNECTION = 20;
@@ -62,7 +68,7 @@ export class Failures {
     if (error === undefined) {
       if (api === 'Produce') return;
       this.onSuccess(session, api, undefined);
-      if (api !== 'Fetch') this.#watchMembership(session, api, body, ms);
+      if (MEMBERSHIP.has(api)) this.#watchMembership(session, api, body, ms);
     } else if (WATCHED.test(api) && !STEPS.includes(error.code)) {
       if (api === 'Fetch' && isFromFollower(request.body as RequestOf<typeof Fetch>)) return;
       const topic = error.topic && topicName(error.topic as NamedTopic, this.image());
@@ -126,7 +132,7 @@ export class Failures {
   }
 
   #watchMembership(session: Session, api: string, body: OfMember, nowMs: number): void {
-    const epoch = api.endsWith('GroupHeartbeat') ? body.memberEpoch : undefined;
+    const epoch = body.memberEpoch;
     if (api === 'JoinGroup' || epoch === 0) {
       // Consumers send `max.poll.interval.ms` as their rebalance timeout.
       this.#joins.set(session, { atMs: nowMs, pollIntervalMs: body.rebalanceTimeoutMs ?? -1 });

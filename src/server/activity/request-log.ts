@@ -30,9 +30,12 @@ const MAX_DETAILED_CONNECTIONS = 1_000;
 /** This many closed connections without a problem stay, and as many with one. */
 const MAX_CLOSED = 100;
 const MAX_TOPICS = 3;
-const HEARTBEATS = new Set(
-  ['', 'ConsumerGroup', 'ShareGroup', 'StreamsGroup'].map((kind) => `${kind}Heartbeat`),
-);
+
+const isHeartbeat = ({ name }: AnyApi): boolean =>
+  name === 'Heartbeat' ||
+  name === 'ConsumerGroupHeartbeat' ||
+  name === 'ShareGroupHeartbeat' ||
+  name === 'StreamsGroupHeartbeat';
 
 /** Every healthy client meets some errors, which only tell it what to send next. */
 const NORMAL_STEPS: ReadonlySet<number> = new Set([
@@ -99,6 +102,8 @@ class ConnectionLog {
   /** The entries for idle requests since the last other one. */
   idleFetch: LoggedRequest | undefined;
   heartbeat: LoggedRequest | undefined;
+  /** Most requests name the same topic as the one before, so their entries share this list. */
+  lastTopics: readonly string[] = [];
 
   constructor(readonly isDetailed: boolean) {}
 
@@ -106,7 +111,7 @@ class ConnectionLog {
     this.recent[this.#next] = entry;
     this.#next = (this.#next + 1) % MAX_REQUESTS;
     if (!entry.isIdle) this.idleFetch = this.heartbeat = undefined;
-    else if (HEARTBEATS.has(api.name)) this.heartbeat = entry;
+    else if (isHeartbeat(api)) this.heartbeat = entry;
     else this.idleFetch = entry;
   }
 
@@ -250,9 +255,8 @@ export class RequestLog {
     nowMs: number,
   ): LoggedRequest {
     const fetched = error === undefined ? fetchedTopics(api, body, response) : undefined;
-    const isHeartbeat = fetched === undefined && HEARTBEATS.has(api.name);
-    const isIdle = error === undefined && (isHeartbeat || fetched?.length === 0);
-    const earlier = isHeartbeat ? log.heartbeat : log.idleFetch;
+    const isIdle = fetched === undefined ? !error && isHeartbeat(api) : fetched.length === 0;
+    const earlier = fetched === undefined ? log.heartbeat : log.idleFetch;
     if (isIdle && earlier !== undefined) return earlier;
     const failed = error?.topic === undefined ? undefined : [error.topic as NamedTopic];
     const topics = failed ?? (fetched?.length ? fetched : topicsOf(body as Names));
@@ -274,7 +278,7 @@ export class RequestLog {
       error: error === undefined ? null : errorName(error.code),
       isFailure,
       isIdle,
-      topics: this.#namesOf(topics),
+      topics: this.#namesOf(topics, log),
       moreTopics: Math.max(0, topics.length - MAX_TOPICS),
       group: group === undefined ? null : shortened(group),
     };
@@ -284,10 +288,16 @@ export class RequestLog {
   }
 
   /** Leaves out the ids that belong to no topic. */
-  #namesOf(topics: readonly NamedTopic[]): readonly string[] {
+  #namesOf(topics: readonly NamedTopic[], log: ConnectionLog): readonly string[] {
+    const { lastTopics } = log;
+    const isOne = topics.length === 1 && lastTopics.length === 1;
+    if (isOne && topicName(topics[0] as NamedTopic, this.image()) === lastTopics[0]) {
+      return lastTopics;
+    }
     const first = topics.length > MAX_TOPICS ? topics.slice(0, MAX_TOPICS) : topics;
     const names = first.map((topic) => shortened(topicName(topic, this.image())));
-    return names.includes('') ? names.filter((name) => name !== '') : names;
+    log.lastTopics = names.filter((name) => name !== '');
+    return log.lastTopics;
   }
 }
 

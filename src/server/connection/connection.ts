@@ -26,6 +26,7 @@ import type { Session } from '../session';
 import type { InFlightRequest, RequestConnection } from './in-flight-request';
 import type { RequestMemoryPool } from './memory-pool';
 import { detectProtocol } from './protocol-detection';
+import type { BatchedConnection, ResponseBatch } from './response-batch';
 import { SendQueue, type SendQueueOptions } from './send-queue';
 
 /** Requests of one connection that may wait for their responses at the same time. */
@@ -47,6 +48,7 @@ export interface ConnectionDependencies extends SendQueueOptions {
   /** For requests that are incomplete or have to wait. */
   readonly requestBuffers: BufferPool;
   readonly requestMemory: RequestMemoryPool;
+  readonly responseBatch: ResponseBatch;
   /** `socket.request.max.bytes`. */
   readonly maxRequestBytes: number;
   /**
@@ -56,7 +58,7 @@ export interface ConnectionDependencies extends SendQueueOptions {
   onClosed(connection: Connection): void;
 }
 
-export class Connection implements LinkOwner, RequestConnection {
+export class Connection implements LinkOwner, RequestConnection, BatchedConnection {
   readonly #frames: FrameAssembler;
   readonly #sendQueue: SendQueue;
   /** Requests whose responses are not in the send queue yet, oldest first. */
@@ -69,7 +71,7 @@ export class Connection implements LinkOwner, RequestConnection {
   #requestsThisTurn = 0;
   #msThisTurn = 0;
   /** The time up to which `#msThisTurn` has counted. */
-  #countedUntilMs = 0;
+  #countedUntilMs: MonotonicMs;
   #isTurnOver = false;
   #isNextTurnScheduled = false;
   #isFlushScheduled = false;
@@ -99,6 +101,7 @@ export class Connection implements LinkOwner, RequestConnection {
     );
     this.#sendQueue = new SendQueue(link, dependencies, (error) => this.#onSent(error));
     this.#lastActiveMs = clock.monotonicMs();
+    this.#countedUntilMs = this.#lastActiveMs;
   }
 
   /** When the connection last received or sent something. */
@@ -163,8 +166,8 @@ export class Connection implements LinkOwner, RequestConnection {
     this.#lastActiveMs = this.dependencies.clock.monotonicMs();
     if (!this.#hasReceived && this.#isOtherProtocol(length)) return;
     this.#hasReceived = true;
-    this.#countedUntilMs = this.dependencies.clock.preciseMs();
-    this.#handleRequests(() => this.#frames.onReceived(length));
+    this.#countedUntilMs = this.#lastActiveMs;
+    this.#handleRequests(length);
   }
 
   /** Handles the request in a frame. Returns whether the next request may follow. */
@@ -187,7 +190,7 @@ export class Connection implements LinkOwner, RequestConnection {
       this.#encodeSeparately(request, result);
       this.#inFlight.push(request);
     }
-    const nowMs = clock.preciseMs();
+    const nowMs = clock.monotonicMs();
     this.#msThisTurn += nowMs - this.#countedUntilMs;
     this.#countedUntilMs = nowMs;
     this.#isTurnOver =
@@ -259,6 +262,8 @@ export class Connection implements LinkOwner, RequestConnection {
 
   /** Closes the connection without logging. */
   destroy(how?: 'reset'): void {
+    // The responses to its earlier requests may still wait there.
+    this.dependencies.responseBatch.flush();
     this.#isClosed = true;
     this.link.destroy(how);
   }
@@ -285,26 +290,29 @@ export class Connection implements LinkOwner, RequestConnection {
     return encodedBytes + this.#waitingResponseBytes + this.#sendQueue.queuedBytes;
   }
 
-  /** `run` handles any number of requests. Their responses are then sent in one write. */
-  #handleRequests(run: () => void): void {
-    const { dispatcher, requestMemory, maxRequestBytes } = this.dependencies;
+  /** Handles the requests that have just arrived, or those that wait. They share one write. */
+  #handleRequests(receivedBytes: number | undefined): void {
+    const { dispatcher, requestMemory, responseBatch, maxRequestBytes } = this.dependencies;
     const { authenticator } = this.session;
     if (authenticator !== undefined) {
       this.#frames.maxFrameBytes = authenticator.maxRequestBytes ?? maxRequestBytes;
     }
     const requestsBefore = this.#requestsThisTurn;
     try {
-      run();
+      if (receivedBytes === undefined) this.#frames.resume();
+      else this.#frames.onReceived(receivedBytes);
     } catch (error) {
       this.#closeAfterError(error);
     }
+    const isBatched = responseBatch.takes(this, dispatcher.encodedBytes, this.#countedUntilMs);
+    if (!isBatched && this.#sendQueue.isEmpty && !this.#isClosed) dispatcher.trySend(this.link);
     this.#sendQueue.add(dispatcher.take());
     if (authenticator !== undefined && !this.#isClosed) {
       const bytes = authenticator.hasAuthenticated ? 0 : this.#frames.bufferedBytes;
       requestMemory.setUnauthenticatedBytes(this, bytes);
     }
     if (this.#isClosed) return;
-    this.#sendQueue.flush();
+    if (!isBatched) this.#sendQueue.flush();
     requestMemory.update(this, this.#frames, this.#requestsThisTurn !== requestsBefore);
     if (this.#isClosed) return;
     this.#updateReading();
@@ -334,8 +342,8 @@ export class Connection implements LinkOwner, RequestConnection {
   /** Handles requests that have arrived and waited, if possible now. */
   #resume(): void {
     if (!this.#frames.isPaused || !this.#canHandleRequest()) return;
-    this.#countedUntilMs = this.dependencies.clock.preciseMs();
-    this.#handleRequests(() => this.#frames.resume());
+    this.#countedUntilMs = this.dependencies.clock.monotonicMs();
+    this.#handleRequests(undefined);
   }
 
   /** Sends the response to a request that was in flight. */
@@ -397,12 +405,21 @@ export class Connection implements LinkOwner, RequestConnection {
   #flushAfterTurn(): void {
     if (this.#isFlushScheduled) return;
     this.#isFlushScheduled = true;
-    this.dependencies.clock.afterTurn(() => {
+    const { clock, responseBatch } = this.dependencies;
+    clock.afterTurn(() => {
       this.#isFlushScheduled = false;
-      if (this.#isClosed) return;
-      this.#sendQueue.flush();
-      this.#onSent();
+      if (responseBatch.takes(this, this.#sendQueue.queuedBytes, clock.monotonicMs())) return;
+      this.flush();
+      this.onFlushed();
     });
+  }
+
+  flush(): void {
+    if (!this.#isClosed) this.#sendQueue.flush();
+  }
+
+  onFlushed(): void {
+    if (!this.#isClosed) this.#onSent();
   }
 
   /** The send queue has sent bytes, or could not read the file of a response. */

@@ -138,7 +138,7 @@ export class SendQueue {
   }
 
   #writePart(part: Uint8Array): void {
-    const written = this.link.tryWrite?.(part, part.length) ?? 0;
+    const written = this.link.tryWrite?.(part, 0, part.length) ?? 0;
     if (written === part.length) return;
     const rest = written === 0 ? part : part.subarray(written);
     // A callback costs 1 µs, and is needed only if requests may be waiting for room.
@@ -222,7 +222,7 @@ export class SendQueue {
       filled += length;
       this.#advance(length);
     }
-    const written = this.link.tryWrite?.(buffer, filled) ?? 0;
+    const written = this.link.tryWrite?.(buffer, 0, filled) ?? 0;
     if (written === filled) {
       this.#buffers.release(buffer);
       return;

@@ -470,8 +470,8 @@ export class Log implements LogFolderListener {
   /** Writes the batches, in a new segment if needed, then updates indexes and producer state. */
   #append(batches: Buffer, info: AppendInfo, producers: ProducerAppendInfo, by?: AppendOrigin) {
     const { baseOffset, lastOffset } = info;
-    const now = this.#context.clock.wallMs();
-    if (this.segments.active.shouldRoll(this.#settings, batches.length, info, now)) {
+    const { clock } = this.#context;
+    if (this.segments.active.shouldRoll(this.#settings, batches.length, info, clock)) {
       // The new segment starts at the end offset even if the batch starts later. Otherwise there
       // would be a gap between the segments, and recovery would assume that batches were lost.
       const isFar = lastOffset - this.#endOffset > MAX_RELATIVE_OFFSET;

@@ -1,6 +1,7 @@
 /** One segment of a log: a `.log` file with batches, and its indexes. */
 import type { Offset } from '../../base/ids';
 import type { WallMs } from '../../base/times';
+import type { Clock } from '../../platform/platform';
 import { BATCH_OVERHEAD } from '../../protocol/records/batch';
 import type { StorageContext } from '../context';
 import { CorruptLogError } from '../errors';
@@ -157,12 +158,12 @@ export class LogSegment {
     settings: LogSettings,
     size: number,
     incoming: { readonly lastOffset: Offset; readonly maxTimestamp: number },
-    now: WallMs,
+    clock: Pick<Clock, 'wallMs'>,
   ): boolean {
     if (!this.canIndex(incoming.lastOffset)) return true;
     if (this.size === 0) return false;
     if (this.size > settings.segmentBytes - size) return true;
-    const waitedMs = this.#waitedMs(incoming.maxTimestamp, now);
+    const waitedMs = this.#waitedMs(incoming.maxTimestamp, clock);
     return waitedMs > settings.segmentMs - this.#rollJitterMs || this.#indexes.areFull(settings);
   }
 
@@ -478,9 +479,9 @@ export class LogSegment {
   }
 
   /** For `segment.ms`: how long the first batch has been in the segment, by record timestamps. */
-  #waitedMs(incomingMaxTimestamp: number, now: WallMs): number {
+  #waitedMs(incomingMaxTimestamp: number, clock: Pick<Clock, 'wallMs'>): number {
     const first = this.firstTimestamp;
-    return first >= 0 ? incomingMaxTimestamp - first : now - this.#createdAt;
+    return first >= 0 ? incomingMaxTimestamp - first : clock.wallMs() - this.#createdAt;
   }
 
   /** The last entry of the time index has the greatest timestamp. */

@@ -5,9 +5,10 @@ import { TextCache } from '../../../src/protocol/codec/text-cache';
 const similar = fc
   .array(fc.constantFrom(0, 97, 0xc3, 0xa4), { maxLength: 3 })
   .map((start) => Buffer.concat([Buffer.from(start), Buffer.from('-the-same-end')]));
-const texts = fc.array(fc.oneof(similar, fc.uint8Array({ maxLength: 120, size: 'max' })), {
-  minLength: 20,
-});
+/** Many of these differ only in one byte, or in their length. */
+const short = fc.uint8Array({ max: 1, maxLength: 14, size: 'max' });
+const any = fc.uint8Array({ maxLength: 120, size: 'max' });
+const texts = fc.array(fc.oneof(similar, short, any), { minLength: 20 });
 
 test.each(['utf8', 'base64url'] as const)(
   'the cache decodes %s exactly as Buffer does',
@@ -16,10 +17,13 @@ test.each(['utf8', 'base64url'] as const)(
     fc.assert(
       fc.property(texts, (all) => {
         const buffer = Buffer.concat(all);
+        const view = new DataView(buffer.buffer, buffer.byteOffset, buffer.length);
         let start = 0;
         for (const { length } of all) {
           const end = start + length;
-          expect(cache.decode(buffer, start, end)).toBe(buffer.toString(encoding, start, end));
+          expect(cache.decode(buffer, view, start, end)).toBe(
+            buffer.toString(encoding, start, end),
+          );
           start = end;
         }
       }),

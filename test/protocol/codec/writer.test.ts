@@ -126,3 +126,27 @@ test('bytes are never turned into text while they are written', () => {
   writer.compactRecords(value);
   expect(toText).not.toHaveBeenCalled();
 });
+
+test('each byte reaches either the sink or `take`, in order, however much the sink accepts', () => {
+  const rounds = fc.array(fc.tuple(fc.array(bytes, { maxLength: 3 }), fc.nat(6000)));
+  fc.assert(
+    fc.property(rounds, (all) => {
+      const writer = new Writer(64);
+      const sent: Part[] = [];
+      for (const [pieces, room] of all) {
+        writer.pieces(pieces);
+        writer.offerTo({
+          tryWrite(from, start, end) {
+            const length = Math.min(room, end - start);
+            sent.push(Buffer.from(from.subarray(start, start + length)));
+            return length;
+          },
+        });
+        // These are views, so later rounds must not overwrite them.
+        sent.push(...writer.take());
+      }
+      const written = Buffer.concat(all.flatMap(([pieces]) => pieces));
+      expect(Buffer.concat(sent as Uint8Array[]).equals(written)).toBe(true);
+    }),
+  );
+});

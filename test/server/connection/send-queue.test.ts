@@ -71,7 +71,8 @@ test.each([
 test('a small response goes before a large one of the same turn, but only on other links', async () => {
   const writes: string[] = [];
   const queueOf = (name: string): SendQueue => {
-    const tryWrite = (_: Uint8Array, length: number): number => {
+    const tryWrite = (_: Uint8Array, start: number, end: number): number => {
+      const length = end - start;
       writes.push(`${name} ${length}`);
       return length;
     };

@@ -6,6 +6,7 @@
 import { types } from 'node:util';
 import type { Offset, Uuid } from '../../../base/ids';
 import { isInternalTopic } from '../../../base/ids';
+import { GREATEST_INT64 } from '../../../base/int64';
 import { OneAtATime } from '../../../base/one-at-a-time';
 import { isPromise } from '../../../base/when-ready';
 import type { RequestOf, ResponseDraft } from '../../../protocol/api';
@@ -93,7 +94,7 @@ export const produce = serve({
       return Produce.errorResponse(request, errorCode, apiVersion);
     }
     if (transactionalId === null) {
-      return appendAll(partitions, NO_VERIFICATIONS, request, context, services);
+      return appendAll(partitions, undefined, request, context, services);
     }
     const allowed = partitions.filter(({ isAllowed }) => isAllowed);
     const verify = () => verifyTransaction(transactionalId, allowed, apiVersion, services);
@@ -107,15 +108,16 @@ export const produce = serve({
 const isIdAllowed = (name: string | null, session: Session): boolean =>
   name !== null && session.isAllowed('write', { type: 'transactionalId', name });
 
-const NO_VERIFICATIONS: Verifications = new Map();
-
 function partitionsOf(
   { topicData }: Request,
   { apiVersion, session }: RequestContext,
   services: Services,
 ): readonly ProducedRecords[] {
   const usesIds = apiVersion >= 13;
-  const partitions: ProducedRecords[] = [];
+  let count = 0;
+  for (const { partitionData } of topicData) count += partitionData.length;
+  const partitions = new Array<ProducedRecords>(count);
+  let next = 0;
   for (const { name, topicId, partitionData } of topicData) {
     const topic = usesIds ? services.image().topicById(topicId)?.name : name;
     const isAllowed =
@@ -124,7 +126,7 @@ function partitionsOf(
       const records = bytes ?? NO_BYTES;
       const framingError = checkFraming(records, apiVersion);
       const id = usesIds ? topicId : undefined;
-      partitions.push({ topic, topicId: id, index, isAllowed, records, framingError });
+      partitions[next++] = { topic, topicId: id, index, isAllowed, records, framingError };
     }
   }
   return partitions;
@@ -139,7 +141,7 @@ const isMarkedTransactional = ({ records }: ProducedRecords): boolean =>
  */
 function appendAll(
   partitions: readonly ProducedRecords[],
-  verifications: Verifications,
+  verifications: Verifications | undefined,
   request: Request,
   context: RequestContext,
   services: Services,
@@ -152,7 +154,7 @@ function appendAll(
   const results = mapInTurns(
     partitions,
     services.clock,
-    (produced) => append(produced, verifications.get(produced), rules, context, services),
+    (produced) => append(produced, verifications?.get(produced), rules, context, services),
     keep,
   );
   if (!isPromise(results)) return respond(results, request, context, services);
@@ -185,7 +187,8 @@ class AppendResult {
     const errorCode =
       acks === ALL ? partition.allAcksResult(lastOffset) : partition.leaderAckResult(lastOffset);
     if (errorCode === undefined) return false;
-    this.#errorCode = replicas.errorAfterWait(partition, errorCode);
+    // A partition that was removed is offline, so it reports an error.
+    if (errorCode !== Errors.NONE) this.#errorCode = replicas.errorAfterWait(partition, errorCode);
     return true;
   }
 
@@ -254,7 +257,8 @@ function append(
 function validationSettings({ settings: { validation } }: Partition, { clock }: Services) {
   const aheadMs = clock.shift?.aheadMs ?? 0;
   if (aheadMs === 0) return validation;
-  return { ...validation, timestampBeforeMaxMs: validation.timestampBeforeMaxMs + BigInt(aheadMs) };
+  const limit = validation.timestampBeforeMaxMs + BigInt(aheadMs);
+  return { ...validation, timestampBeforeMaxMs: limit < GREATEST_INT64 ? limit : GREATEST_INT64 };
 }
 
 function appendValidated(
@@ -290,7 +294,7 @@ function appendValidated(
     const response = { index, errorCode, baseOffset: -1, logStartOffset, recordErrors: [] };
     return new AppendResult(topic, response);
   }
-  services.activity.onAppended(context.session, topic, validated.batch);
+  services.activity.onAppended(context, topic, validated.batch);
   const { baseOffset, lastOffset, logAppendTimeMs } = outcome;
   const response = {
     index,
@@ -396,6 +400,16 @@ function respond(
   }
   const pending = results.filter((result) => !result.isAcknowledged(request.acks, services));
   if (pending.length === 0) return responseOf(results, request);
+  return respondLater(results, pending, request, context, services);
+}
+
+function respondLater(
+  results: readonly AppendResult[],
+  pending: readonly AppendResult[],
+  request: Request,
+  context: RequestContext,
+  services: Services,
+): Promise<Response> {
   context.allowNextRequest();
   return new Promise((resolve) => {
     const timeoutMs = Math.max(request.timeoutMs, request.acks === ALL ? 0 : FLUSH_TIMEOUT_MS);

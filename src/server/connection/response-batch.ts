@@ -1,0 +1,59 @@
+/**
+ * Lets small responses wait for the end of the turn while several connections are busy. If a client
+ * sleeps, the write that wakes it costs the broker as much as a whole request. Single responses
+ * would wake it again and again, but after the first of many it stays awake.
+ */
+import type { MonotonicMs } from '../../base/times';
+import type { Clock } from '../../platform/platform';
+
+/** A larger response costs so much itself that the waking does not matter. */
+const MAX_BYTES = 4096;
+
+export interface BatchedConnection {
+  /** Writes its responses. It may be called in the middle of another connection's work. */
+  flush(): void;
+  /** Continues with whatever has waited for these writes. */
+  onFlushed(): void;
+}
+
+/** All connections of a server share one. */
+export class ResponseBatch {
+  #waiting: BatchedConnection[] = [];
+  #flushedCount = 0;
+  #last: BatchedConnection | undefined;
+  #lastMs = -1;
+
+  constructor(private readonly clock: Pick<Clock, 'nextTurn'>) {}
+
+  /**
+   * A connection calls this after it has handled requests, with the size of their responses. If it
+   * returns false, the connection must write them itself. It returns true if another connection
+   * has had small responses in the same millisecond, so a client that is alone never waits.
+   */
+  takes(connection: BatchedConnection, bytes: number, nowMs: MonotonicMs): boolean {
+    const isSmall = bytes <= MAX_BYTES;
+    const isBusy = isSmall && nowMs === this.#lastMs;
+    // A long turn must not delay the responses that wait.
+    if (!isBusy) this.flush();
+    if (bytes === 0) return false;
+    const isCrowded = isBusy && connection !== this.#last;
+    this.#last = connection;
+    this.#lastMs = isSmall ? nowMs : -1;
+    if (!isCrowded) return false;
+    if (this.#waiting.push(connection) === 1) this.clock.nextTurn(() => this.#endTurn());
+    return true;
+  }
+
+  /** Writes the responses that wait. */
+  flush(): void {
+    while (this.#flushedCount < this.#waiting.length) this.#waiting[this.#flushedCount++]?.flush();
+  }
+
+  #endTurn(): void {
+    this.flush();
+    const flushed = this.#waiting;
+    this.#waiting = [];
+    this.#flushedCount = 0;
+    for (const connection of flushed) connection.onFlushed();
+  }
+}
