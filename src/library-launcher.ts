@@ -1,9 +1,9 @@
 /**
  * The file that users load. It runs the bundle of `index.ts` with compiled code from an earlier
- * process, and saves that code if there is none. See docs/decisions/startup-time.md.
+ * process, and saves that code if there is none. It must not change the process of a test, so it
+ * uses no timer and no listener for that. See docs/decisions/startup-time.md.
  */
 import { loadWithCache } from './platform/cached-code';
-import { saveLater, saveNow } from './platform/save-later';
 
 type Library = typeof import('./index');
 
@@ -24,16 +24,16 @@ export const startCluster: Library['startCluster'] = async (options) =>
   savingCode(await library.startCluster(options));
 
 /**
- * Saves some time after the first start, because many processes never call `stop`. Saves after
- * `stop` in any case, because the code then also covers the requests of the test.
+ * Saves after the first start, because many processes never call `stop`. Saves again after `stop`,
+ * because the code then also covers the requests of the test.
  */
 function savingCode<Running extends { stop(): Promise<void> }>(running: Running): Running {
-  if (!hasStarted) for (const save of unsaved) saveLater(save);
+  if (!hasStarted) for (const save of unsaved) save();
   hasStarted = true;
   const stopOnly = running.stop.bind(running);
   const stop = async (): Promise<void> => {
     await stopOnly();
-    for (const save of unsaved.splice(0)) saveNow(save);
+    for (const save of unsaved.splice(0)) save();
   };
   return Object.assign(running, { stop, [Symbol.asyncDispose]: stop });
 }

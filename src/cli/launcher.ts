@@ -4,9 +4,13 @@
  * which halves the time that ottla needs to start. See docs/decisions/startup-time.md.
  */
 import { loadWithCache } from '../platform/cached-code';
-import { saveLater } from '../platform/save-later';
 
 type Command = typeof import('./main');
+
+/** By then V8 has compiled all functions that a start needs. */
+const SAVE_AFTER_MS = 1000;
+/** The caches that are waiting to be written. One listener for `exit` serves them all. */
+const unsaved = new Set<() => void>();
 
 const args = process.argv.slice(2);
 const name = nameOfCache();
@@ -26,4 +30,18 @@ function nameOfCache(): string | undefined {
   if (command === 'start' && own.includes('--test')) return 'exec';
   if (/^(start|exec|container)$/.test(command)) return command;
   return /^(kafka-.*|z.*|[cd]?ub|rpk)$/.test(command) ? 'tools' : undefined;
+}
+
+function saveLater(save: () => void): void {
+  if (unsaved.size === 0) process.on('exit', saveAfterSuccess);
+  unsaved.add(save);
+  setTimeout(() => {
+    unsaved.delete(save);
+    if (unsaved.size === 0) process.off('exit', saveAfterSuccess);
+    save();
+  }, SAVE_AFTER_MS).unref();
+}
+
+function saveAfterSuccess(exitCode: number): void {
+  if (exitCode === 0) for (const save of unsaved) save();
 }

@@ -35,11 +35,10 @@ const SPY = `
   const report = () => {
     const files = Object.keys(require.cache).map((path) => require('node:path').basename(path));
     const builtins = process.moduleLoadList.map((line) => line.replace('NativeModule ', ''));
-    const caches = fs.readdirSync('.').filter((name) => name.endsWith('.cache'));
     const exitListeners = process.listenerCount('exit');
     // After the listeners that save code.
     process.on('exit', () => {
-      const loaded = { scripts, files, builtins, caches, exitListeners, syncs };
+      const loaded = { scripts, files, builtins, exitListeners, syncs };
       fs.writeSync(1, JSON.stringify(loaded));
     });
     process.exit(0);
@@ -51,8 +50,6 @@ interface Loaded {
   /** The files that Node.js has loaded. */
   readonly files: readonly string[];
   readonly builtins: readonly string[];
-  /** Those that existed before the process ended. */
-  readonly caches: readonly string[];
   readonly exitListeners: number;
   readonly syncs: number;
 }
@@ -173,20 +170,19 @@ describe('the library', () => {
     expect(startLibrary().scripts).toEqual({ 'library.js': true });
   });
 
-  test('lets no start wait for the cache, and needs no listener when it has one', () => {
-    expect(startLibrary().caches).toEqual([]);
+  test('adds no listener for `exit`, with or without a cache', () => {
+    expect(startLibrary().exitListeners).toBe(0);
     expect(startLibrary().exitListeners).toBe(0);
   });
 
   test.each(['broker.stop', 'broker[Symbol.asyncDispose]'])(
     'saves the code that a test has used in %s()',
     (stop) => {
-      const loaded = run(`require('./index.js').startBroker().then(async (broker) => {
+      run(`require('./index.js').startBroker().then(async (broker) => {
         await broker.groups({ timeout: 60000 });
         await ${stop}();
       }).then(report);`);
-      expect(loaded.caches).toContainEqual(expect.stringMatching(/^library\.testing\.js-/));
-      expect(loaded.exitListeners).toBe(0);
+      expect(caches()).toContainEqual(expect.stringMatching(/^library\.testing\.js-/));
     },
   );
 
