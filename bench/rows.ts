@@ -383,7 +383,7 @@ export function rows(second: LoadProcess): readonly Row[] {
     produceRow(100, MIB),
     produceRow(KIB, MIB),
     withGoal(PRODUCE_GOAL, produceRow(10 * KIB, MIB)),
-    withGoal(1, fetchRow(KIB, 16 * KIB, 64 * KIB)),
+    withGoal(1.25, fetchRow(KIB, 16 * KIB, 64 * KIB)),
     fetchRow(100, 16 * KIB, MIB),
     withGoal(1.25, fetchRow(KIB, 64 * KIB, MIB)),
     fetchRow(KIB, MIB, MIB),

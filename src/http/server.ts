@@ -11,13 +11,10 @@ import { errorMessage } from '../base/system-error';
 import { FileDescriptors } from '../platform/file-descriptors';
 import { nodeClock } from '../platform/node-clock';
 import type { ListeningSocket, Logger } from '../platform/platform';
-import { listenAtOnce } from '../platform/private-node';
 import { serveConnections } from './connections';
 import { HttpError, type HttpResponse, jsonResponse, type Mount, type Route } from './types';
 
 const MAX_CONNECTIONS = 1000;
-/** The default of Node.js. */
-const BACKLOG = 511;
 /** Anyone can open connections, and the broker needs the other file descriptors. */
 const SHARE_OF_DESCRIPTORS = 1 / 8;
 /** These limit how long a client may take to send its request. A route may take longer. */
@@ -77,10 +74,8 @@ export async function startHttpServer(options: HttpServerOptions): Promise<Liste
   // Clients do not repeat a POST if the server closes an idle connection at the same moment.
   server.keepAliveTimeout = 0;
   await new Promise<void>((resolve, reject) => {
-    server.once('error', reject).once('listening', resolve);
-    if (listenAtOnce(server, host, port, BACKLOG)) return;
     // Exclusive: workers of `node:cluster` must not share the port.
-    server.listen({ host, port, backlog: BACKLOG, exclusive: true });
+    server.once('error', reject).listen({ host, port, exclusive: true }, resolve);
   });
   // Usually no file descriptor is free. The server accepts connections again later.
   server.on('error', (error) =>

@@ -6,7 +6,7 @@ import { TestWorld } from '../support/world';
 /** Every fsync takes this simulated time, so the time of a start counts those in a row. */
 const SYNC_MS = 10;
 
-test('the first start and a later one need no more fsyncs than they used to', async () => {
+test('the first start and a later one need exactly the documented fsyncs', async () => {
   const world = new TestWorld();
   const machine = world.machine('one');
   let all = 0;

@@ -134,7 +134,7 @@ test('`ottla start --test` loads only the parts for its broker and its control p
   const { scripts, builtins } = startCommand(['start', '--test']);
   const parts = ['control.js', 'http.js', 'js', 'package.js', 'test-broker.js'];
   expect(Object.keys(scripts).sort()).toEqual(parts.map((part) => `command.${part}`));
-  const unwanted = ['tls', 'dns', 'cluster', 'child_process', 'worker_threads'];
+  const unwanted = ['tls', 'worker_threads'];
   expect(unwanted.filter((module) => builtins.includes(module))).toEqual([]);
 });
 

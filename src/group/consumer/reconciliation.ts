@@ -45,7 +45,7 @@ export function reconcile(
   return hasChanged;
 }
 
-/** The targets that lists are known to be equal to. Both are immutable, so this stays true. */
+/** For a member's list, the target that it equals. Both are immutable, so this stays true. */
 const reached = new WeakMap<OwnedPartitions, PartitionList>();
 
 /** The assignment that `reconcile` would store. `assigned` is the same list unless it changes. */

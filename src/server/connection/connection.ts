@@ -71,7 +71,7 @@ export class Connection implements LinkOwner, RequestConnection, BatchedConnecti
   #requestsThisTurn = 0;
   #msThisTurn = 0;
   /** The time up to which `#msThisTurn` has counted. */
-  #countedUntilMs: MonotonicMs;
+  #countedUntilMs = 0;
   #isTurnOver = false;
   #isNextTurnScheduled = false;
   #isFlushScheduled = false;
@@ -101,7 +101,6 @@ export class Connection implements LinkOwner, RequestConnection, BatchedConnecti
     );
     this.#sendQueue = new SendQueue(link, dependencies, (error) => this.#onSent(error));
     this.#lastActiveMs = clock.monotonicMs();
-    this.#countedUntilMs = this.#lastActiveMs;
   }
 
   /** When the connection last received or sent something. */
@@ -166,7 +165,7 @@ export class Connection implements LinkOwner, RequestConnection, BatchedConnecti
     this.#lastActiveMs = this.dependencies.clock.monotonicMs();
     if (!this.#hasReceived && this.#isOtherProtocol(length)) return;
     this.#hasReceived = true;
-    this.#countedUntilMs = this.#lastActiveMs;
+    this.#countedUntilMs = this.dependencies.clock.preciseMs();
     this.#handleRequests(length);
   }
 
@@ -190,7 +189,7 @@ export class Connection implements LinkOwner, RequestConnection, BatchedConnecti
       this.#encodeSeparately(request, result);
       this.#inFlight.push(request);
     }
-    const nowMs = clock.monotonicMs();
+    const nowMs = clock.preciseMs();
     this.#msThisTurn += nowMs - this.#countedUntilMs;
     this.#countedUntilMs = nowMs;
     this.#isTurnOver =
@@ -342,7 +341,7 @@ export class Connection implements LinkOwner, RequestConnection, BatchedConnecti
   /** Handles requests that have arrived and waited, if possible now. */
   #resume(): void {
     if (!this.#frames.isPaused || !this.#canHandleRequest()) return;
-    this.#countedUntilMs = this.dependencies.clock.monotonicMs();
+    this.#countedUntilMs = this.dependencies.clock.preciseMs();
     this.#handleRequests(undefined);
   }
 
@@ -408,7 +407,7 @@ export class Connection implements LinkOwner, RequestConnection, BatchedConnecti
     const { clock, responseBatch } = this.dependencies;
     clock.afterTurn(() => {
       this.#isFlushScheduled = false;
-      if (responseBatch.takes(this, this.#sendQueue.queuedBytes, clock.monotonicMs())) return;
+      if (responseBatch.takes(this, this.#sendQueue.queuedBytes, clock.preciseMs())) return;
       this.flush();
       this.onFlushed();
     });

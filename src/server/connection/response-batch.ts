@@ -3,7 +3,6 @@
  * sleeps, the write that wakes it costs the broker as much as a whole request. Single responses
  * would wake it again and again, but after the first of many it stays awake.
  */
-import type { MonotonicMs } from '../../base/times';
 import type { Clock } from '../../platform/platform';
 
 /** A larger response costs so much itself that the waking does not matter. */
@@ -28,12 +27,13 @@ export class ResponseBatch {
   /**
    * A connection calls this after it has handled requests, with the size of their responses. If it
    * returns false, the connection must write them itself. It returns true if another connection
-   * has had small responses in the same millisecond, so a client that is alone never waits.
+   * has had small responses in the same millisecond, so a connection that is alone never waits.
    */
-  takes(connection: BatchedConnection, bytes: number, nowMs: MonotonicMs): boolean {
+  takes(connection: BatchedConnection, bytes: number, preciseMs: number): boolean {
+    const nowMs = Math.floor(preciseMs);
     const isSmall = bytes <= MAX_BYTES;
     const isBusy = isSmall && nowMs === this.#lastMs;
-    // A long turn must not delay the responses that wait.
+    // However long the turn is, a response waits for the requests of only one millisecond.
     if (!isBusy) this.flush();
     if (bytes === 0) return false;
     const isCrowded = isBusy && connection !== this.#last;

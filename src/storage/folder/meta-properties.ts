@@ -57,6 +57,7 @@ export async function writeMetaProperties(
   ];
   const path = `${folder}/${META_PROPERTIES_FILE}`;
   const bytes = Buffer.from(`${lines.join('\n')}\n`);
+  // Unlike `Disk.replace`, this lets the file's own sync run together with the earlier ones.
   await awaitSyncs([...earlier, writeAndSync(disk, `${path}.tmp`, bytes)]);
   disk.rename(`${path}.tmp`, path);
   await disk.syncFolder(folder);

@@ -1,4 +1,3 @@
-import { monotonicMs } from '../../../src/base/times';
 import {
   type BatchedConnection,
   ResponseBatch,
@@ -18,12 +17,12 @@ function batchOfTurn() {
       onFlushed: () => void events.push(`${name} goes on`),
     };
     connections.set(name, connection);
-    if (!batch.takes(connection, bytes, monotonicMs(nowMs)) && bytes > 0) connection.flush();
+    if (!batch.takes(connection, bytes, nowMs) && bytes > 0) connection.flush();
   };
   return { events, turns, respond };
 }
 
-test('a client that is alone never waits', () => {
+test('a connection that is alone never waits', () => {
   const { events, turns, respond } = batchOfTurn();
   for (const nowMs of [0, 0, 0, 1]) respond('a', nowMs);
   expect(events).toEqual(['a', 'a', 'a', 'a']);
@@ -39,7 +38,7 @@ test('the responses of a busy turn are written together at its end', () => {
   expect(events).toEqual(['a', 'b', 'c', 'b goes on', 'c goes on']);
 });
 
-test('in a long turn, responses wait only until the next millisecond', () => {
+test('in a long turn, responses wait only for the first request that ends in a later millisecond', () => {
   const { events, turns, respond } = batchOfTurn();
   respond('a', 0);
   respond('b', 0);

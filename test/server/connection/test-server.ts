@@ -1,5 +1,4 @@
 /** A server with three handlers that the test controls, on a simulated network. */
-import { monotonicMs } from '../../../src/base/times';
 import type { Clock } from '../../../src/platform/platform';
 import { Fetch } from '../../../src/protocol/apis/fetch';
 import { Heartbeat } from '../../../src/protocol/apis/heartbeat';
@@ -93,7 +92,8 @@ export async function setUp(limits: Partial<ServerLimits> = {}, isStarted = true
   const yields: number[] = [];
   const { clock: real } = node;
   const clock: Clock = {
-    monotonicMs: () => monotonicMs(real.monotonicMs() + spentMs),
+    // Like the real one in a turn that is late, it does not see the time of the handlers.
+    monotonicMs: () => real.monotonicMs(),
     preciseMs: () => real.preciseMs() + spentMs,
     wallMs: () => real.wallMs(),
     setTimer: (delayMs, callback) => real.setTimer(delayMs, callback),

@@ -75,14 +75,16 @@ export const computeTargetsTask = {
 
 /** Nobody would ever read a partition that has no owner, or whose owner does not want it. */
 function checkTargets({ topics, members }: AssignorInput, previous: Previous, changed: Targets) {
-  const tallies = new Map<Uuid, { readonly name: string; left: number }>(
-    topics.map(({ id, name }) => [id, { name, left: 0 }]),
+  const tallies = new Map<Uuid, { readonly name: string; left: number; sum: number }>(
+    topics.map(({ id, name }) => [id, { name, left: 0, sum: 0 }]),
   );
   const add = (list: PartitionList, sign: 1 | -1, owner?: AssignorMember): void => {
     for (const { topicId, partitions } of list) {
       const tally = tallies.get(topicId);
       if (tally === undefined || owner?.topics.has(tally.name) === false) continue;
       tally.left += sign * partitions.length;
+      // The count alone would not notice if one partition took the place of another.
+      for (const partition of partitions) tally.sum += sign * partition;
     }
   };
   add(previous.free, 1);
@@ -90,9 +92,9 @@ function checkTargets({ topics, members }: AssignorInput, previous: Previous, ch
     add(previous.kept.get(member)?.target ?? [], 1);
     add(target, -1, member);
   }
-  for (const { name, left } of tallies.values()) {
+  for (const { name, left, sum } of tallies.values()) {
     invariant(
-      left === 0 || !members.some((member) => member.topics.has(name)),
+      (left === 0 && sum === 0) || !members.some((member) => member.topics.has(name)),
       'each partition of a subscribed topic is in the target of one of its subscribers',
     );
   }
