@@ -20,7 +20,7 @@ import { warmUp, warmUpText } from './warm-up';
 
 const TOPIC = 'floor';
 /** A small request should cost at most this many times the CPU time of the floor. */
-const REQUEST_GOAL = 1.5;
+const goalOf = (name: string): number => (name === 'Produce' ? 1.2 : 1.5);
 const CONNECTIONS = 32;
 const SECONDS = 1;
 /** Node.js has compiled the hot code within a second or two, so the rounds can be short. */
@@ -140,9 +140,9 @@ async function measureRequests(repetitions: number): Promise<void> {
       const ofFloor = () => cpuMicros(Number(floorPort), floor.pid, SECONDS);
       const result = await inTurn(repetitions, ofOttla, ofFloor);
       print(name, 'us of CPU time', result);
-      const verdict = result.ratio <= REQUEST_GOAL ? 'met' : 'missed';
+      const verdict = result.ratio <= goalOf(name) ? 'met' : 'missed';
       process.stdout.write(
-        `  goal of ${REQUEST_GOAL}: ${verdict}; warm-up: ${warmUps.join(', ')}\n`,
+        `  goal of ${goalOf(name)}: ${verdict}; warm-up: ${warmUps.join(', ')}\n`,
       );
     }
   } finally {

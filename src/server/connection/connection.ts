@@ -218,8 +218,12 @@ export class Connection implements LinkOwner, RequestConnection, BatchedConnecti
   /** The client has closed its side. It gets the responses that are ready, but none that wait. */
   ended(): void {
     this.#hasClientEnded = true;
-    if (this.hasRequestsInFlight) this.destroy();
-    else this.#endIfDone();
+    if (!this.hasRequestsInFlight) {
+      this.#endIfDone();
+      return;
+    }
+    this.#sendQueue.flushAndClose();
+    this.destroy();
   }
 
   /** The link is closed. */

@@ -49,6 +49,7 @@ export class SendQueue {
   #waitingBytes = 0;
   /** It waits until the socket has sent file bytes, for the disk, or for the next turn. */
   #isWaiting = false;
+  #isWaitingForTurn = false;
   /** It has just waited for the disk, so it reads the next chunk without asking again. */
   #hasLoaded = false;
   #isClosed = false;
@@ -105,7 +106,15 @@ export class SendQueue {
 
   #waitForTurn(): void {
     this.#isWaiting = true;
+    this.#isWaitingForTurn = true;
     this.options.clock.nextTurn(() => this.#continue());
+  }
+
+  /** Sends what it can without waiting for its turn, and drops the rest. */
+  flushAndClose(): void {
+    if (this.#isWaitingForTurn) this.#isWaiting = false;
+    this.#sendNow();
+    this.close();
   }
 
   /** Sends as much as possible, but gives other connections a turn after about 1 MiB. */
@@ -263,6 +272,7 @@ export class SendQueue {
 
   #continue(): void {
     this.#isWaiting = false;
+    this.#isWaitingForTurn = false;
     if (this.#isClosed) return;
     this.#sendNow();
     if (!this.#isClosed) this.onSent();

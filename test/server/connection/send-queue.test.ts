@@ -103,3 +103,15 @@ test('clients that do not read get small chunks once the large ones take 64 MiB'
   await new Promise(setImmediate);
   expect(buffers.allocatedBytes).toBe((64 + 16) * 1024 * 1024);
 });
+
+test.each([50, 300_000])('a last flush sends %i bytes at once, and only once', async (length) => {
+  const tryWrite = jest.fn((_: Uint8Array, start: number, end: number) => end - start);
+  const link: Pick<Link, 'tryWrite'> = { tryWrite };
+  const queue = new SendQueue(link as Link, optionsWith(new BufferPool()), () => undefined);
+  queue.add([SOURCE.subarray(0, length)]);
+  queue.flush();
+  queue.flushAndClose();
+  expect(tryWrite).toHaveReturnedWith(length);
+  await new Promise(setImmediate);
+  expect(tryWrite).toHaveBeenCalledTimes(1);
+});
