@@ -51,7 +51,7 @@ class Libc {
   /** Lets the system read twice as far ahead in the file. It is only advice, so it cannot fail. */
   expectSequentialReads(file: number): void {
     const { I32, I64 } = this.ffi.DataType;
-    this.ffi.load({
+    void this.ffi.load({
       library: LIBRARY,
       funcName: 'posix_fadvise',
       retType: I32,
