@@ -30,6 +30,8 @@ const MAX_DETAILED_CONNECTIONS = 1_000;
 /** This many closed connections without a problem stay, and as many with one. */
 const MAX_CLOSED = 100;
 const MAX_TOPICS = 3;
+/** Less than the monotonic clock counts of any gap, so the wall clock is read after each gap. */
+const MAX_WALL_AGE_MS = 100;
 
 const isHeartbeat = ({ name }: AnyApi): boolean =>
   name === 'Heartbeat' ||
@@ -132,6 +134,9 @@ class ConnectionLog {
   }
 }
 
+/** Undefined unless the connection is open. */
+const logOf = (session: Session) => session.requestLog as ConnectionLog | undefined;
+
 export interface LoggedConnection {
   readonly summary: ConnectionSummary;
   readonly log: {
@@ -142,14 +147,14 @@ export interface LoggedConnection {
 
 export class RequestLog {
   readonly sinceMs: number;
-  readonly #open = new Map<Session, ConnectionLog>();
+  readonly #open = new Set<Session>();
   readonly #closed: LoggedConnection[] = [];
   readonly #closedWithProblem: LoggedConnection[] = [];
   #detailedCount = 0;
   #requestCount = 0;
-  /** The wall clock is read once in each millisecond, not for each request. */
+  /** The wall clock takes long to read, so the monotonic one counts the time in between. */
   #wallMs = 0;
-  #wallReadAtMs = -1;
+  #wallReadAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(
     private readonly clock: Pick<Clock, 'wallMs'>,
@@ -163,26 +168,29 @@ export class RequestLog {
   *connections(): Generator<LoggedConnection> {
     yield* this.#closedWithProblem;
     yield* this.#closed;
-    for (const [session, log] of this.#open) {
-      if (!session.isConsole) yield { summary: summaryOf(session, log, null), log };
+    for (const session of this.#open) {
+      const log = logOf(session);
+      if (log && !session.isConsole) yield { summary: summaryOf(session, log, null), log };
     }
   }
 
   onOpened(session: Session): void {
     const isDetailed = this.#detailedCount < MAX_DETAILED_CONNECTIONS;
     if (isDetailed) this.#detailedCount += 1;
-    this.#open.set(session, new ConnectionLog(isDetailed));
+    session.requestLog = new ConnectionLog(isDetailed);
+    this.#open.add(session);
   }
 
   onRefused(session: Session, reason: string): void {
-    const log = this.#open.get(session);
+    const log = logOf(session);
     if (log !== undefined) log.closeReason ??= reason;
   }
 
   onClosed(session: Session): void {
-    const log = this.#open.get(session);
+    const log = logOf(session);
     if (log === undefined) return;
     this.#open.delete(session);
+    session.requestLog = undefined;
     if (log.isDetailed) this.#detailedCount -= 1;
     // Health checks connect and leave. A stranger who was turned away is listed as a refusal.
     if (session.isConsole || (log.requests === 0 && session.clientId === '')) return;
@@ -193,7 +201,7 @@ export class RequestLog {
   }
 
   onAppended(session: Session, recordCount: number, hasProducerId: boolean): void {
-    const log = this.#open.get(session);
+    const log = logOf(session);
     if (log === undefined) return;
     log.batches += 1;
     log.records += recordCount;
@@ -207,11 +215,13 @@ export class RequestLog {
     monotonicMs: number,
     error: FirstError | undefined,
   ): void {
-    const log = this.#open.get(request.session);
+    const log = logOf(request.session);
     if (log === undefined) return;
-    if (monotonicMs !== this.#wallReadAtMs) this.#wallMs = this.clock.wallMs();
-    this.#wallReadAtMs = monotonicMs;
-    const nowMs = this.#wallMs;
+    if (monotonicMs - this.#wallReadAtMs > MAX_WALL_AGE_MS) {
+      this.#wallMs = this.clock.wallMs();
+      this.#wallReadAtMs = monotonicMs;
+    }
+    const nowMs = this.#wallMs + (monotonicMs - this.#wallReadAtMs);
     log.lastRequestMs = nowMs;
     log.requests += 1;
     log.requestBytes += request.sizeInBytes;
@@ -259,8 +269,9 @@ export class RequestLog {
     const earlier = fetched === undefined ? log.heartbeat : log.idleFetch;
     if (isIdle && earlier !== undefined) return earlier;
     const failed = error?.topic === undefined ? undefined : [error.topic as NamedTopic];
-    const topics = failed ?? (fetched?.length ? fetched : topicsOf(body as Names));
     // To look for fields that a request does not have takes time.
+    const produced = api.name === 'Produce' && (body as RequestOf<typeof Produce>).topicData;
+    const topics = failed ?? (produced || (fetched?.length ? fetched : topicsOf(body as Names)));
     const hasNoGroup = api.name === 'Fetch' || api.name === 'Produce';
     const group = hasNoGroup ? undefined : groupsOf(body as Names)[0];
     const entry: LoggedRequest = {
