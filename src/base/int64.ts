@@ -6,7 +6,7 @@ const HALVES = new DataView(new ArrayBuffer(8));
 
 /**
  * The same as `Number(value)`, for a value that fits into an int64. In Node.js 20, `Number` calls
- * into V8's runtime, which takes three times as long.
+ * into V8's runtime, which is slower.
  */
 export function int64ToNumber(value: bigint): number {
   HALVES.setBigInt64(0, value);

@@ -1,7 +1,9 @@
 /**
  * OffsetCommit, OffsetFetch and OffsetDelete. The offsets themselves are in `committed-offsets.ts`.
  */
+
 import { type Uuid, ZERO_UUID } from '../base/ids';
+import { GREATEST_INT64 } from '../base/int64';
 import type { Now } from '../machine/machine';
 import type { RequestOf, ResponseDraft } from '../protocol/api';
 import type { OffsetCommit } from '../protocol/apis/offset-commit';
@@ -45,7 +47,7 @@ export const NO_RETENTION = -1n;
 const NO_OFFSET = -1n;
 const NO_EXPIRY = -1n;
 const FEW_PARTITIONS = 100;
-const MAX_TIMESTAMP = 2n ** 63n - 1n;
+const MAX_TIMESTAMP = GREATEST_INT64;
 
 /** Call this only if the client may commit offsets for the group. */
 export function commitOffsets(

@@ -42,7 +42,7 @@ export type ParsedRequestHeader = MessageOf<typeof RequestHeader> & { readonly a
  * throws MalformedFrameError, because the format of its header is unknown.
  */
 export function readRequestHeader(reader: Reader): ParsedRequestHeader {
-  // By hand, because every request has one.
+  // Every request has a header, and reading it here is faster than the generated decoder.
   const key = reader.int16();
   const version = reader.int16();
   const api = apiByKey(key);
@@ -111,15 +111,10 @@ export function writeResponseFrame<A extends AnyApi>(
   correlationId: number,
   response: ResponseDraft<A>,
 ): void {
-  writer.beginFrame();
-  try {
+  writeFrame(writer, () => {
     writeResponseHeader(writer, api, version, correlationId);
     encodeResponse(api, version, writer, response);
-  } catch (error) {
-    writer.abandonFrame();
-    throw error;
-  }
-  writer.endFrame();
+  });
 }
 
 /** Writes a complete frame around an encoded header and body. */

@@ -13,7 +13,7 @@ import type { Clock, Disk, Random } from '../../platform/platform';
 import { BOOTSTRAP_SNAPSHOT_ID } from '../../raft/core/log-view';
 import type { VoterSet } from '../../raft/core/voter-set';
 import { encodeSnapshot, snapshotName } from '../../raft/log/snapshots';
-import { awaitSyncs, syncFile, writeFile } from '../../storage/files/sync';
+import { awaitSyncs, writeAndSync } from '../../storage/files/sync';
 import { readMetaProperties, writeMetaProperties } from '../../storage/folder/meta-properties';
 import { type BootstrapFeatures, bootstrapFeatures, bootstrapRecords } from './bootstrap-features';
 import { type InitialController, initialVoters } from './initial-controllers';
@@ -249,8 +249,7 @@ async function writeBootstrap(
   });
   // It needs no temporary name, because nobody reads it in a folder without `meta.properties`.
   const file = `${path}/${snapshotName(BOOTSTRAP_SNAPSHOT_ID)}`;
-  writeFile(disk, file, Buffer.concat([...parts]));
-  await awaitSyncs([syncFile(disk, file), disk.syncFolder(path)]);
+  await awaitSyncs([writeAndSync(disk, file, Buffer.concat([...parts])), disk.syncFolder(path)]);
 }
 
 /** Creates a folder and its parents, so that they survive a power loss. */

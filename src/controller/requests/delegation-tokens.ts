@@ -2,7 +2,9 @@
  * Creates, renews and expires delegation tokens (KIP-48). The brokers have already rejected clients
  * that may not use these requests.
  */
+
 import { timingSafeEqual } from 'node:crypto';
+import { GREATEST_INT64 } from '../../base/int64';
 import { isExpired, tokenHmac } from '../../metadata/delegation-tokens';
 import { supports } from '../../metadata/features';
 import type { DelegationToken } from '../../metadata/image/access';
@@ -22,7 +24,7 @@ type CreateResponse = ResponseDraft<typeof CreateDelegationToken>;
 type ExpiryResponse = ResponseDraft<typeof ExpireDelegationToken>;
 
 /** The greatest timestamp. */
-const MAX_TIMESTAMP_MS = 2n ** 63n - 1n;
+const MAX_TIMESTAMP_MS = GREATEST_INT64;
 /** How many expired tokens are removed at once. */
 const MAX_REMOVED = 1000;
 

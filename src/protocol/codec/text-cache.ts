@@ -8,7 +8,7 @@ const SLOT_BITS = 10;
 const SLOTS = 2 ** SLOT_BITS;
 /** Enough for a member id. Longer texts are decoded every time. */
 const SLOT_BYTES = 96;
-/** Bytes are compared in words, because four of them then cost as much as one. */
+/** We compare four bytes at a time, which is as fast as comparing one. */
 const WORD_BYTES = 4;
 /** A slot has the length of its text, the last word, and the words before that. */
 const SLOT_WORDS = 1 + SLOT_BYTES / WORD_BYTES;

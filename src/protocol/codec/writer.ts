@@ -62,8 +62,8 @@ export class Writer {
   }
 
   /**
-   * Offers the bytes to `sink`, unless they are in several parts. What it accepts needs no view and
-   * no list, and its space is used again. `take` returns the rest.
+   * Writes straight from the chunk to `sink`, so nothing is allocated. It does nothing if the
+   * bytes are in several parts. `take` returns the bytes that `sink` has not accepted.
    */
   offerTo(sink: { tryWrite?(bytes: Uint8Array, start: number, end: number): number }): void {
     if (this.#partBytes > 0 || this.#position === this.#start) return;

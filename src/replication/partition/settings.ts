@@ -1,4 +1,5 @@
 /** The topic settings that a partition uses, with those of its log and of the batch validation. */
+import { GREATEST_INT64 } from '../../base/int64';
 import { DEFAULT_DECOMPRESSED_LIMIT_BYTES } from '../../protocol/records/compression/compression';
 import type { ValidationSettings } from '../../protocol/records/validate';
 import type { TopicSettings } from '../../settings/topic-settings';
@@ -18,8 +19,6 @@ export interface PartitionSettings {
   /** For the batches that producers send. */
   readonly validation: ValidationSettings;
 }
-
-const LONG_MAX = 2n ** 63n - 1n;
 
 export function partitionSettings(topic: TopicSettings): PartitionSettings {
   const log = logSettings(topic);
@@ -70,7 +69,7 @@ function compressionLevel(
   }
 }
 
-const asLong = (value: number): bigint => (Number.isFinite(value) ? BigInt(value) : LONG_MAX);
+const asLong = (value: number): bigint => (Number.isFinite(value) ? BigInt(value) : GREATEST_INT64);
 
 /** The default of `max.decompressed.message.bytes`, which means no limit. */
 const ANY_RECORD_BYTES = 2_147_483_639;

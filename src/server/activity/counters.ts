@@ -10,24 +10,17 @@ export class RecentWrites {
   lastClientId = '';
   /** A ring with the records of each second, up to that of `lastMs`. */
   readonly #counts = new Uint32Array(WRITE_HISTORY_SECONDS);
-  /** Where `#counts` has the second of `lastMs`, and when that second ends. */
-  #at = 0;
-  #secondEndsMs = 1000;
 
-  /** `receivedAtMs` is earlier than `lastMs` if another request has overtaken this one. */
   add(count: number, clientId: string, receivedAtMs: number): void {
-    if (receivedAtMs >= this.#secondEndsMs) this.#startSecond(Math.floor(receivedAtMs / 1000));
-    (this.#counts[this.#at] as number) += count;
-    if (receivedAtMs > this.lastMs) this.lastMs = receivedAtMs;
-    this.lastClientId = clientId;
-  }
-
-  #startSecond(second: number): void {
+    // A request that has waited may have been overtaken by a later one.
+    const nowMs = Math.max(receivedAtMs, this.lastMs);
     const counts = this.#counts;
+    const second = Math.floor(nowMs / 1000);
     const passed = Math.min(second - Math.floor(this.lastMs / 1000), counts.length);
     for (let back = 0; back < passed; back++) counts[(second - back) % counts.length] = 0;
-    this.#at = second % counts.length;
-    this.#secondEndsMs = (second + 1) * 1000;
+    (counts[second % counts.length] as number) += count;
+    this.lastMs = nowMs;
+    this.lastClientId = clientId;
   }
 
   /** Starts with the current second. */

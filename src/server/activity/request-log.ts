@@ -30,7 +30,7 @@ const MAX_DETAILED_CONNECTIONS = 1_000;
 /** This many closed connections without a problem stay, and as many with one. */
 const MAX_CLOSED = 100;
 const MAX_TOPICS = 3;
-/** Less than the monotonic clock counts of any gap, so the wall clock is read after each gap. */
+/** Below `TOLERATED_LATENESS_MS`, so the wall clock is read again after a pause. */
 const MAX_WALL_AGE_MS = 100;
 
 const isHeartbeat = ({ name }: AnyApi): boolean =>
@@ -152,7 +152,7 @@ export class RequestLog {
   readonly #closedWithProblem: LoggedConnection[] = [];
   #detailedCount = 0;
   #requestCount = 0;
-  /** The wall clock takes long to read, so the monotonic one counts the time in between. */
+  /** Reading the wall clock is slow, so we add the monotonic time since the last read. */
   #wallMs = 0;
   #wallReadAtMs = Number.NEGATIVE_INFINITY;
 

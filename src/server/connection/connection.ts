@@ -265,7 +265,7 @@ export class Connection implements LinkOwner, RequestConnection, BatchedConnecti
 
   /** Closes the connection without logging. */
   destroy(how?: 'reset'): void {
-    // The responses to its earlier requests may still wait there.
+    // Responses to this connection's earlier requests may still wait in the batch.
     this.dependencies.responseBatch.flush();
     this.#isClosed = true;
     this.link.destroy(how);

@@ -1,11 +1,11 @@
 /**
- * Lets small responses wait for the end of the turn while several connections are busy. If a client
- * sleeps, the write that wakes it costs the broker as much as a whole request. Single responses
- * would wake it again and again, but after the first of many it stays awake.
+ * Lets small responses wait for the end of the turn while several connections are busy. A write
+ * costs more if it has to wake up the client's process. When the writes follow each other closely,
+ * only the first one has to do that.
  */
 import type { Clock } from '../../platform/platform';
 
-/** A larger response costs so much itself that the waking does not matter. */
+/** A larger response is written at once. Sending it costs more than waking the client. */
 const MAX_BYTES = 4096;
 
 export interface BatchedConnection {
@@ -33,7 +33,7 @@ export class ResponseBatch {
     const nowMs = Math.floor(preciseMs);
     const isSmall = bytes <= MAX_BYTES;
     const isBusy = isSmall && nowMs === this.#lastMs;
-    // However long the turn is, a response waits for the requests of only one millisecond.
+    // Do not let responses wait for a long turn: write them when a new millisecond has begun.
     if (!isBusy) this.flush();
     if (bytes === 0) return false;
     const isCrowded = isBusy && connection !== this.#last;

@@ -49,6 +49,7 @@ export class SendQueue {
   #waitingBytes = 0;
   /** It waits until the socket has sent file bytes, for the disk, or for the next turn. */
   #isWaiting = false;
+  /** It waits only for the next turn, so `flushAndClose` may send at once. */
   #isWaitingForTurn = false;
   /** It has just waited for the disk, so it reads the next chunk without asking again. */
   #hasLoaded = false;
