@@ -234,7 +234,8 @@ export function diskContract(name: string, make: () => DiskUnderTest): void {
       file.close();
       await world.wait(Promise.all(syncs));
       await world.wait(disk.syncFolder(world.root));
-      expect(await waitedCode(rejected(() => disk.syncFolder(path('no'))))).toBe('ENOENT');
+      // It must reject and not throw, or nobody would wait for the syncs that began before it.
+      expect(await waitedCode(disk.syncFolder(path('no')))).toBe('ENOENT');
     });
 
     test('replaces files atomically and in order', async () => {
@@ -244,9 +245,7 @@ export function diskContract(name: string, make: () => DiskUnderTest): void {
       await world.wait(Promise.all(replacing));
       expect(get('a')).toBe('3');
       expect(disk.list(world.root).map(({ name }) => name)).toEqual(['a']);
-      expect(await waitedCode(rejected(() => disk.replace(path('no', 'a'), text('x'))))).toBe(
-        'ENOENT',
-      );
+      expect(await waitedCode(disk.replace(path('no', 'a'), text('x')))).toBe('ENOENT');
       await world.wait(disk.replace(path('a'), text('after a failure')));
       expect(get('a')).toBe('after a failure');
     });
@@ -272,6 +271,3 @@ export function diskContract(name: string, make: () => DiskUnderTest): void {
     });
   });
 }
-
-/** Turns an exception into a rejected promise. */
-const rejected = async (action: () => Promise<unknown>): Promise<unknown> => action();

@@ -13,7 +13,7 @@ import type { Clock, Disk, Random } from '../../platform/platform';
 import { BOOTSTRAP_SNAPSHOT_ID } from '../../raft/core/log-view';
 import type { VoterSet } from '../../raft/core/voter-set';
 import { encodeSnapshot, snapshotName } from '../../raft/log/snapshots';
-import { awaitSyncs, writeAndSync } from '../../storage/files/sync';
+import { syncFile, writeFile } from '../../storage/files/sync';
 import { readMetaProperties, writeMetaProperties } from '../../storage/folder/meta-properties';
 import { type BootstrapFeatures, bootstrapFeatures, bootstrapRecords } from './bootstrap-features';
 import { type InitialController, initialVoters } from './initial-controllers';
@@ -86,7 +86,8 @@ export async function formatFolders(
   const { releaseVersion, features: levels } = options;
   const features = bootstrapFeatures({ releaseVersion, features: levels, isDynamic });
   const records = firstRecords(features, options.scramUsers ?? []);
-  const { empty, formatted, taken } = survey(platform.disk, options);
+  const { disk } = platform;
+  const { empty, formatted, taken } = survey(disk, options);
   const [already] = formatted;
   if (already !== undefined && !options.ignoreFormatted) {
     throw new OperatorError(
@@ -109,15 +110,21 @@ export async function formatFolders(
     const directoryId = own ?? freshDirectoryId(platform.random, taken);
     taken.add(directoryId);
     const hasBootstrap = isMetadata && options.isController;
-    const logFolder = `${folder}/${METADATA_PARTITION}`;
-    // The folders exist at once. Their fsyncs need no order, but must precede `meta.properties`.
-    const syncs = [makeFolder(platform.disk, folder)];
+    // Everything is created before the first fsync starts, so that an error ends the work at once.
+    const changedFolders = makeFolder(disk, folder);
+    const files: string[] = [];
     if (hasBootstrap) {
-      syncs.push(makeFolder(platform.disk, logFolder));
-      syncs.push(writeBootstrap(platform, logFolder, records, features, voters));
+      const logFolder = `${folder}/${METADATA_PARTITION}`;
+      changedFolders.push(...makeFolder(disk, logFolder), logFolder);
+      files.push(writeBootstrap(platform, logFolder, records, features, voters));
     }
+    // The fsyncs need no order, but they must precede `meta.properties`.
+    const syncs = [
+      ...changedFolders.map((path) => disk.syncFolder(path)),
+      ...files.map((path) => syncFile(disk, path)),
+    ];
     const { clusterId, nodeId } = options;
-    await writeMetaProperties(platform.disk, folder, { clusterId, nodeId, directoryId }, syncs);
+    await writeMetaProperties(disk, folder, { clusterId, nodeId, directoryId }, syncs);
     const kind = describe(options, isMetadata, own !== undefined);
     lines.push(
       `Formatting ${kind} ${folder} with metadata.version ${features.metadataVersion.name}.`,
@@ -228,13 +235,14 @@ function firstRecords(
   return [...bootstrapRecords(features), ...scramUsers.map(scramRecord)];
 }
 
-async function writeBootstrap(
+/** Returns the path of the snapshot, which is not synced yet. */
+function writeBootstrap(
   { disk, clock }: FormatPlatform,
   path: string,
   records: readonly MetadataRecord[],
   features: BootstrapFeatures,
   voters: VoterSet | undefined,
-): Promise<void> {
+): string {
   // The snapshot can contain SCRAM credentials. If this fails, the start of the node warns.
   disk.makePrivate?.(path);
   const nowMs = clock.wallMs();
@@ -249,18 +257,19 @@ async function writeBootstrap(
   });
   // It needs no temporary name, because nobody reads it in a folder without `meta.properties`.
   const file = `${path}/${snapshotName(BOOTSTRAP_SNAPSHOT_ID)}`;
-  await awaitSyncs([writeAndSync(disk, file, Buffer.concat([...parts])), disk.syncFolder(path)]);
+  writeFile(disk, file, Buffer.concat([...parts]));
+  return file;
 }
 
-/** Creates a folder and its parents, so that they survive a power loss. */
-async function makeFolder(disk: Disk, path: string): Promise<void> {
+/** Creates a folder and its parents. They are durable when the returned folders are synced. */
+function makeFolder(disk: Disk, path: string): string[] {
   const parents = changedParents(disk, path);
   disk.makeFolder(path);
-  for (const parent of parents) await disk.syncFolder(parent);
+  return parents;
 }
 
 /** The missing parents of a path, after the nearest one that exists. */
-function changedParents(disk: Disk, path: string): readonly string[] {
+function changedParents(disk: Disk, path: string): string[] {
   const parent = disk.resolve(`${path}/..`);
   // Even a root can be missing, for example the drive `X:\` on Windows.
   if (parent.length >= path.length) return [];

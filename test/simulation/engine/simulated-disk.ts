@@ -207,9 +207,9 @@ export class SimulatedDisk implements Disk {
     this.#changeNames('rm', path, [{ folder, name, inode: undefined }]);
   }
 
-  syncFolder(path: string): Promise<void> {
+  async syncFolder(path: string): Promise<void> {
     const folder = this.#folder(path, 'open');
-    return this.runSync(path, () => this.#image.beginSync(folder));
+    await this.runSync(path, () => this.#image.beginSync(folder));
   }
 
   replace(path: string, bytes: Uint8Array): Promise<void> {
