@@ -21,6 +21,8 @@ import { warmUp, warmUpText } from './warm-up';
 const TOPIC = 'floor';
 /** A small request should cost at most this many times the CPU time of the floor. */
 const goalOf = (name: string): number => (name === 'Produce' ? 1.2 : 1.5);
+/** A start should take at most this many times as long as `node -e 0`. */
+const START_GOALS = { first: 4.5, later: 3 };
 const CONNECTIONS = 32;
 const SECONDS = 1;
 /** Node.js has compiled the hot code within a second or two, so the rounds can be short. */
@@ -46,18 +48,17 @@ const KNOWN: Readonly<Record<string, number>> = JSON.parse(
 export async function measureFloor(repetitions: number): Promise<void> {
   await measureRequests(repetitions);
   await measureFirstStarts(repetitions);
-  print('idle memory', 'MiB', await measureMemory());
+  print('idle memory', 'MiB', await measureMemory(), 'an empty process');
 }
 
-/** The goal is at most 3 times the start of Node.js, and 4.5 times for a first run. */
 export async function measureFirstStarts(repetitions: number): Promise<void> {
   const project = temporaryFolder();
   try {
     const path = installCopy(project.path);
-    const starts = { startup: startupMs, 'require and startBroker()': embeddedStartMs };
+    const starts = { 'ottla start': startupMs, 'require and startBroker()': embeddedStartMs };
     const reset = () => removeCaches(path);
     for (const [name, startMs] of Object.entries(starts)) {
-      await compareStarts(name, repetitions, () => startMs(path), reset);
+      await compareStarts(name, repetitions, () => startMs(path), reset, START_GOALS);
     }
   } finally {
     project.end();
@@ -70,22 +71,29 @@ export async function compareStarts(
   repetitions: number,
   startMs: () => Promise<number>,
   reset: () => void,
+  goals?: typeof START_GOALS,
 ): Promise<void> {
   // With this variable, Node.js 20 loads certificates at every start, which would flatter ottla.
   delete process.env.NODE_EXTRA_CA_CERTS;
-  const compare = async (row: string, start: () => Promise<number>): Promise<void> =>
-    print(row, 'ms', await inTurn(repetitions * STARTS_PER_REPETITION, start, emptyProcessMs));
-  await compare(`${name}, first run after the installation`, () => {
+  const compare = async (row: string, start: () => Promise<number>, goal?: number) => {
+    const ratio = await inTurn(repetitions * STARTS_PER_REPETITION, start, emptyProcessMs);
+    print(row, 'ms', ratio, 'node -e 0', goal);
+  };
+  const firstMs = (): Promise<number> => {
     reset();
     return startMs();
-  });
-  await compare(name, startMs);
+  };
+  await compare(`${name}, first run after the installation`, firstMs, goals?.first);
+  await compare(name, startMs, goals?.later);
 }
 
-function print(name: string, unit: string, { ottla, floor, ratio }: Ratio): void {
-  const figures = `ottla ${ottla.toFixed(1)} ${unit}, floor ${floor.toFixed(1)} ${unit}`;
-  const known = name in KNOWN ? ` (bench/floor.json: ${KNOWN[name]})` : '';
-  process.stdout.write(`${name}: ${figures}, ratio ${ratio.toFixed(2)}${known}\n`);
+/** `other` says what ottla is compared with. */
+function print(name: string, unit: string, result: Ratio, other: string, goal?: number): void {
+  const { ottla, floor, ratio } = result;
+  const figures = `ottla ${ottla.toFixed(1)} ${unit}, ${other} ${floor.toFixed(1)} ${unit}`;
+  const known = name in KNOWN ? ` (last recorded: ${KNOWN[name]})` : '';
+  const verdict = goal === undefined ? '' : `, goal of ${goal} ${ratio <= goal ? 'met' : 'missed'}`;
+  process.stdout.write(`${name}: ${figures}, ratio ${ratio.toFixed(2)}${known}${verdict}\n`);
 }
 
 /**
@@ -139,11 +147,8 @@ async function measureRequests(repetitions: number): Promise<void> {
       const ofOttla = () => cpuMicros(ottlaPort, ottla.server.pid, SECONDS);
       const ofFloor = () => cpuMicros(Number(floorPort), floor.pid, SECONDS);
       const result = await inTurn(repetitions, ofOttla, ofFloor);
-      print(name, 'us of CPU time', result);
-      const verdict = result.ratio <= goalOf(name) ? 'met' : 'missed';
-      process.stdout.write(
-        `  goal of ${goalOf(name)}: ${verdict}; warm-up: ${warmUps.join(', ')}\n`,
-      );
+      print(name, 'us of CPU time', result, 'floor', goalOf(name));
+      process.stdout.write(`  warm-up: ${warmUps.join(', ')}\n`);
     }
   } finally {
     load.stop();

@@ -47,15 +47,16 @@ const REQUESTS_PER_ROUND = 400;
 const TIMEOUT_MS = 600_000;
 
 export async function measureInstructions(command: InstructionsCommand): Promise<void> {
+  const selected = command.select(['requests', 'console', 'starts']);
   const reason = await missing();
   if (reason !== undefined) return say(`skipped: ${reason}\n0 passed, 0 failed, 1 skipped`);
   const folder = temporaryFolder();
   try {
     const counter = new Counter(folder.path, installCopy(folder.path));
     const counts: Counts = {
-      ...(command.isSelected('requests') && (await counter.requests(''))),
-      ...(command.isSelected('console') && (await counter.requests(WITH_CONSOLE, '--console'))),
-      ...(command.isSelected('starts') && (await counter.starts())),
+      ...(selected.has('requests') && (await counter.requests(''))),
+      ...(selected.has('console') && (await counter.requests(WITH_CONSOLE, '--console'))),
+      ...(selected.has('starts') && (await counter.starts())),
     };
     const recorded: Counts = JSON.parse(readFileSync(RECORD, 'utf8'));
     if (command.isRecording) {

@@ -7,6 +7,7 @@
 import { execFileSync } from 'node:child_process';
 import { kafkaJars } from '../compat-tests/support/apache-kafka';
 import { commandLine } from '../compat-tests/support/command-line';
+import { OperatorError } from '../src/base/operator-error';
 import { measureFirstStarts, measureFloor } from './against-floor';
 import { KAFKA_CLUSTER, OTTLA_CLUSTER } from './clusters';
 import { measureConsole } from './console-cost';
@@ -46,7 +47,11 @@ const WARM_UP_PERIOD_SECONDS = 5;
 /** During its first row, a JVM also compiles the code that all rows share. */
 const FIRST_WARM_UP_FACTOR = 3;
 
-void main();
+main().catch((error: unknown) => {
+  if (!(error instanceof OperatorError)) throw error;
+  process.stderr.write(`${error.message}\n`);
+  process.exitCode = 2;
+});
 
 async function main(): Promise<void> {
   const command = commandLine(USAGE, parseOptions);
@@ -75,7 +80,10 @@ async function main(): Promise<void> {
     case 'floor':
       return measureFloor(command.repetitions);
     case 'hostile':
-      return measureHostile(command.isSelected, command.isWholeFuzzer);
+      return measureHostile(
+        command.select(hostileRows(command.isWholeFuzzer)),
+        command.isWholeFuzzer,
+      );
     case 'storage':
       return measureStorage(command);
     case 'goals':
@@ -86,58 +94,48 @@ async function main(): Promise<void> {
 }
 
 async function measureRows(command: RowsCommand): Promise<void> {
-  const { measures, isBesideKafka, repetitions, isSelected } = command;
+  const { measures, isBesideKafka, repetitions } = command;
   const kinds = [OTTLA, ...(isBesideKafka ? [KAFKA] : [])];
   const clusters = [OTTLA_CLUSTER, ...(isBesideKafka ? [KAFKA_CLUSTER] : [])];
   for (const kind of kinds) {
     const reason = await kind.missing();
-    if (reason !== undefined) throw new Error(`${kind.name} cannot be measured: ${reason}`);
+    if (reason !== undefined) throw new OperatorError(`${kind.name} cannot be measured: ${reason}`);
   }
   const load = new LoadProcess();
   const second = new LoadProcess();
   try {
-    const named = ({ name, goals }: Row): boolean =>
-      isSelected(name) && (measures !== 'goals' || goals !== undefined);
-    if (measures === 'groups') {
-      await measureAll(kinds, groupRows().filter(named), command, load);
-      return;
-    }
     // These rows share one process of each broker, so that they also share its warm-up.
-    const alone = [...rows(second), ...kafkajsRows(second), replayRow(second), ...tlsRows()].filter(
-      named,
-    );
-    const replicated = replicatedRows().filter(named);
-    const measureNodes = async (): Promise<Result[]> => [
-      ...(await measureAll(kinds.map(withTls), alone, command, load)),
-      ...(await measureAll(clusters, replicated, command, load)),
-    ];
-    if (measures === 'goals') {
-      const groups = groupRows().filter(named);
-      if ([alone, replicated, groups].flat().length === 0) throw new Error('--only selects no row');
-      const ofNodes = await measureNodes();
-      return printGoals([...ofNodes, ...(await measureAll(kinds, groups, command, load))]);
-    }
-    const shared = shareRows().filter(named);
+    const alone = [...rows(second), ...kafkajsRows(second), replayRow(second), ...tlsRows()];
+    const [replicated, groups, shared] = [replicatedRows(), groupRows(), shareRows()];
     // Only ottla gets the hostile requests, so they are no part of a comparison.
-    const hostile = isBesideKafka ? [] : hostileRows().filter(isSelected);
-    const others = [START_ROW, FIRST_SHARE_GROUP_ROW, VALIDATION_ROW, SCRAPE_ROW].filter(
-      isSelected,
-    );
-    if ([alone, replicated, shared, hostile, others].flat().length === 0) {
-      throw new Error('--only selects no row');
-    }
-    if (isSelected(START_ROW)) await measureStarts(kinds, repetitions, load);
-    await measureNodes();
-    await measureAll(kinds, shared, command, load);
-    if (isSelected(FIRST_SHARE_GROUP_ROW)) await measureFirstShareGroups(kinds, repetitions);
-    if (isSelected(VALIDATION_ROW)) await measureValidation(say);
-    if (isSelected(SCRAPE_ROW)) await measureScrape(repetitions, say);
-    if (hostile.length > 0) await measureHostile(isSelected);
+    const hostile = isBesideKafka ? [] : hostileRows();
+    const others = [START_ROW, FIRST_SHARE_GROUP_ROW, VALIDATION_ROW, SCRAPE_ROW];
+    const names = {
+      groups: namesOf(groups),
+      goals: namesOf([...alone, ...replicated, ...groups].filter((row) => row.goals !== undefined)),
+      rows: [...namesOf([...alone, ...replicated, ...shared]), ...others, ...hostile],
+    };
+    const selected = command.select(names[measures]);
+    const isSelected = ({ name }: Row): boolean => selected.has(name);
+    if (selected.has(START_ROW)) await measureStarts(kinds, repetitions, load);
+    const results = [
+      ...(await measureAll(kinds.map(withTls), alone.filter(isSelected), command, load)),
+      ...(await measureAll(clusters, replicated.filter(isSelected), command, load)),
+      ...(await measureAll(kinds, groups.filter(isSelected), command, load)),
+      ...(await measureAll(kinds, shared.filter(isSelected), command, load)),
+    ];
+    if (measures === 'goals') printGoals(results);
+    if (selected.has(FIRST_SHARE_GROUP_ROW)) await measureFirstShareGroups(kinds, repetitions);
+    if (selected.has(VALIDATION_ROW)) await measureValidation(say);
+    if (selected.has(SCRAPE_ROW)) await measureScrape(repetitions, say);
+    if (hostile.some((name) => selected.has(name))) await measureHostile(selected);
   } finally {
     load.stop();
     second.stop();
   }
 }
+
+const namesOf = (all: readonly Row[]): string[] => all.map(({ name }) => name);
 
 async function measureAll(
   kinds: readonly TargetKind[],
@@ -186,11 +184,12 @@ async function measureStarts(
   load: LoadProcess,
 ): Promise<void> {
   const result = new Result({ name: START_ROW }, NEW_PROCESSES);
-  for (let round = 0; round < repetitions; round++) {
+  // Round 0 does not count, because it also waits for the start of the load process.
+  for (let round = 0; round <= repetitions; round++) {
     for (const kind of kinds) {
       const { target, figures } = await startAndMeasure(kind, load);
       await target.stop();
-      result.note(kind.name, figures);
+      if (round > 0) result.note(kind.name, figures);
     }
   }
   for (const kind of kinds) {

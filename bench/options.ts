@@ -1,7 +1,8 @@
 /** The command line options of `npm run bench`. */
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { numberOf, oneOf } from '../compat-tests/support/command-line';
+import { OperatorError } from '../src/base/operator-error';
 
 export const USAGE = `npm run bench -- [--against kafka] [--repetitions 5] [--only TEXT …] [--max-warm-up 300]
 npm run bench -- --goals [--repetitions 5] [--only TEXT …] [--max-warm-up 30]
@@ -23,7 +24,7 @@ npm run bench -- --storage [--partitions 10000] [--only partitions|large|durable
   --against      kafka: measures Apache Kafka as well, in turns with ottla
                  floor: compares ottla with a minimal Node server and with \`node -e 0\`
   --repetitions  how often each row is measured; medians are printed
-  --only         the rows whose name has that text
+  --only         the rows whose name has that text; if there is none, it lists the names
   --max-warm-up  after how many seconds a broker is measured although its rate is not steady;
                  the first row of a new process gets three times as long
   --goals        the comparisons with Kafka that have a goal, and a table of them
@@ -41,12 +42,12 @@ npm run bench -- --storage [--partitions 10000] [--only partitions|large|durable
   --search       the console's search through that many mebibytes, and its live list
   --storage      restart and stop with many partitions and with a log of 100 GiB; the cost of --durable
   --groups       how consumer groups scale with their members and partitions
-  --failover     how long writes wait when a node of three goes
-  --fault        how it goes: SIGKILL, SIGTERM or SIGSTOP
-  --times        how often the active controller goes, and how often another node
-  --profile      file of settings that all nodes get; Kafka's those that it knows
-  --client       who writes
-  --kafka-times  how often nodes of Kafka go`;
+  --failover     how long writes wait when one of three nodes fails
+  --fault        the signal that the node gets: SIGKILL, SIGTERM or SIGSTOP
+  --times        how often the active controller fails; another node fails just as often
+  --profile      a file of settings for all nodes; Kafka gets only the settings that it knows
+  --client       the client that produces the records
+  --kafka-times  the same as --times, for the nodes of Kafka`;
 
 /** SIGKILL, SIGTERM or SIGSTOP. */
 const FAULTS = ['kill', 'stop', 'freeze'] as const;
@@ -55,13 +56,28 @@ export type Fault = (typeof FAULTS)[number];
 const ONLY = { type: 'string', multiple: true } as const;
 const MAX_WARM_UP = { type: 'string', default: '300' } as const;
 
-/** Whether the options `--only` select the row with this name. */
-export type Selection = (name: string) => boolean;
+/**
+ * Takes the names of all rows of a benchmark, and returns those that `--only` selects. Throws an
+ * OperatorError with all names if a text selects no row.
+ */
+export type Selection = (names: readonly string[]) => ReadonlySet<string>;
 
 const selectionOf =
   (texts: readonly string[] = ['']): Selection =>
-  (name) =>
-    texts.some((text) => name.includes(text));
+  (names) => {
+    const unknown = texts.find((text) => !names.some((name) => name.includes(text)));
+    if (unknown !== undefined) {
+      const list = names.join('\n  ');
+      throw new OperatorError(`--only '${unknown}' selects no row. The rows are:\n  ${list}`);
+    }
+    return new Set(names.filter((name) => texts.some((text) => name.includes(text))));
+  };
+
+function countOf(name: string, text: string): number {
+  const count = numberOf(name, text);
+  if (!Number.isInteger(count)) throw new Error(`--${name} is a whole number, not '${text}'`);
+  return count;
+}
 
 export interface FailoverCommand {
   readonly measures: 'failover';
@@ -91,27 +107,27 @@ export interface ConsoleCommand {
 export interface InstructionsCommand {
   readonly measures: 'instructions';
   readonly isRecording: boolean;
-  readonly isSelected: Selection;
+  readonly select: Selection;
 }
 
 interface HostileCommand {
   readonly measures: 'hostile';
   readonly isWholeFuzzer: boolean;
-  readonly isSelected: Selection;
+  readonly select: Selection;
 }
 
 export interface RowsCommand {
   readonly measures: 'rows' | 'groups' | 'goals';
   readonly isBesideKafka: boolean;
   readonly repetitions: number;
-  readonly isSelected: Selection;
+  readonly select: Selection;
   readonly maxWarmUpSeconds: number;
 }
 
 export interface CurvesCommand {
   readonly measures: 'curves';
   readonly repetitions: number;
-  readonly isSelected: Selection;
+  readonly select: Selection;
   readonly maxWarmUpSeconds: number;
 }
 
@@ -130,7 +146,7 @@ export interface SearchCommand {
   readonly measures: 'search';
   /** How much each row searches, without compression. */
   readonly mebibytes: number;
-  readonly only: readonly string[];
+  readonly select: Selection;
 }
 
 export interface StorageCommand {
@@ -173,9 +189,8 @@ function instructionsCommand(args: readonly string[]): InstructionsCommand {
     args: [...args],
     options: { instructions: { type: 'boolean' }, record: { type: 'boolean' }, only: ONLY },
   });
-  const only = values.only?.map((part) => oneOf('only', ['requests', 'console', 'starts'], part));
   const isRecording = values.record === true;
-  return { measures: 'instructions', isRecording, isSelected: selectionOf(only) };
+  return { measures: 'instructions', isRecording, select: selectionOf(values.only) };
 }
 
 function consoleCommand(args: readonly string[]): ConsoleCommand {
@@ -187,8 +202,12 @@ function consoleCommand(args: readonly string[]): ConsoleCommand {
       baseline: { type: 'string' },
     },
   });
-  const repetitions = numberOf('repetitions', values.repetitions);
-  return { measures: 'console', repetitions, baseline: values.baseline };
+  const repetitions = countOf('repetitions', values.repetitions);
+  const { baseline } = values;
+  if (baseline !== undefined && !existsSync(baseline)) {
+    throw new Error(`--baseline names a file that does not exist: ${baseline}`);
+  }
+  return { measures: 'console', repetitions, baseline };
 }
 
 function curvesCommand(args: readonly string[]): CurvesCommand {
@@ -203,8 +222,8 @@ function curvesCommand(args: readonly string[]): CurvesCommand {
   });
   return {
     measures: 'curves',
-    repetitions: numberOf('repetitions', values.repetitions),
-    isSelected: selectionOf(values.only),
+    repetitions: countOf('repetitions', values.repetitions),
+    select: selectionOf(values.only),
     maxWarmUpSeconds: numberOf('max-warm-up', values['max-warm-up']),
   };
 }
@@ -217,7 +236,7 @@ function hostileCommand(args: readonly string[]): HostileCommand {
   return {
     measures: 'hostile',
     isWholeFuzzer: values['whole-fuzzer'] === true,
-    isSelected: selectionOf(values.only),
+    select: selectionOf(values.only),
   };
 }
 
@@ -231,7 +250,7 @@ function embeddedCommand(args: readonly string[]): EmbeddedCommand {
     },
   });
   const measures = values.registry ? 'registry' : 'embedded';
-  return { measures, repetitions: numberOf('repetitions', values.repetitions) };
+  return { measures, repetitions: countOf('repetitions', values.repetitions) };
 }
 
 function startsCommand(args: readonly string[]): StartsCommand {
@@ -244,7 +263,7 @@ function startsCommand(args: readonly string[]): StartsCommand {
     },
   });
   const measures = values.spring ? 'spring' : 'starts';
-  return { measures, repetitions: numberOf('repetitions', values.repetitions) };
+  return { measures, repetitions: countOf('repetitions', values.repetitions) };
 }
 
 function searchCommand(args: readonly string[]): SearchCommand {
@@ -253,13 +272,13 @@ function searchCommand(args: readonly string[]): SearchCommand {
     options: {
       search: { type: 'boolean' },
       mebibytes: { type: 'string', default: '1024' },
-      only: { type: 'string', multiple: true, default: [] },
+      only: ONLY,
     },
   });
   return {
     measures: 'search',
     mebibytes: numberOf('mebibytes', values.mebibytes),
-    only: values.only,
+    select: selectionOf(values.only),
   };
 }
 
@@ -274,7 +293,7 @@ function storageCommand(args: readonly string[]): StorageCommand {
   });
   return {
     measures: 'storage',
-    partitions: numberOf('partitions', values.partitions),
+    partitions: countOf('partitions', values.partitions),
     parts: values.only === undefined ? STORAGE_PARTS : [oneOf('only', STORAGE_PARTS, values.only)],
   };
 }
@@ -293,11 +312,11 @@ function failoverCommand(args: readonly string[]): FailoverCommand {
       'max-warm-up': { ...MAX_WARM_UP, default: '30' },
     },
   });
-  const kafkaTimes = numberOf('kafka-times', values['kafka-times']);
+  const kafkaTimes = countOf('kafka-times', values['kafka-times']);
   return {
     measures: 'failover',
     fault: oneOf('fault', FAULTS, values.fault),
-    times: numberOf('times', values.times),
+    times: countOf('times', values.times),
     kafkaTimes: isBesideKafka(values.against) ? kafkaTimes : undefined,
     profile: values.profile,
     settings: values.profile === undefined ? [] : settingsIn(values.profile),
@@ -318,15 +337,24 @@ function rowsCommand(args: readonly string[]): FloorCommand | RowsCommand {
       'max-warm-up': args.includes('--goals') ? { ...MAX_WARM_UP, default: '30' } : MAX_WARM_UP,
     },
   });
-  const repetitions = numberOf('repetitions', values.repetitions);
-  if (values.against === 'floor') return { measures: 'floor', repetitions };
+  const against = values.against && oneOf('against', ['kafka', 'floor'], values.against);
+  if (against === 'floor') return floorCommand(args);
   return {
     measures: values.goals ? 'goals' : values.groups ? 'groups' : 'rows',
-    isBesideKafka: values.goals === true || isBesideKafka(values.against),
-    repetitions,
-    isSelected: selectionOf(values.only),
+    isBesideKafka: values.goals === true || against === 'kafka',
+    repetitions: countOf('repetitions', values.repetitions),
+    select: selectionOf(values.only),
     maxWarmUpSeconds: numberOf('max-warm-up', values['max-warm-up']),
   };
+}
+
+/** It parses again, to reject the options that only the other rows have. */
+function floorCommand(args: readonly string[]): FloorCommand {
+  const { values } = parseArgs({
+    args: [...args],
+    options: { against: { type: 'string' }, repetitions: { type: 'string', default: '5' } },
+  });
+  return { measures: 'floor', repetitions: countOf('repetitions', values.repetitions) };
 }
 
 const isBesideKafka = (against: string | undefined): boolean =>

@@ -17,6 +17,7 @@ import {
 
 const MIB = 1024 * 1024;
 const LIVE_MS = 10_000;
+const LIVE_ROW = 'live list, 5,000 topics';
 
 /** The compression, the records in a batch, and the size of each. */
 const ROWS: Record<string, [CompressionType, number, number]> = {
@@ -28,10 +29,10 @@ const ROWS: Record<string, [CompressionType, number, number]> = {
   'zstd, 100 MiB in a batch (refused)': ['zstd', 100, MIB],
 };
 
-export async function measureSearch({ mebibytes, only }: SearchCommand): Promise<void> {
-  const isWanted = (name: string) => only.length === 0 || only.some((part) => name.includes(part));
+export async function measureSearch({ mebibytes, select }: SearchCommand): Promise<void> {
+  const selected = select([...Object.keys(ROWS), LIVE_ROW]);
   for (const [name, [compression, count, size]] of Object.entries(ROWS)) {
-    if (!isWanted(name)) continue;
+    if (!selected.has(name)) continue;
     await withBroker(['searched'], async (broker) => {
       const records = Array.from({ length: count }, (_, id) => ({
         timestamp: Date.now(),
@@ -53,15 +54,13 @@ export async function measureSearch({ mebibytes, only }: SearchCommand): Promise
       console.log(`${name}: ${(bytes / MIB / seconds).toFixed(0)} MiB/s, ${report}`);
     });
   }
-  if (!isWanted('live')) return;
+  if (!selected.has(LIVE_ROW)) return;
   const topics = Array.from({ length: 5000 }, (_, index) => `topic-${index}`);
   await withBroker(topics, async (broker) => {
     for (const topic of topics) await broker.produce(topic, [{ value: topic }]);
     const page = await watched(broker, 'before=latest');
-    console.log(
-      `first page of the live list, 5,000 topics: ${page.seconds.toFixed(2)} s, ${page.report}`,
-    );
-    console.log(`live list, 5,000 topics: ${(await watched(broker, '', LIVE_MS)).report}`);
+    console.log(`first page of the ${LIVE_ROW}: ${page.seconds.toFixed(2)} s, ${page.report}`);
+    console.log(`${LIVE_ROW}: ${(await watched(broker, '', LIVE_MS)).report}`);
   });
 }
 

@@ -19,9 +19,8 @@ const SECONDS = 1;
 const WARM_UP_PERIOD_SECONDS = 3;
 
 export async function measureCurves(command: CurvesCommand): Promise<void> {
-  const curves = CURVES.filter(({ name }) => command.isSelected(name));
-  if (curves.length === 0)
-    throw new Error(`the curves are ${CURVES.map(({ name }) => name).join(', ')}`);
+  const selected = command.select(CURVES.map(({ name }) => name));
+  const curves = CURVES.filter(({ name }) => selected.has(name));
   const reason = await KAFKA.missing();
   if (reason !== undefined) process.stdout.write(`Apache Kafka is skipped, since ${reason}\n`);
   const load = new LoadProcess();

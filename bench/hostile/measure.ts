@@ -3,7 +3,6 @@
  * writes to it. The fuzzer counts work; this sees what counters cannot, such as hash collisions.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Selection } from '../options';
 import { cpuSeconds, peakMebibytes, resetPeakMemory } from '../usage';
 import { type Attack, fuzzerAttacks, KNOWN_ATTACKS, ORDINARY_REQUESTS, sizeText } from './attacks';
 import { BUSY_CONNECTIONS, NEW_CONNECTIONS, roundTripsUntilAnswered } from './new-connections';
@@ -29,8 +28,8 @@ interface Result {
   readonly faults: readonly string[];
 }
 
-export const hostileRows = (): string[] => [
-  ...allAttacks(false).map(({ name }) => name),
+export const hostileRows = (isWholeFuzzer = false): string[] => [
+  ...allAttacks(isWholeFuzzer).map(({ name }) => name),
   CONNECTIONS_ROW,
 ];
 
@@ -40,11 +39,13 @@ const allAttacks = (isWholeFuzzer: boolean): Attack[] => [
   ...ORDINARY_REQUESTS,
 ];
 
-/** Sets the exit code to 1 if a row has a fault. */
-export async function measureHostile(isSelected: Selection, isWholeFuzzer = false): Promise<void> {
-  const attacks = allAttacks(isWholeFuzzer).filter(({ name }) => isSelected(name));
-  const rowCount = attacks.length + Number(isSelected(CONNECTIONS_ROW));
-  if (rowCount === 0) throw new Error('--only selects no row');
+/** Measures the rows with these names. Sets the exit code to 1 if one has a fault. */
+export async function measureHostile(
+  selected: ReadonlySet<string>,
+  isWholeFuzzer = false,
+): Promise<void> {
+  const attacks = allAttacks(isWholeFuzzer).filter(({ name }) => selected.has(name));
+  const rowCount = attacks.length + Number(selected.has(CONNECTIONS_ROW));
   const failed: string[] = [];
   const report = (name: string, { lines, faults }: Result): void => {
     say([name, ...lines, ...faults.map((fault) => `FAILED: ${fault}`)].join('\n  '));
@@ -75,7 +76,7 @@ export async function measureHostile(isSelected: Selection, isWholeFuzzer = fals
     healthy.end();
     await victim?.end();
   }
-  if (isSelected(CONNECTIONS_ROW)) report(CONNECTIONS_ROW, await measureConnections());
+  if (selected.has(CONNECTIONS_ROW)) report(CONNECTIONS_ROW, await measureConnections());
   const summary = `${rowCount - failed.length} of ${rowCount} rows met their targets`;
   say([summary, ...failed].join('\n  '));
   if (failed.length > 0) process.exitCode = 1;

@@ -1,0 +1,41 @@
+import { parseOptions } from '../../bench/options';
+
+const NAMES = ['one node: fetch', 'one node: produce', 'three nodes: produce'];
+
+function select(...args: string[]): string[] {
+  const command = parseOptions(args);
+  if (command === undefined || !('select' in command)) throw new Error('the command has no rows');
+  return [...command.select(NAMES)];
+}
+
+describe.each([
+  '--against=kafka',
+  '--goals',
+  '--groups',
+  '--hostile',
+  '--curves',
+  '--search',
+  '--instructions',
+])('the benchmark %s', (mode) => {
+  test('measures all rows without --only, and otherwise those that contain one of the texts', () => {
+    expect(select(mode)).toEqual(NAMES);
+    expect(select(mode, '--only', 'three', '--only', 'fetch')).toEqual([NAMES[0], NAMES[2]]);
+  });
+
+  test('lists its rows if one of the texts selects none', () => {
+    expect(() => select(mode, '--only', 'fetch', '--only', 'typo')).toThrow(
+      `--only 'typo' selects no row. The rows are:\n  ${NAMES.join('\n  ')}`,
+    );
+  });
+});
+
+test.each([
+  ['--against floor --only Produce', "Unknown option '--only'"],
+  ['--against floor --goals', "Unknown option '--goals'"],
+  ['--against flor', "--against is one of kafka, floor, not 'flor'"],
+  ['--failover --against floor', "--against is one of kafka, not 'floor'"],
+  ['--embedded --repetitions 1.5', "--repetitions is a whole number, not '1.5'"],
+  ['--console --baseline no-such-file.js', '--baseline names a file that does not exist'],
+])('the benchmark refuses %s', (line, message) => {
+  expect(() => parseOptions(line.split(' '))).toThrow(message);
+});
