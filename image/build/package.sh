@@ -17,9 +17,16 @@ rm -rf -- */*-musl
 find . -path '*/prebuilds/*' -prune ! -name "linux-$(node -p process.arch)" -exec rm -r {} +
 # Builds for browsers.
 rm -rf @bokuweb/zstd-wasm/dist/{esm,web} node-forge/{dist,flash} re2js/build/*.umd.js yaml/browser
+rm node-forge/lib/{form,http,index.all,socket,tlssocket,xhr}.js pino/browser.js
+# ottla loads the CommonJS builds of these packages, and lets yargs print only English.
+rm -r @bufbuild/protobuf/dist/esm re2js/build/index.js fast-copy/dist/{es,umd}
+find yargs/locales -type f ! -name en.json -delete
+# Only the command of pino-pretty needs these.
+rm -r help-me joycon minimist pino-pretty/{bin.js,help}
 # Tests, documents and types. The licenses stay.
 find . -type d \( -name test -o -name tests -o -name docs -o -name 'example*' \
   -o -name 'benchmark*' -o -name coverage -o -name '.?*' \) -prune -exec rm -r {} +
 find . -type f ! -iname '*licen[sc]e*' ! -iname 'notice*' \( -name '*.md' -o -name '*.map' \
-  -o -name '*.ts' -o -name '*.[cm]ts' -o -name '*.bare' -o -name '*.png' -o -name '.*' \) -delete
+  -o -name '*.ts' -o -name '*.[cm]ts' -o -name '*.bare' -o -name '*.png' -o -name '.*' \
+  -o -name '*.test.js' \) -delete
 find . -type d -empty -delete
