@@ -20,6 +20,11 @@ const NAME = 'false-passes';
 const UNTIL_COMMITTED_MS = 6_000;
 /** A helper always looks once more when its time is over, so a short time hides no wrong pass. */
 const BRIEF = { timeout: 50 };
+/**
+ * On three nodes, the idle consumers of all services send about 800 fetches a second. The default
+ * journal would then cover only 12 s, and `requests()` would rightly refuse to answer after that.
+ */
+const SETTINGS = { 'ottla.request.journal.size': 500_000 };
 const ALL_TESTS = Object.keys(USER_TESTS) as UserTest[];
 
 const inFolder = (file: string): string => join(__dirname, file);
@@ -159,7 +164,7 @@ async function run(
   startHost: (servers: string) => Server,
 ): Promise<Verdicts> {
   const startedAt = Date.now();
-  const broker = await startTarget({ topics: SERVICES.flatMap(topicsOf) });
+  const broker = await startTarget({ topics: SERVICES.flatMap(topicsOf), settings: SETTINGS });
   const host = startHost(broker.bootstrapServers);
   try {
     await judge(broker, host, verdicts);
