@@ -337,7 +337,8 @@ function rowsCommand(args: readonly string[]): FloorCommand | RowsCommand {
       'max-warm-up': args.includes('--goals') ? { ...MAX_WARM_UP, default: '30' } : MAX_WARM_UP,
     },
   });
-  const against = values.against && oneOf('against', ['kafka', 'floor'], values.against);
+  const { against } = values;
+  if (against !== undefined) oneOf('against', ['kafka', 'floor'], against);
   if (against === 'floor') return floorCommand(args);
   return {
     measures: values.goals ? 'goals' : values.groups ? 'groups' : 'rows',
@@ -348,7 +349,7 @@ function rowsCommand(args: readonly string[]): FloorCommand | RowsCommand {
   };
 }
 
-/** It parses again, to reject the options that only the other rows have. */
+/** Parses the arguments again, to refuse options such as `--only` that do not apply here. */
 function floorCommand(args: readonly string[]): FloorCommand {
   const { values } = parseArgs({
     args: [...args],
